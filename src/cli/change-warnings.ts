@@ -19,7 +19,9 @@ export function warnOfUncheckedProcesses(
   const names = processes.map(({ pid, name }) => `${pid} (${name})`);
   const list = sentenceList(firstOf(names, MAX_LISTED_PROCESSES, (rest) => `${rest} more`));
   const noun = processes.length === 1 ? 'Process' : 'Processes';
-  output.note(`${noun} ${list} could not be checked for open files.`);
+  output.note(
+    `${noun} ${list} could not be checked for open files. This matters only if a node is running.`,
+  );
 }
 
 /** Warns about processes that are reading files about to change. Readers do not block changes. */

@@ -175,7 +175,7 @@ function readNode(element: JsonNode): InventoryNode {
   if (!isNodeName(node)) throw nameNode.error(expectation);
   const complete = element.field('complete').boolean();
   const others = element.field('copies').elements('an array of copies');
-  for (const other of others) other.object('a copy, an object');
+  for (const other of others) other.object('an object describing a copy');
   const root = element.field('root').value;
   const problems = readProblems(element);
   return {

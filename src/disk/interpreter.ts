@@ -60,8 +60,8 @@ const ACL_ATTRIBUTE = 'system.posix_acl_access';
 const PIPE_READ_BYTES = 65536;
 
 /**
- * Both programs read NUL-terminated words: a request, its paths, and an empty word. They ignore
- * SIGHUP because the parent can outlive its terminal.
+ * The Perl and Python helpers read NUL-terminated fields: a request, its paths, and an empty field.
+ * They ignore SIGHUP because the parent can outlive its terminal.
  */
 const PERL = `
 $SIG{IO} = $SIG{HUP} = 'IGNORE'; $| = 1; $/ = "\\0";

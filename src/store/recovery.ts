@@ -31,7 +31,7 @@ export interface RecoveryReport {
   readonly shape: TailShape;
   readonly classification: TailClass;
   readonly action: TailAction;
-  /** `null` for clean and blank. */
+  /** The integrity result; `null` if the tail is clean or blank. */
   readonly integrity: OlderVerdict | null;
   readonly sealed: boolean;
   /**

@@ -13,8 +13,10 @@ function notes(processes: number): string[] {
 
 test('reports any number of inaccessible processes in one line', () => {
   expect(notes(0)).toEqual([]);
-  expect(notes(1)).toEqual(['Process 2 (kworker/0) could not be checked for open files.']);
+  expect(notes(1)).toEqual([
+    'Process 2 (kworker/0) could not be checked for open files. This matters only if a node is running.',
+  ]);
   expect(notes(85)).toEqual([
-    'Processes 2 (kworker/0), 3 (kworker/1), 4 (kworker/2) and 82 more could not be checked for open files.',
+    'Processes 2 (kworker/0), 3 (kworker/1), 4 (kworker/2) and 82 more could not be checked for open files. This matters only if a node is running.',
   ]);
 });

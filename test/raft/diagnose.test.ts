@@ -83,7 +83,9 @@ describe('volumes', () => {
     follow(first.steps);
     follow(diagnose().steps);
     expect(text(firstLog('n3'))).toBe(text(firstLog('n1')));
-    expect(page()).toMatch(/^Healthy.*n3.*Only if a majority.*MALACHI_ADOPT_ORPHANED_LOG_DIR/);
+    expect(page()).toMatch(
+      /^Healthy.*but a node has no Raft state.*n3.*Only if a majority.*MALACHI_ADOPT_ORPHANED_LOG_DIR/,
+    );
   });
 
   test.runIf(process.getuid?.() === 0).each(['no_log_directory', 'wrong_owner'])(

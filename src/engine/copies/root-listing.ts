@@ -159,7 +159,7 @@ export class RootListing {
     return listing;
   }
 
-  /** In the order of their directories' paths. */
+  /** Returns the segment names, ordered by directory path. */
   segments(): Iterable<string> {
     return this.#parents.keys();
   }

@@ -48,10 +48,10 @@ export interface FrameKernel {
   run(job: KernelJob): KernelResult;
   /**
    * Finds the first plausible frame header at or after `at`: a valid magic, a length of at least 29
-   * that fits in the file, and a key that fits in the payload.
+   * bytes that fits in the file, and a key that fits in the payload.
    * @param end number of window bytes that contain file data.
    * @param remainingBytes bytes from the start of the window to the end of the file.
-   * @returns the candidate's index, or else the first index with less than a header left.
+   * @returns the candidate's index, or if none, the first index with too few bytes for a header.
    */
   findCandidate(at: number, end: number, remainingBytes: number): number;
   /**

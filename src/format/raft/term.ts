@@ -158,7 +158,7 @@ export class TermReader {
       case TAG.float:
         return 8;
       default:
-        throw new RaftFormatError('a term has an unsupported type');
+        throw new RaftFormatError('an Erlang term has an unsupported type');
     }
   }
 

@@ -30,10 +30,8 @@ export function headlineText({ verdict, loss }: Headline): string {
 }
 
 /** The headline when no copy needs attention. The cluster may still be unhealthy. */
-function clusterHeadline(
-  { summary, steps, kept, errors, notKnown, activeWithoutFiles, rangeGaps }: Diagnosis,
-  total: string,
-): Headline {
+function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
+  const { summary, steps, kept, errors, notKnown, activeWithoutFiles, rangeGaps } = diagnosis;
   const inconclusive = (verdict: string): Headline => ({ tone: 'unknown', verdict });
   if (rangeGaps)
     return {
@@ -57,6 +55,8 @@ function clusterHeadline(
     return inconclusive(
       `No corruption in ${total}; the copies agree, but replication lag is not known`,
     );
+  if (summary.isHealthy && diagnosis.withoutRaftState?.length)
+    return { tone: 'good', verdict: `Healthy: ${total}, but a node has no Raft state` };
   if (summary.isHealthy) return { tone: 'good', verdict: `Healthy: ${total}, nothing to do` };
   if (summary.segments === 0)
     return { tone: 'bad', verdict: 'No segment copies were found, so nothing was checked' };

@@ -259,7 +259,8 @@ export function stepDocument(step: Step): object {
 /** The heading of the steps, which says how long the nodes must remain stopped. */
 export function stepsTitle(steps: readonly Step[]): string {
   const start = steps.find(({ kind }) => kind === 'start');
-  if (start) return `Recovery steps (keep the nodes stopped until step ${start.number})`;
+  if (start && start.number > 1)
+    return `Recovery steps (keep the nodes stopped until step ${start.number})`;
   return steps.some(({ kind }) => kind === 'repair' || kind === 'settle' || kind === 'fill')
     ? 'Recovery steps (keep the nodes stopped)'
     : 'Recovery steps';

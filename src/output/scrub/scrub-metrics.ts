@@ -50,14 +50,14 @@ export function renderScrubMetrics(
     ),
     gauge(
       'findings',
-      'Findings that are open.',
+      'Unresolved findings.',
       byKind(({ open, counters }, kind) =>
         counters.checkedFiles === 0 ? null : open.filter((one) => one.kind === kind).length,
       ),
     ),
     counter(
       'findings_total',
-      'Findings that were new.',
+      'New findings.',
       byKind(({ counters }, kind) => timesFound(counters, kind)),
     ),
     gauge(
@@ -82,17 +82,17 @@ export function renderScrubMetrics(
     ),
     gauge(
       'unsealed_files',
-      'Files that were left out, for they are not known to be sealed.',
+      'Files skipped because they are not known to be sealed.',
       byNode(({ filesUnsealed }) => filesUnsealed),
     ),
     gauge(
       'unsealed_bytes',
-      'Bytes of the files that were left out.',
+      'Bytes in skipped files.',
       byNode(({ bytesUnsealed }) => bytesUnsealed),
     ),
     gauge(
       'doubtful_files',
-      'Files that were left out and may be sealed: no metadata says that they are written to.',
+      'Skipped files that may be sealed, because no metadata lists them as active.',
       byNode(({ filesDoubtful }) => filesDoubtful),
     ),
     gauge(
@@ -102,7 +102,7 @@ export function renderScrubMetrics(
     ),
     gauge(
       'last_success_timestamp_seconds',
-      'Time at which a run last came to its end and could read all it wanted to.',
+      'Time of the last run that completed without read errors.',
       // Ignore a future timestamp, which was recorded while the clock was ahead.
       byNode(({ counters: { lastSuccessMs } }) =>
         seconds(lastSuccessMs !== null && lastSuccessMs <= endedMs ? lastSuccessMs : null),
@@ -120,19 +120,19 @@ export function renderScrubMetrics(
     ),
     gauge(
       'rate_limit_bytes_per_second',
-      'Most bytes that are read in a second.',
+      'Read rate limit in bytes per second.',
       byNode(() => result.pass.bytesPerSecond),
     ),
     gauge(
       'pass_estimate_seconds',
-      'Time that one pass over all sealed files takes at the rate limit.',
+      'Estimated duration of a full pass at the rate limit.',
       byNode(({ listed, bytesKnown }) =>
         listed ? Math.ceil(bytesKnown / result.pass.bytesPerSecond) : null,
       ),
     ),
     gauge(
       'goal_seconds',
-      'Time in which every sealed file is to be checked.',
+      'Target interval between checks of each sealed file.',
       byNode(() => result.pass.goalSeconds),
     ),
     family(

@@ -71,7 +71,7 @@ function describeUnverified(outline: Outline, { source }: CopyRange): string | n
   const ownRuns = unverified.filter((run) => sourceOf(outline, run) === source);
   const offsets = unverifiedOnly(outline, ownRuns);
   return offsets.length > 0
-    ? `the repair removes unverified frames (${offsetRangesText(offsets)}), which do not fit their position in the file`
+    ? `the repair removes unverified frames (${offsetRangesText(offsets)}), whose offsets are inconsistent with their position in the file`
     : null;
 }
 

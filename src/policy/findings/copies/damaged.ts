@@ -14,7 +14,7 @@ export const damagedCopy: CopyFinding = {
   aliases: ['corrupt', 'corrupted', 'corruption', 'damage'],
   summary: 'a copy with corrupt or unexpected records',
   what:
-    'For diagnose and settle, the copy has rot, a gap or a tear within its expected records, or does not match the seal. ' +
+    'For diagnose and settle, expected records are corrupt, missing or incomplete, or the copy does not match the sealed size. ' +
     `Settle leaves it unchanged. For compare, ${damagedVerdict.summary}, which includes a torn tail or a bad index.`,
   next: 'Run "malachi repair" with the other replicas. If there are none, export the intact records with "malachi salvage".',
   tone: 'bad',

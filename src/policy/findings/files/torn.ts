@@ -14,8 +14,8 @@ export const torn: FileFinding = {
   summary: 'an incomplete write at the end of the file',
   what:
     'The node crashed during a write, so the last record is incomplete or ends in preallocated zeros. That record was never acknowledged. ' +
-    'Corruption of an acknowledged record can look the same if its length field grew, if it is the last record and ends in zeros, ' +
-    'or if it is so large that the node examines only part of it. Intact records may then follow (see beyond).',
+    'A corrupt acknowledged record can resemble a torn write in three cases: its length field increased, it ends the file in zeros, ' +
+    'or it is too large for the node to check fully. Intact records may follow it; see "malachi explain beyond".',
   node: 'On restart, the node discards the torn record and everything after it, unless the file is sealed.',
   next:
     'If inspect finds no later records and prints no warning, restarting is safe. "malachi recover --apply" does the same truncation ' +
