@@ -47,6 +47,7 @@ const SKIP_RATIO = 10;
 /** How far the average size of zeroed records may differ from that of the records before them. */
 const SIZE_TOLERANCE = 0.1;
 const BLOCK_SIZE_TOLERANCE = 0.25;
+const MIN_SAMPLE_RECORDS = 4;
 const SECTOR_BYTES = 512;
 const PAGE_BYTES = 4096;
 /** Bytes missing from a file can shrink the two records they touch below the minimum size. */
@@ -176,12 +177,15 @@ function isStrayBlock(
   if (witnesses.sizeBetween(from.offset, run.firstOffset) === bytes) return false;
   const isBlock = isIsland(candidate) && (ending === 'next_record' || file.format === 'batch');
   const startsBlank = gap === 'unwritten' || gap === 'blank';
-  const sizeError = (sample: Run): number =>
-    Math.abs(bytes / records / (sample.bytes / sample.records) - 1);
+  const sizeError = (sample: Run): number => Math.abs(bytes / records / meanSize(sample) - 1);
   // A block with records of another size is foreign, unless the gap could be a corrupt sector.
   const isMismatch =
     file.format !== 'batch' && records > SHRUNKEN_RECORDS && sizeError(run) > BLOCK_SIZE_TOLERANCE;
   if (isBlock && isMismatch && (gap === 'unwritten' || bytes < SECTOR_BYTES)) return true;
+  // Equally sized records predict the size of the gap, unless the earlier records vouch for them.
+  const isUnlike = !previous || Math.abs(meanSize(previous) / meanSize(run) - 1) > SIZE_TOLERANCE;
+  if (isBlock && isUnlike && sizeError(run) > SIZE_TOLERANCE && isUniform(run, context))
+    return true;
   if (!startsBlank) return false;
   // Zeroed records are unlikely to start exactly where the other copies end.
   const othersEndHere = witnesses.othersEndAt(from.offset, run.file);
@@ -192,6 +196,20 @@ function isStrayBlock(
     (bytes > MAX_ISLAND_BYTES && bytes > run.bytes) ||
     (isBlock && gap === 'unwritten')
   );
+}
+
+function meanSize({ bytes, records }: Run): number {
+  return bytes / records;
+}
+
+/** Whether a run has enough records, all of similar size, to predict the size of others. */
+function isUniform(run: Run, { file, witnesses }: FileContext): boolean {
+  if (file.format === 'batch' || run.records < MIN_SAMPLE_RECORDS) return false;
+  for (let offset = run.firstOffset; offset < endOf(run); offset++) {
+    const bytes = witnesses.sizeOf(run, offset, offset + 1n);
+    if (Math.abs(bytes / meanSize(run) - 1) > SIZE_TOLERANCE) return false;
+  }
+  return true;
 }
 
 /** Frames inside the values of a batch are never exposed as runs. */

@@ -167,6 +167,8 @@ test.each<[string, number]>([
   ['an earlier segment of the same name does not disprove records', 60157],
   ['the same, when the valid prefixes do not overlap', 60293],
   ['the same, with local copies', 60692],
+  ['rejects a foreign block after a torn write', 60259],
+  ['rejects a foreign block at the start of a file', 60118],
   ['the steps terminate when a stray copy has an unverified record', 60111],
   ['the steps terminate when a stray copy has only embedded frames', 60885],
 ])('%s', (_, seed) =>
