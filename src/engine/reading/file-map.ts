@@ -19,7 +19,7 @@ export interface FileMap {
 
 const CELLS = 48;
 
-/** Builds the map during the scan, in constant memory. */
+/** Tracks which parts of a file are valid, corrupt, recoverable or blank, in constant memory. */
 export class FileMapBuilder {
   readonly #size: number;
   readonly #validBytes: number;

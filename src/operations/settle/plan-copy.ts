@@ -170,7 +170,7 @@ function* readToSeal(
     throw tolerant.firstError;
   requireUnchanged(source);
   const { bytes, lastBatch, index, manifest } = reading.belowEnd;
-  if (!index) throw new RangeError('a file was read without its index');
+  if (!index) throw new RangeError('internal error: no index was built while reading a log file');
   return {
     ...file,
     ...(unreadable[0] !== undefined && { firstUnreadablePosition: unreadable[0] }),

@@ -211,7 +211,7 @@ export const errorCodes: ExplanationGroup = {
     code(
       'ENOCOPY',
       'the directory is not a segment copy',
-      'The quarantine entry was rejected because its target has no log file or SEALED marker.',
+      'The quarantine entry was rejected because its target has no log file or SEALED marker, or no --node matches its log directory.',
     ),
     code('EEXIST', 'the path already exists', 'Nothing was overwritten. Choose another name.'),
     code(
