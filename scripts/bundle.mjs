@@ -34,6 +34,8 @@ const TEXT = [
 const NODES = [
   'cli/options/nodes',
   'cli/warnings',
+  'engine/cluster/volumes',
+  'cli/raft/metadata-source',
   'engine/cluster/metadata',
   'engine/inventory/take-inventory',
   'engine/quarantine/quarantine-name',

@@ -112,7 +112,9 @@ test.each([
 test('prints JSON that matches the schema', () => {
   const all = malachi(['explain', '--json']);
   expect(schemaViolations(all.stdout)).toEqual([]);
-  expect(JSON.parse(all.stdout)).toMatchObject({ terms: terms.map(({ term }) => ({ term })) });
+  expect(JSON.parse(all.stdout)).toMatchObject({
+    terms: terms.map(({ term, jsonTerm = term }) => ({ term: jsonTerm })),
+  });
   const one = malachi(['explain', 'torn', '--json']);
   expect(JSON.parse(one.stdout)).toMatchObject({ terms: [{ term: 'torn' }] });
 });
