@@ -15,7 +15,7 @@
     malachi_reads_records: true
   tasks:
     - name: Inspect the host
-      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: look }
+      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: inspect-host }
     - name: Compare
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: compare }
 

@@ -5,4 +5,5 @@
   gather_facts: false
   tasks:
     - name: Install
-      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: keep-metadata }
+      ansible.builtin.import_role:
+        { name: malachi.kit.fleet, tasks_from: install-metadata-snapshots }

@@ -16,7 +16,7 @@
     malachi_reads_records: true
   tasks:
     - name: Inspect the host
-      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: look }
+      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: inspect-host }
     - name: Compare
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: compare }
     - name: Plan
@@ -24,7 +24,7 @@
     - name: Transfer intact records between hosts
       ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: exchange }
     - name: Schedule the hosts
-      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: take-turns }
+      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: schedule-hosts }
 
 - name: Resume an interrupted run
   hosts: "{{ 'malachi_begun' if 'malachi_begun' in groups else 'malachi:!malachi' }}"
@@ -32,7 +32,7 @@
   any_errors_fatal: true
   tasks:
     - name: Repair
-      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: mend-host }
+      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: repair-host }
 
 - name: Repair one host at a time
   hosts: "{{ 'malachi_due' if 'malachi_due' in groups else 'malachi:!malachi' }}"
@@ -41,7 +41,7 @@
   any_errors_fatal: true
   tasks:
     - name: Repair
-      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: mend-host }
+      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: repair-host }
 
 - name: Verify the modified hosts
   hosts: "{{ 'malachi' if ['malachi_begun', 'malachi_due'] | select('in', groups) else 'malachi:!malachi' }}"

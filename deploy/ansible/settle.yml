@@ -14,19 +14,19 @@
   gather_facts: false
   tasks:
     - name: Inspect the host
-      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: look }
+      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: inspect-host }
     - name: Plan
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: plan }
     - name: Check that the node can restart safely
       block:
         - name: Read the files
-          ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: see-restart }
+          ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: preview-restart }
           when: malachi_reads_before_restart | bool and malachi_turn in ['begun', 'due']
       rescue:
         - name: Skip the node
-          ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: leave-alone }
+          ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: skip-node }
     - name: Schedule the hosts
-      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: take-turns }
+      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: schedule-hosts }
 
 - name: Resume an interrupted run
   hosts: "{{ 'malachi_begun' if 'malachi_begun' in groups else 'malachi:!malachi' }}"
@@ -34,7 +34,7 @@
   any_errors_fatal: true
   tasks:
     - name: Settle
-      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: mend-host }
+      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: repair-host }
 
 - name: Settle one host at a time
   hosts: "{{ 'malachi_due' if 'malachi_due' in groups else 'malachi:!malachi' }}"
@@ -43,7 +43,7 @@
   any_errors_fatal: true
   tasks:
     - name: Settle
-      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: mend-host }
+      ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: repair-host }
 
 - name: Report the result
   hosts: localhost

@@ -29,7 +29,7 @@ test('replans once if the plan is stale, leaving nothing for the next run', asyn
   bed.whenStopped('n4', `truncate -s 16384 ${log}`);
   const run = await bed.play('settle');
   assert.equal(run.status, 0, run.text);
-  assert.match(run.text, /settle-anew/);
+  assert.match(run.text, /replan-and-settle/);
   assert.equal(verdict(), 'identical');
   assert.deepEqual(bed.nodeLog, [
     ['n4', 'stop'],

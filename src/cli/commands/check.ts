@@ -51,7 +51,7 @@ export const checkCommand: CommandSpec<typeof OPTIONS> = {
 async function runCheck(context: Context, options: Options, directory: string): Promise<void> {
   const { check } = await import('../../operations/check/check.js');
   const { checkDocument, renderCheck } = await import('../../output/pages/check.js');
-  const { spawnToolkit } = await import('../spawn-toolkit.js');
+  const { spawnToolkit } = await import('../spawn-malachi.js');
   const { disk, onInterrupt } = context;
   const { filter, junit, timeoutSeconds } = options;
   const result = await check(

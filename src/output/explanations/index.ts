@@ -17,7 +17,7 @@ import { repairing } from './repairing.js';
 import { keyMeanings } from './schema-keys.js';
 import { steps } from './steps.js';
 import { halts, tails } from './tails.js';
-import { errorCodes, toolkit } from './toolkit.js';
+import { errorCodes, toolkit } from './using-malachi.js';
 
 const inFiles = Object.values<Explanation>({ ...FILE_FINDINGS, ...LOG_FINDINGS });
 

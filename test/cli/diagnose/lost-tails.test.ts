@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { bin, malachi, parseResult } from '../../helpers/cli/cli.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import { encodeIndex, logName } from '../../helpers/clusters/log-files.js';
-import { activeCluster } from '../../helpers/operations/levelling.js';
+import { activeCluster } from '../../helpers/operations/active-cluster.js';
 
 const DIAGNOSE_ARGS = ['diagnose', '.', '--metadata', 'topics.json', '--json'];
 

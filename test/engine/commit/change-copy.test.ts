@@ -15,7 +15,11 @@ import {
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
 import { frameOf, makeCopy, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
-import { REPAIR_SCENARIOS, makeBroken, planNow } from '../../helpers/operations/mending.js';
+import {
+  REPAIR_SCENARIOS,
+  makeBroken,
+  planNow,
+} from '../../helpers/operations/repair-scenarios.js';
 import { SCENARIOS } from '../../helpers/operations/settling.js';
 
 /** A disk that calls `meanwhile` once the removed data is durable in the quarantine. */

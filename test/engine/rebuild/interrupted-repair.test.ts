@@ -10,7 +10,7 @@ import {
   logsOf,
   makeBroken,
   repairScenarioCopy,
-} from '../../helpers/operations/mending.js';
+} from '../../helpers/operations/repair-scenarios.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const scenario = REPAIR_SCENARIOS['a file missing, the last one torn'];

@@ -10,7 +10,7 @@ import {
   logsOf,
   makeBroken,
   repairScenarioCopy,
-} from '../../helpers/operations/mending.js';
+} from '../../helpers/operations/repair-scenarios.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 /** Simulates a node that starts after a killed run, backfills missing records and stops. */

@@ -12,7 +12,7 @@ import {
   repairScenarioCopy,
   planNow,
   type RepairScenario,
-} from '../../helpers/operations/mending.js';
+} from '../../helpers/operations/repair-scenarios.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { readTree } from '../../helpers/disk/tree.js';

@@ -10,7 +10,7 @@ import {
   logsOf,
   makeBroken,
   repairScenarioCopy,
-} from '../../helpers/operations/mending.js';
+} from '../../helpers/operations/repair-scenarios.js';
 import { expectReadable, restoreAll } from '../../helpers/operations/settling.js';
 import { DiskStateCounter } from '../../helpers/disk/state-counter.js';
 import {

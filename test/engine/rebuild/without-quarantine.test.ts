@@ -14,7 +14,7 @@ import {
   logsOf,
   makeBroken,
   repairScenarioCopy,
-} from '../../helpers/operations/mending.js';
+} from '../../helpers/operations/repair-scenarios.js';
 import { restoreAll } from '../../helpers/operations/settling.js';
 
 test.each(Object.entries(REPAIR_SCENARIOS))(

@@ -5,7 +5,7 @@ import { malachi } from '../../helpers/cli/cli.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import { logName } from '../../helpers/clusters/log-files.js';
 import { rotIn, writeSealed, type LogSpec } from '../../helpers/clusters/repair-files.js';
-import { activeCluster } from '../../helpers/operations/levelling.js';
+import { activeCluster } from '../../helpers/operations/active-cluster.js';
 
 const lacking = (...offsets: number[]): LogSpec[] => [
   {

@@ -13,7 +13,7 @@ import { describe, expect, test } from 'vitest';
 import { frames } from '../../helpers/clusters/copies.js';
 import { divergeAt, rotIn } from '../../helpers/clusters/repair-files.js';
 import { contentState } from '../../helpers/disk/tree-state.js';
-import { FIRST, activeCluster, blank, torn } from '../../helpers/operations/levelling.js';
+import { FIRST, activeCluster, blank, torn } from '../../helpers/operations/active-cluster.js';
 import { storedBytes } from '../../helpers/operations/repairing.js';
 
 /*

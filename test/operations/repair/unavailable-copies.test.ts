@@ -5,7 +5,7 @@ import { malachi } from '../../helpers/cli/cli.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import { rotIn } from '../../helpers/clusters/repair-files.js';
 import { contentState } from '../../helpers/disk/tree-state.js';
-import { activeCluster } from '../../helpers/operations/levelling.js';
+import { activeCluster } from '../../helpers/operations/active-cluster.js';
 import { storedBytes } from '../../helpers/operations/repairing.js';
 
 const whole = frames(0, 9);

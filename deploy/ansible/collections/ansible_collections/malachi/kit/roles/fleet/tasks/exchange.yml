@@ -9,7 +9,7 @@
 - name: Transfer intact records between hosts
   block:
     - name: Export ranges
-      ansible.builtin.include_tasks: give.yml
+      ansible.builtin.include_tasks: export-ranges.yml
       when: malachi_given | length > 0 and not ansible_check_mode
 
     - name: Receive ranges
@@ -22,4 +22,4 @@
       when: malachi_suspects | length > 0 and not (ansible_check_mode and malachi_needed)
   rescue:
     - name: Skip the node
-      ansible.builtin.include_tasks: leave-alone.yml
+      ansible.builtin.include_tasks: skip-node.yml

@@ -1,6 +1,6 @@
 ---
 - name: Preview the repair
-  ansible.builtin.include_tasks: mend.yml
+  ansible.builtin.include_tasks: repair.yml
   vars:
     malachi_previews: true
 

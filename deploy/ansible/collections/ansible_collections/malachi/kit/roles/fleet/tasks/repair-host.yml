@@ -25,14 +25,14 @@
       when: malachi_half_mended | length > 0
 
     - name: Repair
-      ansible.builtin.include_tasks: mend.yml
+      ansible.builtin.include_tasks: repair.yml
       when: malachi_mended.copies | default(0) > 0
 
     - name: Settle
       ansible.builtin.import_tasks: settle.yml
 
     - name: Replan once if copies changed after planning
-      ansible.builtin.include_tasks: settle-anew.yml
+      ansible.builtin.include_tasks: replan-and-settle.yml
       when: malachi_settled.stale
   # Continue with the remaining hosts. Failures are reported at the end of the run.
   rescue:

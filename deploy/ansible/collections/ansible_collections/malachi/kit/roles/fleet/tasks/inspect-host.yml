@@ -8,7 +8,7 @@
   changed_when: false
 
 - name: Fetch the metadata from the hosts
-  ansible.builtin.include_tasks: kept-metadata.yml
+  ansible.builtin.include_tasks: fetch-metadata-snapshot.yml
   when: malachi_metadata == malachi_metadata_of_hosts
 
 - name: Take the inventory
