@@ -27,7 +27,7 @@
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: schedule-hosts }
 
 - name: Resume an interrupted run
-  hosts: "{{ 'malachi_begun' if 'malachi_begun' in groups else 'malachi:!malachi' }}"
+  hosts: "{{ 'malachi_interrupted' if 'malachi_interrupted' in groups else 'malachi:!malachi' }}"
   gather_facts: false
   any_errors_fatal: true
   tasks:
@@ -44,11 +44,11 @@
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: repair-host }
 
 - name: Verify the modified hosts
-  hosts: "{{ 'malachi' if ['malachi_begun', 'malachi_due'] | select('in', groups) else 'malachi:!malachi' }}"
+  hosts: "{{ 'malachi' if ['malachi_interrupted', 'malachi_due'] | select('in', groups) else 'malachi:!malachi' }}"
   gather_facts: false
   vars:
     malachi_reads_records: true
-    malachi_changed: '{{ groups.malachi_begun | default([]) + groups.malachi_due | default([]) }}'
+    malachi_changed: '{{ groups.malachi_interrupted | default([]) + groups.malachi_due | default([]) }}'
   tasks:
     - name: Inspect the host
       ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: inventory }

@@ -21,7 +21,7 @@
       block:
         - name: Read the files
           ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: preview-restart }
-          when: malachi_reads_before_restart | bool and malachi_turn in ['begun', 'due']
+          when: malachi_reads_before_restart | bool and malachi_turn in ['interrupted', 'due']
       rescue:
         - name: Skip the node
           ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: skip-node }
@@ -29,7 +29,7 @@
       ansible.builtin.import_role: { name: malachi.kit.fleet, tasks_from: schedule-hosts }
 
 - name: Resume an interrupted run
-  hosts: "{{ 'malachi_begun' if 'malachi_begun' in groups else 'malachi:!malachi' }}"
+  hosts: "{{ 'malachi_interrupted' if 'malachi_interrupted' in groups else 'malachi:!malachi' }}"
   gather_facts: false
   any_errors_fatal: true
   tasks:

@@ -47,7 +47,7 @@ def restart_risks(comparison, repair, node):
     return risks
 
 
-def mended_on(repair, node):
+def repaired_on(repair, node):
     """Names of the segments that the repair fixes on this node."""
     return [name for name, copy in own_copies(repair, node).items() if copy["outcome"] == "mended"]
 
@@ -101,4 +101,4 @@ class FilterModule:
 
     def filters(self):
         """Returns the filters by name."""
-        return {one.__name__: one for one in (led_by, restart_risks, mended_on, in_motion, what_is_left)}
+        return {one.__name__: one for one in (led_by, restart_risks, repaired_on, in_motion, what_is_left)}

@@ -3,7 +3,7 @@
 
 DOCUMENTATION = r"""
 module: run
-short_description: Run a command of the malachi toolkit
+short_description: Run a malachi command
 description:
   - Runs C(malachi) with C(--json). Exit codes 2, 3 and 4 fail the task; exit code 1 (findings) does not.
   - In check mode, writing commands are dry runs. C(changed) reports whether a copy was or would be modified.

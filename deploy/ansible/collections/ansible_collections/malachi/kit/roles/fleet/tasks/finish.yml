@@ -5,6 +5,6 @@
     command: repair
     options:
       node: '{{ malachi_node }}={{ malachi_log_root }}'
-      segment: '{{ malachi_half_mended }}'
+      segment: '{{ malachi_half_repaired }}'
       quarantine: '{{ malachi_work_dir }}/quarantine'
     apply: true

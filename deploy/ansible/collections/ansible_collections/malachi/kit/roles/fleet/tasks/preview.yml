@@ -6,10 +6,10 @@
 
 - name: Verify that the repair is within the limit
   ansible.builtin.assert:
-    that: not malachi_mended.answer.over_limit
+    that: not malachi_repair_result.answer.over_limit
     quiet: true
     fail_msg: >-
-      {{ malachi_mended.copies }} copies need repair, which exceeds the limit. Check that the correct
+      {{ malachi_repair_result.copies }} copies need repair, which exceeds the limit. Check that the correct
       volume is mounted. To proceed, raise malachi_max_mend.
 
 - name: Verify that a restart would not lose records
@@ -17,7 +17,7 @@
   when: malachi_doubtful | length > 0
   vars:
     malachi_doubtful: >-
-      {{ malachi_mended.answer.segments | map(attribute='copies') | flatten
+      {{ malachi_repair_result.answer.segments | map(attribute='copies') | flatten
        | selectattr('outcome', 'in', ['incomplete', 'conflict', 'failed']) | map(attribute='directory') }}
 
 - name: Verify that a restart would not lose records from an active segment
@@ -30,6 +30,6 @@
 
 - name: Record which primary copies must be repaired before the node restarts
   ansible.builtin.set_fact:
-    malachi_must_mend: >-
+    malachi_must_repair: >-
       {{ malachi_compared.answer | malachi.kit.led_by(malachi_node)
-       | intersect(malachi_mendable) }}
+       | intersect(malachi_repairable) }}

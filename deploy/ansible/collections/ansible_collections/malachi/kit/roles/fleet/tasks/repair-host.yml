@@ -7,8 +7,8 @@
   vars:
     malachi_due_segments: >-
       {{ (malachi_needed | default([]) + malachi_actions) | map(attribute='segment') | list
-       | union(malachi_mendable)
-       | union(malachi_half_mended) | unique | sort }}
+       | union(malachi_repairable)
+       | union(malachi_half_repaired) | unique | sort }}
   when: ansible_check_mode
   changed_when: true
 
@@ -22,11 +22,11 @@
 
     - name: Resume interrupted repairs
       ansible.builtin.include_tasks: finish.yml
-      when: malachi_half_mended | length > 0
+      when: malachi_half_repaired | length > 0
 
     - name: Repair
       ansible.builtin.include_tasks: repair.yml
-      when: malachi_mended.copies | default(0) > 0
+      when: malachi_repair_result.copies | default(0) > 0
 
     - name: Settle
       ansible.builtin.import_tasks: settle.yml
@@ -46,12 +46,12 @@
         # While the primary is down, the followers seal the segment with all of their records.
         - name: Keep the node stopped if it is the primary for an unrepaired copy
           ansible.builtin.assert:
-            that: malachi_mended.answer.applied | default(false) and not malachi_risks
+            that: malachi_repair_result.answer.applied | default(false) and not malachi_risks
             quiet: true
             fail_msg: >-
-              the node is the primary for {{ malachi_must_mend | join(', ') }} and its copy is not repaired.
+              the node is the primary for {{ malachi_must_repair | join(', ') }} and its copy is not repaired.
               Do not start the node. Run this playbook again
-          when: malachi_must_mend | default([]) | length > 0
+          when: malachi_must_repair | default([]) | length > 0
 
         - name: Start the node and wait until it is ready
           ansible.builtin.include_tasks: start.yml

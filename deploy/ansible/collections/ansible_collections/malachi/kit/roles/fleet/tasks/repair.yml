@@ -13,6 +13,6 @@
     documents:
       compared.json: '{{ malachi_compared.answer }}'
     apply: true
-  register: malachi_mended
+  register: malachi_repair_result
   check_mode: '{{ ansible_check_mode or malachi_previews | default(false) }}'
-  changed_when: malachi_mended.copies > 0 and not malachi_previews | default(false)
+  changed_when: malachi_repair_result.copies > 0 and not malachi_previews | default(false)

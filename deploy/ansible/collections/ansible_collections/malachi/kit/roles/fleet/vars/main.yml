@@ -26,8 +26,8 @@ malachi_actions: "{{ malachi_plan.answer.actions | selectattr('replica', 'eq', m
 # A node must stay running if it shares a segment with a node that is down.
 malachi_turn: >-
   {{ 'idle' if malachi_failure is defined
-  else 'begun' if malachi_was_stopped
-  else 'idle' if not malachi_actions and not malachi_half_mended and malachi_mended.copies | default(0) == 0
+  else 'interrupted' if malachi_was_stopped
+  else 'idle' if not malachi_actions and not malachi_half_repaired and malachi_repair_result.copies | default(0) == 0
     and not (ansible_check_mode and malachi_needed | default([]))
   else 'held_back' if malachi_runs and malachi_node in malachi_plan.answer.keep_up | default([])
   else 'due' }}
@@ -41,14 +41,14 @@ malachi_suspects: >-
 malachi_donors: "{{ malachi_needed | map(attribute='segment') | unique | intersect(malachi_suspects) }}"
 
 # From this host's latest repair or dry run: the repaired segments and the remaining restart risks.
-malachi_mendable: '{{ malachi_mended.answer | default({}) | malachi.kit.mended_on(malachi_node) }}'
-malachi_risks: '{{ malachi_compared.answer | malachi.kit.restart_risks(malachi_mended.answer, malachi_node) }}'
+malachi_repairable: '{{ malachi_repair_result.answer | default({}) | malachi.kit.repaired_on(malachi_node) }}'
+malachi_risks: '{{ malachi_compared.answer | malachi.kit.restart_risks(malachi_repair_result.answer, malachi_node) }}'
 
 # Copies with an interrupted operation. The plan already covers interrupted settles. An interrupted
 # repair needs separate handling if its copy looks intact and so is not in malachi_suspects.
 malachi_half_settled: >-
   {{ malachi_inventory.unfinished | selectattr('unfinished', 'eq', 'settle') | map(attribute='segment') }}
-malachi_half_mended: >-
+malachi_half_repaired: >-
   {{ malachi_inventory.unfinished | selectattr('unfinished', 'eq', 'repair') | map(attribute='segment')
    | difference(malachi_suspects) }}
 malachi_pieces_dir: '{{ malachi_work_dir }}/run/{{ malachi_scratch | basename }}'
