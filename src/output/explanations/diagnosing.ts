@@ -6,6 +6,7 @@ export const needs: ExplanationGroup = {
   terms: [
     {
       term: 'keep',
+      label: 'back up',
       aliases: ['backup', 'back up', 'backups'],
       summary: 'back up a copy that may have the only version of some records',
       what:
@@ -18,6 +19,7 @@ export const needs: ExplanationGroup = {
     },
     {
       term: 'decide',
+      label: 'resolve conflict',
       aliases: ['resolve conflict', 'resolve'],
       summary: 'choose between divergent replicas',
       what:
@@ -33,6 +35,7 @@ export const needs: ExplanationGroup = {
     },
     {
       term: 'retake',
+      label: 'refresh metadata',
       aliases: [
         'refresh',
         'refresh metadata',
@@ -59,6 +62,7 @@ export const needs: ExplanationGroup = {
     },
     {
       term: 'finish',
+      label: 'resume',
       aliases: ['resume'],
       summary: 'resume a command that was interrupted while changing a copy',
       what:

@@ -45,6 +45,7 @@ export const repairing: ExplanationGroup = {
   terms: [
     {
       term: 'mended',
+      label: 'repaired',
       aliases: ['repaired', 'repair', 'mend'],
       summary: 'a corrupt, short or missing copy was repaired',
       what:
@@ -55,6 +56,7 @@ export const repairing: ExplanationGroup = {
     },
     {
       term: 'level',
+      label: 'in sync',
       aliases: [
         'in sync',
         'resync',

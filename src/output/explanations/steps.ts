@@ -38,6 +38,7 @@ export const steps: ExplanationGroup = {
     },
     {
       term: 'rescue',
+      label: 'replay',
       aliases: ['replay', 'malachi-kept'],
       summary: 'replay records that survive only in a backup',
       what:

@@ -7,16 +7,20 @@ import { wrap } from '../words.js';
 
 const INDENT = '  ';
 
+/** The name that tables print, followed by the spelling in JSON output if that differs. */
+function titleOf({ term, label }: Explanation): string {
+  return label === undefined ? term : `${label} (${term})`;
+}
+
 /** Renders the full explanation of a term, wrapped to the terminal width. */
-export function renderExplanation(
-  { term, summary, ...texts }: Explanation,
-  { style }: RunView,
-): string {
+export function renderExplanation(explanation: Explanation, { style }: RunView): string {
+  const { summary, ...texts } = explanation;
+  const title = titleOf(explanation);
   const { bold, dim } = style.chalk;
   const part = (head: string, text: string | undefined): string =>
     text === undefined ? '' : `\n${dim(head)}\n${paragraph(text, style, INDENT.length)}`;
   return (
-    `${bold(term)}: ${wrap(summary, proseColumns(style) - term.length - 2).join(`\n${INDENT}`)}\n\n` +
+    `${bold(title)}: ${wrap(summary, proseColumns(style) - title.length - 2).join(`\n${INDENT}`)}\n\n` +
     paragraph(texts.what, style, INDENT.length) +
     part('What a node does', texts.node) +
     part('What to do', texts.next)
@@ -27,10 +31,10 @@ export function renderExplanation(
 export function renderTerms(groups: readonly ExplanationGroup[], { style }: RunView): string {
   let text = '';
   for (const { title, terms } of groups) {
-    const width = Math.max(...terms.map(({ term }) => term.length)) + 2;
+    const width = Math.max(...terms.map((term) => titleOf(term).length)) + 2;
     text += `${style.chalk.bold(title)}\n`;
-    for (const { term, summary } of terms) {
-      text += listEntry(INDENT + term.padEnd(width), summary, style);
+    for (const term of terms) {
+      text += listEntry(INDENT + titleOf(term).padEnd(width), term.summary, style);
     }
     text += '\n';
   }

@@ -21,8 +21,8 @@ const root = fileURLToPath(new URL('../../../', import.meta.url));
 test('lists and explains terms within 80 columns', () => {
   const listed = malachi(['explain']);
   expect(listed.status).toBe(0);
-  for (const { term } of terms) {
-    expect(listed.stdout).toContain(`  ${term} `);
+  for (const { term, label } of terms) {
+    expect(listed.stdout).toContain(label ? `  ${label} (${term}) ` : `  ${term} `);
   }
   for (const { term, what, node, next } of terms.filter((_, at) => at % 9 === 0)) {
     const { status, stdout } = malachi(['explain', term]);
@@ -38,6 +38,16 @@ test('finds a term by several words, in any case, or by an alias', () => {
   for (const args of [['orphaned', 'fence'], ['ORPHANED_FENCES'], ['orphan']]) {
     expect(malachi(['explain', ...args]).stdout).toMatch(/^orphaned fence: /);
   }
+});
+
+test.each([
+  ['corrupt', 'corrupt (damaged): '],
+  ['backup', 'back up (keep): '],
+  ['keep', 'back up (keep): '],
+  ['truncate', 'truncate: '],
+  ['undo', 'undo: '],
+])('heads the entry for %s with the standard term', (word, title) => {
+  expect(malachi(['explain', word]).stdout.slice(0, title.length)).toBe(title);
 });
 
 test('exits 2 for an unknown term and suggests a close match', () => {

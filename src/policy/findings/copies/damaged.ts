@@ -14,8 +14,9 @@ export const damagedCopy: CopyFinding = {
   aliases: ['corrupt', 'corrupted', 'corruption', 'damage'],
   summary: 'a copy with corrupt or unexpected records',
   what:
-    'For diagnose and settle, expected records are corrupt, missing or incomplete, or the copy does not match the sealed size. ' +
-    `Settle leaves it unchanged. For compare, ${damagedVerdict.summary}, which includes a torn tail or a bad index.`,
+    'The copy has corrupt, missing or incomplete records, or does not match the sealed size. ' +
+    'settle does not change such a copy. compare uses "damaged" more broadly: ' +
+    `${damagedVerdict.summary}, which includes a torn tail or a bad index.`,
   next: 'Run "malachi repair" with the other replicas. If there are none, export the intact records with "malachi salvage".',
   tone: 'bad',
   meaning: 'The copy has records that are corrupt or do not match the metadata.',
