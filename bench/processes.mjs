@@ -15,12 +15,12 @@ const USAGE = `
   import { isMainThread } from 'node:worker_threads';
   if (isMainThread) process.on('exit', () => {
     const { maxRSS, userCPUTime, systemCPUTime } = process.resourceUsage();
-    const told = (file, key) => existsSync(file) ? parseInt(readFileSync(file, 'utf8').split(key)[1]) : null;
+    const procValue = (file, key) => existsSync(file) ? parseInt(readFileSync(file, 'utf8').split(key)[1]) : null;
     console.error(JSON.stringify({
       // On Linux, maxRSS is inherited from the parent, so prefer VmHWM.
-      peakMib: (told('/proc/self/status', 'VmHWM:') ?? maxRSS) / 1024,
+      peakMib: (procValue('/proc/self/status', 'VmHWM:') ?? maxRSS) / 1024,
       cpuSeconds: (userCPUTime + systemCPUTime) / 1e6,
-      readBytes: told('/proc/self/io', 'rchar:'),
+      readBytes: procValue('/proc/self/io', 'rchar:'),
     }));
   });`;
 const reporter = `--import=data:text/javascript,${encodeURIComponent(USAGE)}`;

@@ -107,9 +107,9 @@ withDirectory((directory) => {
   both('whole copies');
   paths.forEach(damage);
   const beside = both(`${DAMAGES} damages each`);
-  const mended = run(bin, 'repair', ...args, ...apply);
-  show('repair --apply, all three mended', mended, beside);
-  if (JSON.parse(mended.answer).summary.mended !== NODES.length) throw new Error(mended.answer);
+  const repaired = run(bin, 'repair', ...args, ...apply);
+  show('repair --apply, all three repaired', repaired, beside);
+  if (JSON.parse(repaired.answer).summary.mended !== NODES.length) throw new Error(repaired.answer);
   rmSync(join(directory, 'quarantine'), { recursive: true });
   both('afterwards');
 });

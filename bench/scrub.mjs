@@ -149,10 +149,14 @@ function changeBytes(root, state) {
   const { status, answer } = scrub(root, state);
   if (status !== 1) fail(`expected exit code 1, found ${status}`);
   const found = answer.findings.filter(({ last_seen_good }) => last_seen_good !== null);
-  const told = new Set(found.map(({ path, position, offset }) => `${path} ${position} ${offset}`));
-  const missed = [...expected].filter((one) => !told.has(one));
+  const reported = new Set(
+    found.map(({ path, position, offset }) => `${path} ${position} ${offset}`),
+  );
+  const missed = [...expected].filter((one) => !reported.has(one));
   if (missed.length > 0) fail(`not found: ${missed.join('\n')}`);
-  console.log(`${CHANGES} changed bytes: ${CHANGES - missed.length} found, ${told.size} findings`);
+  console.log(
+    `${CHANGES} changed bytes: ${CHANGES - missed.length} found, ${reported.size} findings`,
+  );
 }
 
 if (process.argv[2] === 'writer') {

@@ -5,9 +5,9 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const changedAt = (path) => statSync(`${root}${path}`, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-const sources = ['src', 'scripts', 'schemas'].flatMap((room) => [
-  room,
-  ...readdirSync(`${root}${room}`, { recursive: true }).map((name) => `${room}/${name}`),
+const sources = ['src', 'scripts', 'schemas'].flatMap((folder) => [
+  folder,
+  ...readdirSync(`${root}${folder}`, { recursive: true }).map((name) => `${folder}/${name}`),
 ]);
 const changes = ['package.json', 'tsconfig.json', 'tsconfig.build.json', ...sources].map(changedAt);
 // The last file that a build writes.

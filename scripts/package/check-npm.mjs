@@ -60,6 +60,6 @@ function tryWith(node, cases) {
   const bin = `${work}/node_modules/${manifest.name}/bin/malachi.js`;
   const run = (...args) => execFileSync(node, args, { cwd: work, encoding: 'utf8' });
   run('consumer.mjs');
-  const told = run(bin, 'check', `${root}fixtures/${cases}`).trimEnd().split('\n').at(-1);
-  console.log(`${run('--version').trim()}: ${told}`);
+  const summary = run(bin, 'check', `${root}fixtures/${cases}`).trimEnd().split('\n').at(-1);
+  console.log(`${run('--version').trim()}: ${summary}`);
 }

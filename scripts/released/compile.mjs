@@ -41,8 +41,8 @@ export function compile(texts, checkout = root) {
       ...program.getSemanticDiagnostics(file),
     ].map(({ start, messageText }) => {
       const { line } = file.getLineAndCharacterOfPosition(start);
-      const told = ts.flattenDiagnosticMessageText(messageText, '\n');
-      return `${line + 1}: ${file.text.split('\n')[line].trim()}\n${told}`;
+      const message = ts.flattenDiagnosticMessageText(messageText, '\n');
+      return `${line + 1}: ${file.text.split('\n')[line].trim()}\n${message}`;
     });
     program.emit(file, (path, text) => (emitted[name] = text));
   }

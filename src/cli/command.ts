@@ -19,7 +19,7 @@ export interface CommandSpec<Table extends OptionTable = OptionTable> extends Gu
   ): Promise<void>;
 }
 
-export class ToolkitCommand extends Command {
+export class MalachiCommand extends Command {
   readonly guide: Guide;
 
   constructor(name: string, spec: CommandSpec, context: Context, program: Command) {

@@ -91,9 +91,9 @@ export class Context {
    * the working directory.
    */
   async salvageDirectory(): Promise<() => string> {
-    const { rescueDirectory } = await import('../engine/output-files/output-place.js');
+    const { suggestExportDirectory } = await import('../engine/output-files/output-place.js');
     let directory: string | undefined;
-    return () => (directory ??= rescueDirectory(this.disk, process.cwd()));
+    return () => (directory ??= suggestExportDirectory(this.disk, process.cwd()));
   }
 
   /** The command's single progress line; `undefined` if disabled or if stderr is not a terminal. */

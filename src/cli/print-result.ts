@@ -33,11 +33,11 @@ export type Printable<End> = (audience: PrintTarget) => Promise<End | null>;
  *
  * @param documentOf converts the result to its JSON document.
  */
-export function completeResult<Answer extends object>(
-  result: Answer,
-  render: (result: Answer, view: RunView) => string,
-  documentOf: (result: Answer) => object = () => result,
-): Printable<Answer> {
+export function completeResult<Result extends object>(
+  result: Result,
+  render: (result: Result, view: RunView) => string,
+  documentOf: (result: Result) => object = () => result,
+): Printable<Result> {
   return async ({ sink, form }) => {
     await sink.result(
       typeof form === 'string' ? renderJson(form, documentOf(result)) : render(result, form),

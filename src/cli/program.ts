@@ -6,7 +6,7 @@ import { nearest } from '../policy/common/nearest.js';
 import { safeText } from '../output/safe-text.js';
 import { applyCluster, directoryOperand } from './cluster.js';
 import { commandGroups, commandTable, HELP_GROUP } from './command-table.js';
-import { ToolkitCommand } from './command.js';
+import { MalachiCommand } from './command.js';
 import { statOf, type Context } from './context.js';
 import { documentsOf, namePipedInputs } from './documents.js';
 import { boundHeap } from './heap.js';
@@ -67,7 +67,7 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
     program.commandsGroup(`${index === 0 ? 'Commands:\n\n' : ''}${group}:`);
     for (const [name, load] of Object.entries(loaders)) {
       if (names.includes(name))
-        program.addCommand(new ToolkitCommand(name, await load(), context, program));
+        program.addCommand(new MalachiCommand(name, await load(), context, program));
     }
     if (group === HELP_GROUP) program.addCommand(helpCommand(program));
   }

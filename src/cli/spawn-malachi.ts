@@ -24,7 +24,7 @@ const entry = isExecutable ? [] : [fileURLToPath(new URL('../../bin/malachi.js',
  * @throws InvalidInputError if `check` runs are nested too deeply.
  * @throws StorageError if the process cannot be started.
  */
-export async function spawnToolkit(
+export async function spawnMalachi(
   context: Context,
   args: readonly string[],
   directory: string,

@@ -89,7 +89,7 @@ export function readInventoryHead(
     // Near the end, reading on is cheap and gives a more precise error.
     if (source.size - at > MAX_REPARSE_BYTES) requirePlausible(name, scan, part);
   }
-  if (!scan.isWhole && source.size > 0) throw corruptInventoryError(name, 'a truncated file');
+  if (!scan.isComplete && source.size > 0) throw corruptInventoryError(name, 'a truncated file');
   if (scan.documents > 1) {
     throw new InvalidInputError(
       `${name}: expected one inventory in a file, found ${scan.documents}: save each to a separate file and repeat --inventory`,

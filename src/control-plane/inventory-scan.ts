@@ -113,7 +113,7 @@ export class InventoryScan {
   }
 
   /** Whether every string, array and object has been closed. */
-  get isWhole(): boolean {
+  get isComplete(): boolean {
     return this.#position > 0 && this.#depth === 0 && this.#stringAt < 0;
   }
 

@@ -45,8 +45,8 @@ export function requireUnused(
 ): Bystanders {
   const until = performance.now() + (timedOutRoots.has(watchedFiles.root) ? 0 : READER_WAIT_MS);
   for (;;) {
-    const { holders, unseen, visibilityLimit: blindness } = findFileHolders(disk, watchedFiles);
-    const blindSpot = blindness ?? whyUnseen(unseen.find(mayBeNode));
+    const { holders, unseen, visibilityLimit } = findFileHolders(disk, watchedFiles);
+    const blindSpot = visibilityLimit ?? whyUnseen(unseen.find(mayBeNode));
     const isAllSeen = blindSpot === null && unseen.length === 0;
     const blocker =
       blockerAmong(holders) ??
@@ -63,9 +63,11 @@ export function requireUnused(
 
 /** Whether there is evidence of a running node. `false` does not prove that the node is stopped. */
 export function isNodeRunning(disk: Disk, root: string): boolean {
-  const { holders, unseen, visibilityLimit: blindness } = findFileHolders(disk, { root });
+  const { holders, unseen, visibilityLimit } = findFileHolders(disk, { root });
   if (holders.some(({ role }) => role === 'node' || role === 'writer')) return true;
-  return (blindness !== null || unseen.length > 0) && checkRaftWals(disk, root).kind === 'held';
+  return (
+    (visibilityLimit !== null || unseen.length > 0) && checkRaftWals(disk, root).kind === 'held'
+  );
 }
 
 function whyUnseen(node: NamedProcess | undefined): string | null {

@@ -60,7 +60,7 @@ export interface FrameFormat {
     kernel?: FrameKernel,
   ) => Generator<FoundFrame | number, void>;
   /** Finds intact frames after corruption, excluding frames embedded in record values. */
-  readonly findBehind: typeof findFramesAfterCorruption;
+  readonly findAfterCorruption: typeof findFramesAfterCorruption;
   /** Whether an apparently torn tail may be a fully written frame that was corrupted later. */
   readonly mayBeRecord: (source: ByteSource, validBytes: number) => boolean;
   /** Whether the tail is a partially written frame. */
@@ -91,7 +91,7 @@ const olderRecordFrames: FrameFormat = {
   countsBySize: true,
   leastRecordBytes: MIN_FRAME_BYTES,
   find: findFrames,
-  findBehind: findFramesAfterCorruption,
+  findAfterCorruption: findFramesAfterCorruption,
   mayBeRecord,
   isUnfinished,
   view: (source) => source,
@@ -112,7 +112,7 @@ const batchFrames: FrameFormat = {
   leastRecordBytes: 1 / MAX_RECORDS_PER_BYTE,
   countsBySize: false,
   find: findBatches,
-  findBehind: (source, from) => findBatches(source, from + 1),
+  findAfterCorruption: (source, from) => findBatches(source, from + 1),
   mayBeRecord: mayBeBatch,
   isUnfinished: (source, validBytes) =>
     readTailShape(source, validBytes, currentDeclaredSize).zerosStartInsideFrame &&

@@ -45,7 +45,7 @@ export async function* runInPool<I, O>(
   threads: number,
 ): AsyncGenerator<Outcome<O>, void> {
   const steps = await kind.load();
-  const { abreast = 1 } = kind;
+  const { concurrency = 1 } = kind;
   /** Batches that were dispatched but not yet yielded, in job order. */
   const backlog: Batch<I, O>[] = [];
   let pendingJobs = 0;
@@ -57,7 +57,7 @@ export async function* runInPool<I, O>(
     wake();
   };
 
-  const limit = pLimit(abreast);
+  const limit = pLimit(concurrency);
   const advance = (bytes: number): void => {
     if (isStopped) throw new Error('the job pool was stopped');
     queue.advance(bytes);
@@ -79,16 +79,16 @@ export async function* runInPool<I, O>(
     }),
   ];
 
-  const hasCapacity = ({ batches, isWorker: isFar }: Executor<I, O>): boolean => {
+  const hasCapacity = ({ batches, isWorker }: Executor<I, O>): boolean => {
     if (batches.size === 0) return true;
     const bytes = totalBytes([...batches]);
-    if (sumOf(batches, ({ jobs }) => jobs.length) < abreast) {
+    if (sumOf(batches, ({ jobs }) => jobs.length) < concurrency) {
       const assignedBytes = sumOf(executors, (executor) => totalBytes([...executor.batches]));
       return bytes < (assignedBytes + queue.waitingBytes) / executors.length;
     }
     // Queue less work near the end, so that all threads finish at about the same time.
     const fairBytes = Math.min(BYTES_AHEAD, queue.waitingBytes / executors.length);
-    return isFar && batches.size < BATCHES_AHEAD && bytes < fairBytes;
+    return isWorker && batches.size < BATCHES_AHEAD && bytes < fairBytes;
   };
   const dispatch = (executor: Executor<I, O>): void => {
     while (!isStopped && pendingJobs < MAX_PENDING_JOBS && hasCapacity(executor)) {

@@ -28,7 +28,7 @@ function advance(bytes: number): void {
 
 async function execute({ number, kind: name, jobs }: WorkerRequest): Promise<void> {
   const kind = jobKindNamed(name);
-  limit ??= pLimit(kind.abreast ?? 1);
+  limit ??= pLimit(kind.concurrency ?? 1);
   const steps = await kind.load();
   const outcomes = await limit.map(jobs, (job) =>
     runToOutcome(job, () => steps(nodeDisk, job.input), advance),

@@ -83,7 +83,7 @@ function awaitResponse(call: ClientRequest, body: string | undefined): Promise<I
 
 async function bodyOf(
   response: IncomingMessage,
-  { url, maxBytes: mostBytes }: HttpRequest,
+  { url, maxBytes }: HttpRequest,
   onBytes: () => void,
 ): Promise<Uint8Array> {
   const chunks: Buffer[] = [];
@@ -91,8 +91,8 @@ async function bodyOf(
   for await (const chunk of response as AsyncIterable<Buffer>) {
     onBytes();
     length += chunk.length;
-    if (length > mostBytes) {
-      const message = `${url}: expected an answer of at most ${mostBytes} bytes, found more`;
+    if (length > maxBytes) {
+      const message = `${url}: expected a response of at most ${maxBytes} bytes, found more`;
       throw new StorageError('EFBIG', url, message);
     }
     chunks.push(chunk);

@@ -30,8 +30,8 @@ function chosen() {
     return [...range(EVENTS).map((event) => [{ event }]), ...inside];
   }
   // At this point the copy is already intact. Only the inventory shows the interrupted repair.
-  const halfMended = { command: 'repair', change: 13 };
-  return [[halfMended, { event: 1 + Math.floor(Math.random() * EVENTS) }]];
+  const halfRepaired = { command: 'repair', change: 13 };
+  return [[halfRepaired, { event: 1 + Math.floor(Math.random() * EVENTS) }]];
 }
 
 async function kill({ event, command, change }) {

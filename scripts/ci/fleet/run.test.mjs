@@ -17,7 +17,7 @@ function run(script, parameters = {}) {
   return JSON.parse(stdout);
 }
 
-const told = (answer) => `echo '${JSON.stringify(answer)}'`;
+const printJson = (answer) => `echo '${JSON.stringify(answer)}'`;
 
 test('findings do not fail the task', () => {
   const { failed, findings, exit_code: code } = run('echo {}; exit 1');
@@ -30,7 +30,7 @@ test('exit codes 2, 3 and 4 fail the task with the error message', () => {
     assert.deepEqual([failed, msg], [true, 'why']);
   }
   const files = [{ path: 'a.log', outcome: 'refused', reason: 'in use' }];
-  assert.equal(run(`${told({ files })}; exit 4`).msg, 'a.log: in use');
+  assert.equal(run(`${printJson({ files })}; exit 4`).msg, 'a.log: in use');
 });
 
 test('a command that is killed fails the task', () => {
@@ -40,13 +40,13 @@ test('a command that is killed fails the task', () => {
 
 test('reports a stale plan only if nothing else failed', () => {
   const summary = { stale: 1, refused: 0, failed: 0 };
-  assert.equal(run(`${told({ summary })}; exit 4`).stale, true);
-  assert.equal(run(`${told({ summary: { ...summary, refused: 1 } })}; exit 4`).failed, true);
+  assert.equal(run(`${printJson({ summary })}; exit 4`).stale, true);
+  assert.equal(run(`${printJson({ summary: { ...summary, refused: 1 } })}; exit 4`).failed, true);
 });
 
 test('check mode reports pending changes without applying them', () => {
   const results = [{ outcome: 'trimmed', changed_files: 1 }];
-  const script = `case "$*" in *--apply*) exit 3 ;; esac; ${told({ results })}; exit 1`;
+  const script = `case "$*" in *--apply*) exit 3 ;; esac; ${printJson({ results })}; exit 1`;
   assert.equal(run(script).failed, true);
   assert.equal(run(script, { _ansible_check_mode: true }).changed, true);
 });

@@ -51,11 +51,11 @@ export const checkCommand: CommandSpec<typeof OPTIONS> = {
 async function runCheck(context: Context, options: Options, directory: string): Promise<void> {
   const { check } = await import('../../operations/check/check.js');
   const { checkDocument, renderCheck } = await import('../../output/pages/check.js');
-  const { spawnToolkit } = await import('../spawn-malachi.js');
+  const { spawnMalachi } = await import('../spawn-malachi.js');
   const { disk, onInterrupt } = context;
   const { filter, junit, timeoutSeconds } = options;
   const result = await check(
-    { disk, onInterrupt, run: (args, place) => spawnToolkit(context, args, place, timeoutSeconds) },
+    { disk, onInterrupt, run: (args, place) => spawnMalachi(context, args, place, timeoutSeconds) },
     directory,
     {
       jobs: availableParallelism(),

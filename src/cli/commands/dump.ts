@@ -105,7 +105,7 @@ async function writeRecords(
   writer: ResultWriter,
   output: Context['output'],
 ): Promise<DumpEnd | null> {
-  const { yieldToEventLoop: breathe } = await import('../../engine/runtime/event-loop.js');
+  const { yieldToEventLoop } = await import('../../engine/runtime/event-loop.js');
   try {
     for (;;) {
       const step = steps.next();
@@ -116,7 +116,7 @@ async function writeRecords(
         }
       }
       if (output.readerGone) return null;
-      await breathe();
+      await yieldToEventLoop();
     }
   } finally {
     // Always close the file and clear the progress line.

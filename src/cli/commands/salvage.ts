@@ -60,7 +60,7 @@ export const salvageCommand: CommandSpec<typeof OPTIONS> = {
       'prints that name.',
   ],
   examples: [
-    '$ malachi salvage damaged.log --out rescue/events-r0-s3.log',
+    '$ malachi salvage damaged.log --out salvaged/events-r0-s3.log',
     '$ malachi salvage damaged.log --out records.ndjson --format ndjson',
     '$ malachi salvage damaged.log --out - --format ndjson | jq .offset',
     '$ malachi salvage data/events-r0-s3 --from-offset 120 --to-offset 135 --out range.log',

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { ToolkitCommand } from '../command.js';
+import { MalachiCommand } from '../command.js';
 import type { Guide, GuideNote } from '../guide.js';
 import { argument, literal, prose, syntax, tagged } from './mdoc.js';
 
@@ -60,7 +60,7 @@ function commandPage(head: Head, command: Command): string {
     notes = [],
     examples,
     exitCodes,
-  } = command instanceof ToolkitCommand ? command.guide : PLAIN_GUIDE;
+  } = command instanceof MalachiCommand ? command.guide : PLAIN_GUIDE;
   const parts = command.registeredArguments.map((part) => {
     const name = `${part.name()}${part.variadic ? '...' : ''}`;
     return { text: part.required ? `<${name}>` : `[${name}]`, description: part.description };

@@ -38,8 +38,8 @@ export interface ReadSources extends Pick<AssessmentRequest, 'unread'> {
 
 /** The directories of the copies that can be read. */
 export function readablePaths({ copies }: RepairTask): string[] {
-  return copies.flatMap(({ directory, exists, readError: obstacle }) =>
-    exists && !obstacle ? directory : [],
+  return copies.flatMap(({ directory, exists, readError }) =>
+    exists && !readError ? directory : [],
   );
 }
 
@@ -110,13 +110,13 @@ function addCopy(
   copy: TaskCopy,
   reading: ReadCopy | undefined,
 ): CopyMarkers & Pick<SourceCopy, 'source' | 'problem'> {
-  const { directory, readError: obstacle } = copy;
+  const { directory, readError } = copy;
   const owner = sourceFor(copy);
   // A log file with an invalid name is not read, so it could contain any record.
   const isListed = reading?.listing?.problems.every(isOrphanedSidecar) === true;
-  if (reading ? reading.failures.length > 0 || !isListed : obstacle) builder.unread.push(owner);
+  if (reading ? reading.failures.length > 0 || !isListed : readError) builder.unread.push(owner);
   const nothing = { source: null, ...NO_MARKERS };
-  if (!reading) return { ...nothing, problem: obstacle };
+  if (!reading) return { ...nothing, problem: readError };
   const { listing, files, failures } = reading;
   const problems: Problem[] = [];
   orProblem(directory, problems, () => requireRepairable(disk, copy, listing));
@@ -143,11 +143,11 @@ function requireRepairable(
   listing: CopyFiles | null,
 ): void {
   if (skipped !== null) return;
-  const notes = requireChangeable(disk, logRoot, directory, listing);
+  const intentMarkers = requireChangeable(disk, logRoot, directory, listing);
   // An interrupted repair has already been handled.
   requireNotInterrupted(
     directory,
-    notes.filter((name) => name !== REPAIRING_MARKER),
+    intentMarkers.filter((name) => name !== REPAIRING_MARKER),
   );
 }
 

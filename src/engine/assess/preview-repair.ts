@@ -34,7 +34,7 @@ export function* previewRepairSteps(
   input: RepairPreviewInput,
   segmentRead: CopiesRead,
   files: OpenFiles,
-): Interruptible<{ readonly mending: RepairPreview; readonly problems: readonly Problem[] }> {
+): Interruptible<{ readonly repairPreview: RepairPreview; readonly problems: readonly Problem[] }> {
   const copies = input.copies.map((copy) => {
     const logRoot = orProblem(copy.logRoot, [], () => disk.realPath(copy.logRoot)) ?? copy.logRoot;
     const place = join(logRoot, relative(copy.logRoot, copy.directory));
@@ -65,12 +65,12 @@ export function* previewRepairSteps(
     return { node, directory: place, from, skipped, refusal: problem ? problem.message : null };
   });
   // Unlike the outline, the plan has the timestamps of the records around each loss.
-  const mending = {
+  const repairPreview = {
     ...repairPreviewOf(outline, judgement, givenCopies),
     lost: plan.missing,
     options,
   };
-  return { mending, problems: plan.problems };
+  return { repairPreview, problems: plan.problems };
 }
 
 function* alternativeOptions(

@@ -4,7 +4,7 @@ import type { CopiesToInventory, InventoriedCopy } from './inventory-copies.js';
 /** Builds the inventory entries for the copies of one segment. */
 export const inventoryJob: JobKind<CopiesToInventory, readonly InventoriedCopy[]> = {
   name: 'inventory',
-  abreast: 8,
+  concurrency: 8,
   load: async () => {
     const { inventoryCopiesSteps } = await import('./inventory-copies.js');
     return inventoryCopiesSteps;

@@ -88,7 +88,7 @@ function isCopy(disk: Disk, path: string): boolean {
  * @param from an absolute path.
  * @returns a path relative to `from`.
  */
-export function rescueDirectory(disk: Disk, from: string): string {
+export function suggestExportDirectory(disk: Disk, from: string): string {
   const name = 'rescued';
   try {
     const start = disk.realPath(from);

@@ -146,7 +146,7 @@ function isSettled(
   validBytes: number,
 ): boolean {
   if (settled?.endOffset !== nextOffset) return false;
-  const isWholeLog = baseOffset === settled.endOffset - settled.records;
+  const isOnlyFile = baseOffset === settled.endOffset - settled.records;
   const bytes = BigInt(validBytes);
-  return isWholeLog ? bytes === settled.byteSize : bytes < settled.byteSize;
+  return isOnlyFile ? bytes === settled.byteSize : bytes < settled.byteSize;
 }

@@ -20,7 +20,7 @@ export interface JobKind<Input, Output> {
    * Concurrent jobs per thread in a multi-threaded run (default: 1). Computing eight MD5 digests
    * together takes little longer than computing one.
    */
-  readonly abreast?: number;
+  readonly concurrency?: number;
   /** Loads the implementation on first use. */
   load(): Promise<JobSteps<Input, Output>>;
 }

@@ -82,13 +82,13 @@ export class Md5Lanes {
    * Hands back a sequence's pending bytes. They are valid until the next `append` to any sequence.
    */
   takePending(sequence: Sequence): Buffer {
-    const { lane, pendingBytes: waiting, rest } = sequence;
-    if (lane === null) return rest.subarray(0, waiting);
+    const { lane, pendingBytes, rest } = sequence;
+    if (lane === null) return rest.subarray(0, pendingBytes);
     this.#free.push(lane);
     this.#sequences.delete(sequence);
     sequence.lane = null;
     sequence.pendingBytes = 0;
-    return this.#bytes.subarray(lane, lane + waiting);
+    return this.#bytes.subarray(lane, lane + pendingBytes);
   }
 
   /**
@@ -152,8 +152,8 @@ export class Md5Lanes {
   }
 }
 
-function blocksIn({ pendingBytes: waiting }: Sequence): number {
-  return Math.floor(waiting / BLOCK_BYTES);
+function blocksIn({ pendingBytes }: Sequence): number {
+  return Math.floor(pendingBytes / BLOCK_BYTES);
 }
 
 /** Address of the state word at byte `at`. Each vector contains that word for four sequences. */

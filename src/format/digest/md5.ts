@@ -27,8 +27,8 @@ export class Md5 {
     this.#flush();
     const copy = new Md5();
     copy.#native = this.#native?.copy() ?? null;
-    const { state, started: begun, pendingBytes: waiting, rest } = this.#sequence;
-    copy.#sequence = { ...newSequence(state, rest), started: begun, pendingBytes: waiting };
+    const { state, started, pendingBytes, rest } = this.#sequence;
+    copy.#sequence = { ...newSequence(state, rest), started, pendingBytes };
     copy.#length = this.#length;
     return copy;
   }
@@ -38,8 +38,8 @@ export class Md5 {
     this.#flush();
     if (!this.#sequence.started) this.#switchToNative();
     if (this.#native) return this.#native.digest('hex');
-    const { pendingBytes: waiting, state } = this.#sequence;
-    const end = Buffer.alloc((waiting < 56 ? BLOCK_BYTES : 2 * BLOCK_BYTES) - waiting);
+    const { pendingBytes, state } = this.#sequence;
+    const end = Buffer.alloc((pendingBytes < 56 ? BLOCK_BYTES : 2 * BLOCK_BYTES) - pendingBytes);
     end.writeUInt8(0x80);
     end.writeBigUInt64LE(BigInt(this.#length) * 8n, end.length - 8);
     this.#append(end);

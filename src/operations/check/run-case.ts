@@ -55,9 +55,14 @@ export async function runCase(
   }
 }
 
-function copyInto(disk: Disk, from: string, directory: string, { directory: home }: FoundCase) {
+function copyInto(
+  disk: Disk,
+  from: string,
+  directory: string,
+  { directory: caseDirectory }: FoundCase,
+) {
   const to = join(directory, basename(from));
-  const place = `${join(home, CASE_FILE)}: /copy`;
+  const place = `${join(caseDirectory, CASE_FILE)}: /copy`;
   if (!pathExists(disk, from))
     throw new InvalidInputError(`${place}: no such path ${from}`, 'ENOENT');
   if (pathExists(disk, to)) {

@@ -31,7 +31,7 @@ export interface ChosenSegment {
 export function* chooseSegments(
   nodes: ComparedNodes,
   snapshot: Snapshot | null,
-  { segments, judging, drawn = false }: ListOptions,
+  { segments, previewOptions, drawn = false }: ListOptions,
   skip: (segment: UncomparedSegment) => void,
 ): Generator<ChosenSegment> {
   const selection = segments && new Set(segments);
@@ -41,7 +41,7 @@ export function* chooseSegments(
     const replicas = nodes.expected(segment, entry, snapshot);
     const others = nodes.holders(segment).filter((node) => !replicas.includes(node));
     const stray = others.map(({ node }) => node);
-    const copies = (judging ? [...replicas, ...others] : replicas).map((holder) => {
+    const copies = (previewOptions ? [...replicas, ...others] : replicas).map((holder) => {
       const { node, root } = holder;
       return {
         node,
@@ -57,7 +57,7 @@ export function* chooseSegments(
     const aim = segmentTargetOf(
       entry,
       replicas.map(({ node }) => node),
-      judging ? judging.without : [],
+      previewOptions ? previewOptions.without : [],
     );
     const input: CopiesToCompare = {
       segment,
@@ -66,10 +66,10 @@ export function* chooseSegments(
       drawn,
       rule: nodes.rule && ruleFor(nodes.rule, segment, entry?.state !== 'sealed'),
       // A plain comparison does not plan to resync active segments: the nodes may be running.
-      aim: judging ? aim : { ...aim, activeFrom: null },
-      ...(judging && {
-        judging: {
-          kept: judging.kept.get(segment) ?? [],
+      aim: previewOptions ? aim : { ...aim, activeFrom: null },
+      ...(previewOptions && {
+        previewOptions: {
+          kept: previewOptions.kept.get(segment) ?? [],
           isUnlisted: isUnlisted(segment, snapshot),
         },
       }),
@@ -88,6 +88,6 @@ function locate(
   if (place) return { kind: 'inventory', entry: place };
   if (complete && !copies.has(segment))
     return { kind: 'missing', path: nodes.placeFor(node, segment) };
-  const obstacle = problems.find(({ path }) => basename(path) === segment) ?? problems[0] ?? null;
-  return { kind: 'unreadable', obstacle };
+  const readError = problems.find(({ path }) => basename(path) === segment) ?? problems[0] ?? null;
+  return { kind: 'unreadable', readError };
 }

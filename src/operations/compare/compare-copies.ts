@@ -47,7 +47,7 @@ export interface CopiesToCompare extends Pick<CopiesToRead, 'early' | 'live' | '
    * Requests a repair preview. Copies on several hosts are always assessed, to determine which
    * ranges to export.
    */
-  readonly judging?: Pick<RepairPreviewInput, 'kept'> & { readonly isUnlisted: boolean };
+  readonly previewOptions?: Pick<RepairPreviewInput, 'kept'> & { readonly isUnlisted: boolean };
 }
 
 export interface CopiesCompared {
@@ -56,7 +56,7 @@ export interface CopiesCompared {
   /** Offset ranges in which the readable copies differ. */
   readonly differs: readonly DifferingRun[];
   /** Absent if no preview was requested or the copies are clearly healthy. */
-  readonly mending?: RepairPreview;
+  readonly repairPreview?: RepairPreview;
   /** Errors encountered during the assessment. */
   readonly problems?: readonly Problem[];
 }
@@ -75,7 +75,7 @@ export function* compareCopiesSteps(
   request: CopiesToCompare,
   texts: EntryTexts,
 ): Interruptible<CopiesCompared> {
-  const { segment, aim, rule, judging } = request;
+  const { segment, aim, rule, previewOptions } = request;
   const places = request.copies.map(({ place }) =>
     place.kind === 'inventory' ? place.entry : null,
   );
@@ -83,7 +83,7 @@ export function* compareCopiesSteps(
   const segmentRead = yield* readCopiesSteps(disk, {
     ...request,
     paths: directoriesOf(request.copies),
-    tolerant: judging !== undefined,
+    tolerant: previewOptions !== undefined,
     endOffset: aim.seal && aim.seal.endOffset,
   });
   let next = 0;
@@ -100,12 +100,13 @@ export function* compareCopiesSteps(
       reading,
       files,
       entry,
-      skipped: whySkipped(judging?.isUnlisted === true, isStray),
+      skipped: whySkipped(previewOptions?.isUnlisted === true, isStray),
     };
   });
   const readings = copies.map(({ reading }) => reading);
   const isSame = areEqual(readings);
-  if (isSame && (!judging || areClearlyHealthy(copies, aim))) return { readings, differs: [] };
+  if (isSame && (!previewOptions || areClearlyHealthy(copies, aim)))
+    return { readings, differs: [] };
   // Without metadata, it is unknown which nodes should have a copy.
   const isListed = aim.seal !== null || aim.activeFrom !== null;
   const participants = copies.filter(({ place }) => isListed || place.kind !== 'missing');
@@ -119,8 +120,8 @@ export function* compareCopiesSteps(
         const { ranges, doubtful } = twin ?? (yield* digestRuns(runsOf(files), bytesOf, rule));
         return { ranges, doubtful, ...flawsOf(files, openFiles) };
       };
-      const piecesAim = { ...aim, crossChecks: judging !== undefined };
-      return { readings, ...(yield* compareByDigests(disk, participants, piecesAim, digest)) };
+      const digestAim = { ...aim, crossChecks: previewOptions !== undefined };
+      return { readings, ...(yield* compareByDigests(disk, participants, digestAim, digest)) };
     }
     const replicas = copies.flatMap(({ node, isStray, files, reading }) =>
       files && reading.scanned && !isStray ? { node, reading, runs: runsOf(files) } : [],
@@ -128,11 +129,11 @@ export function* compareCopiesSteps(
     const differs = areEqual(replicas.map(({ reading }) => reading))
       ? []
       : yield* differByRecords(replicas, bytesOf);
-    if (!judging) return { readings, differs };
+    if (!previewOptions) return { readings, differs };
     const previewRequest = {
       ...aim,
       segment,
-      kept: judging.kept,
+      kept: previewOptions.kept,
       copies: participants.flatMap((copy) => localCopy(copy, segment)),
     };
     return {
@@ -151,7 +152,7 @@ function* compareByDigests(
   copies: readonly LoadedCopy[],
   aim: ExportTarget,
   digest: (files: ReadCopy) => Interruptible<Digests>,
-): Interruptible<Pick<CopiesCompared, 'differs' | 'mending'>> {
+): Interruptible<Pick<CopiesCompared, 'differs' | 'repairPreview'>> {
   const remoteCopies: RemoteCopy[] = [];
   for (const copy of copies) {
     const { root, entry, files, reading } = copy;
@@ -168,7 +169,7 @@ function* compareByDigests(
   );
   return {
     differs: differByRanges(replicas),
-    mending: previewRepairFromDigests(remoteCopies, aim),
+    repairPreview: previewRepairFromDigests(remoteCopies, aim),
   };
 }
 
@@ -178,14 +179,14 @@ function localCopy(
 ): RepairPreviewInput['copies'] {
   if (root === null) return [];
   const exists = place.kind === 'directory';
-  const obstacle = place.kind === 'unreadable' ? place.obstacle : null;
+  const readError = place.kind === 'unreadable' ? place.readError : null;
   return [
     {
       node,
       logRoot: root,
       directory: ('path' in place ? place.path : null) ?? join(root, segment),
       exists,
-      readError: obstacle,
+      readError,
       skipped,
     },
   ];

@@ -83,7 +83,7 @@ export interface ExaminedSegment {
   /** By node, including stray copies. */
   readonly readings: ReadonlyMap<string, CopyReading>;
   readonly copies: readonly CopyToCompare[];
-  readonly mending: RepairPreview;
+  readonly repairPreview: RepairPreview;
   /** Errors encountered during the assessment. */
   readonly problems: readonly Problem[];
 }
@@ -121,14 +121,14 @@ export async function* examineStream(
     const result: CopiesCompared = outcome.ok
       ? outcome.value
       : { readings: copies.map(({ place }) => unreadAt(place, [outcome.problem])), differs: [] };
-    const { differs, mending = EMPTY_REPAIR_PREVIEW, problems = [] } = result;
+    const { differs, repairPreview = EMPTY_REPAIR_PREVIEW, problems = [] } = result;
     const readings = new Map(copies.map(({ node }, at) => [node, itemAt(result.readings, at)]));
     for (const reading of result.readings) errors.push(...reading.problems);
-    for (const piece of mending.pieces) {
+    for (const piece of repairPreview.pieces) {
       const { root = null } = copies.find(({ node }) => node === piece.for) ?? {};
       pieces.push({ segment: name, ...piece, logRoot: root });
     }
-    notKnown.push(...notKnownOf(name, mending));
+    notKnown.push(...notKnownOf(name, repairPreview));
     if (entry === null && result.readings.every(isMissingOrEmpty)) continue;
     const segment = comparedSegment({
       segment: name,
@@ -143,7 +143,7 @@ export async function* examineStream(
     if (shortfall) unreached.push(shortfall);
     if (entry && !isSound(segment)) unsoundEntries.push(entry);
     tally.add(segment);
-    yield { segment, readings, copies, mending, problems };
+    yield { segment, readings, copies, repairPreview, problems };
   }
   // A log directory without Malachi files may be an unmounted volume.
   const isMounted =

@@ -122,7 +122,7 @@ export interface ListOptions {
   /** Receives the inventory headers. */
   readonly onInventories?: ((heads: readonly InventoryHead[]) => void) | undefined;
   /** Requests a repair preview for each segment. Stray copies are then read as well. */
-  readonly judging?: {
+  readonly previewOptions?: {
     readonly without: readonly string[];
     /** Backup directories by segment. */
     readonly kept: ReadonlyMap<string, readonly string[]>;

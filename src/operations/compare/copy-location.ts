@@ -17,7 +17,7 @@ export type CopyLocation =
   | { readonly kind: 'inventory'; readonly entry: EntryLocation }
   /** `path` is the expected location, if known. */
   | { readonly kind: 'missing'; readonly path: string | null }
-  | { readonly kind: 'unreadable'; readonly obstacle: Problem | null };
+  | { readonly kind: 'unreadable'; readonly readError: Problem | null };
 
 export function directoriesOf(copies: readonly CopyToCompare[]): string[] {
   return copies.flatMap(({ place }) => (place.kind === 'directory' ? place.path : []));

@@ -216,7 +216,7 @@ export async function diagnose(
   const reported = segments.map((one) =>
     deferIfMetadataStale(
       { ...one, lost: withoutPurged(one.lost, one.segment, snapshot) },
-      findings.doubts.get(one.segment),
+      findings.staleness.get(one.segment),
     ),
   );
   const total = comparison.summary.segments;

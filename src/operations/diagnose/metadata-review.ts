@@ -14,7 +14,7 @@ import type { LocatedSegment } from './recheck.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 
 interface MetadataFindings {
-  readonly doubts: Map<string, StalenessReason>;
+  readonly staleness: Map<string, StalenessReason>;
   readonly unlisted: Map<string, Unlisted>;
   /** Expired or purged segments that a node has not deleted yet. */
   readonly leftovers: Set<string>;
@@ -47,7 +47,7 @@ export class MetadataReview {
     { unhealthy, repairPreviews }: Survey,
   ): MetadataFindings {
     const findings: MetadataFindings = {
-      doubts: new Map(),
+      staleness: new Map(),
       unlisted: new Map(),
       leftovers: new Set(),
     };
@@ -74,7 +74,7 @@ export class MetadataReview {
         .map(({ files }) => sumOf(files, ({ size }) => size));
       const doubt = check.stalenessOf(segment, sizes) ?? (hasUnowned ? 'unowned' : null);
       const unlisted = check.whyUnlisted(segment);
-      if (doubt !== null) findings.doubts.set(segment, doubt);
+      if (doubt !== null) findings.staleness.set(segment, doubt);
       if (unlisted !== null) findings.unlisted.set(segment, unlisted);
       if (check.isLeftover(segment)) findings.leftovers.add(segment);
     }

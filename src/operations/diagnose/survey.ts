@@ -106,13 +106,13 @@ export async function survey(
       heads.push(...inventoryHeads);
       request.onInventories?.(inventoryHeads);
     },
-    judging: { without, kept },
+    previewOptions: { without, kept },
     drawn: request.drawn === true,
   };
   const comparison = await readAnswer(
     examineStream(disk, roots, snapshot, options, runner),
     (examination) => {
-      const { segment, readings, mending } = examination;
+      const { segment, readings, repairPreview } = examination;
       const { segment: name, copies } = segment;
       const facts: ComparedFacts = {
         ...withoutReplicas(segment, without),
@@ -124,7 +124,7 @@ export async function survey(
         primary: snapshot?.byName.get(name)?.primary ?? null,
         unowned: snapshot?.unowned?.get(name) ?? null,
       };
-      const healthy = isHealthy(facts, mending);
+      const healthy = isHealthy(facts, repairPreview);
       request.onCompared?.(examination, healthy);
       if (!snapshot && !segments) rangeGaps.add(segment);
       presence.add(facts, healthy);
@@ -132,11 +132,12 @@ export async function survey(
       if (listed) placement.add(listed, facts, examination);
       if (!healthy && listed?.state !== 'sealed' && ![...copies.keys()].every(isRunning))
         seenRunning.push(...writingNodes(disk, examination, startedAt));
-      const lags = !healthy && [...copies.keys()].every(isRunning) && onlyLags(facts, mending);
+      const lags =
+        !healthy && [...copies.keys()].every(isRunning) && onlyLags(facts, repairPreview);
       if (!healthy) {
         if (lags) lagging.push({ ...facts, locations: examination.copies });
         else unhealthy.push(facts);
-        previews.set(name, mending);
+        previews.set(name, repairPreview);
         problems.push(...examination.problems);
       }
       if (kept.has(name) && (healthy || lags || passes(facts.verdict)))

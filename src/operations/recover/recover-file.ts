@@ -44,7 +44,7 @@ export type RecoverPlanOptions = RecoveryOptions & Pick<InspectFileOptions, 'rul
 
 export type RecoverOptions = RecoverPlanOptions & ChangeOptions & WriteOptions;
 
-export type BegunRecovery = Pick<InterruptedChange, 'entry' | 'outcome'>;
+export type InterruptedRecovery = Pick<InterruptedChange, 'entry' | 'outcome'>;
 
 /** The planned or applied recovery of a log's last file. Sizes are in bytes. */
 export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherRules'> {
@@ -68,7 +68,7 @@ export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherR
   /** Why the recovery was refused. */
   readonly reason: string | null;
   /** An interrupted earlier recovery, and how it is resolved. */
-  readonly begun: BegunRecovery | null;
+  readonly begun: InterruptedRecovery | null;
 }
 
 export interface RecoveryPlan {

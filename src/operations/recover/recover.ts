@@ -93,11 +93,11 @@ export async function* recoverStream(
       const report = result ?? (errors.at(-1)?.exitCode === 4 ? refusedReport(value.report) : null);
       if (result) clearLeftovers(disk, value.change, request, errors);
       if (!report) continue;
-      const { outcome: became, beyond, begun } = report;
+      const { outcome: finalOutcome, beyond, begun } = report;
       summary.files++;
-      summary[became]++;
-      if (became === 'discarded' && beyond) summary.discardedRecords += beyond.newFrames;
-      if (became === 'discarded' || became === 'extended' || begun) summary.due++;
+      summary[finalOutcome]++;
+      if (finalOutcome === 'discarded' && beyond) summary.discardedRecords += beyond.newFrames;
+      if (finalOutcome === 'discarded' || finalOutcome === 'extended' || begun) summary.due++;
       yield report;
     }
   } finally {

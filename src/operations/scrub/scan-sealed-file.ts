@@ -88,7 +88,7 @@ function* findDamages(
       position = end;
     }
   };
-  const frames = format.findBehind(source, validBytes, state.nextOffset, kernel);
+  const frames = format.findAfterCorruption(source, validBytes, state.nextOffset, kernel);
   const beyond = yield* sumFrames(frames, state.nextOffset, (frame) => {
     reportUpTo(frame.position);
     position = frame.position + frame.bytes;

@@ -17,7 +17,7 @@ import { repairing } from './repairing.js';
 import { keyMeanings } from './schema-keys.js';
 import { steps } from './steps.js';
 import { halts, tails } from './tails.js';
-import { errorCodes, toolkit } from './using-malachi.js';
+import { errorCodes, usingMalachi } from './using-malachi.js';
 
 const inFiles = Object.values<Explanation>({ ...FILE_FINDINGS, ...LOG_FINDINGS });
 
@@ -41,7 +41,7 @@ export const explanations: readonly ExplanationGroup[] = [
   comparing,
   repairing,
   metadataTerms,
-  toolkit,
+  usingMalachi,
   errorCodes,
 ];
 

@@ -1,6 +1,6 @@
 import { code, type ExplanationGroup } from './explanation.js';
 
-export const toolkit: ExplanationGroup = {
+export const usingMalachi: ExplanationGroup = {
   title: 'Using malachi',
   terms: [
     {

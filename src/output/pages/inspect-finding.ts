@@ -38,7 +38,10 @@ export function renderFinding(
   const findings = findingsIn(file);
   const heading = findings[0] ? displayName(findings[0]) : file.classification;
   const canSalvage = hasRecordsAfterCorruption(file);
-  const sentences = [...findings.flatMap((kind) => kind.tell(file)), ...describeOtherRules(file)];
+  const sentences = [
+    ...findings.flatMap((kind) => kind.describe(file)),
+    ...describeOtherRules(file),
+  ];
   if (file.settled)
     sentences.push(
       'Settled: the SETTLED marker confirms that the preceding records match the seal. No action is needed.',

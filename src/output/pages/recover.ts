@@ -1,5 +1,8 @@
 import type { RecoveryEnd } from '../../operations/recover/recover.js';
-import type { RecoveredFileReport, BegunRecovery } from '../../operations/recover/recover-file.js';
+import type {
+  RecoveredFileReport,
+  InterruptedRecovery,
+} from '../../operations/recover/recover-file.js';
 import { describeOtherRules } from '../../policy/findings/files/corruption.js';
 import { mayBeRecordText } from '../../policy/findings/files/torn.js';
 import { restoreCommandLine } from '../command-line.js';
@@ -107,7 +110,7 @@ function paragraphOf(
 }
 
 /** Describes how an interrupted recovery is handled. */
-function interruptedText({ outcome, entry }: BegunRecovery, isApplied: boolean): string {
+function interruptedText({ outcome, entry }: InterruptedRecovery, isApplied: boolean): string {
   const verb = isApplied ? 'was' : 'would be';
   return outcome === 'finished'
     ? `An interrupted recovery ${verb} completed, reusing its backup.`

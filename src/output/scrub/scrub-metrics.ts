@@ -138,7 +138,7 @@ export function renderScrubMetrics(
     family(
       'malachi_build_info',
       'gauge',
-      'Version of the toolkit.',
+      'Version of the malachi command-line tool.',
       nodes.map(({ labels }) => [{ ...labels, version }, 1]),
     ),
   ];

@@ -30,7 +30,7 @@ export interface DivergentRange extends OffsetRange {
 export function compareDigests(
   copies: readonly DigestedCopy[],
   seal: Seal | null,
-): { readonly disputes: DivergentRange[]; readonly doubts: NotKnown[] } {
+): { readonly disputes: DivergentRange[]; readonly openQuestions: NotKnown[] } {
   const disputes: DivergentRange[] = [];
   const uncertainties = copies
     .flatMap((copy) => incomparableRangesOf(copy, copies))
@@ -87,7 +87,10 @@ export function compareDigests(
     disputes: pairs.flatMap((pair) =>
       mergeRanges(pair).map((part) => ({ ...itemAt(pair, 0), ...part })),
     ),
-    doubts: [...notKnown('same_records', uncertainties), ...notKnown('true_record', singles)],
+    openQuestions: [
+      ...notKnown('same_records', uncertainties),
+      ...notKnown('true_record', singles),
+    ],
   };
 }
 

@@ -27,7 +27,7 @@ export interface DigestEvidence extends Evidence<DigestedVersion> {
 /** Implements `Evidence` from inventory digests, for copies on different hosts. */
 export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | null): DigestEvidence {
   const outline = outlineOf(copies);
-  const { disputes, doubts } = compareDigests(copies, seal);
+  const { disputes, openQuestions } = compareDigests(copies, seal);
   const flaws = copies.map((copy) => {
     const { filled = [] } = copy.holding;
     return { doubtful: possiblyEmbeddedIn(copy), ambiguous: ambiguousIn(copy), filled };
@@ -42,13 +42,14 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
   // The bytes of another copy, or the sealed size, may still verify these frames.
   const { unverified = [] } = outline;
   const notKnown = [
-    ...doubts,
+    ...openQuestions,
     ...unverifiedOnly(outline, unverified).map((range): NotKnown => ({
       what: 'true_record',
       ...range,
     })),
   ];
-  const isCertain = doubts.length === 0 && flaws.every(({ doubtful }) => doubtful.length === 0);
+  const isCertain =
+    openQuestions.length === 0 && flaws.every(({ doubtful }) => doubtful.length === 0);
   const size = seal
     ? sizeAtSeal(
         copies.flatMap(({ ranges }) => ranges),

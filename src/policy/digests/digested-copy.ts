@@ -100,7 +100,11 @@ function fitsInFiles(files: readonly ScannedLogFile[], { last }: OffsetRange): b
   return files.some((file) => file.format === 'batch' || spareBytesAfter(file, last + 1n) >= 0);
 }
 
-/** The spare bytes of a file that reaches an offset, allowing for half of its bytes to be lost. */
+/**
+ * Returns the file's size minus the least space that its records up to `offset` would need. A
+ * negative result means that the file cannot reach the offset. The size counts double, because up
+ * to half of the file may have been lost.
+ */
 function spareBytesAfter({ baseOffset, sizeBytes }: ScannedLogFile, offset: bigint): number {
   return 2 * sizeBytes - Number(offset - baseOffset) * MIN_FRAME_BYTES;
 }

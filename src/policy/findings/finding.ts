@@ -40,7 +40,7 @@ export interface FileFinding extends SealedFinding {
   readonly counted?: string;
   holds(file: FileFacts): boolean;
   /** Describes the problem in this file. */
-  tell(file: FileFacts): string[];
+  describe(file: FileFacts): string[];
   /** The command that fixes the problem; `null` if none is needed. */
   remedy(file: FileFacts): 'repair' | 'reindex' | null;
 }

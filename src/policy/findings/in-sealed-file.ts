@@ -24,7 +24,7 @@ export function findingsInSealed(facts: SealedFacts): ScrubFinding[] {
 function flawsOf(finding: SealedFinding | FileFinding, facts: SealedFacts): Flaw[] {
   if (finding.flaws) return finding.flaws(facts);
   if (!('remedy' in finding) || !finding.holds(facts.file)) return [];
-  return [{ position: null, offset: null, detail: finding.tell(facts.file).join(' ') }];
+  return [{ position: null, offset: null, detail: finding.describe(facts.file).join(' ') }];
 }
 
 export function invalidatesBaseline({ kind }: ScrubFinding): boolean {

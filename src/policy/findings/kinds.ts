@@ -25,7 +25,7 @@ import { unreadableFile } from './logs/unreadable.js';
 import { unstableFile } from './logs/unstable.js';
 import { recordsAtRisk } from './segments/at-risk.js';
 import { conflictingRecords } from './segments/conflict.js';
-import { damageCutOff } from './segments/truncated-corruption.js';
+import { truncatedCorruption } from './segments/truncated-corruption.js';
 import { lostRecords } from './segments/lost.js';
 import { openQuestions } from './segments/not-known.js';
 import { reusedName } from './segments/reused-name.js';
@@ -82,7 +82,7 @@ export const SEGMENT_FINDINGS = {
   unowned: unownedRecords,
   lost: lostRecords,
   unsure: unsureRecords,
-  damageCutOff,
+  truncatedCorruption,
   conflict: conflictingRecords,
   notKnown: openQuestions,
 };

@@ -6,30 +6,31 @@ type Command = readonly string[];
 const CONDITION = 'Only if refreshed metadata gives the same result';
 
 /** Turns the commands that change a segment with doubtful metadata into a choice for the operator. */
-export function guardStep(step: Step, doubts: ReadonlyMap<string, StalenessReason>): Step {
-  const doubted = step.segments.filter((segment) => doubts.has(segment));
-  if (doubted.length === 0) return step;
+export function guardStep(step: Step, staleness: ReadonlyMap<string, StalenessReason>): Step {
+  const staleSegments = step.segments.filter((segment) => staleness.has(segment));
+  if (staleSegments.length === 0) return step;
   const targetsOf = (command: Command): readonly string[] => {
     if (command[0] !== 'malachi' || (command[1] !== 'repair' && command[1] !== 'settle')) return [];
     const named = command.filter((_, at) => command[at - 1] === '--segment');
     return named.length > 0 ? named : step.segments;
   };
-  const doubtedIn = (command: Command) => targetsOf(command).filter((name) => doubts.has(name));
+  const staleTargetsOf = (command: Command) =>
+    targetsOf(command).filter((name) => staleness.has(name));
   const trusting = (command: Command): Command => [
     ...command,
-    ...doubtedIn(command).flatMap((name) => [TRUST_FLAG, name]),
+    ...staleTargetsOf(command).flatMap((name) => [TRUST_FLAG, name]),
   ];
 
   const commands: Command[] = [];
   const guarded: Command[] = [];
   for (const command of step.commands) {
-    if (!command.includes('--apply') || doubtedIn(command).length === 0) {
+    if (!command.includes('--apply') || staleTargetsOf(command).length === 0) {
       commands.push(trusting(command));
       continue;
     }
-    const others = targetsOf(command).filter((name) => !doubts.has(name));
+    const others = targetsOf(command).filter((name) => !staleness.has(name));
     if (others.length > 0) commands.push(restrictTo(others, command));
-    guarded.push(trusting(restrictTo(doubtedIn(command), command)));
+    guarded.push(trusting(restrictTo(staleTargetsOf(command), command)));
   }
   const choices = (step.choices ?? []).map((choice) => ({
     ...choice,

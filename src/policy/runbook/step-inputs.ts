@@ -62,7 +62,7 @@ export interface StepInputs extends BackupLocation {
   readonly isPartial: boolean;
   readonly unlisted: ReadonlyMap<string, Unlisted>;
   /** By segment. */
-  readonly doubts: ReadonlyMap<string, StalenessReason>;
+  readonly staleness: ReadonlyMap<string, StalenessReason>;
   /** The interrupted restores. */
   readonly restoring: ReadonlyMap<CopyDiagnosis, InterruptedRestore>;
   /** Directories of the copies that already have an up-to-date backup. */

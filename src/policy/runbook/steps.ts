@@ -36,7 +36,7 @@ import { addVolumeFixes } from './volume-steps.js';
  * another diagnosis. Returns no steps for a healthy cluster.
  */
 export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
-  return listSteps(diagnoses, plan).map((step) => guardStep(step, plan.doubts));
+  return listSteps(diagnoses, plan).map((step) => guardStep(step, plan.staleness));
 }
 
 function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
@@ -44,7 +44,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
   const newerSegments = diagnoses.filter(({ segment }) => plan.unlisted.get(segment) === 'newer');
   // These segments wait for better metadata. All others can be repaired now.
   const isDeferred = ({ segment }: SegmentDiagnosis): boolean => {
-    const [unlisted, doubt] = [plan.unlisted.get(segment), plan.doubts.get(segment)];
+    const [unlisted, doubt] = [plan.unlisted.get(segment), plan.staleness.get(segment)];
     return (
       unlisted === 'newer' ||
       unlisted === 'topic' ||
@@ -204,7 +204,9 @@ function addInputSteps(
   const unquestioned = segments.filter(({ copies }) =>
     copies.every(({ need }) => need !== 'retake'),
   );
-  for (const [doubt, group] of groupBy(unquestioned, ({ segment }) => plan.doubts.get(segment))) {
+  for (const [doubt, group] of groupBy(unquestioned, ({ segment }) =>
+    plan.staleness.get(segment),
+  )) {
     if (doubt) steps.addFor('retake', replicasOf(group), { commands, doubt });
   }
   addAbsentNodeSteps(steps, segments, plan);
@@ -214,12 +216,12 @@ function addInputSteps(
 
 /** Offers to restore or replay records that a restart truncated and a backup still contains. */
 function addReplaySteps(steps: StepList, plan: StepInputs): void {
-  for (const [segment, keptCopies] of groupBy(
+  for (const [segment, segmentBackups] of groupBy(
     plan.kept.filter(({ isCut }) => isCut),
     (one) => one.segment,
   )) {
-    const directories = keptCopies.map(({ directory }) => directory);
-    const donor = keptCopies.find(({ followsEnd }) => followsEnd)?.directory;
+    const directories = segmentBackups.map(({ directory }) => directory);
+    const donor = segmentBackups.find(({ followsEnd }) => followsEnd)?.directory;
     const options = [
       ...optionsOn(null, plan),
       ...optionsOf('--segment', [segment]),
@@ -237,7 +239,7 @@ function addReplaySteps(steps: StepList, plan: StepInputs): void {
       host: null,
       commands: directories.map((directory) => ['mv', directory, `${directory}.done`]),
     };
-    const commands = keptCopies.map(({ directory, offsets }) =>
+    const commands = segmentBackups.map(({ directory, offsets }) =>
       exportRecordsCommand(directory, offsets),
     );
     steps.add('rescue', {

@@ -46,17 +46,17 @@ export function sealChanges(
     if (!isRight) changes.push({ kind: 'write', name, bytes });
   };
 
-  const isCut = decision.outcome !== 'confirmed' && decision.outcome !== 'damaged';
+  const truncates = decision.outcome !== 'confirmed' && decision.outcome !== 'damaged';
   for (const { file, sizeBytes } of decision.keep) {
     // A batch re-encoded with fewer records can have the same size.
     if (
       sizeBytes === file.sizeBytes &&
-      !(isCut && decision.fence && file.recordsBelowEnd < file.records)
+      !(truncates && decision.fence && file.recordsBelowEnd < file.records)
     )
       continue;
     changes.push({ kind: 'cut', name: file.name, keepBytes: sizeBytes, sizeBytes });
   }
-  for (const name of isCut && decision.fence ? namesPastEnd(decision, presentFiles) : []) {
+  for (const name of truncates && decision.fence ? namesPastEnd(decision, presentFiles) : []) {
     changes.push({ kind: 'remove', name });
   }
   if (!decision.fence) return changes;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { commandTable } from '../../../src/cli/command-table.js';
-import { ToolkitCommand } from '../../../src/cli/command.js';
+import { MalachiCommand } from '../../../src/cli/command.js';
 import { manualPages } from '../../../src/cli/man/pages.js';
 import { manualProgram } from '../../../src/cli/man/program.js';
 
@@ -29,7 +29,7 @@ test('generates a page for the program and for every command', () => {
   }
 });
 
-const commands = program.commands.filter((command) => command instanceof ToolkitCommand);
+const commands = program.commands.filter((command) => command instanceof MalachiCommand);
 
 describe.each(commands.map((command) => [command.name(), command] as const))(
   'malachi-%s.1',

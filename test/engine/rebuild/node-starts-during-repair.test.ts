@@ -34,7 +34,7 @@ describe.each(Object.entries(REPAIR_SCENARIOS))('%s', (_, scenario) => {
   test.each([1, 100])(
     'finishes on a rerun after any crash and a backfill of up to %i records',
     (more) => {
-      let begunBefore = 0;
+      let startedBefore = 0;
       forEachCrash<MadeCopy>({
         prepare: () => makeBroken(tempDirectory(), scenario),
         root: ({ root }) => root,
@@ -43,13 +43,13 @@ describe.each(Object.entries(REPAIR_SCENARIOS))('%s', (_, scenario) => {
         check: (copy, where) => {
           runNode(copy, scenario.end, more);
           const { begun } = repairScenarioCopy(nodeDisk, copy, scenario);
-          if (begun) begunBefore++;
+          if (begun) startedBefore++;
           const logs = Buffer.concat([...logsOf(copy).values()]);
           expect(logs.equals(frames(0, scenario.end)), where).toBe(true);
           expect(repairScenarioCopy(nodeDisk, copy, scenario).entry).toBe(null);
         },
       });
-      expect(begunBefore).toBeGreaterThan(0);
+      expect(startedBefore).toBeGreaterThan(0);
     },
   );
 });

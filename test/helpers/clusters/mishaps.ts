@@ -75,7 +75,7 @@ const rot = (base: number, at: number): Mishap =>
     return bytes;
   });
 const sealLast = put(logName(ROLL, '.sealed'));
-const cutShort = (base: number): Mishap => edit(base, (bytes) => bytes.subarray(0, -5));
+const truncated = (base: number): Mishap => edit(base, (bytes) => bytes.subarray(0, -5));
 
 function linkAway(path: string, place: string): void {
   if (!existsSync(path) || existsSync(place)) return;
@@ -89,16 +89,16 @@ export const MISHAPS = {
   'more records': append(ROLL, frames(END, END + 2)),
   'a file of more records': both(sealLast, put(logName(END), frames(END, END + 2))),
   'a torn write': append(ROLL, tornAt(END)),
-  'a last file cut short': cutShort(ROLL),
-  'a sealed last file cut short': both(sealLast, cutShort(ROLL)),
-  'a first file cut short': cutShort(START),
+  'a last file truncated': truncated(ROLL),
+  'a sealed last file truncated': both(sealLast, truncated(ROLL)),
+  'a first file truncated': truncated(START),
   'rot in the first record': rot(START, 20),
   'rot in the last file': rot(ROLL, 130),
   'rot in the last record': rot(ROLL, -4),
   'rot in the last two records': both(rot(ROLL, -4), rot(ROLL, -70)),
   'a foreign record at the end': append(ROLL, frameOf(900)),
-  'blank room in the first file': append(START, Buffer.alloc(300)),
-  'blank room in the last file': append(ROLL, Buffer.alloc(300)),
+  'a blank tail in the first file': append(START, Buffer.alloc(300)),
+  'a blank tail in the last file': append(ROLL, Buffer.alloc(300)),
   'a doubled last frame': append(ROLL, frameOf(END - 1)),
   'files that overlap': append(START, frames(ROLL, ROLL + 2)),
   'a skipped record': put(

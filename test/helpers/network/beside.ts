@@ -31,7 +31,7 @@ export function start(args: readonly string[], { cwd, input = '' }: BesideOption
 }
 
 /** A prompt to wait for and the input to type in response. */
-export type Reply = readonly [told: string, typed: string];
+export type Reply = readonly [prompt: string, typed: string];
 
 /** Runs a script with `malachi` available, answers its prompts and returns its output. */
 export async function runScriptAsync(

@@ -107,15 +107,15 @@ function randomStory(seed: number): FaultScenario {
 }
 
 const STORIES: FaultScenario[] = [
-  ['active', ['a sealed last file cut short', 'n1'], ['a file named one too high', ALL]],
+  ['active', ['a sealed last file truncated', 'n1'], ['a file named one too high', ALL]],
   ['sealed', ['another history', 'n3'], ['rot in the last file', 'n1 n2']],
-  ['active', ['a sealed last file cut short', 'n1 n2'], ['a file named far too high', ALL]],
+  ['active', ['a sealed last file truncated', 'n1 n2'], ['a file named far too high', ALL]],
   ['sealed', ['another history', 'n3'], ['a torn write', 'n1']],
   [
     'sealed',
     ['a doubled last frame', ALL],
     ['a linked file', 'n3'],
-    ['blank room in the last file', 'n1 n2'],
+    ['a blank tail in the last file', 'n1 n2'],
   ],
   ...NAMES.flatMap((name) =>
     STATES.flatMap((state) => ['n1', ALL].map((nodes): FaultScenario => [state, [name, nodes]])),
@@ -129,7 +129,7 @@ test.each(STORIES.map((story) => [story.join('; '), story] as const))(
 );
 
 test.each<[MishapName, string]>([
-  ['a sealed last file cut short', 'from offset 111 on'],
+  ['a sealed last file truncated', 'from offset 111 on'],
   ['records in front', 'offsets 98 to 99: intact, but outside this segment'],
   ['a foreign record at the end', 'unverified frames (offset 900)'],
   ['rot in the last two records', 'from offset 110 on'],

@@ -118,7 +118,7 @@ const SEGMENT_SCENARIOS: Record<
     beside: 'lost',
     words: 't-r0-s0: offset 5 may be lost',
   },
-  damageCutOff: {
+  truncatedCorruption: {
     ...holding(NODES, 1, corruptRecords(10, 20, 9)),
     words: 'truncates 56 bytes of corrupt data',
   },

@@ -19,7 +19,7 @@ export const badIndex: FileFinding & CopyFinding = {
   describeCopy: (records) => `${records}, with a corrupt index`,
   counted: 'with a bad index',
   holds: (file) => file.index.status === 'bad' && !provesLoss(file),
-  tell: ({ index }) => [`The sidecar index ${faultOf(index)}. ${ONLY_SLOWER}`],
+  describe: ({ index }) => [`The sidecar index ${faultOf(index)}. ${ONLY_SLOWER}`],
   remedy: () => 'reindex',
   flaws: ({ file, end }) => {
     const { status, detail, position } = file.index;

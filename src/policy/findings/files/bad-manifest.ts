@@ -12,7 +12,7 @@ export const badManifest: FileFinding = {
   next: 'Rebuild the manifest with "malachi reindex PATH --apply".',
   counted: 'with a bad manifest',
   holds: (file) => file.manifest.status === 'bad' && !provesLoss(file),
-  tell: () => [
+  describe: () => [
     'The manifest does not match the records. A node trusts the manifest without reading them.',
   ],
   remedy: () => 'reindex',

@@ -15,7 +15,7 @@ export const lostEnd: FileFinding = {
   next: 'Run "malachi repair" with the other replicas and the metadata. It restores the records, or corrects the sidecars to match the seal.',
   counted: 'with a lost end',
   holds: (file) => file.lostEnd !== undefined,
-  tell: ({ lostEnd: offsets }) =>
+  describe: ({ lostEnd: offsets }) =>
     offsets
       ? [
           `Records are missing at the end of the file: ${offsetsText(offsets)}, and possibly more. Keep the index and manifest as evidence.`,

@@ -12,7 +12,7 @@ export const outOfSequence: FileFinding = {
   next: 'Run "malachi compare", then repair the copy from a good replica.',
   counted: 'out of sequence',
   holds: ({ offsets }) => offsets.outOfSequence > 0,
-  tell: ({ offsets: { outOfSequence: records, firstOutOfSequencePosition: position } }) =>
+  describe: ({ offsets: { outOfSequence: records, firstOutOfSequencePosition: position } }) =>
     position === null
       ? []
       : [

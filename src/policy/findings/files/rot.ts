@@ -11,7 +11,7 @@ export const rot: FileFinding = {
     'Run "malachi repair --node NAME=LOG_DIR --node NAME=LOG_DIR --metadata FILE". This works even if every replica ' +
     'is corrupt at a different position. If there is no other copy, export the intact records with "malachi salvage" (see salvage).',
   holds: ({ classification }) => classification === 'rot',
-  tell: (file) => [...describeCorruption(file), describePreservedTail(file)],
+  describe: (file) => [...describeCorruption(file), describePreservedTail(file)],
   remedy: ({ settled }) => (settled ? null : 'repair'),
   spoilsFrames: true,
   // In a torn file, the first corrupt range is reported as the tear.

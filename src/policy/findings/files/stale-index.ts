@@ -13,7 +13,7 @@ export const staleIndex: FileFinding = {
   next: 'Rebuild the index with "malachi reindex PATH --apply".',
   counted: 'with a stale index',
   holds: ({ index }) => index.status === 'stale',
-  tell: ({ index: { detail, entries } }) => {
+  describe: ({ index: { detail, entries } }) => {
     const lack =
       detail === 'first' && entries !== null
         ? `with ${count(entries, 'entry', 'entries')} it lacks the first record`

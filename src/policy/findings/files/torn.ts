@@ -23,7 +23,7 @@ export const torn: FileFinding = {
     'NAME=LOG_DIR --node NAME=LOG_DIR --metadata FILE", with --heal-bits if no replica has the record. ' +
     'If there is no other copy, export the intact records with "malachi salvage" (see salvage).',
   holds: ({ classification }) => classification === 'torn',
-  tell: (file) => [...describeCorruption(file), ...describeRestart(file)],
+  describe: (file) => [...describeCorruption(file), ...describeRestart(file)],
   remedy: (file) =>
     hasRecordsAfterCorruption(file) || (file.sealed && !file.settled) ? 'repair' : null,
   spoilsFrames: true,

@@ -10,7 +10,7 @@ export const unreadableFrame: FileFinding = {
   next: 'Run "malachi repair" to restore the records from another replica. If no replica has them, see placeholder.',
   counted: 'with unreadable frames',
   holds: (file) => file.unreadableBatches.length > 0,
-  tell: (file) =>
+  describe: (file) =>
     file.unreadableBatches.slice(0, 1).map(({ position, firstOffset: first, records }) => {
       const offsets = offsetsText({ first, last: first + BigInt(records - 1) });
       return `${count(file.unreadableBatches.length, 'frame')} with a valid checksum cannot be decoded, the first at byte ${number(position)}: ${offsets}. The node reports no error, but consumers cannot read past this position.`;

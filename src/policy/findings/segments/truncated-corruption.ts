@@ -1,6 +1,6 @@
 import type { CopyNeed, SegmentFinding } from '../segment-facts.js';
 
-export const damageCutOff: SegmentFinding = {
+export const truncatedCorruption: SegmentFinding = {
   term: 'cut off',
   summary: 'a corrupt tail that may have contained records',
   what:
