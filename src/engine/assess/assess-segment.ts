@@ -32,7 +32,7 @@ export function* readAndAssessSteps(
   if (task.copies.every(({ skipped }) => skipped !== null)) return EMPTY_SEGMENT_PLAN;
   const segmentRead = yield* readCopiesSteps(disk, {
     paths: readablePaths(task),
-    cachedListing: task.copies.map(({ cachedListing }) => cachedListing),
+    cachedListings: task.copies.map(({ cachedListing }) => cachedListing),
     endOffset: null,
     tolerant: true,
     undigested: true,

@@ -63,7 +63,7 @@ export interface InventoryLine extends InventoriedCopy {
   readonly shard: bigint | null;
 }
 
-export interface CopiesToInventory extends Pick<CopiesToRead, 'paths' | 'early'> {
+export interface CopiesToInventory extends Pick<CopiesToRead, 'paths' | 'cachedListings'> {
   readonly rule: RangeRule;
 }
 
@@ -73,12 +73,12 @@ export interface CopiesToInventory extends Pick<CopiesToRead, 'paths' | 'early'>
  */
 export function* inventoryCopiesSteps(
   disk: Disk,
-  { paths, early, rule }: CopiesToInventory,
+  { paths, cachedListings, rule }: CopiesToInventory,
 ): Interruptible<InventoriedCopy[]> {
   const stream = new RangeStream(rule);
   const segmentRead = yield* readCopiesSteps(disk, {
     paths,
-    early,
+    cachedListings,
     endOffset: null,
     live: true,
     tolerant: true,

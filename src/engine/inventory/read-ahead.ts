@@ -81,8 +81,8 @@ export class ReadAhead {
       const paths = [path];
       queue.push(paths);
       if (this.#cached.has(path)) continue;
-      const early = [prefetchListing(this.#disk, path)];
-      const bytes = totalBytes(early);
+      const cachedListings = [prefetchListing(this.#disk, path)];
+      const bytes = totalBytes(cachedListings);
       for (const copies of later) {
         const other = copies.get(segment);
         if (!other || bytes < MIN_CACHED_COPY_BYTES || this.#cachedBytes >= MAX_CACHED_COPY_BYTES)
@@ -93,7 +93,7 @@ export class ReadAhead {
       yield {
         path,
         bytes: bytes * paths.length,
-        input: { paths, early, rule: ruleFor(rule, segment, newest.has(segment)) },
+        input: { paths, cachedListings, rule: ruleFor(rule, segment, newest.has(segment)) },
       };
     }
   }

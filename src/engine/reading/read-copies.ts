@@ -36,7 +36,7 @@ export interface CopiesToRead extends LockstepOptions {
   /** The segment directories. */
   readonly paths: readonly string[];
   /** Any listings that were cached when the job was queued. */
-  readonly early?: readonly (CachedListing | null)[] | undefined;
+  readonly cachedListings?: readonly (CachedListing | null)[] | undefined;
   /** Leave out the digests, which only a comparison needs. */
   readonly undigested?: boolean;
   /** Receives the first copy's valid frames. `begin` is called again if a file is reread. */
@@ -66,9 +66,9 @@ export interface CopiesRead {
  */
 export function* readCopiesSteps(
   disk: Disk,
-  { paths, early = [], undigested = false, onFrames, ...options }: CopiesToRead,
+  { paths, cachedListings = [], undigested = false, onFrames, ...options }: CopiesToRead,
 ): Interruptible<CopiesRead> {
-  const copies = listCopies(disk, paths, early);
+  const copies = listCopies(disk, paths, cachedListings);
   const files = new Map<number, ReadFile['file']>();
   let doneBytes = 0;
   for (let at = 0; ; at++) {
@@ -107,17 +107,17 @@ export function* readCopiesSteps(
 function listCopies(
   disk: Disk,
   paths: readonly string[],
-  early: readonly (CachedListing | null)[],
+  cachedListings: readonly (CachedListing | null)[],
 ): ReadCopy[] {
   const byIdentity = new Map<string, string>();
   return paths.map((path) => {
     const failures: Problem[] = [];
     const listing = orProblem(path, failures, () => {
       const { identity, mtimeNs } = disk.stat(path);
-      const earlyListing = early.find(
+      const cachedListing = cachedListings.find(
         (then) => then?.identity === identity && then.mtimeNs === mtimeNs,
       );
-      const files = listCopyFiles(disk, path, earlyListing?.entries);
+      const files = listCopyFiles(disk, path, cachedListing?.entries);
       const other = byIdentity.get(identity) ?? path;
       byIdentity.set(identity, other);
       if (other === path) return files;

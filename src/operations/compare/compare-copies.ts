@@ -37,7 +37,7 @@ import { sumUpCopy } from '../../engine/reading/sum-up-copy.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { directoriesOf, unreadAt, type CopyToCompare } from './copy-location.js';
 
-export interface CopiesToCompare extends Pick<CopiesToRead, 'early' | 'live' | 'drawn'> {
+export interface CopiesToCompare extends Pick<CopiesToRead, 'cachedListings' | 'live' | 'drawn'> {
   readonly segment: string;
   readonly copies: readonly CopyToCompare[];
   readonly aim: SegmentTarget;

@@ -169,7 +169,7 @@ function jobFor(disk: Disk, { input }: ChosenSegment): Job<CopiesToCompare> {
   return {
     path: paths[0] ?? input.segment,
     bytes: totalBytes(cachedListings),
-    input: { early: cachedListings, ...input },
+    input: { cachedListings, ...input },
   };
 }
 

@@ -65,9 +65,11 @@ test('reads a file that is created while the job for its copy is queued', () => 
   const path = join(tempDirectory(), 'events-r0-s0');
   writeLog(path, 0, framesOf(0, 2));
   utimesSync(path, 1, 1);
-  const early = [prefetchListing(nodeDisk, path)];
+  const cachedListings = [prefetchListing(nodeDisk, path)];
   writeLog(path, 2, framesOf(2, 4));
-  const { copies } = runToEnd(readCopiesSteps(nodeDisk, { paths: [path], early, endOffset: null }));
+  const { copies } = runToEnd(
+    readCopiesSteps(nodeDisk, { paths: [path], cachedListings, endOffset: null }),
+  );
   expect(copies[0]?.files).toHaveLength(2);
 });
 
