@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
+import { itemAt } from '../../../src/basics/lists.js';
 import { logName } from '../../helpers/clusters/log-files.js';
 import { NODES } from '../../helpers/clusters/snapshots.js';
-import { concat, record, records } from '../../helpers/ledger/frames.js';
+import { concat, overwrite, record, records } from '../../helpers/ledger/frames.js';
 import { isQuarantined } from '../../helpers/ledger/ledger.js';
 import { sealed, setUp } from '../../helpers/ledger/one-segment.js';
 
@@ -35,6 +36,34 @@ test('quarantines a displaced single record, and accepts it from a donor', async
   expect(isQuarantined(cluster.directory, records(3, 1))).toBe(true);
   await cluster.repair('--donor', cluster.put('exported.log', records(3, 1)));
   expect(cluster.layouts()).toEqual(['oo_o_oo']);
+});
+
+test('quarantines records whose next gap has lost bytes, and accepts them from a donor', async () => {
+  // Record 6 is corrupt, and its length leaves 20 bytes for record 7. A foreign block ends likewise.
+  const shrunken = concat(records(6, 1).subarray(0, 60), JUNK.subarray(40));
+  const cluster = setUp([concat(records(0, 2), JUNK, records(3, 3), shrunken, records(8, 2))]);
+  expect(await cluster.repair(...SEGMENT, '--fill-lost')).toMatchObject({
+    segments: [{ unverified: [{ first: 3, last: 5 }] }],
+  });
+  expect(isQuarantined(cluster.directory, records(3, 3))).toBe(true);
+  await cluster.repair('--donor', cluster.put('exported.log', records(3, 3)));
+  expect(cluster.layouts()).toEqual(['oo_ooo__oo']);
+});
+
+test('reports a conflict for a foreign block that starts a file with the right offset', async () => {
+  const good = records(0, 100);
+  const copies = [good, overwrite(good, 0, records(0, 50, 'foreign').subarray(0, 4096)), good];
+  const cluster = setUp(copies);
+  expect(await cluster.repair()).toMatchObject({ exitCode: 1, summary: { conflict: 3 } });
+  cluster.expectLogs(...copies);
+  await cluster.repair(...SEGMENT, '--prefer', itemAt(NODES, 0));
+  cluster.expectLogs(good, good, good);
+});
+
+test('accepts a donor file whose path names no segment', async () => {
+  const cluster = setUp([concat(records(0, 2), JUNK, records(3, 2))], [sealed(5)]);
+  await cluster.repair('--donor', cluster.put('exported.log', records(2, 1, 'foreign')));
+  expect(cluster.layouts()).toEqual(['oo?oo']);
 });
 
 test('recreates an expired segment that one of two replicas still has', async () => {
