@@ -16,7 +16,7 @@ import type { ByteSource } from '../../format/scan/byte-source.js';
 import { endOf, type FileOutline } from '../model/outline.js';
 import type { Run } from '../runs/catalogue.js';
 import { examineGap, type Boundary, type GapEvidence } from '../runs/gap-evidence.js';
-import { boundaryAfter, endingOf, startOf, type Ending } from '../runs/run-edges.js';
+import { boundaryAfter, claimedStart, endingOf, startOf, type Ending } from '../runs/run-edges.js';
 import { MAX_VALUE_BYTES, type Comparison, type Witnesses } from './witnesses.js';
 
 export interface FileContext {
@@ -89,10 +89,13 @@ export function placeRuns(runs: readonly Run[], context: FileContext): readonly 
 
 /** The file's name gives its first offset, unless its first frame continues the previous file. */
 function fileStart(first: Run, context: FileContext): Boundary | null {
-  const { baseOffset } = context.file;
+  const { baseOffset, format } = context.file;
   if (gapBytes(0, first, context) === 0 && first.firstOffset === context.expectedStart)
     return startOf(first);
-  return baseOffset === null ? null : { position: 0, offset: baseOffset };
+  if (baseOffset !== null) return { position: 0, offset: baseOffset };
+  // Without a name, the first header gives the offset, provided that it leads to the run.
+  const claimed = format === 'batch' ? null : claimedStart(context.bytes());
+  return claimed && gapBefore(claimed, first, context) === 'connected' ? claimed : null;
 }
 
 function describe(runs: readonly Run[], start: Boundary | null, context: FileContext): Candidate[] {
@@ -156,6 +159,8 @@ function isDisputed(
   const sides = [from && evidenceOf(from, run), next && evidenceOf(boundaryAfter(run), next.run)];
   if (sides.includes('connected')) return false;
   if (comparison === 'different') return true;
+  // With no boundary before it, nothing shows that the island is not part of a value.
+  if (from === null && context.file.format !== 'batch') return true;
   return endOf(run) !== context.expectedEnd && sides.includes('contradicted');
 }
 
@@ -175,6 +180,9 @@ function isStrayBlock(
   const gap = gapBefore(from, run, context);
   if (gap === 'connected') return false;
   if (witnesses.sizeBetween(from.offset, run.firstOffset) === bytes) return false;
+  // Surviving headers leave no room for the skipped offsets, and lost bytes cannot explain so many.
+  const isCrowded = gap === 'contradicted' && records > SHRUNKEN_RECORDS && file.format !== 'batch';
+  if (isCrowded && run.bytes <= MAX_ISLAND_BYTES) return true;
   const isBlock = isIsland(candidate) && (ending === 'next_record' || file.format === 'batch');
   const startsBlank = gap === 'unwritten' || gap === 'blank';
   const sizeError = (sample: Run): number => Math.abs(bytes / records / meanSize(sample) - 1);

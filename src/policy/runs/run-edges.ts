@@ -14,6 +14,12 @@ export function boundaryAfter(run: Run): Boundary {
   return { position: run.position + run.bytes, offset: endOf(run) };
 }
 
+/** The start of a file according to its first frame header, which may be corrupt. */
+export function claimedStart(source: ByteSource): Boundary | null {
+  if (source.size < TIMESTAMP_AT) return null;
+  return { position: 0, offset: readU64(readBytes(source, 0, TIMESTAMP_AT), FRAME_HEADER_BYTES) };
+}
+
 /**
  * What follows a run:
  *

@@ -2,7 +2,12 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect } from 'vitest';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/digested-range.js';
-import { writeMetadata, type FaultyCluster } from '../clusters/faulty-cluster.js';
+import {
+  survivingRecords,
+  writeMetadata,
+  type FaultyCluster,
+  type FaultySegment,
+} from '../clusters/faulty-cluster.js';
 import { writeRecordInventory } from '../clusters/inventories.js';
 import type { Random } from '../records/random.js';
 import type { Diagnosis } from './diagnosing.js';
@@ -13,6 +18,7 @@ const MAX_ROUNDS = 3;
 /** Whether all log directories are local (`here`) or each is on a separate host (`apart`). */
 export type Topology = 'here' | 'apart';
 type Step = Diagnosis['steps'][number];
+type Choices = NonNullable<Step['choices']>;
 
 /** Simulates an operator who runs the steps verbatim and picks among choices at random. */
 export class Operator {
@@ -95,11 +101,11 @@ export class Operator {
     if (this.#restart || choices.length === 0) return;
     let valid = choices;
     if (kind === 'decide') {
-      const outdated = this.#cluster.segments.find(({ name }) =>
-        segments.includes(name),
-      )?.predecessorOn;
+      const segment = this.#cluster.segments.find(({ name }) => segments.includes(name));
+      const outdated = segment?.predecessorOn;
       if (outdated !== undefined) valid = choices.filter(({ when }) => !when.includes(outdated));
       else if (cause === 'not_known' && !printed.includes('conflict')) return;
+      else if (segment && !segment.rival) valid = this.#keepingRecords(choices, segment);
       expect(valid, `no choice is a history of ${segments.join()}\n${this.transcript}`).not.toEqual(
         [],
       );
@@ -111,6 +117,16 @@ export class Operator {
     const chosen = open[this.#random(open.length)]?.when;
     this.#tried.add(`${segments.join()} ${chosen}`);
     await this.#type(choices.flatMap((choice) => (choice.when === chosen ? choice.commands : [])));
+  }
+
+  /** The operator knows that the name was not reused, and so does not choose an empty copy. */
+  #keepingRecords(choices: Choices, segment: FaultySegment): Choices {
+    const holders = [...this.#cluster.roots].filter((entry) => {
+      const oneNode = { ...this.#cluster, roots: new Map([entry]) };
+      return survivingRecords(oneNode, segment, 'roots').length > 0;
+    });
+    const keeping = choices.filter(({ when }) => holders.some(([node]) => when.includes(node)));
+    return keeping.length > 0 ? keeping : choices;
   }
 
   /** @returns whether the saved metadata changed. */

@@ -49,7 +49,8 @@ function make(place: string, seed: number): Made {
   const whole = new Map<bigint, Set<string>>();
   const inPlace = offsetsInPlace(cluster, allFiles(cluster));
   for (const path of allFiles(cluster)) {
-    for (const { offset, bytes } of plainRecords(path)) {
+    for (const { bytes } of plainRecords(path)) {
+      const offset = bytes.readBigUInt64BE(10);
       whole.set(offset, (whole.get(offset) ?? new Set()).add(bytes.toString('hex')));
     }
   }

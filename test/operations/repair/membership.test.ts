@@ -164,6 +164,26 @@ test.each(['-r0-s0.10-10.log', `-r0-s0/${logName(10)}`])(
   },
 );
 
+test.each([
+  ['an intact header', 6],
+  ['a destroyed header', 0],
+])('takes no embedded frames from an unnamed donor with %s', async (_, position) => {
+  const inner = [10, 11, 12].map((offset) => record(offset, Buffer.from('inner')));
+  const outer = record(10, concat(...inner).subarray(0, -5));
+  const cluster = setUp([concat(records(0, 10), Buffer.alloc(300, '?'), records(13, 2))]);
+  const donor = cluster.put('exported.log', outer.fill(0, position, position + 4));
+  expect(await cluster.repair('--segment', 't-r0-s0', '--donor', donor)).toMatchObject({
+    segments: [{ missing: [{ first: 10, last: 12 }], unverified: [{ first: 10, last: 11 }] }],
+  });
+});
+
+test('takes the records of an unnamed donor whose corrupt first frame leads to them', async () => {
+  const cluster = setUp([concat(records(0, 10), Buffer.alloc(100, '?'), records(11, 2))]);
+  const torn = overwrite(records(9, 3), 50, Buffer.from('????')).subarray(0, 250);
+  await cluster.repair('--donor', cluster.put('exported.log', torn));
+  cluster.expectLogs(records(0, 13));
+});
+
 test('refuses to fill while a donor is unreadable', async () => {
   const cluster = setUp([HOLE_AT_10], [sealed(30)]);
   const donor = cluster.put('backup.tar.gz', gzipSync(records(0, 30)));

@@ -21,7 +21,7 @@ const FIRST = Number(process.env['REPAIR_FIRST'] ?? 1);
 
 const SEEDS = Array.from({ length: CLUSTERS }, (_, n) => FIRST + n);
 const VARIANTS = [
-  { title: 'corruption', seeds: [802407, 802144, ...SEEDS], hasFaults: false },
+  { title: 'corruption', seeds: [802407, 802144, 42001099, 42001841, ...SEEDS], hasFaults: false },
   { title: 'added faults', seeds: SEEDS, hasFaults: true },
 ];
 const OPTIONS = { timeout: 60_000 + 100 * CLUSTERS };
@@ -62,7 +62,9 @@ function excusedOffsets(
 function versionsByOffset(cluster: DamagedCluster): Map<bigint, Set<string>> {
   const versions = new Map<bigint, Set<string>>();
   for (const path of allFiles(cluster)) {
-    for (const { offset, bytes } of plainRecords(path)) {
+    for (const { bytes } of plainRecords(path)) {
+      // Use the stored offset: a file that has lost an entire record shifts the later ones.
+      const offset = bytes.readBigUInt64BE(10);
       versions.set(offset, (versions.get(offset) ?? new Set()).add(bytes.toString('hex')));
     }
   }
