@@ -1,7 +1,9 @@
+import { basename, join, resolve } from 'node:path';
 import type { Snapshot } from '../control-plane/snapshot.js';
 import { emptyRoots } from '../engine/cluster/empty-roots.js';
 import type { NodeRoot } from '../engine/cluster/nodes.js';
 import { compareClusters } from '../engine/cluster/one-cluster.js';
+import { LOG_DIRECTORY, nodeOfVolume } from '../engine/cluster/volumes.js';
 import type { Context } from './context.js';
 
 /** Warns about empty log directories, which are treated as nodes that lost all their data. */
@@ -9,6 +11,17 @@ export function warnOfEmptyLogDirs({ disk, output }: Context, nodes: readonly No
   for (const { node, root } of emptyRoots(disk, nodes)) {
     const question = 'is this the log directory, and is its volume mounted?';
     output.note(`${node}: no copy was found below ${root}: ${question}`);
+  }
+}
+
+/** Warns if the Raft directory beside a log directory names another node than `--node` does. */
+export function warnOfForeignVolumes({ disk, output }: Context, nodes: readonly NodeRoot[]): void {
+  for (const { node, root } of nodes) {
+    const owner = basename(resolve(root)) === LOG_DIRECTORY && nodeOfVolume(disk, join(root, '..'));
+    if (owner && owner !== node)
+      output.note(
+        `Warning: ${root} was given for ${node}, but the Raft directory beside it belongs to ${owner}. Check the mounts and the node names.`,
+      );
   }
 }
 

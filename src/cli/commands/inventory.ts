@@ -12,7 +12,7 @@ import { ResultWriter, writeChunks, type ResultSink } from '../../output/result-
 import { reportProblems } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { warnOfMixedClusters, warnOfEmptyLogDirs } from '../warnings.js';
+import { warnOfMixedClusters, warnOfEmptyLogDirs, warnOfForeignVolumes } from '../warnings.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
 import {
   flagOption,
@@ -79,6 +79,7 @@ async function runInventory(context: Context, options: Options): Promise<void> {
   else await withNewFile(context, await validateOutputPath(context, out, nodes), write);
   warnOfEmptyLogDirs(context, nodes);
   warnOfMixedClusters(context, nodes);
+  warnOfForeignVolumes(context, nodes);
 }
 
 /** An inventory's schema name appears within this many bytes of the start of the file. */

@@ -3,10 +3,10 @@
  * or a Raft directory, so this module replaces the value of --metadata when the Raft state is used.
  */
 import type { Command } from 'commander';
-import { larger } from '../../basics/bigints.js';
 import { sentenceList } from '../../basics/counting.js';
-import { metadataTakenAt, raftMetadataOf, readMetadata } from '../../engine/cluster/metadata.js';
+import { raftMetadataOf, readMetadata } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { compareWithRaft } from '../../engine/raft/compare-file.js';
 import {
   findRaftDirectories,
   isRaftDirectory,
@@ -14,8 +14,9 @@ import {
 } from '../../engine/raft/raft-sources.js';
 import { InvalidInputError, isExpected } from '../../errors.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
-import { newerSource, type NewerSource } from '../../policy/metadata/compare-age.js';
+import type { NewerSource } from '../../policy/metadata/compare-age.js';
 import type { Context } from '../context.js';
+import { warnOfForeignVolumes } from '../warnings.js';
 
 interface SourceOptions {
   readonly metadata: readonly string[];
@@ -55,6 +56,7 @@ function readRaftSource(
 export function chooseMetadataSource(context: Context, command: Command, directory?: string): void {
   const { disk, output } = context;
   const { metadata, raDir, node = [], inventory = [], plan } = command.opts<SourceOptions>();
+  warnOfForeignVolumes(context, node);
   const isExplicit = raDir.length > 0;
   if (isExplicit && inventory.length > 0) {
     throw new InvalidInputError(
@@ -72,11 +74,7 @@ export function chooseMetadataSource(context: Context, command: Command, directo
   if (!source) return;
   const { paths, raft, snapshot } = source;
   if (metadata.length > 0) {
-    const changes = raft.groups.flatMap(({ changedAt }) => changedAt ?? []);
-    const newer = newerSource(readMetadata(disk, metadata), snapshot, {
-      file: metadataTakenAt(disk, String(metadata[0])),
-      raft: changes.length > 0 ? changes.reduce(larger) : null,
-    });
+    const newer = compareWithRaft(disk, metadata, raft, snapshot);
     const usesFile = !isExplicit || newer !== 'raft';
     const action = usesFile
       ? ` Using the file.${newer === 'file' ? '' : ' Omit --metadata to use the Raft state.'}`

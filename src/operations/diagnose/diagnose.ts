@@ -44,6 +44,7 @@ import { nodesWithoutRaftState, volumeFixes } from '../../engine/cluster/volumes
 import { faultProblems } from '../../engine/raft/raft-sources.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
 import { clusterNotices, type ClusterNotices } from './cluster-notices.js';
+import { NO_RAFT_FINDINGS, raftFindings } from './raft-findings.js';
 import { interruptedRestores } from './interrupted-restores.js';
 
 export type { DiagnoseRequest } from './survey.js';
@@ -184,8 +185,17 @@ export async function diagnose(
   ].filter(
     (node) => !running.includes(node) && !raft?.groups.some(({ intact }) => intact.includes(node)),
   );
+  const isQuestioned = segments.some(
+    ({ segment, copies }) =>
+      findings.staleness.has(segment) ||
+      findings.unlisted.has(segment) ||
+      copies.some(({ need }) => need === 'retake'),
+  );
   const steps = planSteps(segments, {
     ...cluster,
+    ...(isRemote || running.length > 0 || !snapshot
+      ? NO_RAFT_FINDINGS
+      : raftFindings(disk, nodes, metadata, isQuestioned)),
     snapshot,
     usesRaftState: raft !== null,
     withoutRaftState,

@@ -2,6 +2,7 @@ import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { firstOf, offsetsText, sentenceList } from '../words.js';
 
 const SHOWN_GAPS = 10;
+const SHOWN_GROUPS = 3;
 
 /** Sentences about gaps, legal holds and the nodes' Raft state. */
 export function noticeSentences(diagnosis: Diagnosis): string[] {
@@ -23,8 +24,18 @@ export function noticeSentences(diagnosis: Diagnosis): string[] {
 }
 
 const CORRUPT_RAFT_STATE =
-  'A Raft directory is corrupt or unreadable, and its node may refuse to start. If it is corrupt and a ' +
-  "majority of the nodes have intact Raft state, move that node's Raft directory off its volume and diagnose again.";
+  'A Raft directory is corrupt or unreadable, and its node may refuse to start.';
+
+/** What must precede a start if no majority has intact Raft state. */
+export function minorityAdvice(groups: readonly string[] = []): string[] {
+  if (groups.length === 0) return [];
+  const names = sentenceList(firstOf(groups, SHOWN_GROUPS, (rest) => `${rest} more`));
+  return [
+    `First look for the other nodes' Raft directories, and diagnose again with them: no majority of ${names} has intact Raft state, ` +
+      'so the metadata may be out of date and the nodes may not elect a leader. If that state is lost, back up every log directory ' +
+      'and Raft directory before you continue. Without a majority, MALACHI_ADOPT_ORPHANED_LOG_DIR=true can delete every segment.',
+  ];
+}
 
 /** How to start nodes that have segments but no Raft state. */
 export function bootAdvice(nodes: readonly string[] = []): string[] {

@@ -1,12 +1,12 @@
 import type { ShownStep } from '../../report-viewer/data/model.js';
-import { DATA_LOSS, type Step, type StepKind, type StepCause } from '../../policy/runbook/step.js';
+import { DATA_LOSS, type Step, type StepKind } from '../../policy/runbook/step.js';
 import { countOffsets, mergeRanges } from '../../policy/common/offset-ranges.js';
-import { STALENESS_TEXT } from '../../policy/metadata/staleness.js';
 import { groupBy } from '../../basics/lists.js';
 import { renderWords } from '../command-line.js';
 import { count, offsetsText, sentenceList, firstOf } from '../words.js';
+import { fetchMetadataText, refreshText, UNREPAIRABLE } from './metadata-steps.js';
 import { transferExamples } from './transfer-examples.js';
-import { bootAdvice } from './notices.js';
+import { bootAdvice, minorityAdvice } from './notices.js';
 
 /** The number of list items to show in a sentence. JSON output has the full lists. */
 const SHOWN = 3;
@@ -19,26 +19,9 @@ type StepPhrases = Readonly<Record<'nodes' | 'segments' | 'at' | 'files', string
 export const HOW_TO_START =
   'together. Do not wait for one node to become ready before starting the next';
 
-const REFRESH = 'Refresh the metadata from a running node';
-const DIAGNOSE_AGAIN =
-  'If the metadata has changed, run malachi diagnose again: the remaining steps depend on it.';
-const UNREPAIRABLE =
-  'No repair can fix this, and diagnose will continue to report it. A node treats a copy that is smaller ' +
-  'than the sealed size as corrupt and may delete it, so keep a backup of the copies.';
-const NO_NODE =
-  'If no node is running, read it from the disks with malachi metadata --ra-dir DIR --out FILE.';
-
 const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => string>> = {
-  retake: ({ segments }, { cause, doubt }) =>
-    doubt === 'uncertain'
-      ? `Diagnose again with the Raft directories of all nodes, or fetch the metadata from a running node: ${segments} ${STALENESS_TEXT.uncertain} and cannot be changed until then.`
-      : doubt
-        ? `${REFRESH}, then run malachi diagnose again: ${segments} ${STALENESS_TEXT[doubt]}. If the result is the same, continue with the next step. ${NO_NODE}`
-        : refreshText(segments, cause),
-  metadata: ({ segments }) =>
-    segments === ''
-      ? `Fetch the metadata from a running node. It is required to check that the copies are complete. ${NO_NODE}`
-      : `${REFRESH}: it does not list ${segments}. Nodes delete copies that the control plane does not list.`,
+  retake: ({ segments }, step) => refreshText(segments, step),
+  metadata: ({ segments, nodes }, step) => fetchMetadataText(segments, nodes, step),
   stop: ({ nodes }) =>
     `Stop ${nodes} and all other running nodes. A copy cannot be changed while its node is running.`,
   look: ({ nodes, segments, obstacles }, step) =>
@@ -102,21 +85,6 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
   check: () => 'Verify that the cluster is healthy.',
 };
 
-function refreshText(segments: string, cause: StepCause | undefined): string {
-  switch (cause) {
-    case 'running':
-      return 'Fetch the metadata now, while a node is still running.';
-    case 'outdated':
-      return `${REFRESH}: it was saved before the creation of ${segments}. ${NO_NODE} Then diagnose again. Without new metadata, the steps below repair only the segments that it lists.`;
-    case 'unowned':
-      return `${REFRESH}: the records after the sealed length of ${segments} belong to no listed segment. ${DIAGNOSE_AGAIN}`;
-    case 'not_known':
-      return `${REFRESH}: no copy of ${segments} ends at the sealed length, and the sealed size could not be verified. ${DIAGNOSE_AGAIN}`;
-    case undefined:
-      return `${REFRESH}: the copies of ${segments} agree with each other but not with the metadata. ${DIAGNOSE_AGAIN} Otherwise continue. ${UNREPAIRABLE}`;
-  }
-}
-
 function layoutText(
   { layout, obstacles = [] }: Step,
   nodes: string,
@@ -170,8 +138,9 @@ export function stepText(step: Step): string {
   );
   const sentences = [
     ...startLossSentences(step),
+    ...minorityAdvice(step.withoutRaftMajority),
     text,
-    ...bootAdvice(step.withoutRaftState),
+    ...(step.withoutRaftMajority ? [] : bootAdvice(step.withoutRaftState)),
     ...excludedNodeWarnings(step.unseen ?? []),
   ].join(' ');
   return host === null ? sentences : withPrefix(`On ${host}:`, sentences);

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import {
   commandArgv,
-  hostOf,
   metadataCall,
   optionsOf,
   isPipePath,
+  type GivenOption,
 } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
 import { notKnownOf, offsetsToDigest } from '../findings/segments/not-known.js';
@@ -31,6 +31,26 @@ function metadataFile({ metadata, outside, usesRaftState }: StepInputs): string 
 /** The command that fetches the metadata. Any running node can serve it. */
 export function fetchMetadataCommands(plan: StepInputs): string[][] {
   return [commandArgv(metadataCall([...plan.running, ...plan.nodes.keys()], [metadataFile(plan)]))];
+}
+
+/**
+ * Saves the Raft state as a file if it is newer than the supplied file, or if inventories are
+ * requested: with inventories, every host needs the metadata as a file.
+ */
+export function addRaftMetadataStep(steps: StepList, plan: StepInputs): void {
+  const save = (directories: readonly string[]): string[][] => {
+    const out = { flag: '--out', value: metadataFile(plan) };
+    const options = [...optionsOf('--ra-dir', directories), out];
+    return [commandArgv({ name: 'metadata', options })];
+  };
+  if (plan.newerRaftState.length > 0)
+    steps.add('retake', { raftState: 'newer', commands: save(plan.newerRaftState) });
+  else if (plan.usesRaftState && plan.absent.length > 0 && plan.running.length === 0)
+    steps.add('metadata', {
+      raftState: 'saved',
+      nodes: plan.absent,
+      commands: save(plan.metadata),
+    });
 }
 
 /** Requests fresh metadata for unlisted segments, with a choice to move deleted ones aside. */
@@ -79,8 +99,8 @@ export function startForMetadataChoices(
   const when =
     `${backups.length > 0 ? 'Then' : `${condition},`} block all producers, start all nodes together and fetch the metadata. ` +
     'Stop the nodes again and run the diagnosis above before you allow producers' +
-    (plan.metadata.length === 0
-      ? '. If every node has lost its Raft state, back up all log directories first: a start can delete every segment'
+    (plan.metadata.length === 0 || plan.withoutRaftMajority.length > 0
+      ? '. If a majority of the nodes have lost their Raft state, back up all log directories first: a start can delete every segment'
       : '');
   return [...backups, { when, host: null, commands: fetchMetadataCommands(plan) }];
 }
@@ -95,6 +115,9 @@ export function addAbsentNodeSteps(
     copiesWhere(segments, ({ status }) => status === null),
     ({ copy }) => copy.node,
   );
+  // Inventories cannot be combined with the Raft state.
+  if (plan.usesRaftState && plan.absent.length > 0 && !steps.has('metadata', 'retake'))
+    steps.add('metadata', { commands: fetchMetadataCommands(plan) });
   for (const node of plan.absent) {
     const roots = new Map([[node, likelyRoot(node, plan)]]);
     const names = byNode.get(node)?.map(({ segment }) => segment) ?? [];
@@ -181,10 +204,8 @@ function inventoryFile(node: string, { outside }: StepInputs): string {
 /** Guesses a node's log directory by substituting its name into the path of a known node. */
 function likelyRoot(node: string, { nodes }: StepInputs): string {
   for (const [model, { root }] of nodes) {
-    const names = new Map([
-      [hostOf(model), hostOf(node)],
-      [model, node],
-    ]);
+    const ownNames = directoryNames(node);
+    const names = new Map(directoryNames(model).map((name, at) => [name, ownNames[at]]));
     if (root !== null)
       return root
         .split('/')
@@ -192,6 +213,13 @@ function likelyRoot(node: string, { nodes }: StepInputs): string {
         .join('/');
   }
   return UNKNOWN_ROOT;
+}
+
+/** The names that a node's directory may have. Kubernetes names a claim `data-<pod>`. */
+function directoryNames(node: string): string[] {
+  const [name = node, host = node] = node.split('@');
+  const [shortHost = host] = host.split('.');
+  return [name, shortHost, `data-${shortHost}`, host, node];
 }
 
 /** Builds the next `diagnose` command, including the inputs collected by earlier steps. */
@@ -202,18 +230,20 @@ export function diagnoseStep(
 ): Partial<Step> {
   const file = metadataFile(plan);
   // Old and new metadata together would contradict each other.
-  const isReplaced = steps.has('metadata', 'retake') && plan.metadata.join() !== file;
-  const inputs = isReplaced
-    ? [
-        ...plan.inputs.filter(({ flag }) => flag !== '--metadata'),
-        ...optionsOf('--metadata', [file]),
-      ]
-    : plan.inputs;
+  const inputsWith = (inventories: readonly string[]): readonly GivenOption[] => {
+    const isFetched = steps.all.some(({ kind, raftState }) =>
+      raftState === 'saved' ? inventories.length > 0 : kind === 'metadata' || kind === 'retake',
+    );
+    if (!isFetched || plan.metadata.join() === file) return plan.inputs;
+    const others = plan.inputs.filter(({ flag }) => flag !== '--metadata');
+    return [...others, ...optionsOf('--metadata', [file])];
+  };
   const absentNodes = steps.has('look') ? plan.absent : [];
   const commandsWithout = (lostNodes: readonly string[]): string[][] => {
     const files = absentNodes
       .filter((node) => !lostNodes.includes(node))
       .map((node) => inventoryFile(node, plan));
+    const inputs = inputsWith(files);
     const options = [
       ...(files.length > 0 ? withExplicitNodes(inputs) : inputs),
       ...optionsOf('--inventory', files),

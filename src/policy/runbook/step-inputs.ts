@@ -12,7 +12,7 @@ import type { TargetCopy } from './step.js';
 import type { SegmentOffsetRange } from '../common/offset-ranges.js';
 import type { MisplacedCopy, SwappedVolume } from './placement.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import type { VolumeFix } from './volume-steps.js';
+import type { RaftFindings, VolumeFix } from './volume-steps.js';
 
 /** The state of the quarantine entry used by an interrupted restore. */
 export type InterruptedRestore =
@@ -29,7 +29,7 @@ export interface SuppliedNode {
 }
 
 /** Everything the planner needs besides the segment diagnoses. */
-export interface StepInputs extends BackupLocation {
+export interface StepInputs extends BackupLocation, RaftFindings {
   /** The command-line options that specify the nodes and the metadata. */
   readonly inputs: readonly GivenOption[];
   /** Paths of the metadata files, if any. */

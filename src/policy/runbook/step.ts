@@ -86,6 +86,13 @@ export interface Step {
   readonly layout?: 'misplaced' | 'markers' | 'no_log_directory' | 'wrong_owner';
   /** For `start`: nodes that may refuse to start because their disks were replaced. */
   readonly withoutRaftState?: readonly string[];
+  /** For `start`: groups in which no majority of the members has intact Raft state. */
+  readonly withoutRaftMajority?: readonly string[];
+  /**
+   * For `retake` and `metadata`: the Raft state is already `used`, is `newer` than the supplied
+   * file, or must be `saved` as a file for use with inventories.
+   */
+  readonly raftState?: 'used' | 'newer' | 'saved';
   /** For `fill`: placeholders that replace purged records. They are not in `lostRecords`. */
   readonly purgedRecords?: bigint;
   /** For a `volume` step: the log directories that appear to belong to other nodes. */

@@ -3,6 +3,7 @@ import { groupBy } from '../../basics/lists.js';
 import {
   addAbsentNodeSteps,
   addInventories,
+  addRaftMetadataStep,
   addUnlistedSegmentStep,
   diagnoseStep,
   fetchMetadataCommands,
@@ -28,7 +29,7 @@ import {
 import { addResumeSteps } from './resume-steps.js';
 import { backupCommands } from './backup-commands.js';
 import { addMoves, withExactEnds } from './evidence-steps.js';
-import { addVolumeFixes } from './volume-steps.js';
+import { addVolumeFixes, raftStartAdvice } from './volume-steps.js';
 
 /**
  * Plans the recovery steps: collect missing inputs, resume interrupted commands, back up, repair,
@@ -36,7 +37,11 @@ import { addVolumeFixes } from './volume-steps.js';
  * another diagnosis. Returns no steps for a healthy cluster.
  */
 export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
-  return listSteps(diagnoses, plan).map((step) => guardStep(step, plan.staleness));
+  const usesRaftState = ({ kind }: Step): boolean =>
+    plan.usesRaftState && (kind === 'retake' || kind === 'metadata');
+  return listSteps(diagnoses, plan).map((step) =>
+    guardStep(usesRaftState(step) ? { raftState: 'used', ...step } : step, plan.staleness),
+  );
 }
 
 function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
@@ -61,6 +66,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
     const lacksMetadata = plan.metadata.length === 0 || unverified.length > 0;
     const isLastResort =
       lacksMetadata &&
+      plan.newerRaftState.length === 0 &&
       steps.has('metadata', 'retake') &&
       !steps.has('look', 'finish') &&
       !plan.isPartial &&
@@ -78,7 +84,10 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
   if (badMarkers.length > 0) steps.add('look', { layout: 'markers', obstacles: badMarkers });
   addVolumeFixes(steps, plan.volumeFixes);
   if (plan.volumeFixes.some(({ exists }) => !exists)) return addDiagnosis('diagnose');
-  addUnlistedSegmentStep(steps, newerSegments, true, plan);
+  addRaftMetadataStep(steps, plan);
+  // Other requests for metadata wait until the Raft state has been saved and diagnosed.
+  const savesRaftState = steps.has('metadata', 'retake');
+  if (!savesRaftState) addUnlistedSegmentStep(steps, newerSegments, true, plan);
   // A running node can supply current metadata at once.
   if (newerSegments.length > 0 && plan.running.length > 0)
     return addDiagnosis('diagnose', runningFlags);
@@ -96,7 +105,11 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
     addMoves(steps, plan);
     return addDiagnosis('diagnose');
   }
-  addInputSteps(steps, newerSegments.length > 0 ? segments : diagnoses, plan);
+  const questioned = newerSegments.length > 0 ? segments : diagnoses;
+  if (!savesRaftState) addMetadataSteps(steps, questioned, plan);
+  addAbsentNodeSteps(steps, questioned, plan);
+  const unreadCopies = copiesWhere(questioned, isUnread);
+  steps.addFor('look', unreadCopies, { obstacles: obstaclesTo(unreadCopies) });
 
   const unfinishedCopies = copiesThatNeed(segments, 'finish');
   if (unfinishedCopies.length > 0) {
@@ -108,7 +121,8 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
   const suspects = new Set([...plan.overLimit.map(({ node }) => node), ...plan.emptyNodes]);
   if (suspects.size > 0) steps.add('volume', { nodes: [...suspects] });
   addReplaySteps(steps, plan);
-  if (diagnoses.length + steps.all.length === 0)
+  const raftProblems = plan.withoutRaftMajority.length + plan.replaceableRaftState.length;
+  if (diagnoses.length + steps.all.length + raftProblems === 0)
     return plan.unverifiedEnds.length > 0 ? addDiagnosis('check', ['--running']) : [];
 
   const unions = new Set(convergingSegments(segments, plan));
@@ -125,6 +139,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
   const isAllSeen =
     !plan.isPartial &&
     plan.metadata.length > 0 &&
+    !savesRaftState &&
     !steps.has('look') &&
     segments.length === diagnoses.length;
   if (!isAllSeen) {
@@ -147,7 +162,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
       nodes,
       loses,
       unseen: plan.without,
-      ...(plan.withoutRaftState.length > 0 && { withoutRaftState: plan.withoutRaftState }),
+      ...raftStartAdvice(plan, plan.withoutRaftState, plan.run),
       ...(needsVerification && { cause: 'not_known' }),
     });
   addSealing(steps, segments, plan);
@@ -167,8 +182,8 @@ function requiresStop(segments: readonly SegmentDiagnosis[], { running }: StepIn
   });
 }
 
-/** Adds the steps that request missing or possibly stale inputs. */
-function addInputSteps(
+/** Adds the steps that request missing or possibly stale metadata. */
+function addMetadataSteps(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
   plan: StepInputs,
@@ -209,9 +224,6 @@ function addInputSteps(
   )) {
     if (doubt) steps.addFor('retake', replicasOf(group), { commands, doubt });
   }
-  addAbsentNodeSteps(steps, segments, plan);
-  const unreadCopies = copiesWhere(segments, isUnread);
-  steps.addFor('look', unreadCopies, { obstacles: obstaclesTo(unreadCopies) });
 }
 
 /** Offers to restore or replay records that a restart truncated and a backup still contains. */

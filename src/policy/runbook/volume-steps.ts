@@ -1,4 +1,15 @@
-import type { StepList } from './step.js';
+import { basename, dirname, join } from 'node:path';
+import type { Step, StepList } from './step.js';
+
+/** What the Raft directories of stopped nodes mean for the recovery steps. */
+export interface RaftFindings {
+  /** Raft directories with newer metadata than the supplied file. */
+  readonly newerRaftState: readonly string[];
+  /** Groups in which no majority of the members has intact Raft state. */
+  readonly withoutRaftMajority: readonly string[];
+  /** The `ra/<node>` directories with faults, if every group has a majority without them. */
+  readonly replaceableRaftState: readonly string[];
+}
 
 /** A log directory that must be created, or given to the node's user. */
 export interface VolumeFix {
@@ -20,4 +31,25 @@ export function addVolumeFixes(steps: StepList, fixes: readonly VolumeFix[]): vo
       ],
     });
   }
+}
+
+/** The parts of the `start` step that concern lost or corrupt Raft state. */
+export function raftStartAdvice(
+  { withoutRaftMajority, replaceableRaftState }: RaftFindings,
+  withoutRaftState: readonly string[],
+  run: string,
+): Partial<Step> {
+  const choices = replaceableRaftState.map((directory, index) => ({
+    when:
+      `Only if ${basename(directory)} fails to start because its Raft state is corrupt, move that state aside ` +
+      'and start the node once with MALACHI_ADOPT_ORPHANED_LOG_DIR=true. The moved files contain password hashes',
+    host: null,
+    // A name without "@" is not mistaken for a node's directory.
+    commands: [['mv', directory, join(dirname(directory), `corrupt.${run}.${index + 1}`)]],
+  }));
+  return {
+    ...(withoutRaftState.length > 0 && { withoutRaftState }),
+    ...(withoutRaftMajority.length > 0 && { withoutRaftMajority }),
+    ...(choices.length > 0 && { choices }),
+  };
 }
