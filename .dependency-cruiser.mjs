@@ -12,6 +12,7 @@ const POLICY_LAYERS = [
   'repair',
   'metadata',
   'runbook',
+  'plan',
   'sequence',
   'scrub',
 ];
@@ -31,6 +32,7 @@ const LAYERS = [
   ['policy', ['errors.ts', 'format', 'control-plane']],
   ['engine', BELOW_ENGINE],
   ['operations', [...BELOW_ENGINE, 'engine']],
+  ['remote', [...BELOW_ENGINE, 'engine', 'operations', 'jobs', 'output']],
 ];
 
 export default {

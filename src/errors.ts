@@ -40,6 +40,21 @@ export class RefusedError extends MalachiError {
   readonly exitCode = 4;
 }
 
+/** Independent failures, such as those of several hosts. Has the code of the most severe one. */
+export class MultipleErrors extends MalachiError {
+  readonly exitCode: 2 | 3 | 4;
+  readonly messages: readonly string[];
+
+  /** @param errors must not be empty. */
+  constructor(errors: readonly Pick<MalachiError, 'code' | 'message' | 'exitCode'>[]) {
+    const worst = errors.reduce((a, b) => (b.exitCode > a.exitCode ? b : a));
+    const messages = errors.map(({ message }) => message);
+    super(worst.code, messages.join('; '));
+    this.exitCode = worst.exitCode;
+    this.messages = messages;
+  }
+}
+
 export function isExpected(error: unknown): error is MalachiError {
   return error instanceof MalachiError;
 }

@@ -3,6 +3,7 @@ import { dirname, isAbsolute, join } from 'node:path';
 import { Option, type Command } from 'commander';
 import { itemAt } from '../basics/lists.js';
 import type { ClusterFile } from '../control-plane/cluster-file.js';
+import { InvalidInputError } from '../errors.js';
 import { parseSegmentName } from '../format/layout/names.js';
 import type { Context } from './context.js';
 
@@ -32,7 +33,7 @@ export function addClusterOption(command: Command): void {
   command.addOption(
     new Option(
       '--cluster <file>',
-      'read log directories, inventories, metadata, quarantine and release from this file; ' +
+      'read log directories, hosts, inventories, metadata, quarantine and release from this file; ' +
         'explicit options take precedence',
     ).env('MALACHI_CLUSTER'),
   );
@@ -46,7 +47,8 @@ export async function applyCluster(context: Context, command: Command): Promise<
   const { readText } = await import('../engine/cluster/metadata.js');
   const text = readText(context.disk, path);
   const baseDirectory = context.isPipe(path) ? '.' : dirname(path);
-  const cluster = resolvePaths(readClusterFile({ name: path, text }), baseDirectory);
+  const file = readClusterFile({ name: path, text });
+  const cluster = resolvePaths(file, baseDirectory);
   const { options = [] } = context.call;
   const callOptions = options.filter(({ flag }) => flag !== '--cluster');
   const unsetOptions = (Object.keys(FILE_OPTIONS) as FileOption[]).filter((name) => {
@@ -55,6 +57,12 @@ export async function applyCluster(context: Context, command: Command): Promise<
       !isOverridden(command, name)
     );
   });
+  if (unsetOptions.includes('node') && cluster.hosts.size > 0) {
+    if (!('reachesHosts' in command && command.reachesHosts === true))
+      throw remoteNodesError(command.name(), path, cluster.hosts);
+    context.hosts = cluster.hosts;
+    if (unsetOptions.includes('quarantine')) context.remoteQuarantine = file.quarantine;
+  }
   for (const { flag, textsOf } of unsetOptions.map((name) => FILE_OPTIONS[name])) {
     for (const value of textsOf(cluster)) {
       // Emit the option event so that the value is parsed and validated like a typed one.
@@ -63,6 +71,18 @@ export async function applyCluster(context: Context, command: Command): Promise<
     }
   }
   context.call = { ...context.call, options: callOptions };
+}
+
+/** A remote path must never be opened locally, where it may belong to another node. */
+export function remoteNodesError(
+  command: string,
+  clusterFile: string,
+  hosts: ClusterFile['hosts'],
+): InvalidInputError {
+  const [node] = hosts.keys();
+  return new InvalidInputError(
+    `${command}: expected local log directories, found ${node} under "hosts" in ${clusterFile}. Use malachi diagnose --plan-out and malachi apply, or run this command on the node's host with --node`,
+  );
 }
 
 /** `MALACHI_CLUSTER` applies to every command, but `explain` needs it only for a segment name. */
@@ -98,13 +118,15 @@ function nodesOf({ nodes }: ClusterFile): string[] {
   return [...nodes].map(([node, root]) => `${node}=${root}`);
 }
 
-/** Resolves relative paths against the cluster file's directory. */
+/** Resolves the relative paths on this machine against the cluster file's directory. */
 function resolvePaths(cluster: ClusterFile, directory: string): ClusterFile {
   const resolve = (path: string): string => (isAbsolute(path) ? path : join(directory, path));
-  const { nodes, inventories, metadata, quarantine } = cluster;
+  const { nodes, hosts, inventories, metadata, quarantine } = cluster;
   return {
     ...cluster,
-    nodes: new Map([...nodes].map(([node, root]) => [node, resolve(root)])),
+    nodes: new Map(
+      [...nodes].map(([node, root]) => [node, hosts.has(node) ? root : resolve(root)]),
+    ),
     inventories: inventories.map(resolve),
     metadata: metadata.map(resolve),
     raDirs: cluster.raDirs.map(resolve),

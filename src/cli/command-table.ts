@@ -16,6 +16,7 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
     scrub: async () => (await import('./commands/scrub.js')).scrubCommand,
   },
   'Fix problems (dry run without --apply)': {
+    apply: async () => (await import('./commands/apply.js')).applyCommand,
     repair: async () => (await import('./commands/repair.js')).repairCommand,
     settle: async () => (await import('./commands/settle.js')).settleCommand,
     recover: async () => (await import('./commands/recover.js')).recoverCommand,
@@ -25,6 +26,7 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
   'Collect cluster state': {
     metadata: async () => (await import('./commands/metadata.js')).metadataCommand,
     inventory: async () => (await import('./commands/inventory.js')).inventoryCommand,
+    agent: async () => (await import('./remote/agent.js')).agentCommand,
   },
   'Export records': {
     dump: async () => (await import('./commands/dump.js')).dumpCommand,

@@ -10,6 +10,8 @@ export interface CommandSpec<Table extends OptionTable = OptionTable> extends Gu
   readonly description: string;
   readonly argument?: Argument;
   readonly options: Table;
+  /** The command supports the `hosts` of a cluster file. Other commands reject remote nodes. */
+  readonly reachesHosts?: boolean;
   /** @param operand the positional argument; an array if the argument is variadic. */
   run(
     context: Context,
@@ -21,10 +23,12 @@ export interface CommandSpec<Table extends OptionTable = OptionTable> extends Gu
 
 export class MalachiCommand extends Command {
   readonly guide: Guide;
+  readonly reachesHosts: boolean;
 
   constructor(name: string, spec: CommandSpec, context: Context, program: Command) {
     super(name);
     this.guide = spec;
+    this.reachesHosts = spec.reachesHosts === true;
     this.summary(spec.summary).description(spec.description);
     if (spec.argument) this.addArgument(spec.argument);
     for (const option of Object.values(spec.options)) this.addOption(option);

@@ -1,4 +1,5 @@
 import { availableParallelism } from 'node:os';
+import type { HostAccess } from '../control-plane/cluster-file.js';
 import type { Disk, FileStat } from '../disk/disk.js';
 import { isStorageError, orNull, type ExitCode } from '../errors.js';
 import { autoRunner } from '../jobs/auto-runner.js';
@@ -25,6 +26,10 @@ export class Context {
   readonly output: Output;
   /** The command line, filled in during parsing. */
   call: CommandCall = { name: 'help' };
+  /** How to reach the remote nodes of the cluster file. Empty if every node is local. */
+  hosts: ReadonlyMap<string, HostAccess> = new Map();
+  /** The cluster file's quarantine as it is written, unless the command line overrides it. */
+  remoteQuarantine: string | null = null;
   readonly #cleanUps: (() => void)[] = [];
   #exitCode: ExitCode = 0;
   #progress: ProgressLine | undefined;
@@ -123,8 +128,11 @@ export class Context {
 
   /** Creates the job runner, using up to `--jobs` threads. */
   runner(options: RunnerOptions): JobRunner {
-    // Worker threads cannot access buffered pipes.
-    const workers = this.#bufferedPipes.size > 0 ? 1 : (options.jobs ?? availableParallelism());
-    return autoRunner(this.disk, workers, this.progress(options));
+    return autoRunner(this.disk, this.threads(options.jobs), this.progress(options));
+  }
+
+  /** Worker threads cannot access buffered pipes. */
+  threads(jobs: number | null): number {
+    return this.#bufferedPipes.size > 0 ? 1 : (jobs ?? availableParallelism());
   }
 }

@@ -5,7 +5,7 @@
  */
 import type { CommanderError } from 'commander';
 import { nodeDisk } from '../disk/node-disk.js';
-import { MalachiError, isStorageError, orNull } from '../errors.js';
+import { MalachiError, MultipleErrors, isStorageError, orNull } from '../errors.js';
 import { nextEventLoopTurn } from '../engine/runtime/event-loop.js';
 import { Output } from '../output/output.js';
 import { Context } from './context.js';
@@ -92,7 +92,8 @@ async function runAndReport(output: Output, work: () => Promise<void>): Promise<
         : { code: 'EINVALID', message: withoutPrefix(error.message), exitCode: 2 };
     }
     if (!(error instanceof MalachiError)) return reportUnexpected(output, error);
-    output.error(error.message);
+    for (const line of error instanceof MultipleErrors ? error.messages : [error.message])
+      output.error(line);
     return error;
   }
 }

@@ -5,10 +5,20 @@ import type { SourceText } from './snapshot.js';
 
 export const CLUSTER_SCHEMA = 'malachi.cluster/1';
 
+/** How to run `malachi` on a node's host: through ssh, or after a command prefix. */
+export type HostAccess = ({ readonly ssh: string } | { readonly exec: readonly string[] }) & {
+  /** The name or path of `malachi` on the host. */
+  readonly program: string;
+  /** The node's Raft directory on the host; `null` to look beside the log directory. */
+  readonly raDir: string | null;
+};
+
 /** The contents of a cluster file. Paths are not resolved. */
 export interface ClusterFile {
   /** Log directories by node name. */
   readonly nodes: ReadonlyMap<string, string>;
+  /** By node name. A node without an entry is local. */
+  readonly hosts: ReadonlyMap<string, HostAccess>;
   readonly inventories: readonly string[];
   readonly metadata: readonly string[];
   readonly raDirs: readonly string[];
@@ -17,7 +27,17 @@ export interface ClusterFile {
   readonly release: string | null;
 }
 
-const KEYS = ['schema', 'nodes', 'inventories', 'metadata', 'ra_dirs', 'quarantine', 'release'];
+const KEYS = [
+  'schema',
+  'nodes',
+  'hosts',
+  'inventories',
+  'metadata',
+  'ra_dirs',
+  'quarantine',
+  'release',
+];
+const HOST_KEYS = ['ssh', 'exec', 'program', 'ra_dir'];
 
 /**
  * Parses a cluster file, which lists log directories, inventories, metadata and the quarantine.
@@ -27,11 +47,7 @@ const KEYS = ['schema', 'nodes', 'inventories', 'metadata', 'ra_dirs', 'quaranti
 export function readClusterFile({ name, text }: SourceText): ClusterFile {
   const root = parseJson(name, text).object('a cluster description object');
   requireUniqueKeys(name, text);
-  for (const key of keysOf(root)) {
-    if (!KEYS.includes(key)) {
-      throw root.field(key).error(`one of the keys ${KEYS.join(', ')}`, 'an unknown key');
-    }
-  }
+  requireKnownKeys(root, KEYS);
   const schema = root.field('schema');
   if (root.has('schema') && schema.value !== CLUSTER_SCHEMA) {
     throw schema.error(`"${CLUSTER_SCHEMA}"`);
@@ -48,12 +64,50 @@ export function readClusterFile({ name, text }: SourceText): ClusterFile {
   }
   return {
     nodes,
+    hosts: root.has('hosts') ? readHosts(root.field('hosts'), [...nodes.keys()]) : new Map(),
     inventories: pathsOf(root, 'inventories'),
     metadata: pathsOf(root, 'metadata'),
     raDirs: pathsOf(root, 'ra_dirs'),
     release: root.has('release') ? root.field('release').text('a release such as "0.28"') : null,
     quarantine: root.has('quarantine') ? root.field('quarantine').text('a path') : null,
   };
+}
+
+/** @throws InvalidInputError */
+export function readHosts(hosts: JsonNode, nodes: readonly string[]): Map<string, HostAccess> {
+  requireKnownKeys(hosts.object('an object mapping node names to hosts'), nodes);
+  return new Map(keysOf(hosts).map((node) => [node, readHost(hosts.field(node))]));
+}
+
+function readHost(host: JsonNode): HostAccess {
+  const expectation = 'an object with either "ssh" or "exec"';
+  requireKnownKeys(host.object(expectation), HOST_KEYS);
+  if (host.has('ssh') === host.has('exec'))
+    throw host.error(expectation, host.has('ssh') ? 'both' : 'neither');
+  const program = host.has('program') ? wordOf(host.field('program'), 'a path') : 'malachi';
+  const raDir = host.has('ra_dir') ? host.field('ra_dir').text('a path') : null;
+  if (host.has('ssh')) {
+    const destination = 'a destination such as "root@n1"; use "exec" to pass options to ssh';
+    const ssh = wordOf(host.field('ssh'), destination);
+    if (/^-|\s/.test(ssh)) throw host.field('ssh').error(destination);
+    return { ssh, program, raDir };
+  }
+  const prefix = 'a command as an array of words, such as ["sudo", "-u", "malachi"]';
+  const exec = [...host.field('exec').elements(prefix)].map((word) => wordOf(word, 'a word'));
+  if (exec.length === 0) throw host.field('exec').error(prefix);
+  return { exec, program, raDir };
+}
+
+function wordOf(word: JsonNode, expectation: string): string {
+  const text = word.text(expectation);
+  if (text.includes('\0')) throw word.error(expectation);
+  return text;
+}
+
+function requireKnownKeys(object: JsonNode, keys: readonly string[]): void {
+  const unknownKey = keysOf(object).find((key) => !keys.includes(key));
+  if (unknownKey !== undefined)
+    throw object.field(unknownKey).error(`one of the keys ${keys.join(', ')}`, 'an unknown key');
 }
 
 function keysOf({ value }: JsonNode): string[] {

@@ -1,11 +1,23 @@
 import { Argument } from 'commander';
+import { InvalidInputError } from '../../errors.js';
+import { inputsOf } from '../../output/command-line.js';
+import { DEFAULT_STAGING_GIB } from '../../policy/common/plan-defaults.js';
 import { reportProblems, printResult, completeResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { resolveCluster } from '../named-roots.js';
+import type { DiagnosisWithPlan } from '../remote/diagnose.js';
 import { warnOfEmptyLogDirs } from '../warnings.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
-import { flagOption, type ValuesOf } from '../options/kinds.js';
+import { HOST_OPTIONS } from '../options/hosts.js';
+import {
+  defaultOption,
+  flagOption,
+  listOption,
+  textOption,
+  type ValuesOf,
+} from '../options/kinds.js';
+import { parseBytes, parseHistoryChoice } from '../options/parsers.js';
 import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS } from '../options/nodes.js';
 
 const OPTIONS = {
@@ -13,21 +25,53 @@ const OPTIONS = {
   copies: flagOption('--copies', 'list every copy instead of grouping similar ones'),
   ignoreFormat: IGNORE_FORMAT,
   ...DIAGNOSIS_OPTIONS,
+  planOut: textOption('--plan-out <file>', 'write a repair plan for malachi apply'),
+  prefer: listOption(
+    '--prefer <segment=node>',
+    "with --plan-out, DATA LOSS: keep this node's records of a segment whose replicas diverge",
+    parseHistoryChoice,
+  ),
+  fillLost: listOption(
+    '--fill-lost <segment>',
+    'with --plan-out, DATA LOSS: replace unrecoverable records with empty placeholders',
+    String,
+  ),
+  trustMetadata: listOption(
+    '--trust-metadata <segment>',
+    'with --plan-out: change this segment even if its metadata looks stale',
+    String,
+  ),
+  stagingBytes: defaultOption(
+    '--staging-size <size>',
+    'with --plan-out: temporary space to use beside the plan',
+    parseBytes(1),
+    `${DEFAULT_STAGING_GIB}GiB`,
+  ),
+  ...HOST_OPTIONS,
   ...RUNNER_OPTIONS,
 };
 type Options = ValuesOf<typeof OPTIONS>;
+
+const PLAN_FLAGS = ['--prefer', '--fill-lost', '--trust-metadata', '--staging-size'];
 
 export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'find problems and print the recovery steps',
   description:
     'Checks every copy of every segment, reports the problems found, and prints the recovery ' +
-    'commands in the order to run them. Nothing is changed.',
+    'commands in the order to run them. With --plan-out, writes a plan that malachi apply carries ' +
+    'out in one step. No log directory is changed.',
   argument: new Argument(
     '[dir]',
     'a volume (with log/ and ra/), a log directory, or a directory that contains one of these per node',
   ),
   options: OPTIONS,
+  reachesHosts: true,
+  notes: [
+    'Nodes under "hosts" in the cluster file are reached through ssh or a command prefix, and need ' +
+      'the same version of malachi. A plan stores record data in FILE.blocks, readable only by you.',
+  ],
   examples: [
+    '$ malachi diagnose --cluster cluster.json --plan-out plan.json',
     '$ malachi diagnose /mnt/volumes                       # all nodes stopped',
     "$ malachi diagnose /var/lib/malachi/data              # this host's node",
     '$ malachi diagnose --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2 \\',
@@ -41,25 +85,38 @@ export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
     0: 'every copy is healthy',
     1: 'action is needed, or no metadata was given',
     2: 'invalid input',
-    3: 'a copy could not be read',
-    4: 'unknown log directory format',
+    3: 'a copy could not be read, or a host could not be reached',
+    4: 'unknown log directory format, or --plan-out is not a safe path',
   },
   run: runDiagnose,
 };
 
 async function runDiagnose(context: Context, options: Options, directory?: string): Promise<void> {
+  const [planOption] = inputsOf(context.call, PLAN_FLAGS);
+  if (planOption && options.planOut === null)
+    throw new InvalidInputError(`${planOption.flag}: requires --plan-out FILE`);
   const request = { ...options, ...(await resolveCluster(context, directory, options)) };
   const { diagnose } = await import('../../operations/diagnose/diagnose.js');
   const { diagnosisDocument, renderDiagnosis } =
     await import('../../output/diagnosis/diagnosis-page.js');
-  const runner = context.runner(options);
-  const diagnosis = await diagnose(context.disk, request, runner, context.progress(options));
+  const isRemote = context.hosts.size > 0;
+  const { diagnosis, renderPlan, fields }: DiagnosisWithPlan =
+    isRemote || options.planOut !== null
+      ? await (await import('../remote/diagnose.js')).diagnoseWithPlan(context, request)
+      : {
+          diagnosis: await diagnose(
+            context.disk,
+            request,
+            context.runner(options),
+            context.progress(options),
+          ),
+        };
   if (!diagnosis.summary.isHealthy) context.raise(1);
-  warnOfEmptyLogDirs(context, request.nodes);
+  if (!isRemote) warnOfEmptyLogDirs(context, request.nodes);
   const result = completeResult(
     diagnosis,
-    (_, { style }) => renderDiagnosis(diagnosis, options, style),
-    diagnosisDocument,
+    (_, { style }) => renderDiagnosis(diagnosis, options, style, renderPlan?.(style)),
+    () => ({ ...diagnosisDocument(diagnosis), ...fields }),
   );
   await printResult(context, options, result);
   reportProblems(context, diagnosis.errors);

@@ -3,6 +3,7 @@ import { pathExists } from '../../disk/durable.js';
 import { InvalidInputError } from '../../errors.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { OutputPlace } from '../../engine/output-files/output-place.js';
+import type { DiagnoseRequest } from '../../operations/diagnose/diagnose.js';
 import { writeChunks } from '../../output/result-writer.js';
 import { safeText } from '../../output/safe-text.js';
 import { reportProblems } from '../print-result.js';
@@ -11,6 +12,7 @@ import type { Context } from '../context.js';
 import { resolveCluster } from '../named-roots.js';
 import { warnOfEmptyLogDirs } from '../warnings.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
+import { HOST_OPTIONS } from '../options/hosts.js';
 import { choiceOption, flagOption, textOption, type ValuesOf } from '../options/kinds.js';
 import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS } from '../options/nodes.js';
 import { requireOneOnStdout, withNewFile } from '../output-file.js';
@@ -31,6 +33,7 @@ const OPTIONS = {
   ...CLUSTER_OPTIONS,
   ignoreFormat: IGNORE_FORMAT,
   ...DIAGNOSIS_OPTIONS,
+  ...HOST_OPTIONS,
   ...RUNNER_OPTIONS,
 };
 type Options = ValuesOf<typeof OPTIONS>;
@@ -45,6 +48,7 @@ export const reportCommand: CommandSpec<typeof OPTIONS> = {
     'a directory with one log directory per node, named after the node (alternative to --node)',
   ),
   options: OPTIONS,
+  reachesHosts: true,
   notes: [
     'The report is self-contained, so it can be attached to a ticket, and is readable without ' +
       'JavaScript. JavaScript adds a matrix of all segments: click a copy to see its details, a ' +
@@ -63,7 +67,7 @@ export const reportCommand: CommandSpec<typeof OPTIONS> = {
     0: 'every copy is healthy',
     1: 'action is needed, or no metadata was given',
     2: 'invalid input',
-    3: 'a copy could not be read, or the report could not be written',
+    3: 'a copy could not be read, a host could not be reached, or the report could not be written',
     4: '--out already exists or is inside a log directory, or the log directory format is unknown',
   },
   run: runReport,
@@ -75,11 +79,18 @@ async function runReport(context: Context, options: Options, directory?: string)
   checkOptions(options);
   const { nodes, inputs } = await resolveCluster(context, directory, options);
   const { report } = await import('../../operations/report/report.js');
+  const localNodes = nodes.filter(({ node }) => !context.hosts.has(node));
   const place =
-    out === null || out === '-' ? null : await validateOutputPath(context, nodes, options, out);
+    out === null || out === '-'
+      ? null
+      : await validateOutputPath(context, localNodes, options, out);
   const facts = { takenAt: Date.now(), toolVersion: packageVersion(disk), withRecords };
   const request = { ...options, nodes, inputs };
-  const result = await report(disk, request, context.runner(options), context.progress(options));
+  const reportOn = (cluster: DiagnoseRequest) =>
+    report(disk, { ...cluster, withRecords }, context.runner(options), context.progress(options));
+  const result = await (context.hosts.size === 0
+    ? reportOn(request)
+    : (await import('../remote/diagnose.js')).withHostInventories(context, request, reportOn));
   const { summary, errors } = result.diagnosis;
   if (!summary.isHealthy) context.raise(1);
 
@@ -111,7 +122,7 @@ async function runReport(context: Context, options: Options, directory?: string)
   } else {
     await writeChunks(output, await chunks());
   }
-  warnOfEmptyLogDirs(context, nodes);
+  warnOfEmptyLogDirs(context, localNodes);
   reportProblems(context, errors);
 }
 

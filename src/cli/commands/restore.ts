@@ -1,10 +1,13 @@
+import { basename } from 'node:path';
 import { Argument } from 'commander';
 import { count } from '../../output/words.js';
 import { completeResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
-import type { Context } from '../context.js';
-import { applyOptions } from '../options/changing.js';
+import { remoteNodesError } from '../cluster.js';
+import { statOf, type Context } from '../context.js';
+import { PLAN_QUARANTINE, applyOptions } from '../options/changing.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
+import { HOST_OPTIONS } from '../options/hosts.js';
 import type { ValuesOf } from '../options/kinds.js';
 import { NODES } from '../options/nodes.js';
 import { confirmAndRun } from '../confirm-and-run.js';
@@ -12,29 +15,35 @@ import { confirmAndRun } from '../confirm-and-run.js';
 const OPTIONS = {
   nodes: NODES,
   ...applyOptions('change the copies'),
+  planQuarantine: PLAN_QUARANTINE,
+  ...HOST_OPTIONS,
   ...PROGRESS_OPTIONS,
   ignoreFormat: IGNORE_FORMAT,
 };
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const restoreCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'undo a repair, settle or recover',
+  summary: 'undo a plan, repair, settle or recover',
   description:
-    'Undoes repair, settle and recover using the backups in the quarantine. Log files, ' +
+    'Undoes apply, repair, settle and recover using the backups in the quarantine. Log files, ' +
     'sidecar indexes and markers are restored exactly, provided that the copy has not changed ' +
     'since. This is a dry run unless --apply is given.',
   argument: new Argument(
     '<entry...>',
-    'quarantine entries, or a quarantine directory to restore all of its entries',
+    'a plan, quarantine entries, or a quarantine directory to restore all of its entries',
   ),
   options: OPTIONS,
+  reachesHosts: true,
   notes: [
+    'With a plan, every host is checked first and then restored, and the backups of the plan are ' +
+      'removed. This is refused once a node has written.',
     'Stop the node first. Entries are restored newest first, so successive changes to one ' +
       'copy are undone in reverse order.',
     'An entry records the path of its copy. If the volume is now mounted elsewhere, give the new path with --node ' +
       'or a cluster file. With --node, nothing outside the given directories is changed.',
   ],
   examples: [
+    '$ malachi restore plan.json --cluster cluster.json --apply',
     '$ malachi restore malachi-quarantine/malachi@n3.events-r0-s1.123-164.20260101T120000.000Z',
     '$ malachi restore malachi-quarantine --apply    # undo all changes',
   ],
@@ -51,6 +60,14 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
 };
 
 async function runRestore(context: Context, options: Options, entries: string[]): Promise<void> {
+  const [path, ...others] = entries;
+  // A quarantine entry is a directory.
+  if (path !== undefined && others.length === 0 && isPlanFile(context, path)) {
+    const { runPlanCommand } = await import('../remote/run-plan.js');
+    return runPlanCommand(context, options, 'undo', path);
+  }
+  if (context.hosts.size > 0)
+    throw remoteNodesError('restore ENTRY', 'the cluster file', context.hosts);
   const { restoreEntries } = await import('../../operations/restore/restore-entries.js');
   const { renderRestoration } = await import('../../output/pages/restore.js');
   const { disk, output } = context;
@@ -80,4 +97,8 @@ async function runRestore(context: Context, options: Options, entries: string[])
         'that the copy is intact.',
     );
   }
+}
+
+function isPlanFile({ disk }: Context, path: string): boolean {
+  return statOf(disk, path)?.kind === 'file' && basename(path) !== 'manifest.json';
 }

@@ -1,5 +1,5 @@
 import { safeText } from '../../output/safe-text.js';
-import { flagOption, textOption, type TypedOption, type ValuesOf } from './kinds.js';
+import { defaultOption, flagOption, textOption, type TypedOption, type ValuesOf } from './kinds.js';
 
 /** Options for commands that default to a dry run. */
 export function applyOptions(
@@ -34,3 +34,10 @@ export function describeBackup({ quarantine }: QuarantineOptions): string {
     ? 'NO BACKUP: removed data is lost permanently'
     : `removed data is backed up in ${safeText(quarantine)}`;
 }
+
+export const PLAN_QUARANTINE = defaultOption(
+  '--quarantine <dir>',
+  "directory for a plan's backups; on a remote host, a relative path starts beside the log directory",
+  String,
+  './malachi-quarantine',
+);

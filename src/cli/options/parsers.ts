@@ -2,6 +2,7 @@ import { InvalidArgumentError } from 'commander';
 import { MAX_U64 } from '../../basics/bigints.js';
 import type { Rules } from '../../format/frame-format.js';
 import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
+import type { HistoryChoice } from '../../policy/plan/plan.js';
 
 const BYTE_UNITS: Readonly<Record<string, number>> = {
   '': 1,
@@ -72,4 +73,12 @@ export function parseRelease(text: string): Rules {
   const release = /^v?(\d+)\.(\d+)(?:\.\d+\S*)?$/.exec(text);
   if (!release) throw new InvalidArgumentError('Expected a release such as 0.28.');
   return Number(release[1]) > 0 || Number(release[2]) >= 26 ? 'newer' : 'older';
+}
+
+/** Parses `SEGMENT=NODE`. */
+export function parseHistoryChoice(text: string): HistoryChoice {
+  const [, segment, node] = /^([^=]+)=(.+)$/.exec(text) ?? [];
+  if (segment === undefined || node === undefined)
+    throw new InvalidArgumentError('Expected SEGMENT=NODE, such as orders-r0-s4=malachi@n1.');
+  return { segment, node };
 }

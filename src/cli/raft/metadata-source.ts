@@ -56,8 +56,10 @@ function readRaftSource(
 export function chooseMetadataSource(context: Context, command: Command, directory?: string): void {
   const { disk, output } = context;
   const { metadata, raDir, node = [], inventory = [], plan } = command.opts<SourceOptions>();
-  warnOfForeignVolumes(context, node);
   const isExplicit = raDir.length > 0;
+  // Remote hosts read their own Raft state.
+  const isRemote = context.hosts.size > 0;
+  if (!isRemote) warnOfForeignVolumes(context, node);
   if (isExplicit && inventory.length > 0) {
     throw new InvalidInputError(
       '--ra-dir: cannot be combined with --inventory, because each host needs the metadata as a file. Save it with "malachi metadata --ra-dir DIR --out FILE"',
@@ -68,7 +70,7 @@ export function chooseMetadataSource(context: Context, command: Command, directo
     throw new InvalidInputError(
       `--ra-dir ${invalid}: expected a readable Raft directory, found no Raft state`,
     );
-  if (!isExplicit && (inventory.length > 0 || plan !== undefined)) return;
+  if (!isExplicit && (isRemote || inventory.length > 0 || plan !== undefined)) return;
   const locate = () => (isExplicit ? raDir : findRaftDirectories(disk, node, directory));
   const source = readRaftSource(context, locate, isExplicit && metadata.length === 0);
   if (!source) return;

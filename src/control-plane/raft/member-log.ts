@@ -3,6 +3,14 @@ import { partitionPoint } from '../../basics/search.js';
 import type { EntrySink } from '../../format/raft/log-files.js';
 import { entryTime } from '../../format/raft/term-access.js';
 
+/** A `MemberLog` as plain data, for another host. */
+export interface LogSummary {
+  readonly lastIndex: number;
+  /** The first index of each term. Starts with the snapshot. */
+  readonly terms: readonly { readonly index: number; readonly term: number }[];
+  readonly electedAt: readonly (readonly [term: number, time: bigint])[];
+}
+
 /** Records which indexes and terms a member has. Memory grows with elections, not with entries. */
 export class MemberLog implements EntrySink {
   /** The index of the snapshot, or 0. */
@@ -17,6 +25,19 @@ export class MemberLog implements EntrySink {
   constructor(snapshot = { index: 0, term: 0 }) {
     this.base = this.lastIndex = snapshot.index;
     this.#terms = [snapshot];
+  }
+
+  static from({ lastIndex, terms, electedAt }: LogSummary): MemberLog {
+    const log = new MemberLog(itemAt(terms, 0));
+    log.lastIndex = lastIndex;
+    for (const start of terms.slice(1)) log.#terms.push(start);
+    for (const [term, time] of electedAt) log.#electedAt.set(term, time);
+    return log;
+  }
+
+  summary(): LogSummary {
+    const terms = this.#terms.map(({ index, term }) => ({ index, term }));
+    return { lastIndex: this.lastIndex, terms, electedAt: [...this.#electedAt] };
   }
 
   get lastTerm(): number {

@@ -5,6 +5,14 @@ import { RaftFormatError, TermReader, decodeTerm } from '../../format/raft/term.
 import { COMMANDS, IGNORED_COMMANDS, NEWEST_MACHINE_VERSION } from './commands.js';
 import { MachineState } from './machine-state.js';
 import type { MemberLog } from './member-log.js';
+import { replayedTopic, type ReplayedTopic } from './topics.js';
+
+/** The outcome of a replay, as plain data. */
+export interface ReplayResult extends Readonly<
+  Pick<Replay, 'voters' | 'version' | 'unknownRules' | 'lastChange' | 'changedAt'>
+> {
+  readonly topics: readonly ReplayedTopic[];
+}
 
 /** Applies the entries of one member. `log`, from an earlier pass, identifies overwritten entries. */
 export class Replay implements EntrySink {
@@ -32,6 +40,14 @@ export class Replay implements EntrySink {
     if (this.version > NEWEST_MACHINE_VERSION)
       return `machine version ${this.version} is newer than ${NEWEST_MACHINE_VERSION}`;
     return this.#unknownEntry === null ? null : `entry ${this.#unknownEntry} is an unknown command`;
+  }
+
+  result(): ReplayResult {
+    const { state, voters, version, unknownRules, lastChange, changedAt } = this;
+    const topics = [...state.topics.values()].map((topic) =>
+      replayedTopic(topic, state.migrating.has(topic.name)),
+    );
+    return { topics, voters, version, unknownRules, lastChange, changedAt };
   }
 
   loadSnapshot({ index, voters, machineVersion }: SnapshotHeader, state: Buffer): void {

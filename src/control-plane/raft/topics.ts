@@ -44,13 +44,44 @@ export interface RaftTopic {
   readonly ranges: readonly RaftRange[];
 }
 
+export type ReplayedSegment = Omit<SegmentState, 'key' | 'range'>;
+
+export interface ReplayedRange extends Pick<
+  RangeState,
+  'seq' | 'keyStart' | 'keyEnd' | 'isActive' | 'purges'
+> {
+  readonly parents: number;
+  readonly segments: readonly ReplayedSegment[];
+}
+
+/** A topic after a replay, as plain data. It is not yet known which changes are committed. */
+export interface ReplayedTopic extends Omit<TopicState, 'nextRangeSeq' | 'ranges'> {
+  readonly isMigrating: boolean;
+  readonly ranges: readonly ReplayedRange[];
+}
+
+export function replayedTopic(topic: TopicState, isMigrating: boolean): ReplayedTopic {
+  const { name, isHeld, releasedAt, isDisputed, usedEarlyRules } = topic;
+  const ranges = [...topic.ranges.values()].map((range) => {
+    const { seq, keyStart, keyEnd, isActive, purges } = range;
+    const segments = [...range.segments].map(replayedSegment);
+    return { seq, keyStart, keyEnd, isActive, purges, parents: range.parents.length, segments };
+  });
+  return { name, isHeld, releasedAt, isDisputed, usedEarlyRules, isMigrating, ranges };
+}
+
+function replayedSegment(segment: SegmentState): ReplayedSegment {
+  const { seq, startOffset, openedAt, isBatch, replicas, seal, changedAt } = segment;
+  return { seq, startOffset, openedAt, isBatch, replicas, seal, changedAt };
+}
+
 /** `uncertainty`, if given, applies to every segment. */
 export function describeTopic(
-  { name, isHeld, releasedAt, ranges }: TopicState,
+  { name, isHeld, releasedAt, ranges }: ReplayedTopic,
   committedIndex: number,
   uncertainty: Uncertainty | null,
 ): RaftTopic {
-  const describeRange = (range: RangeState): RaftRange => {
+  const describeRange = (range: ReplayedRange): RaftRange => {
     const { seq, keyStart, keyEnd, isActive, parents, purges, segments } = range;
     const logicalStart = purges
       .flatMap(({ offset, index }) => (index <= committedIndex ? offset : []))
@@ -60,7 +91,7 @@ export function describeTopic(
       keyStart,
       keyEnd,
       state: isActive ? 'active' : 'sealed',
-      parents: parents.length,
+      parents,
       ...(logicalStart > 0n && { logicalStart }),
       segments: [...segments]
         .sort(bySeq)
@@ -75,11 +106,11 @@ export function describeTopic(
   return {
     name,
     ...((isHeld || releasedAt > committedIndex) && { legalHold: true }),
-    ranges: [...ranges.values()].sort(bySeq).map(describeRange),
+    ranges: [...ranges].sort(bySeq).map(describeRange),
   };
 }
 
-function describeSegment(segment: SegmentState, uncertain: Uncertainty | null): RaftSegment {
+function describeSegment(segment: ReplayedSegment, uncertain: Uncertainty | null): RaftSegment {
   const { seq, startOffset, seal, openedAt, replicas, isBatch } = segment;
   return {
     seq,

@@ -16,12 +16,27 @@ const NO_TEXT_FILE = new Set(['EISDIR', 'ENOTREG', 'EFBIG']);
  * @throws InvalidInputError if a file is missing, is not valid text or is not a snapshot.
  */
 export function readMetadata(disk: Disk, paths: readonly string[]): Snapshot {
+  const pinned = pinnedMetadata.get(paths);
+  if (pinned) return pinned.snapshot;
   const raft = raftMetadataOf(disk, paths);
+  return snapshotOf(
+    disk,
+    raft ? paths.filter((path) => !isRaftDirectory(disk, path)) : paths,
+    raft,
+  );
+}
+
+/** Builds a snapshot from metadata files and a Raft state. @throws InvalidInputError */
+export function snapshotOf(
+  disk: Disk,
+  files: readonly string[],
+  raft: RaftMetadata | null,
+): Snapshot {
   if (raft?.groups.length === 0) {
     const reason = raft.faults[0]?.message ?? 'no Raft group stores topics';
     throw new InvalidInputError(`cannot read the metadata from the Raft state: ${reason}`, 'ERAFT');
   }
-  const snapshot = readSnapshot(textsOf(disk, paths, raft));
+  const snapshot = readSnapshot(textsOf(disk, files, raft));
   if (!raft) return snapshot;
   return {
     ...snapshot,
@@ -33,8 +48,27 @@ export function readMetadata(disk: Disk, paths: readonly string[]): Snapshot {
 /** One command asks several times with the same array, and a replay can take seconds. */
 const replays = new WeakMap<readonly string[], RaftMetadata>();
 
+export interface LoadedMetadata {
+  readonly snapshot: Snapshot;
+  readonly raft: RaftMetadata | null;
+}
+
+const pinnedMetadata = new WeakMap<readonly string[], LoadedMetadata>();
+
+/**
+ * Returns a list of paths for which operations use the given metadata instead of reading it. The
+ * paths may be on other hosts. Pass on the returned array itself, not a copy.
+ */
+export function pinMetadata(paths: readonly string[], metadata: LoadedMetadata): readonly string[] {
+  const key = [...paths];
+  pinnedMetadata.set(key, metadata);
+  return key;
+}
+
 /** Replays the Raft directories among the paths; `null` if there are none. */
 export function raftMetadataOf(disk: Disk, paths: readonly string[]): RaftMetadata | null {
+  const pinned = pinnedMetadata.get(paths);
+  if (pinned) return pinned.raft;
   const directories = paths.filter((path) => isRaftDirectory(disk, path));
   if (directories.length === 0) return null;
   const raft = replays.get(paths) ?? readRaft(disk, directories);
@@ -64,8 +98,7 @@ function* textsOf(
   paths: readonly string[],
   raft: RaftMetadata | null,
 ): Generator<SourceText<string | Uint8Array>> {
-  for (const path of paths)
-    if (!raft || !isRaftDirectory(disk, path)) yield { name: path, text: readBytes(disk, path) };
+  for (const path of paths) yield { name: path, text: readBytes(disk, path) };
   if (raft)
     for (const topic of raft.topics)
       yield { name: `Raft state of ${topic.name}`, text: topicJson(topic) };

@@ -3,6 +3,7 @@ import { basename, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { isStorageError, orNull, unlessMissing } from '../../errors.js';
+import { INCARNATION_MARKER } from '../../format/layout/names.js';
 import type { VolumeFix } from '../../policy/runbook/volume-steps.js';
 import { directoriesIn } from '../copies/roots-below.js';
 import { findRaftDirectories } from '../raft/raft-sources.js';
@@ -58,7 +59,7 @@ export function nodesWithoutRaftState(disk: Disk, nodes: readonly NodeRoot[]): s
   const signs = [
     (entry: NodeRoot) => findRaftDirectories(disk, [entry]).length > 0,
     (entry: NodeRoot) => raftDirectoryOf(disk, entry) !== undefined,
-    ({ root }: NodeRoot) => mayExist(disk, join(root, 'malachi.incarnation')),
+    ({ root }: NodeRoot) => mayExist(disk, join(root, INCARNATION_MARKER)),
   ];
   const hasState = signs.find((sign) => nodes.some(sign));
   return hasState ? nodes.filter((entry) => !hasState(entry)).map(({ node }) => node) : [];

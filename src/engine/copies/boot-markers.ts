@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { unlessMissing } from '../../errors.js';
-import { CLUSTER_MARKER } from '../../format/layout/names.js';
+import { CLUSTER_MARKER, INCARNATION_MARKER } from '../../format/layout/names.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 
 export const MARKER_LIMIT_BYTES = 65536;
@@ -17,7 +17,7 @@ const IDENTITY_MARKERS = [
     advice: 'Copy the file from another node of this cluster',
   },
   {
-    name: 'malachi.incarnation',
+    name: INCARNATION_MARKER,
     pattern: /^\s*\+?\d+\s*$/,
     expected: 'one non-negative integer',
     advice: 'Move the file out of the log directory. Do not copy it from another node',

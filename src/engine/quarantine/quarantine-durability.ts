@@ -26,6 +26,7 @@ export function volatileQuarantine(
   return isOutlived ? kind : null;
 }
 
-function existingAncestor(disk: Disk, path: string): string {
+/** Returns the path itself if it exists. */
+export function existingAncestor(disk: Disk, path: string): string {
   return pathExists(disk, path) ? path : existingAncestor(disk, dirname(path));
 }

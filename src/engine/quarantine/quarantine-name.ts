@@ -1,6 +1,7 @@
 import { digestOf } from './file-pieces.js';
 
 const PART_BYTES = 80;
+const ENTRY_SUFFIX = /\.\d+-\d+\.[+-]?\d+T\d{6}\.\d{3}Z(-\d+)?$/;
 
 /**
  * Builds the entry name `NODE.SEGMENT.FROM-TO.UTC` from file-name-safe characters. A shortened or
@@ -25,7 +26,12 @@ export function stampOf(time: Date): string {
 
 /** Whether a name has the form produced by `entryName`, with an optional numeric suffix. */
 export function isEntryName(name: string): boolean {
-  return /\.\d+-\d+\.[+-]?\d+T\d{6}\.\d{3}Z(-\d+)?$/.test(name);
+  return ENTRY_SUFFIX.test(name);
+}
+
+/** Whether `entryName` could have produced this name for the copy. */
+export function isEntryOf(name: string, copy: Record<'node' | 'segment', string>): boolean {
+  return name.replace(ENTRY_SUFFIX, '/') === `${namePart(copy.node)}.${namePart(copy.segment)}/`;
 }
 
 function namePart(text: string): string {

@@ -2,13 +2,7 @@ import { dirname, join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
-import {
-  bestEffort,
-  createFile,
-  pathExists,
-  makeDirectoryForOwner,
-  requireFreeSpace,
-} from '../../disk/durable.js';
+import { bestEffort, createFile, requireFreeSpace } from '../../disk/durable.js';
 import { RefusedError, isMediaError, orNull, unlessMissing } from '../../errors.js';
 import {
   FENCE_MARKER,
@@ -24,6 +18,7 @@ import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { CopyRepairPlan, RepairFilePlan, SeenFile } from '../../policy/model/repair-plan.js';
 import { PREPARED_SUFFIX, removeLeftovers } from '../commit/apply-file-changes.js';
 import { listForChange, type PresentFile } from '../copies/copy-directory.js';
+import { makeIfMissing } from '../copies/copy-place.js';
 import { digestOf, hasDigest } from '../quarantine/file-pieces.js';
 import { withPaddedBackups } from '../quarantine/padded-backups.js';
 import { verifyLogFileSteps, writeLogFileSteps, type VerifiedFile } from './new-log-file.js';
@@ -87,13 +82,6 @@ export function discardPrepared(disk: Disk, plan: CopyRepairPlan): void {
 /** Removes the directory created for a missing copy if it is still empty. */
 export function removeIfMade(disk: Disk, { directory, exists }: CopyRepairPlan): void {
   if (!exists && disk.readDirectory(directory).length === 0) disk.removeDirectory(directory);
-}
-
-function makeIfMissing(disk: Disk, directory: string): boolean {
-  if (pathExists(disk, directory)) return false;
-  makeDirectoryForOwner(disk, directory);
-  disk.syncDirectory(dirname(directory));
-  return true;
 }
 
 /** Disk space needed for a log file, if it is rewritten, plus an upper bound for its sidecars. */

@@ -29,6 +29,7 @@ export const INTENT_MARKERS: ReadonlyMap<string, string> = new Map([
 ]);
 export const FORMAT_MARKER = 'malachi.format';
 export const CLUSTER_MARKER = 'malachi.cluster';
+export const INCARNATION_MARKER = 'malachi.incarnation';
 
 export const LOG_SUFFIX = '.log';
 export const SIDECAR_SUFFIX = '.idx';

@@ -1,14 +1,11 @@
 /*
- * `malachi diagnose` compares the copies of every segment (survey.ts), rereads lagging replicas and
- * backups, and checks whether the metadata is stale. `planSteps` then orders the recovery steps.
+ * `malachi diagnose` first reads everything that it needs (examine.ts). It then determines what each
+ * copy needs, and `planSteps` orders the recovery steps.
  */
-import { join, relative } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { InvalidInputError } from '../../errors.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
 import { withBackfills } from '../../policy/runbook/backfills.js';
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
-import { notKnownOf } from '../../policy/findings/segments/not-known.js';
 import {
   compareSeverity,
   diagnoseSegment,
@@ -25,23 +22,19 @@ import {
   nodesPastLimit,
   countsAgainstLimit,
 } from '../../policy/repair/repair-limit.js';
-import { outsideLogRoots } from '../../engine/copies/log-root.js';
-import { raftMetadataOf, readMetadata } from '../../engine/cluster/metadata.js';
-import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { stampOf } from '../../engine/quarantine/quarantine-name.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
-import { orProblem, uniqueProblems, type Problem } from '../../engine/runtime/problem.js';
+import { uniqueProblems, type Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { alreadyBackedUp } from './already-backed-up.js';
-import { findBackups } from './find-backups.js';
-import { MetadataReview, isEarlierBackup, deferIfMetadataStale } from './metadata-review.js';
-import { checkReplicationLag, recordsOnlyInBackups } from './recheck.js';
-import { survey, type DiagnoseRequest, type Survey } from './survey.js';
+import { deferIfMetadataStale } from './metadata-review.js';
+import { examine, type Examination } from './examine.js';
+import type { DiagnoseRequest, Survey } from './survey.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 import type { FilelessSegment } from './observations.js';
 import { NO_START } from '../../engine/copies/boot-markers.js';
-import { nodesWithoutRaftState, volumeFixes } from '../../engine/cluster/volumes.js';
-import { faultProblems } from '../../engine/raft/raft-sources.js';
+import { nodesWithoutRaftState } from '../../engine/cluster/volumes.js';
+import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
 import { clusterNotices, type ClusterNotices } from './cluster-notices.js';
 import { NO_RAFT_FINDINGS, raftFindings } from './raft-findings.js';
@@ -102,63 +95,20 @@ export async function diagnose(
   runner: JobRunner,
   progress?: Progress,
 ): Promise<Diagnosis> {
-  const { metadata, without = [], backfill = false } = request;
-  const fixes = volumeFixes(disk, request.nodes);
-  const nodes = request.nodes.filter(
-    ({ node }) => !fixes.some((fix) => fix.node === node && !fix.exists),
-  );
-  const raft = raftMetadataOf(disk, metadata);
-  const snapshot = metadata.length > 0 ? readMetadata(disk, metadata) : null;
-  const outside = safeWorkingDirectory(disk, nodes);
-  const problems: Problem[] = raft ? faultProblems(raft) : [];
-  // Steps that run on a node's own host store their backups next to its log directory.
-  const places = new Set([
-    outside,
-    ...nodes.map(({ root }) => relative('.', join(root, '..')) || '.'),
-  ]);
-  const backups = findBackups(disk, [...places], problems);
-  const review = new MetadataReview();
-  const cluster = await survey(disk, review.observe({ ...request, nodes }), {
-    snapshot,
-    kept: backups,
-    runner,
-    progress,
-  });
+  return conclude(disk, request, await examine(disk, request, runner, progress));
+}
+
+/** Derives the diagnosis and the recovery steps from the result of `examine`. */
+export function conclude(
+  disk: Disk,
+  request: DiagnoseRequest,
+  examination: Examination,
+): Diagnosis {
+  const { metadata, hosts, without = [], backfill = false } = request;
+  const { nodes, fixes, raft, snapshot, outside, problems, backups, cluster } = examination;
+  const { unhealthy, lagging, notKnown, backupRecords, earlierBackups } = examination;
+  const { leftovers, ...findings } = examination.review;
   const { comparison, isRemote, repairPreviews, running } = cluster;
-  const invalidNode = without.find(
-    (node) => snapshot?.nodes.has(node) !== true || cluster.nodes.has(node),
-  );
-  if (invalidNode !== undefined) {
-    throw new InvalidInputError(
-      `--without ${invalidNode}: expected a node that is in the metadata and has no --node or --inventory`,
-    );
-  }
-
-  const { leftovers, ...findings } = review.findings(disk, snapshot, cluster);
-  const unhealthy = cluster.unhealthy.filter(({ segment }) => !leftovers.has(segment));
-  const lagging: string[] = [];
-  const notKnown: SegmentNotKnown[] = [];
-  for (const facts of cluster.lagging) {
-    const { segment } = facts;
-    const lag = await checkReplicationLag(runner, facts);
-    if (lag.kind !== 'stalled') {
-      lagging.push(segment);
-      notKnown.push(...notKnownOf(segment, repairPreviews.get(segment) ?? EMPTY_REPAIR_PREVIEW));
-      if (lag.kind === 'unknown') notKnown.push(...lag.unverified);
-    } else unhealthy.push(facts);
-  }
-  const backupRecords: BackupRecords[] = [];
-  const earlierBackups: string[] = [];
-  for (const facts of cluster.backedUp) {
-    const openedAt = snapshot?.byName.get(facts.segment)?.openedAt ?? null;
-    const directories = backups.get(facts.segment) ?? [];
-    for (const backup of await recordsOnlyInBackups(runner, facts, directories, problems)) {
-      const offsets = withoutPurged(backup.offsets, facts.segment, snapshot);
-      if (isEarlierBackup(disk, backup, facts, openedAt)) earlierBackups.push(backup.directory);
-      else if (offsets.length > 0) backupRecords.push({ ...backup, offsets });
-    }
-  }
-
   const needs = new RepairCounter(cluster.bareNodes);
   const diagnoses = unhealthy.map((facts) => {
     const preview = repairPreviews.get(facts.segment) ?? EMPTY_REPAIR_PREVIEW;
@@ -181,7 +131,10 @@ export async function diagnose(
     (unverified) => unverified.what === 'same_records' || isStalledPrimary(unverified),
   );
   const withoutRaftState = [
-    ...new Set([...nodesWithoutRaftState(disk, nodes), ...cluster.emptyNodes]),
+    ...new Set([
+      ...(hosts?.withoutRaftState ?? nodesWithoutRaftState(disk, nodes)),
+      ...cluster.emptyNodes,
+    ]),
   ].filter(
     (node) => !running.includes(node) && !raft?.groups.some(({ intact }) => intact.includes(node)),
   );
@@ -193,9 +146,15 @@ export async function diagnose(
   );
   const steps = planSteps(segments, {
     ...cluster,
-    ...(isRemote || running.length > 0 || !snapshot
+    ...((isRemote && !hosts) || running.length > 0 || !snapshot
       ? NO_RAFT_FINDINGS
-      : raftFindings(disk, nodes, metadata, isQuestioned)),
+      : raftFindings(
+          disk,
+          hosts?.raftDirectories ?? findRaftDirectories(disk, nodes),
+          metadata,
+          isQuestioned,
+        )),
+    hasAgents: hosts !== undefined,
     snapshot,
     usesRaftState: raft !== null,
     withoutRaftState,
@@ -254,13 +213,6 @@ export async function diagnose(
     },
     errors,
   };
-}
-
-/** The working directory, or its nearest ancestor that is outside every log directory. */
-function safeWorkingDirectory(disk: Disk, nodes: readonly NodeRoot[]): string {
-  const roots = nodes.flatMap(({ root }) => orProblem(root, [], () => disk.realPath(root)) ?? []);
-  const start = disk.realPath('.');
-  return relative(start, outsideLogRoots(disk, start, roots)) || '.';
 }
 
 function inputsOf({

@@ -13,7 +13,7 @@ import { probeCopy } from '../../engine/cluster/cluster-files.js';
 import type { LocatedSegment } from './recheck.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 
-interface MetadataFindings {
+export interface MetadataFindings {
   readonly staleness: Map<string, StalenessReason>;
   readonly unlisted: Map<string, Unlisted>;
   /** Expired or purged segments that a node has not deleted yet. */

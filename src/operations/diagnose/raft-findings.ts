@@ -1,9 +1,7 @@
 import { basename, resolve, sep } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { raftMetadataOf, readMetadata } from '../../engine/cluster/metadata.js';
-import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { compareWithRaft } from '../../engine/raft/compare-file.js';
-import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import type { RaftMetadata } from '../../engine/raft/read-raft.js';
 import { isExpected, orNull } from '../../errors.js';
 import type { RaftFindings } from '../../policy/runbook/volume-steps.js';
@@ -22,11 +20,10 @@ export const NO_RAFT_FINDINGS: RaftFindings = {
  */
 export function raftFindings(
   disk: Disk,
-  nodes: readonly NodeRoot[],
+  directories: readonly string[],
   metadata: readonly string[],
   isQuestioned: boolean,
 ): RaftFindings {
-  const directories = findRaftDirectories(disk, nodes);
   const raft = raftMetadataOf(disk, metadata);
   if (raft) {
     const withoutRaftMajority = groupsWithoutMajority(raft);

@@ -8,6 +8,7 @@ import { passes, type ComparedSegment } from '../../policy/model/compare-verdict
 import type { ComparedFacts } from '../../policy/assess/copy-state.js';
 import { isHealthy, onlyLags } from '../../policy/assess/health.js';
 import type { SuppliedNode, StepInputs } from '../../policy/runbook/step-inputs.js';
+import type { VolumeFix } from '../../policy/runbook/volume-steps.js';
 import { DEFAULT_RANGE_RULE } from '../../policy/model/digested-range.js';
 import type { RepairPreview } from '../../policy/assess/repair-preview.js';
 import { standingOfSegment } from '../../policy/seal/seal-standing.js';
@@ -24,10 +25,21 @@ import { runningNodes, type LocatedSegment } from './recheck.js';
 import { Placement, writingNodes } from './observations.js';
 import { RangeGaps, type RangeGap } from '../../policy/metadata/range-gaps.js';
 
+/** What agents found on their hosts, in addition to the inventories. */
+export interface HostFacts {
+  readonly running: readonly string[];
+  readonly withoutRaftState: readonly string[];
+  /** As `NODE:PATH`. */
+  readonly raftDirectories: readonly string[];
+  readonly volumeFixes: readonly VolumeFix[];
+}
+
 export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'drawn'> {
   readonly nodes: readonly NodeRoot[];
   /** Paths of record-level inventories, for nodes on other hosts. */
   readonly inventories?: readonly string[];
+  /** Set if agents took the inventories, so that the operator does not have to. */
+  readonly hosts?: HostFacts | undefined;
   /** Paths of metadata files. */
   readonly metadata: readonly string[];
   readonly ignoreFormat: boolean;
@@ -82,7 +94,8 @@ export async function survey(
   { snapshot, kept, runner, progress }: SurveyContext,
 ): Promise<Survey> {
   const { nodes: roots, inventories = [], without = [], ignoreFormat, segments } = request;
-  const seenRunning = request.running === true ? [] : runningNodes(disk, roots);
+  const seenRunning =
+    request.running === true ? [] : [...(request.hosts?.running ?? runningNodes(disk, roots))];
   const isRunning = (node: string): boolean =>
     request.running === true || seenRunning.includes(node);
   const problems: Problem[] = [];

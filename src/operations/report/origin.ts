@@ -4,6 +4,7 @@ import type { Disk } from '../../disk/disk.js';
 import { withNamedFile, metadataTakenAt } from '../../engine/cluster/metadata.js';
 import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { compareClusters } from '../../engine/cluster/one-cluster.js';
+import type { DiagnoseRequest } from '../diagnose/diagnose.js';
 
 /** The report's inputs, for readers who did not see the command line. */
 export interface Origin {
@@ -28,13 +29,17 @@ export interface MetadataOrigin {
   readonly path: string;
   /** Fetch time, if the file records it. Files written by `malachi metadata` do. */
   readonly takenAt: bigint | null;
-  /** Modification time in epoch milliseconds; `null` for piped input. */
+  /** Modification time in epoch milliseconds; `null` for piped input and remote paths. */
   readonly writtenAt: bigint | null;
 }
 
 /** Call this when the metadata is loaded: a service may replace the files during the scan. */
-export function metadataOrigins(disk: Disk, paths: readonly string[]): MetadataOrigin[] {
-  return paths.map((path) => {
+export function metadataOrigins(
+  disk: Disk,
+  { metadata, hosts }: DiagnoseRequest,
+): MetadataOrigin[] {
+  return metadata.map((path) => {
+    if (hosts?.raftDirectories.includes(path)) return { path, takenAt: null, writtenAt: null };
     const { mtimeNs, linkCount } = withNamedFile(path, () => disk.stat(path));
     // Piped input is spooled to an unlinked file.
     const writtenAt = linkCount === 0 ? null : mtimeNs / 1_000_000n;

@@ -52,7 +52,7 @@ export async function report(
       if (damaged) corruptionMaps.set(`${segment.segment}/${node}`, damaged.map(mask));
     }
   };
-  const metadata = metadataOrigins(disk, request.metadata);
+  const metadata = metadataOrigins(disk, request);
   let inventories: readonly InventoryHead[] = [];
   const onInventories = (heads: readonly InventoryHead[]): void => {
     inventories = heads;

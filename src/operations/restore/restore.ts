@@ -1,4 +1,4 @@
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists, requireFreeSpace } from '../../disk/durable.js';
@@ -7,6 +7,7 @@ import { parseLogName } from '../../format/layout/names.js';
 import { orderUndoing, type FileUndo } from '../../policy/changes/copy-change.js';
 import { undoChange, type WriteOptions } from '../../engine/commit/change-copy.js';
 import { listForChange, type PresentFile } from '../../engine/copies/copy-directory.js';
+import { removeIfEmpty } from '../../engine/copies/copy-place.js';
 import {
   fileStates,
   requireIntactEntry,
@@ -153,13 +154,6 @@ function listCopy(disk: Disk, manifest: Manifest): readonly PresentFile[] {
     'EOUTDATED',
     `${directory}: refused, the copy no longer exists; ${advice}`,
   );
-}
-
-/** Removes a directory that a repair created, if the directory is empty. */
-function removeIfEmpty(disk: Disk, directory: string): void {
-  if (!pathExists(disk, directory) || disk.readDirectory(directory).length > 0) return;
-  disk.removeDirectory(directory);
-  disk.syncDirectory(dirname(directory));
 }
 
 function describe(file: ManifestFile, state: FileState | undefined): RestoredFile {

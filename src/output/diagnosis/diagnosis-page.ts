@@ -22,7 +22,12 @@ export interface DiagnosisView {
 }
 
 /** Renders the text output of `diagnose`: headline, affected copies, losses and recovery steps. */
-export function renderDiagnosis(diagnosis: Diagnosis, view: DiagnosisView, style: Style): string {
+export function renderDiagnosis(
+  diagnosis: Diagnosis,
+  view: DiagnosisView,
+  style: Style,
+  planText = '',
+): string {
   const { segments, steps } = diagnosis;
   return [
     `${headline(diagnosis, style)}\n`,
@@ -30,6 +35,7 @@ export function renderDiagnosis(diagnosis: Diagnosis, view: DiagnosisView, style
     renderCopies(segments, view.copies, style),
     renderLosses(segments, style),
     paragraphs([...remarksOf(diagnosis), ...startAdvice(diagnosis)], style),
+    planText,
     renderSteps(steps, style),
   ].join('');
 }

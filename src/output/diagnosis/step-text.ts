@@ -5,6 +5,7 @@ import { groupBy } from '../../basics/lists.js';
 import { renderWords } from '../command-line.js';
 import { count, offsetsText, sentenceList, firstOf } from '../words.js';
 import { fetchMetadataText, refreshText, UNREPAIRABLE } from './metadata-steps.js';
+import { PLAN_STEP_TEXT } from './plan-steps.js';
 import { transferExamples } from './transfer-examples.js';
 import { bootAdvice, minorityAdvice } from './notices.js';
 
@@ -30,7 +31,7 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
       ? `Take an inventory (adjust the log directory if necessary)${fetchText(step)}. This node may have the only copy of some records, which starting the nodes could discard.`
       : `Fix the errors that prevent reading or changing ${segments} on ${nodes}${obstacles}.`),
   finish: ({ segments, at, obstacles }) =>
-    `Resume the interrupted command on ${segments}${at}. The remaining steps depend on its result.` +
+    `Resume the interrupted command on ${segments}${at}. If it was malachi apply or the undo of a plan, run that command again instead. The remaining steps depend on its result.` +
     (obstacles === null ? '' : ` Blocked${obstacles}.`),
   volume: ({ nodes }, { swapped, layout }) =>
     layout === 'no_log_directory'
@@ -126,7 +127,7 @@ export function stepText(step: Step): string {
   };
   const who = namesOf(nodes, 'node');
   const at = host === null ? ` on ${who}` : '';
-  const text = TEXT_OF[kind](
+  const text = (step.viaPlan ? PLAN_STEP_TEXT[step.viaPlan] : TEXT_OF[kind])(
     {
       nodes: who,
       segments: namesOf(segments, 'segment'),

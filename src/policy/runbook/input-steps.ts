@@ -38,6 +38,7 @@ export function fetchMetadataCommands(plan: StepInputs): string[][] {
  * requested: with inventories, every host needs the metadata as a file.
  */
 export function addRaftMetadataStep(steps: StepList, plan: StepInputs): void {
+  if (plan.hasAgents) return;
   const save = (directories: readonly string[]): string[][] => {
     const out = { flag: '--out', value: metadataFile(plan) };
     const options = [...optionsOf('--ra-dir', directories), out];
@@ -111,6 +112,10 @@ export function addAbsentNodeSteps(
   segments: readonly SegmentDiagnosis[],
   plan: StepInputs,
 ): void {
+  if (plan.hasAgents) {
+    if (plan.absent.length > 0) steps.add('look', { viaPlan: 'add_nodes', nodes: plan.absent });
+    return;
+  }
   const byNode = groupBy(
     copiesWhere(segments, ({ status }) => status === null),
     ({ copy }) => copy.node,
@@ -161,7 +166,7 @@ export function withFinerRule(
 /** Adds a step to refresh each supplied inventory. */
 export function addInventories(steps: StepList, plan: StepInputs): void {
   for (const [file, nodes] of groupBy([...plan.nodes], ([, { inventory }]) => inventory)) {
-    if (file === null) continue;
+    if (file === null || plan.hasAgents) continue;
     const roots = new Map(nodes.map(([node, { root }]) => [node, root ?? UNKNOWN_ROOT]));
     steps.add('inventory', inventoryStep(roots, file, plan));
   }
@@ -241,7 +246,7 @@ export function diagnoseStep(
   const absentNodes = steps.has('look') ? plan.absent : [];
   const commandsWithout = (lostNodes: readonly string[]): string[][] => {
     const files = absentNodes
-      .filter((node) => !lostNodes.includes(node))
+      .filter((node) => !lostNodes.includes(node) && !plan.hasAgents)
       .map((node) => inventoryFile(node, plan));
     const inputs = inputsWith(files);
     const options = [

@@ -73,6 +73,8 @@ export interface StepInputs extends BackupLocation, RaftFindings {
   readonly repairPreviews: ReadonlyMap<string, RepairPreview>;
   /** The copies are on other hosts, so commands must run on those hosts. */
   readonly isRemote: boolean;
+  /** The hosts are reached through agents, so no step takes an inventory. */
+  readonly hasAgents: boolean;
   /** Transfer full copies instead of only the missing records. */
   readonly wholeCopies: boolean;
   /** Let the nodes backfill missing copies of sealed segments. */
@@ -98,9 +100,10 @@ export function rootOf(node: string, { nodes }: StepInputs): string | null {
 }
 
 /** Options that commands take on every host. */
-export function sharedOptions({ inputs, metadata }: StepInputs): GivenOption[] {
+export function sharedOptions({ inputs, metadata, hasAgents }: StepInputs): GivenOption[] {
   return [
-    ...optionsOf('--metadata', metadata),
+    // With agents, the metadata is on the controller or spread over the hosts.
+    ...optionsOf('--metadata', hasAgents ? [] : metadata),
     ...inputs.filter(({ flag }) => flag === '--ignore-format'),
   ];
 }

@@ -82,6 +82,11 @@ export interface Step {
   readonly fetch?: { readonly from: string; readonly to: string };
   readonly choices?: readonly Choice[];
   readonly cause?: StepCause;
+  /**
+   * The step's role in the workflow with a plan: it will `create` or `apply` the plan, or the
+   * operator must make a choice (`prefer`, `fill`, `trust`) or `add_nodes` to the cluster file.
+   */
+  readonly viaPlan?: 'create' | 'apply' | 'prefer' | 'fill' | 'trust' | 'add_nodes';
   /** What is wrong with a log directory, for a step that corrects it. */
   readonly layout?: 'misplaced' | 'markers' | 'no_log_directory' | 'wrong_owner';
   /** For `start`: nodes that may refuse to start because their disks were replaced. */

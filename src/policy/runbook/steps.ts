@@ -82,7 +82,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
   const { swapped, badMarkers } = plan;
   if (swapped.length > 0) steps.add('volume', { nodes: swapped.map(({ node }) => node), swapped });
   if (badMarkers.length > 0) steps.add('look', { layout: 'markers', obstacles: badMarkers });
-  addVolumeFixes(steps, plan.volumeFixes);
+  addVolumeFixes(steps, plan.volumeFixes, plan.hasAgents);
   if (plan.volumeFixes.some(({ exists }) => !exists)) return addDiagnosis('diagnose');
   addRaftMetadataStep(steps, plan);
   // Other requests for metadata wait until the Raft state has been saved and diagnosed.
@@ -155,7 +155,11 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
     steps.all.some(({ kind, choices = [] }) => kind === 'decide' && choices.length > 0) ||
     (plan.isRemote && steps.has('repair', 'settle'));
   if (needsVerification)
-    addDiagnosis('diagnose', plan.isRemote ? ['--whole-copies'] : [], finerPlan ?? plan);
+    addDiagnosis(
+      'diagnose',
+      plan.isRemote && !plan.hasAgents ? ['--whole-copies'] : [],
+      finerPlan ?? plan,
+    );
   const nodes = [...plan.nodes.keys()].filter((node) => !plan.running.includes(node));
   if (nodes.length > 0)
     steps.add('start', {

@@ -20,9 +20,14 @@ export interface VolumeFix {
   readonly owner: string | null;
 }
 
-export function addVolumeFixes(steps: StepList, fixes: readonly VolumeFix[]): void {
+export function addVolumeFixes(
+  steps: StepList,
+  fixes: readonly VolumeFix[],
+  isRemote: boolean,
+): void {
   for (const { node, root, exists, owner } of fixes) {
     steps.add('volume', {
+      host: isRemote ? node : null,
       nodes: [node],
       layout: exists ? 'wrong_owner' : 'no_log_directory',
       commands: [
@@ -35,18 +40,26 @@ export function addVolumeFixes(steps: StepList, fixes: readonly VolumeFix[]): vo
 
 /** The parts of the `start` step that concern lost or corrupt Raft state. */
 export function raftStartAdvice(
-  { withoutRaftMajority, replaceableRaftState }: RaftFindings,
+  {
+    withoutRaftMajority,
+    replaceableRaftState,
+    hasAgents,
+  }: RaftFindings & { readonly hasAgents: boolean },
   withoutRaftState: readonly string[],
   run: string,
 ): Partial<Step> {
-  const choices = replaceableRaftState.map((directory, index) => ({
-    when:
-      `Only if ${basename(directory)} fails to start because its Raft state is corrupt, move that state aside ` +
-      'and start the node once with MALACHI_ADOPT_ORPHANED_LOG_DIR=true. The moved files contain password hashes',
-    host: null,
-    // A name without "@" is not mistaken for a node's directory.
-    commands: [['mv', directory, join(dirname(directory), `corrupt.${run}.${index + 1}`)]],
-  }));
+  const choices = replaceableRaftState.map((location, index) => {
+    const node = basename(location);
+    const directory = hasAgents ? location.replace(`${node}:`, '') : location;
+    return {
+      when:
+        `Only if ${node} fails to start because its Raft state is corrupt, move that state aside ` +
+        'and start the node once with MALACHI_ADOPT_ORPHANED_LOG_DIR=true. The moved files contain password hashes',
+      host: hasAgents ? node : null,
+      // A name without "@" is not mistaken for a node's directory.
+      commands: [['mv', directory, join(dirname(directory), `corrupt.${run}.${index + 1}`)]],
+    };
+  });
   return {
     ...(withoutRaftState.length > 0 && { withoutRaftState }),
     ...(withoutRaftMajority.length > 0 && { withoutRaftMajority }),

@@ -1,0 +1,23 @@
+import {
+  DEFAULT_HOST_TIMEOUT_SECONDS,
+  DEFAULT_PARALLEL_HOSTS,
+} from '../../policy/common/plan-defaults.js';
+import { defaultOption, type ValuesOf } from './kinds.js';
+import { integerParser, parseSeconds } from './parsers.js';
+
+/** Options for commands that reach the `hosts` of a cluster file. */
+export const HOST_OPTIONS = {
+  parallel: defaultOption(
+    '--parallel <n>',
+    'hosts to work on at once',
+    integerParser(1),
+    `${DEFAULT_PARALLEL_HOSTS}`,
+  ),
+  timeoutSeconds: defaultOption(
+    '--timeout <time>',
+    'give up on a host that is silent for this long',
+    parseSeconds,
+    `${DEFAULT_HOST_TIMEOUT_SECONDS}s`,
+  ),
+};
+export type HostOptions = ValuesOf<typeof HOST_OPTIONS>;

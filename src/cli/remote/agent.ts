@@ -1,0 +1,29 @@
+import { availableParallelism } from 'node:os';
+import { serve } from '../../remote/agent/serve.js';
+import type { CommandSpec } from '../command.js';
+import { packageVersion } from '../version.js';
+import { InvalidInputError } from '../../errors.js';
+
+export const agentCommand: CommandSpec = {
+  summary: 'answer a controller on another host (internal)',
+  description:
+    'Answers one request on standard input and output. diagnose, report, apply and restore run ' +
+    'this command on the "hosts" of a cluster file. Do not run it yourself.',
+  options: {},
+  examples: ['$ ssh root@n1 malachi --version    # both sides need the same version'],
+  exitCodes: {
+    0: 'the request was answered',
+    2: 'the input is not a request from the same version of malachi',
+  },
+  run: async ({ disk, output, onInterrupt }) => {
+    const { stdin: input } = process;
+    if (input.isTTY)
+      throw new InvalidInputError('agent: expected a request from malachi, found a terminal');
+    const version = packageVersion(disk);
+    try {
+      await serve({ disk, version, jobs: availableParallelism(), onInterrupt, input, output });
+    } finally {
+      input.destroy();
+    }
+  },
+};

@@ -1,0 +1,28 @@
+import type { Controller } from '../../remote/transport/host.js';
+import type { Context } from '../context.js';
+import type { ProgressOptions } from '../options/common.js';
+import type { HostOptions } from '../options/hosts.js';
+import { packageVersion } from '../version.js';
+
+export function controllerOf(
+  context: Context,
+  options: HostOptions & ProgressOptions & { readonly jobs?: number | null },
+): Controller {
+  const { disk, output, onInterrupt } = context;
+  return {
+    disk,
+    version: packageVersion(disk),
+    jobs: context.threads(options.jobs ?? null),
+    parallel: options.parallel,
+    timeoutSeconds: options.timeoutSeconds,
+    onInterrupt,
+    progress: context.progress(options),
+    note: (text) => output.note(text),
+  };
+}
+
+/** Whether the metadata was given on the command line or found beside the log directories. */
+export function hasExplicitMetadata({ call }: Context): boolean {
+  const options = call.options?.filter(({ flag }) => flag === '--metadata' || flag === '--ra-dir');
+  return options?.some(({ cluster }) => cluster === undefined) === true;
+}

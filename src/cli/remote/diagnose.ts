@@ -1,0 +1,85 @@
+/* `diagnose` with remote hosts or `--plan-out`. */
+import { InvalidInputError } from '../../errors.js';
+import type { DiagnoseRequest, Diagnosis } from '../../operations/diagnose/diagnose.js';
+import { planSummary, renderLosses } from '../../output/plan/plan-review.js';
+import { planDocument } from '../../output/plan/plan-run-page.js';
+import { paragraphs } from '../../output/prose.js';
+import type { Style } from '../../output/style.js';
+import { createPlan, type PlannedDiagnosis } from '../../remote/plan/create-plan.js';
+import { diagnoseHosts, withInventories } from '../../remote/plan/diagnose-hosts.js';
+import type { PlanChoices } from '../../policy/plan/plan.js';
+import type { ClusterRequest } from '../../remote/plan/survey-hosts.js';
+import type { Context } from '../context.js';
+import type { RunnerOptions } from '../options/common.js';
+import type { HostOptions } from '../options/hosts.js';
+import { controllerOf, hasExplicitMetadata } from './controller.js';
+
+interface Options extends Omit<ClusterRequest, 'hosts'>, PlanChoices, HostOptions, RunnerOptions {
+  readonly planOut: string | null;
+  readonly stagingBytes: number;
+}
+
+export interface DiagnosisWithPlan {
+  readonly diagnosis: Diagnosis;
+  /** Text that precedes the recovery steps. */
+  readonly renderPlan?: (style: Style) => string;
+  /** Additional JSON fields. */
+  readonly fields?: object;
+}
+
+/** Runs an operation on the inventories of the cluster file's hosts. */
+export function withHostInventories<Result extends { readonly diagnosis: Diagnosis }>(
+  context: Context,
+  options: Omit<ClusterRequest, 'hosts'> & HostOptions & RunnerOptions,
+  operation: (request: DiagnoseRequest) => Promise<Result>,
+): Promise<Result> {
+  const cluster = { ...options, hosts: context.hosts };
+  return withInventories(controllerOf(context, options), cluster, operation);
+}
+
+export async function diagnoseWithPlan(
+  context: Context,
+  options: Options,
+): Promise<DiagnosisWithPlan> {
+  const { planOut: out, prefer, fillLost, trustMetadata } = options;
+  const controller = controllerOf(context, options);
+  const cluster = { ...options, hosts: context.hosts };
+  if (out === null) return { diagnosis: await diagnoseHosts(controller, cluster) };
+  if (out === '-' || options.running)
+    throw new InvalidInputError(
+      options.running
+        ? '--plan-out: cannot be combined with --running, because a plan requires stopped nodes'
+        : '--plan-out: expected a file, because the data of the plan is stored beside it',
+    );
+  const result = await createPlan(controller, {
+    ...cluster,
+    out,
+    choices: { prefer, fillLost, trustMetadata },
+    hasExplicitMetadata: hasExplicitMetadata(context),
+  });
+  return {
+    diagnosis: result.diagnosis,
+    renderPlan: (style) => renderPlan(result, out, style),
+    fields: { plan: result.plan && planDocument(result.plan, out) },
+  };
+}
+
+function renderPlan(
+  { plan, previousPlan, diagnosis }: PlannedDiagnosis,
+  out: string,
+  style: Style,
+): string {
+  const end = diagnosis.steps.length > 0 ? '\n' : '';
+  if (!plan) {
+    const reason =
+      diagnosis.running.length > 0 ? 'stop all nodes first' : 'follow the steps below first';
+    return paragraphs([`No plan was written: ${reason}.`], style) + end;
+  }
+  const lines = [
+    `Wrote ${out}. The plan ${planSummary(plan)}.`,
+    ...(previousPlan
+      ? [`The previous plan is now ${previousPlan}. Keep it to undo its changes.`]
+      : []),
+  ];
+  return paragraphs(lines, style) + renderLosses(plan, { style, copies: false }) + end;
+}

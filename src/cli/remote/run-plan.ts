@@ -1,0 +1,74 @@
+/* The parts that `apply` and `restore PLAN` share. */
+import { resolve } from 'node:path';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { inputsOf } from '../../output/command-line.js';
+import { countPending, planRunDocument, renderPlanRun } from '../../output/plan/plan-run-page.js';
+import { count } from '../../output/words.js';
+import { readPlanFile } from '../../remote/plan/plan-file.js';
+import { runPlan, type PlanRun } from '../../remote/plan/run-plan.js';
+import { confirmAndRun } from '../confirm-and-run.js';
+import { canPrompt } from '../confirm.js';
+import type { Context } from '../context.js';
+import type { ApplyOptions } from '../options/changing.js';
+import type { ProgressOptions } from '../options/common.js';
+import type { HostOptions } from '../options/hosts.js';
+import { completeResult } from '../print-result.js';
+import { controllerOf, hasExplicitMetadata } from './controller.js';
+
+export interface PlanRunOptions extends ApplyOptions, HostOptions, ProgressOptions {
+  readonly nodes: readonly NodeRoot[];
+  readonly planQuarantine: string;
+  readonly metadata?: readonly string[];
+  readonly copies?: boolean;
+  readonly confirmedVolumes?: readonly string[];
+}
+
+export async function runPlanCommand(
+  context: Context,
+  options: PlanRunOptions,
+  goal: 'apply' | 'undo',
+  path: string,
+): Promise<void> {
+  const { nodes, planQuarantine, metadata = [], copies = false, confirmedVolumes = [] } = options;
+  const plan = readPlanFile(context.disk, path);
+  // The prompt follows a review, which warns about each doubtful volume.
+  const confirmsAll = options.yes || canPrompt();
+  const request = {
+    goal,
+    path,
+    plan,
+    nodes,
+    hosts: context.hosts,
+    metadata,
+    hasExplicitMetadata: hasExplicitMetadata(context),
+    quarantine: {
+      local: resolve(planQuarantine),
+      remote: context.remoteQuarantine ?? planQuarantine,
+    },
+    confirmedVolumes: confirmsAll ? plan.nodes.map(({ node }) => node) : confirmedVolumes,
+    assumeUnused: options.yes,
+    inputs: inputsOf(context.call),
+  };
+  const controller = controllerOf(context, options);
+  const run = await confirmAndRun<PlanRun>(
+    context,
+    { ...options, metadata: [] },
+    {
+      run: async (apply) =>
+        completeResult(
+          await runPlan(controller, { ...request, apply }),
+          (result, view) => renderPlanRun(result, { ...view, applied: apply, goal, copies }),
+          (result) => planRunDocument(result, goal, path),
+        ),
+      // A failed check must not skip the prompt, because the next check may pass.
+      changes: (result) => countPending(result) + result.errors.length,
+      question: (_, result) => {
+        const loss =
+          goal === 'apply' && plan.losses.length > 0 ? 'DATA LOSS is listed above. ' : '';
+        const action = goal === 'apply' ? 'Apply' : 'Undo';
+        return `${loss}The nodes must be stopped. ${action} the plan on ${count(countPending(result), 'copy', 'copies')}?`;
+      },
+    },
+  );
+  if (run?.diagnosis?.summary.isHealthy === false) context.raise(1);
+}

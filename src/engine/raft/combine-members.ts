@@ -1,0 +1,182 @@
+/* Derives the cluster metadata from the members of each Raft group, wherever they were read. */
+import { dirname } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { groupBy, itemAt } from '../../basics/lists.js';
+import { commitmentOf, compareLogs } from '../../control-plane/raft/commitment.js';
+import type { ReplayResult } from '../../control-plane/raft/replay.js';
+import {
+  describeTopic,
+  type RaftTopic,
+  type Uncertainty,
+} from '../../control-plane/raft/topics.js';
+import { compareUtf8 } from '../../control-plane/utf8-order.js';
+import { InvalidInputError } from '../../errors.js';
+import type { Member, RaftFault } from './node-directory.js';
+
+export interface RaftGroup {
+  readonly name: string;
+  /** The node whose log was replayed. */
+  readonly replayed: string;
+  readonly voters: readonly string[];
+  /** The nodes whose members were given and are intact. */
+  readonly intact: readonly string[];
+  /** If `false`, the missing members may have newer committed entries. */
+  readonly hasMajority: boolean;
+  readonly machineVersion: number;
+  readonly lastIndex: number;
+  readonly committedIndex: number;
+  /** The time of the last change to a topic, in epoch milliseconds; `null` if unknown. */
+  readonly changedAt: bigint | null;
+}
+
+export interface RaftMetadata {
+  readonly topics: readonly RaftTopic[];
+  /** The groups that could be replayed. */
+  readonly groups: readonly RaftGroup[];
+  /** Everything that may differ after a restart. The affected segments are marked in `topics`. */
+  readonly uncertainties: readonly RaftUncertainty[];
+  readonly faults: readonly RaftFault[];
+}
+
+export interface RaftUncertainty {
+  readonly kind: Uncertainty;
+  readonly group: string;
+  readonly message: string;
+}
+
+export const isIntact = ({ faults }: Member): boolean => faults.length === 0;
+
+/**
+ * @param replay returns the replay of each group's first intact member. The members are ordered by
+ *   the age of their logs, newest first.
+ * @throws InvalidInputError if two members of a group belong to one node.
+ */
+export function combineMembers(
+  members: Member[],
+  faults: readonly RaftFault[],
+  replay: (groups: readonly (readonly Member[])[]) => Iterable<readonly [Member, ReplayResult]>,
+): RaftMetadata {
+  for (const [first, second] of groupBy(
+    members,
+    ({ group, node }) => `${group} ${node}`,
+  ).values()) {
+    if (first && second)
+      throw new InvalidInputError(
+        `${dirname(second.directory)}: expected one Raft directory for ${first.node}, found another at ${dirname(first.directory)}`,
+      );
+  }
+  const byGroup = groupBy(members.sort(compareLogs), ({ group }) => group);
+  const uncertainties: RaftUncertainty[] = [];
+  const results = [...replay([...byGroup.values()])].map(([member, result]) =>
+    describeGroup(
+      member,
+      result,
+      members.filter(({ group }) => group === member.group),
+      uncertainties,
+    ),
+  );
+  for (const [group, candidates] of byGroup) {
+    const message = 'no member is intact, so the topics of this group are missing';
+    if (!candidates.some(isIntact)) uncertainties.push({ kind: 'outdated', group, message });
+  }
+  const claims = groupBy(
+    results.flatMap(({ topics }) => topics),
+    ({ name }) => name,
+  );
+  const topics = [...claims.values()].map((rivals) => resolveTopic(rivals, uncertainties));
+  return {
+    topics: topics.sort((a, b) => compareUtf8(a.name, b.name)),
+    groups: results.map(({ group }) => group).sort((a, b) => compareUtf8(a.name, b.name)),
+    uncertainties,
+    faults: [...new Set([...faults, ...members.flatMap((member) => member.faults)])],
+  };
+}
+
+/** One group's version of a topic. */
+interface TopicClaim {
+  readonly name: string;
+  readonly group: string;
+  readonly isMigrating: boolean;
+  describe(uncertainty?: Uncertainty): RaftTopic;
+}
+
+function describeGroup(
+  { group, node, log }: Member,
+  replay: ReplayResult,
+  members: readonly Member[],
+  uncertainties: RaftUncertainty[],
+): { group: RaftGroup; topics: TopicClaim[] } {
+  const { voters, version, unknownRules, changedAt } = replay;
+  const intact = members.filter(isIntact);
+  const corrupt = members.filter((member) => !isIntact(member));
+  const { committedIndex, isOutdated, hasMajority } = commitmentOf(log, intact, corrupt, voters);
+  const report = (kind: Uncertainty, message: string): Uncertainty => {
+    uncertainties.push({ kind, group, message });
+    return kind;
+  };
+  const guess = intact.find(({ isGuess }) => isGuess);
+  const unrelated = members.find((member) => member.log.isUnrelatedTo(log));
+  const [groupWide = null] = [
+    unknownRules !== null && report('unknown_rules', unknownRules),
+    isOutdated &&
+      report('outdated', `entries after ${log.lastIndex} were applied, but no intact log has them`),
+    unrelated &&
+      report(
+        'ambiguous',
+        `the logs of ${node} and ${unrelated.node} are from different clusters, or the group was recreated`,
+      ),
+    guess &&
+      report(
+        'ambiguous',
+        `names.dets does not list ${guess.directory}, so using this member directory is a guess`,
+      ),
+  ].filter((kind) => typeof kind === 'string');
+  if (replay.lastChange > committedIndex)
+    report(
+      'uncommitted',
+      `the entries after ${committedIndex} on ${node} are not known to be committed`,
+    );
+  const topics = replay.topics.map((topic): TopicClaim => {
+    const { name, isDisputed, usedEarlyRules, isMigrating } = topic;
+    const uncertainty =
+      isDisputed || (usedEarlyRules && version > 0)
+        ? report(
+            'unknown_rules',
+            `the state of topic ${name} depends on rules that differ between releases`,
+          )
+        : groupWide;
+    return {
+      name,
+      group,
+      isMigrating,
+      describe: (override) => describeTopic(topic, committedIndex, override ?? uncertainty),
+    };
+  });
+  return {
+    group: {
+      name: group,
+      replayed: node,
+      voters,
+      intact: intact.map((member) => member.node).sort(),
+      hasMajority,
+      machineVersion: version,
+      lastIndex: log.lastIndex,
+      committedIndex,
+      changedAt,
+    },
+    topics,
+  };
+}
+
+/** An interrupted migration leaves a topic in two groups. The source is frozen, so the target is newer. */
+function resolveTopic(claims: readonly TopicClaim[], uncertainties: RaftUncertainty[]): RaftTopic {
+  const claim = claims.find(({ isMigrating }) => !isMigrating) ?? itemAt(claims, 0);
+  const topic = claim.describe();
+  const rival = claims.find(
+    (other) => other !== claim && !isDeepStrictEqual(other.describe(), topic),
+  );
+  if (!rival) return topic;
+  const message = `group ${rival.group} has a different version of topic ${claim.name}`;
+  uncertainties.push({ kind: 'ambiguous', group: claim.group, message });
+  return claim.describe('ambiguous');
+}

@@ -1,0 +1,124 @@
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { itemAt } from '../basics/lists.js';
+
+/** How a connection's process ended. */
+export interface ConnectionEnd {
+  readonly status: number | null;
+  readonly signal: string | null;
+  /** The last lines of its standard error, joined into one. */
+  readonly stderr: string;
+  readonly timedOut: boolean;
+  /** The errno name if the program could not be started. */
+  readonly startError: string | null;
+}
+
+const STDERR_CHARACTERS = 2000;
+const STDERR_LINES = 3;
+/** Time for the process to exit on its own, and again to react to SIGTERM. */
+const GRACE_MS = 2000;
+
+/** A byte stream to another host through a child process such as `ssh`. No shell is involved. */
+export class Connection {
+  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #ended: Promise<void>;
+  readonly #idleTimer: NodeJS.Timeout;
+  #isActive = false;
+  #stderr = '';
+  #timedOut = false;
+  #startError: string | null = null;
+  /** An error thrown by the source of the outgoing data. */
+  #sendError: Error | null = null;
+
+  /** @param timeoutSeconds the process is killed if no data moves in either direction for this long. */
+  constructor(argv: readonly string[], timeoutSeconds: number) {
+    const child = spawn(itemAt(argv, 0), argv.slice(1));
+    this.#child = child;
+    this.#ended = new Promise((resolve) => child.on('close', () => resolve()));
+    child.on('error', ({ code = 'EIO' }: NodeJS.ErrnoException) => (this.#startError = code));
+    // If the peer stops reading, its response or exit status says why.
+    child.stdin.on('error', () => undefined);
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      this.#stderr = (this.#stderr + text).slice(-STDERR_CHARACTERS);
+    });
+    this.#idleTimer = setTimeout(() => {
+      // Long synchronous work in this process delays I/O, so let pending data arrive first.
+      this.#isActive = false;
+      setTimeout(() => {
+        if (this.#isActive) return;
+        this.#timedOut = true;
+        this.kill();
+      }, 50).unref();
+    }, timeoutSeconds * 1000);
+  }
+
+  /** Writes the chunks in the background, with backpressure, and then closes the input. */
+  send(chunks: Iterator<Uint8Array>): void {
+    const { stdin } = this.#child;
+    const writeNext = (failure?: Error | null): void => {
+      if (failure || stdin.destroyed) return;
+      this.#touch();
+      try {
+        const chunk = chunks.next();
+        if (chunk.done === true) stdin.end();
+        else stdin.write(chunk.value, (error) => setImmediate(writeNext, error));
+      } catch (error) {
+        this.#sendError = error as Error;
+        stdin.end();
+      }
+    };
+    writeNext();
+  }
+
+  /** Ends early, without an error, if the process is killed. */
+  async *output(): AsyncGenerator<Buffer> {
+    try {
+      for await (const chunk of this.#child.stdout) {
+        this.#touch();
+        yield chunk as Buffer;
+      }
+    } catch (error) {
+      if (!this.#child.stdout.destroyed) throw error;
+    }
+  }
+
+  /** Also closes the pipes, which the process's own children may keep open. */
+  kill(signal: NodeJS.Signals = 'SIGTERM'): void {
+    const child = this.#child;
+    child.kill(signal);
+    for (const stream of [child.stdin, child.stdout, child.stderr]) stream.destroy();
+  }
+
+  /**
+   * Waits for the process to end, and kills it if necessary. Idempotent.
+   *
+   * @throws the error of the outgoing data's source, which is the cause of any other failure.
+   */
+  async close(): Promise<ConnectionEnd> {
+    const child = this.#child;
+    clearTimeout(this.#idleTimer);
+    child.stdin.destroy();
+    child.stdout.destroy();
+    const timers = [
+      setTimeout(() => this.kill(), GRACE_MS),
+      setTimeout(() => this.kill('SIGKILL'), 2 * GRACE_MS),
+    ];
+    const giveUp = new Promise((resolve) => timers.push(setTimeout(resolve, 3 * GRACE_MS)));
+    await Promise.race([this.#ended, giveUp]);
+    timers.forEach(clearTimeout);
+    child.unref();
+    if (this.#sendError) throw this.#sendError;
+    const lines = this.#stderr.split(/[\r\n]+/).filter((line) => line.trim() !== '');
+    return {
+      status: child.exitCode,
+      signal: child.signalCode,
+      stderr: lines.slice(-STDERR_LINES).join(' '),
+      timedOut: this.#timedOut,
+      startError: this.#startError,
+    };
+  }
+
+  #touch(): void {
+    this.#isActive = true;
+    this.#idleTimer.refresh();
+  }
+}

@@ -1,0 +1,26 @@
+/* The text of the steps that create, extend and apply a plan. */
+import type { Step } from '../../policy/runbook/step.js';
+import { count } from '../words.js';
+
+type Phrases = Readonly<Record<'nodes' | 'segments', string>>;
+
+export const PLAN_STEP_TEXT: Readonly<
+  Record<NonNullable<Step['viaPlan']>, (words: Phrases, step: Step) => string>
+> = {
+  create: () =>
+    'Plan the repair. This fetches the affected segments and changes nothing on the hosts.',
+  apply: ({ segments, nodes }) =>
+    `Review the plan, then apply it. It repairs ${segments} on ${nodes}, verifies the cluster and says when to start the nodes.`,
+  prefer: ({ segments }) =>
+    `The plan leaves ${segments} unresolved: the replicas have diverged, and both versions may have been acknowledged. ` +
+    "The commands below show each node's records. Choose which to keep, and plan again with --prefer.",
+  fill: ({ segments }, { lostRecords, keptRecords, purgedRecords }) =>
+    `The plan leaves ${segments} unresolved: ` +
+    (lostRecords || !purgedRecords
+      ? `${lostRecords ? count(lostRecords, 'record is', 'records are') : 'records are'} not intact on any replica. Look for a backup first. `
+      : 'purged records are corrupt on every replica. ') +
+    `Planning again with --fill-lost inserts empty placeholders${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.`,
+  trust: ({ segments }) => `The plan leaves ${segments} unchanged: the metadata may be stale.`,
+  add_nodes: ({ nodes }) =>
+    `Add ${nodes} to the cluster file. A node that was not checked may have the only copy of some records.`,
+};

@@ -1,0 +1,149 @@
+/* Describes a plan for review: the data that it gives up first, then the changes on each node. */
+import { count, number, offsetRangesText, sentenceList } from '../../basics/counting.js';
+import { groupBy, sumOf } from '../../basics/lists.js';
+import { countOffsets } from '../../policy/common/offset-ranges.js';
+import {
+  bytesToSend,
+  changedCopies,
+  countChangedCopies,
+  segmentOf,
+  writtenFiles,
+} from '../../policy/plan/copy-files.js';
+import type {
+  ClusterPlan,
+  CopyPlan,
+  NodePlan,
+  PlannedLoss,
+  UnresolvedSegment,
+} from '../../policy/plan/plan.js';
+import { DATA_LOSS } from '../../policy/runbook/step.js';
+import { joinSections, paragraph, paragraphs } from '../prose.js';
+import { safeText } from '../safe-text.js';
+import type { Style } from '../style.js';
+import { renderTable, type Column } from '../table.js';
+import { bytesInUnits, firstOf } from '../words.js';
+
+/** Limits for a plan of hundreds of segments. `--copies` lifts them. */
+const MAX_LOSSES = 20;
+const MAX_ROWS = 40;
+const MIN_ROWS_PER_NODE = 2;
+const MAX_NAMES = 3;
+
+export interface ReviewView {
+  readonly style: Style;
+  /** List every loss and every copy. */
+  readonly copies: boolean;
+}
+
+/** Such as `changes 9 copies of 7 segments on 3 nodes`. */
+export function planSummary(plan: ClusterPlan): string {
+  const nodes = plan.nodes.filter((node) => changedCopies(node).length > 0);
+  if (nodes.length === 0) return 'changes nothing';
+  const segments = new Set(nodes.flatMap(changedCopies).map(segmentOf)).size;
+  return `changes ${count(countChangedCopies(plan), 'copy', 'copies')} of ${count(segments, 'segment')} on ${count(nodes.length, 'node')}`;
+}
+
+export function renderReview(plan: ClusterPlan, view: ReviewView): string {
+  const { style, copies } = view;
+  const changed = plan.nodes.filter((node) => changedCopies(node).length > 0);
+  const isShort = copies || countChangedCopies(plan) <= MAX_ROWS;
+  const rows = Math.max(MIN_ROWS_PER_NODE, Math.floor(MAX_ROWS / changed.length));
+  return joinSections([
+    paragraph(style.chalk.bold(`Plan ${plan.id} ${planSummary(plan)}.`), style),
+    renderLosses(plan, view),
+    ...changed.map((node) => renderNode(node, isShort ? Infinity : rows, style)),
+    paragraphs([...reconstructionSentences(plan), ...unresolvedSentences(plan)], style),
+  ]);
+}
+
+/** Empty if the plan gives up no data. */
+export function renderLosses(plan: ClusterPlan, { style, copies }: ReviewView): string {
+  if (plan.losses.length === 0) return '';
+  const order = ['discarded', 'placeholders', 'removed'];
+  const losses = plan.losses.toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
+  const shown = copies ? losses : losses.slice(0, MAX_LOSSES);
+  const label = style.chalk.red.bold(DATA_LOSS.trim());
+  const lines = shown.map((loss) => paragraph(`${label} ${safeText(lossText(loss))}.`, style));
+  const rest = losses.slice(shown.length);
+  if (rest.length > 0) {
+    const records = countOffsets(rest.flatMap(({ offsets }) => offsets));
+    const total = records > 0n ? `, with at least ${count(records, 'record')}` : '';
+    const more = `${count(rest.length, 'more loss', 'more losses')}${total}. To list all, add --copies to malachi apply.`;
+    lines.push(paragraph(`${label} ${more}`, style));
+  }
+  return `${lines.join('')}The quarantine keeps the original files.\n`;
+}
+
+function lossText({ segment, kind, nodes, offsets, reason }: PlannedLoss): string {
+  const noun = kind === 'placeholders' ? 'unrecoverable record' : 'record';
+  const records = `${count(countOffsets(offsets), noun)} (${offsetRangesText(offsets)})`;
+  if (kind === 'placeholders') return `${segment}: empty placeholders replace ${records}`;
+  const place = `${segment} on ${sentenceList(nodes)}`;
+  if (offsets.length === 0) return `${place}: ${reason ?? 'records are discarded'}`;
+  return `${place}: ${records} discarded${reason === null ? '' : `; ${reason}`}`;
+}
+
+const COLUMNS: readonly Column[] = [
+  { head: 'SEGMENT', flexible: true },
+  { head: 'CHANGE' },
+  { head: 'RECORDS COPIED', align: 'right' },
+  { head: 'OVERRUN RECORDS', align: 'right' },
+  { head: 'NEW FILES', align: 'right' },
+];
+
+const VOLUME_WARNINGS = {
+  empty: 'Warning: this log directory is empty. Check that the right volume is mounted.',
+  swapped: 'Warning: this log directory seems to belong to another node. Check the mounts.',
+};
+
+function renderNode(plan: NodePlan, maxRows: number, style: Style): string {
+  const { node, root, volumeDoubt } = plan;
+  const copies = changedCopies(plan);
+  const actions = [...groupBy(copies, ({ action }) => action)].map(
+    ([action, group]) => `${number(group.length)} to ${action}`,
+  );
+  const summary = `${count(copies.length, 'copy', 'copies')}: ${sentenceList(actions)}. ${bytesInUnits(bytesToSend(copies))} to transfer.`;
+  const rest = copies.length - maxRows;
+  return [
+    `${style.chalk.bold(safeText(node))}: ${safeText(root)}\n`,
+    paragraphs([summary, ...(volumeDoubt ? [VOLUME_WARNINGS[volumeDoubt]] : [])], style),
+    renderTable(COLUMNS, copies.slice(0, maxRows).map(rowOf), style),
+    rest > 0 ? `And ${number(rest)} more. Add --copies to list them.\n` : '',
+  ].join('');
+}
+
+function rowOf(copy: CopyPlan): string[] {
+  const { action, copiedRecords, overrunRecords } = copy;
+  const amount = (records: bigint): string => (records > 0n ? number(records) : '-');
+  const written = bytesInUnits(sumOf(writtenFiles(copy), ({ bytes }) => bytes));
+  return [segmentOf(copy), action, amount(copiedRecords), amount(overrunRecords), written];
+}
+
+function listOf(names: readonly string[]): string {
+  return sentenceList(firstOf(names, MAX_NAMES, (rest) => `${number(rest)} more`));
+}
+
+function reconstructionSentences({ reconstructed }: ClusterPlan): string[] {
+  if (reconstructed.length === 0) return [];
+  const places = reconstructed.map(
+    ({ segment, offsets }) => `${offsetRangesText(offsets)} of ${segment}`,
+  );
+  return [`Corrupt on every replica, and reconstructed to match the checksum: ${listOf(places)}.`];
+}
+
+const UNRESOLVED: Readonly<Record<UnresolvedSegment['reason'], (segment: string) => string>> = {
+  conflict: (segment) =>
+    `The replicas have diverged. To choose a history, plan again with --prefer ${segment}=NODE.`,
+  lost: (segment) =>
+    `Records are not intact on any replica. To accept the loss, plan again with --fill-lost ${segment}.`,
+  metadata: () => 'The metadata may be stale. See the steps of malachi diagnose.',
+  other: () => 'See the steps of malachi diagnose.',
+};
+
+function unresolvedSentences({ unresolved }: ClusterPlan): string[] {
+  return [...groupBy(unresolved, ({ reason }) => reason)].map(([reason, group]) => {
+    const names = group.map(({ segment }) => segment);
+    const example = names.length === 1 ? names.join() : 'SEGMENT';
+    return `Not resolved: ${listOf(names)}. ${UNRESOLVED[reason](example)}`;
+  });
+}

@@ -1,0 +1,148 @@
+/* The output of `apply`, and of `restore` with a plan. */
+import { count, number } from '../../basics/counting.js';
+import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
+import { changedCopies, countChangedCopies, segmentOf } from '../../policy/plan/copy-files.js';
+import type { ClusterPlan } from '../../policy/plan/plan.js';
+import { confirmations } from '../../remote/plan/plan-commands.js';
+import type { NodeRun, PlanRun } from '../../remote/plan/run-plan.js';
+import { applyCommandLine, inputsOf, renderCall } from '../command-line.js';
+import { diagnosisDocument, renderDiagnosis } from '../diagnosis/diagnosis-page.js';
+import { schemaOf } from '../json.js';
+import type { ChangeView } from '../page.js';
+import { dryRunBanner } from '../pages/change-lines.js';
+import { joinSections, paragraph, paragraphs, suggestCommand } from '../prose.js';
+import { renderTable, type Column } from '../table.js';
+import { numberOr } from '../words.js';
+import { renderLosses, renderReview } from './plan-review.js';
+
+export interface PlanRunView extends ChangeView {
+  readonly goal: 'apply' | 'undo';
+  readonly copies: boolean;
+}
+
+const RESUME =
+  'Keep the nodes stopped. Fix the errors below, then run the same command again to resume.';
+const NOT_VERIFIED =
+  'The cluster could not be verified. Keep the nodes stopped, and run the same command again.';
+
+export function countPending({ nodes }: PlanRun): number {
+  return sumOf(
+    nodes.flatMap(({ pendingCopies }) => pendingCopies ?? []),
+    (copies) => copies,
+  );
+}
+
+export function renderPlanRun(run: PlanRun, view: PlanRunView): string {
+  if (run.applied)
+    return view.goal === 'apply' ? renderApplied(run, view) : renderUndone(run, view);
+  if (view.applied)
+    return paragraphs([`Nothing was changed. ${refusalAdvice(run, view)}`], view.style);
+  return dryRunBanner(view) + renderDryRun(run, view);
+}
+
+function refusalAdvice({ errors }: PlanRun, { goal }: PlanRunView): string {
+  if (!errors.some(({ code }) => code === 'EOUTDATED'))
+    return 'Fix the errors below, then run the same command again.';
+  return goal === 'apply'
+    ? 'The cluster no longer matches the plan. Create a new plan with malachi diagnose --plan-out.'
+    : 'The cluster has changed since the plan was applied, so an undo could lose records.';
+}
+
+function renderDryRun(run: PlanRun, view: PlanRunView): string {
+  const { plan, errors } = run;
+  const { goal, call, style, willPrompt } = view;
+  const [pending, total] = [countPending(run), countChangedCopies(plan)];
+  const body = goal === 'apply' ? renderReview(plan, view) : nodeTable(run, 'TO RESTORE', view);
+  if (errors.length > 0) return joinSections([body, paragraphs([refusalAdvice(run, view)], style)]);
+  const progress =
+    goal === 'undo'
+      ? `Undoing plan ${plan.id} restores ${count(pending, 'copy', 'copies')}.`
+      : `Already applied to ${number(total - pending)} of ${count(total, 'copy', 'copies')}.`;
+  const line = applyCommandLine(call, goal === 'apply' ? confirmations(plan) : []);
+  return joinSections([
+    body,
+    (goal === 'undo' || pending < total ? paragraph(progress, style) : '') +
+      suggestCommand('To apply', pending > 0 && !willPrompt ? line : null, style),
+  ]);
+}
+
+/** The nodes that the plan changes, with their number of planned copies. */
+function changedNodes({ nodes, plan }: PlanRun): (NodeRun & { readonly planned: number })[] {
+  return nodes
+    .map((run, index) => ({ ...run, planned: changedCopies(itemAt(plan.nodes, index)).length }))
+    .filter(({ planned }) => planned > 0);
+}
+
+function nodeTable(run: PlanRun, head: string, { style }: PlanRunView): string {
+  const columns: Column[] = [
+    { head: 'NODE', flexible: true },
+    { head: 'COPIES IN PLAN', align: 'right' },
+    { head, align: 'right' },
+  ];
+  const rows = changedNodes(run).map(({ node, planned, changedCopies, pendingCopies }) => [
+    node,
+    number(planned),
+    numberOr('failed', run.applied ? changedCopies : pendingCopies),
+  ]);
+  return rows.length > 0 ? renderTable(columns, rows, style) : '';
+}
+
+const hasFailed = ({ changedCopies }: NodeRun): boolean => changedCopies === null;
+
+function renderApplied(run: PlanRun, view: PlanRunView): string {
+  const { plan, nodes, diagnosis } = run;
+  const { call, style } = view;
+  const changed = changedNodes(run);
+  const outcome = nodes.some(hasFailed)
+    ? `Plan ${plan.id} is only partly applied. ${RESUME}`
+    : `Applied plan ${plan.id}${changed.length === 0 ? ', which changes nothing' : ''}.`;
+  const backups = [...groupBy(changed, ({ quarantine }) => quarantine)].map(([path, group]) => {
+    const owners =
+      group.length === changed.length ? 'each node' : group.map(({ node }) => node).join(', ');
+    return `Backups of ${owners}: ${path}`;
+  });
+  const options = [...inputsOf(call, ['--node', '--quarantine']), { flag: '--apply' }];
+  const undo = renderCall({ ...call, name: 'restore', options });
+  return joinSections([
+    renderLosses(plan, view),
+    nodeTable(run, 'CHANGED NOW', view),
+    paragraphs([outcome, ...backups], style) +
+      suggestCommand('To undo, before any node starts', changed.length > 0 ? undo : null, style),
+    diagnosis
+      ? renderDiagnosis(diagnosis, view, style)
+      : paragraphs(nodes.some(hasFailed) ? [] : [NOT_VERIFIED], style),
+  ]);
+}
+
+function renderUndone(run: PlanRun, view: PlanRunView): string {
+  const { plan, nodes } = run;
+  const outcome = nodes.some(hasFailed)
+    ? `Plan ${plan.id} is only partly undone. ${RESUME}`
+    : `Undid plan ${plan.id}. Every copy has its original contents, and the plan's backups were removed. Run malachi diagnose before starting any node.`;
+  return joinSections([nodeTable(run, 'RESTORED', view), paragraphs([outcome], view.style)]);
+}
+
+/** A plan without its file digests. */
+export function planDocument(plan: ClusterPlan, path: string): object {
+  const { id, createdAt, losses, reconstructed, unresolved } = plan;
+  const changes = plan.nodes.flatMap(({ node, copies }) =>
+    changedCopies({ copies }).map((copy) => {
+      const { action, copiedRecords, overrunRecords } = copy;
+      return { node, segment: segmentOf(copy), action, copiedRecords, overrunRecords };
+    }),
+  );
+  return { path, id, createdAt, losses, reconstructed, unresolved, changes };
+}
+
+export function planRunDocument(run: PlanRun, goal: PlanRunView['goal'], path: string): object {
+  const { applied, plan, nodes, diagnosis, errors } = run;
+  return {
+    schema: schemaOf('apply'),
+    goal,
+    applied,
+    plan: planDocument(plan, path),
+    nodes,
+    diagnosis: diagnosis && diagnosisDocument(diagnosis),
+    errors,
+  };
+}

@@ -1,0 +1,4 @@
+/* The defaults for plans and remote hosts, shared by the CLI and the library. */
+export const DEFAULT_PARALLEL_HOSTS = 8;
+export const DEFAULT_HOST_TIMEOUT_SECONDS = 120;
+export const DEFAULT_STAGING_GIB = 1;

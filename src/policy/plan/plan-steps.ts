@@ -1,0 +1,144 @@
+/*
+ * Rewrites the recovery steps for an operator who uses a plan. One `apply` replaces every backup,
+ * transfer and repair. Each remaining decision becomes an option of the next `diagnose`.
+ */
+import { count } from '../../basics/counting.js';
+import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import { optionsOf, type GivenOption } from '../common/command-call.js';
+import { DATA_LOSS, StepList, type Step, type StepKind } from '../runbook/step.js';
+import { historyOptions } from './actions.js';
+import type { UnresolvedSegment } from './plan.js';
+
+export interface PlanCommands {
+  /** The options that make `diagnose` write the plan, including the choices made so far. */
+  readonly planOptions: readonly string[];
+  /** The `diagnose` command that writes the plan, with more options. */
+  readonly diagnose: (options: readonly GivenOption[]) => string[];
+  /** The commands that review and apply the plan. */
+  readonly apply: readonly (readonly string[])[];
+}
+
+/** What planning achieved. */
+export interface PlanOutcome {
+  readonly changedNodes: readonly string[];
+  readonly changedSegments: readonly string[];
+  /** The `decide` and `fill` steps that the operator's choices do not cover. */
+  readonly openSteps: readonly Step[];
+  /** Segments that are left unchanged until their metadata is refreshed or trusted. */
+  readonly doubted: readonly string[];
+}
+
+const CHANGES: readonly StepKind[] = ['repair', 'decide', 'settle', 'fill'];
+const TRANSFERS: readonly StepKind[] = ['salvage', 'copy', 'unpack', 'heal'];
+const CLOSING: readonly StepKind[] = ['diagnose', 'start', 'seal', 'check'];
+
+/** Whether the operator must first do something that changes the files or their location. */
+export function preventsPlanning({ kind, layout }: Step): boolean {
+  return kind === 'stop' || kind === 'finish' || (layout !== undefined && layout !== 'markers');
+}
+
+/** Whether a plan could change the segment, or its bytes could show more than its digests did. */
+export function needsStaging({ copies, notKnown }: SegmentDiagnosis): boolean {
+  return (
+    notKnown.length > 0 ||
+    copies.some(({ need }) => !['nothing', 'seal', 'backfill', 'look'].includes(need))
+  );
+}
+
+/** Returns `null` if starting the nodes is all that the segment needs. */
+export function whyUnresolved(
+  { segment, copies, conflictRecords, lost }: SegmentDiagnosis,
+  isDoubted: boolean,
+): UnresolvedSegment | null {
+  if (isDoubted || copies.some(({ need }) => need === 'retake'))
+    return { segment, reason: 'metadata' };
+  if (conflictRecords > 0n) return { segment, reason: 'conflict' };
+  if (lost.length > 0) return { segment, reason: 'lost' };
+  const isOpen = copies.some(({ need }) => !['nothing', 'seal', 'backfill'].includes(need));
+  return isOpen ? { segment, reason: 'other' } : null;
+}
+
+/** @param outcome `null` if no plan was made. */
+export function stepsWithPlan(
+  steps: readonly Step[],
+  commands: PlanCommands,
+  outcome: PlanOutcome | null,
+): Step[] {
+  const decisions = outcome ? decisionSteps(outcome, commands) : [];
+  const isPending = outcome
+    ? outcome.changedNodes.length > 0 || decisions.some(({ choices }) => choices?.length)
+    : steps.some(({ kind }) => CHANGES.includes(kind));
+  // The quarantine backs up whatever a plan changes.
+  const replaced = [...CHANGES, ...TRANSFERS, ...CLOSING, ...(isPending ? ['keep'] : [])];
+  const list = new StepList();
+  const add = ({ kind, ...step }: Draft): void => list.add(kind, step);
+  for (const step of steps.filter(({ kind }) => !replaced.includes(kind))) add(draftOf(step));
+  const closing = steps.filter(({ kind }) => CLOSING.includes(kind)).map(draftOf);
+  const again = closing.find(({ kind }) => kind === 'diagnose');
+  decisions.forEach(add);
+  if (!isPending) {
+    for (const step of closing) add(step === again ? withPlanOut(step, commands) : step);
+  } else if (!outcome) {
+    const step = again ? withPlanOut(again, commands) : { commands: [commands.diagnose([])] };
+    add({ ...step, kind: 'diagnose', viaPlan: 'create' });
+  } else if (outcome.changedNodes.length > 0) {
+    const { changedNodes: nodes, changedSegments: segments } = outcome;
+    add({ kind: 'repair', viaPlan: 'apply', nodes, segments, commands: commands.apply });
+  } else if (again && list.has('retake', 'metadata', 'look')) add(withPlanOut(again, commands));
+  return list.all;
+}
+
+type Draft = Partial<Step> & Pick<Step, 'kind'>;
+
+/** Drops the numbering, which the new list assigns again. */
+function draftOf(step: Step): Draft {
+  const fields = Object.entries(step).filter(([key]) => key !== 'after' && key !== 'number');
+  return { ...Object.fromEntries(fields), kind: step.kind };
+}
+
+function withPlanOut(step: Draft, { planOptions }: PlanCommands): Draft {
+  const extend = (commands: Step['commands'] = []) =>
+    commands.map((words) => (words[1] === 'diagnose' ? [...words, ...planOptions] : words));
+  const choices = step.choices?.map((one) => ({ ...one, commands: extend(one.commands) }));
+  return { ...step, commands: extend(step.commands), ...(choices && { choices }) };
+}
+
+function decisionSteps({ openSteps, doubted }: PlanOutcome, { diagnose }: PlanCommands): Draft[] {
+  const choice = (when: string, options: readonly GivenOption[]) => ({
+    when,
+    host: null,
+    commands: [diagnose(options)],
+  });
+  const conflicts = openSteps
+    .filter(({ kind }) => kind === 'decide')
+    .map((step): Draft => {
+      const choices = historyOptions(step).map(({ node, when, needsPlaceholders }) =>
+        choice(when, [
+          ...optionsOf('--prefer', [`${step.segments.join()}=${node}`]),
+          ...optionsOf('--fill-lost', needsPlaceholders ? step.segments : []),
+        ]),
+      );
+      return { ...draftOf(step), choices, ...(choices.length > 0 && { viaPlan: 'prefer' }) };
+    });
+  const losses = openSteps
+    .filter(({ kind }) => kind === 'fill')
+    .map((step): Draft => {
+      const when = step.lostRecords
+        ? `${DATA_LOSS}to accept the loss of ${count(step.lostRecords, 'record')}`
+        : 'To insert the placeholders';
+      const choices = [choice(when, optionsOf('--fill-lost', step.segments))];
+      return { ...draftOf(step), viaPlan: 'fill', commands: [], choices };
+    });
+  const trust: Draft = {
+    kind: 'repair',
+    viaPlan: 'trust',
+    segments: doubted,
+    choices: [
+      choice(
+        'Only if refreshed metadata gives the same result',
+        optionsOf('--trust-metadata', doubted),
+      ),
+    ],
+  };
+  return [...conflicts, ...losses, ...(doubted.length > 0 ? [trust] : [])];
+}

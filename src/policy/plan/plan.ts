@@ -1,0 +1,132 @@
+/*
+ * A cluster plan lists the files of each affected copy before and after a repair, by digest. It
+ * contains no commands and no records. Files are divided into blocks, so that a host receives only
+ * the blocks that its copy lacks.
+ */
+import type { OffsetRange } from '../common/offset-ranges.js';
+
+export const PLAN_SCHEMA = 'malachi.plan/1';
+export const BLOCK_BYTES = 256 * 1024;
+
+export interface FileContents {
+  readonly name: string;
+  readonly bytes: number;
+  readonly sha256: string;
+  /** The SHA-256 of each block. Only present for files that are transferred or replaced. */
+  readonly blocks?: readonly string[] | undefined;
+}
+
+export const COPY_ACTIONS = ['none', 'repair', 'create', 'truncate', 'remove'] as const;
+
+export interface CopyPlan {
+  /** The segment directory, relative to the log directory. */
+  readonly path: string;
+  /** `none` for a copy that the plan only depends on. */
+  readonly action: (typeof COPY_ACTIONS)[number];
+  /** Records taken from other replicas. */
+  readonly copiedRecords: bigint;
+  /** Records removed because they are beyond the sealed length. */
+  readonly overrunRecords: bigint;
+  /** Sorted by name; `null` if the directory does not exist. */
+  readonly before: readonly FileContents[] | null;
+  readonly after: readonly FileContents[] | null;
+}
+
+export const VOLUME_DOUBTS = ['empty', 'swapped'] as const;
+
+export interface NodePlan {
+  readonly node: string;
+  /** The log directory on the node's host. */
+  readonly root: string;
+  /** The node is reached through the `hosts` of a cluster file. */
+  readonly remote: boolean;
+  /** Covers the root's markers, and the names, sizes and times of the files outside `copies`. */
+  readonly fingerprint: string;
+  /** Why the wrong volume may be mounted. The operator must confirm the volume. */
+  readonly volumeDoubt: (typeof VOLUME_DOUBTS)[number] | null;
+  /** The bytes of `malachi.format`, as Latin-1; `null` if there is no such file. */
+  readonly format: string | null;
+  /** The plan writes batches, which the format marker does not allow yet. */
+  readonly upgradesFormat: boolean;
+  /** The shard directories that exist before the plan is applied. */
+  readonly shards: readonly string[];
+  readonly copies: readonly CopyPlan[];
+}
+
+export const LOSS_KINDS = ['placeholders', 'discarded', 'removed'] as const;
+
+/**
+ * Data that the plan gives up. The quarantine keeps the original files.
+ *
+ * - `placeholders`: unrecoverable records are replaced with empty records
+ * - `discarded`: intact records are dropped because of the operator's choice
+ * - `removed`: corrupt or foreign bytes that may have been records are dropped
+ */
+export interface PlannedLoss {
+  readonly segment: string;
+  readonly kind: (typeof LOSS_KINDS)[number];
+  readonly nodes: readonly string[];
+  /** Empty if the offsets are unknown. */
+  readonly offsets: readonly OffsetRange[];
+  readonly reason: string | null;
+}
+
+export interface SegmentOffsets {
+  readonly segment: string;
+  readonly offsets: readonly OffsetRange[];
+}
+
+export const UNRESOLVED_REASONS = ['conflict', 'lost', 'metadata', 'other'] as const;
+
+/** A segment that still needs attention after the plan is applied. */
+export interface UnresolvedSegment {
+  readonly segment: string;
+  readonly reason: (typeof UNRESOLVED_REASONS)[number];
+}
+
+export interface HistoryChoice {
+  readonly segment: string;
+  /** The node whose records are kept. */
+  readonly node: string;
+}
+
+/** Decisions that only the operator can make. */
+export interface PlanChoices {
+  readonly prefer: readonly HistoryChoice[];
+  /** Segments whose unrecoverable records are replaced with placeholders. */
+  readonly fillLost: readonly string[];
+  /** Segments to change even if their metadata looks stale. */
+  readonly trustMetadata: readonly string[];
+}
+
+export interface PlanOptions extends PlanChoices {
+  readonly without: readonly string[];
+  readonly backfill: boolean;
+  readonly ignoreFormat: boolean;
+}
+
+export interface PlanMetadata {
+  /** Metadata files or Raft directories on the controller. Empty if each host read its own. */
+  readonly paths: readonly string[];
+  /** The paths were not taken from a cluster file. */
+  readonly explicit: boolean;
+  /** A digest of the segment list; `null` without metadata. */
+  readonly sha256: string | null;
+}
+
+export interface PlanContents {
+  readonly metadata: PlanMetadata;
+  readonly options: PlanOptions;
+  readonly losses: readonly PlannedLoss[];
+  /** Records that were corrupt on every replica, and were rebuilt to match their checksums. */
+  readonly reconstructed: readonly SegmentOffsets[];
+  readonly unresolved: readonly UnresolvedSegment[];
+  readonly nodes: readonly NodePlan[];
+}
+
+export interface ClusterPlan extends PlanContents {
+  /** A hash of the contents. It names the plan's directory in each quarantine. */
+  readonly id: string;
+  /** UTC, as ISO 8601. */
+  readonly createdAt: string;
+}

@@ -1,0 +1,86 @@
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
+import type { Disk } from '../../disk/disk.js';
+import { requireFreeSpace } from '../../disk/durable.js';
+import { withFile } from '../../disk/file-source.js';
+import {
+  existingAncestor,
+  volatileQuarantine,
+} from '../../engine/quarantine/quarantine-durability.js';
+import { StorageError } from '../../errors.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import { writtenEnd } from '../../format/scan/written-end.js';
+import { supersededFiles, writtenFiles } from '../../policy/plan/copy-files.js';
+import type { FileContents } from '../../policy/plan/plan.js';
+import type { Requests, Responses } from '../messages.js';
+import type { Agent } from './agent.js';
+import { requireResumable } from './install.js';
+import { readOwnRaft } from './inventory.js';
+import { comparePlan, withLock, type PlannedCopy, type PlannedRoot } from './planned-root.js';
+import { undoCopy } from './undo.js';
+
+/** Space for a copy's directory, its intent marker and the manifest of its quarantine entry. */
+const OVERHEAD_BYTES = 32 * 1024;
+
+/** Finds every reason to refuse before any host is changed. */
+export function check(agent: Agent, request: Requests['check']): Promise<Responses['check']> {
+  const { disk } = agent;
+  const { goal, dryRun, assumeUnused, readsRaft } = request;
+  const inspect = async (): Promise<Responses['check']> => {
+    const planned = await comparePlan(agent, request);
+    const { root, quarantine, copies } = planned;
+    for (const copy of copies) {
+      if (goal === 'apply') requireResumable(disk, copy);
+      else undoCopy(disk, copy, quarantine, { apply: false, assumeUnused });
+    }
+    if (goal === 'apply') requireRoom(disk, planned, dryRun);
+    return {
+      states: copies.map(({ state }) => state),
+      quarantine,
+      volatileQuarantine: volatileQuarantine(disk, quarantine, [root]),
+      raft: readsRaft ? readOwnRaft(agent) : [],
+    };
+  };
+  return dryRun ? inspect() : withLock(agent, assumeUnused, inspect);
+}
+
+/** Copies are changed one at a time, so only one copy's old and new files exist together. */
+function requireRoom(disk: Disk, { root, quarantine, copies }: PlannedRoot, dryRun: boolean): void {
+  const pending = copies.filter(({ state }) => state === 'before');
+  if (pending.length === 0) return;
+  const backups = existingAncestor(disk, quarantine);
+  const deviceOf = (path: string) => disk.stat(path).identity.split(':')[0];
+  const isSameDevice = deviceOf(root) === deviceOf(backups);
+  const bytesOf = (files: readonly FileContents[]): number => sumOf(files, ({ bytes }) => bytes);
+  let [growth, peak, backupBytes] = [0, 0, 0];
+  for (const copy of pending) {
+    const backup = OVERHEAD_BYTES + bytesToBackUp(disk, copy);
+    backupBytes += backup;
+    growth += bytesOf(writtenFiles(copy.plan)) + (isSameDevice ? backup : 0);
+    peak = Math.max(peak, growth);
+    growth -= bytesOf(supersededFiles(copy.plan));
+  }
+  requireFreeSpace(disk, root, peak, `for the new files${isSameDevice ? ' and backups' : ''}`);
+  if (!isSameDevice) requireFreeSpace(disk, backups, backupBytes, 'for the quarantine');
+  if (!dryRun) requireWritable(disk, backups, quarantine);
+}
+
+/** The quarantine does not store blank tails. */
+function bytesToBackUp(disk: Disk, { directory, plan }: PlannedCopy): number {
+  return sumOf(supersededFiles(plan), ({ name }) =>
+    withFile(disk, join(directory, name), (file) => writtenEnd(new TolerantSource(file), 0)),
+  );
+}
+
+function requireWritable(disk: Disk, directory: string, quarantine: string): void {
+  const probe = join(directory, `.malachi-probe-${randomBytes(6).toString('hex')}`);
+  try {
+    disk.makeDirectory(probe);
+    disk.removeDirectory(probe);
+  } catch (error) {
+    if (!(error instanceof StorageError)) throw error;
+    const message = `${quarantine}: cannot be used as the quarantine (${error.code}): set "quarantine" in the cluster file, or use --quarantine DIR`;
+    throw new StorageError(error.code, quarantine, message);
+  }
+}

@@ -1,0 +1,22 @@
+import type { RequestKind, Requests, Responses } from '../messages.js';
+import type { Agent } from './agent.js';
+import { check } from './check.js';
+import { install } from './install.js';
+import { inventory } from './inventory.js';
+import { list, read } from './list.js';
+import { undo } from './undo.js';
+
+const HANDLERS: {
+  readonly [Kind in RequestKind]: (
+    agent: Agent,
+    request: Requests[Kind],
+  ) => Promise<Responses[Kind]>;
+} = { inventory, list, read, check, install, undo };
+
+export function handleRequest<Kind extends RequestKind>(
+  agent: Agent,
+  kind: Kind,
+  request: Requests[Kind],
+): Promise<Responses[Kind]> {
+  return HANDLERS[kind](agent, request);
+}

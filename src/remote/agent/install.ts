@@ -1,0 +1,134 @@
+/*
+ * Installs the files of a plan. Each new file is built from the copy's own blocks and from received
+ * blocks, and is verified against the plan. `changeCopy` then backs up and replaces the old files,
+ * exactly as for a local repair.
+ */
+import { createHash } from 'node:crypto';
+import { dirname, join } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { bestEffort, createForOwner, pathExists, writeFully } from '../../disk/durable.js';
+import { withFile } from '../../disk/file-source.js';
+import { PREPARED_SUFFIX, removeLeftovers } from '../../engine/commit/apply-file-changes.js';
+import { changeCopy, type ChangeOptions } from '../../engine/commit/change-copy.js';
+import { entryInMarker } from '../../engine/commit/intent-markers.js';
+import { resumeInterruptedRepair } from '../../engine/commit/interrupted-change.js';
+import { makeIfMissing, removeIfEmpty } from '../../engine/copies/copy-place.js';
+import { orDiscard } from '../../engine/runtime/interrupt.js';
+import { RefusedError, StorageError } from '../../errors.js';
+import {
+  areSameFiles,
+  blocksOf,
+  fileChangesOf,
+  ownBlocks,
+  writtenFiles,
+} from '../../policy/plan/copy-files.js';
+import type { FileContents } from '../../policy/plan/plan.js';
+import { hashCopy, readBlock } from '../copy-contents.js';
+import type { Requests, Responses } from '../messages.js';
+import type { Agent } from './agent.js';
+import { comparePlan, stalePlan, withLock, type PlannedCopy } from './planned-root.js';
+
+export function install(agent: Agent, request: Requests['install']): Promise<Responses['install']> {
+  const { disk } = agent;
+  const { assumeUnused, pending } = request;
+  return withLock(agent, assumeUnused, async () => {
+    const { root, quarantine, copies } = await comparePlan(agent, request);
+    const waiting = copies.flatMap(({ state, plan }) => (state === 'before' ? plan.path : []));
+    if (waiting.join() !== pending.join())
+      throw stalePlan(root, 'another run has changed the files');
+    const options = { quarantine, assumeUnused };
+    for (const copy of copies) {
+      if (copy.state === 'before')
+        await installCopy(agent, copy, options, request.plan.upgradesFormat);
+      if (copy.state === 'interrupted') {
+        requireResumable(disk, copy);
+        resumeInterruptedRepair(disk, copy, { ...options, apply: true });
+        requireInstalled(disk, copy);
+      }
+      if (copy.plan.after === null) removeIfEmpty(disk, copy.directory);
+    }
+    return { changedCopies: copies.filter(({ state }) => state !== 'after').length };
+  });
+}
+
+/** @throws RefusedError if the copy has an interrupted change that only an undo can complete. */
+export function requireResumable(disk: Disk, copy: PlannedCopy): void {
+  if (!copy.marker) return;
+  const work =
+    copy.marker.operation === 'repair'
+      ? resumeInterruptedRepair(disk, copy, { apply: false, assumeUnused: false })
+      : null;
+  if (work?.outcome === 'finished') return;
+  const reason = work ? `the change cannot resume (${work.reason})` : 'an undo was interrupted';
+  throw new RefusedError(
+    'EOUTDATED',
+    `${copy.directory}: refused, ${reason}: run malachi restore with this plan first`,
+  );
+}
+
+async function installCopy(
+  agent: Agent,
+  copy: PlannedCopy,
+  options: ChangeOptions,
+  bringsBatches: boolean,
+): Promise<void> {
+  const { disk } = agent;
+  const { directory, plan } = copy;
+  const discard = (): void =>
+    bestEffort(() => {
+      // Once the intent marker exists, resuming needs the prepared files.
+      if (!pathExists(disk, directory) || entryInMarker(disk, directory, 'repair') !== null) return;
+      removeLeftovers(disk, directory);
+      if (plan.before === null) removeIfEmpty(disk, directory);
+    });
+  await orDiscard(agent.onInterrupt, discard, async () => {
+    makeIfMissing(disk, dirname(directory));
+    makeIfMissing(disk, directory);
+    removeLeftovers(disk, directory);
+    for (const file of writtenFiles(plan)) await prepareFile(agent, copy, file);
+    disk.syncDirectory(directory);
+    const change = {
+      ...copy,
+      operation: 'repair',
+      changes: fileChangesOf(plan),
+      directoryMade: plan.before === null,
+      bringsBatches,
+    } as const;
+    changeCopy(disk, change, options, () => requireInstalled(disk, copy));
+  });
+}
+
+async function prepareFile(agent: Agent, copy: PlannedCopy, file: FileContents): Promise<void> {
+  const { disk } = agent;
+  const path = join(copy.directory, file.name);
+  const own = ownBlocks(copy.plan);
+  const hash = createHash('sha256');
+  const fd = createForOwner(disk, path + PREPARED_SUFFIX, path);
+  try {
+    for (const { sha256, position, bytes } of blocksOf(file)) {
+      const local = own.get(sha256);
+      const block = local
+        ? withFile(disk, join(copy.directory, local.name), (old) => readBlock(old, local.position))
+        : await agent.receive();
+      if (block.length !== bytes) throw wrongContents(path);
+      hash.update(block);
+      writeFully(disk, fd, block, position);
+    }
+    if (hash.digest('hex') !== file.sha256) throw wrongContents(path);
+    disk.sync(fd);
+  } finally {
+    disk.close(fd);
+  }
+}
+
+function wrongContents(path: string): StorageError {
+  const message = `${path}: the new contents do not match the plan, so the copy was not changed`;
+  return new StorageError('ECHANGED', path, message);
+}
+
+/** Reads the copy back. */
+function requireInstalled(disk: Disk, { directory, plan }: PlannedCopy): void {
+  if (areSameFiles(hashCopy(disk, directory, false), plan.after)) return;
+  const message = `${directory} does not match the plan after writing: check the disk`;
+  throw new StorageError('ECHANGED', directory, message);
+}

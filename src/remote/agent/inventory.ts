@@ -1,0 +1,90 @@
+import { hostname } from 'node:os';
+import { basename, join } from 'node:path';
+import { pathExists } from '../../disk/durable.js';
+import { currentProcess } from '../../disk/process-identity.js';
+import { emptyRoots } from '../../engine/cluster/empty-roots.js';
+import { compareClusters } from '../../engine/cluster/one-cluster.js';
+import { LOG_DIRECTORY, nodeOfVolume, volumeFixes } from '../../engine/cluster/volumes.js';
+import { takeRecords } from '../../engine/inventory/take-records.js';
+import { reportRaftNode, type NodeRaft } from '../../engine/raft/node-report.js';
+import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
+import { raftNodeDirectories } from '../../engine/raft/read-raft.js';
+import { InvalidInputError } from '../../errors.js';
+import { CLUSTER_MARKER, INCARNATION_MARKER } from '../../format/layout/names.js';
+import { runningNodes } from '../../operations/diagnose/recheck.js';
+import { InventoryPage } from '../../output/pages/inventory.js';
+import { DEFAULT_RANGE_RULE } from '../../policy/model/digested-range.js';
+import { BLOCK_BYTES } from '../../policy/plan/plan.js';
+import type { Requests, Responses } from '../messages.js';
+import type { Agent } from './agent.js';
+import { RootState, resolveRoot } from './root-state.js';
+
+const ROOT_USER = 0;
+
+export async function inventory(
+  agent: Agent,
+  { records, readsRaft, stamps }: Requests['inventory'],
+): Promise<Responses['inventory']> {
+  const { disk, target } = agent;
+  const root = resolveRoot(agent);
+  requireOwnVolume(agent);
+  const stamp = stamps ? (await RootState.of(agent, root)).fingerprint() : null;
+  const { identity, ownerId, groupId } = disk.stat(root);
+  const { host, bootId } = currentProcess(disk);
+  const hasRaftState = raftDirectoriesOf(agent).length > 0;
+  const [hasCluster, hasIncarnation = false] = [CLUSTER_MARKER, INCARNATION_MARKER].map((name) =>
+    pathExists(disk, join(root, name)),
+  );
+  const response = {
+    identity: `${host} ${bootId} ${identity}`,
+    stamp,
+    running: runningNodes(disk, [target]).length > 0,
+    isBlank:
+      !(hasRaftState || hasCluster || hasIncarnation) && emptyRoots(disk, [target]).length > 0,
+    hasRaftState,
+    hasIncarnation,
+    owner: ownerId === ROOT_USER ? null : `${ownerId}:${groupId}`,
+    expectedOwner: volumeFixes(disk, [target])[0]?.owner ?? null,
+    raft: readsRaft ? readOwnRaft(agent) : [],
+  };
+  if (records) await sendInventory(agent, root);
+  return response;
+}
+
+/** Catches a cluster file that maps a node to the wrong host. */
+function requireOwnVolume({ disk, target: { node, root, raDir } }: Agent): void {
+  const isVolume = raDir === null && basename(root) === LOG_DIRECTORY;
+  const owner = isVolume ? nodeOfVolume(disk, join(root, '..')) : null;
+  if (owner !== null && owner !== node)
+    throw new InvalidInputError(
+      `${root}: expected the volume of ${node}, found the Raft directory of ${owner} on it. Correct the node name or the host`,
+    );
+}
+
+function raftDirectoriesOf({ disk, target }: Agent): string[] {
+  const { node, raDir } = target;
+  return raDir === null
+    ? findRaftDirectories(disk, [target])
+    : raftNodeDirectories(disk, raDir).filter((path) => path === raDir || basename(path) === node);
+}
+
+/** Replays the groups that store topics. Entries of other groups never leave the host. */
+export function readOwnRaft(agent: Agent): NodeRaft[] {
+  return raftDirectoriesOf(agent).map((directory) => reportRaftNode(agent.disk, directory));
+}
+
+async function sendInventory(agent: Agent, root: string): Promise<void> {
+  const { disk, target, version, runner } = agent;
+  const nodes = [{ node: target.node, root }];
+  const page = new InventoryPage();
+  const { cluster } = compareClusters(disk, nodes);
+  const rule = DEFAULT_RANGE_RULE;
+  let text = page.start({ takenAt: Date.now(), cluster, host: hostname(), version, ...rule });
+  for await (const part of takeRecords(disk, nodes, { ...target, rule }, runner)) {
+    text += page.part(part);
+    if (text.length < BLOCK_BYTES) continue;
+    await agent.send(Buffer.from(text));
+    text = '';
+  }
+  await agent.send(Buffer.from(text + page.end()));
+}

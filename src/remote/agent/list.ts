@@ -1,0 +1,60 @@
+import { basename, join } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { FileSource } from '../../disk/file-source.js';
+import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
+import { isStorageError, orNull } from '../../errors.js';
+import { FORMAT_MARKER, isCopyName, isShardName } from '../../format/layout/names.js';
+import { BLOCK_BYTES } from '../../policy/plan/plan.js';
+import { hashCopy, readBlock } from '../copy-contents.js';
+import type { ListedCopy, Requests, Responses } from '../messages.js';
+import { isCopyFileName } from '../plan-schema.js';
+import type { Agent } from './agent.js';
+import { RootState, readMarker, resolveRoot } from './root-state.js';
+
+export async function list(agent: Agent, request: Requests['list']): Promise<Responses['list']> {
+  const { disk } = agent;
+  const root = resolveRoot(agent);
+  const state = await RootState.of(agent, root);
+  const segments = new Set(request.segments);
+  const directories = state.paths.filter((path) => isCopyName(basename(path)));
+  const copies: ListedCopy[] = [];
+  for (const path of directories.filter((one) => segments.has(basename(one)))) {
+    const copy = state.listing.obstacleOf(basename(path))
+      ? null
+      : orNull(() => listCopy(disk, root, path), isStorageError);
+    copies.push(copy ?? { path, access: 'unreadable', files: [] });
+    await yieldToEventLoop();
+  }
+  return {
+    root,
+    stamp: state.fingerprint(),
+    fingerprint: state.fingerprint(copies.filter(({ access }) => access !== 'unreadable')),
+    format: readMarker(disk, root, FORMAT_MARKER),
+    shards: disk.readDirectory(root).flatMap(({ name }) => (isShardName(name) ? name : [])),
+    directories,
+    copies,
+  };
+}
+
+function listCopy(disk: Disk, root: string, path: string): ListedCopy | null {
+  const directory = join(root, path);
+  const files = hashCopy(disk, directory, true);
+  const isLinked =
+    disk.realPath(directory) !== directory ||
+    disk.readDirectory(directory).some(({ name, kind }) => kind === 'link' && isCopyFileName(name));
+  return files && { path, access: isLinked ? 'linked' : 'writable', files };
+}
+
+export async function read(agent: Agent, { files }: Requests['read']): Promise<Responses['read']> {
+  const root = resolveRoot(agent);
+  const buffer = Buffer.allocUnsafe(BLOCK_BYTES);
+  for (const { path, name, blocks } of files) {
+    const source = FileSource.open(agent.disk, join(root, path, name));
+    try {
+      for (const index of blocks) await agent.send(readBlock(source, index * BLOCK_BYTES, buffer));
+    } finally {
+      source.close();
+    }
+  }
+  return {};
+}

@@ -1,0 +1,148 @@
+/*
+ * Compares a log directory with its part of a plan. There is no journal: the files themselves show
+ * whether each copy is in its original state, in its final state or in an interrupted change.
+ */
+import { dirname, join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathExists } from '../../disk/durable.js';
+import { entryInMarker } from '../../engine/commit/intent-markers.js';
+import { acquireNodes } from '../../engine/commit/node-access.js';
+import {
+  listWithIntentMarkers,
+  type CopyListing,
+  type PresentFile,
+} from '../../engine/copies/copy-directory.js';
+import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
+import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
+import { RefusedError } from '../../errors.js';
+import { upgradeFormatMarker } from '../../format/layout/markers.js';
+import { FORMAT_MARKER, INTENT_MARKERS } from '../../format/layout/names.js';
+import { areSameFiles, segmentOf } from '../../policy/plan/copy-files.js';
+import type { CopyPlan } from '../../policy/plan/plan.js';
+import { hashCopy } from '../copy-contents.js';
+import type { CopyProgress, Requests } from '../messages.js';
+import type { Agent } from './agent.js';
+import { RootState, readMarker, resolveRoot } from './root-state.js';
+
+export interface PlannedCopy {
+  readonly plan: CopyPlan;
+  readonly node: string;
+  readonly segment: string;
+  readonly logRoot: string;
+  readonly directory: string;
+  /** The files just before they were compared with the plan. */
+  readonly presentFiles: readonly PresentFile[];
+  readonly state: CopyProgress;
+  /** The interrupted operation and its quarantine entry. */
+  readonly marker: { readonly operation: 'repair' | 'restore'; readonly entry: string } | null;
+}
+
+export interface PlannedRoot {
+  readonly root: string;
+  /** The plan's own directory in the quarantine. It may not exist. */
+  readonly quarantine: string;
+  /** The copies that the plan changes. */
+  readonly copies: readonly PlannedCopy[];
+}
+
+/** The agent of a killed run keeps its lock until it notices that the connection is closed. */
+const LOCK_ATTEMPTS = 50;
+const LOCK_RETRY_MS = 100;
+
+/** Runs `work` with the log directory locked and no node running. */
+export async function withLock<T>(
+  agent: Agent,
+  assumeUnused: boolean,
+  work: () => Promise<T>,
+): Promise<T> {
+  const { disk, target } = agent;
+  resolveRoot(agent);
+  for (let attempt = 1; ; attempt++) {
+    const access = acquireNodes(disk, [target], { ...target, apply: true, assumeUnused });
+    const unregister = agent.onInterrupt(() => access.release());
+    try {
+      const obstacle = access.gates.get(target.node)?.obstacle;
+      if (!obstacle) return await work();
+      if (obstacle.code !== 'ELOCKED' || attempt === LOCK_ATTEMPTS) throw obstacle;
+    } finally {
+      access.release();
+      unregister();
+    }
+    await sleep(LOCK_RETRY_MS);
+  }
+}
+
+export function stalePlan(path: string, finding: string): RefusedError {
+  return new RefusedError('EOUTDATED', `${path}: refused, the plan is stale: ${finding}`);
+}
+
+/** @throws RefusedError `EOUTDATED` if anything but this plan has changed the log directory. */
+export async function comparePlan(
+  agent: Agent,
+  { id, plan, quarantine: location }: Requests['undo'],
+): Promise<PlannedRoot> {
+  const { disk, target } = agent;
+  const root = resolveRoot(agent);
+  const quarantine = resolveQuarantine(disk, resolve(dirname(root), location, id), [root]);
+  if ((await RootState.of(agent, root)).fingerprint(plan.copies) !== plan.fingerprint)
+    throw stalePlan(root, 'files have changed since it was made, or this is another volume');
+  const format = readMarker(disk, root, FORMAT_MARKER);
+  const isUpgraded =
+    plan.upgradesFormat && format === upgradeFormatMarker(plan.format ?? undefined);
+  if (format !== plan.format && !isUpgraded)
+    throw stalePlan(join(root, FORMAT_MARKER), 'the file has changed');
+  const copies: PlannedCopy[] = [];
+  for (const copy of plan.copies) {
+    const directory = join(root, copy.path);
+    await yieldToEventLoop();
+    if (copy.action === 'none') {
+      stateOf(agent, directory, copy);
+      continue;
+    }
+    const place = { node: target.node, segment: segmentOf(copy), logRoot: root, directory };
+    const { presentFiles, notes: markers } = listChangeable(agent, root, directory);
+    const marker = markers.length > 0 ? ownMarker(agent, directory, markers, quarantine) : null;
+    const state = marker ? 'interrupted' : stateOf(agent, directory, copy);
+    copies.push({ ...place, plan: copy, presentFiles, state, marker });
+  }
+  return { root, quarantine, copies };
+}
+
+function stateOf({ disk }: Agent, directory: string, copy: CopyPlan): CopyProgress {
+  const files = hashCopy(disk, directory, false);
+  if (areSameFiles(files, copy.before)) return 'before';
+  if (copy.action !== 'none' && areSameFiles(files, copy.after)) return 'after';
+  throw stalePlan(directory, 'the copy has changed since the plan was made');
+}
+
+/** Refuses a copy that is reached through a symlink, which could lead anywhere. */
+function listChangeable({ disk }: Agent, root: string, directory: string): CopyListing {
+  const parent = dirname(directory);
+  if (pathExists(disk, parent) && disk.lstat(parent).kind !== 'directory')
+    throw new RefusedError(
+      'ELINK',
+      `${parent}: refused, expected a directory, found a link or file`,
+    );
+  return pathExists(disk, directory)
+    ? listWithIntentMarkers(disk, root, directory)
+    : { presentFiles: [], notes: [] };
+}
+
+/** @throws RefusedError if the interrupted change is not from this plan. */
+function ownMarker(
+  { disk }: Agent,
+  directory: string,
+  markers: readonly string[],
+  quarantine: string,
+): PlannedCopy['marker'] {
+  // An interrupted undo of an interrupted change has both markers.
+  for (const operation of ['restore', 'repair'] as const) {
+    const entry = entryInMarker(disk, directory, operation);
+    if (entry !== null && dirname(entry) === quarantine) return { operation, entry };
+  }
+  const commands = markers.map((name) => INTENT_MARKERS.get(name)).join(' and ');
+  throw stalePlan(
+    directory,
+    `the copy has an interrupted ${commands} that does not use ${quarantine}`,
+  );
+}

@@ -1,0 +1,88 @@
+import { createHash } from 'node:crypto';
+import { join, relative } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { realDirectory } from '../../disk/durable.js';
+import { readSmallFile } from '../../disk/file-source.js';
+import { checkNodeRoots } from '../../engine/cluster/nodes.js';
+import { MARKER_LIMIT_BYTES } from '../../engine/copies/boot-markers.js';
+import { RootListing } from '../../engine/copies/root-listing.js';
+import { InvalidInputError, StorageError, isStorageError, unlessMissing } from '../../errors.js';
+import { CLUSTER_MARKER, INCARNATION_MARKER, INTENT_MARKERS } from '../../format/layout/names.js';
+import { isCopyFileName } from '../plan-schema.js';
+import type { Agent } from './agent.js';
+
+/** Validates the node's log directory and resolves its symlinks. */
+export function resolveRoot({ disk, target }: Agent): string {
+  const root = realDirectory(disk, target.root);
+  if (root === null)
+    throw new InvalidInputError(
+      `${target.root}: expected the log directory, found no directory. Check that the volume is mounted. If the disk was replaced, create the directory as the node's user`,
+      'ENOENT',
+    );
+  checkNodeRoots(disk, [{ node: target.node, root }], target);
+  return root;
+}
+
+/** Returns a marker's exact bytes as Latin-1; `null` if it does not exist. */
+export function readMarker(disk: Disk, root: string, name: string): string | null {
+  const bytes = unlessMissing(() => readSmallFile(disk, join(root, name), MARKER_LIMIT_BYTES));
+  return bytes && bytes.toString('latin1');
+}
+
+/** The copies in a log directory, and enough detail to detect that a node has run since. */
+export class RootState {
+  readonly listing: RootListing;
+  /** The names, sizes and times of each copy's files, by relative path. */
+  readonly #stamps = new Map<string, string>();
+  readonly #markers: string;
+
+  private constructor(disk: Disk, listing: RootListing) {
+    const { root } = listing;
+    this.listing = listing;
+    this.#markers = JSON.stringify(
+      [CLUSTER_MARKER, INCARNATION_MARKER].map((name) => readMarker(disk, root, name)),
+    );
+    for (const segment of listing.segments()) {
+      const directory = listing.directoryOf(segment);
+      const stamp = listing.obstacleOf(segment)?.code ?? stampOf(disk, directory);
+      this.#stamps.set(relative(root, directory), stamp);
+    }
+  }
+
+  /** @throws StorageError if a part of the log directory cannot be listed. */
+  static async of(agent: Agent, root: string): Promise<RootState> {
+    const listing = await RootListing.of(agent.disk, root, agent.target);
+    const problem = listing.complete ? undefined : listing.problems.at(-1);
+    if (problem) throw new StorageError(problem.code, problem.path, problem.message);
+    return new RootState(agent.disk, listing);
+  }
+
+  get paths(): string[] {
+    return [...this.#stamps.keys()];
+  }
+
+  /** @param except the copies to omit, because their contents are compared instead. */
+  fingerprint(except: readonly { readonly path: string }[] = []): string {
+    const omitted = new Set(except.map(({ path }) => path));
+    const hash = createHash('sha256').update(this.#markers);
+    for (const path of this.paths.filter((one) => !omitted.has(one)).sort())
+      hash.update(`\n${path} ${this.#stamps.get(path)}`);
+    return hash.digest('hex');
+  }
+}
+
+function stampOf(disk: Disk, directory: string): string {
+  try {
+    const stamps = disk
+      .readDirectory(directory)
+      .filter(({ name }) => isCopyFileName(name) || INTENT_MARKERS.has(name))
+      .map(({ name }) => {
+        const { size, mtimeNs } = disk.stat(join(directory, name));
+        return `${name} ${size} ${mtimeNs}`;
+      });
+    return stamps.join('/');
+  } catch (error) {
+    if (isStorageError(error)) return error.code;
+    throw error;
+  }
+}

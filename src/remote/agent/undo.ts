@@ -1,0 +1,106 @@
+/* Undoes a plan on one host, from any point at which applying or undoing it was interrupted. */
+import { basename, dirname, join } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import {
+  TEMPORARY_SUFFIX,
+  bestEffort,
+  pathExists,
+  removeIfExists,
+  replaceFile,
+} from '../../disk/durable.js';
+import { removeTree } from '../../disk/tree.js';
+import { removeLeftovers } from '../../engine/commit/apply-file-changes.js';
+import type { WriteOptions } from '../../engine/commit/change-copy.js';
+import { makeIfMissing, removeIfEmpty } from '../../engine/copies/copy-place.js';
+import { requireIntactEntry } from '../../engine/quarantine/file-states.js';
+import { MANIFEST_NAME, readManifest } from '../../engine/quarantine/quarantine-manifest.js';
+import { isEntryOf } from '../../engine/quarantine/quarantine-name.js';
+import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
+import { RefusedError, StorageError, unlessMissing } from '../../errors.js';
+import { FORMAT_MARKER } from '../../format/layout/names.js';
+import { restoreEntry } from '../../operations/restore/restore.js';
+import { areSameFiles } from '../../policy/plan/copy-files.js';
+import type { NodePlan } from '../../policy/plan/plan.js';
+import { hashCopy } from '../copy-contents.js';
+import type { Requests, Responses } from '../messages.js';
+import type { Agent } from './agent.js';
+import { comparePlan, withLock, type PlannedCopy, type PlannedRoot } from './planned-root.js';
+import { readMarker } from './root-state.js';
+
+export function undo(agent: Agent, request: Requests['undo']): Promise<Responses['undo']> {
+  const { disk } = agent;
+  const { assumeUnused, plan } = request;
+  return withLock(agent, assumeUnused, async () => {
+    const planned = await comparePlan(agent, request);
+    const { copies, quarantine } = planned;
+    for (const copy of copies) {
+      undoCopy(disk, copy, quarantine, { apply: true, assumeUnused });
+      // The backups are redundant now. Removing them at once frees space for the next copy.
+      for (const entry of entriesOf(disk, copy, quarantine)) removeTree(disk, entry);
+      await yieldToEventLoop();
+    }
+    restoreLayout(disk, planned, plan);
+    // Other nodes on this host, and other runs, may still use these directories.
+    if (copies.length > 0)
+      for (const directory of [quarantine, dirname(quarantine)])
+        bestEffort(() => removeIfEmpty(disk, directory));
+    return { changedCopies: copies.filter(({ state }) => state !== 'before').length };
+  });
+}
+
+/** Restores a copy and verifies it. A dry run only checks that the backup is usable. */
+export function undoCopy(
+  disk: Disk,
+  copy: PlannedCopy,
+  quarantine: string,
+  options: WriteOptions,
+): void {
+  const { directory, logRoot, plan } = copy;
+  if (copy.state !== 'before') {
+    const entry = copy.marker?.entry ?? latestEntry(disk, copy, quarantine);
+    // The plan determines the location, because the volume may have been mounted elsewhere.
+    const manifest = { ...readManifest(disk, entry), directory, logRoot };
+    if (options.apply) makeIfMissing(disk, directory);
+    if (pathExists(disk, directory)) restoreEntry(disk, entry, manifest, options);
+    else requireIntactEntry(disk, entry, manifest);
+  }
+  if (!options.apply) return;
+  if (pathExists(disk, directory)) removeLeftovers(disk, directory);
+  if (plan.before === null) removeIfEmpty(disk, directory);
+  if (copy.state === 'before' || areSameFiles(hashCopy(disk, directory, false), plan.before))
+    return;
+  const message = `${directory} does not match its original state after the undo: keep ${quarantine}`;
+  throw new StorageError('ECHANGED', directory, message);
+}
+
+/** Oldest first. Includes entries whose backup was interrupted. */
+function entriesOf(disk: Disk, copy: PlannedCopy, quarantine: string): string[] {
+  return (unlessMissing(() => disk.readDirectory(quarantine)) ?? []).flatMap(({ name }) =>
+    isEntryOf(name, copy) ? join(quarantine, name) : [],
+  );
+}
+
+function latestEntry(disk: Disk, copy: PlannedCopy, quarantine: string): string {
+  const entry = entriesOf(disk, copy, quarantine).findLast((path) =>
+    pathExists(disk, join(path, MANIFEST_NAME)),
+  );
+  if (entry !== undefined) return entry;
+  throw new RefusedError(
+    'ENOCOPY',
+    `${copy.directory}: refused, ${quarantine} has no backup of this copy: use the same quarantine as for apply`,
+  );
+}
+
+/** Reverts the format marker and removes the shard directories that the plan created. */
+function restoreLayout(disk: Disk, { root, copies }: PlannedRoot, plan: NodePlan): void {
+  const marker = join(root, FORMAT_MARKER);
+  if (plan.upgradesFormat) {
+    removeIfExists(disk, marker + TEMPORARY_SUFFIX);
+    if (plan.format === null) removeIfExists(disk, marker);
+    else if (readMarker(disk, root, FORMAT_MARKER) !== plan.format)
+      replaceFile(disk, marker, Buffer.from(plan.format, 'latin1'));
+    disk.syncDirectory(root);
+  }
+  for (const parent of new Set(copies.map(({ directory }) => dirname(directory))))
+    if (parent !== root && !plan.shards.includes(basename(parent))) removeIfEmpty(disk, parent);
+}

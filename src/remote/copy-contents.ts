@@ -1,0 +1,50 @@
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import type { Disk } from '../disk/disk.js';
+import { withFile } from '../disk/file-source.js';
+import { digestOf } from '../engine/quarantine/file-pieces.js';
+import { unlessMissing } from '../errors.js';
+import type { ByteSource } from '../format/scan/byte-source.js';
+import { TolerantSource } from '../format/scan/tolerant-source.js';
+import { BLOCK_BYTES, type FileContents } from '../policy/plan/plan.js';
+import { isCopyFileName } from './plan-schema.js';
+
+/**
+ * Hashes the files of a copy; `null` if the directory does not exist. Bad sectors read as filler
+ * here and in `readBlock`, so a staged copy has corruption in their place.
+ */
+export function hashCopy(
+  disk: Disk,
+  directory: string,
+  withBlocks: boolean,
+): FileContents[] | null {
+  const entries = unlessMissing(() => disk.readDirectory(directory));
+  const buffer = Buffer.allocUnsafe(BLOCK_BYTES);
+  const hashFile = (name: string, source: ByteSource): FileContents => {
+    const hash = createHash('sha256');
+    const blocks: string[] = [];
+    for (let position = 0; position < source.size; position += BLOCK_BYTES) {
+      const block = readBlock(source, position, buffer);
+      hash.update(block);
+      if (withBlocks) blocks.push(digestOf(block));
+    }
+    return { name, bytes: source.size, sha256: hash.digest('hex'), ...(withBlocks && { blocks }) };
+  };
+  return (
+    entries &&
+    entries
+      .filter(({ name }) => isCopyFileName(name))
+      .map(({ name }) => withFile(disk, join(directory, name), (file) => hashFile(name, file)))
+  );
+}
+
+/** Reads the block at `position` into `buffer`. The result is empty beyond the end of the file. */
+export function readBlock(
+  source: ByteSource,
+  position: number,
+  buffer = Buffer.allocUnsafe(BLOCK_BYTES),
+): Buffer {
+  const block = buffer.subarray(0, Math.max(0, Math.min(BLOCK_BYTES, source.size - position)));
+  if (block.length > 0) new TolerantSource(source).readInto(block, position);
+  return block;
+}

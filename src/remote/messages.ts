@@ -1,0 +1,125 @@
+/* The requests that a controller sends to an agent, and their responses. Both sides validate. */
+import * as v from 'valibot';
+import { nodeRaft } from './raft-schema.js';
+import {
+  copyPath,
+  fileName,
+  files,
+  names,
+  nodeName,
+  nodePlan,
+  planId,
+  sha256,
+  shardName,
+  size,
+} from './plan-schema.js';
+
+/** Identifies the node in every request. Paths are on the node's host. */
+export const target = v.object({
+  node: nodeName,
+  root: v.string(),
+  /** The Raft directory; `null` to look beside the log directory. */
+  raDir: v.nullable(v.string()),
+  ignoreFormat: v.boolean(),
+});
+
+const planned = {
+  id: planId,
+  plan: nodePlan,
+  /** A relative path starts at the parent of the log directory. */
+  quarantine: v.string(),
+  assumeUnused: v.boolean(),
+};
+
+export const REQUESTS = {
+  /** Describes the volume. With `records`, streams a record inventory as blocks. */
+  inventory: v.object({ records: v.boolean(), readsRaft: v.boolean(), stamps: v.boolean() }),
+  /** Lists the files of some segments with the digests of their blocks. */
+  list: v.object({ segments: names }),
+  /** Streams the requested blocks, in order. */
+  read: v.object({
+    files: v.array(v.object({ path: copyPath, name: fileName, blocks: v.array(size) })),
+  }),
+  /** Verifies that the plan can be applied or undone. A dry run takes no lock. */
+  check: v.object({
+    ...planned,
+    goal: v.picklist(['apply', 'undo']),
+    dryRun: v.boolean(),
+    readsRaft: v.boolean(),
+  }),
+  /** Applies the plan. The blocks of the `pending` copies follow the request, in order. */
+  install: v.object({ ...planned, pending: v.array(copyPath) }),
+  undo: v.object(planned),
+};
+
+const listedCopy = v.object({
+  path: copyPath,
+  /** A `linked` copy can supply records, but must not be changed. */
+  access: v.picklist(['writable', 'linked', 'unreadable']),
+  files,
+});
+
+const changed = v.object({ changedCopies: size });
+
+export const RESPONSES = {
+  inventory: v.object({
+    /** Equal only for one directory on one machine. */
+    identity: v.string(),
+    /** The fingerprint of all copies, taken before the inventory; `null` unless requested. */
+    stamp: v.nullable(sha256),
+    running: v.boolean(),
+    /** The volume has no copy, no marker and no Raft state. */
+    isBlank: v.boolean(),
+    hasRaftState: v.boolean(),
+    hasIncarnation: v.boolean(),
+    /** `UID:GID` of the log directory; `null` for root. */
+    owner: v.nullable(v.string()),
+    /** The owner that the log directory should have, if it belongs to root by mistake. */
+    expectedOwner: v.nullable(v.string()),
+    raft: v.array(nodeRaft),
+  }),
+  list: v.object({
+    /** The log directory, with symlinks resolved. */
+    root: v.string(),
+    stamp: sha256,
+    /** Like `stamp`, but without the readable copies in `copies`. */
+    fingerprint: sha256,
+    format: v.nullable(v.string()),
+    shards: v.array(shardName),
+    directories: v.array(copyPath),
+    copies: v.array(listedCopy),
+  }),
+  read: v.object({}),
+  check: v.object({
+    /** The state of each copy that the plan changes, in the plan's order. */
+    states: v.array(v.picklist(['before', 'after', 'interrupted'])),
+    /** The plan's directory in the quarantine. */
+    quarantine: v.string(),
+    volatileQuarantine: v.nullable(v.picklist(['memory', 'container'])),
+    raft: v.array(nodeRaft),
+  }),
+  install: changed,
+  undo: changed,
+};
+
+export type RequestKind = keyof typeof REQUESTS;
+export type Target = v.InferOutput<typeof target>;
+export type Requests = { [Kind in RequestKind]: v.InferOutput<(typeof REQUESTS)[Kind]> };
+export type Responses = { [Kind in RequestKind]: v.InferOutput<(typeof RESPONSES)[Kind]> };
+export type ListedCopy = v.InferOutput<typeof listedCopy>;
+export type CopyProgress = Responses['check']['states'][number];
+
+export const requestHead = v.object({
+  kind: v.picklist(Object.keys(REQUESTS) as RequestKind[]),
+  target,
+  /** How long the agent waits for the controller's next block. */
+  timeoutSeconds: v.number(),
+  body: v.unknown(),
+});
+
+export const responseHead = v.union([
+  v.object({
+    error: v.object({ code: v.string(), message: v.string(), exitCode: v.picklist([2, 3, 4]) }),
+  }),
+  v.object({ result: v.unknown() }),
+]);

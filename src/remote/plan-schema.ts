@@ -1,0 +1,157 @@
+/*
+ * Validates plans and the file names in them. The controller checks a plan when it reads the file,
+ * and each agent checks its part again. These rules keep every path inside a log directory.
+ */
+import * as v from 'valibot';
+import { isNodeName } from '../control-plane/copy-key.js';
+import {
+  isCopyName,
+  isShardName,
+  matchesLogGlob,
+  parseCopyFileName,
+} from '../format/layout/names.js';
+import { supersededFiles, writtenFiles } from '../policy/plan/copy-files.js';
+import {
+  BLOCK_BYTES,
+  COPY_ACTIONS,
+  LOSS_KINDS,
+  UNRESOLVED_REASONS,
+  VOLUME_DOUBTS,
+  type CopyPlan,
+  type FileContents,
+  type NodePlan,
+  type PlanContents,
+} from '../policy/plan/plan.js';
+
+type Schema<T> = v.GenericSchema<unknown, T>;
+
+const matching = (isValid: (text: string) => boolean, expectation: string) =>
+  v.pipe(v.string(), v.check(isValid, expectation));
+
+function uniqueList<T>(item: Schema<T>, keyOf: (value: T) => string, noun: string): Schema<T[]> {
+  const isUnique = (items: T[]): boolean => new Set(items.map(keyOf)).size === items.length;
+  return v.pipe(v.array(item), v.check(isUnique, `each ${noun} once`));
+}
+
+const integer = v.union([v.pipe(v.number(), v.safeInteger()), v.bigint()]);
+export const u64 = v.pipe(
+  integer,
+  v.transform((value) => BigInt(value)),
+  v.minValue(0n),
+);
+export const size = v.pipe(
+  integer,
+  v.transform((value) => Number(value)),
+  v.safeInteger(),
+  v.minValue(0),
+);
+export const sha256 = matching((text) => /^[\da-f]{64}$/.test(text), 'a SHA-256 digest');
+export const planId = matching((text) => /^[\da-f]{16}$/.test(text), 'a plan ID');
+export const nodeName = matching(isNodeName, 'a node name');
+export const shardName = matching(isShardName, 'the name of a shard directory');
+export const names = v.array(v.string());
+
+export const copyPath = matching((path) => {
+  const [segment, shard, ...rest] = path.split('/').reverse();
+  const isInRoot = shard === undefined || (isShardName(shard) && rest.length === 0);
+  return segment !== undefined && isCopyName(segment) && isInRoot;
+}, 'a segment directory, relative to the log directory');
+
+/** Whether a node or `malachi` would read a file of this name as part of a copy. */
+export function isCopyFileName(name: string): boolean {
+  return parseCopyFileName(name) !== null || (matchesLogGlob(name) && !/[/\0]/.test(name));
+}
+
+export const fileName = matching(isCopyFileName, 'the name of a segment file');
+
+const file = v.pipe(
+  v.object({ name: fileName, bytes: size, sha256, blocks: v.optional(v.array(sha256)) }),
+  v.check(
+    ({ bytes, blocks }) => !blocks || blocks.length === Math.ceil(bytes / BLOCK_BYTES),
+    'one digest for each block of the file',
+  ),
+);
+
+export const files = uniqueList<FileContents>(file, ({ name }) => name, 'file');
+
+function isInstallable(copy: CopyPlan): boolean {
+  if (copy.action === 'none') return true;
+  const changed = [...writtenFiles(copy), ...supersededFiles(copy)];
+  return (
+    changed.length > 0 &&
+    changed.every(({ name }) => parseCopyFileName(name) !== null) &&
+    writtenFiles(copy).every(({ blocks }) => blocks)
+  );
+}
+
+const copyFields: Schema<CopyPlan> = v.object({
+  path: copyPath,
+  action: v.picklist(COPY_ACTIONS),
+  copiedRecords: u64,
+  overrunRecords: u64,
+  before: v.nullable(files),
+  after: v.nullable(files),
+});
+
+export const nodePlan: Schema<NodePlan> = v.object({
+  node: nodeName,
+  root: v.pipe(v.string(), v.nonEmpty('a path')),
+  remote: v.boolean(),
+  fingerprint: sha256,
+  volumeDoubt: v.nullable(v.picklist(VOLUME_DOUBTS)),
+  format: v.nullable(v.string()),
+  upgradesFormat: v.boolean(),
+  shards: v.array(shardName),
+  copies: uniqueList(
+    v.pipe(copyFields, v.check(isInstallable, 'changes to segment files, with their blocks')),
+    ({ path }) => path,
+    'copy',
+  ),
+});
+
+const segment = matching(isCopyName, 'a segment name');
+const offsets = v.array(v.object({ first: u64, last: u64 }));
+
+/** The order of the keys is part of the plan's ID. */
+export const planContents: Schema<PlanContents> = v.object({
+  metadata: v.object({ paths: names, explicit: v.boolean(), sha256: v.nullable(sha256) }),
+  options: v.object({
+    prefer: v.array(v.object({ segment, node: nodeName })),
+    fillLost: v.array(segment),
+    trustMetadata: v.array(segment),
+    without: v.array(nodeName),
+    backfill: v.boolean(),
+    ignoreFormat: v.boolean(),
+  }),
+  losses: v.array(
+    v.object({
+      segment,
+      kind: v.picklist(LOSS_KINDS),
+      nodes: v.array(nodeName),
+      offsets,
+      reason: v.nullable(v.string()),
+    }),
+  ),
+  reconstructed: v.array(v.object({ segment, offsets })),
+  unresolved: v.array(v.object({ segment: v.string(), reason: v.picklist(UNRESOLVED_REASONS) })),
+  nodes: uniqueList(nodePlan, ({ node }) => node, 'node'),
+});
+
+/**
+ * Validates a value.
+ *
+ * @param errorOf creates the error from a text of the form "POINTER: expected X, found Y".
+ */
+export function validated<T>(
+  schema: Schema<T>,
+  value: unknown,
+  errorOf: (text: string) => Error,
+): T {
+  const result = v.safeParse(schema, value, { abortEarly: true });
+  if (result.success) return result.output;
+  const [{ path = [], type, message, expected, received }] = result.issues;
+  const pointer = path.map(({ key }) => `/${String(key)}`).join('');
+  const expectation = message.startsWith('Invalid ') ? (expected ?? type) : message;
+  const place = pointer.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`) || '/';
+  throw errorOf(`${place}: expected ${expectation}, found ${received.slice(0, 80)}`);
+}

@@ -1,0 +1,159 @@
+/* Checks every host against a plan before any of them is changed. */
+import { itemAt } from '../../basics/lists.js';
+import { pathExists } from '../../disk/durable.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import { InvalidInputError } from '../../errors.js';
+import type { GivenOption } from '../../policy/common/command-call.js';
+import { changedCopies } from '../../policy/plan/copy-files.js';
+import type { ClusterPlan, CopyPlan } from '../../policy/plan/plan.js';
+import type { Requests, Responses } from '../messages.js';
+import { protocolError } from '../transport/frames.js';
+import type { Controller, Host } from '../transport/host.js';
+import {
+  onEachHost,
+  openHosts,
+  problemsAmong,
+  type ClusterHosts,
+  type HostOutcome,
+} from '../transport/hosts.js';
+import { loadMetadata, metadataDigest } from './cluster-metadata.js';
+
+export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
+  readonly goal: 'apply' | 'undo';
+  readonly plan: ClusterPlan;
+  /** The path of the plan. Its blocks are stored beside it. */
+  readonly path: string;
+  /** `false` for a dry run, which only checks the hosts. */
+  readonly apply: boolean;
+  /** Overrides the plan's metadata paths, unless it is from a cluster file and those were not. */
+  readonly metadata: readonly string[];
+  readonly hasExplicitMetadata: boolean;
+  /** For local nodes, an absolute path. For remote nodes, a path on their hosts. */
+  readonly quarantine: { readonly local: string; readonly remote: string };
+  readonly confirmedVolumes: readonly string[];
+  readonly assumeUnused: boolean;
+  /** Options that select the cluster, for the commands in the final diagnosis. */
+  readonly inputs?: readonly GivenOption[];
+}
+
+export interface CheckedHost extends Omit<Responses['check'], 'states'> {
+  readonly host: Host;
+  /** The host's part of the plan, as every further request needs it. */
+  readonly body: Requests['undo'];
+  /** The number of copies that are not in the target state. */
+  readonly unfinished: number;
+  /** The copies whose change has not begun. */
+  readonly untouched: readonly CopyPlan[];
+}
+
+export interface CheckedCluster {
+  readonly cluster: ClusterHosts;
+  readonly metadata: readonly string[];
+  /** In the order of the plan's nodes. */
+  readonly checks: readonly HostOutcome<CheckedHost>[];
+  readonly hosts: readonly CheckedHost[];
+  /** Any error forbids every change. */
+  readonly errors: readonly Problem[];
+}
+
+/** @throws InvalidInputError if the cluster lacks a node of the plan. */
+export async function checkHosts(
+  controller: Controller,
+  request: PlanRunRequest,
+): Promise<CheckedCluster> {
+  const { plan, goal, apply, assumeUnused } = request;
+  const cluster = clusterOf(request);
+  const metadata = metadataPaths(controller, request);
+  const readsRaft = goal === 'apply' && metadata.length === 0 && cluster.hosts.size > 0;
+  const items = openHosts(controller, cluster).map((host, index) => {
+    const quarantine = request.quarantine[host.isRemote ? 'remote' : 'local'];
+    return {
+      host,
+      body: { id: plan.id, plan: itemAt(plan.nodes, index), quarantine, assumeUnused },
+    };
+  });
+  const checks = await onEachHost(controller, items, async ({ host, body }) => {
+    const { states, ...response } = await host.request('check', {
+      ...body,
+      goal,
+      dryRun: !apply,
+      readsRaft,
+    });
+    const copies = changedCopies(body.plan);
+    if (states.length !== copies.length) throw protocolError('the wrong number of copies');
+    const target = goal === 'apply' ? 'after' : 'before';
+    const unfinished = states.filter((state) => state !== target).length;
+    const untouched = copies.filter((_, index) => states[index] === 'before');
+    return { ...response, host, body, unfinished, untouched };
+  });
+  const hosts = checks.flatMap((outcome) => (outcome.ok ? outcome.value : []));
+  const errors: Problem[] = problemsAmong(checks);
+  if (goal === 'apply' && errors.length === 0) {
+    for (const host of hosts) warnOfVolatileQuarantine(controller, host);
+    errors.push(...refusals(controller, request, metadata, hosts));
+  }
+  return { cluster, metadata, checks, hosts, errors };
+}
+
+/** The plan supplies locations only for local nodes, and only if no cluster was given. */
+function clusterOf({ plan, nodes, hosts, path }: PlanRunRequest): ClusterHosts {
+  const roots = plan.nodes.map(({ node, root, remote }) => {
+    const location = nodes.find((one) => one.node === node);
+    if (location) return location;
+    if (nodes.length === 0 && !remote) return { node, root };
+    throw new InvalidInputError(
+      nodes.length === 0
+        ? `${path}: expected --cluster FILE, which says how to reach ${node}`
+        : `${path}: expected the cluster to have the plan's node ${node}`,
+    );
+  });
+  const access = [...hosts].filter(([node]) => roots.some((one) => one.node === node));
+  return { nodes: roots, hosts: new Map(access), ignoreFormat: plan.options.ignoreFormat };
+}
+
+function metadataPaths(
+  { disk }: Controller,
+  { plan, metadata, hasExplicitMetadata }: PlanRunRequest,
+): readonly string[] {
+  const { paths, explicit } = plan.metadata;
+  const keepsOwn =
+    explicit && !hasExplicitMetadata && paths.every((path) => pathExists(disk, path));
+  return metadata.length === 0 || keepsOwn ? paths : metadata;
+}
+
+const VOLATILE = { memory: 'in memory', container: "in a container's writable layer" };
+
+function warnOfVolatileQuarantine({ note }: Controller, checked: CheckedHost): void {
+  const { host, quarantine, volatileQuarantine: kind, unfinished } = checked;
+  if (kind && unfinished > 0)
+    note(
+      `Warning: on ${host.target.node}, the quarantine ${quarantine} is ${VOLATILE[kind]} and will not survive a restart. Put it on the volume.`,
+    );
+}
+
+/** The reasons not to apply the plan that no single host can see. */
+function refusals(
+  controller: Controller,
+  { plan, path, apply, confirmedVolumes }: PlanRunRequest,
+  metadata: readonly string[],
+  hosts: readonly CheckedHost[],
+): Problem[] {
+  const refusal = (code: string, message: string): Problem => ({
+    path,
+    code,
+    message,
+    exitCode: 4,
+  });
+  if (metadataDigest(loadMetadata(controller, metadata, hosts)) !== plan.metadata.sha256)
+    return [refusal('EOUTDATED', `${path}: refused, the plan is stale: the metadata has changed`)];
+  return hosts.flatMap(({ body, untouched }) => {
+    const { node, root, volumeDoubt } = body.plan;
+    if (!apply || !volumeDoubt || untouched.length === 0 || confirmedVolumes.includes(node))
+      return [];
+    const finding = volumeDoubt === 'empty' ? 'is empty' : 'seems to belong to another node';
+    return refusal(
+      'EWANTSYES',
+      `${node}: refused, ${root} ${finding}. Check that the right volume is mounted, then add --confirm-volume ${node}`,
+    );
+  });
+}

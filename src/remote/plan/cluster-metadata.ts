@@ -1,0 +1,70 @@
+import { createHash } from 'node:crypto';
+import { sentenceList } from '../../basics/counting.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import {
+  pinMetadata,
+  raftMetadataOf,
+  readMetadata,
+  snapshotOf,
+} from '../../engine/cluster/metadata.js';
+import { compareWithRaft } from '../../engine/raft/compare-file.js';
+import { combineRaftReports, type NodeRaft } from '../../engine/raft/node-report.js';
+import { raftWarnings } from '../../engine/raft/raft-sources.js';
+import { jsonLine } from '../../output/json.js';
+import type { Controller, Host } from '../transport/host.js';
+
+export interface HostRaft {
+  readonly host: Host;
+  readonly raft: readonly NodeRaft[];
+}
+
+export interface ClusterMetadata {
+  /** To pass to operations, which then all use the same snapshot. Empty without metadata. */
+  readonly paths: readonly string[];
+  readonly snapshot: Snapshot | null;
+  /** The hosts' Raft directories, as `NODE:PATH`. */
+  readonly raftDirectories: readonly string[];
+}
+
+/**
+ * Loads the metadata from paths on the controller or, if there are none, from the hosts' Raft state.
+ *
+ * @throws InvalidInputError for an invalid metadata file.
+ */
+export function loadMetadata(
+  { disk, note }: Controller,
+  paths: readonly string[],
+  hosts: readonly HostRaft[],
+): ClusterMetadata {
+  const reports = hosts.flatMap(({ host, raft }) =>
+    raft.map((report) => [`${host.target.node}:`, report] as const),
+  );
+  const raftDirectories = reports.map(([prefix, { directory }]) => prefix + directory);
+  const raft = combineRaftReports(reports);
+  const current = raft.groups.length > 0 ? snapshotOf(disk, [], raft) : null;
+  if (paths.length > 0) {
+    const given = { snapshot: readMetadata(disk, paths), raft: raftMetadataOf(disk, paths) };
+    if (current && !given.raft && compareWithRaft(disk, paths, raft, current) === 'raft')
+      note(
+        'The Raft state on the hosts is newer than the metadata file. Using the file. To use the Raft state, omit --metadata and the "metadata" key of the cluster file.',
+      );
+    return { paths: pinMetadata(paths, given), snapshot: given.snapshot, raftDirectories };
+  }
+  if (!current) {
+    for (const { message } of raft.faults) note(`Cannot use the Raft state: ${message}`);
+    return { paths: [], snapshot: null, raftDirectories };
+  }
+  const nodes = hosts.flatMap(({ host, raft }) => (raft.length > 0 ? host.target.node : []));
+  note(`Using the metadata in the Raft state of ${sentenceList(nodes)}.`);
+  for (const warning of raftWarnings(raft)) note(warning);
+  const pinned = pinMetadata(raftDirectories, { snapshot: current, raft });
+  return { paths: pinned, snapshot: current, raftDirectories };
+}
+
+/** Ignores when and how the metadata was saved, so that refreshing it does not outdate a plan. */
+export function metadataDigest({ snapshot }: ClusterMetadata): string | null {
+  if (!snapshot) return null;
+  const hash = createHash('sha256');
+  for (const segment of snapshot.segments) hash.update(jsonLine(segment));
+  return hash.digest('hex');
+}

@@ -1,0 +1,45 @@
+/* Diagnoses a cluster whose nodes may be on other hosts, without writing a plan. */
+import { autoRunner } from '../../jobs/auto-runner.js';
+import { diagnose, type Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { DiagnoseRequest } from '../../operations/diagnose/survey.js';
+import { stepsWithPlan } from '../../policy/plan/plan-steps.js';
+import type { Controller } from '../transport/host.js';
+import { planCommands } from './plan-commands.js';
+import { withScratch } from './scratch.js';
+import { surveyHosts, type ClusterRequest } from './survey-hosts.js';
+
+const NO_CHOICES = { prefer: [], fillLost: [], trustMetadata: [] };
+
+/**
+ * Takes every host's inventory and runs `operation`, which diagnoses from them. No record leaves
+ * a host. Steps that change copies are replaced with the step that creates a plan.
+ *
+ * @param out the path that this step suggests for the plan.
+ * @throws MultipleErrors if hosts fail; InvalidInputError.
+ */
+export function withInventories<Result extends { readonly diagnosis: Diagnosis }>(
+  controller: Controller,
+  cluster: ClusterRequest,
+  operation: (request: DiagnoseRequest) => Promise<Result>,
+  out = 'plan.json',
+): Promise<Result> {
+  return withScratch(controller, null, async (scratch) => {
+    const { request } = await surveyHosts(controller, cluster, scratch, false);
+    const result = await operation(request);
+    const commands = planCommands({ ...cluster, out, choices: NO_CHOICES });
+    const steps = stepsWithPlan(result.diagnosis.steps, commands, null);
+    return { ...result, diagnosis: { ...result.diagnosis, steps } };
+  });
+}
+
+export async function diagnoseHosts(
+  controller: Controller,
+  cluster: ClusterRequest,
+  out?: string,
+): Promise<Diagnosis> {
+  const { disk, jobs, progress } = controller;
+  const operation = async (request: DiagnoseRequest) => ({
+    diagnosis: await diagnose(disk, request, autoRunner(disk, jobs, progress), progress),
+  });
+  return (await withInventories(controller, cluster, operation, out)).diagnosis;
+}

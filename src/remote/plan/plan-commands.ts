@@ -1,0 +1,48 @@
+import { commandArgv, optionsOf, type GivenOption } from '../../policy/common/command-call.js';
+import type { PlanCommands } from '../../policy/plan/plan-steps.js';
+import type { ClusterPlan, PlanChoices } from '../../policy/plan/plan.js';
+import type { ClusterRequest } from './survey-hosts.js';
+
+/** A request for a plan, as the operator would type it. */
+export interface PlanInvocation extends ClusterRequest {
+  /** The path of the plan. */
+  readonly out: string;
+  readonly choices: PlanChoices;
+}
+
+/** Builds the commands that the recovery steps suggest. `apply` is empty without a plan. */
+export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanCommands {
+  const { out, choices, inputs = [], without = [], backfill } = request;
+  const planOptions = [
+    { flag: '--plan-out', value: out },
+    ...optionsOf(
+      '--prefer',
+      choices.prefer.map(({ segment, node }) => `${segment}=${node}`),
+    ),
+    ...optionsOf('--fill-lost', choices.fillLost),
+    ...optionsOf('--trust-metadata', choices.trustMetadata),
+  ];
+  const diagnose = (options: readonly GivenOption[]): string[] =>
+    commandArgv({ name: 'diagnose', options });
+  const cluster = [...inputs, ...optionsOf('--without', without)];
+  if (backfill === true) cluster.push({ flag: '--backfill' });
+  // Of the inputs, `apply` needs only the cluster file, and only if the nodes came from there.
+  const clusterFile = inputs.filter(
+    ({ flag, cluster }) => flag === '--node' && cluster !== undefined,
+  );
+  const apply = (options: readonly GivenOption[]): string[] =>
+    commandArgv({ name: 'apply', operands: [out], options: [...clusterFile, ...options] });
+  return {
+    planOptions: diagnose(planOptions).slice(2),
+    diagnose: (options) => diagnose([...cluster, ...planOptions, ...options]),
+    apply: plan ? [apply([]), apply([...confirmations(plan), { flag: '--apply' }])] : [],
+  };
+}
+
+/** The options that confirm the volumes that the plan doubts. */
+export function confirmations({ nodes }: Pick<ClusterPlan, 'nodes'>): GivenOption[] {
+  return optionsOf(
+    '--confirm-volume',
+    nodes.flatMap(({ node, volumeDoubt }) => (volumeDoubt ? node : [])),
+  );
+}

@@ -1,0 +1,134 @@
+/*
+ * Applies or undoes a plan. Every host is checked before any is changed. The hosts then work
+ * independently, so the operation is not atomic across hosts, but it is idempotent: a rerun skips the
+ * copies that are already in the target state.
+ */
+import { itemAt, sumOf } from '../../basics/lists.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import { isExpected } from '../../errors.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import { optionsOf, type GivenOption } from '../../policy/common/command-call.js';
+import { blocksToSend, bytesToSend, changedCopies } from '../../policy/plan/copy-files.js';
+import type { ClusterPlan, CopyPlan } from '../../policy/plan/plan.js';
+import type { Controller } from '../transport/host.js';
+import { onEachHost, problemsAmong, type HostOutcome } from '../transport/hosts.js';
+import { BlockReader, blockFileOf } from './block-file.js';
+import {
+  checkHosts,
+  type CheckedCluster,
+  type CheckedHost,
+  type PlanRunRequest,
+} from './check-hosts.js';
+import { diagnoseHosts } from './diagnose-hosts.js';
+
+export interface NodeRun {
+  readonly node: string;
+  /** The copies that were not in the target state at the start; `null` if the check failed. */
+  readonly pendingCopies: number | null;
+  /** `null` if the host failed while it was changing copies. */
+  readonly changedCopies: number | null;
+  /** The plan's backup directory on the node's host; `null` if the check failed. */
+  readonly quarantine: string | null;
+}
+
+export interface PlanRun {
+  readonly plan: ClusterPlan;
+  /** Whether all checks passed and the hosts were told to make their changes. */
+  readonly applied: boolean;
+  /** In the order of the plan's nodes. */
+  readonly nodes: readonly NodeRun[];
+  /** The state of the cluster after the plan was applied on every host; otherwise `null`. */
+  readonly diagnosis: Diagnosis | null;
+  readonly errors: readonly Problem[];
+}
+
+/** @throws InvalidInputError if the cluster lacks a node of the plan, or the plan's data is damaged. */
+export async function runPlan(controller: Controller, request: PlanRunRequest): Promise<PlanRun> {
+  const { plan, path, goal } = request;
+  const checked = await checkHosts(controller, request);
+  const { cluster, metadata, checks, hosts, errors } = checked;
+  const nodesAfter = (changes: readonly HostOutcome<number>[]): NodeRun[] =>
+    checks.map((outcome, index) =>
+      nodeRun(itemAt(plan.nodes, index).node, outcome, changes[index]),
+    );
+  if (errors.length > 0 || !request.apply)
+    return { plan, applied: false, nodes: nodesAfter([]), diagnosis: null, errors };
+
+  const changes = await (goal === 'apply'
+    ? install(controller, path, hosts)
+    : onEachHost(controller, hosts, undo));
+  const result = { plan, applied: true, nodes: nodesAfter(changes), diagnosis: null };
+  const failures = problemsAmong(changes);
+  if (goal === 'undo' || failures.length > 0) return { ...result, errors: failures };
+  try {
+    const verification = {
+      ...cluster,
+      ...plan.options,
+      metadata,
+      inputs: inputsOf(request, checked),
+    };
+    const diagnosis = await diagnoseHosts(controller, verification, path);
+    return { ...result, diagnosis, errors: diagnosis.errors };
+  } catch (error) {
+    if (!isExpected(error)) throw error;
+    const { code, message, exitCode } = error;
+    return { ...result, errors: [{ path, code, message, exitCode }] };
+  }
+}
+
+async function install(
+  controller: Controller,
+  path: string,
+  hosts: readonly CheckedHost[],
+): Promise<HostOutcome<number>[]> {
+  const store = new BlockReader(controller.disk, blockFileOf(path));
+  function* blocksFor(copies: readonly CopyPlan[]): Generator<Uint8Array> {
+    for (const block of copies.flatMap(blocksToSend)) {
+      yield store.read(block);
+      controller.progress?.advance(block.bytes);
+    }
+  }
+  try {
+    // Verify the data first, so that a damaged file does not stop the run halfway.
+    const blocks = hosts.flatMap(({ untouched }) => untouched.flatMap(blocksToSend));
+    for (const block of new Map(blocks.map((one) => [one.sha256, one])).values()) store.read(block);
+    const send = async ({ host, body, untouched }: CheckedHost): Promise<number> => {
+      if (changedCopies(body.plan).length === 0) return 0;
+      const request = { ...body, pending: untouched.map((copy) => copy.path) };
+      return (await host.request('install', request, { send: blocksFor(untouched) })).changedCopies;
+    };
+    const totalBytes = sumOf(hosts, ({ untouched }) => bytesToSend(untouched));
+    return await onEachHost(controller, hosts, send, totalBytes);
+  } finally {
+    store.close();
+  }
+}
+
+async function undo({ host, body }: CheckedHost): Promise<number> {
+  if (changedCopies(body.plan).length === 0) return 0;
+  return (await host.request('undo', body)).changedCopies;
+}
+
+function nodeRun(
+  node: string,
+  checked: HostOutcome<CheckedHost>,
+  change: HostOutcome<number> = { ok: true, value: 0 },
+): NodeRun {
+  return {
+    node,
+    pendingCopies: checked.ok ? checked.value.unfinished : null,
+    changedCopies: change.ok ? change.value : null,
+    quarantine: checked.ok ? checked.value.quarantine : null,
+  };
+}
+
+/** The options of the run, completed with the locations that came from the plan. */
+function inputsOf(request: PlanRunRequest, { cluster, metadata }: CheckedCluster): GivenOption[] {
+  const ofFlag = (name: string) => request.inputs?.filter(({ flag }) => flag === name) ?? [];
+  const roots = cluster.nodes.map(({ node, root }) => `${node}=${root}`);
+  return [
+    ...(ofFlag('--node').length > 0 ? ofFlag('--node') : optionsOf('--node', roots)),
+    ...(metadata === request.metadata ? ofFlag('--metadata') : optionsOf('--metadata', metadata)),
+    ...(cluster.ignoreFormat ? [{ flag: '--ignore-format' }] : []),
+  ];
+}

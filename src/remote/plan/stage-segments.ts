@@ -1,0 +1,184 @@
+/*
+ * Brings the affected segments to the controller in batches of bounded size. Their bytes answer the
+ * questions that inventories leave open, and repairing them there yields the files of a plan.
+ */
+import { join } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
+import { requireFreeSpace } from '../../disk/durable.js';
+import { withFile } from '../../disk/file-source.js';
+import { RefusedError } from '../../errors.js';
+import { isCopyName } from '../../format/layout/names.js';
+import { autoRunner } from '../../jobs/auto-runner.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Examination } from '../../operations/diagnose/examine.js';
+import { batchesOf, stagingBytes } from '../../policy/plan/batches.js';
+import {
+  areSameFiles,
+  blocksOf,
+  bytesToSend,
+  ownBlocks,
+  writtenFiles,
+} from '../../policy/plan/copy-files.js';
+import { needsStaging } from '../../policy/plan/plan-steps.js';
+import type { CopyPlan, FileContents, PlanChoices } from '../../policy/plan/plan.js';
+import { hashCopy, readBlock } from '../copy-contents.js';
+import type { Controller } from '../transport/host.js';
+import { onEveryHost } from '../transport/hosts.js';
+import type { BlockWriter } from './block-file.js';
+import { Effects, NO_EFFECT, type StagedDiagnosis } from './effects.js';
+import { diagnoseStaged, repairStaged } from './staged-repair.js';
+import { Staging, type ListedHost, type StagedNode } from './staging.js';
+import type { HostSurvey } from './survey-hosts.js';
+
+export interface StagingRequest {
+  readonly survey: HostSurvey;
+  readonly examination: Examination;
+  readonly diagnosis: Diagnosis;
+  readonly scratch: string;
+  /** The size limit of a batch. */
+  readonly stagingBytes: number;
+  readonly choices: PlanChoices;
+  /** Receives the blocks of the repaired files. */
+  readonly blocks: BlockWriter;
+}
+
+export interface StagedBatch {
+  readonly segments: readonly string[];
+  readonly first: StagedDiagnosis;
+  /** What remains after the repairs. */
+  readonly last: StagedDiagnosis;
+}
+
+export interface StagedCluster {
+  readonly staging: Staging;
+  readonly batches: readonly StagedBatch[];
+  readonly effects: Effects;
+  /** By node. */
+  readonly copies: ReadonlyMap<string, readonly CopyPlan[]>;
+}
+
+const STAGING_ADVICE =
+  'nothing was changed. Write the plan to a larger disk, lower --staging-size, or add --backfill for a replaced disk';
+
+/** @throws MultipleErrors if hosts fail or their files change; StorageError. */
+export async function stageSegments(
+  controller: Controller,
+  request: StagingRequest,
+): Promise<StagedCluster> {
+  const { survey, examination, scratch, choices, blocks } = request;
+  const { staleness, unlisted } = examination.review;
+  const segments = request.diagnosis.segments
+    .filter(needsStaging)
+    .map(({ segment }) => segment)
+    .filter((name) => isCopyName(name) && !staleness.has(name) && !unlisted.has(name));
+  const staging = new Staging(controller, scratch, await listHosts(controller, survey, segments));
+  const { disk, nodes } = staging;
+  const bytesOf = (segment: string): number =>
+    stagingBytes(
+      nodes.flatMap(({ copies }) => copies.get(segment) ?? []).map(({ files }) => files),
+      examination.snapshot?.byName.get(segment),
+    );
+  const work = batchesOf(
+    new Map(segments.map((name) => [name, bytesOf(name)])),
+    request.stagingBytes,
+  );
+  const requireRoom = (bytes: number, purpose: string): void =>
+    requireFreeSpace(disk, scratch, bytes, purpose, STAGING_ADVICE);
+  const largest = work.reduce((most, { bytes }) => Math.max(most, bytes), 0);
+  requireRoom(largest + missingBytes(request, segments), 'for staging');
+
+  const { metadata, ignoreFormat, without, backfill } = survey.request;
+  const roots = nodes.map(({ node, root }) => ({ node, root }));
+  const runner = autoRunner(disk, controller.jobs);
+  const effects = new Effects();
+  const copies = new Map(nodes.map(({ node }) => [node, [] as CopyPlan[]]));
+  const batches: StagedBatch[] = [];
+  for (const { segments: batch, bytes } of work) {
+    requireRoom(bytes, 'for staging');
+    await staging.load(batch);
+    const staged = { nodes: roots, segments: batch, metadata, ignoreFormat, without, backfill };
+    const run = { staging, request: staged, choices, runner };
+    const first = await diagnoseStaged(run);
+    batches.push({ segments: batch, first, last: await repairStaged(run, first, effects) });
+    for (const node of nodes) {
+      const plans = planCopies(staging, node, batch, effects);
+      requireRoom(bytesToSend(plans), "for the plan's data");
+      for (const plan of plans) saveBlocks(staging, join(node.root, plan.path), plan, blocks);
+      copies.get(node.node)?.push(...plans);
+    }
+    staging.unload(batch);
+  }
+  return { staging, batches, effects, copies };
+}
+
+function listHosts(
+  controller: Controller,
+  { hosts }: HostSurvey,
+  segments: string[],
+): Promise<ListedHost[]> {
+  return onEveryHost(controller, hosts, async ({ host, stamp }) => {
+    const listing = await host.request('list', { segments });
+    if (listing.stamp !== stamp)
+      throw new RefusedError(
+        'EOUTDATED',
+        `${listing.root}: files changed during the diagnosis. Stop the node and run the command again`,
+      );
+    return { ...listing, host, directories: segments.length > 0 ? listing.directories : [] };
+  });
+}
+
+/** A lower bound for the plan's data: the sealed segments that a node lacks entirely. */
+function missingBytes(
+  { diagnosis, examination }: StagingRequest,
+  staged: readonly string[],
+): number {
+  const names = new Set(staged);
+  return sumOf(diagnosis.segments, ({ segment, copies }) => {
+    const entry = names.has(segment) ? examination.snapshot?.byName.get(segment) : undefined;
+    const isCreated = copies.some(({ state, need }) => state === 'missing' && need === 'repair');
+    // The sealed size of batches is that of their uncompressed records.
+    const isKnown = entry?.state === 'sealed' && entry.format !== 'batch';
+    return isCreated && isKnown ? Number(entry.byteSize) : 0;
+  });
+}
+
+function planCopies(
+  staging: Staging,
+  node: StagedNode,
+  segments: readonly string[],
+  effects: Effects,
+): CopyPlan[] {
+  return [...staging.locate(node, segments)].flatMap(([segment, path]): CopyPlan[] => {
+    const listed = node.copies.get(segment);
+    if (listed?.access === 'unreadable') return [];
+    const before = listed ? listed.files : null;
+    const after = hashCopy(staging.disk, join(node.root, path), true);
+    if (areSameFiles(before, after)) {
+      const files = before && before.map(withoutBlocks);
+      return files ? [{ path, ...NO_EFFECT, before: files, after: files }] : [];
+    }
+    const effect = effects.of(segment, node.node);
+    const change = effect.action === 'none' ? 'repair' : effect.action;
+    const action = !before ? 'create' : !after ? 'remove' : change;
+    return [{ path, ...effect, action, before, after }];
+  });
+}
+
+function withoutBlocks({ name, bytes, sha256 }: FileContents): FileContents {
+  return { name, bytes, sha256 };
+}
+
+function saveBlocks(
+  { disk }: Staging,
+  directory: string,
+  plan: CopyPlan,
+  store: BlockWriter,
+): void {
+  const own = ownBlocks(plan);
+  for (const file of writtenFiles(plan)) {
+    withFile(disk, join(directory, file.name), (source) => {
+      for (const { sha256, position } of blocksOf(file))
+        if (!own.has(sha256)) store.add(sha256, () => readBlock(source, position));
+    });
+  }
+}

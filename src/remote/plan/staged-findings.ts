@@ -1,0 +1,78 @@
+/* Translates the findings about staged copies back to the cluster. */
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Examination } from '../../operations/diagnose/examine.js';
+import type { RepairPreview } from '../../policy/assess/repair-preview.js';
+import { whyUnresolved } from '../../policy/plan/plan-steps.js';
+import type { UnresolvedSegment } from '../../policy/plan/plan.js';
+import type { Step } from '../../policy/runbook/step.js';
+import type { StagedCluster } from './stage-segments.js';
+import type { Staging } from './staging.js';
+
+/** Replaces the assessments that were made from digests with those made from the bytes. */
+export function refine(examination: Examination, staged: StagedCluster): Examination {
+  const { staging, batches, effects } = staged;
+  const { cluster, review } = examination;
+  const unhealthy = new Map(examination.unhealthy.map((facts) => [facts.segment, facts]));
+  const repairPreviews = new Map(cluster.repairPreviews);
+  const staleness = new Map(review.staleness);
+  // A copy that is not a plain directory is staged as a symlink, so its real fault would be hidden.
+  const isFaithful = (segment: string): boolean =>
+    cluster.isRemote &&
+    staging.nodes.every(({ copies }) => (copies.get(segment)?.access ?? 'writable') === 'writable');
+  for (const { first } of batches) {
+    const exact = first.examination;
+    for (const [segment, doubt] of exact.review.staleness) staleness.set(segment, doubt);
+    for (const facts of exact.unhealthy.filter(({ segment }) => isFaithful(segment))) {
+      const preview = exact.cluster.repairPreviews.get(facts.segment);
+      unhealthy.set(facts.segment, facts);
+      if (preview) repairPreviews.set(facts.segment, withHostPaths(preview, staging));
+    }
+  }
+  return {
+    ...examination,
+    problems: [...examination.problems, ...effects.problems],
+    cluster: { ...cluster, repairPreviews },
+    review: { ...review, staleness },
+    unhealthy: [...unhealthy.values()],
+  };
+}
+
+function withHostPaths(preview: RepairPreview, staging: Staging): RepairPreview {
+  const translate = (text: string | null) => text && staging.withHostPaths(text);
+  const copies = [...preview.copies].map(([node, copy]) => {
+    const paths = { directory: translate(copy.directory), reason: translate(copy.reason) };
+    return [node, { ...copy, ...paths }] as const;
+  });
+  return { ...preview, copies: new Map(copies) };
+}
+
+/** The decisions that remain after the staged repairs. Their commands show the records on the hosts. */
+export function openSteps({ staging, batches }: StagedCluster): Step[] {
+  const onHost = (command: readonly string[]): string[][] => {
+    const directory = command[1] === 'repair' ? undefined : command[2];
+    const owner = staging.nodes.find(({ root }) => directory?.startsWith(`${root}/`));
+    const words = command.map((word) => staging.withHostPaths(word));
+    return owner ? [owner.listing.host.commandLine(words)] : [];
+  };
+  return batches.flatMap(({ last: { diagnosis, examination } }) =>
+    diagnosis.steps
+      .filter(({ kind }) => kind === 'decide' || kind === 'fill')
+      .filter(({ segments }) => !segments.every((name) => examination.review.staleness.has(name)))
+      .map((step) => ({ ...step, commands: step.commands.flatMap(onHost) })),
+  );
+}
+
+export function unresolvedSegments(
+  { segments }: Diagnosis,
+  { review }: Examination,
+  { batches }: StagedCluster,
+): UnresolvedSegment[] {
+  const staged = new Set(batches.flatMap((batch) => batch.segments));
+  return [
+    ...segments.filter(({ segment }) => !staged.has(segment)),
+    ...batches.flatMap(({ last }) => last.diagnosis.segments),
+  ].flatMap((one) => {
+    const isDoubted = review.staleness.has(one.segment) || review.unlisted.has(one.segment);
+    return whyUnresolved(one, isDoubted) ?? [];
+  });
+}

@@ -1,0 +1,122 @@
+/* Runs the recovery steps on one batch of staged segments, with the local repair engine. */
+import { basename } from 'node:path';
+import { removeTree } from '../../disk/tree.js';
+import { parseNodeRoot } from '../../engine/cluster/nodes.js';
+import type { JobRunner } from '../../engine/runtime/jobs.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import { StorageError } from '../../errors.js';
+import { conclude } from '../../operations/diagnose/diagnose.js';
+import { examine, type Examination } from '../../operations/diagnose/examine.js';
+import type { DiagnoseRequest } from '../../operations/diagnose/survey.js';
+import { repair } from '../../operations/repair/repair.js';
+import { settle } from '../../operations/settle/settle.js';
+import { stagedActions, type StagedAction } from '../../policy/plan/actions.js';
+import type { PlanChoices } from '../../policy/plan/plan.js';
+import type { Effects, StagedDiagnosis } from './effects.js';
+import type { Staging } from './staging.js';
+
+/** One pass can uncover more work, such as a conflict behind an overrun. */
+const MAX_PASSES = 4;
+
+export interface StagedRun {
+  readonly staging: Staging;
+  /** For the staged nodes and the segments of the batch. */
+  readonly request: DiagnoseRequest;
+  readonly choices: PlanChoices;
+  readonly runner: JobRunner;
+}
+
+export async function diagnoseStaged(run: StagedRun): Promise<StagedDiagnosis> {
+  const { staging, request, runner, choices } = run;
+  const examination = await examine(staging.disk, request, runner);
+  dropTrustedDoubts(examination, choices);
+  return { examination, diagnosis: conclude(staging.disk, request, examination) };
+}
+
+export function dropTrustedDoubts({ review }: Examination, { trustMetadata }: PlanChoices): void {
+  for (const segment of trustMetadata)
+    if (review.staleness.get(segment) !== 'uncertain') review.staleness.delete(segment);
+}
+
+/**
+ * Follows the steps until they change nothing.
+ *
+ * @returns the last diagnosis, of the segments that needed attention before the last pass.
+ * @throws StorageError if the staging area fails.
+ */
+export async function repairStaged(
+  run: StagedRun,
+  first: StagedDiagnosis,
+  effects: Effects,
+): Promise<StagedDiagnosis> {
+  let latest = first;
+  for (let pass = 0; pass < MAX_PASSES; pass++) {
+    let changes = 0;
+    for (const action of stagedActions(latest.diagnosis.steps, run.choices))
+      changes += await perform(run, action, latest, effects);
+    if (changes === 0) break;
+    const segments = latest.diagnosis.segments.map(({ segment }) => segment);
+    latest = await diagnoseStaged({ ...run, request: { ...run.request, segments } });
+  }
+  return latest;
+}
+
+/** Returns the number of copies that changed. */
+async function perform(
+  { staging, request, choices, runner }: StagedRun,
+  action: StagedAction,
+  before: StagedDiagnosis,
+  effects: Effects,
+): Promise<number> {
+  if (action.kind === 'remove') return removeStrays(staging, action.directories, effects);
+  const { segments, options } = action;
+  const { metadata, ignoreFormat } = request;
+  const nodes = options.node?.map(parseNodeRoot) ?? request.nodes;
+  const selection = { nodes, metadata, ignoreFormat, segments };
+  const common = { apply: true, quarantine: null, trustMetadata: choices.trustMetadata };
+  const ignore = (): void => undefined;
+  const listener = { runner, unseen: ignore, locked: ignore, onInterrupt: () => ignore };
+  if (action.kind === 'settle') {
+    const batch = { batchSize: 1, after: null, replicationFactor: null, failed: [] };
+    const inputs = { ...selection, ...batch, inventories: [], partial: !!options.partial };
+    const how = { plan: null, all: true, dropRot: !!options['drop-rot'], assumeUnused: true };
+    const { results } = await settle(staging.disk, { ...common, ...how, inputs }, listener);
+    requireWorkingStaging(results);
+    return effects.addSettling(results, before);
+  }
+  const { donor: donors = [], without = [], prefer = null } = options;
+  const remaking = {
+    healBits: !!options['heal-bits'],
+    splice: !!options.splice,
+    fillLost: !!options['fill-lost'],
+  };
+  const how = { donors, without, prefer, remaking, maxMend: null, out: null, yes: true };
+  const result = await repair(staging.disk, { ...common, ...selection, ...how }, listener);
+  requireWorkingStaging(result.segments.flatMap(({ copies }) => copies));
+  return effects.addRepairs(result, before);
+}
+
+function removeStrays(staging: Staging, directories: readonly string[], effects: Effects): number {
+  const strays = directories.flatMap((directory) => {
+    const owner = staging.nodes.find(({ root }) => directory.startsWith(`${root}/`));
+    const isWritable = owner?.copies.get(basename(directory))?.access === 'writable';
+    return isWritable ? { directory, node: owner.node } : [];
+  });
+  for (const { directory, node } of strays) {
+    removeTree(staging.disk, directory);
+    effects.addRemoval(basename(directory), node);
+  }
+  return strays.length;
+}
+
+/** Errors of the controller's own disk must not pass for faults of a copy. */
+const STAGING_FAILURES = ['ENOSPC', 'EDQUOT', 'EFBIG', 'EIO', 'EROFS', 'EMFILE', 'ECHANGED'];
+
+function requireWorkingStaging(
+  copies: readonly { readonly error: Pick<Problem, 'code' | 'message'> | null }[],
+): void {
+  for (const { error } of copies) {
+    if (error && STAGING_FAILURES.includes(error.code))
+      throw new StorageError(error.code, 'staging', `the staging area failed: ${error.message}`);
+  }
+}

@@ -1,0 +1,189 @@
+/*
+ * The staging area has one log directory per node. Every segment directory of the node exists there,
+ * because the engine chooses shards and detects stale metadata from their names. Only the segments of
+ * the current batch have files.
+ */
+import { basename, dirname, join } from 'node:path';
+import { addTo, groupBy, itemAt } from '../../basics/lists.js';
+import type { Disk } from '../../disk/disk.js';
+import { createFile, pathExists, writeFully } from '../../disk/durable.js';
+import { overlay } from '../../disk/overlay.js';
+import { makeDirectories, removeTree } from '../../disk/tree.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { digestOf } from '../../engine/quarantine/file-pieces.js';
+import { RefusedError, unlessMissing } from '../../errors.js';
+import { FORMAT_MARKER, isShardName } from '../../format/layout/names.js';
+import { blocksOf, segmentOf } from '../../policy/plan/copy-files.js';
+import { BLOCK_BYTES } from '../../policy/plan/plan.js';
+import type { ListedCopy, Responses } from '../messages.js';
+import { protocolError } from '../transport/frames.js';
+import type { Controller, Host } from '../transport/host.js';
+import { onEveryHost } from '../transport/hosts.js';
+
+export type ListedHost = Responses['list'] & { readonly host: Host };
+
+export interface StagedNode extends NodeRoot {
+  readonly listing: ListedHost;
+  /** The listed copies, by segment. */
+  readonly copies: ReadonlyMap<string, ListedCopy>;
+}
+
+interface WantedBlock {
+  readonly sha256: string;
+  readonly bytes: number;
+  /** The file to read it from, relative to the log directory, and its index there. */
+  readonly path: string;
+  readonly name: string;
+  readonly index: number;
+}
+
+/** Preallocated tails consist of such blocks. They are neither fetched nor stored. */
+const BLANK_BLOCK = digestOf(Buffer.alloc(BLOCK_BYTES));
+
+export class Staging {
+  /** Skips the fsyncs and the checks for open files, which private temporary files do not need. */
+  readonly disk: Disk;
+  readonly nodes: readonly StagedNode[];
+  readonly #controller: Controller;
+
+  constructor(controller: Controller, directory: string, listings: readonly ListedHost[]) {
+    const disk = overlay(controller.disk, {
+      sync: () => undefined,
+      syncDirectory: () => undefined,
+      copyAccessList: () => undefined,
+      whoHolds: () => ({ kind: 'free' }),
+      readDirectory: (path) => (path === '/proc' ? [] : controller.disk.readDirectory(path)),
+    });
+    this.disk = disk;
+    this.#controller = controller;
+    this.nodes = listings.map((listing, index) => {
+      const root = join(directory, `node-${index}`, 'segments');
+      for (const path of ['', ...listing.shards, ...listing.directories])
+        makeDirectories(disk, join(root, path));
+      if (listing.format !== null)
+        createFile(disk, join(root, FORMAT_MARKER), Buffer.from(listing.format, 'latin1'));
+      const copies = new Map(listing.copies.map((copy) => [segmentOf(copy), copy]));
+      return { node: listing.host.target.node, root, listing, copies };
+    });
+  }
+
+  /** Rebuilds the copies of some segments. Each distinct block is fetched once, from one host. */
+  async load(segments: readonly string[]): Promise<void> {
+    const destinations = new Map<string, { file: string; position: number }[]>();
+    const sources = new Map<Host, WantedBlock[]>();
+    // Prefer a local copy, and then the host that has the least to send.
+    const costOf = ({ listing: { host } }: StagedNode): number =>
+      host.isRemote ? (sources.get(host) ?? []).length : -1;
+    for (const segment of segments) {
+      for (const node of this.nodes.toSorted((a, b) => costOf(a) - costOf(b))) {
+        const copy = node.copies.get(segment);
+        if (!copy) continue;
+        const directory = this.#makeCopy(node, copy);
+        for (const contents of copy.files) {
+          const file = join(directory, contents.name);
+          this.#withFile(file, 'create', (fd) => this.disk.truncate(fd, contents.bytes));
+          for (const [index, { sha256, position, bytes }] of blocksOf(contents).entries()) {
+            if (sha256 === BLANK_BLOCK) continue;
+            const source = { sha256, bytes, path: copy.path, name: contents.name, index };
+            if (!destinations.has(sha256)) addTo(sources, node.listing.host, source);
+            addTo(destinations, sha256, { file, position });
+          }
+        }
+      }
+    }
+    const requests = [...sources].map(([host, blocks]) => ({ host, blocks }));
+    await onEveryHost(this.#controller, requests, ({ host, blocks }) =>
+      this.#fetch(host, blocks, (sha256, bytes) => {
+        for (const { file, position } of destinations.get(sha256) ?? [])
+          this.#withFile(file, 'write', (fd) => writeFully(this.disk, fd, bytes, position));
+      }),
+    );
+  }
+
+  /** Finds a node's copies of the segments, including new ones. Returns relative paths by segment. */
+  locate({ root, copies }: StagedNode, segments: readonly string[]): Map<string, string> {
+    const { disk } = this;
+    const shards = disk.readDirectory(root).flatMap(({ name }) => (isShardName(name) ? name : []));
+    return new Map(
+      segments.flatMap((segment) => {
+        const candidates = ['', ...shards].map((parent) => join(parent, segment));
+        const path =
+          copies.get(segment)?.path ?? candidates.find((one) => pathExists(disk, join(root, one)));
+        return path === undefined ? [] : [[segment, path] as const];
+      }),
+    );
+  }
+
+  /** Frees the space of a batch. A segment's directory remains only if it exists on the node. */
+  unload(segments: readonly string[]): void {
+    const { disk } = this;
+    for (const node of this.nodes) {
+      for (const [segment, path] of this.locate(node, segments)) {
+        unlessMissing(() => removeTree(disk, join(node.root, path)));
+        if (node.copies.has(segment)) disk.makeDirectory(join(node.root, path));
+      }
+      unlessMissing(() => removeTree(disk, linkedCopiesOf(node)));
+    }
+  }
+
+  /** Replaces the staging paths in a text with the paths on the hosts. */
+  withHostPaths(text: string): string {
+    return this.nodes.reduce(
+      (result, { root, listing }) => result.replaceAll(root, () => listing.root),
+      text,
+    );
+  }
+
+  /** A copy that must not be changed becomes a symlink, which the engine only reads. */
+  #makeCopy(node: StagedNode, { path, access }: ListedCopy): string {
+    const directory = join(node.root, path);
+    makeDirectories(this.disk, directory);
+    if (access === 'writable') return directory;
+    const target = join(linkedCopiesOf(node), basename(path));
+    this.disk.removeDirectory(directory);
+    this.disk.symbolicLink(target, directory);
+    // The link of an unreadable copy dangles, so the engine cannot read it either.
+    if (access === 'linked') makeDirectories(this.disk, target);
+    return target;
+  }
+
+  async #fetch(
+    host: Host,
+    blocks: readonly WantedBlock[],
+    store: (sha256: string, bytes: Uint8Array) => void,
+  ): Promise<void> {
+    const files = [...groupBy(blocks, ({ path, name }) => join(path, name)).values()].map(
+      (group) => {
+        const { path, name } = itemAt(group, 0);
+        return { path, name, blocks: group.map(({ index }) => index) };
+      },
+    );
+    const remaining = blocks.values();
+    const receive = (bytes: Uint8Array): void => {
+      const { value: block } = remaining.next();
+      if (!block) throw protocolError('more blocks than were requested');
+      if (bytes.length !== block.bytes || digestOf(bytes) !== block.sha256)
+        throw new RefusedError(
+          'EOUTDATED',
+          `${join(host.target.root, block.path, block.name)} changed while it was read. Check that the node is stopped, and run the command again`,
+        );
+      store(block.sha256, bytes);
+      this.#controller.progress?.advance(bytes.length);
+    };
+    await host.request('read', { files }, { receive });
+    if (remaining.next().done !== true) throw protocolError('fewer blocks than were requested');
+  }
+
+  #withFile(path: string, mode: 'create' | 'write', use: (fd: number) => void): void {
+    const fd = this.disk.open(path, mode);
+    try {
+      use(fd);
+    } finally {
+      this.disk.close(fd);
+    }
+  }
+}
+
+function linkedCopiesOf({ root }: NodeRoot): string {
+  return join(dirname(root), 'linked');
+}

@@ -1,0 +1,103 @@
+/* Collects what a diagnosis needs from every host, in one round trip each. */
+import { join } from 'node:path';
+import { groupBy } from '../../basics/lists.js';
+import { writeFully } from '../../disk/durable.js';
+import { InvalidInputError } from '../../errors.js';
+import type { DiagnoseRequest, HostFacts } from '../../operations/diagnose/survey.js';
+import type { Responses } from '../messages.js';
+import type { Controller, Host } from '../transport/host.js';
+import { onEveryHost, openHosts, type ClusterHosts } from '../transport/hosts.js';
+import { loadMetadata, type ClusterMetadata } from './cluster-metadata.js';
+
+/** Like a request to `diagnose`, but the nodes in `hosts` are on other machines. */
+export type ClusterRequest = Omit<DiagnoseRequest, 'hosts'> & Pick<ClusterHosts, 'hosts'>;
+
+export type SurveyedHost = Responses['inventory'] & { readonly host: Host };
+
+export interface HostSurvey {
+  readonly hosts: readonly SurveyedHost[];
+  readonly metadata: ClusterMetadata;
+  /** Diagnoses the cluster. Valid while the scratch directory exists. */
+  readonly request: DiagnoseRequest;
+}
+
+/**
+ * If any node is remote, every node is described by an inventory. Otherwise the diagnosis reads the
+ * log directories itself.
+ *
+ * @param scratch receives the inventories.
+ * @param stamps take each log directory's fingerprint first, as a plan requires.
+ * @throws MultipleErrors if hosts fail; InvalidInputError.
+ */
+export async function surveyHosts(
+  controller: Controller,
+  { hosts: access, ...request }: ClusterRequest,
+  scratch: string,
+  stamps: boolean,
+): Promise<HostSurvey> {
+  const { disk } = controller;
+  const isRemote = access.size > 0;
+  if (request.inventories?.length)
+    throw new InvalidInputError(
+      '--inventory: cannot be combined with --plan-out or remote hosts. List every node under "nodes" and "hosts" in a cluster file',
+    );
+  // The operator has declared these hosts lost.
+  const nodes = request.nodes.filter(({ node }) => !isRemote || !request.without?.includes(node));
+  const items = openHosts(controller, { ...request, nodes, hosts: access }).map((host, index) => ({
+    host,
+    inventory: join(scratch, `inventory-${index}.json`),
+  }));
+  const hosts = await onEveryHost(controller, items, async ({ host, inventory }) => {
+    const fd = disk.open(inventory, 'create');
+    let position = 0;
+    const receive = (bytes: Uint8Array): void => {
+      writeFully(disk, fd, bytes, position);
+      position += bytes.length;
+    };
+    try {
+      const body = { records: isRemote, readsRaft: isRemote, stamps };
+      return { ...(await host.request('inventory', body, { receive })), host };
+    } finally {
+      disk.close(fd);
+    }
+  });
+  requireSeparateVolumes(hosts);
+  const metadata = loadMetadata(controller, request.metadata, hosts);
+  const remote = isRemote && {
+    nodes: [],
+    inventories: items.map(({ inventory }) => inventory),
+    hosts: factsOf(hosts, metadata),
+  };
+  return { hosts, metadata, request: { ...request, ...remote, metadata: metadata.paths } };
+}
+
+/** One directory counted twice would hide a replica that was never checked. */
+function requireSeparateVolumes(hosts: readonly SurveyedHost[]): void {
+  for (const [first, second] of groupBy(hosts, ({ identity }) => identity).values()) {
+    if (first && second)
+      throw new InvalidInputError(
+        `${second.host.target.node}: expected a separate log directory, found the directory of ${first.host.target.node} on the same host. Correct the cluster file`,
+      );
+  }
+}
+
+function factsOf(hosts: readonly SurveyedHost[], { raftDirectories }: ClusterMetadata): HostFacts {
+  const nodesWhere = (predicate: (host: SurveyedHost) => boolean): string[] =>
+    hosts.filter(predicate).map(({ host }) => host.target.node);
+  const sign = (['hasRaftState', 'hasIncarnation'] as const).find((key) =>
+    hosts.some((host) => host[key]),
+  );
+  const usualOwner = hosts.find(({ owner }) => owner !== null)?.owner ?? null;
+  const volumeFixes = hosts.flatMap(({ host, owner, expectedOwner, isBlank }) => {
+    // A replaced disk has no file that shows the node's user.
+    const wantedOwner = expectedOwner ?? (isBlank && owner === null ? usualOwner : null);
+    const { node, root } = host.target;
+    return wantedOwner === null ? [] : { node, root, exists: true, owner: wantedOwner };
+  });
+  return {
+    running: nodesWhere(({ running }) => running),
+    withoutRaftState: sign ? nodesWhere((host) => !host[sign]) : [],
+    raftDirectories,
+    volumeFixes,
+  };
+}

@@ -1,0 +1,128 @@
+/*
+ * The wire format between the controller and `malachi agent`. Each direction starts with a greeting
+ * line and continues with frames: a type byte, a 32-bit big-endian length and the payload. Output
+ * before the greeting is skipped, because shell profiles print some.
+ */
+import { StorageError } from '../../errors.js';
+
+const GREETING = 'malachi-agent ';
+const PROTOCOL = 1;
+const HEADER_BYTES = 5;
+const MAX_NOISE_BYTES = 1024 * 1024;
+const MAX_FRAME_BYTES = 256 * 1024 * 1024;
+const BIGINT_KEY = '$bigint';
+
+const TYPES = { message: 0x4a, block: 0x42, progress: 0x50 } as const;
+
+export type Frame =
+  | { readonly type: 'message'; readonly value: unknown }
+  | { readonly type: 'block'; readonly bytes: Buffer }
+  /** The bytes processed since the last such frame. Also serves as a heartbeat. */
+  | { readonly type: 'progress'; readonly amount: number };
+
+/** Both sides must have the same build identifier. */
+export function buildId(version: string): string {
+  return `${version} (protocol ${PROTOCOL})`;
+}
+
+export function encodeGreeting(version: string): Buffer {
+  return Buffer.from(`\n${GREETING}${buildId(version)}\n`);
+}
+
+export function encodeBlock(bytes: Uint8Array): Buffer {
+  return encode(TYPES.block, bytes);
+}
+
+export function encodeMessage(value: unknown): Buffer {
+  const text = JSON.stringify(value, (_, part: unknown) =>
+    typeof part === 'bigint' ? { [BIGINT_KEY]: String(part) } : part,
+  );
+  return encode(TYPES.message, Buffer.from(text));
+}
+
+export function encodeProgress(amount: number): Buffer {
+  return encode(TYPES.progress, Buffer.from(String(amount)));
+}
+
+function encode(type: number, payload: Uint8Array): Buffer {
+  const header = Buffer.alloc(HEADER_BYTES, type);
+  header.writeUInt32BE(payload.length, 1);
+  return Buffer.concat([header, payload]);
+}
+
+export function protocolError(finding: string): StorageError {
+  return new StorageError('EPROTO', 'connection', `protocol error: ${finding}`);
+}
+
+export class FrameReader {
+  readonly #input: AsyncIterator<Buffer>;
+  #chunks: Buffer[] = [];
+  #bytes = 0;
+
+  constructor(input: AsyncIterable<Buffer>) {
+    this.#input = input[Symbol.asyncIterator]();
+  }
+
+  /** Returns the peer's build identifier; `null` if the input has no greeting. */
+  async greeting(): Promise<string | null> {
+    while (this.#bytes <= MAX_NOISE_BYTES && (await this.#fill(this.#bytes + 1))) {
+      const bytes = this.#joined();
+      const start = bytes.indexOf(`\n${GREETING}`);
+      const end = start < 0 ? -1 : bytes.indexOf('\n', start + 1);
+      if (end >= 0) return this.#take(end + 1).toString('utf8', start + 1 + GREETING.length, end);
+    }
+    return null;
+  }
+
+  /** Returns `null` if the input ends, even within a frame. @throws StorageError `EPROTO` */
+  async next(): Promise<Frame | null> {
+    if (!(await this.#fill(HEADER_BYTES))) return null;
+    const header = this.#take(HEADER_BYTES);
+    const [type, length] = [header.readUInt8(0), header.readUInt32BE(1)];
+    if (!Object.values<number>(TYPES).includes(type) || length > MAX_FRAME_BYTES)
+      throw protocolError('an invalid frame; check that the connection does not use a terminal');
+    if (!(await this.#fill(length))) return null;
+    const payload = this.#take(length);
+    if (type === TYPES.block) return { type: 'block', bytes: payload };
+    const value = parseMessage(payload);
+    if (type === TYPES.message) return { type: 'message', value };
+    if (typeof value !== 'number') throw protocolError('invalid progress');
+    return { type: 'progress', amount: value };
+  }
+
+  async #fill(bytes: number): Promise<boolean> {
+    while (this.#bytes < bytes) {
+      const chunk = await this.#input.next();
+      if (chunk.done === true) return false;
+      this.#chunks.push(chunk.value);
+      this.#bytes += chunk.value.length;
+    }
+    return true;
+  }
+
+  #joined(): Buffer {
+    const [first] = this.#chunks;
+    const bytes = first && this.#chunks.length === 1 ? first : Buffer.concat(this.#chunks);
+    this.#chunks = [bytes];
+    return bytes;
+  }
+
+  #take(length: number): Buffer {
+    const bytes = this.#joined();
+    this.#chunks = [bytes.subarray(length)];
+    this.#bytes -= length;
+    return bytes.subarray(0, length);
+  }
+}
+
+function parseMessage(payload: Buffer): unknown {
+  try {
+    return JSON.parse(payload.toString('utf8'), (_, part: unknown) =>
+      typeof part === 'object' && part !== null && BIGINT_KEY in part
+        ? BigInt(String(part[BIGINT_KEY]))
+        : part,
+    );
+  } catch {
+    throw protocolError('a message is not valid JSON');
+  }
+}

@@ -1,0 +1,48 @@
+import type { Disk } from '../../disk/disk.js';
+import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
+import type { Progress } from '../../engine/runtime/progress.js';
+import type { RequestKind, Requests, Responses, Target } from '../messages.js';
+
+/** The binary data that accompanies a request. */
+export interface Transfer {
+  /** Blocks for the host. They are read only as fast as the host accepts them. */
+  readonly send?: Iterable<Uint8Array>;
+  /** Called with each block from the host. The buffer is valid only during the call. */
+  readonly receive?: (bytes: Uint8Array) => void;
+}
+
+/** One node's log directory, on this machine or on another. */
+export interface Host {
+  readonly target: Target;
+  readonly isRemote: boolean;
+  /** @throws MalachiError with the host's own error, or `EHOST` if the connection failed. */
+  request<Kind extends RequestKind>(
+    kind: Kind,
+    body: Requests[Kind],
+    transfer?: Transfer,
+  ): Promise<Responses[Kind]>;
+  /** Converts a `malachi` command into one that runs on this host when typed on the controller. */
+  commandLine(command: readonly string[]): string[];
+}
+
+/** The services and limits of the machine on which the operator works. */
+export interface Controller {
+  readonly disk: Disk;
+  readonly version: string;
+  /** Reader threads for local files. */
+  readonly jobs: number;
+  /** The number of hosts to work on at once. */
+  readonly parallel: number;
+  /** A host that is silent for this long has failed. */
+  readonly timeoutSeconds: number;
+  readonly onInterrupt: OnInterrupt;
+  readonly progress: Progress | undefined;
+  /** Receives one-line remarks for the operator. */
+  readonly note: (text: string) => void;
+}
+
+/** Progress for work that runs beside other work, and therefore cannot own the phases or totals. */
+export function advanceOnly(advance: (amount: number) => void): Progress {
+  const ignore = (): void => undefined;
+  return { begin: ignore, know: ignore, end: ignore, advance };
+}
