@@ -58,7 +58,7 @@ export interface Disk {
   /** Whether the file system is known to be inaccessible to other machines. */
   isLocal(path: string): boolean;
   /** Asks the kernel whether any process, even one hidden from /proc, has one of the files open. */
-  whoHolds(paths: readonly string[], by: HeldBy): HeldAnswer;
+  whoHolds(paths: readonly string[], by: HeldBy): OpenFileCheck;
   /** The kind of storage that backs `path`. Used only for warnings. */
   storageKind?(path: string): StorageKind;
 }
@@ -69,7 +69,7 @@ export type StorageKind = 'memory' | 'container' | 'persistent';
 /** Which open descriptors count: only those open for writing, or all. */
 export type HeldBy = 'writers' | 'anybody';
 
-export type HeldAnswer =
+export type OpenFileCheck =
   | { readonly kind: 'free' }
   /** The first of the files that is open. */
   | { readonly kind: 'held'; readonly path: string }

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import type { HeldAnswer, HeldBy } from './disk.js';
+import type { OpenFileCheck, HeldBy } from './disk.js';
 import { isLocalFileSystem } from './file-systems.js';
 import { askInterpreter } from './interpreter.js';
 
@@ -12,7 +12,7 @@ import { askInterpreter } from './interpreter.js';
  */
 
 /** Checks the files in order and reports the first that is open. */
-export function checkLeases(paths: readonly string[], by: HeldBy): HeldAnswer {
+export function checkLeases(paths: readonly string[], by: HeldBy): OpenFileCheck {
   if (process.platform !== 'linux') {
     return { kind: 'unknown', reason: 'the check for open files requires Linux' };
   }
@@ -25,11 +25,11 @@ export function checkLeases(paths: readonly string[], by: HeldBy): HeldAnswer {
   return parseResponse(paths, result.line) ?? checkFailed('the helper sent an invalid response');
 }
 
-function checkFailed(cause: string): HeldAnswer {
+function checkFailed(cause: string): OpenFileCheck {
   return { kind: 'unknown', reason: `the check for open files failed because ${cause}` };
 }
 
-function parseResponse(paths: readonly string[], text: string): HeldAnswer | null {
+function parseResponse(paths: readonly string[], text: string): OpenFileCheck | null {
   const [heldAt, unknownAt, errno] = text.split(' ').map(Number);
   if (heldAt === undefined || unknownAt === undefined || errno === undefined) return null;
   const path = paths[heldAt];

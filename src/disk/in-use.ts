@@ -5,7 +5,7 @@
  */
 import { sleepMs } from '../basics/sleep.js';
 import { RefusedError } from '../errors.js';
-import type { Disk, HeldAnswer } from './disk.js';
+import type { Disk, OpenFileCheck } from './disk.js';
 import { findFileHolders, mayBeNode, type FileHolder, type NamedProcess } from './file-holders.js';
 import { checkRaftWals } from './raft-wal.js';
 import { logFilesBelow, type WatchedFiles } from './watched-files.js';
@@ -125,7 +125,7 @@ function blockerFromLeases(
 }
 
 /** The WAL check is cheap, so it is never cached. An open file outranks an unknown result. */
-function findWriters(disk: Disk, watchedFiles: WatchedFiles): HeldAnswer {
+function findWriters(disk: Disk, watchedFiles: WatchedFiles): OpenFileCheck {
   const wals = checkRaftWals(disk, watchedFiles.root);
   if (wals.kind === 'held') return wals;
   const logs = checkLogFiles(disk, watchedFiles);
@@ -133,13 +133,13 @@ function findWriters(disk: Disk, watchedFiles: WatchedFiles): HeldAnswer {
 }
 
 /** Cached results of slow checks, by log directory, with their expiry times. */
-const cachedChecks = new Map<string, { readonly answer: HeldAnswer; readonly until: number }>();
+const cachedChecks = new Map<string, { readonly answer: OpenFileCheck; readonly until: number }>();
 /** Checks faster than this are not cached. */
 const MIN_CACHED_CHECK_MS = 20;
 /** Cache a check for this multiple of its duration: one run can change thousands of copies. */
 const CACHE_DURATION_FACTOR = 10;
 
-function checkLogFiles(disk: Disk, watchedFiles: WatchedFiles): HeldAnswer {
+function checkLogFiles(disk: Disk, watchedFiles: WatchedFiles): OpenFileCheck {
   const { root } = watchedFiles;
   const startMs = performance.now();
   const earlier = cachedChecks.get(root);

@@ -1,7 +1,7 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { isStorageError, orNull, unlessMissing } from '../errors.js';
 import { isShardName } from '../format/layout/names.js';
-import type { Disk, FileStat, HeldAnswer } from './disk.js';
+import type { Disk, FileStat, OpenFileCheck } from './disk.js';
 
 /*
  * An idle node can have every file of its log directory closed, but it always has its Raft
@@ -42,7 +42,7 @@ export function isRaftWal(
 }
 
 /** Asks the kernel whether any process, visible or not, writes to a Raft WAL beside `root`. */
-export function checkRaftWals(disk: Disk, root: string): HeldAnswer {
+export function checkRaftWals(disk: Disk, root: string): OpenFileCheck {
   const list = (directory: string): string[] =>
     (unlessMissing(() => disk.readDirectory(directory)) ?? []).map(({ name }) =>
       join(directory, name),

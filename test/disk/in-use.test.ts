@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { findFileHolders } from '../../src/disk/file-holders.js';
 import { requireUnused } from '../../src/disk/in-use.js';
-import type { HeldAnswer, HeldBy, OpenMode } from '../../src/disk/disk.js';
+import type { OpenFileCheck, HeldBy, OpenMode } from '../../src/disk/disk.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { FaultyDisk } from '../helpers/disk/faulty-disk.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
@@ -125,14 +125,14 @@ describe('the in-use check', () => {
         const pid = await holdOpen(file);
         const { uid } = userInfo();
         const status = `PPid:\t1\nUid:\t${uid}\t${uid}\t${uid}\t${uid}\n`;
-        const hiding = (name: string, answer: HeldAnswer | null): FaultyDisk => {
+        const hiding = (name: string, answer: OpenFileCheck | null): FaultyDisk => {
           const texts = { [`/proc/${pid}/comm`]: name, [`/proc/${pid}/status`]: status };
           return new FakeProcDisk(texts, answer).inject(
             { kind: 'fail', code },
             ({ path }) => path === `/proc/${pid}/fd`,
           );
         };
-        const silent: HeldAnswer = { kind: 'unknown', reason: 'it is silent' };
+        const silent: OpenFileCheck = { kind: 'unknown', reason: 'it is silent' };
         expect(findFileHolders(hiding('vim', silent), { root })).toMatchObject({ holders: [] });
         expect(requireUnused(hiding('vim', silent), { root }, false).unseen).toContainEqual({
           pid,
@@ -156,7 +156,7 @@ describe('the in-use check', () => {
   test("treats another user's process as a possible node if its name is beam.smp or hidden", async () => {
     const { root, file } = makeCopy();
     const pid = await holdOpen(file);
-    const silent: HeldAnswer = { kind: 'unknown', reason: 'it is silent' };
+    const silent: OpenFileCheck = { kind: 'unknown', reason: 'it is silent' };
     const otherUsersProcess = (name: string): FakeProcDisk => {
       const status = `Name:\t${name}\nUid:\t4242\t4242\t4242\t4242\n`;
       const texts = { [`/proc/${pid}/comm`]: name, [`/proc/${pid}/status`]: status };
@@ -192,10 +192,10 @@ class FakeProcDisk extends FaultyDisk {
   readonly #texts: Readonly<Record<string, string>>;
   readonly #opened = new Map<number, string>();
 
-  readonly #answer: HeldAnswer | null;
+  readonly #answer: OpenFileCheck | null;
 
   /** @param answer the result of `whoHolds`, or `null` to query the kernel. */
-  constructor(texts: Readonly<Record<string, string>>, answer: HeldAnswer | null = null) {
+  constructor(texts: Readonly<Record<string, string>>, answer: OpenFileCheck | null = null) {
     super();
     this.#texts = texts;
     this.#answer = answer;
@@ -214,7 +214,7 @@ class FakeProcDisk extends FaultyDisk {
     return path === '/proc/self/ns/pid' ? 'pid:[4026531836]' : super.readLink(path);
   }
 
-  override whoHolds(paths: readonly string[], by: HeldBy): HeldAnswer {
+  override whoHolds(paths: readonly string[], by: HeldBy): OpenFileCheck {
     return this.#answer ?? super.whoHolds(paths, by);
   }
 

@@ -74,7 +74,7 @@ export function* gatherSourcesSteps(
     const onRead = (file: ReadFile): void => {
       // Count each file once, even if several paths lead to it.
       if (!builder.identities.has(file.file.identity))
-        builder.add({ ...file, file: { ...file.file, likeness: null } }, source);
+        builder.add({ ...file, file: { ...file.file, diff: null } }, source);
     };
     for (const file of files) {
       const request: FileReadRequest = {

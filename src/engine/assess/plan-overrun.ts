@@ -39,7 +39,7 @@ export interface PlanInputs extends RootOptions {
   readonly failed: readonly CopyKey[];
 }
 
-export interface PlanAnswer extends OverrunPlan {
+export interface OverrunPlanResult extends OverrunPlan {
   /** One entry per segment with an action. */
   readonly seals?: readonly SealContext[];
   /** Measurement failures, both local and recorded in inventories. */
@@ -55,7 +55,7 @@ interface Measured {
 }
 
 export interface PlannedFrom extends Measured {
-  readonly answer: PlanAnswer;
+  readonly answer: OverrunPlanResult;
 }
 
 /**
@@ -81,7 +81,7 @@ export async function planFromInputs(
 export function planMeasured(
   { snapshot, supplied, errors }: Measured,
   inputs: PlanInputs,
-): PlanAnswer {
+): OverrunPlanResult {
   const failedCopies = new Set(inputs.failed.map(renderCopyKey));
   const plan = planOverrun(snapshot, supplied, { ...inputs, failed: failedCopies });
   const refusals = plan.skipped.flatMap(({ segment, reason }) =>

@@ -25,8 +25,8 @@ export function clearLeftovers(
     if (!entries) return;
     const [first, ...others] = entries.filter(isLeftoverFile).map(({ name }) => name);
     if (first === undefined) return;
-    const { presentFiles, notes } = listWithIntentMarkers(disk, logRoot, directory);
-    if (notes.length > 0) return;
+    const { presentFiles, intentMarkers } = listWithIntentMarkers(disk, logRoot, directory);
+    if (intentMarkers.length > 0) return;
     if (options.apply) {
       requireUntouched(disk, { ...place, presentFiles }, options);
       removeLeftovers(disk, directory);

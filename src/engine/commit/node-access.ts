@@ -12,7 +12,8 @@ import { WritableRoots } from './writable-roots.js';
 export interface NodeAccess extends NodeRoot {
   /** The log directory with symlinks resolved, or as given if resolving failed. */
   readonly realRoot: string;
-  readonly obstacle: MalachiError | null;
+  /** The first check that failed; `null` if all passed. */
+  readonly accessError: MalachiError | null;
   /** The directory can be read, even if an error prevents writing. */
   readonly readable: boolean;
 }
@@ -47,7 +48,7 @@ export function acquireNodes(
   const release = (): void => locks.release();
   for (const { node, root } of nodes) {
     let realRoot = root;
-    let obstacle: MalachiError | null = null;
+    let accessError: MalachiError | null = null;
     let isReadable = false;
     try {
       realRoot = disk.realPath(root);
@@ -64,9 +65,9 @@ export function acquireNodes(
         release();
         throw error;
       }
-      obstacle = error;
+      accessError = error;
     }
-    gates.set(node, { node, root, realRoot, obstacle, readable: isReadable });
+    gates.set(node, { node, root, realRoot, accessError, readable: isReadable });
   }
   return { gates, unseen: [...unseen.values()], reading: [...reading.values()], release };
 }

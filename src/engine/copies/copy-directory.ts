@@ -24,7 +24,7 @@ export type PresentFile = CopyFileName & {
 export interface CopyListing {
   readonly presentFiles: readonly PresentFile[];
   /** File names of the intent markers left by interrupted commands. */
-  readonly notes: readonly string[];
+  readonly intentMarkers: readonly string[];
 }
 
 /**
@@ -75,7 +75,7 @@ export function listWithIntentMarkers(disk: Disk, root: string, directory: strin
     const { size, mtimeNs, identity, linkCount } = disk.lstat(join(directory, name));
     return [{ name, sizeBytes: size, mtimeNs, identity, linkCount, ...fileName }];
   });
-  return { presentFiles, notes: intentMarkers };
+  return { presentFiles, intentMarkers };
 }
 
 /** Lists a copy for a change, without its intent markers. */

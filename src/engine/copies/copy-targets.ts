@@ -37,7 +37,7 @@ const UNFINISHED: Readonly<Record<string, string>> = {
  */
 export function listPlace(disk: Disk, { logRoot, directory }: CopyPlace): CopyListing {
   const listing = listWithIntentMarkers(disk, logRoot, directory);
-  requireNotInterrupted(directory, listing.notes);
+  requireNotInterrupted(directory, listing.intentMarkers);
   return listing;
 }
 

@@ -115,7 +115,7 @@ function* inspectSource(
   if ((isDamaged || hasBadSidecar) && source.changed()) throw changed(target.path);
   map ??= newMap(validBytes);
   const report: FileReport = Object.assign(facts, {
-    ...(filled.stretches.length > 0 && { filled: filled.stretches }),
+    ...(filled.ranges.length > 0 && { filled: filled.ranges }),
     ...(map && { map: map.finish(classification, source) }),
     ...(options.hex === true && isDamaged && { hex: readDamageView(source, validBytes) }),
   });

@@ -25,7 +25,7 @@ function readingAhead(file: ByteSource): ByteSource {
   };
 }
 
-type KnownFile = Pick<CatalogueFile, 'path' | 'format' | 'baseOffset' | 'sizeBytes' | 'likeness'>;
+type KnownFile = Pick<CatalogueFile, 'path' | 'format' | 'baseOffset' | 'sizeBytes' | 'diff'>;
 
 /** An LRU cache of open files, for rereading records after the scan. */
 export class OpenFiles {
@@ -46,10 +46,10 @@ export class OpenFiles {
   }
 
   sourceOf(file: KnownFile): KnownSource {
-    const { sizeBytes: size, likeness = null } = file;
+    const { sizeBytes: size, diff = null } = file;
     return {
       size,
-      likeness,
+      diff,
       readInto: (target, position) => this.#bytesOf(file).readInto(target, position),
     };
   }

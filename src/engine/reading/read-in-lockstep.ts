@@ -7,7 +7,7 @@ import { TappedSource } from '../../format/scan/tapped-source.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import type { CatalogueFile } from '../../policy/runs/catalogue.js';
-import { areKnownEqual, type Deviation, type Likeness } from '../../policy/runs/likeness.js';
+import { areKnownEqual, type Deviation, type FileDiff } from '../../policy/runs/file-diff.js';
 import type { LogFile } from '../copies/copy-files.js';
 import { digestOf } from '../quarantine/file-pieces.js';
 import { toProblem, type Problem } from '../runtime/problem.js';
@@ -54,7 +54,7 @@ interface OpenedFile extends FileReadRequest {
   readonly source: FileSource;
   readonly index: FoundIndex | null;
   readonly manifest: Uint8Array | null;
-  likeness: (Likeness & { readonly deviations: Deviation[] }) | null;
+  diff: (FileDiff & { readonly deviations: Deviation[] }) | null;
 }
 
 const MAX_RETRIES = 5;
@@ -94,7 +94,7 @@ export function* readInLockstep(
         if (options.live === true && problem.code === 'ECHANGED' && retries < MAX_RETRIES)
           changingFiles.push(lead);
         else lead.onFailed(problem);
-        for (const other of others) other.likeness = null;
+        for (const other of others) other.diff = null;
       }
       doneBytes += size * group.length;
       queue = queue.filter((file) => !group.includes(file));
@@ -116,7 +116,7 @@ function open(
     const manifest = findManifest(disk, file, tolerant);
     const source = FileSource.open(disk, file.path);
     const index = file.indexed ? findIndex(disk, file.path, source.size) : null;
-    return { ...file, source, index, manifest, likeness: null };
+    return { ...file, source, index, manifest, diff: null };
   } catch (error) {
     file.onFailed(toProblem(file.path, error));
     return null;
@@ -149,9 +149,8 @@ function* scanLead(
   const { path, source } = lead;
   const tolerantSource = tolerant ? new TolerantSource(source) : null;
   // A lead that was a follower in an earlier pass has already been compared with the others.
-  const followers = lead.likeness ? [] : others.filter(({ likeness }) => !likeness);
-  for (const file of [lead, ...followers])
-    file.likeness ??= { family: lead.number, deviations: [] };
+  const followers = lead.diff ? [] : others.filter(({ diff }) => !diff);
+  for (const file of [lead, ...followers]) file.diff ??= { family: lead.number, deviations: [] };
   const inStep = new TappedSource(
     tolerantSource ?? source,
     followers.length > 0 ? 0 : source.size,
@@ -187,10 +186,10 @@ function* scanLead(
     (other) =>
       !unread &&
       reading === asRead &&
-      areKnownEqual(lead.likeness, other.likeness, 0, source.size) &&
+      areKnownEqual(lead.diff, other.diff, 0, source.size) &&
       !other.source.changed(),
   );
-  for (const { path, sealed, index, manifest, likeness, source, onRead } of [lead, ...twins]) {
+  for (const { path, sealed, index, manifest, diff, source, onRead } of [lead, ...twins]) {
     const { size: storedBytes, mtimeNs, identity } = source.opened;
     const file = {
       ...readable,
@@ -201,7 +200,7 @@ function* scanLead(
       sealed,
       // Decoded batch files are only known to match if the files are identical, so each group of
       // identical files gets its own family.
-      likeness: isStored ? likeness : { family: -1 - lead.number, deviations: [] },
+      diff: isStored ? diff : { family: -1 - lead.number, deviations: [] },
       badIndex: (index !== null && readable.badIndex) || isBadManifest(manifest, reading.manifest),
       namedEnd:
         endInManifest(manifest, scanned, scanned.validBytes) ??
@@ -233,16 +232,16 @@ function* scanLead(
 /** Compares a follower with a chunk of the lead file and records any difference. */
 function follow(file: OpenedFile, bytes: Uint8Array, position: number): void {
   try {
-    for (let at = 0; at < bytes.length && file.likeness; at += PIECE_BYTES) {
+    for (let at = 0; at < bytes.length && file.diff; at += PIECE_BYTES) {
       const piece = followerBuffer.subarray(0, Math.min(PIECE_BYTES, bytes.length - at));
       file.source.readInto(piece, position + at);
       if (piece.equals(bytes.subarray(at, at + piece.length))) continue;
       const deviation = { position: position + at, bytes: piece.length, sha256: digestOf(piece) };
-      if (file.likeness.deviations.push(deviation) > MAX_DEVIATIONS) file.likeness = null;
+      if (file.diff.deviations.push(deviation) > MAX_DEVIATIONS) file.diff = null;
     }
   } catch (error) {
     // The error is reported when this file is scanned separately.
     if (!(error instanceof StorageError)) throw error;
-    file.likeness = null;
+    file.diff = null;
   }
 }

@@ -10,7 +10,7 @@ import { WITH_HEADER_BYTES, isPlaceholderFrame } from './placeholder.js';
  */
 export class PlaceholderCollector {
   /** Inclusive offset ranges. */
-  readonly stretches: { readonly first: bigint; last: bigint }[] = [];
+  readonly ranges: { readonly first: bigint; last: bigint }[] = [];
   #previousBatch: BatchHead | null = null;
 
   /** Examines consecutive intact frames. The first bytes of the last frame are enough. */
@@ -28,9 +28,9 @@ export class PlaceholderCollector {
             : timestamp !== readU64(frames, neighbour + TIMESTAMP_AT);
         if (isProduced) continue;
       }
-      const range = this.stretches.at(-1);
+      const range = this.ranges.at(-1);
       if (range?.last === offset - 1n) range.last = offset;
-      else this.stretches.push({ first: offset, last: offset });
+      else this.ranges.push({ first: offset, last: offset });
     }
   }
 

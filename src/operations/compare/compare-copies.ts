@@ -3,7 +3,7 @@ import { itemAt } from '../../basics/lists.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { contentOf } from '../../policy/model/compare-verdict.js';
-import { hasInvalidFrames, isMeasured, type CopyStatus } from '../../policy/model/copy-holding.js';
+import { hasIntactLogs, hasInvalidFrames, isMeasured } from '../../policy/model/copy-holding.js';
 import { differByRanges } from '../../policy/digests/differ-by-ranges.js';
 import { differByRecords } from '../../policy/digests/differ-by-records.js';
 import type { DifferingRun } from '../../policy/model/differing-run.js';
@@ -212,16 +212,12 @@ function remoteCopy(
     : { ...head, content: holding.status === 'missing' ? 'missing' : 'unreadable' };
 }
 
-const UNDAMAGED: readonly CopyStatus[] = ['ok', 'bad_index', 'empty'];
-
 /** Whether the digests prove the copies identical, which requires that no copy is corrupt. */
 function areEqual(readings: readonly CopyReading[]): boolean {
   const [one] = readings;
   return readings.every(
     ({ holding }) =>
-      UNDAMAGED.includes(holding.status) &&
-      one !== undefined &&
-      contentOf(holding) === contentOf(one.holding),
+      hasIntactLogs(holding) && one !== undefined && contentOf(holding) === contentOf(one.holding),
   );
 }
 

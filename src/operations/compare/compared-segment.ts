@@ -1,6 +1,6 @@
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import {
-  compareHoldings,
+  segmentVerdictOf,
   nodesOffSeal,
   passes,
   type ControlFacts,
@@ -40,7 +40,7 @@ export function comparedSegment(findings: SegmentFindings): ComparedSegment {
   const copies = new Map(readings.map(([node, { holding }]) => [node, holding]));
   const control = entry && controlFacts(entry);
   const holdings = { control, unlisted, copies };
-  const { verdict, nodes } = compareHoldings(holdings);
+  const { verdict, nodes } = segmentVerdictOf(holdings);
   const atSeal = new Map<string, CopyAtSeal>();
   const seal = entry?.state === 'sealed' ? sealOf(entry) : null;
   if (entry && seal) {

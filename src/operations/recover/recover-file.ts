@@ -92,7 +92,7 @@ export function* planRecoverySteps(
   options: RecoverPlanOptions,
 ): Interruptible<RecoveryPlan> {
   const place = placeOf(disk, target);
-  const { presentFiles, notes } = listPlace(disk, place);
+  const { presentFiles, intentMarkers } = listPlace(disk, place);
   requireLast(target, presentFiles);
   const { report } = yield* inspectFileSteps(disk, target, options);
   const { path, segment, baseOffset, sealed, classification, action, beyond, mayBeRecord } = report;
@@ -100,7 +100,7 @@ export function* planRecoverySteps(
   const { outcome, afterBytes, reason, cut } = decideRecovery(report, options);
   const changes = cut ? toFileChanges(target, presentFiles, cut) : [];
   const change: CopyChange = { ...place, operation: 'recover', node: null, presentFiles, changes };
-  const hasIntentMarker = outcome !== 'refused' && notes.includes(RECOVERING_MARKER);
+  const hasIntentMarker = outcome !== 'refused' && intentMarkers.includes(RECOVERING_MARKER);
   const file = { path, segment, baseOffset, sealed, classification, action, beyond, mayBeRecord };
   const sizes = { format, records, validBytes, fileBytes, ...(otherRules && { otherRules }) };
   const interrupted = describeInterruptedRecovery(

@@ -36,8 +36,8 @@ export function* resumeInterruptedRepairs(
   leftOvers: Problem[],
 ): Generator<RepairTask, void> {
   const resumeCopy = (segment: string, copy: TaskCopy): TaskCopy => {
-    const { directory, logRoot, exists, skipped, readError: obstacle, writeError } = copy;
-    if (!exists || skipped !== null || obstacle) return copy;
+    const { directory, logRoot, exists, skipped, readError, writeError } = copy;
+    if (!exists || skipped !== null || readError) return copy;
     if (copy.cachedListing?.entries.some(isFromInterruptedRun) === false) return copy;
     const problems: Problem[] = [];
     const interrupted = orProblem(directory, problems, () => {
@@ -84,7 +84,7 @@ export async function* applyRepairs(
   options: ChangeOptions,
   { progress, onInterrupt }: ApplyListener,
 ): AsyncGenerator<PlannedSegment, void> {
-  const bytes = sumOf(plans, ({ copyPlans: mends }) => totalBytes(mends));
+  const bytes = sumOf(plans, ({ copyPlans }) => totalBytes(copyPlans));
   const onBytes = (doneBytes: number): void => progress?.advance(doneBytes);
   progress?.begin(bytes, 'bytes');
   try {
@@ -114,12 +114,12 @@ async function applySegmentRepairs(
   plan: PlannedSegment,
   options: RebuildOptions,
 ): Promise<PlannedSegment> {
-  const { segment, copyPlans: mends } = plan;
-  const pendingPlans = mends.flatMap((copyPlan) => copyPlan ?? []);
+  const { segment, copyPlans } = plan;
+  const pendingPlans = copyPlans.flatMap((copyPlan) => copyPlan ?? []);
   const outcomes = (await rebuildCopies(disk, pendingPlans, options)).values();
   let { problems } = plan;
   const copies = segment.copies.map((copy, at) => {
-    const outcome = mends[at] ? outcomes.next().value : undefined;
+    const outcome = copyPlans[at] ? outcomes.next().value : undefined;
     if (outcome?.kind !== 'mended') return outcome ? withOutcome(copy, outcome) : copy;
     // The files with bad sectors were replaced, so those errors become a note on the copy.
     const resolved = problems.filter(

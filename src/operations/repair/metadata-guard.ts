@@ -46,11 +46,11 @@ export function metadataGuard(
     };
     if (entry && check.isLeftover(segment)) return skip('all of its records were purged');
     const isIntact =
-      plan.copyPlans.every((mend) => mend === null) &&
+      plan.copyPlans.every((copyPlan) => copyPlan === null) &&
       plan.segment.copies.every(({ outcome }) => outcome === 'whole' || outcome === 'skipped');
     const agree = plan.segment.conflictRecords === 0n && task.prefer === null;
     const sizes = agree
-      ? task.copies.flatMap(({ cachedListing: early }) => early?.bytes ?? [])
+      ? task.copies.flatMap(({ cachedListing }) => cachedListing?.bytes ?? [])
       : [];
     const isTrusted = trusted.includes(segment) && !entry?.uncertain;
     const doubt = isIntact || isTrusted ? null : check.stalenessOf(segment, sizes);

@@ -132,11 +132,11 @@ function copyOf(
   const directory = place ?? join(realRoot, segment);
   const readError = listing
     ? listing.obstacleOf(segment)
-    : gate.obstacle && toProblem(directory, gate.obstacle);
+    : gate.accessError && toProblem(directory, gate.accessError);
   const cachedListing = exists && !readError ? prefetchListing(disk, directory) : null;
   const skipped = whySkipped(isLeftOut, entry !== null && !isReplica);
   const refusal =
-    (gate.readable ? gate.obstacle : null) ??
+    (gate.readable ? gate.accessError : null) ??
     (listing && place === null ? unknownShardError(directory) : null);
   const writeError = refusal && toProblem(directory, refusal);
   return {

@@ -223,7 +223,7 @@ async function* executePlans(
 /** The size is only used for progress. The job itself reports listing errors. */
 function jobFor(disk: Disk, task: RepairTask): Job<RepairTask> {
   const donorFiles = task.donors.flatMap(({ files }) => files);
-  const ofCopies = totalBytes(task.copies.map(({ cachedListing: early }) => early));
+  const ofCopies = totalBytes(task.copies.map(({ cachedListing }) => cachedListing));
   const bytes = donorFiles.reduce((sum, file) => sum + sizeOf(disk, file), ofCopies);
   return { path: task.segment, bytes, input: task };
 }
@@ -246,10 +246,10 @@ function checkExcludedNodes({ without }: RepairRequest, snapshot: Snapshot | nul
 function refuseTooMany(nodes: ReturnType<typeof nodesPastLimit>): void {
   const [first] = nodes;
   if (!first) return;
-  const { node, mends, segments } = first;
+  const { node, mends: repairs, segments } = first;
   throw new RefusedError(
     'ETOOMANY',
-    `refused: ${mends} of ${segments} copies on ${node} would be repaired. Check that the right volume is mounted. ` +
+    `refused: ${repairs} of ${segments} copies on ${node} would be repaired. Check that the right volume is mounted. ` +
       'To proceed, add --yes or raise the limit with --max-mend N',
   );
 }

@@ -44,14 +44,14 @@ export function planOf(
   };
   return {
     segment: { segment, control, ...findings, copies: plannedCopies.map(({ copy }) => copy) },
-    copyPlans: plannedCopies.map(({ mend }) => mend),
+    copyPlans: plannedCopies.map(({ plan }) => plan),
     problems,
   };
 }
 
 interface PlannedCopy {
   readonly copy: RepairedCopy;
-  readonly mend: CopyRepairPlan | null;
+  readonly plan: CopyRepairPlan | null;
 }
 
 const UNREAD = {
@@ -68,20 +68,20 @@ function assessedCopy(
   task: TaskCopy | undefined,
 ): PlannedCopy {
   if (!judgement) return failedCopy(replica, directory, problem);
-  const { mend, ...judged } = judgement;
+  const { plan, ...assessed } = judgement;
   const begun = task?.begun ?? null;
   // A write restriction, such as a running node, only matters if the copy needs a change.
-  if (task?.writeError && (mend || begun)) return failedCopy(replica, directory, task.writeError);
-  const changedFiles = mend
-    ? mend.files.filter(({ kept }) => !kept).length + mend.removes.length
+  if (task?.writeError && (plan || begun)) return failedCopy(replica, directory, task.writeError);
+  const changedFiles = plan
+    ? plan.files.filter(({ kept }) => !kept).length + plan.removes.length
     : 0;
-  const basis = { replica, directory, ...judged, changedFiles, begun, error: null };
+  const basis = { replica, directory, ...assessed, changedFiles, begun, error: null };
   // Report a resumed repair as if this run had performed all of it.
-  const isFinished = begun?.outcome === 'finished' && judged.outcome === 'whole';
+  const isFinished = begun?.outcome === 'finished' && assessed.outcome === 'whole';
   const copy: RepairedCopy = isFinished
     ? { ...basis, outcome: 'mended', quarantine: begun.entry }
     : { ...basis, quarantine: null };
-  return { copy, mend };
+  return { copy, plan };
 }
 
 function failedCopy(
@@ -92,11 +92,11 @@ function failedCopy(
   const outcome = problem?.exitCode === 4 ? 'refused' : 'failed';
   const reason = problem?.message ?? null;
   const copy: RepairedCopy = { replica, directory, outcome, ...UNREAD, reason, error: problem };
-  return { copy, mend: null };
+  return { copy, plan: null };
 }
 
 function skippedCopy({ node, directory, skipped }: TaskCopy): PlannedCopy | null {
   if (skipped === null) return null;
   const head = { replica: node, directory, outcome: 'skipped' } as const;
-  return { copy: { ...head, ...UNREAD, reason: skipped, error: null }, mend: null };
+  return { copy: { ...head, ...UNREAD, reason: skipped, error: null }, plan: null };
 }

@@ -39,13 +39,13 @@ export async function guardWork(
     return context ? checkSeal(seal, context, files.copiesOf) : null;
   };
   const items = work.items.map((item) => {
-    const doubt = item.obstacle ? null : doubtAbout(item.copy);
+    const doubt = item.blocker ? null : doubtAbout(item.copy);
     const entry = work.metadata?.byName.get(item.copy.segment);
     if (entry?.legalHold) onLegalHold?.(entry.topic);
     if (doubt === null) return item;
     return {
       ...item,
-      obstacle: new RefusedError('EMETADATA', refusalText(item.copy.segment, doubt)),
+      blocker: new RefusedError('EMETADATA', refusalText(item.copy.segment, doubt)),
     };
   });
   const rolled = work.activeSegments

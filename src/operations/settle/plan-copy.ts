@@ -82,11 +82,11 @@ export function* planSealSteps(
   const { logRoot, directory, segment, seal } = copy;
   const listing = unlessMissing(() => listWithIntentMarkers(disk, logRoot, directory));
   if (!listing) throw new RefusedError('EOUTDATED', `${segment}: the copy no longer exists`);
-  const { presentFiles, notes } = listing;
+  const { presentFiles, intentMarkers } = listing;
   // Settling would delete the prepared files that an interrupted repair needs to complete.
   requireNotInterrupted(
     directory,
-    notes.filter((name) => name === REPAIRING_MARKER),
+    intentMarkers.filter((name) => name === REPAIRING_MARKER),
   );
   const marker = readSettlingMarker(disk, directory);
   const restoredFrom = entryInMarker(disk, directory, 'restore');
@@ -130,7 +130,7 @@ export function* planSealSteps(
   if (changes.length > 0 && !isResuming) requireAsPlanned(disk, copy, files);
   const rewrite =
     decision.outcome === 'trimmed' ? itemAt(files, decision.keep.length - 1).rewrite : null;
-  const hasIntentMarker = notes.includes(SETTLING_MARKER);
+  const hasIntentMarker = intentMarkers.includes(SETTLING_MARKER);
   return {
     rewrite,
     presentFiles,

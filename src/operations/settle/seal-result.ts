@@ -11,7 +11,7 @@ import { readSettlingMarker } from '../../engine/commit/intent-markers.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 
 /** The removed bytes: from `position` in `firstFile` to the end of `lastFile`. */
-export interface CutRange {
+export interface TruncatedRange {
   readonly firstFile: string;
   readonly position: number;
   readonly lastFile: string;
@@ -35,7 +35,7 @@ export interface SealResult {
   readonly fenced: boolean | null;
   /** The quarantine entry; `null` if nothing was backed up. */
   readonly quarantine: string | null;
-  readonly cut: CutRange | null;
+  readonly cut: TruncatedRange | null;
   /** Why the copy is not settled. */
   readonly reason: string | null;
   readonly error: { readonly code: string; readonly message: string } | null;
@@ -54,7 +54,7 @@ export function resultOf(copy: CopyToSeal, plan: SealPlan, quarantine: string | 
     changedFiles: plan.changes.length,
     fenced: decision.fence || presentFiles.some(({ kind }) => kind === 'fence'),
     quarantine,
-    cut: cutRange(plan),
+    cut: truncatedRange(plan),
     reason: decision.reason,
     error: null,
   };
@@ -94,7 +94,7 @@ function headOf(
   return { replica, segment, startOffset: seal.startOffset, endOffset: seal.endOffset };
 }
 
-function cutRange({ decision, rewrite }: SealPlan): CutRange | null {
+function truncatedRange({ decision, rewrite }: SealPlan): TruncatedRange | null {
   if (rewrite)
     return {
       firstFile: rewrite.name,

@@ -28,7 +28,7 @@ import type { SealResult } from './seal-result.js';
 import { readSettlingMarker } from '../../engine/commit/intent-markers.js';
 import { readMetadata, readText } from '../../engine/cluster/metadata.js';
 import {
-  type PlanAnswer,
+  type OverrunPlanResult,
   type PlanInputs,
   measureInputs,
   planMeasured,
@@ -36,10 +36,10 @@ import {
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 
-/** One copy to settle. If `obstacle` is set, the copy is rejected without being read. */
+/** One copy to settle. If `blocker` is set, the copy is rejected without being read. */
 export interface WorkItem {
   readonly copy: CopyToSeal;
-  readonly obstacle: Omit<Problem, 'path'> | null;
+  readonly blocker: Omit<Problem, 'path'> | null;
 }
 
 /** Findings about copies that this run does not change. */
@@ -111,8 +111,8 @@ export async function workFromPlan(
   const snapshot = metadata.length > 0 ? readMetadata(disk, metadata) : null;
   const ownActions = plan.actions.filter(({ replica }) => gates.has(replica));
   const items = (await locate(disk, gates, ownActions.map(plannedCopy))).map(
-    ({ copy, obstacle }) => {
-      return { copy, obstacle: (snapshot && metadataConflict(copy, snapshot)) ?? obstacle };
+    ({ copy, blocker }) => {
+      return { copy, blocker: (snapshot && metadataConflict(copy, snapshot)) ?? blocker };
     },
   );
   const { nextAfter, remaining } = plan;
@@ -222,7 +222,7 @@ function settledStates(
   return standings;
 }
 
-function waitingSegments({ skipped }: PlanAnswer): number {
+function waitingSegments({ skipped }: OverrunPlanResult): number {
   const waitingCopies = skipped.filter(({ reason }) => reason === 'replica_not_supplied');
   return new Set(waitingCopies.map(({ segment }) => segment)).size;
 }
@@ -248,7 +248,7 @@ function interruptedCopies(
 ): PendingCopy[] {
   const marked: PendingCopy[] = [];
   for (const { node: replica, copies } of nodes) {
-    if (gates.get(replica)?.obstacle !== null) continue;
+    if (gates.get(replica)?.accessError !== null) continue;
     for (const [segment, copy] of copies) {
       if (copy?.unfinished === 'settle') marked.push(...sealedCopy(snapshot, { replica, segment }));
     }
@@ -263,7 +263,7 @@ async function locate(
   copies: readonly PendingCopy[],
 ): Promise<WorkItem[]> {
   const items = new Map<PendingCopy, WorkItem>();
-  for (const { node, realRoot: logRoot, obstacle } of gates.values()) {
+  for (const { node, realRoot: logRoot, accessError } of gates.values()) {
     const ownCopies = copies.filter(({ replica }) => replica === node);
     if (ownCopies.length === 0) continue;
     const listing = await RootListing.of(disk, logRoot, ANY_FORMAT);
@@ -272,7 +272,7 @@ async function locate(
       const problem = listing.obstacleOf(pending.segment);
       // A duplicate copy is a refusal (exit 4), not an I/O failure (exit 3).
       const exitCode = problem?.code === 'EDUPLICATE' ? 4 : 3;
-      items.set(pending, { copy, obstacle: obstacle ?? (problem && { ...problem, exitCode }) });
+      items.set(pending, { copy, blocker: accessError ?? (problem && { ...problem, exitCode }) });
     }
   }
   return copies.flatMap((copy) => items.get(copy) ?? []);

@@ -111,8 +111,8 @@ export async function settle(
     const results = await sealAll(disk, work, { ...request, quarantine }, listener);
 
     const errors = [...work.errors];
-    for (const { copy, obstacle } of work.items) {
-      if (!obstacle) clearLeftovers(disk, copy, request, errors);
+    for (const { copy, blocker } of work.items) {
+      if (!blocker) clearLeftovers(disk, copy, request, errors);
     }
     const head = { applied: apply, results, ...work.counts, ...work.findings };
     const unreachedSegments = work.unreached?.(results) ?? null;
@@ -134,15 +134,15 @@ async function sealAll(
 ): Promise<SealResult[]> {
   const results: SealResult[] = [];
   const jobs = items
-    .filter(({ obstacle }) => !obstacle)
+    .filter(({ blocker }) => !blocker)
     .map(({ copy }) => jobOf(copy, options.dropRot));
   await withProgress(progress, totalBytes(jobs), 'bytes', async () => {
     const outcomes = runner.run(settleJob, jobs);
     try {
-      for (const { copy, obstacle } of items) {
+      for (const { copy, blocker } of items) {
         await yieldToEventLoop();
-        const outcome = obstacle ? null : (await outcomes.next()).value;
-        const problem = obstacle ?? (outcome?.ok === false ? outcome.problem : null);
+        const outcome = blocker ? null : (await outcomes.next()).value;
+        const problem = blocker ?? (outcome?.ok === false ? outcome.problem : null);
         if (problem) results.push(failedResult(disk, copy, problem));
         if (problem || outcome?.ok !== true) continue;
         results.push(sealAsPlanned(disk, copy, outcome.value, options));

@@ -1,7 +1,7 @@
 import { compareCopyKeys, copyName, parseCopyKey } from '../../control-plane/copy-key.js';
 import { legendOf, type Legend } from '../../policy/findings/finding.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
-import { measuredNothing, type PlanAnswer } from '../../engine/assess/plan-overrun.js';
+import { measuredNothing, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 import type { SkipReason } from '../../policy/seal/skipped-copies.js';
 import type { CommandCall } from '../../policy/common/command-call.js';
 import { nextBatchLine, verifyRecordsCommandLine, settleCommandLine } from '../command-line.js';
@@ -43,7 +43,7 @@ const REASONS: Readonly<Record<SkipReason, Legend>> = {
 };
 
 /** Text output of `plan-overrun`: the batch and its cursor, then the excluded copies. */
-export function renderPlan(plan: PlanAnswer, { call, style }: RunView): string {
+export function renderPlan(plan: OverrunPlanResult, { call, style }: RunView): string {
   const sections = [
     unreachedText(plan.unreached, style),
     renderBatch(plan, call, style),
@@ -56,7 +56,7 @@ export function renderPlan(plan: PlanAnswer, { call, style }: RunView): string {
   return joinSections(sections);
 }
 
-function renderBatch(plan: PlanAnswer, call: CommandCall, style: Style): string {
+function renderBatch(plan: OverrunPlanResult, call: CommandCall, style: Style): string {
   const { actions, unsettled, remaining, nextAfter } = plan;
   if (nextAfter === null) return '';
   const title = `Overrun: ${count(unsettled, 'copy', 'copies')} above the sealed size`;
@@ -82,7 +82,7 @@ function renderBatch(plan: PlanAnswer, call: CommandCall, style: Style): string 
 }
 
 /** The cursor is circular, so without this notice paging with --after would seem endless. */
-function wrapAroundText({ after, actions }: PlanAnswer, style: Style): string {
+function wrapAroundText({ after, actions }: OverrunPlanResult, style: Style): string {
   if (after === null) return '';
   const keyOf = (name: string) => parseCopyKey(name, '--after');
   const first = actions
@@ -107,7 +107,7 @@ const BACKFILL =
   'settle cannot fix short copies. Use malachi repair to resync them from an intact copy, or let the node ' +
   'backfill them once it is running. Run malachi diagnose before starting any node.';
 
-function renderShort({ short, unreached }: PlanAnswer, style: Style): string {
+function renderShort({ short, unreached }: OverrunPlanResult, style: Style): string {
   if (short.length === 0) return '';
   const lostSegments = new Set(unreached.map(({ segment }) => segment));
   const fillable = short.filter(({ segment }) => !lostSegments.has(segment)).length;
@@ -141,7 +141,7 @@ function renderConfirmed(copies: readonly CopyName[], style: Style): string {
   return section(style.chalk.green(title), [COPY_COLUMN], rows, style);
 }
 
-function renderSkipped({ skipped }: PlanAnswer, style: Style): string {
+function renderSkipped({ skipped }: OverrunPlanResult, style: Style): string {
   if (skipped.length === 0) return '';
   const rows = skipped.map(({ segment, replica, reason }) => [
     replica === null ? segment : copyName({ segment, replica }),
@@ -153,7 +153,7 @@ function renderSkipped({ skipped }: PlanAnswer, style: Style): string {
 }
 
 /** Warns that a matching size does not prove that the records are intact. */
-function sizesText({ measured }: PlanAnswer, call: CommandCall, style: Style): string {
+function sizesText({ measured }: OverrunPlanResult, call: CommandCall, style: Style): string {
   if (measured === 0) return '';
   const line = verifyRecordsCommandLine(call);
   const text = 'Only sizes were checked: a copy of the correct size can still be corrupt.';
@@ -162,7 +162,7 @@ function sizesText({ measured }: PlanAnswer, call: CommandCall, style: Style): s
   return suggestCommand(`${text} To verify the records`, line, style);
 }
 
-function renderSummary(plan: PlanAnswer, style: Style): string {
+function renderSummary(plan: OverrunPlanResult, style: Style): string {
   const { yellow, red, green } = style.chalk;
   const parts: string[] = [];
   if (plan.unsettled > 0) parts.push(yellow(`${number(plan.unsettled)} overrun`));

@@ -1,4 +1,4 @@
-import { compareHoldings, passes, type CompareVerdict } from '../model/compare-verdict.js';
+import { segmentVerdictOf, passes, type CompareVerdict } from '../model/compare-verdict.js';
 import { isMeasured, readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
 import type { RepairPreview } from './repair-preview.js';
 import { hasLogFile, stateOf, type ComparedFacts } from './copy-state.js';
@@ -33,7 +33,7 @@ function verdictOnceRestarted(facts: ComparedFacts): CompareVerdict {
       isMeasured(copy) && copy.unfinishedWrite ? { ...copy, status: 'ok', trailing: 0 } : copy,
     ];
   });
-  return compareHoldings({ ...facts, copies: new Map(copies) }).verdict;
+  return segmentVerdictOf({ ...facts, copies: new Map(copies) }).verdict;
 }
 
 function isGood(facts: ComparedFacts, node: string): boolean {

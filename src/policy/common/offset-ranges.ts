@@ -72,5 +72,10 @@ export function edgesOf({ first, last }: OffsetRange): bigint[] {
   return [first, last + 1n];
 }
 
-/** More records than any segment contains. A larger gap indicates a misnamed file. */
+/** More records than any segment contains. */
 export const MAX_GAP_RECORDS = 30_000_000;
+
+/** Whether a file's name is impossibly far from `expected`, the end of the files before it. */
+export function isNamedTooFar(baseOffset: bigint, expected: bigint): boolean {
+  return baseOffset - expected > MAX_GAP_RECORDS;
+}

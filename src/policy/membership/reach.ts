@@ -1,5 +1,5 @@
 import { larger, smaller } from '../../basics/bigints.js';
-import { MAX_GAP_RECORDS } from '../common/offset-ranges.js';
+import { isNamedTooFar } from '../common/offset-ranges.js';
 import {
   endOf,
   filesOf,
@@ -42,6 +42,6 @@ function isMisnamed({ files, runs }: Outline, file: NamedFile, front: bigint): b
   if (ownRuns.some(({ chain }) => chain)) return false;
   return (
     ownRuns.some(({ firstOffset }) => firstOffset < file.baseOffset) ||
-    file.baseOffset - front > MAX_GAP_RECORDS
+    isNamedTooFar(file.baseOffset, front)
   );
 }

@@ -45,9 +45,10 @@ export function offsetsOf(spans: readonly SpanBounds[]): OffsetRange[] {
 }
 
 /**
- * Chooses the version of each span. The preferred source wins. Otherwise a version from a chain
- * wins over versions found by searching, unless at least as many nodes have another version. A
- * majority never selects a version; it can only turn the span into a conflict.
+ * Chooses the version of each span. The preferred source wins. Otherwise a version that a
+ * sequential read of its file reaches (`RunOutline.chain`) wins over versions found by searching
+ * after corruption, unless at least as many nodes have another version. A majority never selects a
+ * version; it can only turn the span into a conflict.
  *
  * @param prefer a node name or a donor argument; `null` for none.
  * @param isActive the Malachi server never compares the copies of an active segment, so records
@@ -64,7 +65,8 @@ export function chooseVersions<V extends VersionOutline>(
   const fromChain = (versions: readonly V[]): V | null => {
     const version = onlyWith(versions, (run) => run.chain);
     if (!version) return null;
-    // Within one copy the chain is authoritative: frames found after it are older.
+    // A copy does not vote against the records that it serves: if it also has another version
+    // after corruption, that version is left over from an earlier write.
     const backers = new Set(
       version.holders.flatMap(({ run }) => (run.chain ? sourceOf(outline, run) : [])),
     );

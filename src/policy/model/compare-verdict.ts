@@ -87,7 +87,7 @@ function hasNoDigest(file: ComparedFile): boolean {
 }
 
 /** Compares the copies of one segment. */
-export function compareHoldings(segment: SegmentCopies): SegmentVerdict {
+export function segmentVerdictOf(segment: SegmentCopies): SegmentVerdict {
   const { control, copies } = segment;
   const where = (test: (copy: CopyHolding) => boolean): string[] =>
     [...copies].filter(([, copy]) => test(copy)).map(([node]) => node);

@@ -20,8 +20,14 @@ export const COPY_STATUSES = [
 export type CopyStatus = (typeof COPY_STATUSES)[number];
 
 /** Whether the copy has a corrupt log file or index, or could not be read. */
-export function failsVerification({ status }: Pick<CopyHolding, 'status'>): boolean {
-  return status === 'torn' || status === 'rot' || status === 'bad_index' || status === 'unreadable';
+export function failsVerification(copy: Pick<CopyHolding, 'status'>): boolean {
+  const { status } = copy;
+  return status === 'torn' || status === 'rot' || status === 'unreadable' || hasBadIndex(copy);
+}
+
+/** Whether the copy exists and all its log files are intact. Its indexes may be corrupt. */
+export function hasIntactLogs(copy: Pick<CopyHolding, 'status'>): boolean {
+  return copy.status === 'ok' || copy.status === 'empty' || hasBadIndex(copy);
 }
 
 /** Whether verification rejected one of the copy's sidecar indexes. */

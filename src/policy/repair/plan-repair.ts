@@ -38,7 +38,7 @@ export interface CopyRepair extends CopyReason {
   readonly records: bigint;
   readonly bytes: bigint;
   readonly taken: readonly Taken[];
-  readonly mend: CopyRepairPlan | null;
+  readonly plan: CopyRepairPlan | null;
 }
 
 /** Turns a copy's assessment into a plan of the files to write and remove. Performs no I/O. */
@@ -59,7 +59,7 @@ export function planRepair(
     records += span.end - span.first;
     bytes += BigInt(version.bytes);
   }
-  if (outcome !== 'mended') return { records, bytes, taken: [], reason, mend: null, outcome };
+  if (outcome !== 'mended') return { records, bytes, taken: [], reason, plan: null, outcome };
   const { range, spans } = assessment;
   const layout = layOutCopy(catalogue, range, spans);
   const kinds = new Set(
@@ -72,7 +72,7 @@ export function planRepair(
     bytes,
     taken: layout.taken,
     reason,
-    mend: buildPlan(catalogue, copy, range, seal, layout),
+    plan: buildPlan(catalogue, copy, range, seal, layout),
     outcome: (['filled', 'spliced', 'healed'] as const).find((kind) => kinds.has(kind)) ?? 'mended',
     ...(prefer !== undefined && { prefer }),
   };

@@ -13,10 +13,10 @@ export interface NodeRepairCount {
 
 /** Existing copies of active segments do not count: most lack a few records after any crash. */
 export function countsAgainstLimit(
-  mend: Pick<CopyRepairPlan, 'exists'> | null | undefined,
+  plan: Pick<CopyRepairPlan, 'exists'> | null | undefined,
   isActive: boolean,
 ): boolean {
-  return mend ? !(isActive && mend.exists) : false;
+  return plan ? !(isActive && plan.exists) : false;
 }
 
 /** Counts the planned repairs per node. */

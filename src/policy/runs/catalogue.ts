@@ -4,7 +4,7 @@ import { writtenEnd } from '../../format/scan/written-end.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 import { endOf, type FileOutline, type Outline, type RunOutline } from '../model/outline.js';
 import type { GapEvidence } from './gap-evidence.js';
-import type { Likeness } from './likeness.js';
+import type { FileDiff } from './file-diff.js';
 import type { SeenFile } from '../model/repair-plan.js';
 
 /** A seek point: the file position of one record in a run. */
@@ -26,7 +26,7 @@ export interface Run extends RunOutline {
 
 /** The scan result for one log file. */
 export interface CatalogueFile extends FileOutline, SeenFile {
-  readonly likeness?: Likeness | null;
+  readonly diff?: FileDiff | null;
   /** Offsets that contain placeholders. */
   readonly filled: readonly OffsetRange[];
   /** The timestamp of the frame at position 0, in epoch milliseconds. */

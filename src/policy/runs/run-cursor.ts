@@ -4,13 +4,13 @@ import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
 import type { Catalogue, Run } from './catalogue.js';
-import { areKnownEqual, type Likeness } from './likeness.js';
+import { areKnownEqual, type FileDiff } from './file-diff.js';
 
 /** Returns the contents of a catalogue file by index. Small sequential reads are cheap. */
 export type FileBytes = (file: number) => KnownSource;
 
 export interface KnownSource extends ByteSource {
-  readonly likeness?: Likeness | null;
+  readonly diff?: FileDiff | null;
 }
 
 /** Iterates over a run by following frame headers. The frames are already verified. */
@@ -109,7 +109,7 @@ export function rangesEqual(
     const length = Math.min(CHUNK_BYTES, bytes - at);
     if (
       aPosition === bPosition &&
-      areKnownEqual(a.likeness ?? null, b.likeness ?? null, aPosition + at, length)
+      areKnownEqual(a.diff ?? null, b.diff ?? null, aPosition + at, length)
     )
       continue;
     a.readInto(mine.subarray(0, length), aPosition + at);

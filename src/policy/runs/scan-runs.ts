@@ -121,11 +121,17 @@ export function* scanRuns(
     shown,
     runs: isOwnView ? collector.runs : withStoredGaps(collector.runs, source, firstOffset, inFile),
     unreadablePosition,
-    filled: filled.stretches,
+    filled: filled.ranges,
   };
 }
 
-/** `inFile` maps a position in the record view to a position in the batch file. */
+/**
+ * Adds `storedGap` to each run that follows corruption in a batch file. The membership rule needs
+ * the corrupt bytes before such a run, but the record view contains only decoded records, so this
+ * function examines the bytes in the file itself.
+ *
+ * @param inFile maps a position in the record view to a position in the batch file.
+ */
 function withStoredGaps(
   runs: readonly Run[],
   source: ByteSource,

@@ -61,7 +61,7 @@ export async function withLock<T>(
     const access = acquireNodes(disk, [target], { ...target, apply: true, assumeUnused });
     const unregister = agent.onInterrupt(() => access.release());
     try {
-      const obstacle = access.gates.get(target.node)?.obstacle;
+      const obstacle = access.gates.get(target.node)?.accessError;
       if (!obstacle) return await work();
       if (obstacle.code !== 'ELOCKED' || attempt === LOCK_ATTEMPTS) throw obstacle;
     } finally {
@@ -100,7 +100,7 @@ export async function comparePlan(
       continue;
     }
     const place = { node: target.node, segment: segmentOf(copy), logRoot: root, directory };
-    const { presentFiles, notes: markers } = listChangeable(agent, root, directory);
+    const { presentFiles, intentMarkers: markers } = listChangeable(agent, root, directory);
     const marker = markers.length > 0 ? ownMarker(agent, directory, markers, quarantine) : null;
     const state = marker ? 'interrupted' : stateOf(agent, directory, copy);
     copies.push({ ...place, plan: copy, presentFiles, state, marker });
@@ -125,7 +125,7 @@ function listChangeable({ disk }: Agent, root: string, directory: string): CopyL
     );
   return pathExists(disk, directory)
     ? listWithIntentMarkers(disk, root, directory)
-    : { presentFiles: [], notes: [] };
+    : { presentFiles: [], intentMarkers: [] };
 }
 
 /** @throws RefusedError if the interrupted change is not from this plan. */

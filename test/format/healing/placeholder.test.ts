@@ -75,7 +75,7 @@ test('a scan finds placeholders, including those larger than its window', () => 
   const found = new PlaceholderCollector();
   const options = { baseOffset: 0n, parse: true, filled: found };
   runToEnd(walkSteps(source, createKernel(1024), options));
-  expect(found.stretches).toEqual([
+  expect(found.ranges).toEqual([
     { first: 0n, last: 0n },
     { first: 6n, last: 8n },
   ]);

@@ -3,7 +3,7 @@ import type {
   DirectoryEntry,
   Disk,
   FileStat,
-  HeldAnswer,
+  OpenFileCheck,
   HeldBy,
   OpenMode,
 } from '../../../src/disk/disk.js';
@@ -235,7 +235,7 @@ export class FaultyDisk implements Disk {
     );
   }
 
-  whoHolds(paths: readonly string[], by: HeldBy): HeldAnswer {
+  whoHolds(paths: readonly string[], by: HeldBy): OpenFileCheck {
     const path = paths[0] ?? '';
     return this.#run({ name: 'whoHolds', path }, () => nodeDisk.whoHolds(paths, by));
   }

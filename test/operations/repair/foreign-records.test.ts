@@ -50,7 +50,7 @@ function applyAndRead(
   cluster: ReturnType<typeof clusterOf>,
   assessment: ReturnType<typeof assessCluster>,
 ) {
-  applyPlans(assessment.copies.flatMap(({ judgement }) => judgement?.mend ?? []));
+  applyPlans(assessment.copies.flatMap(({ judgement }) => judgement?.plan ?? []));
   return [...cluster.roots.values()].map((root) => storedBytes(join(root, SEGMENT)));
 }
 

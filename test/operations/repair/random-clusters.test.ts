@@ -72,7 +72,7 @@ function versionsByOffset(cluster: DamagedCluster): Map<bigint, Set<string>> {
 }
 
 function repairPlansOf({ copies }: SegmentRepairPlan): CopyRepairPlan[] {
-  return copies.flatMap(({ judgement }) => judgement?.mend ?? []);
+  return copies.flatMap(({ judgement }) => judgement?.plan ?? []);
 }
 
 describe.each(VARIANTS)('random clusters of a sealed segment, with $title', (variant) => {
@@ -141,7 +141,7 @@ describe.each(VARIANTS)('random clusters of an active segment, with $title', (va
         const outcome = judgement?.outcome ?? 'none';
         seen.set(outcome, (seen.get(outcome) ?? 0) + 1);
         const own = before.get(replica ?? '') ?? [];
-        const mend = judgement?.mend;
+        const mend = judgement?.plan;
         if (!mend) continue;
         const what = `seed ${seed}, ${replica}`;
         const wanted = truth.slice(

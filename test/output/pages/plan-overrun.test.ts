@@ -4,14 +4,14 @@ import { expect, test } from 'vitest';
 import { readSnapshot } from '../../../src/control-plane/snapshot.js';
 import { planOverrun } from '../../../src/policy/seal/overrun-plan.js';
 import { renderPlan } from '../../../src/output/pages/plan-overrun.js';
-import type { PlanAnswer } from '../../../src/engine/assess/plan-overrun.js';
+import type { OverrunPlanResult } from '../../../src/engine/assess/plan-overrun.js';
 import { clusterCopies, metadataPath } from '../../helpers/clusters/cluster.js';
 
 const style = { chalk: new Chalk({ level: 0 }), columns: 80 };
 
 const call = { name: 'plan-overrun', options: [{ flag: '--node', value: "o'neil@n1=/x" }] };
 
-const nothing: PlanAnswer = {
+const nothing: OverrunPlanResult = {
   batchSize: 64,
   after: null,
   actions: [],

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { ComparisonTally, type CompareSummary } from '../../../src/policy/model/compare-summary.js';
 import {
   COMPARE_VERDICTS,
-  compareHoldings,
+  segmentVerdictOf,
   nodesOffSeal,
   type ControlFacts,
   type SegmentCopies,
@@ -59,7 +59,7 @@ function segment(
 }
 
 const verdictOf = (...of: Parameters<typeof segment>): [string, string] => {
-  const { verdict, nodes } = compareHoldings(segment(...of));
+  const { verdict, nodes } = segmentVerdictOf(segment(...of));
   return [verdict, nodes.join('')];
 };
 
@@ -180,7 +180,7 @@ describe('the summary', () => {
     const { metadata = true, complete = true, notSupplied = [] } = options;
     const tally = new ComparisonTally(metadata);
     for (const one of segments) {
-      tally.add({ ...one, ...compareHoldings(one), offSeal: nodesOffSeal(one), notSupplied });
+      tally.add({ ...one, ...segmentVerdictOf(one), offSeal: nodesOffSeal(one), notSupplied });
     }
     return tally.summary(complete);
   };

@@ -1,5 +1,5 @@
-import { hasInvalidFrames } from '../../model/copy-holding.js';
-import { MAX_GAP_RECORDS } from '../../common/offset-ranges.js';
+import { hasBadIndex, hasInvalidFrames } from '../../model/copy-holding.js';
+import { isNamedTooFar } from '../../common/offset-ranges.js';
 import type { UnsealedCopy, CopyFinding } from '../copy-facts.js';
 
 export const behindCopy: CopyFinding = {
@@ -12,14 +12,14 @@ export const behindCopy: CopyFinding = {
   meaning: 'The segment is active, and another copy has more records.',
   describeCopy: (records) => `${records}, fewer than another copy`,
   appliesToCopy: (facts) =>
-    facts.kind === 'unsealed' && facts.copy.status !== 'bad_index' && endsBeforeAnother(facts),
+    facts.kind === 'unsealed' && !hasBadIndex(facts.copy) && endsBeforeAnother(facts),
 };
 
 function endsBeforeAnother({ copy, copies }: UnsealedCopy): boolean {
   return [...copies.values()].some((other) => {
     // A copy with out-of-sequence records has no reliable end offset.
     if (other.nextOffset === null || other.files.some(hasInvalidFrames)) return false;
-    if (other.gaps.some(({ first, last }) => last - first >= MAX_GAP_RECORDS)) return false;
+    if (other.gaps.some(({ first, last }) => isNamedTooFar(last + 1n, first))) return false;
     return copy.nextOffset === null ? other.nextOffset > 0n : other.nextOffset > copy.nextOffset;
   });
 }

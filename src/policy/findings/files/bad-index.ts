@@ -1,3 +1,4 @@
+import { hasBadIndex } from '../../model/copy-holding.js';
 import { goodAfterSettleCopy } from '../copies/good-after-settle.js';
 import type { CopyFinding } from '../copy-facts.js';
 import type { IndexReport } from '../file-facts.js';
@@ -28,9 +29,7 @@ export const badIndex: FileFinding & CopyFinding = {
   },
   // Settle rebuilds the index anyway.
   appliesToCopy: (facts) =>
-    'copy' in facts &&
-    facts.copy.status === 'bad_index' &&
-    !goodAfterSettleCopy.appliesToCopy(facts),
+    'copy' in facts && hasBadIndex(facts.copy) && !goodAfterSettleCopy.appliesToCopy(facts),
 };
 
 export const ONLY_SLOWER = 'Reads are still correct, but slower.';

@@ -5,8 +5,11 @@ export interface Deviation {
   readonly sha256: string;
 }
 
-/** The result of a lockstep read. Files of a family are equal wherever their deviations match. */
-export interface Likeness {
+/**
+ * How a file differs from the reference file of a lockstep read. Two files with the same reference
+ * are equal wherever their deviations match.
+ */
+export interface FileDiff {
   /** Index of the reference file, which was read first. */
   readonly family: number;
   readonly deviations: readonly Deviation[];
@@ -14,13 +17,13 @@ export interface Likeness {
 
 /** Whether two files are known to be equal in a byte range, without reading them again. */
 export function areKnownEqual(
-  a: Likeness | null,
-  b: Likeness | null,
+  a: FileDiff | null,
+  b: FileDiff | null,
   position: number,
   bytes: number,
 ): boolean {
   if (!a || a.family !== b?.family) return false;
-  const within = ({ deviations }: Likeness): string =>
+  const within = ({ deviations }: FileDiff): string =>
     deviations
       .filter((one) => one.position < position + bytes && one.position + one.bytes > position)
       .map((one) => `${one.position} ${one.sha256}`)
