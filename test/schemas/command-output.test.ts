@@ -72,6 +72,6 @@ test('dump and salvage output matches the schemas', () => {
 });
 
 test('every command with JSON output has a schema', () => {
-  const names = Object.keys(commandTable).filter((name) => name !== 'completion');
+  const names = Object.keys(commandTable).filter((name) => !['agent', 'completion'].includes(name));
   expect(names.filter((name) => !existsSync(schemaPath(name)))).toEqual([]);
 });

@@ -60,10 +60,11 @@ export const glossary: ExplanationGroup = {
     {
       term: 'undo',
       aliases: ['restore', 'rollback', 'roll back', 'revert'],
-      summary: 'roll back a repair, settle or recover',
+      summary: 'roll back a plan, repair, settle or recover',
       what:
         'Stop the node and run "malachi restore ENTRY --apply" with the quarantine entry that ' +
-        'the command reported. The copy must not have changed since that command.',
+        'the command reported. The copy must not have changed since that command. To undo a plan ' +
+        'on every host, run "malachi restore PLAN --apply" before any node starts.',
     },
   ],
 };

@@ -11,13 +11,15 @@ import { comparing } from './comparing.js';
 import { copies, skips } from './copies.js';
 import { glossary } from './glossary.js';
 import { needs } from './diagnosing.js';
+import { errorCodes } from './error-codes.js';
 import type { ExplanationGroup } from './explanation.js';
 import { jsonValueMeanings } from './json-values.js';
+import { plans } from './plans.js';
 import { repairing } from './repairing.js';
 import { keyMeanings } from './schema-keys.js';
 import { steps } from './steps.js';
 import { halts, tails } from './tails.js';
-import { errorCodes, usingMalachi } from './using-malachi.js';
+import { usingMalachi } from './using-malachi.js';
 
 const inFiles = Object.values<Explanation>({ ...FILE_FINDINGS, ...LOG_FINDINGS });
 
@@ -40,6 +42,7 @@ export const explanations: readonly ExplanationGroup[] = [
   skips,
   comparing,
   repairing,
+  plans,
   metadataTerms,
   usingMalachi,
   errorCodes,

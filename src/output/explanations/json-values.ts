@@ -1,10 +1,12 @@
 /** One-sentence definitions of simple JSON values. */
 export const jsonValueMeanings: Readonly<Record<string, string>> = {
   absent: 'There is no sidecar index. This is not an error.',
+  add_nodes: 'Add the missing nodes to the cluster file before creating a plan.',
   bad: 'Its entries are wrong: see bad_index.',
   base64: 'Bytes written as Base64.',
   cache: 'A manifest of a file that is not sealed: nodes do not rely on it.',
   crc: 'The checksum of a record.',
+  create: 'The plan creates a missing copy. For a step: create a plan.',
   created: 'The file is recreated.',
   damaged_end: 'The records were in a corrupt tail. Repair restores them from another replica.',
   first: 'The first record is not listed in the index.',
@@ -17,14 +19,17 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
   nothing: 'The copy needs no action.',
   ok: 'No problem was found.',
   order: 'The index entries are out of order.',
-  other: 'The index is valid, but a rebuild would write different entries.',
+  other:
+    'The index is valid, but a rebuild would write different entries. For an unresolved segment: see the steps of diagnose.',
   passed: 'Everything is as expected.',
   payload: 'The part of a frame after its header.',
   record: 'The file format with one frame per record. See also batch.',
   recover: 'The malachi recover operation.',
-  removed: 'The file is deleted.',
+  remove: 'The plan moves the copy to the quarantine.',
+  removed: 'The file is deleted. In a plan: bytes that may have been records are dropped.',
   replaced: 'The file is rewritten.',
   same: 'There is no difference.',
+  trust: 'Plan again with --trust-metadata if refreshed metadata gives the same result.',
   unchecked: 'The index was not checked because the records are corrupt.',
   utf8: 'Bytes written as text.',
 };

@@ -58,7 +58,7 @@ export const metadataTerms: ExplanationGroup = {
       'no node was reached',
       'The node is stopped, its host is down, or a firewall blocks the connection. Use any ' +
         'other running node.',
-      ['ETIMEDOUT', 'EPROTO'],
+      ['ETIMEDOUT'],
     ),
   ],
 };

@@ -1,0 +1,208 @@
+import { code, type ExplanationGroup } from './explanation.js';
+
+/** The error codes in JSON output. */
+export const errorCodes: ExplanationGroup = {
+  title: 'Error codes',
+  terms: [
+    code(
+      'EINVALID',
+      'the input is invalid',
+      'The message gives the location and the expected value.',
+    ),
+    code(
+      'EDUPLICATE',
+      'an input was specified twice',
+      'Specify each node, directory and copy only once.',
+    ),
+    code(
+      'ETOOMANY',
+      'too many copies on one node need repair',
+      'Check that the correct volume is mounted. To proceed, add --yes or increase ' +
+        '--max-mend.',
+    ),
+    code(
+      'ENOSHARD',
+      'the data shard of a missing copy is unknown',
+      'No supplied node has the topic. Find its shard_<n> directory on another replica and ' +
+        'pass the number with --shard.',
+    ),
+    code(
+      'EBADNAME',
+      'invalid log file name',
+      'A log file name is the 20-digit base offset followed by .log.',
+    ),
+    code(
+      'ELEFTOVER',
+      'an interrupted command left temporary files',
+      'Nodes ignore .malachi-new and .malachi-tmp files, but the files use disk space. The ' +
+        'next command that writes to the copy removes them, unless they are needed to resume ' +
+        'the interrupted change.',
+    ),
+    code(
+      'ENOLOG',
+      'an index, a seal or a manifest without its log file',
+      'If the .log file was removed by mistake, put it back or repair the copy. If no ' +
+        'replica has the file, its deletion was interrupted and you can remove the leftover. ' +
+        'This is a finding (exit code 1), not a read error.',
+    ),
+    code(
+      'ENORECORD',
+      'a donor has no intact records',
+      'The --donor path is not a log file or is entirely corrupt. Repair continued without ' +
+        'it.',
+    ),
+    code(
+      'EFORMAT',
+      'the log directory has an unknown format',
+      'malachi.format is malformed or specifies an unsupported version. Use the release that ' +
+        'it requires, or add --ignore-format.',
+    ),
+    code(
+      'ENOSTART',
+      'a node would not start on this log directory',
+      'A node refuses to start if malachi.format, malachi.cluster or malachi.incarnation is malformed. The segment files are ' +
+        'not affected. Copy malachi.format or malachi.cluster from another node of the cluster. Move a malformed ' +
+        'malachi.incarnation out of the log directory: a node starts without it.',
+    ),
+    code(
+      'ECLUSTER',
+      'the log directories belong to different clusters',
+      'The malachi.cluster files differ. Segments with the same name may contain unrelated ' +
+        'records. Supply the log directories, inventories and donors of one cluster only.',
+    ),
+    code(
+      'EQUARANTINE',
+      'expected a quarantine entry, found a quarantine directory',
+      'restore accepts either. Given a quarantine directory, it restores all entries.',
+    ),
+    code('EINUSE', 'a process has a file of the copy open', 'Stop the node first.'),
+    code(
+      'EUNCHECKED',
+      'cannot check whether a file is in use',
+      'Make sure that the node is stopped, then add --yes.',
+    ),
+    code(
+      'ELOCKED',
+      'another malachi command has locked the log directory',
+      'Wait for that command to finish. See lock.',
+    ),
+    code(
+      'EOUTDATED',
+      'the files do not match the plan or quarantine entry',
+      'A file or the metadata has changed, usually because a node was running. The affected copies ' +
+        'were not changed. Stop the nodes and create a new plan. If the message says so, first undo ' +
+        'the old plan with "malachi restore PLAN". An undo is refused after a node has written, ' +
+        'because it could lose records.',
+    ),
+    code(
+      'EMETADATA',
+      'the metadata of a segment is missing or may be stale',
+      'Refresh it with "malachi metadata". If it is current, add --trust-metadata SEGMENT.',
+    ),
+    code(
+      'ERAFT',
+      'a file in a Raft directory is corrupt, unreadable or unsupported',
+      'The metadata is read from another member if one is intact. The node itself may refuse to start.',
+    ),
+    code(
+      'EINSIDE',
+      'the path is inside a log directory',
+      'Nodes delete unknown entries there. Choose another path.',
+    ),
+    code(
+      'ENOCOPY',
+      'restore cannot match a backup with a segment copy',
+      'A quarantine entry is rejected if its target has no log file or SEALED marker, or if no ' +
+        '--node matches its log directory. A plan cannot be undone if the quarantine has no backup of ' +
+        'a changed copy: use the same quarantine as for apply.',
+    ),
+    code('EEXIST', 'the path already exists', 'Nothing was overwritten. Choose another name.'),
+    code(
+      'EUNFINISHED',
+      'a settle of the copy was interrupted',
+      'First run "malachi settle" again, or restore its quarantine entry.',
+    ),
+    code(
+      'ENOTLAST',
+      'the file is not the last in its log',
+      'A restart recovers only the last file. Earlier files are sealed.',
+    ),
+    code(
+      'ELINK',
+      'a copy or one of its files is a link or special file',
+      'malachi does not write through links. Specify the real path.',
+    ),
+    code(
+      'EPIECE',
+      'a quarantine entry is incomplete or corrupt',
+      'A file is missing or does not match the manifest. Nothing was restored.',
+    ),
+    code(
+      'EUNKEPT',
+      'a quarantine entry without its manifest.json',
+      'A command was killed before it removed anything, or the manifest was lost. Keep the ' +
+        'entry until "malachi compare" shows that the copy is intact. "malachi repair --donor ' +
+        'ENTRY" can use its records.',
+    ),
+    code('EDECLINED', 'the change was not confirmed', 'Nothing was changed.'),
+    code(
+      'EWANTSYES',
+      'the change needs explicit confirmation',
+      'Nothing was changed. With --no-quarantine, add --yes to discard the removed data ' +
+        'permanently. A plan needs confirmation for a log directory that is empty or seems to ' +
+        'belong to another node: check that the right volume is mounted, then add --confirm-volume NODE.',
+    ),
+    code(
+      'ECHANGED',
+      'a file was written to while it was read',
+      'Stop the node, or look at a copy of the file.',
+    ),
+    code('ENOTREG', 'the path is not a regular file', 'The path is a device, a pipe or a socket.'),
+    code(
+      'EFBIG',
+      'a file is too large for its type',
+      'Check that the path refers to the right file.',
+    ),
+    code(
+      'EISDIR',
+      'the path has the wrong file type',
+      'Expected a file and found a directory, or the reverse.',
+      ['ENOTDIR'],
+    ),
+    code(
+      'EHANDLE',
+      'a library handle is no longer usable',
+      'The handle has failed or is closed. Recover the file again to get a new handle.',
+    ),
+    code(
+      'EFENCED',
+      'a fenced directory without a file',
+      'The log cannot be opened for appending. See fenced.',
+    ),
+    code('ENOENT', 'no such file or directory', 'Check the path and that the volume is mounted.'),
+    code('EACCES', 'permission denied', 'Run as the same user as the node.', ['EPERM']),
+    code(
+      'EIO',
+      'the device failed to read or to write',
+      'Look at the system log; copy the volume before anything else.',
+      ['EBADMSG', 'EUCLEAN', 'EREMOTEIO', 'ENODATA'],
+    ),
+    code(
+      'ENOSPC',
+      'no space left',
+      'No data was removed without being quarantined. Free some space and run the command ' +
+        'again.',
+      ['EDQUOT'],
+    ),
+    code(
+      'EROFS',
+      'the file system is read-only',
+      'Check the mount options and the system log. Linux can remount a file system read-only after an error.',
+    ),
+    code(
+      'EMFILE',
+      'too many open files',
+      'Raise the limit with "ulimit -n" and run the command again.',
+    ),
+  ],
+};

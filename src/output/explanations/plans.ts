@@ -1,0 +1,77 @@
+import { code, type ExplanationGroup } from './explanation.js';
+
+export const plans: ExplanationGroup = {
+  title: 'Plans and remote hosts',
+  terms: [
+    {
+      term: 'plan',
+      aliases: ['plan-out', 'stale plan'],
+      summary: 'a file that lists the changes that repair a cluster',
+      what:
+        '"malachi diagnose --plan-out FILE" writes a plan without changing any node. The plan ' +
+        'lists the files of each affected copy before and after the repair, by digest. It ' +
+        'contains no commands. The data that the nodes lack is stored in FILE.blocks, which ' +
+        'contains records. A plan becomes stale when a log directory or the metadata changes.',
+      next:
+        'Keep the nodes stopped, and review the plan with "malachi apply FILE". Keep both files ' +
+        'together. Do not edit a plan: create a new one with other options.',
+    },
+    {
+      term: 'apply',
+      summary: 'review a plan, or install its files on every node',
+      what:
+        '"malachi apply PLAN" lists the changes, with data loss first. With --apply, it checks ' +
+        'every host, installs the repaired files and diagnoses the cluster again. Replaced files ' +
+        'are backed up in the quarantine of each host. The change is not atomic across hosts. ' +
+        'For the --apply option of other commands, see dry run.',
+      next:
+        'After an interruption, run the same command again to resume. Start the nodes only when ' +
+        'the final diagnosis says so. Until then, "malachi restore PLAN --apply" undoes the plan.',
+    },
+    {
+      term: 'hosts',
+      aliases: ['ssh', 'exec', 'remote host', 'controller'],
+      summary: 'the cluster file key that says how to reach remote nodes',
+      what:
+        'Each entry maps a node to {"ssh": "USER@HOST"}, or to {"exec": [WORDS]} for a command ' +
+        'prefix such as "kubectl exec -i POD --". Optionally, "program" is the path of malachi on ' +
+        'the host and "ra_dir" is the Raft directory there. A node without an entry is local. The ' +
+        'machine on which you run the command is the controller.',
+      next: 'Install the same version of malachi on the controller and on every host.',
+    },
+    {
+      term: 'agent',
+      summary: 'the process that serves one request on a remote host',
+      what:
+        'diagnose, report, apply and restore run "malachi agent" through the ssh destination or ' +
+        'command prefix of each host. The agent uses standard input and output, opens no port, ' +
+        'and exits after one request.',
+      next: 'Nothing. Do not run the agent yourself.',
+    },
+    {
+      term: 'staging',
+      aliases: ['staging area', 'staging-size', 'malachi-staging'],
+      summary: 'temporary space in which diagnose repairs copies of the affected segments',
+      what:
+        'diagnose fetches the affected segments in batches that fit --staging-size. A larger ' +
+        'segment gets a batch of its own. Healthy segments are not fetched. With --plan-out FILE, ' +
+        "the directory is FILE.malachi-staging. The plan's data needs space in addition to the " +
+        'limit. The directory is removed at the end, or by the next run after a kill.',
+      next: 'If space is short, write the plan to a larger disk or lower --staging-size.',
+    },
+    code(
+      'EHOST',
+      'a host could not be reached, or has no matching malachi',
+      'The command in the message failed, timed out (see --timeout), or started another version ' +
+        'of malachi. Check that the command works without a password prompt, then run malachi ' +
+        'again. An interrupted apply or restore resumes. See hosts.',
+    ),
+    code(
+      'EPROTO',
+      'a host or node sent an invalid response',
+      'For a remote host, check that the command prefix passes binary data unchanged and does ' +
+        'not allocate a terminal (-t). For "malachi metadata", check that the URL has the scheme ' +
+        "and port of the node's dashboard.",
+    ),
+  ],
+};
