@@ -45,6 +45,7 @@ test('every command with --apply supports --dry-run, but not both together', asy
   const { commands } = await program();
   const writing = commands.filter(({ options }) => options.some(({ long }) => long === '--apply'));
   expect(writing.map((command) => command.name())).toEqual([
+    'apply',
     'repair',
     'settle',
     'recover',

@@ -39,7 +39,6 @@ export const applyCommand: CommandSpec<typeof OPTIONS> = {
       'paths and its metadata source; --node and --metadata override them.',
   ],
   examples: [
-    '$ malachi diagnose --cluster cluster.json --plan-out plan.json',
     '$ malachi apply plan.json --cluster cluster.json           # review',
     '$ malachi apply plan.json --cluster cluster.json --apply',
   ],

@@ -10,7 +10,7 @@ export const agentCommand: CommandSpec = {
     'Answers one request on standard input and output. diagnose, report, apply and restore run ' +
     'this command on the "hosts" of a cluster file. Do not run it yourself.',
   options: {},
-  examples: ['$ ssh root@n1 malachi --version    # both sides need the same version'],
+  examples: ['$ ssh root@n1 malachi agent    # run by the controller for {"ssh": "root@n1"}'],
   exitCodes: {
     0: 'the request was answered',
     2: 'the input is not a request from the same version of malachi',

@@ -29,7 +29,9 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
   removed: 'The file is deleted. In a plan: bytes that may have been records are dropped.',
   replaced: 'The file is rewritten.',
   same: 'There is no difference.',
+  saved: 'The Raft state must be saved as a metadata file for use with inventories.',
   trust: 'Plan again with --trust-metadata if refreshed metadata gives the same result.',
   unchecked: 'The index was not checked because the records are corrupt.',
+  used: 'The metadata was read from the Raft state.',
   utf8: 'Bytes written as text.',
 };

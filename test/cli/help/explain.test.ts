@@ -113,7 +113,7 @@ test.each([
   ['keep_up', /^With --down: nodes that must stay running/],
   ['path', /^The path of the file or directory\.$/],
   ['absent', /^Replicas that are unavailable .* As a value: There is no sidecar index/],
-  ['format', /or batches\. Elsewhere: Whether the records are written as a log/],
+  ['format', /or batches\. Elsewhere: In a plan: the bytes of malachi\.format/],
 ])('explains the JSON key %s from its schema', (key, meaning) => {
   const { stdout } = malachi(['explain', key, '--json']);
   expect(parseResult<{ terms: { what: string }[] }>(stdout).terms[0]?.what).toMatch(meaning);
