@@ -29,6 +29,9 @@ import type { Controller, Host, Transfer } from './host.js';
 const SCHEMAS: { [Kind in RequestKind]: GenericSchema<unknown, Responses[Kind]> } = RESPONSES;
 /** Exit statuses of a shell or container runtime that cannot find or run the program. */
 const NOT_RUNNABLE = [126, 127];
+/** The same failure from sudo or kubectl, which exit with 1, or from a release without `agent`. */
+const NO_AGENT =
+  /command not found|executable file\b.* not found|malachi: (no such file|unknown command)/i;
 
 export function remoteHost(controller: Controller, target: Target, access: HostAccess): Host {
   const { version, timeoutSeconds, onInterrupt } = controller;
@@ -99,7 +102,7 @@ async function readResponse(
   const ending = signal === null ? `exited with status ${status}` : `was ended by ${signal}`;
   const detail = `${command} ${ending}${stderr === '' ? '' : `: ${stderr.replace(/\.$/, '')}`}`;
   if (greeting !== null) throw hostError(`the connection was lost: ${detail}`);
-  const isMissing = NOT_RUNNABLE.some((code) => code === status) || /malachi/.test(stderr);
+  const isMissing = NOT_RUNNABLE.some((code) => code === status) || NO_AGENT.test(stderr);
   throw hostError(
     isMissing || status === 0
       ? `${detail}. ${install}, or set its path as "program" in the cluster file`
