@@ -1,0 +1,114 @@
+// deploy/cluster/ssh.json against one unprivileged sshd per host. The tests run in order.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { Cluster, HOSTS, here, logFile, must, root, waitFor } from './cluster.mjs';
+
+const cluster = new Cluster('ssh');
+const at = (...names) => join(cluster.home, ...names);
+const destination = (host) => `ubuntu@${host}.example.com`;
+const portOf = (host) => 2201 + HOSTS.indexOf(host);
+const servers = new Map();
+
+async function startHost(host) {
+  for (const directory of ['bin', 'opt', 'lib/malachi', 'home/ubuntu'])
+    fs.mkdirSync(at(host, directory), { recursive: true });
+  const files = {
+    'bin/node': '',
+    passwd: 'root:x:0:0::/root:/bin/sh\nubuntu:x:1000:1000::/home/ubuntu:/bin/bash\n',
+    'home/ubuntu/host-key': fs.readFileSync(at('host-key')),
+    'home/ubuntu/authorized': fs.readFileSync(at('user-key.pub')),
+    'home/ubuntu/banner': 'This malachi host is for authorized use only.\n',
+    'home/ubuntu/.bashrc': `echo 'You have mail.' >&2; printf 'Welcome\\n{"load":\\0\\377 0.1'\n`,
+    'home/ubuntu/sshd.conf': [
+      `ListenAddress 127.0.0.1:${portOf(host)}`,
+      'HostKey /home/ubuntu/host-key',
+      'AuthorizedKeysFile /home/ubuntu/authorized',
+      'Banner /home/ubuntu/banner',
+      'PidFile none',
+    ].join('\n'),
+  };
+  for (const [name, text] of Object.entries(files)) fs.writeFileSync(at(host, name), text);
+  // The user may be unable to read the checkout.
+  for (const path of ['package.json', 'bin', 'dist/bundle'])
+    fs.cpSync(join(root, path), at(host, 'opt', path), { recursive: true });
+  must('chmod', ['-R', 'a+rX', at(host)]);
+  fs.chmodSync(at(host, 'home/ubuntu/host-key'), 0o600);
+  fs.symlinkSync('/opt/bin/malachi.js', at(host, 'bin/malachi'));
+  must('chown', ['-R', '1000:1000', at(host, 'home/ubuntu')]);
+
+  const log = at(host, 'sshd.log');
+  const namespaces = ['--mount', '--pid', '--kill-child', '--mount-proc'];
+  const args = [at(host), join(cluster.volumes, host), process.execPath];
+  const stdio = ['ignore', 'ignore', fs.openSync(log, 'w')];
+  const server = spawn('unshare', [...namespaces, 'sh', `${here}ssh-host.sh`, ...args], { stdio });
+  servers.set(host, server);
+  await waitFor(`sshd on ${host}`, () => {
+    const text = fs.readFileSync(log, 'utf8');
+    assert.equal(server.exitCode, null, text);
+    return text.includes('Server listening');
+  });
+}
+
+before(async () => {
+  for (const key of ['host-key', 'user-key'])
+    must('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', at(key)]);
+  fs.writeFileSync(at('known'), `* ${fs.readFileSync(at('host-key.pub'), 'utf8')}`);
+  const settings = [
+    'HostName 127.0.0.1',
+    'BatchMode yes',
+    `IdentityFile ${at('user-key')}`,
+    'IdentityAgent none',
+    `UserKnownHostsFile ${at('known')}`,
+    // The default key exchange costs several times more CPU.
+    'KexAlgorithms curve25519-sha256',
+    ...HOSTS.flatMap((host) => [`Host ${host}.example.com`, `Port ${portOf(host)}`]),
+  ];
+  cluster.env.SSH_CONFIG = at('ssh.conf');
+  fs.writeFileSync(at('ssh.conf'), settings.join('\n'));
+  await Promise.all(HOSTS.map(startHost));
+});
+
+after(() => servers.forEach((server) => server.kill('SIGKILL')));
+
+test('a host has a chatty login, an unprivileged user and only its own volume', () => {
+  const script = `echo; id -u; ls /var/lib/malachi/ra; ls ${cluster.volumes} || echo hidden`;
+  const output = must(`${here}bin/ssh`, [destination('n2'), script], { env: cluster.env });
+  assert.match(output, /^Welcome\n.*\n1000\nn2@127\.0\.0\.1\nhidden\n$/);
+});
+
+test('plans without changing a host', () => {
+  cluster.plan();
+});
+
+test('changes no host if one refuses the login', () => {
+  const keys = at('n3/home/ubuntu/authorized');
+  fs.renameSync(keys, `${keys}.off`);
+  try {
+    assert.match(cluster.apply(3), /n3@127\.0\.0\.1: cannot reach the host: .*Permission denied/);
+  } finally {
+    fs.renameSync(`${keys}.off`, keys);
+  }
+  cluster.assertOriginal();
+});
+
+test('resumes after a dropped connection, with the result of a local repair', () => {
+  const [first, second] = ['audit-r0-s0', 'orders-r0-s0'].map((segment) =>
+    logFile(cluster.volumes, 'n2', segment),
+  );
+  const damaged = [first, second].map((path) => fs.readFileSync(path));
+  const output = cluster.apply(3, { DROP_HOST: destination('n2'), DROP_AFTER: first });
+  assert.match(output, /n2@127\.0\.0\.1: the connection was lost/);
+  assert.notDeepEqual(fs.readFileSync(first), damaged[0]);
+  assert.deepEqual(fs.readFileSync(second), damaged[1]);
+
+  cluster.apply();
+  cluster.assertRepaired();
+});
+
+test('undo returns every host to its original bytes', () => {
+  cluster.undo();
+  cluster.assertOriginal();
+});
