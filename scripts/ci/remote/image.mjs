@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { here, must, root, waitFor } from './cluster.mjs';
 
 const BASE_TOOLS = 'sh env sleep mkfifo chmod chown ln mkdir perl'.split(' ');
+const NODE = '/usr/local/bin/node';
 
 /** Returns the image's root directory and its configuration. */
 export function buildImage() {
@@ -19,30 +20,29 @@ export function buildImage() {
   buildah('config', '--env', 'PATH=/usr/local/bin:/usr/bin:/bin', base);
   buildah('commit', '--rm', base, 'base');
   const options = ['--pull-never', '--isolation=chroot', '--build-arg=BASE=base'];
+  // Keep Node out of the layers, because hashing and copying it is most of the cost of a build.
+  options.push(`--volume=${process.execPath}:${NODE}:ro`);
   buildah('build', ...options, '-f', 'deploy/container/Dockerfile', '-t', 'malachi-repair', '.');
   const container = buildah('from', '--pull-never', 'malachi-repair');
   const { config } = JSON.parse(buildah('inspect', container)).OCIv1;
-  return { directory: buildah('mount', container), config };
+  const directory = buildah('mount', container);
+  fs.copyFileSync(process.execPath, directory + NODE);
+  return { directory, config };
 }
 
 /**
- * Stands in for the base image, which would have to be pulled. It has this machine's Node, a few
+ * Stands in for the base image, which would have to be pulled. It has Node's libraries, a few
  * tools, and Perl with only the modules of Debian's slim images.
  */
 function layOutBase(directory) {
-  const copy = (from, to = from) => {
-    fs.mkdirSync(dirname(directory + to), { recursive: true });
-    fs.copyFileSync(from, directory + to);
+  const copy = (path) => {
+    fs.mkdirSync(dirname(directory + path), { recursive: true });
+    fs.copyFileSync(path, directory + path);
   };
-  const programs = [
-    [process.execPath, '/usr/local/bin/node'],
-    ...BASE_TOOLS.map((name) => [`/usr/bin/${name}`]),
-  ];
-  for (const program of programs) copy(...program);
-  const libraries = must(
-    'ldd',
-    programs.map(([path]) => path),
-  ).match(/\/\S+(?= \(0x)/g);
+  const tools = BASE_TOOLS.map((name) => `/usr/bin/${name}`);
+  for (const tool of tools) copy(tool);
+  fs.mkdirSync(dirname(directory + NODE), { recursive: true });
+  const libraries = must('ldd', [process.execPath, ...tools]).match(/\/\S+(?= \(0x)/g);
   for (const library of new Set(libraries)) copy(library);
   for (const path of must('dpkg', ['-L', 'perl-base']).split('\n'))
     if (path.includes('/perl-base/') && path.startsWith('/usr/lib/') && fs.statSync(path).isFile())
