@@ -1,7 +1,7 @@
 /*
  * The staging area has one log directory per node. Every segment directory of the node exists there,
  * because the engine chooses shards and detects stale metadata from their names. Only the segments of
- * the current batch have files.
+ * the current batch are on disk. The others are empty and exist in memory.
  */
 import { basename, dirname, join } from 'node:path';
 import { addTo, groupBy, itemAt } from '../../basics/lists.js';
@@ -19,6 +19,7 @@ import type { ListedCopy, Responses } from '../messages.js';
 import { protocolError } from '../transport/frames.js';
 import type { Controller, Host } from '../transport/host.js';
 import { onEveryHost } from '../transport/hosts.js';
+import { EmptyDirectories } from './empty-directories.js';
 
 export type ListedHost = Responses['list'] & { readonly host: Host };
 
@@ -45,21 +46,29 @@ export class Staging {
   readonly disk: Disk;
   readonly nodes: readonly StagedNode[];
   readonly #controller: Controller;
+  readonly #unloaded: EmptyDirectories;
 
   constructor(controller: Controller, directory: string, listings: readonly ListedHost[]) {
-    const disk = overlay(controller.disk, {
+    const unloaded = new EmptyDirectories(controller.disk);
+    const disk = overlay(unloaded.disk, {
       sync: () => undefined,
       syncDirectory: () => undefined,
       copyAccessList: () => undefined,
       whoHolds: () => ({ kind: 'free' }),
-      readDirectory: (path) => (path === '/proc' ? [] : controller.disk.readDirectory(path)),
+      readDirectory: (path) => (path === '/proc' ? [] : unloaded.disk.readDirectory(path)),
     });
     this.disk = disk;
     this.#controller = controller;
+    this.#unloaded = unloaded;
     this.nodes = listings.map((listing, index) => {
       const root = join(directory, `node-${index}`, 'segments');
-      for (const path of ['', ...listing.shards, ...listing.directories])
+      for (const path of new Set([
+        '',
+        ...listing.shards,
+        ...listing.directories.map((one) => dirname(one)),
+      ]))
         makeDirectories(disk, join(root, path));
+      for (const path of listing.directories) unloaded.add(join(root, path));
       if (listing.format !== null)
         createFile(disk, join(root, FORMAT_MARKER), Buffer.from(listing.format, 'latin1'));
       const copies = new Map(listing.copies.map((copy) => [segmentOf(copy), copy]));
@@ -120,7 +129,7 @@ export class Staging {
     for (const node of this.nodes) {
       for (const [segment, path] of this.locate(node, segments)) {
         unlessMissing(() => removeTree(disk, join(node.root, path)));
-        if (node.copies.has(segment)) disk.makeDirectory(join(node.root, path));
+        if (node.copies.has(segment)) this.#unloaded.add(join(node.root, path));
       }
       unlessMissing(() => removeTree(disk, linkedCopiesOf(node)));
     }
@@ -137,6 +146,7 @@ export class Staging {
   /** A copy that must not be changed becomes a symlink, which the engine only reads. */
   #makeCopy(node: StagedNode, { path, access }: ListedCopy): string {
     const directory = join(node.root, path);
+    this.#unloaded.delete(directory);
     makeDirectories(this.disk, directory);
     if (access === 'writable') return directory;
     const target = join(linkedCopiesOf(node), basename(path));
