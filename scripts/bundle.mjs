@@ -171,6 +171,9 @@ function bundle(name, entry, manualChunks) {
       license: { fileName: `${name}-licenses.md` },
       rollupOptions: {
         input: { [name]: entry },
+        // Rollup 4.68 treats a parameter as constant if all static calls pass the same value, even
+        // if the function is also called through a dynamic import. That silently removes branches.
+        treeshake: false,
         output: {
           format: 'cjs',
           entryFileNames: '[name].js',
