@@ -93,3 +93,7 @@ export { repair } from './library/repair.js';
 export type { RaftRange, RaftSegment, RaftTopic } from './control-plane/raft/topics.js';
 export type { RaftGroup, RaftMetadata } from './engine/raft/read-raft.js';
 export { readRaftMetadata } from './library/raft-metadata.js';
+export type { HostOptions, RemoteHost } from './library/cluster-options.js';
+export type { ClusterPlan, CopyPlan, NodePlan, NodeRun, PlannedLoss } from './policy/plan/plan.js';
+export type { CreatedPlan, CreatePlanOptions, PlanRun, PlanRunOptions } from './library/plans.js';
+export { applyPlan, createPlan, readPlan, restorePlan } from './library/plans.js';

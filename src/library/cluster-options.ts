@@ -30,6 +30,24 @@ export interface ReadingOptions extends ClusterOptions {
   readonly inventories?: OneOrMore;
 }
 
+/** How to run `malachi` on a node's host, as in a cluster file. */
+export type RemoteHost = ({ readonly ssh: string } | { readonly exec: readonly string[] }) & {
+  readonly program?: string;
+  readonly ra_dir?: string;
+};
+
+/** Options for operations that can reach other hosts. */
+export interface HostOptions {
+  /** By node name. The paths in `nodes` are on these hosts. A node without an entry is local. */
+  readonly hosts?: Readonly<Record<string, RemoteHost>>;
+  /** The number of hosts to work on at once. */
+  readonly parallel?: number;
+  /** A host that is silent for this long has failed. */
+  readonly timeoutSeconds?: number;
+  /** Receives the warnings that the command would print. */
+  readonly onNote?: (text: string) => void;
+}
+
 interface Cluster {
   readonly nodes: readonly NodeRoot[];
   readonly inventories: readonly string[];
@@ -84,7 +102,7 @@ export function requireInteger(option: string, value: number, min: number): numb
   throw new InvalidInputError(`${option}: expected an integer of at least ${min}, found ${value}`);
 }
 
-function nodeRoots(roots: Readonly<Record<string, string>>): NodeRoot[] {
+export function nodeRoots(roots: Readonly<Record<string, string>>): NodeRoot[] {
   if (
     typeof roots !== 'object' ||
     Symbol.iterator in roots ||
@@ -98,4 +116,28 @@ function nodeRoots(roots: Readonly<Record<string, string>>): NodeRoot[] {
     node,
     root: textOf(`nodes: ${node}`, root),
   }));
+}
+
+/** Rejects unknown keys: a misspelled `segments` would otherwise repair every segment. */
+export function requireKnownOptions(options: object, keys: readonly string[]): void {
+  const unknownKey = Object.keys(options).find((key) => !keys.includes(key));
+  if (unknownKey !== undefined)
+    throw new InvalidInputError(`${unknownKey}: expected one of the options ${keys.join(', ')}`);
+}
+
+const exitHandlers = new Set<() => void>();
+
+function runExitHandlers(): void {
+  for (const cleanUp of [...exitHandlers].reverse()) cleanUp();
+}
+
+/** Releases locks on process exit. Signal handling is left to the calling program. */
+export function atExit(cleanUp: () => void): () => void {
+  // One listener serves all hosts, because Node warns about more than ten.
+  if (exitHandlers.size === 0) process.prependOnceListener('exit', runExitHandlers);
+  exitHandlers.add(cleanUp);
+  return () => {
+    exitHandlers.delete(cleanUp);
+    if (exitHandlers.size === 0) process.off('exit', runExitHandlers);
+  };
 }

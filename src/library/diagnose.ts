@@ -5,6 +5,7 @@ import {
   clusterOf,
   listOf,
   runnerOf,
+  type HostOptions,
   type OneOrMore,
   type ReadingOptions,
 } from './cluster-options.js';
@@ -15,7 +16,10 @@ export interface DiagnosisStep extends Step {
 }
 
 export interface DiagnoseOptions
-  extends ReadingOptions, Pick<inner.DiagnoseRequest, 'running' | 'wholeCopies' | 'backfill'> {
+  extends
+    ReadingOptions,
+    HostOptions,
+    Pick<inner.DiagnoseRequest, 'running' | 'wholeCopies' | 'backfill'> {
   /** Permanently lost nodes. Recovery is planned without their replicas. */
   readonly without?: OneOrMore;
 }
@@ -32,15 +36,23 @@ export interface Diagnosis extends inner.Diagnosis {
  *   the result's `errors`.
  */
 export async function diagnose(options: DiagnoseOptions): Promise<Diagnosis> {
-  const operation = await import('../operations/diagnose/diagnose.js');
-  const { stepText } = await import('../output/diagnosis/step-text.js');
   const { running, wholeCopies, backfill } = options;
   const without = listOf('without', options.without);
-  const result = await operation.diagnose(
-    nodeDisk,
-    { ...clusterOf(options), running, without, wholeCopies, backfill },
-    runnerOf(options),
-    options.progress,
+  const request = { ...clusterOf(options), running, without, wholeCopies, backfill };
+  if (options.hosts && Object.keys(options.hosts).length > 0) {
+    const { controllerOf, hostsOf } = await import('./hosts.js');
+    const { diagnoseHosts } = await import('../remote/plan/diagnose-hosts.js');
+    return withStepTexts(
+      await diagnoseHosts(controllerOf(options), { ...request, ...hostsOf(options) }),
+    );
+  }
+  const operation = await import('../operations/diagnose/diagnose.js');
+  return withStepTexts(
+    await operation.diagnose(nodeDisk, request, runnerOf(options), options.progress),
   );
+}
+
+export async function withStepTexts(result: inner.Diagnosis): Promise<Diagnosis> {
+  const { stepText } = await import('../output/diagnosis/step-text.js');
   return { ...result, steps: result.steps.map((step) => ({ ...step, what: stepText(step) })) };
 }

@@ -9,7 +9,9 @@ import {
 } from '../operations/repair/repair-result.js';
 import type { RepairRequest } from '../operations/repair/repair.js';
 import {
+  atExit,
   clusterOf,
+  requireKnownOptions,
   listOf,
   runnerOf,
   textOf,
@@ -90,12 +92,7 @@ const KNOWN_OPTIONS: readonly string[] = [
 ] satisfies (keyof RepairOptions)[];
 
 function requestOf(options: RepairOptions): RepairRequest {
-  // Reject unknown keys: a misspelled `segments` would otherwise repair every segment.
-  const unknownKey = Object.keys(options).find((key) => !KNOWN_OPTIONS.includes(key));
-  if (unknownKey !== undefined)
-    throw new InvalidInputError(
-      `${unknownKey}: expected one of the options ${KNOWN_OPTIONS.join(', ')}`,
-    );
+  requireKnownOptions(options, KNOWN_OPTIONS);
   const { out, prefer, maxMend, quarantine = './malachi-quarantine' } = options;
   const {
     nodes,
@@ -137,12 +134,6 @@ function requestOf(options: RepairOptions): RepairRequest {
     quarantine: quarantine === false ? null : textOf('quarantine', quarantine),
     out: out === undefined ? null : textOf('out', out),
   };
-}
-
-/** Releases locks on process exit. Signal handling is left to the calling program. */
-function atExit(cleanUp: () => void): () => void {
-  process.prependOnceListener('exit', cleanUp);
-  return () => process.off('exit', cleanUp);
 }
 
 function isDone({ segments, summary, errors }: RepairResult, isApplied: boolean): boolean {

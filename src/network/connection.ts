@@ -12,13 +12,38 @@ export interface ConnectionEnd {
   readonly startError: string | null;
 }
 
+/** A byte stream to a process on another host. Tests replace it to inject faults. */
+export interface Connection {
+  /** Writes the chunks in the background, with backpressure, and then closes the input. */
+  send(chunks: Iterator<Uint8Array>): void;
+  /** Ends early, without an error, if the connection is lost. */
+  output(): AsyncIterable<Buffer>;
+  kill(): void;
+  /**
+   * Waits for the process to end, and kills it if necessary. Idempotent.
+   *
+   * @throws the error of the outgoing data's source, which is the cause of any other failure.
+   */
+  close(): Promise<ConnectionEnd>;
+}
+
+/**
+ * Starts a command such as `ssh`, without a shell.
+ *
+ * @param timeoutSeconds the process is killed if no data moves in either direction for this long.
+ */
+export function connect(argv: readonly string[], timeoutSeconds: number): Connection {
+  return new ChildConnection(argv, timeoutSeconds);
+}
+
 const STDERR_CHARACTERS = 2000;
 const STDERR_LINES = 3;
+/** A longer timer would fire at once. */
+export const MAX_TIMER_MS = 2 ** 31 - 1;
 /** Time for the process to exit on its own, and again to react to SIGTERM. */
 const GRACE_MS = 2000;
 
-/** A byte stream to another host through a child process such as `ssh`. No shell is involved. */
-export class Connection {
+class ChildConnection implements Connection {
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #ended: Promise<void>;
   readonly #idleTimer: NodeJS.Timeout;
@@ -29,7 +54,6 @@ export class Connection {
   /** An error thrown by the source of the outgoing data. */
   #sendError: Error | null = null;
 
-  /** @param timeoutSeconds the process is killed if no data moves in either direction for this long. */
   constructor(argv: readonly string[], timeoutSeconds: number) {
     const child = spawn(itemAt(argv, 0), argv.slice(1));
     this.#child = child;
@@ -40,18 +64,20 @@ export class Connection {
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.#stderr = (this.#stderr + text).slice(-STDERR_CHARACTERS);
     });
-    this.#idleTimer = setTimeout(() => {
-      // Long synchronous work in this process delays I/O, so let pending data arrive first.
-      this.#isActive = false;
-      setTimeout(() => {
-        if (this.#isActive) return;
-        this.#timedOut = true;
-        this.kill();
-      }, 50).unref();
-    }, timeoutSeconds * 1000);
+    this.#idleTimer = setTimeout(
+      () => {
+        // Long synchronous work in this process delays I/O, so let pending data arrive first.
+        this.#isActive = false;
+        setTimeout(() => {
+          if (this.#isActive) return;
+          this.#timedOut = true;
+          this.kill();
+        }, 50).unref();
+      },
+      Math.min(timeoutSeconds * 1000, MAX_TIMER_MS),
+    );
   }
 
-  /** Writes the chunks in the background, with backpressure, and then closes the input. */
   send(chunks: Iterator<Uint8Array>): void {
     const { stdin } = this.#child;
     const writeNext = (failure?: Error | null): void => {
@@ -69,7 +95,6 @@ export class Connection {
     writeNext();
   }
 
-  /** Ends early, without an error, if the process is killed. */
   async *output(): AsyncGenerator<Buffer> {
     try {
       for await (const chunk of this.#child.stdout) {
@@ -88,11 +113,6 @@ export class Connection {
     for (const stream of [child.stdin, child.stdout, child.stderr]) stream.destroy();
   }
 
-  /**
-   * Waits for the process to end, and kills it if necessary. Idempotent.
-   *
-   * @throws the error of the outgoing data's source, which is the cause of any other failure.
-   */
   async close(): Promise<ConnectionEnd> {
     const child = this.#child;
     clearTimeout(this.#idleTimer);

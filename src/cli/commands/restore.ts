@@ -61,7 +61,6 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
 
 async function runRestore(context: Context, options: Options, entries: string[]): Promise<void> {
   const [path, ...others] = entries;
-  // A quarantine entry is a directory.
   if (path !== undefined && others.length === 0 && isPlanFile(context, path)) {
     const { runPlanCommand } = await import('../remote/run-plan.js');
     return runPlanCommand(context, options, 'undo', path);
@@ -99,6 +98,9 @@ async function runRestore(context: Context, options: Options, entries: string[])
   }
 }
 
-function isPlanFile({ disk }: Context, path: string): boolean {
-  return statOf(disk, path)?.kind === 'file' && basename(path) !== 'manifest.json';
+/** A quarantine entry is a directory. Only a plan can be restored on remote hosts. */
+function isPlanFile({ disk, hosts }: Context, path: string): boolean {
+  const kind = statOf(disk, path)?.kind;
+  if (kind === undefined) return hosts.size > 0;
+  return kind === 'file' && basename(path) !== 'manifest.json';
 }

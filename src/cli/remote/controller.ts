@@ -1,3 +1,4 @@
+import { connect } from '../../network/connection.js';
 import type { Controller } from '../../remote/transport/host.js';
 import type { Context } from '../context.js';
 import type { ProgressOptions } from '../options/common.js';
@@ -11,6 +12,7 @@ export function controllerOf(
   const { disk, output, onInterrupt } = context;
   return {
     disk,
+    connect,
     version: packageVersion(disk),
     jobs: context.threads(options.jobs ?? null),
     parallel: options.parallel,

@@ -159,7 +159,7 @@ export function conclude(
     usesRaftState: raft !== null,
     withoutRaftState,
     volumeFixes: fixes.filter(({ node }) => !running.includes(node) && !without.includes(node)),
-    inputs: request.inputs ?? inputsOf(request),
+    inputs: request.inputs ?? inputsOfRequest(request),
     metadata,
     without,
     backfill,
@@ -215,12 +215,13 @@ export function conclude(
   };
 }
 
-function inputsOf({
+/** The options that select the same cluster on the command line. */
+export function inputsOfRequest({
   nodes,
   inventories = [],
   metadata,
   ignoreFormat,
-}: DiagnoseRequest): GivenOption[] {
+}: Omit<DiagnoseRequest, 'hosts'>): GivenOption[] {
   return [
     ...nodes.map(({ node, root }) => ({ flag: '--node', value: `${node}=${root}` })),
     ...inventories.map((value) => ({ flag: '--inventory', value })),

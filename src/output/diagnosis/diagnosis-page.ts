@@ -7,6 +7,7 @@ import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
 import { renderCopies } from './copy-table.js';
 import { headlineOf } from './headline.js';
+import { usesPlan } from './plan-steps.js';
 import { remarksOf, ageSentence, lossSentences } from './remarks.js';
 import {
   shownStep,
@@ -32,12 +33,21 @@ export function renderDiagnosis(
   return [
     `${headline(diagnosis, style)}\n`,
     ageText(diagnosis, style),
-    renderCopies(segments, view.copies, style),
-    renderLosses(segments, style),
+    renderCopies(usesPlan(steps) ? segments.map(withoutBackups) : segments, view.copies, style),
+    renderLosses(segments, steps, style),
     paragraphs([...remarksOf(diagnosis), ...startAdvice(diagnosis)], style),
     planText,
     renderSteps(steps, style),
   ].join('');
+}
+
+/** A plan backs up whatever it changes, so only the decision about the lost records remains. */
+function withoutBackups(segment: SegmentDiagnosis): SegmentDiagnosis {
+  if (segment.lost.length === 0) return segment;
+  const copies = segment.copies.map((copy) =>
+    copy.need === 'keep' && !copy.swept ? { ...copy, need: 'decide' as const } : copy,
+  );
+  return { ...segment, copies };
 }
 
 function startAdvice({ summary, running }: Diagnosis): string[] {
@@ -61,8 +71,12 @@ function ageText({ takenAt, segments }: Diagnosis, style: Style): string {
 }
 
 /** Lists the records that are lost or at risk. Empty if there are none. */
-export function renderLosses(segments: readonly SegmentDiagnosis[], style: Style): string {
-  const text = paragraphs(lossSentences(segments), style);
+export function renderLosses(
+  segments: readonly SegmentDiagnosis[],
+  steps: readonly Step[],
+  style: Style,
+): string {
+  const text = paragraphs(lossSentences(segments, steps), style);
   return text === '' ? '' : `${text}\n`;
 }
 

@@ -24,3 +24,7 @@ export const PLAN_STEP_TEXT: Readonly<
   add_nodes: ({ nodes }) =>
     `Add ${nodes} to the cluster file. A node that was not checked may have the only copy of some records.`,
 };
+
+export function usesPlan(steps: readonly Step[]): boolean {
+  return steps.some(({ viaPlan }) => viaPlan !== undefined);
+}

@@ -8,6 +8,8 @@ import { count, offsetRangesText, MAX_LISTED_RANGES, number } from '../../basics
 import { placeholderLines } from '../../policy/findings/placeholders.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import { firstOf, sentenceList } from '../words.js';
+import type { Step } from '../../policy/runbook/step.js';
+import { usesPlan } from './plan-steps.js';
 import { excludedNodeWarnings } from './step-text.js';
 import { noticeSentences } from './notices.js';
 
@@ -94,8 +96,14 @@ export function nodeRemarks(diagnosis: Diagnosis): string[] {
     : [...remarks, ...excludedNodeWarnings(without)];
 }
 
+const PLAN_CHECKS =
+  'Digests cannot show every conflict or loss. Planning the repair compares the records themselves.';
+
 /** Describes each range of records that is lost, at risk or unverified. */
-export function lossSentences(segments: readonly SegmentDiagnosis[]): string[] {
+export function lossSentences(
+  segments: readonly SegmentDiagnosis[],
+  steps: readonly Step[] = [],
+): string[] {
   // Conflicts are reported by their `decide` step.
   const { conflict, notKnown } = SEGMENT_FINDINGS;
   const byKind = Object.values(SEGMENT_FINDINGS)
@@ -104,7 +112,8 @@ export function lossSentences(segments: readonly SegmentDiagnosis[]): string[] {
   const sentences = byKind.flatMap((ofKind) => ofKind.slice(0, MAX_LISTED_RANGES));
   const rest = byKind.flat().length - sentences.length;
   if (rest > 0) sentences.push(`And ${number(rest)} more: see --json.`);
-  return [...sentences, ...notKnown.describe(segments)];
+  const questions = notKnown.describe(segments);
+  return [...sentences, ...(questions.length > 0 && usesPlan(steps) ? [PLAN_CHECKS] : questions)];
 }
 
 /** @param takenAt the time of the oldest inventory, in epoch milliseconds. */

@@ -29,7 +29,7 @@ export function renderSegmentDetails({ diagnosis, segments }: Report, { style }:
 
 function adviceText({ summary, segments, steps }: Diagnosis, style: Style): string {
   if (summary.isHealthy) return `${style.chalk.green('Nothing to do.')}\n`;
-  return renderLosses(segments, style) + renderSteps(steps, style);
+  return renderLosses(segments, steps, style) + renderSteps(steps, style);
 }
 
 function headOf({ segment, control }: ReportedSegment): string {

@@ -39,7 +39,7 @@ export function overviewOf(
     tone: headline.tone,
     cluster: origin.cluster,
     origin: originFacts(origin, facts.takenAt),
-    losses: [...lossSentences(segments), ...pastLossRemarks(diagnosis)],
+    losses: [...lossSentences(segments, diagnosis.steps), ...pastLossRemarks(diagnosis)],
     lostRecords: segments
       .filter(({ lost }) => lost.length > 0)
       .slice(0, COUNTED_LOSSES)

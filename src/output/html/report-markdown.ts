@@ -35,7 +35,7 @@ export function renderReportMarkdown({ diagnosis, origin }: Report, now: number)
     ...(rows.length > 0 ? [[...TABLE_HEAD, ...rows.slice(0, SHOWN_COPIES)].join('\n')] : []),
     ...(rest > 0 ? [`… and ${count(rest, 'more copy', 'more copies')}.`] : []),
     ...[
-      ...lossSentences(segments),
+      ...lossSentences(segments, diagnosis.steps),
       ...remarksOf(diagnosis),
       ...workingDirectoryNotes(diagnosis, origin),
     ].map(escapeMarkdown),

@@ -140,7 +140,7 @@ const UNRESOLVED: Readonly<Record<UnresolvedSegment['reason'], (segment: string)
   other: () => 'See the steps of malachi diagnose.',
 };
 
-function unresolvedSentences({ unresolved }: ClusterPlan): string[] {
+export function unresolvedSentences({ unresolved }: ClusterPlan): string[] {
   return [...groupBy(unresolved, ({ reason }) => reason)].map(([reason, group]) => {
     const names = group.map(({ segment }) => segment);
     const example = names.length === 1 ? names.join() : 'SEGMENT';

@@ -2,9 +2,9 @@
 import { count, number } from '../../basics/counting.js';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import { changedCopies, countChangedCopies, segmentOf } from '../../policy/plan/copy-files.js';
-import type { ClusterPlan } from '../../policy/plan/plan.js';
+import type { ClusterPlan, NodeRun } from '../../policy/plan/plan.js';
 import { confirmations } from '../../remote/plan/plan-commands.js';
-import type { NodeRun, PlanRun } from '../../remote/plan/run-plan.js';
+import type { PlanRun } from '../../remote/plan/run-plan.js';
 import { applyCommandLine, inputsOf, renderCall } from '../command-line.js';
 import { diagnosisDocument, renderDiagnosis } from '../diagnosis/diagnosis-page.js';
 import { schemaOf } from '../json.js';
@@ -13,7 +13,7 @@ import { dryRunBanner } from '../pages/change-lines.js';
 import { joinSections, paragraph, paragraphs, suggestCommand } from '../prose.js';
 import { renderTable, type Column } from '../table.js';
 import { numberOr } from '../words.js';
-import { renderLosses, renderReview } from './plan-review.js';
+import { renderLosses, renderReview, unresolvedSentences } from './plan-review.js';
 
 export interface PlanRunView extends ChangeView {
   readonly goal: 'apply' | 'undo';
@@ -98,7 +98,9 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
     : `Applied plan ${plan.id}${changed.length === 0 ? ', which changes nothing' : ''}.`;
   const backups = [...groupBy(changed, ({ quarantine }) => quarantine)].map(([path, group]) => {
     const owners =
-      group.length === changed.length ? 'each node' : group.map(({ node }) => node).join(', ');
+      group.length > 1 && group.length === changed.length
+        ? 'all nodes'
+        : group.map(({ node }) => node).join(', ');
     return `Backups of ${owners}: ${path}`;
   });
   const options = [...inputsOf(call, ['--node', '--quarantine']), { flag: '--apply' }];
@@ -106,7 +108,7 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
   return joinSections([
     renderLosses(plan, view),
     nodeTable(run, 'CHANGED NOW', view),
-    paragraphs([outcome, ...backups], style) +
+    paragraphs([outcome, ...unresolvedSentences(plan), ...backups], style) +
       suggestCommand('To undo, before any node starts', changed.length > 0 ? undo : null, style),
     diagnosis
       ? renderDiagnosis(diagnosis, view, style)

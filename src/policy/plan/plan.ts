@@ -130,3 +130,14 @@ export interface ClusterPlan extends PlanContents {
   /** UTC, as ISO 8601. */
   readonly createdAt: string;
 }
+
+/** One node's part in applying or undoing a plan. */
+export interface NodeRun {
+  readonly node: string;
+  /** The copies that were not in the target state at the start; `null` if the check failed. */
+  readonly pendingCopies: number | null;
+  /** `null` if the host failed while it was changing copies. */
+  readonly changedCopies: number | null;
+  /** The plan's backup directory on the node's host; `null` if the check failed. */
+  readonly quarantine: string | null;
+}

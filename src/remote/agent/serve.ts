@@ -10,6 +10,7 @@ import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { monotonicMs } from '../../engine/runtime/monotonic.js';
 import { InvalidInputError, StorageError, isExpected } from '../../errors.js';
 import { autoRunner } from '../../jobs/auto-runner.js';
+import { MAX_TIMER_MS } from '../../network/connection.js';
 import { REQUESTS, requestHead, type RequestKind, type Requests } from '../messages.js';
 import { validated } from '../plan-schema.js';
 import {
@@ -89,7 +90,7 @@ function disconnected(): StorageError {
 async function withTimeout<T>(work: Promise<T>, seconds: number): Promise<T | null> {
   let timer: NodeJS.Timeout | undefined;
   const expiry = new Promise<null>((resolve) => {
-    timer = setTimeout(() => resolve(null), seconds * 1000);
+    timer = setTimeout(() => resolve(null), Math.min(seconds * 1000, MAX_TIMER_MS));
   });
   try {
     return await Promise.race([work, expiry]);

@@ -1,4 +1,5 @@
 import { commandArgv, optionsOf, type GivenOption } from '../../policy/common/command-call.js';
+import { inputsOfRequest } from '../../operations/diagnose/diagnose.js';
 import type { PlanCommands } from '../../policy/plan/plan-steps.js';
 import type { ClusterPlan, PlanChoices } from '../../policy/plan/plan.js';
 import type { ClusterRequest } from './survey-hosts.js';
@@ -12,7 +13,8 @@ export interface PlanInvocation extends ClusterRequest {
 
 /** Builds the commands that the recovery steps suggest. `apply` is empty without a plan. */
 export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanCommands {
-  const { out, choices, inputs = [], without = [], backfill } = request;
+  const { out, choices, without = [], backfill } = request;
+  const inputs = request.inputs ?? inputsOfRequest(request);
   const planOptions = [
     { flag: '--plan-out', value: out },
     ...optionsOf(

@@ -9,7 +9,7 @@ import { isExpected } from '../../errors.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { optionsOf, type GivenOption } from '../../policy/common/command-call.js';
 import { blocksToSend, bytesToSend, changedCopies } from '../../policy/plan/copy-files.js';
-import type { ClusterPlan, CopyPlan } from '../../policy/plan/plan.js';
+import type { ClusterPlan, CopyPlan, NodeRun } from '../../policy/plan/plan.js';
 import type { Controller } from '../transport/host.js';
 import { onEachHost, problemsAmong, type HostOutcome } from '../transport/hosts.js';
 import { BlockReader, blockFileOf } from './block-file.js';
@@ -20,16 +20,6 @@ import {
   type PlanRunRequest,
 } from './check-hosts.js';
 import { diagnoseHosts } from './diagnose-hosts.js';
-
-export interface NodeRun {
-  readonly node: string;
-  /** The copies that were not in the target state at the start; `null` if the check failed. */
-  readonly pendingCopies: number | null;
-  /** `null` if the host failed while it was changing copies. */
-  readonly changedCopies: number | null;
-  /** The plan's backup directory on the node's host; `null` if the check failed. */
-  readonly quarantine: string | null;
-}
 
 export interface PlanRun {
   readonly plan: ClusterPlan;

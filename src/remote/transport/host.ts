@@ -1,6 +1,7 @@
 import type { Disk } from '../../disk/disk.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { Progress } from '../../engine/runtime/progress.js';
+import type { connect } from '../../network/connection.js';
 import type { RequestKind, Requests, Responses, Target } from '../messages.js';
 
 /** The binary data that accompanies a request. */
@@ -28,6 +29,7 @@ export interface Host {
 /** The services and limits of the machine on which the operator works. */
 export interface Controller {
   readonly disk: Disk;
+  readonly connect: typeof connect;
   readonly version: string;
   /** Reader threads for local files. */
   readonly jobs: number;

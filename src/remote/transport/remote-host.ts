@@ -5,7 +5,7 @@
 import type { GenericSchema } from 'valibot';
 import type { HostAccess } from '../../control-plane/cluster-file.js';
 import { InvalidInputError, RefusedError, StorageError, type MalachiError } from '../../errors.js';
-import { Connection } from '../../network/connection.js';
+import type { Connection } from '../../network/connection.js';
 import { renderWords } from '../../output/command-line.js';
 import { shellWord } from '../../output/words.js';
 import {
@@ -47,7 +47,7 @@ export function remoteHost(controller: Controller, target: Target, access: HostA
     isRemote: true,
     commandLine,
     request: async (kind, body, transfer = {}) => {
-      const connection = new Connection(argv, timeoutSeconds);
+      const connection = controller.connect(argv, timeoutSeconds);
       const unregister = onInterrupt(() => connection.kill());
       try {
         const request = encodeMessage({ kind, target, timeoutSeconds, body });

@@ -1,0 +1,170 @@
+import { resolve } from 'node:path';
+import { nodeDisk } from '../disk/node-disk.js';
+import type { Problem } from '../engine/runtime/problem.js';
+import { DEFAULT_STAGING_GIB } from '../policy/common/plan-defaults.js';
+import type { ClusterPlan, NodeRun } from '../policy/plan/plan.js';
+import {
+  clusterOf,
+  listOf,
+  nodeRoots,
+  requireInteger,
+  requireKnownOptions,
+  textOf,
+  type ClusterOptions,
+  type HostOptions,
+  type OneOrMore,
+} from './cluster-options.js';
+import { withStepTexts, type Diagnosis } from './diagnose.js';
+
+/** The options of `malachi diagnose --plan-out`, with the same defaults. */
+export interface CreatePlanOptions extends Omit<ClusterOptions, 'segments'>, HostOptions {
+  readonly nodes: Readonly<Record<string, string>>;
+  /** The path of the plan. Record data is stored beside it, in `<out>.blocks`. */
+  readonly out: string;
+  /** DATA LOSS: by segment, the node whose records are kept if the replicas diverge. */
+  readonly prefer?: Readonly<Record<string, string>>;
+  /** DATA LOSS: segments whose unrecoverable records are replaced with placeholders. */
+  readonly fillLost?: OneOrMore;
+  /** Segments to repair even if their metadata looks stale. */
+  readonly trustMetadata?: OneOrMore;
+  /** Permanently lost nodes. */
+  readonly without?: OneOrMore;
+  /** Let the nodes fetch their missing sealed segments after they start. */
+  readonly backfill?: boolean;
+  /** Temporary space to use beside the plan. */
+  readonly stagingBytes?: number;
+}
+
+export interface CreatedPlan {
+  /** The state of the cluster before the plan is applied. */
+  readonly diagnosis: Diagnosis;
+  /** `null` if the diagnosis has steps that must come first, such as stopping a node. */
+  readonly plan: ClusterPlan | null;
+  /** The new path of an earlier plan at `out`, which was kept so that it can be undone. */
+  readonly previousPlan: string | null;
+}
+
+/** The options of `malachi apply` and `malachi restore PLAN`, with the same defaults. */
+export interface PlanRunOptions
+  extends Omit<ClusterOptions, 'segments' | 'ignoreFormat'>, HostOptions {
+  /** Change the copies. Without it, the call only checks the hosts. */
+  readonly apply?: boolean;
+  /** The backup directory. On a remote host, a relative path starts beside the log directory. */
+  readonly quarantine?: string;
+  /** Nodes to write to although their log directories are empty or look swapped. */
+  readonly confirmVolumes?: OneOrMore;
+  /** Confirm every volume, and proceed even if the nodes cannot be verified as stopped. */
+  readonly yes?: boolean;
+}
+
+export interface PlanRun {
+  readonly plan: ClusterPlan;
+  /** Whether all checks passed and the hosts were told to make their changes. */
+  readonly applied: boolean;
+  readonly nodes: readonly NodeRun[];
+  /** The state of the cluster after the plan was applied on every host; otherwise `null`. */
+  readonly diagnosis: Diagnosis | null;
+  /** Refusals and host failures. If `applied` is true, call again to resume. */
+  readonly errors: readonly Problem[];
+}
+
+const COMMON_OPTIONS = [
+  'nodes',
+  'hosts',
+  'metadata',
+  'jobs',
+  'progress',
+  'parallel',
+  'timeoutSeconds',
+  'onNote',
+] as const;
+const CREATE_OPTIONS = [
+  ...COMMON_OPTIONS,
+  ...(['out', 'prefer', 'fillLost', 'trustMetadata', 'without', 'backfill'] as const),
+  ...(['stagingBytes', 'ignoreFormat'] as const),
+] satisfies (keyof CreatePlanOptions)[];
+const RUN_OPTIONS = [
+  ...COMMON_OPTIONS,
+  ...(['apply', 'quarantine', 'confirmVolumes', 'yes'] as const),
+] satisfies (keyof PlanRunOptions)[];
+
+/**
+ * Diagnoses a cluster and writes the plan that repairs it. Changes no log directory.
+ *
+ * @throws MalachiError for invalid input, or if a host cannot be read.
+ */
+export async function createPlan(options: CreatePlanOptions): Promise<CreatedPlan> {
+  requireKnownOptions(options, CREATE_OPTIONS);
+  const { controllerOf, hostsOf } = await import('./hosts.js');
+  const operation = await import('../remote/plan/create-plan.js');
+  const { prefer = {}, stagingBytes = DEFAULT_STAGING_GIB * 2 ** 30 } = options;
+  const result = await operation.createPlan(controllerOf(options), {
+    ...clusterOf(options),
+    ...hostsOf(options),
+    out: textOf('out', options.out),
+    choices: {
+      prefer: Object.entries(prefer).map(([segment, node]) => ({ segment, node })),
+      fillLost: listOf('fillLost', options.fillLost),
+      trustMetadata: listOf('trustMetadata', options.trustMetadata),
+    },
+    without: listOf('without', options.without),
+    backfill: options.backfill,
+    stagingBytes: requireInteger('stagingBytes', stagingBytes, 1),
+    hasExplicitMetadata: true,
+  });
+  return { ...result, diagnosis: await withStepTexts(result.diagnosis) };
+}
+
+/** @throws InvalidInputError if the file is not a plan, or was edited. */
+export async function readPlan(path: string): Promise<ClusterPlan> {
+  const { readPlanFile } = await import('../remote/plan/plan-file.js');
+  return readPlanFile(nodeDisk, textOf('path', path));
+}
+
+/**
+ * Applies a plan on every host and diagnoses the cluster again. A plan for remote nodes needs
+ * `nodes` and `hosts`. Nothing is changed unless every host passes its check.
+ *
+ * @throws InvalidInputError for invalid options or an invalid plan.
+ */
+export function applyPlan(path: string, options: PlanRunOptions = {}): Promise<PlanRun> {
+  return run('apply', path, options);
+}
+
+/**
+ * Returns every host to its state before the plan, and removes the plan's backups.
+ *
+ * @throws InvalidInputError for invalid options or an invalid plan.
+ */
+export function restorePlan(path: string, options: PlanRunOptions = {}): Promise<PlanRun> {
+  return run('undo', path, options);
+}
+
+async function run(
+  goal: 'apply' | 'undo',
+  path: string,
+  options: PlanRunOptions,
+): Promise<PlanRun> {
+  requireKnownOptions(options, RUN_OPTIONS);
+  const { controllerOf, hostsOf } = await import('./hosts.js');
+  const { runPlan } = await import('../remote/plan/run-plan.js');
+  const plan = await readPlan(path);
+  const quarantine = textOf('quarantine', options.quarantine ?? 'malachi-quarantine');
+  const yes = options.yes === true;
+  const result = await runPlan(controllerOf(options), {
+    goal,
+    plan,
+    path,
+    apply: options.apply === true,
+    nodes: nodeRoots(options.nodes ?? {}),
+    ...hostsOf(options),
+    metadata: listOf('metadata', options.metadata),
+    hasExplicitMetadata: options.metadata !== undefined,
+    quarantine: { local: resolve(quarantine), remote: quarantine },
+    confirmedVolumes: yes
+      ? plan.nodes.map(({ node }) => node)
+      : listOf('confirmVolumes', options.confirmVolumes),
+    assumeUnused: yes,
+  });
+  return { ...result, diagnosis: result.diagnosis && (await withStepTexts(result.diagnosis)) };
+}

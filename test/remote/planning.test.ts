@@ -1,0 +1,193 @@
+import {
+  cpSync,
+  existsSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { nodeDisk } from '../../src/disk/node-disk.js';
+import { combineRaftReports } from '../../src/engine/raft/node-report.js';
+import { readRaft } from '../../src/engine/raft/read-raft.js';
+import { BLOCK_BYTES } from '../../src/policy/plan/plan.js';
+import { diagnoseHosts } from '../../src/remote/plan/diagnose-hosts.js';
+import { openHosts } from '../../src/remote/transport/hosts.js';
+import { logName } from '../helpers/clusters/log-files.js';
+import { MISHAP_SEGMENT } from '../helpers/clusters/mishaps.js';
+import { FaultyDisk } from '../helpers/disk/faulty-disk.js';
+import { withoutProcesses } from '../helpers/disk/quiet-disk.js';
+import { tempCopy } from '../helpers/disk/temp.js';
+import { clusterAfter } from '../helpers/operations/both-ways.js';
+import { VOLUMES, findFile, flip, goldenCase, nodeName, raDirs } from '../helpers/raft/volumes.js';
+import { MemoryHosts, hostsOf } from '../helpers/remote/memory-hosts.js';
+import { HEALTHY_VALUE, NODES, outage } from '../helpers/remote/outage.js';
+
+const [N1, N2, N3] = NODES;
+
+const traffic = ({ exchanges }: MemoryHosts): Buffer =>
+  Buffer.concat(exchanges.flatMap(({ sent, received }) => [...sent, ...received]));
+
+const volumesAt = (directory: string): MemoryHosts =>
+  new MemoryHosts(
+    new Map(VOLUMES.map((volume) => [nodeName(volume), join(directory, volume, 'log')])),
+  );
+
+test('moves no healthy record, and each other block at most once in each direction', async () => {
+  const hosts = hostsOf(outage({ valueBytes: 200_000 }));
+  await hosts.plan();
+  // Three segments of five blocks, one corrupt block, and an overrun that touches three blocks.
+  expect(traffic(hosts).length).toBeLessThan(19 * BLOCK_BYTES);
+  const planning = traffic(hosts).length;
+  await hosts.run('apply');
+  // One corrupt block, the new end of the overrun copy, and the missing copy.
+  expect(traffic(hosts).length - planning).toBeLessThan(7 * BLOCK_BYTES);
+  expect(traffic(hosts).includes(HEALTHY_VALUE)).toBe(false);
+  const requests = hosts.exchanges.filter(({ node }) => node === N1).map(({ kind }) => kind);
+  expect(requests).toEqual(['inventory', 'list', 'read', 'check', 'install', 'inventory']);
+});
+
+test('a diagnosis without a plan fetches no record, and leads to the plan', async () => {
+  const hosts = hostsOf(outage());
+  const { steps, segments } = await diagnoseHosts(hosts.controller, hosts.cluster);
+  expect(segments).toHaveLength(3);
+  expect(new Set(hosts.exchanges.map(({ kind }) => kind))).toEqual(new Set(['inventory']));
+  expect(steps.map(({ commands }) => commands.flat().join(' '))).toEqual([
+    'malachi diagnose --cluster cluster.json --plan-out plan.json',
+  ]);
+});
+
+test('leaves a conflict unresolved until a history is chosen, and then lists the discarded records', async () => {
+  const hosts = hostsOf(clusterAfter(['active', ['another history', 'n3']]));
+  const { plan, diagnosis } = await hosts.plan();
+  expect(plan?.unresolved).toEqual([{ segment: MISHAP_SEGMENT, reason: 'conflict' }]);
+  expect(
+    diagnosis.steps.flatMap(({ choices = [] }) =>
+      choices.map(({ commands }) => commands.flat().at(-1)),
+    ),
+  ).toEqual(NODES.map((node) => `${MISHAP_SEGMENT}=${node}`));
+  expect((await hosts.run('apply')).diagnosis?.summary.isHealthy).toBe(false);
+  const chosen = await hosts.plan({ prefer: [{ segment: MISHAP_SEGMENT, node: N3 }] });
+  expect(chosen.plan).toMatchObject({
+    unresolved: [],
+    losses: [{ kind: 'discarded', nodes: [N1, N2], offsets: [{ first: 106n, last: 111n }] }],
+  });
+  expect((await hosts.run('apply')).diagnosis?.summary.isHealthy).toBe(true);
+});
+
+test('inserts placeholders only on request, and keeps an applied plan for its undo', async () => {
+  const cluster = clusterAfter([
+    'sealed',
+    ['rot in the first record', 'n1 n2 n3'],
+    ['a lost last file', 'n2'],
+  ]);
+  const hosts = hostsOf(cluster);
+  const original = hosts.volumes();
+  expect((await hosts.plan()).plan).toMatchObject({ losses: [], unresolved: [{ reason: 'lost' }] });
+  const { plan, previousPlan } = await hosts.plan({ fillLost: [MISHAP_SEGMENT] });
+  expect(previousPlan).toBeNull();
+  expect(plan?.losses).toMatchObject([
+    { kind: 'placeholders', offsets: [{ first: 100n, last: 100n }] },
+  ]);
+  await hosts.run('apply');
+  const next = await hosts.plan();
+  expect(next.previousPlan).toBe(join(hosts.workplace, `plan.${plan?.id}.json`));
+  await hosts.run('undo', { path: String(next.previousPlan) });
+  expect(hosts.volumes()).toEqual(original);
+});
+
+test.each([
+  [{ fillLost: ['orders-r0-s7'] }, 'expected a segment that the metadata lists'],
+  [{ prefer: [{ segment: MISHAP_SEGMENT, node: 'malachi@n9' }] }, 'expected a node of the cluster'],
+])('rejects a mistyped choice', async (choices, message) => {
+  const hosts = hostsOf(clusterAfter(['active', ['another history', 'n3']]));
+  await expect(hosts.plan(choices)).rejects.toThrow(message);
+});
+
+test('overwrites no file that is not a plan', async () => {
+  const hosts = hostsOf(outage());
+  writeFileSync(hosts.planPath, '{"nodes": {}}');
+  await expect(hosts.plan()).rejects.toMatchObject({ code: 'EEXIST', exitCode: 4 });
+});
+
+test('leaves missing sealed copies to the nodes with --backfill', async () => {
+  const cluster = outage();
+  const hosts = hostsOf(cluster);
+  await hosts.plan({}, { backfill: true });
+  const { diagnosis } = await hosts.run('apply');
+  expect(existsSync(cluster.copy(1, 3))).toBe(false);
+  expect(diagnosis?.steps.map(({ kind }) => kind)).toEqual(['start', 'check']);
+});
+
+test('repairs a copy with a bad sector', async () => {
+  const cluster = outage({ valueBytes: 5000 });
+  const hosts = hostsOf(cluster);
+  const path = join(cluster.copy(2, 0), logName(0));
+  const [intact, { ino }] = [readFileSync(path), statSync(path)];
+  const isBad = (call: { name: string; path: string }) =>
+    call.name === 'read' && call.path === path && statSync(path).ino === ino;
+  hosts.disks.set(
+    N2,
+    withoutProcesses(new FaultyDisk().inject({ kind: 'fail', code: 'EIO' }, isBad)),
+  );
+  await hosts.plan();
+  expect((await hosts.run('apply')).diagnosis?.summary.isHealthy).toBe(true);
+  expect(statSync(path).ino).not.toBe(ino);
+  expect(readFileSync(path)).toEqual(intact);
+});
+
+const GOLDEN = readdirSync(goldenCase('.')).filter((name) =>
+  existsSync(goldenCase(`${name}/n3/ra`)),
+);
+
+async function remoteRaft(hosts: MemoryHosts) {
+  const body = { records: false, readsRaft: true, stamps: false };
+  const responses = await Promise.all(
+    openHosts(hosts.controller, hosts.cluster).map((host) => host.request('inventory', body)),
+  );
+  return combineRaftReports(
+    responses.flatMap(({ raft }) => raft.map((report) => ['', report] as const)),
+  );
+}
+
+test.each(GOLDEN)(
+  'hosts that read their own Raft state agree with a local read: %s',
+  async (name) => {
+    const directory = goldenCase(name);
+    expect(await remoteRaft(volumesAt(directory))).toEqual(readRaft(nodeDisk, raDirs(directory)));
+  },
+);
+
+test('reports a corrupt Raft member as a local read does', async () => {
+  const directory = tempCopy(goldenCase('clean'));
+  flip(findFile(join(directory, 'n1'), '.wal'), 200);
+  const raft = await remoteRaft(volumesAt(directory));
+  expect(raft.faults).toHaveLength(1);
+  expect(raft).toEqual(readRaft(nodeDisk, raDirs(directory)));
+});
+
+test('recovers real volumes without a metadata file, and sends no entry of another group', async () => {
+  const directory = tempCopy(goldenCase('lagging'));
+  const wal = readFileSync(findFile(join(directory, 'n1'), '.wal'), 'latin1');
+  const [hash] = /\$argon2[\x21-\x7e]{20}/.exec(wal) ?? [];
+  const hosts = volumesAt(directory);
+  await hosts.plan();
+  expect((await hosts.run('apply')).diagnosis?.summary.isHealthy).toBe(true);
+  expect(hash).toBeDefined();
+  expect(traffic(hosts).includes(String(hash))).toBe(false);
+});
+
+test('refuses a plan after the Raft state has changed', async () => {
+  const directory = tempCopy(goldenCase('lagging'));
+  const hosts = volumesAt(directory);
+  await hosts.plan();
+  for (const volume of VOLUMES) {
+    rmSync(join(directory, volume, 'ra'), { recursive: true });
+    cpSync(goldenCase(`retention/${volume}/ra`), join(directory, volume, 'ra'), {
+      recursive: true,
+    });
+  }
+  expect((await hosts.run('apply')).errors).toMatchObject([{ code: 'EOUTDATED' }]);
+});

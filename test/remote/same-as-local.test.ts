@@ -1,0 +1,111 @@
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import type { Diagnosis } from '../../src/operations/diagnose/diagnose.js';
+import type { HistoryChoice } from '../../src/policy/plan/plan.js';
+import type { Diagnosis as DiagnosisJson } from '../helpers/cli/diagnosing.js';
+import { follow, parseLossless } from '../helpers/cli/in-process.js';
+import {
+  divergeReplicas,
+  makeFaultyCluster,
+  unassignReplicas,
+  type FaultyCluster,
+} from '../helpers/clusters/faulty-cluster.js';
+import { MISHAPS, type MishapName } from '../helpers/clusters/mishaps.js';
+import { tempDirectory } from '../helpers/disk/temp.js';
+import { clusterAfter, type FaultScenario } from '../helpers/operations/both-ways.js';
+import { randomFrom } from '../helpers/records/random.js';
+import { hostsOf } from '../helpers/remote/memory-hosts.js';
+
+const CLUSTERS = Number(process.env['PLAN_CLUSTERS'] ?? 25);
+const FIRST = Number(process.env['PLAN_FIRST'] ?? 1);
+const MAX_ROUNDS = 4;
+
+/** Runs the printed commands that change copies. Accepts the first choice of each step. */
+async function repairLocally({ directory }: FaultyCluster): Promise<void> {
+  const home = process.cwd();
+  process.chdir(directory);
+  onTestFinished(() => process.chdir(home));
+  const line = `malachi diagnose --cluster ${join(directory, 'cluster.json')} --json`;
+  for (let round = 0; round < MAX_ROUNDS; round++) {
+    const { steps } = parseLossless<DiagnosisJson>((await follow(line, directory)).stdout);
+    const lines = steps.flatMap(({ kind, commands, choices = [] }) => {
+      const first = choices.filter(({ when }) => when === choices[0]?.when);
+      const offered = first.flatMap((choice) => choice.commands);
+      if (kind === 'decide') return offered;
+      return ['repair', 'settle', 'fill'].includes(kind) ? [...commands, ...offered] : [];
+    });
+    if (lines.length === 0) return;
+    for (const command of lines) await follow(command, directory);
+  }
+}
+
+/** The values of a flag in the first choice of each step. */
+function offered({ steps }: Diagnosis, flag: string): string[] {
+  return steps.flatMap(({ viaPlan, choices }) => {
+    const words = viaPlan && choices?.[0]?.commands[0];
+    return words ? words.filter((_, at) => words[at - 1] === flag) : [];
+  });
+}
+
+async function expectSameAsLocal(make: () => FaultyCluster, stagingBytes = 2 ** 30): Promise<void> {
+  const [local, hosts] = [make(), hostsOf(make())];
+  const original = hosts.volumes();
+  let { diagnosis, plan } = await hosts.plan({}, { stagingBytes });
+  expect(plan?.losses.filter(({ kind }) => kind !== 'removed')).toEqual([]);
+  for (let round = 0; round < MAX_ROUNDS && offered(diagnosis, '--plan-out').length > 0; round++) {
+    const prefer = [...new Set(offered(diagnosis, '--prefer'))].map((text): HistoryChoice => {
+      const [segment = '', node = ''] = text.split('=');
+      return { segment, node };
+    });
+    const fillLost = [...new Set(offered(diagnosis, '--fill-lost'))];
+    const trustMetadata = [...new Set(offered(diagnosis, '--trust-metadata'))];
+    ({ diagnosis, plan } = await hosts.plan({ prefer, fillLost, trustMetadata }, { stagingBytes }));
+  }
+  expect(hosts.volumes()).toEqual(original);
+
+  const run = await hosts.run('apply', { confirmedVolumes: [...hosts.roots.keys()] });
+  expect(run.applied, JSON.stringify(run.errors)).toBe(true);
+  await repairLocally(local);
+  const withoutLinkTargets = (trees: Map<string, string>[]) =>
+    trees.map((tree) =>
+      [...tree].map(([path, text]) => [path, text.replace(/^link to .*/, 'link')]),
+    );
+  expect(withoutLinkTargets(hosts.logDirectories())).toEqual(
+    withoutLinkTargets(hostsOf(local).logDirectories()),
+  );
+  if (run.diagnosis?.summary.isHealthy) expect(plan?.unresolved).toEqual([]);
+  else {
+    const line = `malachi diagnose --cluster ${join(local.directory, 'cluster.json')}`;
+    expect((await follow(line, local.directory)).exitCode).not.toBe(0);
+  }
+
+  expect((await hosts.run('undo')).errors).toEqual([]);
+  expect(hosts.volumes()).toEqual(original);
+}
+
+const SCENARIOS = (Object.keys(MISHAPS) as MishapName[]).flatMap((name) =>
+  (['sealed', 'active'] as const).flatMap((state) =>
+    ['n1', 'n1 n2 n3'].map((nodes): FaultScenario => [state, [name, nodes]]),
+  ),
+);
+
+test.each(SCENARIOS.map((scenario) => [scenario.join('; '), scenario] as const))(
+  'apply equals a local repair, and undo equals the original: %s',
+  (_, scenario) => expectSameAsLocal(() => clusterAfter(scenario)),
+);
+
+test.each(Array.from({ length: CLUSTERS }, (_, index) => FIRST + index))(
+  'apply equals a local repair, and undo equals the original: random cluster %i',
+  (seed) =>
+    expectSameAsLocal(
+      () => {
+        const random = randomFrom(seed);
+        const cluster = makeFaultyCluster(random, tempDirectory());
+        if (seed % 3 === 0) unassignReplicas(random, cluster);
+        divergeReplicas(random, cluster);
+        return cluster;
+      },
+      // Odd seeds stage one segment at a time.
+      seed % 2 === 0 ? 2 ** 30 : 1,
+    ),
+);
