@@ -27,7 +27,7 @@ import { discardEntry, quarantineCopy, type CopyToBackUp } from '../quarantine/q
 import type { Problem } from '../runtime/problem.js';
 import { requireSpaceForLinkedFiles } from './linked-files.js';
 import { applyFileChanges, removeLeftovers } from './apply-file-changes.js';
-import { removeIntentMarkers, writeIntentMarker, type Intent } from './intent-markers.js';
+import { entryInMarker, removeIntentMarkers, writeIntentMarker, type Intent } from './intent-markers.js';
 
 /** A copy and its file listing at the time of the assessment. */
 type ListedCopy = Pick<CopyToBackUp, 'logRoot' | 'directory' | 'presentFiles'>;
@@ -81,11 +81,18 @@ export function changeCopy(
     if (changes.length > 0) writeIntentMarker(disk, directory, copy, entry);
   } catch (error) {
     const hasReadyFiles = changes.some(({ kind }) => kind === 'replace');
-    if (hasReadyFiles && isExpected(error)) bestEffort(() => removeLeftovers(disk, directory));
+    if (hasReadyFiles && isExpected(error)) discardPreparedFiles(disk, directory);
     throw error;
   }
   finish(disk, directory, orderChanges(changes), verify);
   return entry;
+}
+
+/** Best effort. Keeps the files if a repair's intent marker exists, because resuming needs them. */
+export function discardPreparedFiles(disk: Disk, directory: string): void {
+  bestEffort(() => {
+    if (entryInMarker(disk, directory, 'repair') === null) removeLeftovers(disk, directory);
+  });
 }
 
 /** Applies the rest of an interrupted change, whose backup and intent marker already exist. */

@@ -6,11 +6,10 @@
 import { createHash } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { bestEffort, createForOwner, pathExists, writeFully } from '../../disk/durable.js';
+import { bestEffort, createForOwner, writeFully } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { PREPARED_SUFFIX, removeLeftovers } from '../../engine/commit/apply-file-changes.js';
-import { changeCopy, type ChangeOptions } from '../../engine/commit/change-copy.js';
-import { entryInMarker } from '../../engine/commit/intent-markers.js';
+import { changeCopy, discardPreparedFiles, type ChangeOptions } from '../../engine/commit/change-copy.js';
 import { resumeInterruptedRepair } from '../../engine/commit/interrupted-change.js';
 import { makeIfMissing, removeIfEmpty } from '../../engine/copies/copy-place.js';
 import { orDiscard } from '../../engine/runtime/interrupt.js';
@@ -74,13 +73,10 @@ async function installCopy(
 ): Promise<void> {
   const { disk } = agent;
   const { directory, plan } = copy;
-  const discard = (): void =>
-    bestEffort(() => {
-      // Once the intent marker exists, resuming needs the prepared files.
-      if (!pathExists(disk, directory) || entryInMarker(disk, directory, 'repair') !== null) return;
-      removeLeftovers(disk, directory);
-      if (plan.before === null) removeIfEmpty(disk, directory);
-    });
+  const discard = (): void => {
+    discardPreparedFiles(disk, directory);
+    if (plan.before === null) bestEffort(() => removeIfEmpty(disk, directory));
+  };
   await orDiscard(agent.onInterrupt, discard, async () => {
     makeIfMissing(disk, dirname(directory));
     makeIfMissing(disk, directory);
