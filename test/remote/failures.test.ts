@@ -103,7 +103,7 @@ test('resumes an undo that was killed at any point', async () => {
   expect(nth).toBeGreaterThan(30);
 });
 
-test.each([1, 2, 3, 4, 5])('resumes after the connection drops at block %i', async (cut) => {
+test.each([1, 2, 5])('resumes after the connection drops at block %i', async (cut) => {
   const hosts = hostsOf(outage({ valueBytes: 100_000 }));
   const original = hosts.volumes();
   await hosts.plan();

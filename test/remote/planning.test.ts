@@ -21,6 +21,7 @@ import { FaultyDisk } from '../helpers/disk/faulty-disk.js';
 import { withoutProcesses } from '../helpers/disk/quiet-disk.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 import { clusterAfter } from '../helpers/operations/both-ways.js';
+import { command, numbered, walFile } from '../helpers/raft/encoder.js';
 import { VOLUMES, findFile, flip, goldenCase, nodeName, raDirs } from '../helpers/raft/volumes.js';
 import { MemoryHosts, hostsOf } from '../helpers/remote/memory-hosts.js';
 import { HEALTHY_VALUE, NODES, outage } from '../helpers/remote/outage.js';
@@ -170,13 +171,16 @@ test('reports a corrupt Raft member as a local read does', async () => {
 
 test('recovers real volumes without a metadata file, and sends no entry of another group', async () => {
   const directory = tempCopy(goldenCase('lagging'));
-  const wal = readFileSync(findFile(join(directory, 'n1'), '.wal'), 'latin1');
-  const [hash] = /\$argon2[\x21-\x7e]{20}/.exec(wal) ?? [];
+  const hash = 'password-hash-'.repeat(4);
+  for (const volume of VOLUMES)
+    writeFileSync(
+      join(directory, volume, 'ra', nodeName(volume), '0000000000000099.wal'),
+      walFile('USERS', numbered([command('put_user', 'admin', hash)])),
+    );
   const hosts = volumesAt(directory);
   await hosts.plan();
   expect((await hosts.run('apply')).diagnosis?.summary.isHealthy).toBe(true);
-  expect(hash).toBeDefined();
-  expect(traffic(hosts).includes(String(hash))).toBe(false);
+  expect(traffic(hosts).includes(hash)).toBe(false);
 });
 
 test('refuses a plan after the Raft state has changed', async () => {

@@ -9,7 +9,11 @@ import type { Disk } from '../../disk/disk.js';
 import { bestEffort, createForOwner, writeFully } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { PREPARED_SUFFIX, removeLeftovers } from '../../engine/commit/apply-file-changes.js';
-import { changeCopy, discardPreparedFiles, type ChangeOptions } from '../../engine/commit/change-copy.js';
+import {
+  changeCopy,
+  discardPreparedFiles,
+  type ChangeOptions,
+} from '../../engine/commit/change-copy.js';
 import { resumeInterruptedRepair } from '../../engine/commit/interrupted-change.js';
 import { makeIfMissing, removeIfEmpty } from '../../engine/copies/copy-place.js';
 import { orDiscard } from '../../engine/runtime/interrupt.js';

@@ -135,7 +135,9 @@ async function planIn(
 
 /** No option overrides uncertain Raft state. */
 function doubtedSegments({ review }: Examination): string[] {
-  return [...review.staleness].flatMap(([segment, doubt]) => (doubt === 'uncertain' ? [] : segment));
+  return [...review.staleness].flatMap(([segment, doubt]) =>
+    doubt === 'uncertain' ? [] : segment,
+  );
 }
 
 function nodePlans(
