@@ -21,8 +21,19 @@ import { FaultyDisk } from '../helpers/disk/faulty-disk.js';
 import { withoutProcesses } from '../helpers/disk/quiet-disk.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 import { clusterAfter } from '../helpers/operations/both-ways.js';
+import { cluster as volumeCluster } from '../helpers/raft/cluster.js';
 import { command, numbered, walFile } from '../helpers/raft/encoder.js';
-import { VOLUMES, findFile, flip, goldenCase, nodeName, raDirs } from '../helpers/raft/volumes.js';
+import {
+  HOLD,
+  VOLUMES,
+  findFile,
+  flip,
+  goldenCase,
+  nodeName,
+  raDirs,
+  register,
+  seal,
+} from '../helpers/raft/volumes.js';
 import { MemoryHosts, hostsOf } from '../helpers/remote/memory-hosts.js';
 import { HEALTHY_VALUE, NODES, outage } from '../helpers/remote/outage.js';
 
@@ -194,4 +205,15 @@ test('refuses a plan after the Raft state has changed', async () => {
     });
   }
   expect((await hosts.run('apply')).errors).toMatchObject([{ code: 'EOUTDATED' }]);
+});
+
+test('warns about a legal hold when the plan is reviewed', async () => {
+  const { at, setLog } = volumeCluster('tail');
+  setLog(register(0, 0), seal(0, 15, 1099), register(1, 15), HOLD);
+  flip(at(`n1/log/orders-r0-s0/${logName(0)}`), 100);
+  const hosts = volumesAt(at('.'));
+  await hosts.plan();
+  expect(hosts.notes.join()).not.toContain('legal hold');
+  await hosts.run('apply', { apply: false });
+  expect(hosts.notes.join()).toContain('topic orders is under legal hold');
 });

@@ -4,7 +4,7 @@ import { pathExists } from '../../disk/durable.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { InvalidInputError } from '../../errors.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
-import { changedCopies } from '../../policy/plan/copy-files.js';
+import { changedCopies, segmentOf } from '../../policy/plan/copy-files.js';
 import type { ClusterPlan, CopyPlan } from '../../policy/plan/plan.js';
 import type { Requests, Responses } from '../messages.js';
 import { protocolError } from '../transport/frames.js';
@@ -16,7 +16,7 @@ import {
   type ClusterHosts,
   type HostOutcome,
 } from '../transport/hosts.js';
-import { loadMetadata, metadataDigest } from './cluster-metadata.js';
+import { loadMetadata, metadataDigest, type ClusterMetadata } from './cluster-metadata.js';
 
 export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
   readonly goal: 'apply' | 'undo';
@@ -89,8 +89,10 @@ export async function checkHosts(
   const hosts = checks.flatMap((outcome) => (outcome.ok ? outcome.value : []));
   const errors: Problem[] = problemsAmong(checks);
   if (goal === 'apply' && errors.length === 0) {
+    const current = loadMetadata(controller, metadata, hosts);
     for (const host of hosts) warnOfVolatileQuarantine(controller, host);
-    errors.push(...refusals(controller, request, metadata, hosts));
+    warnOfLegalHolds(controller, current, hosts);
+    errors.push(...refusals(request, current, hosts));
   }
   return { cluster, metadata, checks, hosts, errors };
 }
@@ -131,11 +133,27 @@ function warnOfVolatileQuarantine({ note }: Controller, checked: CheckedHost): v
     );
 }
 
+function warnOfLegalHolds(
+  { note }: Controller,
+  { snapshot }: ClusterMetadata,
+  hosts: readonly CheckedHost[],
+): void {
+  const topics = hosts
+    .flatMap(({ untouched }) => untouched)
+    .flatMap((copy) => {
+      const entry = snapshot?.byName.get(segmentOf(copy));
+      return entry?.legalHold ? entry.topic : [];
+    });
+  for (const topic of new Set(topics))
+    note(
+      `Warning: topic ${topic} is under legal hold. Check that changing its files is permitted, and keep the quarantine.`,
+    );
+}
+
 /** The reasons not to apply the plan that no single host can see. */
 function refusals(
-  controller: Controller,
   { plan, path, apply, confirmedVolumes }: PlanRunRequest,
-  metadata: readonly string[],
+  metadata: ClusterMetadata,
   hosts: readonly CheckedHost[],
 ): Problem[] {
   const refusal = (code: string, message: string): Problem => ({
@@ -144,7 +162,7 @@ function refusals(
     message,
     exitCode: 4,
   });
-  if (metadataDigest(loadMetadata(controller, metadata, hosts)) !== plan.metadata.sha256)
+  if (metadataDigest(metadata) !== plan.metadata.sha256)
     return [refusal('EOUTDATED', `${path}: refused, the plan is stale: the metadata has changed`)];
   return hosts.flatMap(({ body, untouched }) => {
     const { node, root, volumeDoubt } = body.plan;

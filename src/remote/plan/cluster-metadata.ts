@@ -43,12 +43,14 @@ export function loadMetadata(
   const raft = combineRaftReports(reports);
   const current = raft.groups.length > 0 ? snapshotOf(disk, [], raft) : null;
   if (paths.length > 0) {
-    const given = { snapshot: readMetadata(disk, paths), raft: raftMetadataOf(disk, paths) };
-    if (current && !given.raft && compareWithRaft(disk, paths, raft, current) === 'raft')
+    // Replays are cached per array. A node may have run while the operator was being asked.
+    const uncached = [...paths];
+    const loaded = { snapshot: readMetadata(disk, uncached), raft: raftMetadataOf(disk, uncached) };
+    if (current && !loaded.raft && compareWithRaft(disk, paths, raft, current) === 'raft')
       note(
         'The Raft state on the hosts is newer than the metadata file. Using the file. To use the Raft state, omit --metadata and the "metadata" key of the cluster file.',
       );
-    return { paths: pinMetadata(paths, given), snapshot: given.snapshot, raftDirectories };
+    return { paths: pinMetadata(paths, loaded), snapshot: loaded.snapshot, raftDirectories };
   }
   if (!current) {
     for (const { message } of raft.faults) note(`Cannot use the Raft state: ${message}`);
