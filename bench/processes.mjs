@@ -23,7 +23,8 @@ const USAGE = `
       readBytes: procValue('/proc/self/io', 'rchar:'),
     }));
   });`;
-const reporter = `--import=data:text/javascript,${encodeURIComponent(USAGE)}`;
+/** A Node option that prints the resource usage as the last line of stderr. */
+export const reporter = `--import=data:text/javascript,${encodeURIComponent(USAGE)}`;
 
 /** Runs Node with stdout redirected to `toFile`. Exit code 1 (findings) counts as success. */
 export function node(args, toFile = '/dev/null') {
