@@ -71,9 +71,20 @@ function batchHeader(source: ByteSource, { position, offset }: Boundary): Header
   return head && { bytes: head.bytes, records: head.records, isIntact: head.offset === offset };
 }
 
-function recordHeader(source: ByteSource, { position, offset }: Boundary, to: Boundary): Header {
+/**
+ * Returns `null` if both the magic and the offset are wrong. The length lies between them, so it
+ * was overwritten too, possibly by the value length of a foreign record.
+ */
+function recordHeader(
+  source: ByteSource,
+  { position, offset }: Boundary,
+  to: Boundary,
+): Header | null {
   const header = readBytes(source, position, TIMESTAMP_AT);
-  const isIntact = startsWithMagic(header) && readU64(header, FRAME_HEADER_BYTES) === offset;
+  const hasMagic = startsWithMagic(header);
+  const hasOffset = readU64(header, FRAME_HEADER_BYTES) === offset;
+  if (!hasMagic && !hasOffset) return null;
+  const isIntact = hasMagic && hasOffset;
   const end = position + FRAME_HEADER_BYTES + readU32(header, 2);
   if (!isIntact || end === to.position) return { bytes: end - position, records: 1, isIntact };
   // If the length field itself is corrupt, the lengths of the key, value and headers replace it.

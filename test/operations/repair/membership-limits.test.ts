@@ -26,6 +26,42 @@ test('reports a conflict for fitting foreign frames at the end of a copy', async
   cluster.expectLogs(...copies);
 });
 
+test('reports a conflict for a foreign block that the length of a corrupt record leads to', async () => {
+  // The block starts inside record 2, and its first frame lands exactly on the next boundary.
+  const block = records(2, 4, 'foreign').subarray(14, 350);
+  const copies = [records(0, 6), overwrite(records(0, 3), 214, block)];
+  const cluster = setUp(copies);
+  expect(await cluster.repair()).toMatchObject({ exitCode: 1, summary: { conflict: 2 } });
+  cluster.expectLogs(...copies);
+});
+
+test('reports a conflict for a foreign block that ends a copy on a frame boundary', async () => {
+  // The gap is not the size of records 2 and 3, but a copy that diverged there looks the same.
+  const gap = JUNK.subarray(10);
+  const copies = [
+    records(0, 8),
+    concat(records(0, 2), gap, gap, records(4, 3, 'foreign'), Buffer.alloc(300)),
+  ];
+  const cluster = setUp(copies);
+  expect(await cluster.repair()).toMatchObject({ exitCode: 1, summary: { conflict: 2 } });
+  cluster.expectLogs(...copies);
+  await cluster.repair(...SEGMENT, '--prefer', itemAt(NODES, 0));
+  cluster.expectLogs(records(0, 8), records(0, 8));
+});
+
+test('quarantines final records after a zeroed gap of unusual size, and accepts them from a donor', async () => {
+  // Record 2 was short and is zeroed, and 3 is corrupt. A block in unwritten space looks the same.
+  const gap = concat(Buffer.alloc(45), overwrite(records(3, 1), 50, JUNK.subarray(90)));
+  const cluster = setUp([concat(records(0, 2), gap, records(4, 1), records(5, 1).subarray(0, 60))]);
+  expect(await cluster.repair(...SEGMENT, '--fill-lost')).toMatchObject({
+    segments: [{ unverified: [{ first: 4, last: 4 }] }],
+  });
+  expect(isQuarantined(cluster.directory, records(4, 1))).toBe(true);
+  const donor = cluster.put('exported.log', records(4, 1));
+  await cluster.repair(...SEGMENT, '--donor', donor, '--prefer', donor, '--fill-lost');
+  expect(cluster.layouts()).toEqual(['oo__o']);
+});
+
 test('quarantines a displaced single record, and accepts it from a donor', async () => {
   const cluster = setUp([
     concat(records(0, 2), JUNK.subarray(80), records(3, 1), JUNK, records(5, 2)),

@@ -22,7 +22,7 @@ const FIRST = Number(process.env['REPAIR_FIRST'] ?? 1);
 const SEEDS = Array.from({ length: CLUSTERS }, (_, n) => FIRST + n);
 const VARIANTS = [
   { title: 'corruption', seeds: [802407, 802144, 42001099, 42001841, ...SEEDS], hasFaults: false },
-  { title: 'added faults', seeds: SEEDS, hasFaults: true },
+  { title: 'added faults', seeds: [42002650, ...SEEDS], hasFaults: true },
 ];
 const OPTIONS = { timeout: 60_000 + 100 * CLUSTERS };
 
@@ -141,26 +141,26 @@ describe.each(VARIANTS)('random clusters of an active segment, with $title', (va
         const outcome = judgement?.outcome ?? 'none';
         seen.set(outcome, (seen.get(outcome) ?? 0) + 1);
         const own = before.get(replica ?? '') ?? [];
-        const mend = judgement?.plan;
-        if (!mend) continue;
+        const plan = judgement?.plan;
+        if (!plan) continue;
         const what = `seed ${seed}, ${replica}`;
         const wanted = truth.slice(
-          Number(mend.startOffset - start),
-          Number(mend.endOffset - start),
+          Number(plan.startOffset - start),
+          Number(plan.endOffset - start),
         );
-        expect(BigInt(wanted.length), `${what}: extended to ${mend.endOffset}`).toBe(
-          mend.endOffset - mend.startOffset,
+        expect(BigInt(wanted.length), `${what}: extended to ${plan.endOffset}`).toBe(
+          plan.endOffset - plan.startOffset,
         );
         // Every intact record of the copy that belongs to the log is preserved.
         for (const { offset, bytes } of own) {
           if (truth[Number(offset - start)]?.equals(bytes) !== true || isExcused(offset)) continue;
           expect(
-            offset >= mend.startOffset && offset < mend.endOffset,
+            offset >= plan.startOffset && offset < plan.endOffset,
             `${what}: dropped ${offset}`,
           ).toBe(true);
         }
         for (const [n, frame] of wanted.entries()) {
-          const offset = mend.startOffset + BigInt(n);
+          const offset = plan.startOffset + BigInt(n);
           expect(
             versions.get(offset)?.has(frame.toString('hex')),
             `${what}: invented ${offset}`,
