@@ -1,6 +1,8 @@
 import { StorageError } from '../errors.js';
 import { nextEventLoopTurn } from '../engine/runtime/event-loop.js';
 import { safeText } from './safe-text.js';
+import { proseColumns } from './style.js';
+import { wrap } from './words.js';
 
 /** Writes a command's result to stdout, and its notes and errors to stderr. */
 export class Output {
@@ -53,11 +55,24 @@ export class Output {
     }
   }
 
-  /** Prints an escaped one-line note to stderr. Skips duplicates, and all notes under `--quiet`. */
-  note(text: string): void {
-    if (this.#quiet || this.#notes.has(text)) return;
-    this.#notes.add(text);
-    this.#stderr.write(`${safeText(text)}\n`);
+  /**
+   * Prints an escaped note to stderr. Skips duplicates, and all notes under `--quiet`. A note is
+   * wrapped on a terminal, and is otherwise one line. Indented text is never wrapped.
+   *
+   * @param command follows the text. On a terminal it gets its own line, so that it can be pasted.
+   */
+  note(text: string, command?: string): void {
+    const commands = command === undefined ? [] : [safeText(command)];
+    const line = [safeText(text), ...commands].join(' ');
+    if (this.#quiet || this.#notes.has(line)) return;
+    this.#notes.add(line);
+    const { isTTY, columns } = this.#stderr;
+    const width = proseColumns({ columns: columns || Infinity });
+    const lines =
+      isTTY && !text.startsWith(' ')
+        ? [...wrap(safeText(text), width), ...commands.map((words) => `  ${words}`)]
+        : [line];
+    this.#stderr.write(`${lines.join('\n')}\n`);
   }
 
   /** Prints an escaped one-line error to stderr. */

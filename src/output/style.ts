@@ -10,7 +10,7 @@ export interface Style {
 const PROSE_COLUMNS = 80;
 
 /** Wrap width for prose, even in redirected output. Commands and table rows are never wrapped. */
-export function proseColumns({ columns }: Style): number {
+export function proseColumns({ columns }: Pick<Style, 'columns'>): number {
   return Math.min(columns, PROSE_COLUMNS);
 }
 

@@ -27,7 +27,7 @@ export async function readSecret(
       : ((await readPipe(disk, path, MAX_SECRET_BYTES)) ??
         withNamedFile(path, () => readSmallFile(disk, path, MAX_SECRET_BYTES)));
   if (path !== '-' && isWorldReadable(disk.stat(path))) {
-    output.note(`${path}: readable by all users of this host. Run: chmod go= ${path}`);
+    output.note(`${path}: readable by all users of this host. Run:`, `chmod go= ${path}`);
   }
   return requireSecret(flag, bytes.toString('utf8'));
 }
