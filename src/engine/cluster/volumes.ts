@@ -8,9 +8,9 @@ import type { VolumeFix } from '../../policy/runbook/volume-steps.js';
 import { directoriesIn } from '../copies/roots-below.js';
 import { findRaftDirectories } from '../raft/raft-sources.js';
 import type { NodeRoot } from './nodes.js';
+import { ROOT_USER, hasRootOwnedPath } from './root-owned.js';
 
 export const LOG_DIRECTORY = 'log';
-const ROOT_USER = 0;
 
 function raftDirectoriesOn(disk: Disk, volume: string): string[] {
   return RAFT_DIRECTORY_NAMES.flatMap(
@@ -30,7 +30,7 @@ function raftDirectoryOf(disk: Disk, { node, root }: NodeRoot): string | undefin
 
 /**
  * Finds the log directories that their nodes could not write to: those that do not exist yet, and
- * those that root created on another user's volume.
+ * those in which root created files on another user's volume.
  */
 export function volumeFixes(disk: Disk, nodes: readonly NodeRoot[]): VolumeFix[] {
   const stat = (path: string) => orNull(() => disk.stat(path), isStorageError);
@@ -42,12 +42,13 @@ export function volumeFixes(disk: Disk, nodes: readonly NodeRoot[]): VolumeFix[]
       raft === undefined ? [join(root, '..'), ...nodes.map((peer) => peer.root)] : [raft];
     const model = models.map(stat).find((one) => one && one.ownerId !== ROOT_USER);
     const owner = model ? `${model.ownerId}:${model.groupId}` : null;
-    const current = stat(root);
-    if (!current)
+    if (!stat(root))
       return mayExist(disk, root) || !stat(join(root, '..')) || nodes.length === 1
         ? []
         : { ...entry, exists: false, owner };
-    return owner !== null && current.ownerId === ROOT_USER ? { ...entry, exists: true, owner } : [];
+    return model && hasRootOwnedPath(disk, root, model.groupId)
+      ? { ...entry, exists: true, owner }
+      : [];
   });
 }
 
