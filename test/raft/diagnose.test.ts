@@ -36,6 +36,7 @@ interface Diagnosis {
 }
 
 const TWO_SEGMENTS = [register(0, 0), seal(0, 15, 1099), register(1, 15)];
+const NODES = VOLUMES.map((volume) => `--node ${nodeName(volume)}=${volume}/log`).join(' ');
 const firstLog = (volume: string) => `${volume}/log/orders-r0-s0/00000000000000000000.log`;
 const kinds = ({ steps }: Diagnosis) => steps.map(({ kind }) => kind);
 const lastChoices = ({ steps }: Diagnosis) => steps.at(-1)?.choices ?? [];
@@ -103,6 +104,22 @@ describe('volumes', () => {
     },
   );
 
+  test.runIf(process.getuid?.() === 0).each([
+    ['chown 0:0 log/orders-r0-s0', true],
+    ['chown 0:0 log/*/*.log', true],
+    ['mkdir -p log/shard_0/other-r0-s0 && chown 1000 log/shard_0', true],
+    ['chown -R 0 log && chmod -R g+w log', false],
+    ['mkdir log/lost+found', false],
+  ])('after "%s", the steps correct the owner: %s', (line, isReported) => {
+    const { at, diagnose, follow } = volumes('clean');
+    execSync(`chmod -R go-w . && chown -R 1000:1001 . && ${line}`, { cwd: at('n1') });
+    const { steps } = diagnose();
+    expect(steps.slice(0, 1)).toMatchObject(isReported ? [{ layout: 'wrong_owner' }] : []);
+    if (!isReported) return;
+    follow(steps.slice(0, 1));
+    expect(kinds(diagnose())).not.toContain('volume');
+  });
+
   test('reports a corrupt Raft member and repairs from the others', () => {
     const { corrupt, diagnose } = volumes('lagging');
     corrupt(['n3']);
@@ -161,6 +178,31 @@ describe('without current metadata', () => {
     const result = diagnose();
     expect(result.steps).toMatchObject([{ doubt: 'uncertain' }, { kind: 'diagnose' }]);
     expect(lastChoices(result)[1]?.when).toContain('block all producers');
+  });
+
+  test('diagnose and settle agree that copies which fit an uncertain seal need no change', () => {
+    const { run, page } = volumes('tail');
+    expect(page()).toMatch(/^Healthy.*does not prove the metadata of orders-r0-s1.*need no change/);
+    for (const name of ['settle', 'plan-overrun']) {
+      const { status, stderr } = run(`${name} ${NODES}`);
+      expect(stderr).not.toContain('malachi diagnose');
+      expect(status).toBe(0);
+    }
+  });
+
+  test('does not state an overrun of an uncertain seal as fact', () => {
+    const { run, text, corrupt, page } = volumes('overwritten');
+    corrupt(['n2', 'n3']);
+    run('report . --out report.html');
+    for (const output of [page(), run('report . --format markdown --out -').stdout]) {
+      expect(output).toContain('possibly overrun');
+      expect(output).not.toMatch(/(?<!possibly )overrun/);
+    }
+    const comparison = run(`compare ${NODES}`).stdout;
+    expect(comparison).toMatch(/possibly overrun +refresh metadata/);
+    expect(comparison).not.toContain('malachi settle');
+    expect(text('report.html')).toContain('the seal is uncertain');
+    expect(run(`explain orders-r0-s1 ${NODES}`).stdout).toMatch(/overrun,\s+if\s+the\s+seal/);
   });
 
   test('backs up an uncertain segment, and repairs it once metadata is fetched', () => {

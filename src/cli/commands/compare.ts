@@ -63,7 +63,14 @@ async function runCompare(context: Context, options: Options): Promise<void> {
     page: async ({ call, style }) => {
       const { ComparisonPage } = await import('../../output/compare/compare-page.js');
       const { stampOf } = await import('../../engine/quarantine/quarantine-name.js');
-      const detail = { copies, hasMetadata: snapshot !== null, run: stampOf(new Date()) };
+      const isUncertain = (name: string): boolean =>
+        snapshot?.byName.get(name)?.uncertain !== undefined;
+      const detail = {
+        copies,
+        hasMetadata: snapshot !== null,
+        isUncertain,
+        run: stampOf(new Date()),
+      };
       return new ComparisonPage(detail, call, style);
     },
     isShown: (segment) =>

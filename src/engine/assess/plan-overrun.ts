@@ -22,6 +22,7 @@ import { requireOneCluster } from '../cluster/one-cluster.js';
 import type { Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
 import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
+import { blockedByUncertainty } from '../../policy/seal/skipped-copies.js';
 import { refusalText } from '../../policy/metadata/staleness.js';
 import { metadataProblem } from '../cluster/cluster-files.js';
 
@@ -84,8 +85,8 @@ export function planMeasured(
 ): OverrunPlanResult {
   const failedCopies = new Set(inputs.failed.map(renderCopyKey));
   const plan = planOverrun(snapshot, supplied, { ...inputs, failed: failedCopies });
-  const refusals = plan.skipped.flatMap(({ segment, reason }) =>
-    reason === 'uncertain' ? metadataProblem(segment, refusalText(segment, reason)) : [],
+  const refusals = blockedByUncertainty(snapshot, supplied, failedCopies).map((segment) =>
+    metadataProblem(segment, refusalText(segment, 'uncertain')),
   );
   return { ...plan, errors: [...errors, ...refusals] };
 }

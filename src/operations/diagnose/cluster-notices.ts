@@ -8,6 +8,8 @@ export interface ClusterNotices {
   readonly rangeGaps?: readonly RangeGap[];
   /** Topics under legal hold that have a segment that needs attention. */
   readonly legalHolds?: readonly string[];
+  /** Checked segments whose metadata the Raft state does not prove. They may be healthy. */
+  readonly uncertainSegments?: readonly string[];
   /** Stopped nodes whose disks appear to have been replaced. */
   readonly withoutRaftState?: readonly string[];
 }
@@ -17,12 +19,17 @@ export function clusterNotices(
   snapshot: Snapshot | null,
   rangeGaps: readonly RangeGap[],
   withoutRaftState: readonly string[],
+  selected: readonly string[] | undefined,
 ): ClusterNotices {
   const entries = segments.flatMap(({ segment }) => snapshot?.byName.get(segment) ?? []);
   const legalHolds = [
     ...new Set(entries.flatMap(({ topic, legalHold }) => (legalHold ? topic : []))),
   ];
+  const uncertainSegments = (snapshot?.segments ?? [])
+    .filter(({ name, uncertain }) => uncertain && selected?.includes(name) !== false)
+    .map(({ name }) => name);
   return {
+    ...(uncertainSegments.length > 0 && { uncertainSegments }),
     ...(rangeGaps.length > 0 && { rangeGaps }),
     ...(legalHolds.length > 0 && { legalHolds }),
     ...(withoutRaftState.length > 0 && { withoutRaftState }),

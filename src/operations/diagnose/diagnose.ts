@@ -203,7 +203,7 @@ export function conclude(
     kept: backupRecords,
     ...(leftovers.size > 0 && { leftovers: [...leftovers] }),
     ...(earlierBackups.length > 0 && { earlierBackups }),
-    ...clusterNotices(segments, snapshot, cluster.rangeGaps, withoutRaftState),
+    ...clusterNotices(segments, snapshot, cluster.rangeGaps, withoutRaftState, request.segments),
     steps,
     summary: {
       segments: total,

@@ -67,6 +67,8 @@ export interface CompareReportOptions {
   /** Also show a line for each copy. */
   readonly copies: boolean;
   readonly hasMetadata: boolean;
+  /** Whether the Raft state does not prove a segment's metadata. */
+  readonly isUncertain?: (segment: string) => boolean;
   /** Unique run ID, used in the file names of exported ranges. */
   readonly run: string;
 }
@@ -92,8 +94,9 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
 
   item(segment: ComparedSegment): string {
     if (this.#options.copies) for (const row of copyRows(segment)) this.#copies.add(row);
-    this.#needs.add(segment);
-    this.#notes.add(segment);
+    const isUncertain = this.#options.isUncertain?.(segment.segment) === true;
+    this.#needs.add(segment, isUncertain);
+    this.#notes.add(segment, isUncertain);
     this.#placeholders.push(...placeholderRangesIn(segment));
     this.#segments ??= new Table(SEGMENT_COLUMNS, this.#style);
     return this.#segments.add(segmentRow(segment, this.#options.hasMetadata, this.#style));

@@ -31,7 +31,7 @@ export class SegmentNotes {
   /** Number of active segments whose copies differ in length, which is normal during writes. */
   activeLagging = 0;
 
-  add(comparison: ComparedSegment): void {
+  add(comparison: ComparedSegment, isUncertain: boolean): void {
     const { segment, copies, stray, notSupplied, verdict, offSeal, seal } = comparison;
     const nodesByGap = new Map<string, string[]>();
     for (const [node, { gaps }] of copies) {
@@ -46,7 +46,7 @@ export class SegmentNotes {
     for (const node of notSupplied) addTo(this.missing, node, segment);
     if (verdict === 'lagging' && comparison.control?.state === 'active') this.activeLagging++;
     if (passes(verdict) && offSeal.length > 0) this.offSeal++;
-    if (seal && seal.goodAfterSettle.length > 0) this.needsSettle = true;
+    if (seal && seal.goodAfterSettle.length > 0 && !isUncertain) this.needsSettle = true;
   }
 }
 

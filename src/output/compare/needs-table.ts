@@ -29,13 +29,17 @@ export class NeedsTable {
     this.#style = style;
   }
 
-  add({ segment, seal, control }: ComparedSegment): void {
+  /** @param isUncertain the Raft state does not prove the seal, so no command acts on it. */
+  add({ segment, seal, control }: ComparedSegment, isUncertain: boolean): void {
     const length = control?.length ?? null;
     if (!seal || length === null || seal.good.length === seal.copies.size) return;
     for (const [node, copy] of seal.copies) {
-      const need = needAtSeal(copy.standing, seal.reached);
+      const isInDoubt =
+        isUncertain && (copy.standing === 'good_after_settle' || copy.standing === 'short');
+      const need = isInDoubt ? 'retake' : needAtSeal(copy.standing, seal.reached);
       this.#needs.add(need);
-      const standing = { text: labelOf(copy.standing), paint: paintNeed(need, this.#style) };
+      const text = `${isInDoubt ? 'possibly ' : ''}${labelOf(copy.standing)}`;
+      const standing = { text, paint: paintNeed(need, this.#style) };
       const records = recordsOfSeal(copy.records, length);
       this.#table.add([segment, node, records, standing, needText(need, seal)]);
     }

@@ -1,4 +1,6 @@
-import type { CopyDiagnosis, SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { CopyState } from '../../policy/assess/copy-state.js';
+import type { CopyDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { displayName } from '../../policy/findings/finding.js';
 import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
@@ -22,6 +24,8 @@ interface AffectedCopy {
   readonly segment: string;
   /** The record count, compared with the sealed length. */
   readonly records: string;
+  /** The display name of the copy's state. */
+  readonly state: string;
   readonly copy: CopyDiagnosis;
 }
 
@@ -29,42 +33,47 @@ interface AffectedCopy {
  * Renders the copies that need attention, most severe first.
  * @param showAll disables the grouping of similar copies.
  */
-export function renderCopies(
-  segments: readonly SegmentDiagnosis[],
-  showAll: boolean,
-  style: Style,
-): string {
-  const copies = affectedCopies(segments);
+export function renderCopies(diagnosis: Diagnosis, showAll: boolean, style: Style): string {
+  const copies = affectedCopies(diagnosis);
   if (copies.length === 0) return '';
   const groups =
     showAll || copies.length <= SHOWN_COPIES
       ? copies.map((one) => [one])
-      : groupBy(copies, ({ copy: { node, state, need } }) => `${need} ${state} ${node}`).values();
+      : groupBy(copies, ({ state, copy: { node, need } }) => `${need} ${state} ${node}`).values();
   const rows = [...groups].map((group) => rowOf(group, showAll, style));
   return `${renderTable(COLUMNS, rows, style)}\n`;
 }
 
 function rowOf(group: readonly AffectedCopy[], showAll: boolean, style: Style): Row {
-  const { segment, copy, records } = itemAt(group, 0);
+  const { segment, copy, records, state } = itemAt(group, 0);
   const more = group.length > 1 ? ` and ${number(group.length - 1)} more` : '';
-
-  const paint = paintNeed(copy.need, style);
-  const state = { text: displayName(COPY_FINDINGS[copy.state]), paint };
   return [
     `${segment}${more}`,
     copy.node,
     group.every((other) => other.records === records) ? records : '…',
-    state,
+    { text: state, paint: paintNeed(copy.need, style) },
     showAll ? detailedAction(copy) : NEED_TEXT[copy.need].label,
   ];
 }
 
-export function affectedCopies(segments: readonly SegmentDiagnosis[]): AffectedCopy[] {
+export function affectedCopies({ segments, uncertainSegments }: Diagnosis): AffectedCopy[] {
+  const uncertain = new Set(uncertainSegments);
   return segments.flatMap(({ segment, control, copies }) =>
     copies
       .filter(({ need }) => need !== 'nothing')
-      .map((copy) => ({ segment, copy, records: recordsOfSeal(copy.records, control?.length) })),
+      .map((copy) => ({
+        segment,
+        copy,
+        records: recordsOfSeal(copy.records, control?.length),
+        state: stateLabel(copy.state, uncertain.has(segment)),
+      })),
   );
+}
+
+/** The display name of a state. A comparison with an uncertain seal is not stated as fact. */
+export function stateLabel(state: CopyState, isUncertain: boolean): string {
+  const finding = COPY_FINDINGS[state];
+  return `${isUncertain && finding.dependsOnSeal ? 'possibly ' : ''}${displayName(finding)}`;
 }
 
 function detailedAction({ need, from }: CopyDiagnosis): string {

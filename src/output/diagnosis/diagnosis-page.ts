@@ -30,10 +30,11 @@ export function renderDiagnosis(
   planText = '',
 ): string {
   const { segments, steps } = diagnosis;
+  const shown = usesPlan(steps) ? segments.map(withoutBackups) : segments;
   return [
     `${headline(diagnosis, style)}\n`,
     ageText(diagnosis, style),
-    renderCopies(usesPlan(steps) ? segments.map(withoutBackups) : segments, view.copies, style),
+    renderCopies({ ...diagnosis, segments: shown }, view.copies, style),
     renderLosses(segments, steps, style),
     paragraphs([...remarksOf(diagnosis), ...startAdvice(diagnosis)], style),
     planText,

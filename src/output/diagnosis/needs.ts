@@ -33,8 +33,9 @@ export const NEED_TEXT: Readonly<Record<Need, NeedText>> = {
   decide: {
     tone: 'bad',
     label: 'resolve conflict',
-    meaning: 'Divergent replicas have different records at the same offset. Choose which to keep.',
-    advice: () => 'Another copy has different records at the same offsets. Choose which to keep.',
+    meaning:
+      'Replicas have different records at the same offset, or a copy may belong to an earlier segment of the same name. Choose which records to keep.',
+    advice: () => 'Choose which records of this segment to keep.',
   },
   retake: {
     tone: 'unknown',

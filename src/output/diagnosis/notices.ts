@@ -2,7 +2,7 @@ import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { firstOf, offsetsText, sentenceList } from '../words.js';
 
 const SHOWN_GAPS = 10;
-const SHOWN_GROUPS = 3;
+const SHOWN_NAMES = 3;
 
 /** Sentences about gaps, legal holds and the nodes' Raft state. */
 export function noticeSentences(diagnosis: Diagnosis): string[] {
@@ -23,13 +23,25 @@ export function noticeSentences(diagnosis: Diagnosis): string[] {
   ];
 }
 
+/** Explains the uncertain segments that count as healthy. The others have a step. */
+export function uncertaintySentences({ uncertainSegments = [], segments }: Diagnosis): string[] {
+  const unhealthy = new Set(segments.map(({ segment }) => segment));
+  const healthy = uncertainSegments.filter((name) => !unhealthy.has(name));
+  if (healthy.length === 0) return [];
+  const names = sentenceList(firstOf(healthy, SHOWN_NAMES, (rest) => `${rest} more`));
+  return [
+    `The Raft state does not prove the metadata of ${names}. The copies agree with each other and need no change. ` +
+      'Once the nodes are running, fetch the metadata with "malachi metadata --url" and diagnose again.',
+  ];
+}
+
 const CORRUPT_RAFT_STATE =
   'A Raft directory is corrupt or unreadable, and its node may refuse to start.';
 
 /** What must precede a start if no majority has intact Raft state. */
 export function minorityAdvice(groups: readonly string[] = []): string[] {
   if (groups.length === 0) return [];
-  const names = sentenceList(firstOf(groups, SHOWN_GROUPS, (rest) => `${rest} more`));
+  const names = sentenceList(firstOf(groups, SHOWN_NAMES, (rest) => `${rest} more`));
   return [
     `First look for the other nodes' Raft directories, and diagnose again with them: no majority of ${names} has intact Raft state, ` +
       'so the metadata may be out of date and the nodes may not elect a leader. If that state is lost, back up every log directory ' +

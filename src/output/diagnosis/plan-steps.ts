@@ -1,4 +1,5 @@
 /* The text of the steps that create, extend and apply a plan. */
+import { suspectSentence } from '../../policy/findings/segments/reused-name.js';
 import type { Step } from '../../policy/runbook/step.js';
 import { count } from '../words.js';
 
@@ -11,9 +12,12 @@ export const PLAN_STEP_TEXT: Readonly<
     'Plan the repair. This fetches the affected segments and changes nothing on the hosts.',
   apply: ({ segments, nodes }) =>
     `Review the plan, then apply it. It repairs ${segments} on ${nodes}, verifies the cluster and says when to start the nodes.`,
-  prefer: ({ segments }) =>
-    `The plan leaves ${segments} unresolved: the replicas have diverged, and both versions may have been acknowledged. ` +
-    "The commands below show each node's records. Choose which to keep, and plan again with --prefer.",
+  prefer: ({ segments }, { suspects }) =>
+    suspects
+      ? `The plan leaves ${segments} unresolved. ${suspectSentence('records', suspects)} ` +
+        'The commands below show the records. Choose whether to keep them, and plan again with --prefer.'
+      : `The plan leaves ${segments} unresolved: the replicas have diverged, and both versions may have been acknowledged. ` +
+        "The commands below show each node's records. Choose which to keep, and plan again with --prefer.",
   fill: ({ segments }, { lostRecords, keptRecords, purgedRecords }) =>
     `The plan leaves ${segments} unresolved: ` +
     (lostRecords || !purgedRecords

@@ -11,7 +11,7 @@ import { firstOf, sentenceList } from '../words.js';
 import type { Step } from '../../policy/runbook/step.js';
 import { usesPlan } from './plan-steps.js';
 import { excludedNodeWarnings } from './step-text.js';
-import { noticeSentences } from './notices.js';
+import { noticeSentences, uncertaintySentences } from './notices.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
@@ -80,10 +80,10 @@ function filelessRemarks({ activeWithoutFiles = [] }: Diagnosis): string[] {
   ];
 }
 
-/** Reports running nodes, replication lag and nodes excluded with --without. */
+/** Reports uncertain metadata, running nodes, replication lag and nodes excluded with --without. */
 export function nodeRemarks(diagnosis: Diagnosis): string[] {
   const { running, without, lagging, notKnown, steps } = diagnosis;
-  const remarks = filelessRemarks(diagnosis);
+  const remarks = [...uncertaintySentences(diagnosis), ...filelessRemarks(diagnosis)];
   if (running.length > 0) remarks.push(`Running: ${sentenceList(running)}.`);
   if (lagging.length > 0) {
     remarks.push(

@@ -13,18 +13,21 @@ import type { Style } from '../style.js';
 import { count, number, sentenceList } from '../words.js';
 import { renderLosses, renderSteps } from './diagnosis-page.js';
 
+const UNCERTAIN = ' The Raft state does not prove this.';
+
 /** Renders `explain SEGMENT`: the state of each copy, any corruption, and the recovery steps. */
 export function renderSegmentDetails({ diagnosis, segments }: Report, { style }: RunView): string {
   const [segment] = segments();
   if (!segment) throw new RangeError('the report contains no segment');
   const entry = (text: string, indent = ''): string =>
     listEntry(indent, safeText(text), style, indent.length + 2);
+  const isUncertain = diagnosis.uncertainSegments?.includes(segment.segment) === true;
   const copies = segment.copies.flatMap((copy) => [
-    entry(`${copy.node}: ${copyText(copy, segment)}`),
+    entry(`${copy.node}: ${copyText(copy, segment, isUncertain)}`),
     ...corruptionLines(copy).map((text) => entry(text, '  ')),
   ]);
 
-  return `${entry(headOf(segment))}${copies.join('')}\n${adviceText(diagnosis, style)}`;
+  return `${entry(headOf(segment) + (isUncertain ? UNCERTAIN : ''))}${copies.join('')}\n${adviceText(diagnosis, style)}`;
 }
 
 function adviceText({ summary, segments, steps }: Diagnosis, style: Style): string {
@@ -40,10 +43,16 @@ function headOf({ segment, control }: ReportedSegment): string {
   return `${segment}: sealed with ${count(length, 'record')}${offsets}.`;
 }
 
-function copyText({ state, records, details }: ReportedCopy, { control }: ReportedSegment): string {
+function copyText(
+  { state, records, details }: ReportedCopy,
+  { control }: ReportedSegment,
+  isUncertain: boolean,
+): string {
+  const finding = COPY_FINDINGS[state];
+  const condition = isUncertain && finding.dependsOnSeal ? ', if the seal is correct' : '';
   const from = details?.need === 'repair' || details?.need === 'backfill' ? details.from : [];
   const rest = from.length > 0 ? `; the rest is on ${sentenceList(from)}` : '';
-  return `${COPY_FINDINGS[state].describeCopy(recordsText(records, control?.length))}${rest}.`;
+  return `${finding.describeCopy(recordsText(records, control?.length))}${condition}${rest}.`;
 }
 
 function recordsText(records: bigint | null, length: bigint | null = null): string {

@@ -5,6 +5,7 @@ import { groupBy } from '../../basics/lists.js';
 import { renderWords } from '../command-line.js';
 import { count, offsetsText, sentenceList, firstOf } from '../words.js';
 import { fetchMetadataText, refreshText, UNREPAIRABLE } from './metadata-steps.js';
+import { suspectSentence } from '../../policy/findings/segments/reused-name.js';
 import { PLAN_STEP_TEXT } from './plan-steps.js';
 import { transferExamples } from './transfer-examples.js';
 import { bootAdvice, minorityAdvice } from './notices.js';
@@ -37,7 +38,7 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
     layout === 'no_log_directory'
       ? `Check that the correct volume is mounted for ${nodes}: it has no log directory. If the disk was replaced, create the directory.`
       : layout === 'wrong_owner'
-        ? `Give the log directory of ${nodes} to the node's user. It belongs to root, so the node could not write to it.`
+        ? `Give the log directory of ${nodes} to the node's user. Root owns the directory or some of its contents, so the node could not write to them.`
         : swapped
           ? swappedText(swapped)
           : `Check that the correct volume is mounted for ${nodes}: all copies are missing, or many are corrupt. If the volume is correct, continue. Otherwise mount it and diagnose again.`,
@@ -54,13 +55,15 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
     `Search backups and quarantine entries for the missing or corrupt records of ${segments}, and pass any that you find to malachi repair with ` +
     '--donor. The command below attempts to reconstruct the corrupt records; add --apply to write the result. If nothing is recovered, continue.',
   repair: ({ segments, at }) => `Repair ${segments}${at} using the intact records of all replicas.`,
-  decide: ({ segments }, { cause, choices = [] }) =>
-    choices.length === 0
-      ? `The copies of ${segments} differ, and none of them fits the metadata. ${UNREPAIRABLE} These commands show the records.`
-      : (cause === 'not_known'
-          ? `Only if the repair of ${segments} reported a conflict, choose which node's records to keep. `
-          : `Choose which node's records of ${segments} to keep: the replicas have diverged. `) +
-        "Both versions may have been acknowledged. These commands list the conflicts and show each node's records. Replay the discarded records afterwards.",
+  decide: ({ segments }, { cause, suspects, choices = [] }) =>
+    suspects
+      ? suspectText(segments, suspects, choices.length > 0)
+      : choices.length === 0
+        ? `The copies of ${segments} differ, and none of them fits the metadata. ${UNREPAIRABLE} These commands show the records.`
+        : (cause === 'not_known'
+            ? `Only if the repair of ${segments} reported a conflict, choose which node's records to keep. `
+            : `Choose which node's records of ${segments} to keep: the replicas have diverged. `) +
+          "Both versions may have been acknowledged. These commands list the conflicts and show each node's records. Replay the discarded records afterwards.",
   settle: ({ segments, at }, { commands }) =>
     `Settle ${segments}${at}: truncate the overrun after the sealed length.` +
     (commands.some((words) => words.includes('--drop-rot'))
@@ -85,6 +88,13 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
     ' and refuses writes. Sealing is automatic; see malachi explain seal.',
   check: () => 'Verify that the cluster is healthy.',
 };
+
+function suspectText(segments: string, suspects: readonly string[], hasChoices: boolean): string {
+  const finding = suspectSentence('these records', suspects);
+  return hasChoices
+    ? `Choose whether to keep the records of ${segments} that the commands below show. ${finding}`
+    : `Review the records of ${segments} with the commands below. ${finding} No choice fits the metadata. ${UNREPAIRABLE}`;
+}
 
 function layoutText(
   { layout, obstacles = [] }: Step,
@@ -220,6 +230,8 @@ export function stepDocument(step: Step): object {
   }));
   return {
     ...step,
+    // Only the text reports the suspects.
+    suspects: undefined,
     what: stepText(step),
     commands: step.commands.map(renderWords),
     ...(choices && { choices }),

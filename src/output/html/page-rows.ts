@@ -9,20 +9,22 @@ import type {
 } from '../../report-viewer/data/model.js';
 import type { DamagedFile } from '../../engine/reading/damaged-file.js';
 import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
-import { COPY_STATES } from '../../policy/assess/copy-state.js';
 import { NEEDS } from '../../policy/model/need.js';
 import { describeConflict } from '../../policy/findings/segments/conflict.js';
 import { writtenTimes } from '../../policy/findings/segments/lost.js';
+import { suspectSentence } from '../../policy/findings/segments/reused-name.js';
 import { possibleLossSentence } from '../../policy/findings/segments/unsure.js';
 import { readableRangesOf } from '../../policy/model/copy-holding.js';
 import { NEED_TEXT } from '../diagnosis/needs.js';
-import { sentenceList } from '../words.js';
+import { count, sentenceList } from '../words.js';
 import { findExplanation } from '../explanations/index.js';
+import { copyStateIndex } from './states.js';
 
 /** @param nodes node names in column order. */
 export function rowOf(
   { segment, control, need, copies }: ReportedSegment,
   nodes: readonly string[],
+  isUncertain: boolean,
 ): Omit<SegmentRow, 'details'> {
   return {
     name: segment,
@@ -33,7 +35,12 @@ export function rowOf(
     length: control?.length ?? null,
     bytes: control?.byteSize ?? null,
     copies: copies.map(({ node, state, records, bytes }) => {
-      return { node: nodes.indexOf(node), state: COPY_STATES.indexOf(state), records, bytes };
+      return {
+        node: nodes.indexOf(node),
+        state: copyStateIndex(state, isUncertain),
+        records,
+        bytes,
+      };
     }),
   };
 }
@@ -42,14 +49,17 @@ export function rowOf(
  * Builds the contents of a segment's details panel. Returns `null` for a healthy segment.
  *
  * @param steps numbers of the recovery steps that affect the segment.
+ * @param suspects the sources of the conflicting records, if each record has only one version.
  */
 export function detailsOf(
   { segment, copies, lost, unsure = [], conflictRecords = 0n, differs = [] }: ReportedSegment,
   steps: readonly number[],
+  suspects?: readonly string[],
 ): SegmentDetails | null {
   if (lost === undefined) return null;
   const sentences = unsure.map((run) => possibleLossSentence(segment, run));
-  sentences.push(...describeConflict(conflictRecords));
+  if (suspects) sentences.push(suspectSentence(count(conflictRecords, 'record'), suspects));
+  else sentences.push(...describeConflict(conflictRecords));
   return {
     name: segment,
     sentences,

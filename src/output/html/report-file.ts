@@ -34,16 +34,24 @@ export function* reportFile(
     worst.slice(0, SHOWN_FINDINGS).map((name) => [name, null]),
   );
   const namesWithDetails = new Set(worst.slice(0, MAX_DETAILED_SEGMENTS));
+  const uncertain = new Set(diagnosis.uncertainSegments);
+  const suspects = new Map(
+    diagnosis.steps.flatMap((step) =>
+      step.suspects ? [[step.segments.join(), step.suspects]] : [],
+    ),
+  );
   const counts = needStates.map(() => 0);
   const usedStates = new Set<number>();
   const data = new DataBlocks();
   for (const segment of segments()) {
-    const row = rowOf(segment, names);
+    const row = rowOf(segment, names, uncertain.has(segment.segment));
     counts[row.state] = itemAt(counts, row.state) + 1;
     for (const { state } of row.copies) usedStates.add(state);
     data.add(
       row,
-      namesWithDetails.has(row.name) ? detailsOf(segment, steps.get(row.name) ?? []) : null,
+      namesWithDetails.has(row.name)
+        ? detailsOf(segment, steps.get(row.name) ?? [], suspects.get(row.name))
+        : null,
     );
     if (worstRows.has(row.name)) worstRows.set(row.name, { ...row, details: null });
   }

@@ -1,6 +1,4 @@
 import type { Report } from '../../operations/report/report.js';
-import { displayName } from '../../policy/findings/finding.js';
-import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
 import { affectedCopies } from '../diagnosis/copy-table.js';
 import { headlineOf, headlineText } from '../diagnosis/headline.js';
 import { NEED_TEXT } from '../diagnosis/needs.js';
@@ -21,10 +19,12 @@ const TABLE_HEAD = [
 /** Renders the findings and recovery steps as Markdown, for pasting into a ticket. */
 export function renderReportMarkdown({ diagnosis, origin }: Report, now: number): string {
   const { takenAt, segments, steps, errors } = diagnosis;
-  const rows = affectedCopies(segments).map(({ segment, records, copy: { node, state, need } }) => {
-    const labels = [displayName(COPY_FINDINGS[state]), NEED_TEXT[need].label];
-    return `| ${[code(segment), code(node), records, ...labels].join(' | ')} |`;
-  });
+  const rows = affectedCopies(diagnosis).map(
+    ({ segment, records, state, copy: { node, need } }) => {
+      const labels = [state, NEED_TEXT[need].label];
+      return `| ${[code(segment), code(node), records, ...labels].join(' | ')} |`;
+    },
+  );
   const rest = rows.length - SHOWN_COPIES;
   const parts = [
     `## ${headlineText(headlineOf(diagnosis))}`,

@@ -1,7 +1,8 @@
 import type { State } from '../../report-viewer/data/model.js';
 import { NEEDS, type Need } from '../../policy/model/need.js';
 import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
-import { displayName } from '../../policy/findings/finding.js';
+import { COPY_STATES, type CopyState } from '../../policy/assess/copy-state.js';
+import { stateLabel } from '../diagnosis/copy-table.js';
 import { NEED_TEXT } from '../diagnosis/needs.js';
 
 /** Labels for the needs whose names would mislead as a segment status. */
@@ -12,9 +13,29 @@ export const needStates = NEEDS.map((need): State => {
   const { tone, meaning } = NEED_TEXT[need];
   return { word: LABELS[need] ?? need, tone, meaning };
 });
-/** Copy states, most severe first. */
-export const copyStates = Object.values(COPY_FINDINGS).map((kind): State => ({
-  word: displayName(kind),
-  tone: kind.tone,
-  meaning: kind.meaning,
-}));
+
+const COPY_VARIANTS = COPY_STATES.flatMap((state) =>
+  (COPY_FINDINGS[state].dependsOnSeal ? [false, true] : [false]).map((isUncertain) => ({
+    state,
+    isUncertain,
+  })),
+);
+
+/** Copy states, most severe first. A state that depends on the seal has a variant for an uncertain seal. */
+export const copyStates = COPY_VARIANTS.map(({ state, isUncertain }): State => {
+  const { tone, meaning } = COPY_FINDINGS[state];
+  return {
+    word: stateLabel(state, isUncertain),
+    tone,
+    meaning: isUncertain
+      ? 'The copy does not end at the sealed length, but the seal is uncertain.'
+      : meaning,
+  };
+});
+
+/** The index of a state in `copyStates`. */
+export function copyStateIndex(state: CopyState, isUncertain: boolean): number {
+  return COPY_VARIANTS.findLastIndex(
+    (variant) => variant.state === state && (isUncertain || !variant.isUncertain),
+  );
+}

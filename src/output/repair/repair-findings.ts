@@ -8,6 +8,7 @@ import type {
 } from '../../policy/repair/span-findings.js';
 import type { RepairedCopy } from '../../operations/repair/repair-result.js';
 import { writtenTimes } from '../../policy/findings/segments/lost.js';
+import { suspectSentence } from '../../policy/findings/segments/reused-name.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
 import { renderCall } from '../command-line.js';
 import { count, number, offsetsText, sentenceList } from '../words.js';
@@ -66,10 +67,24 @@ export function conflictText(conflicts: readonly Conflict[], records: bigint): s
     const texts = versions.map((version) => {
       return `${version.sha256.slice(0, SHOWN_DIGEST)} on ${sentenceList(version.in)}`;
     });
-    return `conflict: offset ${offset}: ${texts.join('; ')}`;
+    return `${versions.length > 1 ? 'conflict' : 'only version'}: offset ${offset}: ${texts.join('; ')}`;
   });
-  const verb = records === 1n ? 'differs' : 'differ';
-  return [`${count(records, 'record')} ${verb} between copies.`, ...lines, ...more(records)];
+  return [conflictSummary(conflicts, records), ...lines, ...more(records)];
+}
+
+/** A conflict has a single version if its only sources may hold an earlier segment of this name. */
+export function hasSeveralVersions({ versions }: Conflict): boolean {
+  return versions.length > 1;
+}
+
+function conflictSummary(conflicts: readonly Conflict[], records: bigint): string {
+  const amount = count(records, 'record');
+  if (conflicts.every(hasSeveralVersions))
+    return `${amount} ${records === 1n ? 'differs' : 'differ'} between copies.`;
+  if (conflicts.some(hasSeveralVersions))
+    return `${amount} differ between copies or exist only in files that may belong to an earlier segment of the same name.`;
+  const sources = conflicts.flatMap(({ versions }) => itemAt(versions, 0).in);
+  return suspectSentence(amount, [...new Set(sources)]);
 }
 
 /**

@@ -17,6 +17,7 @@ import { number, numberOr } from '../words.js';
 import { renderRepairSummary, type RepairTally } from './repair-summary.js';
 import {
   conflictText,
+  hasSeveralVersions,
   healedText,
   missingText,
   placeholderText,
@@ -45,7 +46,7 @@ export class RepairPage {
     segments: 0,
     copies: 0,
     areNew: false,
-    differ: false,
+    conflicts: new Set(),
     absent: new Set(),
     absentSegments: 0,
     entries: [],
@@ -61,7 +62,8 @@ export class RepairPage {
     this.#tally.segments++;
     const node = nodeToPrefer(segment);
     if (node !== null) this.#tally.preferences.push({ segment: segment.segment, node });
-    this.#tally.differ ||= segment.conflictRecords > 0n;
+    for (const conflict of segment.conflicts)
+      this.#tally.conflicts.add(hasSeveralVersions(conflict) ? 'conflict' : 'reusedName');
     const isRead = segment.copies.some(({ records }) => records !== null);
     if (segment.control?.state === 'active' && segment.absent.length > 0 && isRead) {
       this.#tally.absentSegments++;

@@ -10,7 +10,7 @@ import { groupBy, itemAt } from '../../basics/lists.js';
 import { surplus } from '../../policy/findings/copies/surplus.js';
 import { legendOf, type Legend } from '../../policy/findings/finding.js';
 import { filledRecords } from '../../policy/findings/placeholders.js';
-import { conflictingRecords } from '../../policy/findings/segments/conflict.js';
+import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import { isStagedPath } from '../../policy/digests/export-commands.js';
 import { limitThatPasses } from '../../policy/repair/repair-limit.js';
 import { applyCommandLine, hasOption, valuesOf, restoreCommandLine } from '../command-line.js';
@@ -32,7 +32,6 @@ import { labelOf } from '../labels.js';
 const LEGENDS: Partial<Record<RepairOutcome, Legend>> = {
   ...OUTCOME_TERMS,
   filled: filledRecords,
-  conflict: conflictingRecords,
   unsettled: surplus,
   stale: staleCopy,
 };
@@ -43,8 +42,8 @@ export interface RepairTally {
   copies: number;
   /** Whether the repaired copies are written to a separate log directory. */
   areNew: boolean;
-  /** Whether any records conflict. Conflicts with only the metadata are reported per copy. */
-  differ: boolean;
+  /** The kinds of conflict between records. Conflicts with the metadata are reported per copy. */
+  readonly conflicts: Set<'conflict' | 'reusedName'>;
   /** Nodes whose copies of active segments are unavailable. */
   readonly absent: Set<string>;
   absentSegments: number;
@@ -66,10 +65,12 @@ export function renderRepairSummary(end: RepairEnd, tally: RepairTally, run: Cha
     remarks.push(`${node}: ${copies} to repair. Check that the correct volume is mounted.`);
   }
   for (const outcome of REPAIR_OUTCOMES) {
-    const isReported = summary[outcome] > 0 && (outcome !== 'conflict' || tally.differ);
-    const legend = LEGENDS[outcome];
-    if (!isReported || !legend) continue;
-    remarks.push(legendOf(labelOf(outcome), legend));
+    if (summary[outcome] === 0) continue;
+    const legends =
+      outcome === 'conflict'
+        ? [...tally.conflicts].map((kind) => SEGMENT_FINDINGS[kind])
+        : [LEGENDS[outcome]];
+    for (const legend of legends) if (legend) remarks.push(legendOf(labelOf(outcome), legend));
     if (outcome === 'healed' || outcome === 'spliced')
       remarks.push(`For the risk of a wrong result, see malachi explain ${outcome}.`);
   }
@@ -109,11 +110,11 @@ export function renderRepairSummary(end: RepairEnd, tally: RepairTally, run: Cha
 function applyingLines(
   call: CommandCall,
   limit: readonly GivenOption[],
-  { preferences, differ }: RepairTally,
+  { preferences, conflicts }: RepairTally,
 ): string[] {
   const isGiven = hasOption(call, '--prefer');
   const byNode = groupBy(isGiven ? [] : preferences, ({ node }) => node);
-  if (byNode.size <= 1 && !differ)
+  if (byNode.size <= 1 && conflicts.size === 0)
     return [applyCommandLine(call, [...limit, ...optionsOf('--prefer', byNode.keys())])];
   const preferring = [...byNode].map(([node, group]) => {
     const segments = optionsOf(

@@ -7,7 +7,7 @@ import {
   type OffsetRange,
 } from '../common/offset-ranges.js';
 import type { ExportedRange } from '../model/exported-range.js';
-import { offsetsOf, type VersionOutline } from '../model/choice.js';
+import { offsetsOf, versionsOf, type VersionOutline } from '../model/choice.js';
 import type { CopyOutcome } from './assess-copy.js';
 import type { Assessment, Resolution } from './assess.js';
 import { ownerOf, rangeOfRun, type Outline, type RunOutline } from '../model/outline.js';
@@ -17,6 +17,11 @@ export interface RepairPreview extends SegmentLosses {
   readonly copies: ReadonlyMap<string, CopyRepairPreview>;
   /** The values of `--prefer` that resolve a conflict. */
   readonly resolutions: readonly Resolution[];
+  /**
+   * If every conflicting record has only one version: the sources of those records, which may belong
+   * to an earlier segment of the same name. Otherwise empty.
+   */
+  readonly suspects: readonly string[];
   /** Extra options for a local repair: earlier backups as donors, or the node to prefer. */
   readonly options: readonly GivenOption[];
   /** Ranges to export from one host for the repair on another. */
@@ -49,6 +54,7 @@ export const EMPTY_REPAIR_PREVIEW: RepairPreview = {
   differing: [],
   notKnown: [],
   resolutions: [],
+  suspects: [],
   options: [],
   pieces: [],
   needsAllCopies: false,
@@ -89,7 +95,11 @@ export function repairPreviewOf(
     const suppliers = outcome === 'mended' ? [...new Set(from)] : [];
     return { ...basis, outcome, reason, expected: offsetsOf(assessment.spans), from: suppliers };
   };
-  const differing = offsetsOf(spans.filter(({ kind }) => kind === 'conflict'));
+  const conflicts = spans.filter(({ kind }) => kind === 'conflict');
+  const differing = offsetsOf(conflicts);
+  const versions = conflicts.flatMap(versionsOf);
+  const suspects =
+    versions.length > conflicts.length ? [] : versions.flatMap(({ holders }) => holders);
   const holes = offsetsOf(spans.filter(({ kind }) => kind === 'missing'));
   return {
     ...EMPTY_REPAIR_PREVIEW,
@@ -98,5 +108,6 @@ export function repairPreviewOf(
     conflictRecords: countOffsets(differing),
     differing,
     resolutions,
+    suspects: [...new Set(suspects.map(({ run }) => ownerOf(outline, run).name))],
   };
 }

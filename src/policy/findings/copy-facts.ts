@@ -25,6 +25,8 @@ export interface CopyFinding extends Explanation {
   readonly tone: 'good' | 'work' | 'bad' | 'unknown';
   /** One sentence for a legend. */
   readonly meaning: string;
+  /** The state results from comparing the copy with the sealed length. */
+  readonly dependsOnSeal?: true;
   appliesToCopy(facts: ReplicaFacts): boolean;
   /** Describes a copy after its node name. `records` is a phrase such as "3 of 5 records". */
   describeCopy(records: string): string;

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { isDamage } from '../../format/scan/tail.js';
 import { commandArgv } from '../common/command-call.js';
-import { count } from '../../basics/counting.js';
+import { count, sentenceList } from '../../basics/counting.js';
 import { mergeRanges, intersectRanges, type OffsetRange } from '../common/offset-ranges.js';
 import { stagingDirectory } from './transfer-steps.js';
 import { hasLogFile, hasAllRecords } from '../assess/copy-state.js';
@@ -61,7 +61,7 @@ export function addConflictStep(
     diagnosis.control?.state === 'active' && copies.some(({ status }) => isDamage(status));
   const healing = isEndDamaged ? RECONSTRUCT_OPTIONS : [];
   // Digests cannot show what a choice loses, so with inventories every candidate is offered.
-  const { resolutions } = repairPreviewFor(segment, plan);
+  const { resolutions, suspects } = repairPreviewFor(segment, plan);
   const options = plan.isRemote
     ? eligible(copies).flatMap(({ node }) =>
         [...candidates, ...resolutions].some((one) => one.node === node)
@@ -76,7 +76,12 @@ export function addConflictStep(
       lostRecords === null
         ? 'any unrecoverable records'
         : count(lostRecords, 'unrecoverable record');
-    const when = `${DATA_LOSS}to keep the records of ${node}${needsFill ? `, replace ${lost} with placeholders` : ''} and discard the other versions of ${conflictText(diagnosis, plan)}`;
+    const fill = needsFill ? `replace ${lost} with placeholders` : null;
+    const records = conflictText(diagnosis, plan);
+    const when =
+      suspects.length > 0
+        ? suspectChoiceText(node, suspects, records, fill)
+        : `${DATA_LOSS}to keep the records of ${node}${fill === null ? '' : `, ${fill}`} and discard the other versions of ${records}`;
     const repairs = hosts.map(({ host, copies: targets }): Choice => {
       const isDonor = host !== null && plan.nonReplicaNodes.includes(node);
       const how = [
@@ -99,6 +104,7 @@ export function addConflictStep(
       ...candidates.map((copy) => showRecordsCommand(directoryOn(first.host, copy), copy, offsets)),
     ],
     choices,
+    ...(suspects.length > 0 && { suspects }),
     ...(differing.length === 0 && { cause: 'not_known' }),
   });
 }
@@ -113,6 +119,20 @@ export function moveStrayCopies(
     const location = { ...backupLocationOn(host, plan), run: `${plan.run}.stray` };
     return { host, copies, commands: copyAsideCommands(copies, location, ['mv']) };
   });
+}
+
+/** Describes preferring `node` if the only version of `records` may belong to an earlier segment. */
+function suspectChoiceText(
+  node: string,
+  suspects: readonly string[],
+  records: string,
+  fill: string | null,
+): string {
+  const action = suspects.includes(node)
+    ? `keep the records of ${node} and copy ${records} to the other replicas`
+    : `keep the copy of ${node} and discard ${records} on ${sentenceList(suspects)}`;
+  if (fill !== null) return `${DATA_LOSS}to ${action}, and ${fill}`;
+  return suspects.includes(node) ? `To ${action}` : `${DATA_LOSS}to ${action}`;
 }
 
 /** Inventories compare ranges of records, so their conflict count is an estimate. */

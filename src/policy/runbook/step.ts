@@ -104,6 +104,8 @@ export interface Step {
   readonly swapped?: readonly SwappedVolume[];
   /** For `retake`: why the metadata of these segments may be stale. */
   readonly doubt?: StalenessReason;
+  /** For `decide`, if no records differ: the sources that may hold an earlier segment of this name. */
+  readonly suspects?: readonly string[];
   /** For `fill`: the number of records lost, and of later records that become readable. */
   readonly lostRecords?: bigint;
   readonly keptRecords?: bigint;

@@ -3,7 +3,7 @@ import type { NodeCopies } from '../../control-plane/inventory.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { isForeignName, parseSegmentName } from '../../format/layout/names.js';
-import type { ProbeSkip, ProbeSkipReason } from './integrity-probe.js';
+import { probeIntegrity, type ProbeSkip, type ProbeSkipReason } from './integrity-probe.js';
 
 /**
  * - `foreign_id`: the segment ID cannot be mapped to a directory
@@ -48,6 +48,31 @@ export function listSkipped(
   return skips
     .sort((a, b) => compareSegmentNames(a, b) || compareReplicas(a.replica, b.replica))
     .map(({ name, replica, reason }) => ({ segment: name, replica, reason }));
+}
+
+/**
+ * Lists the uncertain segments that would need a change if their seal were committed. The copies of
+ * any other uncertain segment need none, whether or not the seal survives.
+ *
+ * @param failed the `SEGMENT/NODE` keys of copies to ignore.
+ */
+export function blockedByUncertainty(
+  snapshot: Snapshot,
+  nodes: readonly NodeCopies[],
+  failed: ReadonlySet<string>,
+): string[] {
+  const segments = snapshot.segments.flatMap((segment) => {
+    if (!segment.uncertain) return [];
+    const { uncertain: _, ...committed } = segment;
+    return committed;
+  });
+  const { unsettled, short } = probeIntegrity(
+    { ...snapshot, segments },
+    new Map(nodes.map((copies) => [copies.node, copies])),
+    { replicationFactor: null, partial: true, failed },
+  );
+  const blocked = new Set([...unsettled, ...short].map(({ segment }) => segment.name));
+  return segments.flatMap(({ name }) => (blocked.has(name) ? name : []));
 }
 
 /** The copies on a node that the metadata does not assign to it. */

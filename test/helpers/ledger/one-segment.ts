@@ -52,6 +52,9 @@ export function setUp(copies: (Buffer | Record<number, Buffer>)[], segments = [A
     directory,
     put,
     logs,
+    /** The text output of a command, without line breaks. */
+    text: async (...words: string[]) =>
+      (await runInProcess([...words, ...args])).stdout.replace(/\s+/g, ' '),
     diagnose: () => run('diagnose'),
     repair: (...flags: string[]) =>
       run('repair', '--apply', '--yes', '--quarantine', join(directory, 'quarantine'), ...flags),

@@ -125,6 +125,18 @@ test.each(['unfenced', 'fenced'])(
   },
 );
 
+test.each(['diagnose', 'repair'])(
+  '%s claims no divergence if an earlier segment has the only version',
+  async (name) => {
+    const old = records(0, 30, 'deleted', LONG_AGO);
+    const text = await setUp([EMPTY, EMPTY, old]).text(name);
+    expect(text).toMatch(/records.* only on malachi@n3, in files that may belong to an earlier/);
+    expect(text).not.toMatch(/differ|diverge|versions/);
+    const good = records(0, 5);
+    expect(await setUp([good, good, old]).text(name)).toMatch(/differ between|have diverged/);
+  },
+);
+
 test.each([0, 5])(
   'keeps only the %i records of a recreated topic when preferred',
   async (count) => {
@@ -135,6 +147,15 @@ test.each([0, 5])(
     expect(await cluster.diagnose()).toMatchObject({ exitCode: 0 });
   },
 );
+
+test('does not mistake the value length of a foreign record for a frame length', async () => {
+  // Byte 31 of a frame holds its value length, which leads to the next frame like a frame length.
+  const block = records(1, 5, 'foreign').subarray(29, 450);
+  const hole = concat(records(0, 1), Buffer.alloc(100, 0x55), records(2, 2));
+  const cluster = setUp([hole, concat(records(0, 1), block)], [sealed(4)]);
+  await cluster.repair('--segment', 't-r0-s0', '--fill-lost');
+  expect(cluster.layouts()).toEqual(['o_oo', 'o_oo']);
+});
 
 test('leaves a record missing when only a rejected donor has its offset', async () => {
   const cluster = setUp([HOLE_AT_10], [sealed(30)]);

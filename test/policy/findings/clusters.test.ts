@@ -129,7 +129,6 @@ const SEGMENT_SCENARIOS: Record<
       cluster.writeMetadata({ opened_at: 1_790_000_000_000 });
       for (const node of NODES) cluster.write(node, 0, recordsOf(0, node === 'n3' ? 12 : 0));
     },
-    beside: 'conflict',
     words: 'may belong to an earlier segment',
   },
   notKnown: {

@@ -11,6 +11,7 @@ export const goodAfterSettleCopy: CopyFinding = {
   next: 'Run "malachi settle" to truncate the copy and quarantine the overrun.',
   tone: 'work',
   meaning: 'The copy has every sealed record, followed by an overrun.',
+  dependsOnSeal: true,
   describeCopy: (records) => `${records}, followed by an overrun`,
   appliesToCopy: (facts) => {
     if (facts.kind !== 'sealed') return false;

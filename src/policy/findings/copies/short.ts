@@ -20,6 +20,7 @@ export const shortCopy: CopyFinding & SealedFinding = {
     '--metadata FILE". Alternatively, let the node backfill once "malachi diagnose" reports that starting is safe.',
   tone: 'bad',
   meaning: 'The copy is shorter than the sealed length.',
+  dependsOnSeal: true,
   describeCopy: (records) => `ends after ${records}`,
   appliesToCopy: (facts) =>
     facts.kind === 'unsealed'
