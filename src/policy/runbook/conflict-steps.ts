@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { isDamage } from '../../format/scan/tail.js';
 import { commandArgv } from '../common/command-call.js';
-import { count, sentenceList } from '../../basics/counting.js';
+import { count } from '../../basics/counting.js';
 import { mergeRanges, intersectRanges, type OffsetRange } from '../common/offset-ranges.js';
 import { stagingDirectory } from './transfer-steps.js';
 import { hasLogFile, hasAllRecords } from '../assess/copy-state.js';
@@ -130,7 +130,7 @@ function suspectChoiceText(
 ): string {
   const action = suspects.includes(node)
     ? `keep the records of ${node} and copy ${records} to the other replicas`
-    : `keep the copy of ${node} and discard ${records} on ${sentenceList(suspects)}`;
+    : `keep the records of ${node} and discard ${records} that may belong to an earlier segment`;
   if (fill !== null) return `${DATA_LOSS}to ${action}, and ${fill}`;
   return suspects.includes(node) ? `To ${action}` : `${DATA_LOSS}to ${action}`;
 }
