@@ -39,8 +39,8 @@ function* pathsThatNodeWrites(disk: Disk, directory: string, isShard = false): G
     const id = parseSegmentName(name);
     if (!id) continue;
     const range = `${id.topic}/${id.range}`;
-    if (id.segment >= (newest.get(range)?.segment ?? 0n))
-      newest.set(range, { segment: id.segment, path });
+    const previous = newest.get(range);
+    if (!previous || id.segment > previous.segment) newest.set(range, { segment: id.segment, path });
   }
   for (const { path } of newest.values())
     for (const name of namesIn(path)) if (parseCopyFileName(name)) yield join(path, name);
