@@ -9,12 +9,14 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { itemAt } from '../../src/basics/lists.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { combineRaftReports } from '../../src/engine/raft/node-report.js';
 import { readRaft } from '../../src/engine/raft/read-raft.js';
 import { BLOCK_BYTES } from '../../src/policy/plan/plan.js';
 import { diagnoseHosts } from '../../src/remote/plan/diagnose-hosts.js';
 import { openHosts } from '../../src/remote/transport/hosts.js';
+import { writeMetadata } from '../helpers/clusters/faulty-cluster.js';
 import { logName } from '../helpers/clusters/log-files.js';
 import { MISHAP_SEGMENT } from '../helpers/clusters/mishaps.js';
 import { FaultyDisk } from '../helpers/disk/faulty-disk.js';
@@ -216,4 +218,22 @@ test('warns about a legal hold when the plan is reviewed', async () => {
   expect(hosts.notes.join()).not.toContain('legal hold');
   await hosts.run('apply', { apply: false });
   expect(hosts.notes.join()).toContain('topic orders is under legal hold');
+});
+
+test.each([
+  [60, false],
+  [40, true],
+])('with 11 of %i copies missing, questioning the volume is %s', async (segments, isQuestioned) => {
+  const healthy = clusterAfter(['sealed']);
+  const names = Array.from({ length: segments }, (_, range) => `orders-r${range}-s0`);
+  for (const [node, root] of healthy.roots)
+    for (const name of names.slice(node === N1 ? 12 : 1))
+      cpSync(join(root, MISHAP_SEGMENT), join(root, name), { recursive: true });
+  writeMetadata({
+    ...healthy,
+    segments: names.map((name) => ({ ...itemAt(healthy.segments, 0), name })),
+  });
+  const hosts = hostsOf(healthy);
+  const { steps } = await diagnoseHosts(hosts.controller, hosts.cluster);
+  expect(steps.some(({ kind }) => kind === 'volume')).toBe(isQuestioned);
 });

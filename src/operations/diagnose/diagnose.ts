@@ -165,6 +165,13 @@ export function conclude(
     backfill,
     wholeCopies: request.wholeCopies === true,
     overLimit: nodesPastLimit(needs.nodes, null),
+    mostlyDamagedNodes: nodesPastLimit(
+      needs.nodes.map((one) => ({
+        ...one,
+        segments: cluster.copyCounts.get(one.node) ?? one.segments,
+      })),
+      null,
+    ).map(({ node }) => node),
     restoring: isRemote ? new Map() : interruptedRestores(disk, segments),
     nonReplicaNodes: comparison.unknownNodes,
     isPartial: request.segments !== undefined,

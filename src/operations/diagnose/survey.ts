@@ -70,6 +70,8 @@ export interface Survey extends Pick<
   readonly inventoryHeads: readonly InventoryHead[];
   /** Nodes whose log directory contains no Malachi files. */
   readonly bareNodes: readonly { readonly node: string }[];
+  /** By node, the number of copies that it has or should have. */
+  readonly copyCounts: ReadonlyMap<string, number>;
   readonly unhealthy: readonly ComparedFacts[];
   /** Errors encountered while assessing the unhealthy segments. */
   readonly problems: readonly Problem[];
@@ -191,6 +193,7 @@ export async function survey(
     absent: [...new Set(absentNodes)].filter((node) => !without.includes(node)).sort(),
     running: [...nodes.keys()].filter(isRunning),
     bareNodes,
+    copyCounts: presence.copyCounts,
     emptyNodes: presence.emptyNodes(bareNodes, segments !== undefined),
     rule: (heads[0] && ruleOf(heads[0])) ?? DEFAULT_RANGE_RULE,
   };
@@ -211,12 +214,15 @@ function withoutReplicas(segment: ComparedSegment, nodes: readonly string[]): Co
 
 /** Tracks which nodes have at least one copy. */
 class Presence {
+  readonly copyCounts = new Map<string, number>();
   readonly #holding = new Set<string>();
   /** By node, whether any of its missing copies is known to contain records. */
   readonly #lacking = new Map<string, boolean>();
 
   add({ copies }: ComparedFacts, healthy: boolean): void {
     for (const [node, { status }] of copies) {
+      const earlier = this.copyCounts.get(node);
+      this.copyCounts.set(node, earlier === undefined ? 1 : earlier + 1);
       if (status === 'missing')
         this.#lacking.set(node, !healthy || this.#lacking.get(node) === true);
       else this.#holding.add(node);

@@ -22,6 +22,8 @@ export interface PlanRunView extends ChangeView {
 
 const RESUME =
   'Keep the nodes stopped. Fix the errors below, then run the same command again to resume.';
+const MAX_BACKUP_PATHS = 3;
+const BACKUPS = 'Each node has its backups in its quarantine. --json lists the paths.';
 const NOT_VERIFIED =
   'The cluster could not be verified. Keep the nodes stopped, and run the same command again.';
 
@@ -108,8 +110,14 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
   return joinSections([
     renderLosses(plan, view),
     nodeTable(run, 'CHANGED NOW', view),
-    paragraphs([outcome, ...unresolvedSentences(plan), ...backups], style) +
-      suggestCommand('To undo, before any node starts', changed.length > 0 ? undo : null, style),
+    paragraphs(
+      [
+        outcome,
+        ...unresolvedSentences(plan),
+        ...(backups.length > MAX_BACKUP_PATHS ? [BACKUPS] : backups),
+      ],
+      style,
+    ) + suggestCommand('To undo, before any node starts', changed.length > 0 ? undo : null, style),
     diagnosis
       ? renderDiagnosis(diagnosis, view, style)
       : paragraphs(nodes.some(hasFailed) ? [] : [NOT_VERIFIED], style),

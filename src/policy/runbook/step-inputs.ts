@@ -48,6 +48,8 @@ export interface StepInputs extends BackupLocation, RaftFindings {
   readonly running: readonly string[];
   /** Nodes that need more repairs than the default --max-mend allows. */
   readonly overLimit: readonly NodeRepairCount[];
+  /** Nodes that exceed that limit even when their healthy copies are counted. */
+  readonly mostlyDamagedNodes: readonly string[];
   /** Nodes that should have copies, and have none at all. */
   readonly emptyNodes: readonly string[];
   readonly swapped: readonly SwappedVolume[];

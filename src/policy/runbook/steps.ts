@@ -118,7 +118,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
     // A command that cannot be resumed must not block the recovery of other segments.
     segments = segments.filter((segment) => copiesThatNeed([segment], 'finish').length === 0);
   }
-  const suspects = new Set([...plan.overLimit.map(({ node }) => node), ...plan.emptyNodes]);
+  const suspects = new Set([...plan.mostlyDamagedNodes, ...plan.emptyNodes]);
   if (suspects.size > 0) steps.add('volume', { nodes: [...suspects] });
   addReplaySteps(steps, plan);
   const raftProblems = plan.withoutRaftMajority.length + plan.replaceableRaftState.length;
