@@ -63,7 +63,8 @@ export function blockedByUncertainty(
 ): string[] {
   const segments = snapshot.segments.flatMap((segment) => {
     if (!segment.uncertain) return [];
-    const { uncertain: _, ...committed } = segment;
+    const committed = { ...segment };
+    delete committed.uncertain;
     return committed;
   });
   const { unsettled, short } = probeIntegrity(
