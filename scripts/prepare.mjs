@@ -1,7 +1,7 @@
 // The npm `prepare` hook. If dev dependencies are missing (NODE_ENV=production, or a global install
 // from a fresh clone), it builds in a temporary copy and copies the output back.
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,6 +11,18 @@ const TOOLS = ['typescript', 'vite'];
 /** Generated directories, which are excluded from the temporary copy. */
 const LEFT_OUT = new Set(['node_modules', 'dist', 'out']);
 
+if (isLinkedGitCheckout()) {
+  console.error(
+    [
+      'npm cannot install malachi-kit globally from a git URL: it links to a',
+      'temporary checkout and then deletes the checkout. Pack the URL first:',
+      '  npm pack GIT_URL',
+      '  npm install --global ./malachi-kit-*.tgz',
+    ].join('\n'),
+  );
+  process.exit(1);
+}
+
 const has = (tool) => existsSync(join(root, 'node_modules', tool, 'package.json'));
 try {
   if (TOOLS.every(has)) npm(root, 'run', 'build');
@@ -18,6 +30,18 @@ try {
 } catch {
   console.error('malachi-kit could not be built. Type: npm ci --include=dev');
   process.exitCode = 1;
+}
+
+/**
+ * Detects an npm bug. To prepare a git dependency, npm runs `npm install` in a temporary checkout,
+ * with `_PACOTE_NO_PREPARE_` set. That process inherits `--global`, so it replaces the installation
+ * in progress with a link to the checkout. npm would then exit 0 and leave the link dangling.
+ */
+function isLinkedGitCheckout() {
+  const { _PACOTE_NO_PREPARE_: gitUrls, npm_config_global_prefix: prefix } = process.env;
+  if (!gitUrls || !prefix) return false;
+  const installed = join(prefix, 'lib', 'node_modules', 'malachi-kit');
+  return existsSync(installed) && realpathSync(installed) === realpathSync(root);
 }
 
 function buildElsewhere() {
