@@ -1,10 +1,12 @@
 // Packs the npm package, checks its contents, and runs it on every supported Node version.
+// Also checks installation from a git URL.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { publint } from 'publint';
 import { formatMessage } from 'publint/utils';
 import { manifest, root } from '../source.mjs';
+import { checkGitInstall } from './check-git-install.mjs';
 import { TRIED_NODES, nodeBinary } from './node-binary.mjs';
 
 /** The paths allowed in the package. */
@@ -35,6 +37,7 @@ try {
   // Test without native addons, which can be missing from a lockfile or unavailable on a platform.
   rmSync(`${work}/node_modules/@node-rs`, { recursive: true });
   tryWith(nodes[0], 'cases/inspect');
+  checkGitInstall(mkdtempSync(`${work}/git-`));
 } finally {
   rmSync(work, { recursive: true, force: true });
 }
