@@ -1,8 +1,18 @@
 // Benchmarks the commands against each other and against minimal baselines.
-import { closeSync, copyFileSync, fsyncSync, openSync, rmSync } from 'node:fs';
+import {
+  closeSync,
+  copyFileSync,
+  fsyncSync,
+  linkSync,
+  openSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { withDirectory } from './files.mjs';
+import { packBatches } from '../dist/format/batch/pack.js';
+import { encodeFrame } from '../dist/format/frame/frame.js';
+import { MIB, recordsFrom, withDirectory } from './files.mjs';
 import {
   bin,
   largeRoot,
@@ -13,6 +23,7 @@ import {
   peakMibOver,
   timeOver,
   tinyRoot,
+  usageOf,
 } from './processes.mjs';
 
 const bareDump = fileURLToPath(new URL('./bare-dump.mjs', import.meta.url));
@@ -58,6 +69,39 @@ export function* dumping() {
         },
       );
     }
+  }
+}
+
+const SEARCHED_SEGMENTS = 8;
+const SEGMENT_RECORDS = (64 * MIB) / 1024;
+
+/** The key has the length and prefix of every stored key, and every timestamp is in range. */
+const NO_MATCH = ['--key', 'order-x00000', '--since', '2020-01-01', '--until', '2030-01-01'];
+
+const LAYOUTS = {
+  'record frames': (frames) => frames,
+  'batches of 100': (frames) => [...packBatches(frames, { codec: 'none', batchRecords: 100 })],
+};
+
+function searchOverInspect(directory, pack) {
+  const frames = recordsFrom(0n, SEGMENT_RECORDS, 1024).map((record, n) =>
+    encodeFrame({ ...record, key: Buffer.from(`order-${String(n).padStart(6, '0')}`) }),
+  );
+  const first = newLog(directory, 0);
+  writeFileSync(first, Buffer.concat(pack(frames)));
+  for (let n = 1; n < SEARCHED_SEGMENTS; n++) linkSync(first, newLog(directory, n));
+  return timeOver(
+    () => usageOf('dump', directory, ...NO_MATCH).cpuSeconds,
+    () => usageOf('inspect', directory, '--jobs', '1').cpuSeconds,
+    (measure) => measure(),
+  );
+}
+
+/** Compares a search that finds nothing with `inspect` of the same log directory. */
+export function* searching() {
+  for (const [layout, pack] of Object.entries(LAYOUTS)) {
+    const name = `search without matches, ${layout}, values of 1024 bytes: CPU time over inspect`;
+    yield row(name, { atMost: 3 }, (directory) => searchOverInspect(directory, pack));
   }
 }
 

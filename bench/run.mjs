@@ -9,6 +9,7 @@ import {
   growing,
   recording,
   rescuing,
+  searching,
   sharing,
   starting,
 } from './commands.mjs';
@@ -38,6 +39,7 @@ for (const suite of [
   scanning,
   batching,
   dumping,
+  searching,
   sharing,
   comparing,
   recording,

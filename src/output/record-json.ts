@@ -27,25 +27,30 @@ export type ValueForm = (typeof VALUE_FORMS)[number];
  * The `utf8` encoding replaces invalid bytes and then sets `"lossy":true`. `none` omits the data.
  */
 
-/** Renders a record without a trailing newline. Large records are chunked to limit memory use. */
+/**
+ * Renders a record without a trailing newline. Large records are chunked to limit memory use.
+ *
+ * @param origin JSON properties that precede the record's own, each followed by a comma.
+ */
 export function recordJson(
   source: ByteSource,
   record: StoredRecord,
   form: ValueForm,
+  origin = '',
 ): Iterable<string> {
-  if (record.bytes > PIECE_BYTES) return largeRecordJson(source, record, form);
+  if (record.bytes > PIECE_BYTES) return largeRecordJson(source, record, form, origin);
   const bytes = loadBytes(source, record.position, record.bytes);
   const { key, value, headerCount } = record;
   const keyJson = key ? smallFieldJson(bytes, key, 'auto') : 'null';
   const headers = headerCount === 0 ? '' : headersJson(bytes, record);
   return [
-    `${headJson(record)}${keyJson},"value":${smallFieldJson(bytes, value, form)},"headers":[${headers}]}`,
+    `${headJson(record, origin)}${keyJson},"value":${smallFieldJson(bytes, value, form)},"headers":[${headers}]}`,
   ];
 }
 
-function headJson({ offset, timestamp }: StoredRecord): string {
+function headJson({ offset, timestamp }: StoredRecord, origin: string): string {
   const time = rfc3339(timestamp);
-  return `{"offset":${offset},"timestamp":${timestamp},"time":${time === null ? 'null' : `"${time}"`},"key":`;
+  return `{${origin}"offset":${offset},"timestamp":${timestamp},"time":${time === null ? 'null' : `"${time}"`},"key":`;
 }
 
 function headersJson(bytes: LoadedBytes, record: StoredRecord): string {
@@ -81,8 +86,9 @@ function* largeRecordJson(
   source: ByteSource,
   record: StoredRecord,
   form: ValueForm,
+  origin: string,
 ): Generator<string> {
-  yield headJson(record);
+  yield headJson(record, origin);
   if (record.key) yield* fieldJson(source, record.key, 'auto');
   else yield 'null';
   yield ',"value":';

@@ -1,5 +1,7 @@
 import { Argument } from 'commander';
+import { InvalidInputError } from '../../errors.js';
 import type { DumpEnd, dumpSteps } from '../../operations/dump/dump.js';
+import type { RecordFilter } from '../../operations/dump/record-filter.js';
 import type { DumpRenderer } from '../../output/pages/dump.js';
 import { VALUE_FORMS } from '../../output/record-json.js';
 import { ResultWriter } from '../../output/result-writer.js';
@@ -11,13 +13,19 @@ import {
   choiceOption,
   defaultOption,
   flagOption,
+  listOption,
   parsedOption,
+  textOption,
   type ValuesOf,
 } from '../options/kinds.js';
-import { parseOffset, integerParser } from '../options/parsers.js';
+import { parseOffset, parseTime, integerParser } from '../options/parsers.js';
 
 const OPTIONS = {
   ...PROGRESS_OPTIONS,
+  topics: listOption('--topic <name>', 'include only this topic', String),
+  key: textOption('--key <text>', 'include only records with exactly this key'),
+  since: parsedOption('--since <time>', 'include only records at or after this time', parseTime),
+  until: parsedOption('--until <time>', 'include only records before this time', parseTime),
   fromOffset: defaultOption(
     '--from-offset <n>',
     'include only records at or after this offset',
@@ -26,7 +34,7 @@ const OPTIONS = {
   ),
   limit: parsedOption(
     '--limit <n>',
-    'stop after this many records (default: all)',
+    'stop after this many matching records (default: all)',
     integerParser(1),
   ),
   reverse: flagOption('--reverse', 'show the last record first'),
@@ -37,11 +45,16 @@ const OPTIONS = {
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const dumpCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'print the records of a log file or segment',
-  description: 'Prints records in offset order. Nothing is changed.',
-  argument: new Argument('<path>', 'a .log file or a segment directory'),
+  summary: 'print records, or search them by topic, key and time',
+  description:
+    'Prints the records that match all filters, in offset order. A log directory is read by ' +
+    'topic, range and segment, and each record is shown with its segment. Nothing is changed.',
+  argument: new Argument('<path>', 'a .log file, a segment directory or a log directory'),
   options: OPTIONS,
   notes: [
+    'A time is ISO 8601 (2026-01-31 or 2026-01-31T09:30:00+01:00; UTC if it has no zone) or ' +
+      'epoch milliseconds. Producers set timestamps, which can be out of order, so every record ' +
+      'is checked.',
     'In ndjson output, each field is {"encoding": "utf8", "hex", "base64" or "none", "bytes": ' +
       'N, "data": "…"}. Decode "data" according to "encoding". Tables show at most the first ' +
       '4096 bytes of a field.',
@@ -51,12 +64,14 @@ export const dumpCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi dump data/events-r0-s3 --reverse --limit 10',
     '$ malachi dump data/events-r0-s3 --from-offset 1200 --format ndjson',
     '$ malachi dump data/events-r0-s3 --format ndjson | jq -r .value.data',
+    '$ malachi dump data --topic orders --key order-131',
+    '$ malachi dump data --since 2026-01-31T09:00Z --until 2026-01-31T09:05Z',
   ],
   exitCodes: {
-    0: 'all records are shown',
+    0: 'all matching records are shown, or none match',
     1:
       'files are not contiguous, or a file is corrupt and its records after the corruption are ' +
-      'not shown (with --limit, only corruption between the records shown counts)',
+      'not shown (with --limit, only corruption found before the limit is reached counts)',
     2: 'invalid input',
     3: 'a file could not be read',
     4: 'unknown log directory format',
@@ -65,21 +80,32 @@ export const dumpCommand: CommandSpec<typeof OPTIONS> = {
 };
 
 async function runDump(context: Context, options: Options, path: string): Promise<void> {
-  const { resolveCopy } = await import('../../engine/copies/resolve-copy.js');
+  const filter = filterOf(options);
+  const { selectFiles } = await import('../../operations/dump/select-files.js');
   const { dumpSteps } = await import('../../operations/dump/dump.js');
-  const { DumpRenderer, describeDamage, nextAfterDamage } =
-    await import('../../output/pages/dump.js');
+  const {
+    DumpRenderer,
+    INCOMPLETE_SEARCH,
+    describeDamage,
+    isIncomplete,
+    nextAfterDamage,
+    topicNotes,
+  } = await import('../../output/pages/dump.js');
   const { gapLine } = await import('../../output/gap-text.js');
 
   const { disk, output } = context;
 
-  const target = resolveCopy(disk, path, options);
+  const target = selectFiles(disk, path, options);
+  const { labels } = target;
+  const isSearch = labels !== null || filter !== undefined || options.topics.length > 0;
   const format = options.json ? 'json' : options.format;
-  const renderer = new DumpRenderer(format, options.value, await context.style(options));
+  const style = await context.style(options);
+  const renderer = new DumpRenderer(format, options.value, style, { labels, isSearch });
   const writer = new ResultWriter(output);
 
   const steps = dumpSteps(disk, target.files, {
     ...options,
+    filter,
     limit: options.limit ?? Infinity,
     progress: context.streamingProgress(options),
   });
@@ -96,6 +122,15 @@ async function runDump(context: Context, options: Options, path: string): Promis
   }
   for (const gap of end.gaps) output.error(gapLine(gap));
   reportProblems(context, end.errors);
+  for (const note of topicNotes(target)) output.note(note);
+  if (isSearch && target.files.length > 0 && isIncomplete(end)) output.note(INCOMPLETE_SEARCH);
+}
+
+function filterOf({ key, since, until }: Options): RecordFilter | undefined {
+  if (since !== null && until !== null && since > until)
+    throw new InvalidInputError('--since is later than --until, so no record can match');
+  if (key === null && since === null && until === null) return undefined;
+  return { key: key === null ? null : Buffer.from(key), since, until };
 }
 
 /** Streams the records. Returns the summary, or `null` if the reader closed the pipe. */

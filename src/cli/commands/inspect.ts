@@ -17,6 +17,7 @@ const OPTIONS = {
     "draw a one-line map of each file's intact, corrupt, recoverable and blank regions",
   ),
   hex: flagOption('--hex', 'show a hex dump around each corrupt region'),
+  byTopic: flagOption('--by-topic', 'total the records and bytes of each topic'),
   onlyFindings: onlyFindingsOption('files'),
   ignoreFormat: IGNORE_FORMAT,
   ...RUNNER_OPTIONS,
@@ -33,10 +34,13 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
   notes: [
     'A file given directly may have any name ending in .log. If the name is not a base ' +
       'offset, the offset of the first record is used.',
+    'With --by-topic, a table of topics replaces the table of files, and --json adds "topics". ' +
+      'The totals count every replica given, and exclude records after corruption.',
   ],
   examples: [
     '$ malachi inspect /var/lib/malachi/data          # all segments of a node',
     '$ malachi inspect data/events-r0-s3 --map --hex  # one segment in detail',
+    '$ malachi inspect data --by-topic                # size of each topic',
     '$ malachi inspect data/*/00000000000000000000.log --json | jq .summary',
   ],
   exitCodes: {
@@ -57,7 +61,7 @@ async function runInspect(context: Context, options: Options, paths: string[]): 
     list: 'files',
     page: async ({ style }) => {
       const { InspectionPage } = await import('../../output/pages/inspect.js');
-      return new InspectionPage(style, await context.salvageDirectory());
+      return new InspectionPage(style, await context.salvageDirectory(), !options.byTopic);
     },
     isShown: (file) => !options.onlyFindings || hasFinding(file),
     exitCodes: (file) => [hasFinding(file) ? 1 : 0],

@@ -62,6 +62,28 @@ export function parseOffset(text: string): bigint {
   return offset;
 }
 
+const ISO_TIME =
+  /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?:(:\d\d)(?:[.,](\d+))?)?(?:Z|([+-]\d\d)(?::?(\d\d))?)?)?$/i;
+
+/**
+ * Parses ISO 8601 or epoch milliseconds, in epoch milliseconds. A time without a zone is UTC.
+ * Fractions of a millisecond round up, which keeps both `>=` and `<` comparisons exact.
+ */
+export function parseTime(text: string): bigint {
+  if (/^\d+$/.test(text)) return BigInt(text);
+  const [, date, time = '00:00', seconds = ':00', fraction = '', hours = '+00', minutes = '00'] =
+    ISO_TIME.exec(text) ?? [];
+  const ms = date === undefined ? NaN : Date.parse(`${date}T${time}${seconds}${hours}:${minutes}`);
+  // Date.parse accepts days such as February 30 and moves them into the next month.
+  if (Number.isNaN(ms) || new Date(`${date}T00:00Z`).toISOString().slice(0, 10) !== date) {
+    throw new InvalidArgumentError(
+      'Expected ISO 8601, such as 2026-01-31T09:30:00Z, or epoch milliseconds.',
+    );
+  }
+  const roundUp = /[1-9]/.test(fraction.slice(3)) ? 1 : 0;
+  return BigInt(ms + Number(fraction.slice(0, 3).padEnd(3, '0')) + roundUp);
+}
+
 export function parseSegmentRange(text: string): SegmentOffsetRange {
   const [, segment, first, last] = /^([^/]+):(\d+)-(\d+)$/.exec(text) ?? [];
   if (!segment || !first || !last || BigInt(first) > BigInt(last))

@@ -15,27 +15,38 @@ export interface CopyTargets {
   readonly problems: readonly Problem[];
 }
 
+export interface PathTargets extends CopyTargets {
+  /** The files are in subdirectories of the path. */
+  readonly isLogDirectory: boolean;
+}
+
+/** Resolves a directory, or a single file with any name, to its log files in path order. */
+export function resolvePath(disk: Disk, path: string, options: TargetOptions): PathTargets {
+  if (parseLogName(basename(path)) === null && unlessMissing(() => disk.stat(path).kind) === 'file')
+    return { ...standaloneFile(path), isLogDirectory: false };
+  const targets = resolveTargets(disk, [path], options);
+  const files = [...targets.files];
+  const absolute = resolve(path);
+  const isLogDirectory = files.some((file) => {
+    const filePath = resolve(file.path);
+    return filePath !== absolute && dirname(filePath) !== absolute;
+  });
+  return { files, problems: targets.problems, isLogDirectory };
+}
+
 /**
  * Resolves a segment directory, or a single file with any name, to its log files.
  *
  * @throws InvalidInputError if the path covers several copies.
  */
 export function resolveCopy(disk: Disk, path: string, options: TargetOptions): CopyTargets {
-  if (parseLogName(basename(path)) === null && unlessMissing(() => disk.stat(path).kind) === 'file')
-    return standaloneFile(path);
-  const targets = resolveTargets(disk, [path], options);
-  const files = [...targets.files];
-  const absolute = resolve(path);
-  const isRoot = files.some((file) => {
-    const filePath = resolve(file.path);
-    return filePath !== absolute && dirname(filePath) !== absolute;
-  });
-  if (isRoot) {
+  const { files, problems, isLogDirectory } = resolvePath(disk, path, options);
+  if (isLogDirectory) {
     throw new InvalidInputError(
       `${path}: expected a .log file or a segment directory, found a log directory: specify one of its segment directories`,
     );
   }
-  return { files, problems: targets.problems };
+  return { files, problems };
 }
 
 /** Describes a file with a non-standard name, such as a backup. Nearby sidecars are ignored. */

@@ -7,6 +7,7 @@ import {
   MIN_FRAME_BYTES,
   type SegmentRecord,
 } from '../frame/frame.js';
+import type { StoredRecord } from '../frame/stored-record.js';
 import {
   BATCH_FRONT_BYTES,
   BATCH_HEADER_BYTES,
@@ -119,6 +120,27 @@ export function parseEntries(bytes: Buffer, maxRecords = Infinity): Entries | nu
     firstTimestamp: view.getBigUint64(firstTimeAt),
     greatestTimestamp: view.getBigUint64(greatestTimeAt),
   };
+}
+
+/** Whether any entry passes `test`. The key's position is relative to the entries' bytes. */
+export function someEntry(
+  { bytes }: Entries,
+  test: (entry: Pick<StoredRecord, 'key' | 'timestamp'>) => boolean,
+): boolean {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  for (let at = 0; at < bytes.length;) {
+    const keyBytes = optionalFieldLength(view, at + 1);
+    const key = keyBytes < 0 ? null : { position: at + 6, length: keyBytes };
+    at += keyBytes < 0 ? 2 : 6 + keyBytes;
+    at += 4 + view.getUint32(at);
+    if (test({ key, timestamp: view.getBigUint64(at) })) return true;
+    at += 12;
+    for (let texts = 2 * view.getUint32(at - 4); texts > 0; texts--) {
+      const length = optionalFieldLength(view, at);
+      at += length < 0 ? 1 : 5 + length;
+    }
+  }
+  return false;
 }
 
 /**

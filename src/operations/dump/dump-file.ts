@@ -17,7 +17,10 @@ import { integrityVerdict, readTailShape, type IntegrityVerdict } from '../../fo
 import { extentOf, NOT_SEARCHED, type FileExtent } from '../../policy/findings/logs/gap.js';
 import { LAST_RECORD, seekRecord } from '../../engine/reading/seek-record.js';
 import type { FileTarget } from '../../engine/copies/file-targets.js';
+import { matchesFilter, type RecordFilter } from './record-filter.js';
+import { skipBatchesWithoutMatch } from './skip-batches.js';
 import { recordsInReverse, reverseSteps, type ReadEnd } from './reverse.js';
+import { mapPositions } from '../../format/scan/walk.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { badSectorsIn } from '../../engine/runtime/bad-sectors.js';
 import type { Problem } from '../../engine/runtime/problem.js';
@@ -29,11 +32,14 @@ export interface DumpOptions {
   readonly limit: number;
   /** Output the last record first. */
   readonly reverse: boolean;
+  /** Skip records that do not match. They do not count towards the limit. */
+  readonly filter?: RecordFilter | undefined;
   readonly progress?: Progress | undefined;
 }
 
 /** Records of one file in output order. `source` is valid only until the generator resumes. */
 export interface DumpedRecords {
+  readonly file: Pick<FileTarget, 'path' | 'segment'>;
   readonly source: ByteSource;
   readonly records: Iterable<StoredRecord>;
 }
@@ -70,18 +76,24 @@ export function dumpFileSteps(
   target: FileTarget,
   options: DumpOptions,
 ): Generator<DumpStep, void> {
-  const { limit, reverse, fromOffset } = options;
+  const { limit, reverse, fromOffset, filter } = options;
   const read = (kernel: FrameKernel): Generator<DumpStep, void> =>
     withFileSteps(disk, target.path, function* (opened) {
       const storedFile = new TolerantSource(opened);
       const format = formatOf(storedFile);
-      const file = format.view(storedFile, parseLogName(basename(target.path)));
-      const start = seekRecord(disk, target, file, fromOffset);
+      const baseOffset = parseLogName(basename(target.path));
+      const file = format.view(storedFile, baseOffset);
+      let start = seekRecord(disk, target, file, fromOffset);
       const advance = forwardOnly(
         storedFile.size,
         (bytes) => options.progress?.advance(bytes),
         storedPosition(file, start),
       );
+      // A file without a base offset may have batches in any order, which rules out seeking.
+      if (filter && format.name === 'batch' && baseOffset !== null && start === 0) {
+        const skipping = skipBatchesWithoutMatch(storedFile, kernel, baseOffset, filter);
+        start = seekRecord(disk, target, file, yield* withPositions(skipping, advance));
+      }
       const reach = (position: number): void => advance(storedPosition(file, position));
       /** A reverse dump takes two passes, each of which counts for half of the progress. */
       const reachInPass = (position: number): void => reach(reverse ? position / 2 : position);
@@ -107,7 +119,7 @@ export function dumpFileSteps(
           // The dump of this file ends at a bad sector, so its output is incomplete.
           if (problem) yield { problem: { ...problem, exitCode: 3 } };
         } else {
-          yield { source: step.source, records: selectRecords(step, options) };
+          yield { file: target, source: step.source, records: selectRecords(step, options) };
           lastEnd ??= step.until;
           reach(reverse ? Math.floor(file.size * (1 - step.from / lastEnd / 2)) : step.until);
         }
@@ -117,11 +129,23 @@ export function dumpFileSteps(
   return Number.isFinite(limit) ? read(createKernel(LIMITED_WINDOW_BYTES)) : withKernel(read);
 }
 
+/** Passes each yielded position to `onPosition`. */
+function withPositions<T>(
+  steps: Interruptible<T>,
+  onPosition: (position: number) => void,
+): Interruptible<T> {
+  return mapPositions(steps, (position) => {
+    onPosition(position);
+    return position;
+  });
+}
+
 function* selectRecords(
   run: ValidFrames,
-  { fromOffset, reverse }: DumpOptions,
+  { fromOffset, reverse, filter }: DumpOptions,
 ): Generator<StoredRecord> {
   for (const record of reverse ? recordsInReverse(run) : recordsOf(run)) {
+    if (filter && !matchesFilter(filter, run.source, record)) continue;
     if (record.offset >= fromOffset) yield record;
   }
 }

@@ -1,8 +1,9 @@
 /*
- * `malachi dump` streams the records of one copy, file by file. It uses the sidecar index to seek
+ * `malachi dump` streams records copy by copy and file by file. It uses the sidecar index to seek
  * to the start offset. reverse.ts implements reading backwards.
  */
-import { sumOf } from '../../basics/lists.js';
+import { dirname } from 'node:path';
+import { groupBy, sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { sizeOf, type FileTarget } from '../../engine/copies/file-targets.js';
 import type { StoredRecord } from '../../format/frame/stored-record.js';
@@ -28,11 +29,11 @@ export interface DumpEnd {
 }
 
 /**
- * Yields a log's records in order without copying them, interleaved with progress positions.
+ * Yields records in order without copying them, interleaved with progress positions.
  * Consume each group of records before resuming the generator. Corruption or a read error ends only
  * the affected file.
  *
- * @param files the files of one log, sorted by base offset.
+ * @param files in output order, with each copy's files sorted by base offset.
  */
 export function* dumpSteps(
   ownDisk: Disk,
@@ -40,11 +41,14 @@ export function* dumpSteps(
   options: DumpOptions,
 ): Generator<number | DumpedRecords, DumpEnd> {
   const disk = withPaddedBackups(ownDisk);
-  const dumpedFiles = filesInOrder(files, options);
+  const copies = [...groupBy(files, ({ path }) => dirname(path)).values()].map((copyFiles) =>
+    filesInOrder(copyFiles, options),
+  );
+  if (options.reverse) copies.reverse();
   const { progress } = options;
-  progress?.begin(bytesToRead(disk, dumpedFiles, options), 'bytes');
+  progress?.begin(bytesToRead(disk, copies.flat(), options), 'bytes');
   try {
-    return yield* dumpFiles(disk, dumpedFiles, options);
+    return yield* dumpCopies(disk, copies, options);
   } finally {
     progress?.end();
   }
@@ -61,10 +65,36 @@ function bytesToRead(
   return readsAllBytes ? sumOf(files, (file) => sizeOf(disk, file)) : null;
 }
 
+function* dumpCopies(
+  disk: Disk,
+  copies: readonly (readonly FileTarget[])[],
+  options: DumpOptions,
+): Generator<number | DumpedRecords, DumpEnd> {
+  // A limit normally selects small reads, but a search may read any amount before it is reached.
+  const isSearch = options.filter !== undefined || copies.length > 1;
+  const fileOptions = isSearch ? { ...options, limit: Infinity } : options;
+  const ends: DumpEnd[] = [];
+  let records = 0;
+  for (const files of copies) {
+    const end = yield* dumpFiles(disk, files, fileOptions, options.limit - records);
+    ends.push(end);
+    records += end.records;
+    if (records === options.limit) break;
+  }
+  return {
+    records,
+    damages: ends.flatMap((end) => end.damages),
+    gaps: ends.flatMap((end) => end.gaps),
+    errors: ends.flatMap((end) => end.errors),
+  };
+}
+
+/** Yields at most `limit` records of one copy. */
 function* dumpFiles(
   disk: Disk,
   files: readonly FileTarget[],
   options: DumpOptions,
+  limit: number,
 ): Generator<number | DumpedRecords, DumpEnd> {
   const damages: FileDamage[] = [];
   const errors: Problem[] = [];
@@ -81,7 +111,7 @@ function* dumpFiles(
     for (const record of fileRecords) {
       records++;
       yield record;
-      if (records === options.limit) return;
+      if (records === limit) return;
     }
   };
   for (const file of files) {
@@ -102,11 +132,11 @@ function* dumpFiles(
           errors.push(step.problem);
         } else {
           const stepRecords = countRecords(step.records);
-          yield { source: step.source, records: stepRecords };
+          yield { file, source: step.source, records: stepRecords };
           // Count the records that the consumer did not iterate over.
           runToEnd(stepRecords);
         }
-        if (records === options.limit) return summarize();
+        if (records === limit) return summarize();
       }
     } catch (error) {
       errors.push(toProblem(file.path, error));

@@ -23,6 +23,7 @@ import { extentOf, GapFinder, unreadExtent } from '../../policy/findings/logs/ga
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { collectStream, type AnswerStream } from '../../engine/runtime/stream.js';
 import { inspectJob } from './inspect-job.js';
+import { TopicTotals, type TopicTotal } from './topic-totals.js';
 import { inProcessRunner, runEach, type JobRunner } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 
@@ -41,6 +42,8 @@ export interface InspectionEnd {
   readonly gaps: readonly SegmentGap[];
   /** Paths that could not be inspected. */
   readonly errors: readonly Problem[];
+  /** Present only with `byTopic`. */
+  readonly topics?: readonly TopicTotal[];
   readonly summary: InspectSummary;
 }
 
@@ -50,7 +53,11 @@ export interface Inspection extends InspectionEnd {
 }
 
 /** `preallocBytes` defaults to 0, meaning a node without preallocation. */
-export type InspectOptions = Partial<InspectFileOptions> & TargetOptions;
+export type InspectOptions = Partial<InspectFileOptions> &
+  TargetOptions & {
+    /** Also total the records and bytes of each topic. */
+    readonly byTopic?: boolean;
+  };
 
 /**
  * Inspects log files as a node's recovery would. Each path can be a file, a segment directory or a
@@ -79,6 +86,7 @@ export async function* inspectStream(
   const gaps: SegmentGap[] = [];
   const findGaps = gapsOfDirectories((gap) => gaps.push(gap));
   const errors: Problem[] = [];
+  const topics = options.byTopic === true ? new TopicTotals() : null;
   const summary = {
     files: 0,
     records: 0,
@@ -96,6 +104,7 @@ export async function* inspectStream(
     }
     const { report, problems } = outcome.value;
     errors.push(...problems);
+    topics?.add(report);
     summary.files++;
     summary.records += report.records;
     summary.fileBytes += report.fileBytes;
@@ -105,7 +114,12 @@ export async function* inspectStream(
     yield report;
   }
   const allProblems = [...targets.problems, ...errors];
-  return { gaps, errors: allProblems, summary: { ...summary, gaps: gaps.length } };
+  return {
+    gaps,
+    errors: allProblems,
+    ...(topics && { topics: topics.sorted() }),
+    summary: { ...summary, gaps: gaps.length },
+  };
 }
 
 /** Returns a gap detector. Files must arrive grouped by directory and in offset order. */

@@ -1,9 +1,12 @@
+import { dirname } from 'node:path';
 import type { DumpEnd } from '../../operations/dump/dump.js';
 import type { DumpedRecords, FileDamage } from '../../operations/dump/dump-file.js';
+import type { FileSelection } from '../../operations/dump/select-files.js';
 import { renderCall } from '../command-line.js';
 import { renderJson } from '../json.js';
 import { recordJson, type ValueForm } from '../record-json.js';
 import { recordColumns, recordLine, recordTableHead, type RecordColumns } from '../record-table.js';
+import { quoted, safeText } from '../safe-text.js';
 import { salvageLine } from '../salvage-line.js';
 import type { Style } from '../style.js';
 import { count, number } from '../words.js';
@@ -11,32 +14,76 @@ import { count, number } from '../words.js';
 /** `json` is the single document that `--json` selects. */
 export type DumpFormat = 'table' | 'ndjson' | 'json';
 
+/** How a search differs from a plain dump of one file or segment. */
+export interface DumpScope {
+  /** Labels of the segment directories. If present, each record is shown with its segment. */
+  readonly labels: FileSelection['labels'];
+  /** A log directory was given, or a filter. */
+  readonly isSearch: boolean;
+}
+
+const PLAIN_DUMP: DumpScope = { labels: null, isSearch: false };
+const SEGMENT_HEAD = 'SEGMENT';
+
 /** Streams the output of `dump` one record at a time. */
 export class DumpRenderer {
   readonly #format: DumpFormat;
   readonly #form: ValueForm;
   readonly #style: Style;
+  readonly #scope: DumpScope;
+  /** Width of the segment column; 0 for none. A terminal gets a heading per segment instead. */
+  readonly #segmentWidth: number = 0;
   #records = 0;
   #columns: RecordColumns | null = null;
+  #heading: string | null = null;
 
-  constructor(format: DumpFormat, form: ValueForm, style: Style) {
+  constructor(format: DumpFormat, form: ValueForm, style: Style, scope = PLAIN_DUMP) {
     this.#format = format;
     this.#form = form;
     this.#style = style;
+    this.#scope = scope;
+    if (!scope.labels || style.columns !== Infinity) return;
+    this.#segmentWidth = [...scope.labels.values()].reduce(
+      (width, label) => Math.max(width, safeText(label).length),
+      SEGMENT_HEAD.length,
+    );
   }
 
-  *records({ source, records }: DumpedRecords): Generator<string> {
+  records(group: DumpedRecords): Generator<string> {
+    return this.#format === 'table' ? this.#tableLines(group) : this.#jsonChunks(group);
+  }
+
+  *#tableLines({ file, source, records }: DumpedRecords): Generator<string> {
+    const style = this.#style;
+    const label = this.#scope.labels?.get(dirname(file.path));
+    const cell = label === undefined ? '' : this.#segmentCell(safeText(label));
     for (const record of records) {
-      const isFirst = this.#records === 0;
-      this.#records++;
-      if (this.#format === 'table') {
-        this.#columns ??= recordColumns(source, record, this.#style);
-        if (isFirst) yield recordTableHead(this.#columns, this.#style);
-        yield recordLine(source, record, this.#form, this.#columns, this.#style);
-        continue;
+      if (!this.#columns) {
+        this.#columns = recordColumns(source, record, style);
+        yield (
+          style.chalk.dim(this.#segmentCell(SEGMENT_HEAD)) + recordTableHead(this.#columns, style)
+        );
       }
-      if (this.#format === 'json') yield isFirst ? `${DOCUMENT_HEAD}\n    ` : ',\n    ';
-      yield* recordJson(source, record, this.#form);
+      if (label !== undefined && cell === '' && label !== this.#heading) {
+        this.#heading = label;
+        yield `${style.chalk.bold(safeText(label))}\n`;
+      }
+      yield cell + recordLine(source, record, this.#form, this.#columns, style);
+    }
+  }
+
+  #segmentCell(text: string): string {
+    return this.#segmentWidth === 0 ? '' : `${text.padEnd(this.#segmentWidth)}  `;
+  }
+
+  *#jsonChunks({ file, source, records }: DumpedRecords): Generator<string> {
+    const origin = this.#scope.labels
+      ? `"segment":${quoted(file.segment)},"path":${quoted(file.path)},`
+      : '';
+    for (const record of records) {
+      if (this.#format === 'json') yield this.#records === 0 ? `${DOCUMENT_HEAD}\n    ` : ',\n    ';
+      this.#records++;
+      yield* recordJson(source, record, this.#form, origin);
       if (this.#format === 'ndjson') yield '\n';
     }
   }
@@ -44,7 +91,11 @@ export class DumpRenderer {
   end(end: DumpEnd): string {
     if (this.#format === 'ndjson') return '';
     const { records, damages, gaps, errors } = end;
-    if (this.#format === 'table') return records + errors.length === 0 ? 'No records.\n' : '';
+    if (this.#format === 'table') {
+      if (records + errors.length > 0) return '';
+      if (!this.#scope.isSearch) return 'No records.\n';
+      return isIncomplete(end) ? '' : 'No matching records.\n';
+    }
     const summary = { records, damages: damages.length, gaps: gaps.length };
     const result = { damages, gaps, errors, summary };
     // Drop the schema line, which is already part of DOCUMENT_HEAD.
@@ -55,6 +106,22 @@ export class DumpRenderer {
 
 const SCHEMA_LINE = '{\n  "schema": "malachi.dump/1",\n';
 const DOCUMENT_HEAD = `${SCHEMA_LINE}  "records": [`;
+
+/** Whether a search may have missed records. Overlapping files hide no records. */
+export function isIncomplete({ damages, gaps, errors }: DumpEnd): boolean {
+  return damages.length > 0 || gaps.some(({ kind }) => kind === 'missing') || errors.length > 0;
+}
+
+export const INCOMPLETE_SEARCH =
+  'The search is incomplete: the data reported above could not be searched.';
+
+/** Explains why `--topic` may have selected less than the user expects. */
+export function topicNotes({ absentTopics, unidentified }: FileSelection): string[] {
+  return [
+    ...absentTopics.map((topic) => `Found no log files of topic ${topic}.`),
+    ...unidentified.map((path) => `${path}: not searched: the name does not identify a topic.`),
+  ];
+}
 
 /** Describes where a file becomes unreadable and how much was skipped. */
 export function describeDamage(damage: FileDamage): string {

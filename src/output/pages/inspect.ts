@@ -2,12 +2,13 @@ import { dirname } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
 import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
+import type { TopicTotal } from '../../operations/inspect/topic-totals.js';
 import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findings/kinds.js';
 import { displayName } from '../../policy/findings/finding.js';
 import { placeholderLines, type PlaceholderRange } from '../../policy/findings/placeholders.js';
 import { renderHexView } from '../hex-view.js';
 import { paragraph, breakdown } from '../prose.js';
-import { FILE_COLUMNS, type Cell, type Column } from '../table.js';
+import { FILE_COLUMNS, renderTable, type Cell, type Column } from '../table.js';
 import {
   paintState,
   renderFinding,
@@ -29,21 +30,32 @@ const COLUMNS: readonly Column[] = [
   { head: 'TAIL', align: 'right' },
 ];
 
+const TOPIC_COLUMNS: readonly Column[] = [
+  { head: 'TOPIC', flexible: true },
+  { head: 'SEGMENTS', align: 'right' },
+  { head: 'RECORDS', align: 'right' },
+  { head: 'VALID BYTES', align: 'right' },
+  { head: 'FILE BYTES', align: 'right' },
+];
+
 /** Text output of `inspect`: a table per log directory, a paragraph per finding, then totals. */
 export class InspectionPage {
   readonly #style: Style;
   readonly #salvageDirectory: () => string;
-  readonly #tables: RootTables<FileReport>;
+  readonly #tables: RootTables<FileReport> | null;
   readonly #mapped: FileReport[] = [];
   readonly #placeholders: PlaceholderRange[] = [];
   #findings = '';
   #needsIntactCopy = false;
 
-  /** @param salvageDirectory returns the directory for salvaged files. */
-  constructor(style: Style, salvageDirectory: () => string) {
+  /**
+   * @param salvageDirectory returns the directory for salvaged files.
+   * @param listsFiles whether to print a row for each file.
+   */
+  constructor(style: Style, salvageDirectory: () => string, listsFiles = true) {
     this.#style = style;
     this.#salvageDirectory = salvageDirectory;
-    this.#tables = new RootTables(COLUMNS, (file) => rowOf(file, style), style);
+    this.#tables = listsFiles ? new RootTables(COLUMNS, (file) => rowOf(file, style), style) : null;
   }
 
   item(file: FileReport): string {
@@ -54,7 +66,7 @@ export class InspectionPage {
       this.#findings += `${renderFinding(file, this.#style, this.#salvageDirectory)}${hexView(file, this.#style)}\n`;
       this.#needsIntactCopy ||= needsIntactCopy(file);
     }
-    return this.#tables.add(file);
+    return this.#tables ? this.#tables.add(file) : '';
   }
 
   end(end: InspectionEnd): string {
@@ -67,8 +79,18 @@ export class InspectionPage {
     const repair = this.#needsIntactCopy ? renderRepairAdvice(this.#style) : '';
     const maps = renderMaps(this.#mapped, this.#style);
     const gaps = end.gaps.map((gap) => renderGap(gap, this.#style)).join('');
-    return `${this.#tables.end()}${maps}${this.#findings}${gaps}${repair}${closing}`;
+    const files = this.#tables ? this.#tables.end() : '';
+    const topics = renderTopics(end.topics ?? [], this.#style);
+    return `${files}${topics}${maps}${this.#findings}${gaps}${repair}${closing}`;
   }
+}
+
+function renderTopics(totals: readonly TopicTotal[], style: Style): string {
+  const rows = totals.map(({ topic, segments, records, validBytes, fileBytes }) => [
+    topic ?? '(unknown)',
+    ...[segments, records, validBytes, fileBytes].map((amount) => number(amount)),
+  ]);
+  return rows.length === 0 ? '' : `${renderTable(TOPIC_COLUMNS, rows, style)}\n`;
 }
 
 function hexView({ hex }: FileReport, style: Style): string {

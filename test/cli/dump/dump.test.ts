@@ -1,18 +1,18 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { malachi, parseResult } from '../helpers/cli/cli.js';
-import { shell } from '../helpers/cli/shell.js';
-import { goldenRoot } from '../helpers/clusters/golden.js';
+import { malachi, parseResult } from '../../helpers/cli/cli.js';
+import { shell } from '../../helpers/cli/shell.js';
+import { goldenRoot } from '../../helpers/clusters/golden.js';
 import {
   frameAt,
   framesOf,
   recordAt,
   snapshotTree,
   writeLog,
-} from '../helpers/clusters/log-files.js';
-import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
-import { encodeFrame } from '../../src/format/frame/frame.js';
+} from '../../helpers/clusters/log-files.js';
+import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
+import { encodeFrame } from '../../../src/format/frame/frame.js';
 
 const golden = (name: string): string => join(goldenRoot, name);
 
@@ -164,7 +164,7 @@ describe('exit codes', () => {
 
   test.each([
     ['a missing path', ['/none'], /no such file/],
-    ['a log directory', [goldenRoot], /specify one of its segment directories/],
+    ['an invalid --since', [goldenRoot, '--since', 'yesterday'], /ISO 8601/],
     ['an invalid --limit', [golden('five-records'), '--limit', '1e3'], /whole number/],
     [
       'an offset past 64 bits',

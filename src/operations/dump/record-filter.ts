@@ -1,0 +1,37 @@
+import type { StoredField, StoredRecord } from '../../format/frame/stored-record.js';
+import type { ByteSource } from '../../format/scan/byte-source.js';
+import { loadBytes } from '../../format/scan/loaded-bytes.js';
+
+/** Conditions that a record must all meet. `null` means no condition. */
+export interface RecordFilter {
+  /** The exact key. A record without a key never matches. */
+  readonly key: Uint8Array | null;
+  /** Inclusive, in epoch milliseconds. */
+  readonly since: bigint | null;
+  /** Exclusive, in epoch milliseconds. */
+  readonly until: bigint | null;
+}
+
+/** Tests one record. Timestamps can be out of order, so the result says nothing about others. */
+export function matchesFilter(
+  { key, since, until }: RecordFilter,
+  source: ByteSource,
+  record: Pick<StoredRecord, 'key' | 'timestamp'>,
+): boolean {
+  return (
+    (since === null || record.timestamp >= since) &&
+    (until === null || record.timestamp < until) &&
+    (key === null || (record.key !== null && fieldEquals(source, record.key, key)))
+  );
+}
+
+function fieldEquals(source: ByteSource, field: StoredField, expected: Uint8Array): boolean {
+  const { position, length } = field;
+  if (length !== expected.length) return false;
+  const bytes = loadBytes(source, position, length);
+  // Keys tend to share a prefix, so compare from the end.
+  for (let at = length - 1; at >= 0; at--) {
+    if (bytes.u8(position + at) !== expected[at]) return false;
+  }
+  return true;
+}
