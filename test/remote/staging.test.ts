@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../src/disk/node-disk.js';
+import { connect } from '../../src/network/connection.js';
 import { RootListing } from '../../src/engine/copies/root-listing.js';
 import { Staging } from '../../src/remote/plan/staging.js';
 import type { Controller } from '../../src/remote/transport/host.js';
@@ -12,6 +13,7 @@ import { tempDirectory } from '../helpers/disk/temp.js';
 const ignore = (): void => undefined;
 const controller: Controller = {
   disk: nodeDisk,
+  connect,
   version: '0.0.0',
   jobs: 1,
   parallel: 1,

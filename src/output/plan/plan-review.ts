@@ -133,7 +133,7 @@ function reconstructionSentences({ reconstructed }: ClusterPlan): string[] {
 
 const UNRESOLVED: Readonly<Record<UnresolvedSegment['reason'], (segment: string) => string>> = {
   conflict: (segment) =>
-    `The replicas have diverged. To choose a history, plan again with --prefer ${segment}=NODE.`,
+    `The copies conflict. To choose whose records to keep, plan again with --prefer ${segment}=NODE.`,
   lost: (segment) =>
     `Records are not intact on any replica. To accept the loss, plan again with --fill-lost ${segment}.`,
   metadata: () => 'The metadata may be stale. See the steps of malachi diagnose.',
