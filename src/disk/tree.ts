@@ -7,10 +7,10 @@ import { DEFAULT_DIRECTORY_MODE, type Disk } from './disk.js';
 import { writeChunks } from './durable.js';
 import { withFile } from './file-source.js';
 
-/** Creates a private, uniquely named directory in the system's temporary directory. */
-export function makeTemporaryDirectory(disk: Disk): string {
+/** Creates a private, uniquely named directory in the system's temporary directory, or `parent`. */
+export function makeTemporaryDirectory(disk: Disk, parent = tmpdir()): string {
   for (;;) {
-    const path = join(tmpdir(), `malachi-${randomBytes(6).toString('hex')}`);
+    const path = join(parent, `malachi-${randomBytes(6).toString('hex')}`);
     if (orNull(() => disk.makeDirectory(path), hasCode('EEXIST')) !== null) return path;
   }
 }

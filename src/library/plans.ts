@@ -21,6 +21,8 @@ export interface CreatePlanOptions extends Omit<ClusterOptions, 'segments'>, Hos
   readonly nodes: Readonly<Record<string, string>>;
   /** The path of the plan. Record data is stored beside it, in `<out>.blocks`. */
   readonly out: string;
+  /** Backups on this host that may have lost records: directories, .tar, .tar.gz or .tar.zst. */
+  readonly donors?: OneOrMore;
   /** DATA LOSS: by segment, the node whose records are kept if the replicas diverge. */
   readonly prefer?: Readonly<Record<string, string>>;
   /** DATA LOSS: segments whose unrecoverable records are replaced with placeholders. */
@@ -81,7 +83,7 @@ const COMMON_OPTIONS = [
 const CREATE_OPTIONS = [
   ...COMMON_OPTIONS,
   ...(['out', 'prefer', 'fillLost', 'trustMetadata', 'without', 'backfill'] as const),
-  ...(['stagingBytes', 'ignoreFormat'] as const),
+  ...(['donors', 'stagingBytes', 'ignoreFormat'] as const),
 ] satisfies (keyof CreatePlanOptions)[];
 const RUN_OPTIONS = [
   ...COMMON_OPTIONS,
@@ -107,6 +109,7 @@ export async function createPlan(options: CreatePlanOptions): Promise<CreatedPla
       fillLost: listOf('fillLost', options.fillLost),
       trustMetadata: listOf('trustMetadata', options.trustMetadata),
     },
+    donors: listOf('donors', options.donors),
     without: listOf('without', options.without),
     backfill: options.backfill,
     stagingBytes: requireInteger('stagingBytes', stagingBytes, 1),

@@ -32,7 +32,10 @@ export interface RepairOptions extends ClusterOptions {
    * and requires `yes`.
    */
   readonly quarantine?: string | false;
-  /** Extra record sources: log files, segment directories, quarantine entries, log directories. */
+  /**
+   * Extra record sources: log files, quarantine entries, and backups with segment directories at any
+   * depth (directories, or .tar, .tar.gz and .tar.zst archives).
+   */
   readonly donors?: OneOrMore;
   /** The node or donor whose records are used if replicas diverge. */
   readonly prefer?: string;

@@ -119,6 +119,7 @@ export const planContents: Schema<PlanContents> = v.object({
     prefer: v.array(v.object({ segment, node: nodeName })),
     fillLost: v.array(segment),
     trustMetadata: v.array(segment),
+    donors: names,
     without: v.array(nodeName),
     backfill: v.boolean(),
     ignoreFormat: v.boolean(),

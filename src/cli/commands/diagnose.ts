@@ -26,6 +26,12 @@ const OPTIONS = {
   ignoreFormat: IGNORE_FORMAT,
   ...DIAGNOSIS_OPTIONS,
   planOut: textOption('--plan-out <file>', 'write a repair plan for malachi apply'),
+  donors: listOption(
+    '--donor <path>',
+    'with --plan-out: take lost records from this backup on the local host (directory, .tar, ' +
+      '.tar.gz or .tar.zst)',
+    String,
+  ),
   prefer: listOption(
     '--prefer <segment=node>',
     "with --plan-out, DATA LOSS: keep this node's records of a segment whose replicas diverge",
@@ -52,7 +58,7 @@ const OPTIONS = {
 };
 type Options = ValuesOf<typeof OPTIONS>;
 
-const PLAN_FLAGS = ['--prefer', '--fill-lost', '--trust-metadata', '--staging-size'];
+const PLAN_FLAGS = ['--donor', '--prefer', '--fill-lost', '--trust-metadata', '--staging-size'];
 
 export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'find problems and print the recovery steps',
@@ -72,6 +78,7 @@ export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
   ],
   examples: [
     '$ malachi diagnose --cluster cluster.json --plan-out plan.json',
+    '$ malachi diagnose … --plan-out plan.json --donor backup.tar.gz',
     '$ malachi diagnose /mnt/volumes                       # all nodes stopped',
     "$ malachi diagnose /var/lib/malachi/data              # this host's node",
     '$ malachi diagnose --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2 \\',

@@ -1,3 +1,4 @@
+import type { DonorArchives } from '../../engine/donors/donor-archives.js';
 import { InvalidInputError } from '../../errors.js';
 import { countCopies, exitCodesOf, countRepaired } from '../../operations/repair/repair-result.js';
 import { count } from '../../output/words.js';
@@ -30,8 +31,8 @@ const OPTIONS = {
   segments: listOption('--segment <name>', 'repair only this segment', String),
   donors: listOption(
     '--donor <path>',
-    'extra source of records: a log file, salvaged file, segment directory, quarantine entry ' +
-      'or log directory',
+    'extra source of records: a log file, salvaged file, quarantine entry, or a backup with ' +
+      'segment directories at any depth (directory, .tar, .tar.gz or .tar.zst)',
     String,
   ),
   prefer: textOption(
@@ -94,6 +95,7 @@ export const repairCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi repair --node … --metadata topics.json --apply',
     '$ malachi repair --node malachi@n1=/data --segment orders-r0-s4 \\',
     '    --donor /backup/orders-r0-s4',
+    '$ malachi repair --node … --metadata topics.json --donor backup.tar.gz',
     '$ malachi repair --node … --metadata topics.json --out /mnt/spare/data',
   ],
   exitCodes: {
@@ -112,6 +114,21 @@ export const repairCommand: CommandSpec<typeof OPTIONS> = {
 
 async function runRepair(context: Context, options: Options): Promise<void> {
   checkOptions(options);
+  const { DonorArchives } = await import('../../engine/donors/donor-archives.js');
+  // The preview and the confirmed run share one pass over each archive.
+  const archives = new DonorArchives(context.disk, context.onInterrupt);
+  try {
+    await repairWith(context, options, archives);
+  } finally {
+    archives.close();
+  }
+}
+
+async function repairWith(
+  context: Context,
+  options: Options,
+  archives: DonorArchives,
+): Promise<void> {
   const { repairStream } = await import('../../operations/repair/repair.js');
   const { RepairPage } = await import('../../output/repair/repair-page.js');
   const { healBits, splice, fillLost } = options;
@@ -119,7 +136,7 @@ async function runRepair(context: Context, options: Options): Promise<void> {
   const listener = listenerFor(context, options);
   const writes = (apply: boolean): boolean => apply || options.out !== null;
   async function* repair(apply: boolean): ReturnType<typeof repairStream> {
-    const end = yield* repairStream(context.disk, { ...request, apply }, listener);
+    const end = yield* repairStream(context.disk, { ...request, apply }, { ...listener, archives });
     warnOfEmptyLogDirs(context, options.nodes);
     return end;
   }

@@ -16,6 +16,7 @@ import { controllerOf, hasExplicitMetadata } from './controller.js';
 
 interface Options extends Omit<ClusterRequest, 'hosts'>, PlanChoices, HostOptions, RunnerOptions {
   readonly planOut: string | null;
+  readonly donors: readonly string[];
   readonly stagingBytes: number;
 }
 

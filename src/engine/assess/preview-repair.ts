@@ -9,7 +9,7 @@ import { NO_RECONSTRUCTION } from '../../policy/model/reconstructed-record.js';
 import type { OpenFiles } from '../reading/open-files.js';
 import type { CopiesRead } from '../reading/read-copies.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
-import { resolveDonors } from './donors.js';
+import { resolveDonors, type Donor } from '../donors/donors.js';
 import { assessReadCopiesSteps } from './assess-segment.js';
 import type { SegmentRepairPlan } from './segment-plan.js';
 import type { RepairTask, TaskCopy } from './repair-task.js';
@@ -23,6 +23,8 @@ export interface RepairPreviewInput extends SegmentTarget {
   >[];
   /** Directories with earlier backups of this segment. */
   readonly kept: readonly string[];
+  /** The operator's donors. Unlike `kept`, they always take part. */
+  readonly donors?: readonly Donor[] | undefined;
 }
 
 /**
@@ -43,7 +45,7 @@ export function* previewRepairSteps(
   const task = {
     ...input,
     copies,
-    donors: [],
+    donors: input.donors ?? [],
     prefer: null,
     remaking: NO_RECONSTRUCTION,
     out: null,
@@ -76,7 +78,7 @@ export function* previewRepairSteps(
 function* alternativeOptions(
   disk: Disk,
   { copies, conflictRecords, missing }: SegmentRepairPlan,
-  { segment, kept }: RepairPreviewInput,
+  { segment, kept, donors = [] }: RepairPreviewInput,
 ): Generator<[Partial<RepairTask>, GivenOption[]]> {
   const prefer = nodeToPrefer({
     copies: copies.flatMap(({ judgement }) => judgement ?? []),
@@ -84,6 +86,6 @@ function* alternativeOptions(
   });
   if (prefer !== null) yield [{ prefer }, [{ flag: '--prefer', value: prefer }]];
   if (missing.length === 0 || kept.length === 0) return;
-  const donors = kept.flatMap((path) => resolveDonors(disk, path, new Set([segment])));
-  yield [{ donors }, kept.map((value) => ({ flag: '--donor', value }))];
+  const backups = kept.flatMap((path) => resolveDonors(disk, path, new Set([segment])));
+  yield [{ donors: [...donors, ...backups] }, kept.map((value) => ({ flag: '--donor', value }))];
 }

@@ -3,7 +3,7 @@ import type { SegmentTarget } from '../../policy/model/assessment-request.js';
 import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
 import type { CachedListing } from '../copies/copy-files.js';
 import type { Problem } from '../runtime/problem.js';
-import type { Donor } from './donors.js';
+import type { Donor } from '../donors/donors.js';
 
 /** One node's copy of a segment, as known from the listing of its log directory. */
 export interface TaskCopy {

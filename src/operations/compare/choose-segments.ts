@@ -70,6 +70,7 @@ export function* chooseSegments(
       ...(previewOptions && {
         previewOptions: {
           kept: previewOptions.kept.get(segment) ?? [],
+          donors: previewOptions.donors?.get(segment),
           isUnlisted: isUnlisted(segment, snapshot),
         },
       }),

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
+import { withPaddedBackups } from '../../engine/quarantine/padded-backups.js';
 import { contentOf } from '../../policy/model/compare-verdict.js';
 import { hasIntactLogs, hasInvalidFrames, isMeasured } from '../../policy/model/copy-holding.js';
 import { differByRanges } from '../../policy/digests/differ-by-ranges.js';
@@ -47,7 +48,9 @@ export interface CopiesToCompare extends Pick<CopiesToRead, 'cachedListings' | '
    * Requests a repair preview. Copies on several hosts are always assessed, to determine which
    * ranges to export.
    */
-  readonly previewOptions?: Pick<RepairPreviewInput, 'kept'> & { readonly isUnlisted: boolean };
+  readonly previewOptions?: Pick<RepairPreviewInput, 'kept' | 'donors'> & {
+    readonly isUnlisted: boolean;
+  };
 }
 
 export interface CopiesCompared {
@@ -110,7 +113,9 @@ export function* compareCopiesSteps(
   // Without metadata, it is unknown which nodes should have a copy.
   const isListed = aim.seal !== null || aim.activeFrom !== null;
   const participants = copies.filter(({ place }) => isListed || place.kind !== 'missing');
-  const openFiles = new OpenFiles(disk);
+  // A donor can be a quarantine entry.
+  const sourceDisk = previewOptions?.donors ? withPaddedBackups(disk) : disk;
+  const openFiles = new OpenFiles(sourceDisk);
   const bytesOf = openFiles.of(segmentRead.files);
   try {
     if (rule) {
@@ -134,12 +139,13 @@ export function* compareCopiesSteps(
       ...aim,
       segment,
       kept: previewOptions.kept,
+      donors: previewOptions.donors,
       copies: participants.flatMap((copy) => localCopy(copy, segment)),
     };
     return {
       readings,
       differs,
-      ...(yield* previewRepairSteps(disk, previewRequest, segmentRead, openFiles)),
+      ...(yield* previewRepairSteps(sourceDisk, previewRequest, segmentRead, openFiles)),
     };
   } finally {
     openFiles.close();

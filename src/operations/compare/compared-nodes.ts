@@ -4,6 +4,7 @@ import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
+import type { Donor } from '../../engine/donors/donors.js';
 import { InvalidInputError } from '../../errors.js';
 import type { RangeRule } from '../../policy/model/digested-range.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
@@ -126,6 +127,7 @@ export interface ListOptions {
     readonly without: readonly string[];
     /** Backup directories by segment. */
     readonly kept: ReadonlyMap<string, readonly string[]>;
+    readonly donors?: ReadonlyMap<string, readonly Donor[]> | undefined;
   };
   /** Build corruption maps of local files for the HTML report. */
   readonly drawn?: boolean;

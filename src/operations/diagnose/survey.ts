@@ -17,6 +17,7 @@ import type { ListOptions } from '../compare/compared-nodes.js';
 import { ruleOf } from '../../engine/inventory/open-inventories.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import type { Donor } from '../../engine/donors/donors.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
@@ -53,6 +54,8 @@ export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'dr
   readonly wholeCopies?: boolean | undefined;
   /** Let nodes fetch missing sealed segments from their peers after they start. */
   readonly backfill?: boolean | undefined;
+  /** Extra sources of records for local copies. The printed commands do not include them. */
+  readonly donorsBySegment?: ReadonlyMap<string, readonly Donor[]>;
   /** Input flags to repeat in the printed commands. Defaults to `--node` and `--metadata`. */
   readonly inputs?: readonly GivenOption[];
   /** Called for each compared segment, in segment ID order. */
@@ -121,7 +124,7 @@ export async function survey(
       heads.push(...inventoryHeads);
       request.onInventories?.(inventoryHeads);
     },
-    previewOptions: { without, kept },
+    previewOptions: { without, kept, donors: request.donorsBySegment },
     drawn: request.drawn === true,
   };
   const comparison = await readAnswer(

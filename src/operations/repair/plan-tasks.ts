@@ -11,7 +11,7 @@ import { prefetchListing } from '../../engine/copies/copy-files.js';
 import type { RootListing } from '../../engine/copies/root-listing.js';
 import { isUnlisted, segmentNames } from '../../engine/cluster/segment-targets.js';
 import { toProblem } from '../../engine/runtime/problem.js';
-import { resolveDonors, type Donor } from '../../engine/assess/donors.js';
+import type { Donor } from '../../engine/donors/donors.js';
 import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
 import { neighbourFormat } from './neighbour-format.js';
 
@@ -22,12 +22,13 @@ export interface NodeToRepair {
   readonly listing: RootListing | null;
 }
 
+export type DonorsBySegment = ReadonlyMap<string, readonly Donor[]>;
+
 export interface TaskInputs {
   readonly nodes: readonly NodeToRepair[];
   readonly snapshot: Snapshot | null;
   /** Segment names; empty selects all segments. */
   readonly segments: readonly string[];
-  readonly donors: readonly string[];
   /** Proceed without these nodes' replicas. */
   readonly without: readonly string[];
   /** Shard in which to create a missing copy if the node has no other segment of the topic. */
@@ -42,17 +43,14 @@ export interface TaskInputs {
  * Creates a task for each segment that a given node has or should have. The task lists every copy
  * and donor that may contain the segment's records.
  *
- * @throws InvalidInputError for an unknown segment, or a donor that matches no selected segment.
+ * @throws InvalidInputError for an unknown segment.
  */
-export function planTasks(disk: Disk, inputs: TaskInputs): Iterable<RepairTask> {
-  const names = chooseNames(inputs);
-  const nameSet = new Set(names);
-  return tasksOf(
-    disk,
-    names,
-    inputs,
-    inputs.donors.flatMap((name) => resolveDonors(disk, name, nameSet)),
-  );
+export function planTasks(
+  disk: Disk,
+  inputs: TaskInputs,
+  donors: DonorsBySegment,
+): Iterable<RepairTask> {
+  return tasksOf(disk, chooseNames(inputs), inputs, donors);
 }
 
 /** Creates the tasks lazily. */
@@ -60,12 +58,13 @@ function* tasksOf(
   disk: Disk,
   names: readonly string[],
   inputs: TaskInputs,
-  donors: readonly Donor[],
+  donors: DonorsBySegment,
 ): Generator<RepairTask, void> {
-  for (const name of names) yield taskOf(disk, name, inputs, donors);
+  for (const name of names) yield taskOf(disk, name, inputs, donors.get(name) ?? []);
 }
 
-function chooseNames({ nodes, snapshot, segments }: TaskInputs): string[] {
+/** Lists the segments to repair. */
+export function chooseNames({ nodes, snapshot, segments }: TaskInputs): string[] {
   const listings = nodes.flatMap(({ listing }) => listing ?? []);
   const nodeNames = new Set(nodes.map(({ gate }) => gate.node));
   const copyNames = listings.flatMap((listing) => [...listing.segments()]);
@@ -103,7 +102,7 @@ function taskOf(
     segment,
     ...segmentTargetOf(entry, nodeNames, without),
     copies: nodes.flatMap((node) => copyOf(disk, segment, node, entry, isLeftOut, placeIn) ?? []),
-    donors: donors.filter((donor) => donor.segment === segment),
+    donors,
     prefer,
     remaking,
     ...(entry &&

@@ -1,3 +1,7 @@
+import type { Disk } from '../../disk/disk.js';
+import { sizeOf } from '../../engine/copies/file-targets.js';
+import type { Job } from '../../engine/runtime/job-queue.js';
+import { totalBytes } from '../../engine/runtime/progress.js';
 import { withPaddedBackups } from '../../engine/quarantine/padded-backups.js';
 import type { JobKind } from '../../engine/runtime/jobs.js';
 import type { SegmentRepairPlan } from '../../engine/assess/segment-plan.js';
@@ -11,3 +15,11 @@ export const repairJob: JobKind<RepairTask, SegmentRepairPlan> = {
     return (disk, task) => readAndAssessSteps(withPaddedBackups(disk), task);
   },
 };
+
+/** The size is only used for progress. The job itself reports listing errors. */
+export function jobFor(disk: Disk, task: RepairTask): Job<RepairTask> {
+  const donorFiles = task.donors.flatMap(({ files }) => files);
+  const ofCopies = totalBytes(task.copies.map(({ cachedListing }) => cachedListing));
+  const bytes = donorFiles.reduce((sum, file) => sum + sizeOf(disk, file), ofCopies);
+  return { path: task.segment, bytes, input: task };
+}

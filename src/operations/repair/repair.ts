@@ -15,7 +15,6 @@ import {
 import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
 import type { ChangeOptions } from '../../engine/commit/change-copy.js';
 import { acquireNodes } from '../../engine/commit/node-access.js';
-import { sizeOf } from '../../engine/copies/file-targets.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
 import { readMetadata } from '../../engine/cluster/metadata.js';
@@ -24,24 +23,25 @@ import { refuseMisnamed } from '../../engine/cluster/segment-targets.js';
 import { clusterInputAt, requireOneCluster } from '../../engine/cluster/one-cluster.js';
 import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
-import type { Job } from '../../engine/runtime/job-queue.js';
 import { runEach, type JobRunner } from '../../engine/runtime/jobs.js';
 import { uniqueProblems, type Problem } from '../../engine/runtime/problem.js';
-import { totalBytes, type Progress } from '../../engine/runtime/progress.js';
+import type { Progress } from '../../engine/runtime/progress.js';
 import { collectStream, type AnswerStream } from '../../engine/runtime/stream.js';
-import { checkDonorFormat } from '../../engine/assess/donors.js';
+import { DonorArchives } from '../../engine/donors/donor-archives.js';
+import { checkDonorFormat, isPartOfDonor } from '../../engine/donors/load-donors.js';
 import { resumeInterruptedRepairs, applyRepairs } from './apply-repairs.js';
 import { metadataGuard, type MetadataGuard } from './metadata-guard.js';
-import { planTasks, type NodeToRepair } from './plan-tasks.js';
+import { planTasks, type DonorsBySegment, type NodeToRepair } from './plan-tasks.js';
 import {
   emptySummary,
   type RepairResult,
   type RepairedSegment,
   type RepairEnd,
 } from './repair-result.js';
-import { repairJob } from './repair-job.js';
+import { jobFor, repairJob } from './repair-job.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
 import { planOf, type PlannedSegment } from './segment-result.js';
+import { taskDonors } from './task-donors.js';
 import { writeOut } from './write-out.js';
 
 export interface RepairRequest {
@@ -53,6 +53,8 @@ export interface RepairRequest {
   /** Segments to change even if their metadata looks stale. */
   readonly trustMetadata?: readonly string[] | undefined;
   readonly donors: readonly string[];
+  /** Donors that the caller has already loaded, in addition to `donors`. */
+  readonly donorsBySegment?: DonorsBySegment | undefined;
   readonly prefer: string | null;
   /** Unavailable nodes. The repair proceeds without their replicas. */
   readonly without: readonly string[];
@@ -84,6 +86,8 @@ export interface RepairListener {
   reading?(processes: readonly FileHolder[]): void;
   readonly progress?: Progress | undefined;
   readonly runner: JobRunner;
+  /** Lets several runs share extracted archives. The caller closes it. */
+  readonly archives?: DonorArchives;
 }
 
 /**
@@ -121,6 +125,7 @@ export async function* repairStream(
   const changes = apply && out === null;
   const gates = acquireNodes(disk, nodes, { apply: changes, assumeUnused: yes, ignoreFormat });
   const release = listener.onInterrupt(() => gates.release());
+  const archives = listener.archives ?? new DonorArchives(disk, listener.onInterrupt);
   try {
     listener.unseen(gates.unseen);
     listener.reading?.(gates.reading);
@@ -131,7 +136,9 @@ export async function* repairStream(
         : null;
       listedNodes.push({ gate, listing });
     }
-    const freshTasks = planTasks(disk, { ...request, nodes: listedNodes, snapshot });
+    const inputs = { ...request, nodes: listedNodes, snapshot };
+    const bySegment = await taskDonors(disk, inputs, { ...listener, archives });
+    const freshTasks = planTasks(disk, inputs, bySegment);
     const changeOptions = { quarantine, assumeUnused: yes };
     const leftOvers: Problem[] = [];
     const tasks =
@@ -165,6 +172,7 @@ export async function* repairStream(
       errors: uniqueProblems([...errors, ...leftOvers]),
     };
   } finally {
+    if (!listener.archives) archives.close();
     gates.release();
     release();
   }
@@ -220,17 +228,10 @@ async function* executePlans(
   yield* plans;
 }
 
-/** The size is only used for progress. The job itself reports listing errors. */
-function jobFor(disk: Disk, task: RepairTask): Job<RepairTask> {
-  const donorFiles = task.donors.flatMap(({ files }) => files);
-  const ofCopies = totalBytes(task.copies.map(({ cachedListing }) => cachedListing));
-  const bytes = donorFiles.reduce((sum, file) => sum + sizeOf(disk, file), ofCopies);
-  return { path: task.segment, bytes, input: task };
-}
-
 function checkPreferred({ nodes, donors, without, prefer }: RepairRequest): void {
-  const sources = [...nodes.map(({ node }) => node), ...donors, ...without];
+  const sources = [...nodes.map(({ node }) => node), ...without];
   if (prefer === null || sources.includes(prefer)) return;
+  if (donors.some((donor) => isPartOfDonor(prefer, donor))) return;
   throw new InvalidInputError(`--prefer ${prefer}: expected one of the given nodes or donors`);
 }
 

@@ -21,7 +21,7 @@ export const PLAN_STEP_TEXT: Readonly<
   fill: ({ segments }, { lostRecords, keptRecords, purgedRecords }) =>
     `The plan leaves ${segments} unresolved: ` +
     (lostRecords || !purgedRecords
-      ? `${lostRecords ? count(lostRecords, 'record is', 'records are') : 'records are'} not intact on any replica. Look for a backup first. `
+      ? `${lostRecords ? count(lostRecords, 'record is', 'records are') : 'records are'} not intact on any replica. Look for a backup first, and pass it with --donor. `
       : 'purged records are corrupt on every replica. ') +
     `Planning again with --fill-lost inserts empty placeholders${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.`,
   trust: ({ segments }) => `The plan leaves ${segments} unchanged: the metadata may be stale.`,

@@ -52,6 +52,13 @@ export const errorCodes: ExplanationGroup = {
         'it.',
     ),
     code(
+      'EARCHIVE',
+      'a donor archive cannot be used',
+      'The archive is truncated, corrupt or unsupported, or has none of the segments. Nothing ' +
+        'was changed. Use another backup, or extract what tar can read and pass that directory ' +
+        'as --donor.',
+    ),
+    code(
       'EFORMAT',
       'the log directory has an unknown format',
       'malachi.format is malformed or specifies an unsupported version. Use the release that ' +

@@ -91,7 +91,8 @@ export const repairing: ExplanationGroup = {
       term: 'donor',
       summary: 'a read-only source of records for repair',
       what:
-        'A donor is a log file, a salvaged file, a segment directory or a quarantine entry. ' +
+        'A donor is a log file, a salvaged file, a quarantine entry, or a backup with segment ' +
+        'directories at any depth: a directory, or a .tar, .tar.gz or .tar.zst archive. ' +
         "Repair uses its contents and the base offset in a log file's name, and ignores other " +
         'names.',
     },

@@ -45,6 +45,14 @@ export function needsStaging({ copies, notKnown }: SegmentDiagnosis): boolean {
   );
 }
 
+/** A sealed segment with an intact replica and no conflict has all its records. */
+export function mayNeedDonor(diagnosis: SegmentDiagnosis): boolean {
+  const { control, copies, conflictRecords, lost, notKnown } = diagnosis;
+  const hasIntactReplica = copies.some(({ need, swept }) => need === 'nothing' && !swept);
+  const isCertain = conflictRecords === 0n && lost.length + notKnown.length === 0;
+  return needsStaging(diagnosis) && !(control?.state === 'sealed' && hasIntactReplica && isCertain);
+}
+
 /** Returns `null` if starting the nodes is all that the segment needs. */
 export function whyUnresolved(
   { segment, copies, conflictRecords, lost }: SegmentDiagnosis,

@@ -23,7 +23,7 @@ export interface CopyPlan {
   readonly path: string;
   /** `none` for a copy that the plan only depends on. */
   readonly action: (typeof COPY_ACTIONS)[number];
-  /** Records taken from other replicas. */
+  /** Records taken from other replicas or donors. */
   readonly copiedRecords: bigint;
   /** Records removed because they are beyond the sealed length. */
   readonly overrunRecords: bigint;
@@ -100,6 +100,8 @@ export interface PlanChoices {
 }
 
 export interface PlanOptions extends PlanChoices {
+  /** Absolute paths of the backups that were read. Applying the plan does not need them. */
+  readonly donors: readonly string[];
   readonly without: readonly string[];
   readonly backfill: boolean;
   readonly ignoreFormat: boolean;

@@ -19,6 +19,7 @@ import type { Controller } from '../transport/host.js';
 import { BlockWriter } from './block-file.js';
 import { metadataDigest } from './cluster-metadata.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';
+import { planDonors } from './plan-donors.js';
 import { checkPlanPlace, identifyPlan, writePlanFile, type PlanPlace } from './plan-file.js';
 import { withScratch } from './scratch.js';
 import { stageSegments, type StagedCluster } from './stage-segments.js';
@@ -98,10 +99,11 @@ async function planIn(
   if (outline.running.length > 0 || outline.steps.some(preventsPlanning))
     return withoutPlan(request, outline);
 
+  const donors = await planDonors(controller, request, rough, outline, scratch);
   const blocks = new BlockWriter(disk, join(scratch, 'blocks'));
   try {
     const inputs = { survey, examination: rough, diagnosis: outline, scratch, stagingBytes };
-    const staged = await stageSegments(controller, { ...inputs, choices, blocks });
+    const staged = await stageSegments(controller, { ...inputs, choices, blocks, donors });
     const examination = refine(rough, staged);
     const diagnosis = conclude(disk, survey.request, examination);
     const { without = [], backfill = false, ignoreFormat, hasExplicitMetadata } = request;
@@ -111,7 +113,13 @@ async function planIn(
         explicit: hasExplicitMetadata,
         sha256: metadataDigest(survey.metadata),
       },
-      options: { ...choices, without, backfill, ignoreFormat },
+      options: {
+        ...choices,
+        donors: (request.donors ?? []).map((path) => resolve(path)),
+        without,
+        backfill,
+        ignoreFormat,
+      },
       losses: staged.effects.losses,
       reconstructed: staged.effects.reconstructed,
       unresolved: unresolvedSegments(diagnosis, examination, staged),

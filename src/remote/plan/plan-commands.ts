@@ -9,6 +9,8 @@ export interface PlanInvocation extends ClusterRequest {
   /** The path of the plan. */
   readonly out: string;
   readonly choices: PlanChoices;
+  /** Paths of backups on the controller. */
+  readonly donors?: readonly string[];
 }
 
 /** Builds the commands that the recovery steps suggest. `apply` is empty without a plan. */
@@ -17,6 +19,7 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
   const inputs = request.inputs ?? inputsOfRequest(request);
   const planOptions = [
     { flag: '--plan-out', value: out },
+    ...optionsOf('--donor', request.donors ?? []),
     ...optionsOf(
       '--prefer',
       choices.prefer.map(({ segment, node }) => `${segment}=${node}`),

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import { requireFreeSpace } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
+import type { Donor } from '../../engine/donors/donors.js';
 import { RefusedError } from '../../errors.js';
 import { isCopyName } from '../../format/layout/names.js';
 import { autoRunner } from '../../jobs/auto-runner.js';
@@ -38,6 +39,8 @@ export interface StagingRequest {
   /** The size limit of a batch. */
   readonly stagingBytes: number;
   readonly choices: PlanChoices;
+  /** By segment. */
+  readonly donors: ReadonlyMap<string, readonly Donor[]>;
   /** Receives the blocks of the repaired files. */
   readonly blocks: BlockWriter;
 }
@@ -49,7 +52,7 @@ export interface StagedBatch {
   readonly last: StagedDiagnosis;
 }
 
-export interface StagedCluster {
+export interface StagedCluster extends Pick<StagingRequest, 'donors'> {
   readonly staging: Staging;
   readonly batches: readonly StagedBatch[];
   readonly effects: Effects;
@@ -65,12 +68,13 @@ export async function stageSegments(
   controller: Controller,
   request: StagingRequest,
 ): Promise<StagedCluster> {
-  const { survey, examination, scratch, choices, blocks } = request;
+  const { survey, examination, scratch, choices, blocks, donors } = request;
   const { staleness, unlisted } = examination.review;
-  const segments = request.diagnosis.segments
-    .filter(needsStaging)
-    .map(({ segment }) => segment)
-    .filter((name) => isCopyName(name) && !staleness.has(name) && !unlisted.has(name));
+  const unhealthy = request.diagnosis.segments.filter(needsStaging).map(({ segment }) => segment);
+  // A healthy segment only has donors if they might replace its placeholders.
+  const segments = [...new Set([...unhealthy, ...donors.keys()])].filter(
+    (name) => isCopyName(name) && !staleness.has(name) && !unlisted.has(name),
+  );
   const staging = new Staging(controller, scratch, await listHosts(controller, survey, segments));
   const { disk, nodes } = staging;
   const bytesOf = (segment: string): number =>
@@ -97,7 +101,7 @@ export async function stageSegments(
     requireRoom(bytes, 'for staging');
     await staging.load(batch);
     const staged = { nodes: roots, segments: batch, metadata, ignoreFormat, without, backfill };
-    const run = { staging, request: staged, choices, runner };
+    const run = { staging, request: { ...staged, donorsBySegment: donors }, choices, runner };
     const first = await diagnoseStaged(run);
     batches.push({ segments: batch, first, last: await repairStaged(run, first, effects) });
     for (const node of nodes) {
@@ -108,7 +112,7 @@ export async function stageSegments(
     }
     staging.unload(batch);
   }
-  return { staging, batches, effects, copies };
+  return { staging, batches, effects, copies, donors };
 }
 
 function listHosts(

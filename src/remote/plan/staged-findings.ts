@@ -10,14 +10,14 @@ import type { Staging } from './staging.js';
 
 /** Replaces the assessments that were made from digests with those made from the bytes. */
 export function refine(examination: Examination, staged: StagedCluster): Examination {
-  const { staging, batches, effects } = staged;
+  const { staging, batches, effects, donors } = staged;
   const { cluster, review } = examination;
   const unhealthy = new Map(examination.unhealthy.map((facts) => [facts.segment, facts]));
   const repairPreviews = new Map(cluster.repairPreviews);
   const staleness = new Map(review.staleness);
   // A copy that is not a plain directory is staged as a symlink, so its real fault would be hidden.
   const isFaithful = (segment: string): boolean =>
-    cluster.isRemote &&
+    (cluster.isRemote || donors.has(segment)) &&
     staging.nodes.every(({ copies }) => (copies.get(segment)?.access ?? 'writable') === 'writable');
   for (const { first } of batches) {
     const exact = first.examination;
@@ -27,10 +27,22 @@ export function refine(examination: Examination, staged: StagedCluster): Examina
       unhealthy.set(facts.segment, facts);
       if (preview) repairPreviews.set(facts.segment, withHostPaths(preview, staging));
     }
+    for (const [segment, { lost, unsure }] of exact.cluster.repairPreviews) {
+      const preview = repairPreviews.get(segment);
+      if (preview && donors.has(segment)) repairPreviews.set(segment, { ...preview, lost, unsure });
+    }
   }
+  const donorPaths = new Set(
+    [...donors.values()]
+      .flat()
+      .flatMap(({ name, files }) => [name, ...files.map(({ path }) => path)]),
+  );
+  const donorProblems = batches.flatMap(({ first }) =>
+    first.examination.cluster.problems.filter(({ path }) => donorPaths.has(path)),
+  );
   return {
     ...examination,
-    problems: [...examination.problems, ...effects.problems],
+    problems: [...examination.problems, ...effects.problems, ...donorProblems],
     cluster: { ...cluster, repairPreviews },
     review: { ...review, staleness },
     unhealthy: [...unhealthy.values()],

@@ -49,7 +49,7 @@ export async function repairStaged(
   first: StagedDiagnosis,
   effects: Effects,
 ): Promise<StagedDiagnosis> {
-  let latest = first;
+  let latest = (await replacePlaceholders(run, first, effects)) ? await diagnoseStaged(run) : first;
   for (let pass = 0; pass < MAX_PASSES; pass++) {
     let changes = 0;
     for (const action of stagedActions(latest.diagnosis.steps, run.choices))
@@ -61,6 +61,20 @@ export async function repairStaged(
   return latest;
 }
 
+/** A copy with placeholders counts as healthy, so no step would restore its records from a donor. */
+async function replacePlaceholders(
+  run: StagedRun,
+  first: StagedDiagnosis,
+  effects: Effects,
+): Promise<boolean> {
+  const { donorsBySegment, without = [] } = run.request;
+  const filled = new Set(first.diagnosis.filled.map(({ segment }) => segment));
+  const segments = [...filled].filter((segment) => donorsBySegment?.has(segment));
+  if (segments.length === 0) return false;
+  const options = { without: [...without] };
+  return (await perform(run, { kind: 'repair', segments, options }, first, effects)) > 0;
+}
+
 /** Returns the number of copies that changed. */
 async function perform(
   { staging, request, choices, runner }: StagedRun,
@@ -70,7 +84,7 @@ async function perform(
 ): Promise<number> {
   if (action.kind === 'remove') return removeStrays(staging, action.directories, effects);
   const { segments, options } = action;
-  const { metadata, ignoreFormat } = request;
+  const { metadata, ignoreFormat, donorsBySegment } = request;
   const nodes = options.node?.map(parseNodeRoot) ?? request.nodes;
   const selection = { nodes, metadata, ignoreFormat, segments };
   const common = { apply: true, quarantine: null, trustMetadata: choices.trustMetadata };
@@ -90,7 +104,16 @@ async function perform(
     splice: !!options.splice,
     fillLost: !!options['fill-lost'],
   };
-  const how = { donors, without, prefer, remaking, maxMend: null, out: null, yes: true };
+  const how = {
+    donors,
+    donorsBySegment,
+    without,
+    prefer,
+    remaking,
+    maxMend: null,
+    out: null,
+    yes: true,
+  };
   const result = await repair(staging.disk, { ...common, ...selection, ...how }, listener);
   requireWorkingStaging(result.segments.flatMap(({ copies }) => copies));
   return effects.addRepairs(result, before);

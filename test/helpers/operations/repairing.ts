@@ -4,7 +4,7 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { encodePlaceholders } from '../../../src/format/healing/placeholder.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
-import { resolveDonors } from '../../../src/engine/assess/donors.js';
+import { resolveDonors } from '../../../src/engine/donors/donors.js';
 import type { SegmentRepairPlan } from '../../../src/engine/assess/segment-plan.js';
 import { readAndAssessSteps } from '../../../src/engine/assess/assess-segment.js';
 import type { CopyRepairPlan } from '../../../src/policy/model/repair-plan.js';

@@ -1,28 +1,36 @@
 import { basename, dirname, join, resolve } from 'node:path';
+import { groupBy } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
-import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
+import { InvalidInputError, isMissing } from '../../errors.js';
 import { matchesLogGlob, parseLogName, parseSegmentName } from '../../format/layout/names.js';
 import { NO_SIDECARS } from '../copies/file-targets.js';
-import { checkFormat, enclosingLogRoot } from '../copies/log-root.js';
-import { copiesBelow, problemsOf } from '../copies/root-listing.js';
 import { MANIFEST_NAME, readManifest } from '../quarantine/quarantine-manifest.js';
 import { isLogBackupName } from '../quarantine/padded-backups.js';
 import type { FileToRead } from '../reading/read-in-lockstep.js';
-import type { Problem } from '../runtime/problem.js';
+import { findCopies } from './find-copies.js';
 
 /** A read-only source of records for a repair. */
 export interface Donor {
-  /** The path as the user typed it. */
+  /** The path as the user typed it; `PATH:DIRECTORY` if it has several copies of the segment. */
   readonly name: string;
   readonly segment: string;
   readonly files: readonly FileToRead[];
+  /** The copy was found by searching a backup, which may legitimately have empty segments. */
+  readonly isFromSearch?: true;
+  /** The directory that contains such a copy, unless the backup is an archive. */
+  readonly foundIn?: string;
+}
+
+interface BackupCopy extends Pick<Donor, 'files' | 'foundIn'> {
+  /** The segment directory, relative to the top of the backup. */
+  readonly directory: string;
 }
 
 /**
  * Resolves a `--donor` path to log files. The path can be a log file, a salvaged file, a segment
- * directory, a quarantine entry or a log directory. Only the segment name in a quarantine manifest
- * is trusted.
+ * directory, a quarantine entry, or a directory with segment directories at any depth. Only the
+ * segment name in a quarantine manifest is trusted.
  *
  * @param segments the segments being repaired. If there is only one, a donor without a segment name
  *   is assumed to belong to it.
@@ -32,11 +40,19 @@ export function resolveDonors(disk: Disk, name: string, segments: ReadonlySet<st
   const path = resolve(name);
   const isDirectory = kindOf(disk, name) === 'directory';
   const files = isDirectory ? filesIn(disk, path) : [fileToRead(path)];
-  if (files.length === 0) {
-    const copies = copiesIn(disk, path, segments).map((copy) => {
-      return { name, segment: basename(copy), files: filesIn(disk, copy) };
+  // A backup can have an unrelated file such as backup.log at its top.
+  if (isDirectory && !files.some(isSegmentFile)) {
+    const copies = findCopies(disk, path, segments).map((directory) => {
+      const foundIn = join(name, dirname(directory));
+      return { directory, foundIn, files: filesIn(disk, join(path, directory)) };
     });
-    if (copies.length > 0) return copies;
+    const salvaged = files.flatMap((file) => {
+      const segment = segmentIn(basename(file.path));
+      return segment !== null && segments.has(segment) ? { name, segment, files: [file] } : [];
+    });
+    if (copies.length > 0) return [...donorsOfCopies(name, copies), ...salvaged];
+  }
+  if (files.length === 0) {
     const expectation = 'a log file, a segment directory, a quarantine entry or a log directory';
     throw new InvalidInputError(
       `--donor ${name}: expected ${expectation}, found no log file in it`,
@@ -52,21 +68,18 @@ export function resolveDonors(disk: Disk, name: string, segments: ReadonlySet<st
   return [{ name, segment: segmentOf(name, claim, segments), files }];
 }
 
-/** @throws RefusedError `EFORMAT` if the donor is in a log directory with an unsupported format. */
-export function checkDonorFormat(disk: Disk, name: string): void {
-  // resolveDonors reports a missing path.
-  if (!pathExists(disk, name)) return;
-  const root = enclosingLogRoot(disk, disk.realPath(name), []);
-  if (root !== null) checkFormat(disk, root);
+/** Makes each copy in a backup a separate donor, so that copies that differ cause a conflict. */
+export function donorsOfCopies(backup: string, copies: readonly BackupCopy[]): Donor[] {
+  return [...groupBy(copies, ({ directory }) => basename(directory))].flatMap(([segment, group]) =>
+    group.map(({ directory, ...copy }): Donor => {
+      const name = group.length > 1 ? `${backup}:${dirname(directory)}` : backup;
+      return { ...copy, name, segment, isFromSearch: true };
+    }),
+  );
 }
 
-/** Finds the copies of these segments in a log directory and its shards. */
-function copiesIn(disk: Disk, logRoot: string, segments: ReadonlySet<string>): string[] {
-  const problems: Problem[] = [];
-  const copies = [...copiesBelow(disk, logRoot, problems)].filter(({ name }) => segments.has(name));
-  const [problem] = problemsOf([...segments], problems);
-  if (problem) throw new StorageError(problem.code, problem.path, problem.message);
-  return copies.map(({ parent, name }) => join(parent, name));
+function isSegmentFile({ path, baseOffset }: FileToRead): boolean {
+  return baseOffset !== null || isLogBackupName(basename(path));
 }
 
 function kindOf(disk: Disk, path: string): string {
@@ -87,8 +100,9 @@ function filesIn(disk: Disk, directory: string): FileToRead[] {
     .map(({ name }) => fileToRead(join(directory, name)));
 }
 
-function fileToRead(path: string): FileToRead {
-  return { path, baseOffset: parseLogName(basename(path)), ...NO_SIDECARS };
+/** @param name the original name of the file, which contains its base offset. */
+export function fileToRead(path: string, name = basename(path)): FileToRead {
+  return { path, baseOffset: parseLogName(name), ...NO_SIDECARS };
 }
 
 function claimedSegment(disk: Disk, directory: string): string {

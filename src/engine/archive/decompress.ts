@@ -1,0 +1,114 @@
+/* Streaming decompression. Memory use depends on neither the size nor the compression ratio. */
+import { Readable, pipeline } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import { Decompress } from 'fzstd';
+import { isExpected } from '../../errors.js';
+import { ArchiveError, truncatedArchive } from './archive-kind.js';
+import { CHUNK_BYTES, readExactly, type ByteStream } from './byte-stream.js';
+
+const MIB = 2 ** 20;
+const ZSTD_MAGIC = 0xfd2fb528;
+const SKIPPABLE_MAGIC = 0x184d2a5;
+const SINGLE_SEGMENT = 0x20;
+const HAS_CHECKSUM = 4;
+const RLE_BLOCK = 1;
+const BLOCK_HEADER_BYTES = 3;
+/** The default limit of the zstd program. */
+const MAX_WINDOW_BYTES = 128 * MIB;
+
+function corruptData(format: string, cause: unknown): ArchiveError {
+  const reason = cause instanceof Error ? cause.message : String(cause);
+  return new ArchiveError(`the ${format} data is corrupt (${reason}). Use another backup`);
+}
+
+export async function* gunzip(input: ByteStream): AsyncGenerator<Buffer, void> {
+  async function* chunks(): AsyncGenerator<Buffer, void> {
+    for (let chunk; (chunk = await input.read(CHUNK_BYTES)).length > 0;) yield chunk;
+  }
+  const source = Readable.from(chunks(), { objectMode: false });
+  // Every error of the pipeline also ends the iteration.
+  const output = pipeline(source, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined);
+  try {
+    yield* output as AsyncIterable<Buffer>;
+  } catch (error) {
+    if (isExpected(error)) throw error;
+    const isTruncated = (error as NodeJS.ErrnoException).code === 'Z_BUF_ERROR';
+    throw isTruncated ? truncatedArchive('in its gzip data') : corruptData('gzip', error);
+  }
+}
+
+/** Does not verify the optional checksum of a zstd frame, which fzstd ignores. */
+export async function* unzstd(input: ByteStream): AsyncGenerator<Buffer, void> {
+  const take = async (bytes: number): Promise<Buffer> => {
+    const piece = await readExactly(input, bytes);
+    if (piece) return piece;
+    throw truncatedArchive('in its zstd data');
+  };
+  for (let first; (first = await input.read(1)).length > 0;) {
+    // bsdtar pads the output with zeros if it writes to a pipe or a tape.
+    if (first[0] === 0) continue;
+    const magic = Buffer.concat([first, await take(3)]);
+    if (magic.readUInt32LE() === ZSTD_MAGIC) yield* decodeFrame(magic, take);
+    else if (magic.readUInt32LE() >>> 4 !== SKIPPABLE_MAGIC)
+      throw corruptData('zstd', 'expected a frame');
+    else if (!(await input.skip((await take(4)).readUInt32LE())))
+      throw truncatedArchive('in its zstd data');
+  }
+}
+
+/**
+ * Feeds fzstd one block at a time, because it decodes all that it is given at once, and four bytes
+ * can expand to 128 KiB. Each piece includes the header of the next block, because fzstd retains
+ * every piece that ends exactly at the end of a block.
+ */
+async function* decodeFrame(
+  magic: Buffer,
+  take: (bytes: number) => Promise<Buffer>,
+): AsyncGenerator<Buffer, void> {
+  const descriptor = await take(1);
+  const flags = descriptor.readUInt8();
+  const fields = await readFrameFields(flags, take);
+  const output: Buffer[] = [];
+  const decoder = new Decompress(({ buffer, byteOffset, length }) => {
+    output.push(Buffer.from(buffer, byteOffset, length));
+  });
+  const push = (piece: Buffer, isLast: boolean): Buffer[] => {
+    try {
+      decoder.push(piece, isLast);
+    } catch (error) {
+      throw corruptData('zstd', error);
+    }
+    return output.splice(0);
+  };
+  let piece: Buffer = Buffer.concat([magic, descriptor, fields, await take(BLOCK_HEADER_BYTES)]);
+  for (let isLast = false; !isLast;) {
+    const header = piece.readUIntLE(piece.length - BLOCK_HEADER_BYTES, BLOCK_HEADER_BYTES);
+    yield* push(piece, false);
+    isLast = (header & 1) === 1;
+    const bytes = ((header >> 1) & 3) === RLE_BLOCK ? 1 : header >> 3;
+    piece = await take(bytes + (isLast ? flags & HAS_CHECKSUM : BLOCK_HEADER_BYTES));
+  }
+  yield* push(piece, true);
+}
+
+/** Reads the window size, dictionary ID and content size of a frame header. */
+async function readFrameFields(
+  flags: number,
+  take: (bytes: number) => Promise<Buffer>,
+): Promise<Buffer> {
+  const isSingle = (flags & SINGLE_SEGMENT) !== 0;
+  const window = await take(isSingle ? 0 : 1);
+  const dictionary = await take((1 << (flags & 3)) >> 1);
+  const size = await take(flags >> 6 === 0 ? Number(isSingle) : 1 << (flags >> 6));
+  const windowBytes = isSingle
+    ? size.reduceRight((sum, byte) => sum * 256 + byte, 0)
+    : 2 ** (10 + (window.readUInt8() >> 3)) * (1 + (window.readUInt8() & 7) / 8);
+  const advice = 'Decompress the archive with zstd first';
+  if (dictionary.some((byte) => byte !== 0))
+    throw new ArchiveError(`the zstd data requires a dictionary. ${advice}`);
+  if (windowBytes > MAX_WINDOW_BYTES)
+    throw new ArchiveError(
+      `expected a zstd window of at most ${MAX_WINDOW_BYTES / MIB} MiB, found ${Math.ceil(windowBytes / MIB)} MiB. ${advice}`,
+    );
+  return Buffer.concat([window, dictionary, size]);
+}

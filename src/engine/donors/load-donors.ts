@@ -1,0 +1,124 @@
+/* Resolves `--donor` paths, including archives, and checks their cluster and format. */
+import { basename, dirname, join } from 'node:path';
+import { addTo, groupBy } from '../../basics/lists.js';
+import type { Disk } from '../../disk/disk.js';
+import { pathExists } from '../../disk/durable.js';
+import { InvalidInputError } from '../../errors.js';
+import { CLUSTER_MARKER, FORMAT_MARKER } from '../../format/layout/names.js';
+import { ArchiveError, archiveKindOf } from '../archive/archive-kind.js';
+import { clusterInputAt, requireOneCluster, type ClusterInput } from '../cluster/one-cluster.js';
+import { checkFormat, enclosingLogRoot, readFormat } from '../copies/log-root.js';
+import type { Progress } from '../runtime/progress.js';
+import { isMarker, type DonorArchives, type Extraction } from './donor-archives.js';
+import { donorsOfCopies, fileToRead, resolveDonors, type Donor } from './donors.js';
+
+export interface DonorRequest {
+  /** The paths as the user typed them. */
+  readonly names: readonly string[];
+  /** The segments being repaired. */
+  readonly segments: ReadonlySet<string>;
+  /** Selects the segments to extract. Only called if a donor is an archive. */
+  readonly needed: () => Promise<ReadonlySet<string>>;
+  /** Local log directories and other inputs that identify the cluster. */
+  readonly roots: readonly { readonly root: string }[];
+  readonly clusters?: readonly ClusterInput[];
+  readonly prefer: string | null;
+  readonly ignoreFormat: boolean;
+  readonly archives: DonorArchives;
+  readonly progress?: Progress | undefined;
+}
+
+/**
+ * Returns the donors of each segment.
+ *
+ * @throws InvalidInputError for a path without records of the segments, or an unusable archive.
+ * @throws RefusedError `ECLUSTER` or `EFORMAT`; StorageError.
+ */
+export async function loadDonors(disk: Disk, request: DonorRequest): Promise<Map<string, Donor[]>> {
+  const { segments, archives, progress, ignoreFormat } = request;
+  const clusters = [...(request.clusters ?? [])];
+  const bySegment = new Map<string, Donor[]>();
+  let needed: ReadonlySet<string> | undefined;
+  const load = async (name: string): Promise<Donor[]> => {
+    const kind = archiveKindOf(disk, name);
+    if (kind === null) {
+      const donors = resolveDonors(disk, name, segments);
+      for (const path of new Set([name, ...donors.flatMap(({ foundIn }) => foundIn ?? [])])) {
+        clusters.push(clusterInputAt(disk, path));
+        if (!ignoreFormat) checkDonorFormat(disk, path);
+      }
+      return donors;
+    }
+    needed ??= await request.needed();
+    const extraction = await archives.extract({ path: name, kind, segments, needed, progress });
+    if (extraction.parents.size === 0)
+      throw new ArchiveError('expected a directory of a segment being repaired, found none');
+    for (const marker of markersOf(extraction, CLUSTER_MARKER))
+      clusters.push({ ...clusterInputAt(disk, marker.directory), name: marker.root });
+    for (const { root, directory } of ignoreFormat ? [] : markersOf(extraction, FORMAT_MARKER))
+      checkFormat(disk, root, readFormat(disk, directory));
+    return donorsIn(extraction);
+  };
+  for (const name of new Set(request.names)) {
+    const donors = await load(name).catch((error: unknown) => {
+      if (!(error instanceof ArchiveError)) throw error;
+      throw new InvalidInputError(`--donor ${name}: ${error.message}`, error.code);
+    });
+    requireOneCluster(disk, request.roots, clusters);
+    if (request.prefer !== null) requireOneHistory(request.prefer, name, donors);
+    for (const donor of donors) addTo(bySegment, donor.segment, donor);
+  }
+  return bySegment;
+}
+
+/** @throws RefusedError `EFORMAT` if the donor is in a log directory with an unsupported format. */
+export function checkDonorFormat(disk: Disk, name: string): void {
+  // resolveDonors reports a missing path.
+  if (!pathExists(disk, name)) return;
+  const root = enclosingLogRoot(disk, disk.realPath(name), []);
+  if (root !== null) checkFormat(disk, root);
+}
+
+/** Whether `name` is the donor, or could name one of the log directories in it. */
+export function isPartOfDonor(name: string, donor: string): boolean {
+  return name === donor || name.startsWith(`${donor}:`);
+}
+
+/** Several copies in one backup can diverge from each other, so `--prefer` must select one. */
+function requireOneHistory(prefer: string, name: string, donors: readonly Donor[]): void {
+  if (!isPartOfDonor(prefer, name)) return;
+  const names = new Set(donors.map((donor) => donor.name));
+  const isValid = prefer === name ? [...names].every((one) => one === name) : names.has(prefer);
+  if (isValid || names.size === 0) return;
+  const options = [...names].filter((one) => one !== prefer).join(', ');
+  throw new InvalidInputError(`--prefer ${prefer}: expected one copy in the backup: ${options}`);
+}
+
+/** Finds the nearest marker above each segment directory. */
+function markersOf({ request, files, parents }: Extraction, marker: string) {
+  const paths = new Map(files.map(({ member, path }) => [member, path]));
+  return [...parents].flatMap((parent) => {
+    for (let at = parent; ; at = dirname(at)) {
+      const path = paths.get(join(at, marker));
+      const root = at === '.' ? request.path : `${request.path}:${at}`;
+      if (path !== undefined) return [{ root, directory: dirname(path) }];
+      if (at === dirname(at)) return [];
+    }
+  });
+}
+
+function donorsIn({ request, files }: Extraction): Donor[] {
+  // As in `tar -x`, a member that was appended later replaces one of the same name.
+  const logs = new Map(
+    files.flatMap(({ member, path }) => (isMarker(member) ? [] : [[member, path]])),
+  );
+  const copies = [...groupBy([...logs], ([member]) => dirname(member))].map(
+    ([directory, members]) => ({
+      directory,
+      files: members
+        .sort(([a], [b]) => (a < b ? -1 : 1))
+        .map(([member, path]) => fileToRead(path, basename(member))),
+    }),
+  );
+  return donorsOfCopies(request.path, copies);
+}

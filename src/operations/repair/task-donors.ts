@@ -1,0 +1,81 @@
+import type { Disk } from '../../disk/disk.js';
+import type { RepairTask } from '../../engine/assess/repair-task.js';
+import type { DonorArchives } from '../../engine/donors/donor-archives.js';
+import { isPartOfDonor, loadDonors } from '../../engine/donors/load-donors.js';
+import { runEach, type JobRunner } from '../../engine/runtime/jobs.js';
+import type { Progress } from '../../engine/runtime/progress.js';
+import { NO_RECONSTRUCTION } from '../../policy/model/reconstructed-record.js';
+import { chooseNames, planTasks, type DonorsBySegment, type TaskInputs } from './plan-tasks.js';
+import { jobFor, repairJob } from './repair-job.js';
+import type { RepairedSegment } from './repair-result.js';
+import { planOf } from './segment-result.js';
+
+interface DonorInputs extends TaskInputs {
+  readonly donors: readonly string[];
+  readonly donorsBySegment?: DonorsBySegment | undefined;
+  readonly ignoreFormat: boolean;
+}
+
+interface DonorServices {
+  readonly archives: DonorArchives;
+  readonly runner: JobRunner;
+  readonly progress?: Progress | undefined;
+}
+
+/** Finds the donors of each segment. Archives supply only the segments that could need them. */
+export async function taskDonors(
+  disk: Disk,
+  inputs: DonorInputs,
+  { archives, runner, progress }: DonorServices,
+): Promise<DonorsBySegment> {
+  const {
+    donors: names,
+    donorsBySegment: loaded = new Map<string, never>(),
+    prefer,
+    ignoreFormat,
+  } = inputs;
+  if (names.length === 0) return loaded;
+  const segments = new Set(chooseNames(inputs));
+  const isPreferred = prefer !== null && names.some((name) => isPartOfDonor(prefer, name));
+  const needsAll = inputs.segments.length > 0 || isPreferred;
+  const donors = await loadDonors(disk, {
+    names,
+    segments,
+    needed: async () => (needsAll ? segments : await segmentsInNeed(disk, inputs, runner)),
+    roots: inputs.nodes.map(({ gate }) => ({ root: gate.realRoot })),
+    prefer,
+    ignoreFormat,
+    archives,
+    progress,
+  });
+  for (const [segment, more] of loaded)
+    donors.set(segment, [...more, ...(donors.get(segment) ?? [])]);
+  return donors;
+}
+
+/** Assesses the segments without donors. A donor can always extend an active segment. */
+async function segmentsInNeed(
+  disk: Disk,
+  inputs: TaskInputs,
+  runner: JobRunner,
+): Promise<Set<string>> {
+  const needed = new Set<string>();
+  function* tasks(): Generator<RepairTask, void> {
+    for (const task of planTasks(disk, { ...inputs, remaking: NO_RECONSTRUCTION }, new Map())) {
+      if (task.activeFrom === null) yield task;
+      else needed.add(task.segment);
+    }
+  }
+  const jobOf = (task: RepairTask) => jobFor(disk, task);
+  for await (const [task, outcome] of runEach(runner, repairJob, tasks(), jobOf)) {
+    const entry = inputs.snapshot?.byName.get(task.segment) ?? null;
+    if (!hasEveryRecord(planOf(task, entry, outcome).segment)) needed.add(task.segment);
+  }
+  return needed;
+}
+
+/** Without a sealed length, a corrupt tail may hide more records. */
+function hasEveryRecord({ control, filled, copies }: RepairedSegment): boolean {
+  const outcomes = ['whole', 'skipped', ...(control ? ['mended', 'unsettled'] : [])];
+  return filled.length === 0 && copies.every(({ outcome }) => outcomes.includes(outcome));
+}

@@ -1,0 +1,42 @@
+/* Loads a plan's donors on the controller, once for all batches. */
+import { DonorArchives } from '../../engine/donors/donor-archives.js';
+import type { Donor } from '../../engine/donors/donors.js';
+import { loadDonors } from '../../engine/donors/load-donors.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Examination } from '../../operations/diagnose/examine.js';
+import { mayNeedDonor } from '../../policy/plan/plan-steps.js';
+import type { Controller } from '../transport/host.js';
+import type { PlanInvocation } from './plan-commands.js';
+
+/**
+ * Returns the donors of the segments that may lack records or that have placeholders.
+ *
+ * @param scratch receives the extracted files. The caller removes it, also on an interrupt.
+ * @throws InvalidInputError for an unusable donor; RefusedError for one of another cluster or format.
+ */
+export async function planDonors(
+  { disk, progress }: Controller,
+  { donors: names = [], ignoreFormat }: PlanInvocation,
+  { snapshot, nodes, cluster }: Examination,
+  diagnosis: Diagnosis,
+  scratch: string,
+): Promise<ReadonlyMap<string, readonly Donor[]>> {
+  if (names.length === 0) return new Map();
+  const needed = new Set(
+    [...diagnosis.segments.filter(mayNeedDonor), ...diagnosis.filled].map(({ segment }) => segment),
+  );
+  const donors = await loadDonors(disk, {
+    names,
+    segments: new Set([...needed, ...(snapshot?.byName.keys() ?? [])]),
+    needed: () => Promise.resolve(needed),
+    roots: nodes,
+    clusters: cluster.inventoryHeads.flatMap((head) =>
+      head.nodes.map(({ node }) => ({ name: node, cluster: head.cluster })),
+    ),
+    prefer: null,
+    ignoreFormat,
+    archives: new DonorArchives(disk, () => () => undefined, scratch),
+    progress,
+  });
+  return new Map([...donors].filter(([segment]) => needed.has(segment)));
+}
