@@ -142,9 +142,13 @@ test('recovers mounted volumes with two commands', () => {
   const original = readTree(join(cwd, 'copy'));
   expect(malachi(['diagnose', 'copy', '--plan-out', 'plan.json'], { cwd }).status).toBe(1);
   expect(malachi(['apply', 'plan.json', '--apply'], { cwd }).status).toBe(0);
+  malachi(['diagnose', 'copy', '--plan-out', 'empty.json'], { cwd });
+  expect(malachi(['restore', 'empty.json', '--apply'], { cwd }).stdout).toContain(
+    'nothing was undone',
+  );
   expect(malachi(['restore', 'plan.json', '--apply'], { cwd }).status).toBe(0);
   expect(readTree(join(cwd, 'copy'))).toEqual(original);
-  expect(readdirSync(cwd)).toEqual(['copy', 'plan.json', 'plan.json.blocks']);
+  expect(readdirSync(cwd)).toEqual(['copy', 'empty.json', 'plan.json', 'plan.json.blocks']);
 });
 
 test('the library diagnoses, plans, applies and undoes', async () => {

@@ -17,8 +17,9 @@ import { BLOCK_BYTES } from '../../src/policy/plan/plan.js';
 import { diagnoseHosts } from '../../src/remote/plan/diagnose-hosts.js';
 import { openHosts } from '../../src/remote/transport/hosts.js';
 import { writeMetadata } from '../helpers/clusters/faulty-cluster.js';
-import { logName } from '../helpers/clusters/log-files.js';
-import { MISHAP_SEGMENT } from '../helpers/clusters/mishaps.js';
+import { frames } from '../helpers/clusters/copies.js';
+import { framesOf, logName, writeLog } from '../helpers/clusters/log-files.js';
+import { END, MISHAP_SEGMENT, ROLL } from '../helpers/clusters/mishaps.js';
 import { FaultyDisk } from '../helpers/disk/faulty-disk.js';
 import { withoutProcesses } from '../helpers/disk/quiet-disk.js';
 import { tempCopy } from '../helpers/disk/temp.js';
@@ -236,4 +237,42 @@ test.each([
   const hosts = hostsOf(healthy);
   const { steps } = await diagnoseHosts(hosts.controller, hosts.cluster);
   expect(steps.some(({ kind }) => kind === 'volume')).toBe(isQuestioned);
+});
+
+test('counts as discarded only the records that the chosen history does not share', async () => {
+  const cluster = clusterAfter(['active']);
+  const rival = Buffer.concat([
+    frames(ROLL, ROLL + 1),
+    framesOf(ROLL + 1, ROLL + 2, 'other'),
+    frames(ROLL + 2, END + 1),
+  ]);
+  writeLog(join(cluster.directory, 'n3/data', MISHAP_SEGMENT), ROLL, rival);
+  const { plan } = await hostsOf(cluster).plan({ prefer: [{ segment: MISHAP_SEGMENT, node: N1 }] });
+  expect(plan?.losses).toMatchObject([
+    {
+      kind: 'discarded',
+      nodes: [N3],
+      offsets: [
+        { first: 107n, last: 107n },
+        { first: 112n, last: 112n },
+      ],
+    },
+  ]);
+});
+
+test('writes no plan while any node is running, and says to stop it', async () => {
+  const hosts = hostsOf(outage());
+  hosts.fromHost = (chunk, { node }) =>
+    node === N3 && chunk.includes('"running":false')
+      ? Buffer.from(
+          chunk.toString('latin1').replace('"running":false', '"running": true'),
+          'latin1',
+        )
+      : chunk;
+  const { plan, diagnosis } = await hosts.plan();
+  expect(plan).toBeNull();
+  expect(diagnosis.steps).toMatchObject([
+    { kind: 'stop', nodes: [N3] },
+    { viaPlan: 'create', number: 2 },
+  ]);
 });

@@ -1,4 +1,4 @@
-import { basename } from 'node:path';
+import { basename, extname } from 'node:path';
 import { Argument } from 'commander';
 import { count } from '../../output/words.js';
 import { completeResult } from '../print-result.js';
@@ -101,6 +101,6 @@ async function runRestore(context: Context, options: Options, entries: string[])
 /** A quarantine entry is a directory. Only a plan can be restored on remote hosts. */
 function isPlanFile({ disk, hosts }: Context, path: string): boolean {
   const kind = statOf(disk, path)?.kind;
-  if (kind === undefined) return hosts.size > 0;
+  if (kind === undefined) return hosts.size > 0 || extname(path) === '.json';
   return kind === 'file' && basename(path) !== 'manifest.json';
 }

@@ -77,7 +77,9 @@ export function namedRootsBelow(
       .filter(({ node, isLogRoot }) => isLogRoot || node !== undefined)
       .map(({ name, node = name, root }) => ({ node, root }));
   }
-  throw new InvalidInputError(`${directory}: expected one log directory per node, found none`);
+  throw new InvalidInputError(
+    `${directory}: expected one log directory per node, found none. Specify each one with --node NAME=LOG_DIR`,
+  );
 }
 
 function listDirectories(disk: Disk, directory: string): string[] {

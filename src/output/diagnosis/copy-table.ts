@@ -8,6 +8,7 @@ import type { Style } from '../style.js';
 import { renderTable, type Column, type Row } from '../table.js';
 import { number, recordsOfSeal } from '../words.js';
 import { NEED_TEXT, paintNeed } from './needs.js';
+import { usesPlan } from './plan-steps.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', flexible: true, title: true },
@@ -26,6 +27,8 @@ interface AffectedCopy {
   readonly records: string;
   /** The display name of the copy's state. */
   readonly state: string;
+  /** What the operator has to do. */
+  readonly action: string;
   readonly copy: CopyDiagnosis;
 }
 
@@ -39,26 +42,29 @@ export function renderCopies(diagnosis: Diagnosis, showAll: boolean, style: Styl
   const groups =
     showAll || copies.length <= SHOWN_COPIES
       ? copies.map((one) => [one])
-      : groupBy(copies, ({ state, copy: { node, need } }) => `${need} ${state} ${node}`).values();
+      : groupBy(copies, ({ state, action, copy }) => `${action} ${state} ${copy.node}`).values();
   const rows = [...groups].map((group) => rowOf(group, showAll, style));
   return `${renderTable(COLUMNS, rows, style)}\n`;
 }
 
 function rowOf(group: readonly AffectedCopy[], showAll: boolean, style: Style): Row {
-  const { segment, copy, records, state } = itemAt(group, 0);
+  const { segment, copy, records, state, action } = itemAt(group, 0);
   const more = group.length > 1 ? ` and ${number(group.length - 1)} more` : '';
   return [
     `${segment}${more}`,
     copy.node,
     group.every((other) => other.records === records) ? records : '…',
     { text: state, paint: paintNeed(copy.need, style) },
-    showAll ? detailedAction(copy) : NEED_TEXT[copy.need].label,
+    showAll && copy.need === 'repair' && copy.from.length > 0
+      ? `repair from ${copy.from.join(', ')}`
+      : action,
   ];
 }
 
-export function affectedCopies({ segments, uncertainSegments }: Diagnosis): AffectedCopy[] {
+export function affectedCopies({ segments, uncertainSegments, steps }: Diagnosis): AffectedCopy[] {
   const uncertain = new Set(uncertainSegments);
-  return segments.flatMap(({ segment, control, copies }) =>
+  const hasPlan = usesPlan(steps);
+  return segments.flatMap(({ segment, control, copies, lost }) =>
     copies
       .filter(({ need }) => need !== 'nothing')
       .map((copy) => ({
@@ -66,6 +72,7 @@ export function affectedCopies({ segments, uncertainSegments }: Diagnosis): Affe
         copy,
         records: recordsOfSeal(copy.records, control?.length),
         state: stateLabel(copy.state, uncertain.has(segment)),
+        action: actionOf(copy, hasPlan && lost.length > 0),
       })),
   );
 }
@@ -76,8 +83,7 @@ export function stateLabel(state: CopyState, isUncertain: boolean): string {
   return `${isUncertain && finding.dependsOnSeal ? 'possibly ' : ''}${displayName(finding)}`;
 }
 
-function detailedAction({ need, from }: CopyDiagnosis): string {
-  return need === 'repair' && from.length > 0
-    ? `repair from ${from.join(', ')}`
-    : NEED_TEXT[need].label;
+/** A plan backs up whatever it changes, so only the decision about lost records remains. */
+function actionOf({ need, swept }: CopyDiagnosis, isLossPlanned: boolean): string {
+  return isLossPlanned && need === 'keep' && !swept ? 'decide on loss' : NEED_TEXT[need].label;
 }

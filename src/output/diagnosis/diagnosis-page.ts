@@ -7,7 +7,6 @@ import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
 import { renderCopies } from './copy-table.js';
 import { headlineOf } from './headline.js';
-import { usesPlan } from './plan-steps.js';
 import { remarksOf, ageSentence, lossSentences } from './remarks.js';
 import {
   shownStep,
@@ -30,25 +29,15 @@ export function renderDiagnosis(
   planText = '',
 ): string {
   const { segments, steps } = diagnosis;
-  const shown = usesPlan(steps) ? segments.map(withoutBackups) : segments;
   return [
     `${headline(diagnosis, style)}\n`,
     ageText(diagnosis, style),
-    renderCopies({ ...diagnosis, segments: shown }, view.copies, style),
+    renderCopies(diagnosis, view.copies, style),
     renderLosses(segments, steps, style),
     paragraphs([...remarksOf(diagnosis), ...startAdvice(diagnosis)], style),
     planText,
     renderSteps(steps, style),
   ].join('');
-}
-
-/** A plan backs up whatever it changes, so only the decision about the lost records remains. */
-function withoutBackups(segment: SegmentDiagnosis): SegmentDiagnosis {
-  if (segment.lost.length === 0) return segment;
-  const copies = segment.copies.map((copy) =>
-    copy.need === 'keep' && !copy.swept ? { ...copy, need: 'decide' as const } : copy,
-  );
-  return { ...segment, copies };
 }
 
 function startAdvice({ summary, running }: Diagnosis): string[] {

@@ -46,12 +46,15 @@ export function planSummary(plan: ClusterPlan): string {
 export function renderReview(plan: ClusterPlan, view: ReviewView): string {
   const { style, copies } = view;
   const changed = plan.nodes.filter((node) => changedCopies(node).length > 0);
+  const filled = new Set(
+    plan.losses.flatMap(({ kind, segment }) => (kind === 'placeholders' ? segment : [])),
+  );
   const isShort = copies || countChangedCopies(plan) <= MAX_ROWS;
   const rows = Math.max(MIN_ROWS_PER_NODE, Math.floor(MAX_ROWS / changed.length));
   return joinSections([
     paragraph(style.chalk.bold(`Plan ${plan.id} ${planSummary(plan)}.`), style),
     renderLosses(plan, view),
-    ...changed.map((node) => renderNode(node, isShort ? Infinity : rows, style)),
+    ...changed.map((node) => renderNode(node, filled, isShort ? Infinity : rows, style)),
     paragraphs([...reconstructionSentences(plan), ...unresolvedSentences(plan)], style),
   ]);
 }
@@ -87,7 +90,7 @@ const COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', flexible: true },
   { head: 'CHANGE' },
   { head: 'RECORDS COPIED', align: 'right' },
-  { head: 'OVERRUN RECORDS', align: 'right' },
+  { head: 'OVERRUN', align: 'right' },
   { head: 'NEW FILES', align: 'right' },
 ];
 
@@ -96,7 +99,13 @@ const VOLUME_WARNINGS = {
   swapped: 'Warning: this log directory seems to belong to another node. Check the mounts.',
 };
 
-function renderNode(plan: NodePlan, maxRows: number, style: Style): string {
+/** @param filled the segments that receive placeholders. */
+function renderNode(
+  plan: NodePlan,
+  filled: ReadonlySet<string>,
+  maxRows: number,
+  style: Style,
+): string {
   const { node, root, volumeDoubt } = plan;
   const copies = changedCopies(plan);
   const actions = [...groupBy(copies, ({ action }) => action)].map(
@@ -107,16 +116,26 @@ function renderNode(plan: NodePlan, maxRows: number, style: Style): string {
   return [
     `${style.chalk.bold(safeText(node))}: ${safeText(root)}\n`,
     paragraphs([summary, ...(volumeDoubt ? [VOLUME_WARNINGS[volumeDoubt]] : [])], style),
-    renderTable(COLUMNS, copies.slice(0, maxRows).map(rowOf), style),
+    renderTable(
+      COLUMNS,
+      copies.slice(0, maxRows).map((copy) => rowOf(copy, filled.has(segmentOf(copy)))),
+      style,
+    ),
     rest > 0 ? `And ${number(rest)} more. Add --copies to list them.\n` : '',
   ].join('');
 }
 
-function rowOf(copy: CopyPlan): string[] {
+function rowOf(copy: CopyPlan, isFilled: boolean): string[] {
   const { action, copiedRecords, overrunRecords } = copy;
   const amount = (records: bigint): string => (records > 0n ? number(records) : '-');
   const written = bytesInUnits(sumOf(writtenFiles(copy), ({ bytes }) => bytes));
-  return [segmentOf(copy), action, amount(copiedRecords), amount(overrunRecords), written];
+  return [
+    segmentOf(copy),
+    isFilled ? `${action}, placeholders` : action,
+    amount(copiedRecords),
+    amount(overrunRecords),
+    written,
+  ];
 }
 
 function listOf(names: readonly string[]): string {

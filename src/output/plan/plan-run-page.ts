@@ -24,6 +24,8 @@ const RESUME =
   'Keep the nodes stopped. Fix the errors below, then run the same command again to resume.';
 const MAX_BACKUP_PATHS = 3;
 const BACKUPS = 'Each node has its backups in its quarantine. --json lists the paths.';
+const NOTHING_TO_UNDO =
+  'This plan changes nothing, so nothing was undone. If it replaced a plan that you applied, restore that plan: it is in the same directory, with its ID in the file name.';
 const NOT_VERIFIED =
   'The cluster could not be verified. Keep the nodes stopped, and run the same command again.';
 
@@ -35,6 +37,8 @@ export function countPending({ nodes }: PlanRun): number {
 }
 
 export function renderPlanRun(run: PlanRun, view: PlanRunView): string {
+  if (view.goal === 'undo' && countChangedCopies(run.plan) === 0)
+    return paragraphs([NOTHING_TO_UNDO], view.style);
   if (run.applied)
     return view.goal === 'apply' ? renderApplied(run, view) : renderUndone(run, view);
   if (view.applied)
@@ -128,7 +132,7 @@ function renderUndone(run: PlanRun, view: PlanRunView): string {
   const { plan, nodes } = run;
   const outcome = nodes.some(hasFailed)
     ? `Plan ${plan.id} is only partly undone. ${RESUME}`
-    : `Undid plan ${plan.id}. Every copy has its original contents, and the plan's backups were removed. Run malachi diagnose before starting any node.`;
+    : `Undid plan ${plan.id}. The copies are as they were before this plan, and its backups were removed. Run malachi diagnose before starting any node.`;
   return joinSections([nodeTable(run, 'RESTORED', view), paragraphs([outcome], view.style)]);
 }
 

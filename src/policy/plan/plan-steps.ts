@@ -37,6 +37,15 @@ export function preventsPlanning({ kind, layout }: Step): boolean {
   return kind === 'stop' || kind === 'finish' || (layout !== undefined && layout !== 'markers');
 }
 
+/** A plan requires every node to be stopped, even one whose copies need no change. */
+export function withStop(steps: readonly Step[], running: readonly string[]): readonly Step[] {
+  if (running.length === 0 || steps.length === 0 || steps.some(({ kind }) => kind === 'stop'))
+    return steps;
+  const list = new StepList();
+  list.add('stop', { nodes: running });
+  return [...list.all, ...steps];
+}
+
 /** Whether a plan could change the segment, or its bytes could show more than its digests did. */
 export function needsStaging({ copies, notKnown }: SegmentDiagnosis): boolean {
   return (
@@ -83,7 +92,7 @@ export function stepsWithPlan(
   for (const step of steps.filter(({ kind }) => !replaced.includes(kind))) add(draftOf(step));
   const closing = steps.filter(({ kind }) => CLOSING.includes(kind)).map(draftOf);
   const again = closing.find(({ kind }) => kind === 'diagnose');
-  decisions.forEach(add);
+  for (const step of decisions) add({ ...step, after: [] });
   if (!isPending) {
     for (const step of closing) add(step === again ? withPlanOut(step, commands) : step);
   } else if (!outcome) {

@@ -89,7 +89,7 @@ export interface Step {
   readonly viaPlan?: 'create' | 'apply' | 'prefer' | 'fill' | 'trust' | 'add_nodes';
   /** What is wrong with a log directory, for a step that corrects it. */
   readonly layout?: 'misplaced' | 'markers' | 'no_log_directory' | 'wrong_owner';
-  /** For `start`: nodes that may refuse to start because their disks were replaced. */
+  /** For steps that start nodes: the nodes that may refuse to start because their disks were replaced. */
   readonly withoutRaftState?: readonly string[];
   /** For `start`: groups in which no majority of the members has intact Raft state. */
   readonly withoutRaftMajority?: readonly string[];

@@ -73,7 +73,13 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
       plan.running.length === 0;
     steps.add(
       kind,
-      isLastResort ? { ...step, choices: startForMetadataChoices(unverified, plan) } : step,
+      isLastResort
+        ? {
+            ...step,
+            choices: startForMetadataChoices(unverified, plan),
+            ...(plan.withoutRaftState.length > 0 && { withoutRaftState: plan.withoutRaftState }),
+          }
+        : step,
     );
     return steps.all;
   };

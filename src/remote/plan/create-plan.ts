@@ -12,7 +12,7 @@ import { autoRunner } from '../../jobs/auto-runner.js';
 import { conclude, diagnose, type Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { examine, type Examination } from '../../operations/diagnose/examine.js';
 import { changedCopies, segmentOf } from '../../policy/plan/copy-files.js';
-import { preventsPlanning, stepsWithPlan } from '../../policy/plan/plan-steps.js';
+import { preventsPlanning, stepsWithPlan, withStop } from '../../policy/plan/plan-steps.js';
 import type { ClusterPlan, NodePlan, PlanChoices } from '../../policy/plan/plan.js';
 import { readMarker } from '../agent/root-state.js';
 import type { Controller } from '../transport/host.js';
@@ -79,7 +79,8 @@ export async function createPlan(
 }
 
 function withoutPlan(request: PlanRequest, diagnosis: Diagnosis): PlannedDiagnosis {
-  const steps = stepsWithPlan(diagnosis.steps, planCommands(request), null);
+  const { steps: usual, running } = diagnosis;
+  const steps = stepsWithPlan(withStop(usual, running), planCommands(request), null);
   return { diagnosis: { ...diagnosis, steps }, plan: null, previousPlan: null };
 }
 

@@ -5,6 +5,7 @@ import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { Examination } from '../../operations/diagnose/examine.js';
 import type { RepairResult, RepairedSegment } from '../../operations/repair/repair-result.js';
 import type { SealResult } from '../../operations/settle/seal-result.js';
+import { EMPTY_REPAIR_PREVIEW } from '../../policy/assess/repair-preview.js';
 import {
   countOffsets,
   intersectRanges,
@@ -81,12 +82,19 @@ export class Effects {
     if (copies.length === 0) return 0;
     const earlierPlaceholders = diagnosis.filled.filter((range) => range.segment === segment);
     const placeholders = subtractRanges(result.filled, earlierPlaceholders);
-    const previews = examination.cluster.repairPreviews.get(segment)?.copies;
+    const { copies: previews, differing } =
+      examination.cluster.repairPreviews.get(segment) ?? EMPTY_REPAIR_PREVIEW;
+    const isRejected = (node: string) => rejected?.some((source) => source.in === node);
+    const chosenOffsets = [...previews].flatMap(([node, { intact }]) =>
+      isRejected(node) ? [] : intact,
+    );
+    // A rejected copy loses nothing where the chosen history has the same records.
+    const shared = subtractRanges(mergeRanges(chosenOffsets), differing);
     const end = control?.state === 'sealed' && endOffset !== null ? endOffset : MAX_U64;
     for (const { replica: node, taken, reason } of copies) {
       if (node === null) continue;
       const loss = { segment, nodes: [node] };
-      const intact = previews?.get(node)?.intact ?? [];
+      const intact = previews.get(node)?.intact ?? [];
       this.#copies.set(`${segment}/${node}`, {
         action: 'repair',
         copiedRecords: this.of(segment, node).copiedRecords + countOffsets(taken),
@@ -94,7 +102,7 @@ export class Effects {
       });
       const first = rejected?.find((source) => source.in === node)?.fromOffset;
       if (first !== undefined) {
-        const offsets = intersectRanges(intact, { first, last: end - 1n });
+        const offsets = subtractRanges(intersectRanges(intact, { first, last: end - 1n }), shared);
         this.#losses.push({ ...loss, kind: 'discarded', offsets, reason });
       } else if (reason !== null)
         this.#losses.push({ ...loss, kind: 'removed', offsets: [], reason });
