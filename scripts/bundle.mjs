@@ -33,6 +33,7 @@ const TEXT = [
 /** Shared by commands that take nodes and metadata. An extra file costs as much as 10 KiB. */
 const NODES = [
   'cli/options/nodes',
+  'cli/options/hosts',
   'cli/warnings',
   'engine/cluster/volumes',
   'cli/raft/metadata-source',
