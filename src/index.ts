@@ -88,6 +88,7 @@ export type {
   RepairedSegment,
   RepairOutcome,
 } from './operations/repair/repair-result.js';
+export type { UndoableRun } from './engine/quarantine/current-run.js';
 export type { Repair, RepairOptions } from './library/repair.js';
 export { repair } from './library/repair.js';
 export type { RaftRange, RaftSegment, RaftTopic } from './control-plane/raft/topics.js';

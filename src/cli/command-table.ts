@@ -22,6 +22,7 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
     recover: async () => (await import('./commands/recover.js')).recoverCommand,
     reindex: async () => (await import('./commands/reindex.js')).reindexCommand,
     restore: async () => (await import('./commands/restore.js')).restoreCommand,
+    quarantine: async () => (await import('./quarantine/quarantine.js')).quarantineCommand,
   },
   'Collect cluster state': {
     metadata: async () => (await import('./commands/metadata.js')).metadataCommand,

@@ -1,4 +1,4 @@
-import { Command, type Argument } from 'commander';
+import { Argument, Command } from 'commander';
 import { addClusterOption } from './cluster.js';
 import type { Context } from './context.js';
 import { guideText, type Guide } from './guide.js';
@@ -8,11 +8,13 @@ import { readOptions, type OptionTable, type ValuesOf } from './options/kinds.js
 export interface CommandSpec<Table extends OptionTable = OptionTable> extends Guide {
   readonly summary: string;
   readonly description: string;
+  /** The choices for a required first argument, which precedes `argument`. */
+  readonly subcommands?: readonly string[];
   readonly argument?: Argument;
   readonly options: Table;
   /** The command supports the `hosts` of a cluster file. Other commands reject remote nodes. */
   readonly reachesHosts?: boolean;
-  /** @param operand the positional argument; an array if the argument is variadic. */
+  /** @param operand the first positional argument; an array if the argument is variadic. */
   run(
     context: Context,
     options: ValuesOf<Table>,
@@ -30,6 +32,10 @@ export class MalachiCommand extends Command {
     this.guide = spec;
     this.reachesHosts = spec.reachesHosts === true;
     this.summary(spec.summary).description(spec.description);
+    if (spec.subcommands)
+      this.addArgument(
+        new Argument('<action>', spec.subcommands.join(' or ')).choices(spec.subcommands),
+      );
     if (spec.argument) this.addArgument(spec.argument);
     for (const option of Object.values(spec.options)) this.addOption(option);
     addClusterOption(this);

@@ -1,4 +1,7 @@
+import type { CurrentRun } from '../engine/quarantine/current-run.js';
 import { RefusedError, type ExitCode } from '../errors.js';
+import { renderWords } from '../output/command-line.js';
+import { undoText } from '../output/pages/change-lines.js';
 import { BufferedResult } from '../output/result-writer.js';
 import {
   printResult,
@@ -24,6 +27,8 @@ interface PlannedRun<End> {
   readonly writes?: boolean;
   /** The logs to change, if the command does not take them from `--node`. */
   readonly logPaths?: readonly string[];
+  /** Collects the backups of the run. The output ends with its undo command. */
+  readonly currentRun?: CurrentRun;
   readonly run: (apply: boolean) => Printable<End> | Promise<Printable<End>>;
   /** Counts the planned changes. */
   readonly changes: (plan: End) => number;
@@ -53,9 +58,21 @@ export async function confirmAndRun<End extends WithProblems>(
 
   // Buffer the output so that a slow or closed pipe cannot stall the changes.
   const result = writes ? new BufferedResult() : undefined;
-  const release = writes ? warnOnInterrupt(context, options) : undefined;
-  const end = await printResult(context, options, await command.run(options.apply), result);
+  const noteUndo = (): void => {
+    const run = command.currentRun?.result().run;
+    if (run) context.output.note(`To undo the changes so far: ${renderWords(run.undo)}`);
+  };
+  const release = writes ? warnOnInterrupt(context, options, noteUndo) : undefined;
+  let end: End | null;
+  try {
+    end = await printResult(context, options, await command.run(options.apply), result);
+  } catch (error) {
+    noteUndo();
+    throw error;
+  }
   release?.();
+  const run = command.currentRun?.result().run;
+  if (run && !options.json) await result?.result(undoText(run));
   await result?.writeTo(context.output);
   if (!end) return null;
   if (!writes && command.changes(end) > 0) context.raise(1);
@@ -91,12 +108,17 @@ async function confirm<End>(
 }
 
 /** On interrupt, warns that files may have changed. Returns a function that cancels the warning. */
-function warnOnInterrupt(context: Context, { quarantine }: ConfirmOptions): () => void {
+function warnOnInterrupt(
+  context: Context,
+  { quarantine }: ConfirmOptions,
+  noteUndo: () => void,
+): () => void {
   const remark =
     typeof quarantine === 'string' ? `. Replaced data is backed up in ${quarantine}` : '';
   return context.onInterrupt(() => {
     context.output.error(
       `interrupted; some changes may have been applied. Run the same command again to resume${remark}`,
     );
+    noteUndo();
   });
 }

@@ -26,6 +26,8 @@ export class Context {
   readonly output: Output;
   /** The command line, filled in during parsing. */
   call: CommandCall = { name: 'help' };
+  /** The command line before its piped inputs were given file names. */
+  originalCall: CommandCall | undefined;
   /** How to reach the remote nodes of the cluster file. Empty if every node is local. */
   hosts: ReadonlyMap<string, HostAccess> = new Map();
   /** The cluster file's quarantine as it is written, unless the command line overrides it. */

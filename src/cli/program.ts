@@ -86,6 +86,7 @@ function nameDocuments(context: Context, { json = false }: Partial<OutputOptions
   const { call, newNames } = namePipedInputs(context.disk, context.call, (path) =>
     context.isPipe(path),
   );
+  context.originalCall = context.call;
   context.call = call;
   if (newNames.length === 0 || json) return;
   const names = newNames.join(' and ');

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { nodeDisk } from '../disk/node-disk.js';
+import { libraryRunRecord } from '../engine/quarantine/run-record.js';
 import type { Problem } from '../engine/runtime/problem.js';
 import { DEFAULT_STAGING_GIB } from '../policy/common/plan-defaults.js';
 import type { ClusterPlan, NodeRun } from '../policy/plan/plan.js';
@@ -68,6 +69,8 @@ export interface PlanRun {
   readonly diagnosis: Diagnosis | null;
   /** Refusals and host failures. If `applied` is true, call again to resume. */
   readonly errors: readonly Problem[];
+  /** The ID under which `applyPlan` recorded this call in each host's quarantine. */
+  readonly runId?: string;
 }
 
 const COMMON_OPTIONS = [
@@ -150,16 +153,19 @@ async function run(
 ): Promise<PlanRun> {
   requireKnownOptions(options, RUN_OPTIONS);
   const { controllerOf, hostsOf } = await import('./hosts.js');
-  const { runPlan } = await import('../remote/plan/run-plan.js');
+  const { planRunInputs, runPlan } = await import('../remote/plan/run-plan.js');
   const plan = await readPlan(path);
   const quarantine = textOf('quarantine', options.quarantine ?? 'malachi-quarantine');
   const yes = options.yes === true;
+  const nodes = nodeRoots(options.nodes ?? {});
+  const record = libraryRunRecord('applyPlan', planRunInputs(path, plan, nodes));
   const result = await runPlan(controllerOf(options), {
+    run: record,
     goal,
     plan,
     path,
     apply: options.apply === true,
-    nodes: nodeRoots(options.nodes ?? {}),
+    nodes,
     ...hostsOf(options),
     metadata: listOf('metadata', options.metadata),
     hasExplicitMetadata: options.metadata !== undefined,
@@ -169,5 +175,6 @@ async function run(
       : listOf('confirmVolumes', options.confirmVolumes),
     assumeUnused: yes,
   });
-  return { ...result, diagnosis: result.diagnosis && (await withStepTexts(result.diagnosis)) };
+  const diagnosis = result.diagnosis && (await withStepTexts(result.diagnosis));
+  return { ...result, diagnosis, ...(goal === 'apply' && result.applied && { runId: record.id }) };
 }

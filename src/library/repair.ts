@@ -1,5 +1,7 @@
 import type { NamedProcess } from '../disk/file-holders.js';
 import { nodeDisk } from '../disk/node-disk.js';
+import { CurrentRun } from '../engine/quarantine/current-run.js';
+import { libraryRunRecord } from '../engine/quarantine/run-record.js';
 import { InvalidInputError, RefusedError } from '../errors.js';
 import {
   countCopies,
@@ -78,12 +80,18 @@ export async function repair(options: RepairOptions): Promise<Repair> {
   const request = requestOf(options);
   const operation = await import('../operations/repair/repair.js');
   const unseenProcesses: NamedProcess[] = [];
-  const result = await operation.repair(nodeDisk, request, {
-    onInterrupt: atExit,
-    unseen: (processes) => unseenProcesses.push(...processes),
-    progress: options.progress,
-    runner: runnerOf(options),
-  });
+  const restoreOptions = request.ignoreFormat ? [{ flag: '--ignore-format' }] : [];
+  const run = new CurrentRun(libraryRunRecord('repair', request), restoreOptions);
+  const result = await operation.repair(
+    nodeDisk,
+    { ...request, run },
+    {
+      onInterrupt: atExit,
+      unseen: (processes) => unseenProcesses.push(...processes),
+      progress: options.progress,
+      runner: runnerOf(options),
+    },
+  );
   const isApplied = request.apply || request.out !== null;
   return { ...result, applied: isApplied, isDone: isDone(result, isApplied), unseenProcesses };
 }

@@ -125,16 +125,15 @@ export function diagnoseCommandLine(call: CommandCall): string {
 }
 
 /**
- * The command line that restores quarantine entries.
- *
- * @param call the run that made the entries. If its `--node` options overrode a cluster file, they
- *   are repeated: `MALACHI_CLUSTER` would otherwise direct the restore to other directories.
+ * The options that `restore` needs to undo a call. If the call's `--node` options overrode a
+ * cluster file, they are repeated: `MALACHI_CLUSTER` would otherwise direct the restore to other
+ * directories.
  */
-export function restoreCommandLine(entries: readonly string[], call?: CommandCall): string {
-  const options = call?.options ?? [];
+export function restoreOptions(call: CommandCall): GivenOption[] {
+  const { options = [] } = call;
   const usesCluster = options.some(({ cluster }) => cluster !== undefined);
   const nodes = options.filter(({ flag, cluster }) => flag === '--node' && cluster === undefined);
-  return renderCall({ name: 'restore', operands: entries, options: usesCluster ? nodes : [] });
+  return [...(usesCluster ? nodes : []), ...inputsOf(call, ['--ignore-format'])];
 }
 
 /** Returns the call's options with the given flags; by default, those that select its inputs. */

@@ -31,6 +31,20 @@ const planned = {
   assumeUnused: v.boolean(),
 };
 
+/** The controller's run, which the agent records in its quarantine entries. */
+const runRecord = v.object({
+  id: v.pipe(v.string(), v.regex(/^[\w-]{1,64}$/)),
+  startedAt: v.string(),
+  user: v.string(),
+  host: v.string(),
+  command: v.string(),
+  sources: v.object({
+    replicas: v.array(v.string()),
+    donors: v.array(v.string()),
+    metadata: v.array(v.string()),
+  }),
+});
+
 export const REQUESTS = {
   /** Describes the volume. With `records`, streams a record inventory as blocks. */
   inventory: v.object({ records: v.boolean(), readsRaft: v.boolean(), stamps: v.boolean() }),
@@ -48,7 +62,7 @@ export const REQUESTS = {
     readsRaft: v.boolean(),
   }),
   /** Applies the plan. The blocks of the `pending` copies follow the request, in order. */
-  install: v.object({ ...planned, pending: v.array(copyPath) }),
+  install: v.object({ ...planned, pending: v.array(copyPath), run: v.optional(runRecord) }),
   undo: v.object(planned),
 };
 

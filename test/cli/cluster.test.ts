@@ -73,7 +73,7 @@ test('explains a term even if MALACHI_CLUSTER points to a missing file', () => {
 
 test('uses the quarantine configured in the cluster file', () => {
   const args = ['settle', '--cluster', 'etc/cluster.json', '--apply'];
-  expect(malachi(args, { cwd }).stdout).toContain(`malachi restore ${cwd}/kept/`);
+  expect(malachi(args, { cwd }).stdout).toContain(`malachi restore ${cwd}/kept --run `);
 });
 
 describe('cluster file validation', () => {

@@ -30,6 +30,7 @@ const LINES: [status: number, args: string[]][] = [
   [0, ['check', join(fixtures, 'cases', 'inspect', 'blank')]],
   [2, ['fixture', 'metadata.json', '--out', 'made']],
   [2, ['restore', 'n1']],
+  [0, ['quarantine', 'list', 'n1']],
   [2, ['apply', 'metadata.json']],
   [2, ['agent']],
   [2, ['nonsense']],

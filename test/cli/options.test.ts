@@ -51,6 +51,7 @@ test('every command with --apply supports --dry-run, but not both together', asy
     'recover',
     'reindex',
     'restore',
+    'quarantine',
   ]);
   for (const command of writing) {
     for (const flag of ['-n', '--dry-run']) {

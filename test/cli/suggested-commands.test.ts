@@ -38,8 +38,7 @@ describe.each(NAMES)('in a directory named %j', (name) => {
       expect([applied.status, applied.stderr]).toEqual([0, '']);
       expect(readTree(join(cwd, name))).not.toEqual(before);
       const undo = only(suggestedCommands(applied.stdout));
-      const apply = only(suggestedCommands(runCommandLine(undo, cwd).stdout));
-      expect(runCommandLine(apply, cwd).status).toBe(0);
+      expect(runCommandLine(undo, cwd).status).toBe(0);
       expect(readTree(join(cwd, name))).toEqual(before);
     }
     expect(existsSync(join(cwd, 'hit'))).toBe(false);
@@ -67,11 +66,9 @@ describe.each(NAMES)('in a directory named %j', (name) => {
     expect([planned.status, planned.stderr]).toEqual([1, '']);
     const applied = runCommandLine(only(suggestedCommands(planned.stdout)), cwd);
     expect([applied.status, applied.stderr]).toEqual([0, '']);
-    const [undo = '', check = ''] = suggestedCommands(applied.stdout);
+    const [check = '', , undo = ''] = suggestedCommands(applied.stdout);
     expect(runCommandLine(check, cwd).status).toBe(0);
-    expect(
-      runCommandLine(only(suggestedCommands(runCommandLine(undo, cwd).stdout)), cwd).status,
-    ).toBe(0);
+    expect(runCommandLine(undo, cwd).status).toBe(0);
     expect(readTree(join(cwd, name))).toEqual(before);
   });
 

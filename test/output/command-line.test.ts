@@ -6,7 +6,6 @@ import {
   verifySettleCommandLine,
   nextBatchLine,
   renderCall,
-  restoreCommandLine,
   settleCommandLine,
 } from '../../src/output/command-line.js';
 
@@ -43,10 +42,10 @@ test('quotes arbitrary arguments into one printable line that bash parses back',
 });
 
 test('quotes arguments only when necessary', () => {
-  expect(restoreCommandLine(['/q/malachi@n3.events-r0-s1.1-2.T'])).toBe(
+  expect(renderCall({ name: 'restore', operands: ['/q/malachi@n3.events-r0-s1.1-2.T'] })).toBe(
     'malachi restore /q/malachi@n3.events-r0-s1.1-2.T',
   );
-  expect(restoreCommandLine(['=x', "a b's", 'c\nd'])).toBe(
+  expect(renderCall({ name: 'restore', operands: ['=x', "a b's", 'c\nd'] })).toBe(
     "malachi restore '=x' 'a b'\\''s' $'c\\012d'",
   );
 });

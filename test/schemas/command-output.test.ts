@@ -73,5 +73,6 @@ test('dump and salvage output matches the schemas', () => {
 
 test('every command with JSON output has a schema', () => {
   const names = Object.keys(commandTable).filter((name) => !['agent', 'completion'].includes(name));
+  names.splice(names.indexOf('quarantine'), 1, 'quarantine-list', 'quarantine-prune');
   expect(names.filter((name) => !existsSync(schemaPath(name)))).toEqual([]);
 });

@@ -13,6 +13,7 @@ import {
 import { flagOption, type ValuesOf } from '../options/kinds.js';
 import { maxRateOption, readerFor } from '../paced-reader.js';
 import { confirmAndRun } from '../confirm-and-run.js';
+import { startRun } from '../quarantine/start-run.js';
 
 const OPTIONS = {
   ...applyOptions('change the files'),
@@ -64,14 +65,17 @@ export const recoverCommand: CommandSpec<typeof OPTIONS> = {
 async function runRecover(context: Context, options: Options, paths: string[]): Promise<void> {
   const { recoverStream } = await import('../../operations/recover/recover.js');
   const { RecoveryPage } = await import('../../output/pages/recover.js');
+  const currentRun = startRun(context, { paths });
   const request = {
     ...options,
+    run: currentRun,
     rules: options.release ?? undefined,
     assumeUnused: options.yes,
     onLock: context.onInterrupt,
   };
   const { disk, runner } = await readerFor(context, options);
   await confirmAndRun(context, options, {
+    currentRun,
     logPaths: paths,
     run: (isApplied) =>
       streamedResult(recoverStream(disk, paths, { ...request, apply: isApplied }, runner), {

@@ -19,6 +19,7 @@ import {
 import { METADATA, RA_DIRS, NODES, TRUST_METADATA } from '../options/nodes.js';
 import { integerParser, parseOffset } from '../options/parsers.js';
 import { confirmAndRun } from '../confirm-and-run.js';
+import { startRun } from '../quarantine/start-run.js';
 
 const OPTIONS = {
   ...applyOptions('change the copies'),
@@ -132,7 +133,8 @@ async function repairWith(
   const { repairStream } = await import('../../operations/repair/repair.js');
   const { RepairPage } = await import('../../output/repair/repair-page.js');
   const { healBits, splice, fillLost } = options;
-  const request = { ...options, remaking: { healBits, splice, fillLost } };
+  const currentRun = startRun(context, options);
+  const request = { ...options, run: currentRun, remaking: { healBits, splice, fillLost } };
   const listener = listenerFor(context, options);
   const writes = (apply: boolean): boolean => apply || options.out !== null;
   async function* repair(apply: boolean): ReturnType<typeof repairStream> {
@@ -141,6 +143,7 @@ async function repairWith(
     return end;
   }
   await confirmAndRun(context, options, {
+    currentRun,
     writes: writes(options.apply),
     run: (apply) =>
       streamedResult(repair(apply), {

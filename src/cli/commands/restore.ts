@@ -1,5 +1,6 @@
 import { basename, extname } from 'node:path';
 import { Argument } from 'commander';
+import { InvalidInputError } from '../../errors.js';
 import { count } from '../../output/words.js';
 import { completeResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
@@ -8,11 +9,16 @@ import { statOf, type Context } from '../context.js';
 import { PLAN_QUARANTINE, applyOptions } from '../options/changing.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
-import type { ValuesOf } from '../options/kinds.js';
+import { listOption, type ValuesOf } from '../options/kinds.js';
 import { NODES } from '../options/nodes.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 
 const OPTIONS = {
+  runs: listOption(
+    '--run <id>',
+    'undo only this run of the quarantine (see malachi quarantine list)',
+    String,
+  ),
   nodes: NODES,
   ...applyOptions('change the copies'),
   planQuarantine: PLAN_QUARANTINE,
@@ -44,13 +50,14 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
   ],
   examples: [
     '$ malachi restore plan.json --cluster cluster.json --apply',
+    '$ malachi restore malachi-quarantine --run 20260101-120000-5f3a9c --apply',
     '$ malachi restore malachi-quarantine/malachi@n3.events-r0-s1.123-164.20260101T120000.000Z',
     '$ malachi restore malachi-quarantine --apply    # undo all changes',
   ],
   exitCodes: {
     0: 'restored, or already in the original state',
     1: 'a dry run found entries to restore',
-    2: 'no quarantine entry was found',
+    2: 'no quarantine entry or no such run was found',
     3: 'I/O or system error',
     4:
       'refused: the copy has changed since the backup, a file is open, or the log directory is ' +
@@ -62,6 +69,8 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
 async function runRestore(context: Context, options: Options, entries: string[]): Promise<void> {
   const [path, ...others] = entries;
   if (path !== undefined && others.length === 0 && isPlanFile(context, path)) {
+    if (options.runs.length > 0)
+      throw new InvalidInputError(`--run: expected a quarantine directory, found the file ${path}`);
     const { runPlanCommand } = await import('../remote/run-plan.js');
     return runPlanCommand(context, options, 'undo', path);
   }

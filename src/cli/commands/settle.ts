@@ -13,6 +13,7 @@ import { flagOption, textOption, type ValuesOf } from '../options/kinds.js';
 import { TRUST_METADATA, requireNodes } from '../options/nodes.js';
 import { PLAN_OPTIONS } from '../options/planning.js';
 import { confirmAndRun } from '../confirm-and-run.js';
+import { startRun } from '../quarantine/start-run.js';
 
 /** Planning options, which conflict with a saved plan (`--plan`). */
 const PLANNING = [
@@ -75,9 +76,15 @@ async function runSettle(context: Context, options: Options): Promise<void> {
   }
   const { settle } = await import('../../operations/settle/settle.js');
   const { renderSettling } = await import('../../output/pages/settle.js');
-  const request = { ...options, inputs: options, assumeUnused: options.yes };
+  const currentRun = startRun(context, {
+    nodes: options.nodes,
+    paths: options.inventories,
+    metadata: [...options.metadata, ...(options.plan === null ? [] : [options.plan])],
+  });
+  const request = { ...options, run: currentRun, inputs: options, assumeUnused: options.yes };
   const listener = listenerFor(context, options);
   const end = await confirmAndRun(context, options, {
+    currentRun,
     run: async (apply) => {
       const result = await settle(context.disk, { ...request, apply }, listener);
       warnOfEmptyLogDirs(context, options.nodes);

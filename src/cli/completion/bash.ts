@@ -45,17 +45,21 @@ complete -o bashdefault -o default -F _malachi malachi
 `;
 }
 
-function commandCase({ name, options, argument }: CompletedCommand): string {
+function commandCase({ name, options, subcommands, argument }: CompletedCommand): string {
   const flags = options.flatMap((option) => option.flags).join(' ');
   const withValues = options.flatMap(({ flags, value }) =>
     value ? [`        ${flags.join(' | ')}) ${completer(value)}; return ;;\n`] : [],
   );
   const values =
     withValues.length > 0 ? `      case "$option" in\n${withValues.join('')}      esac\n` : '';
+  const first =
+    subcommands.length > 0
+      ? `      elif ((COMP_CWORD == at + 1)); then\n        ${completer({ kind: 'words', words: subcommands })}\n`
+      : '';
   return `    ${name})
 ${values}      if [[ $current == -* ]]; then
         _malachi_words '${flags}' "$current"
-      else
+${first}      else
         ${completer(argument)}
       fi
       ;;

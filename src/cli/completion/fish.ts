@@ -7,10 +7,12 @@ export function fishScript(commands: readonly CompletedCommand[]): string {
     'complete -c malachi -n __fish_use_subcommand -l help -d "print help"',
     'complete -c malachi -n __fish_use_subcommand -l version -d "print the version"',
   ];
-  for (const { name, summary, options, argument } of commands) {
+  for (const { name, summary, options, subcommands, argument } of commands) {
     lines.push(`complete -c malachi -n __fish_use_subcommand -a ${name} -d ${quote(summary)}`);
     const when = `complete -c malachi -n '__fish_seen_subcommand_from ${name}'`;
     lines.push(...options.map((option) => `${when} ${optionWords(option)}`));
+    if (subcommands.length > 0)
+      lines.push(`${when} ${valueWords({ kind: 'words', words: subcommands })}`);
     if (argument.kind !== 'none') lines.push(`${when} ${valueWords(argument)}`);
   }
   return `${lines.join('\n')}\n`;

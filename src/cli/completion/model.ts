@@ -18,6 +18,8 @@ export interface CompletedCommand {
   readonly name: string;
   readonly summary: string;
   readonly options: readonly CompletedOption[];
+  /** The choices for the word after the command's name; empty for most commands. */
+  readonly subcommands: readonly string[];
   readonly argument: Values;
 }
 
@@ -27,11 +29,13 @@ export function completionModel(program: Command): CompletedCommand[] {
   return program.commands.map((command) => {
     const { options } = command;
     const help = { flags: ['--help', '-h'], description: 'print help', value: null };
-    const [argument] = command.registeredArguments;
+    const argument = command.registeredArguments.at(-1);
+    const action = command.registeredArguments.at(-2);
     return {
       name: command.name(),
       summary: command.summary(),
       options: [...options.filter(({ hidden }) => !hidden).map(toOption), help],
+      subcommands: action?.argChoices ?? [],
       argument: argument ? argumentValues(argument, names) : { kind: 'none' },
     };
   });

@@ -33,8 +33,9 @@ fi
 `;
 }
 
-function commandCase({ name, options, argument }: CompletedCommand): string {
+function commandCase({ name, options, subcommands, argument }: CompletedCommand): string {
   const specs = options.flatMap(optionSpecs);
+  if (subcommands.length > 0) specs.push(quote(`1:action:(${subcommands.join(' ')})`));
   if (argument.kind !== 'none') specs.push(quote(`*:argument:${action(argument)}`));
   return `    ${name})\n      _arguments \\\n        ${specs.join(' \\\n        ')}\n      ;;\n`;
 }

@@ -5,7 +5,7 @@ import { inputsOf } from '../../output/command-line.js';
 import { countPending, planRunDocument, renderPlanRun } from '../../output/plan/plan-run-page.js';
 import { count } from '../../output/words.js';
 import { readPlanFile } from '../../remote/plan/plan-file.js';
-import { runPlan, type PlanRun } from '../../remote/plan/run-plan.js';
+import { planRunInputs, runPlan, type PlanRun } from '../../remote/plan/run-plan.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { canPrompt } from '../confirm.js';
 import type { Context } from '../context.js';
@@ -13,6 +13,7 @@ import type { ApplyOptions } from '../options/changing.js';
 import type { ProgressOptions } from '../options/common.js';
 import type { HostOptions } from '../options/hosts.js';
 import { completeResult } from '../print-result.js';
+import { startRun } from '../quarantine/start-run.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
 
 export interface PlanRunOptions extends ApplyOptions, HostOptions, ProgressOptions {
@@ -33,7 +34,9 @@ export async function runPlanCommand(
   const plan = readPlanFile(context.disk, path);
   // The prompt follows a review, which warns about each doubtful volume.
   const confirmsAll = options.yes || canPrompt();
+  const { record } = startRun(context, planRunInputs(path, plan, nodes));
   const request = {
+    run: record,
     goal,
     path,
     plan,
@@ -57,8 +60,9 @@ export async function runPlanCommand(
       run: async (apply) =>
         completeResult(
           await runPlan(controller, { ...request, apply }),
-          (result, view) => renderPlanRun(result, { ...view, applied: apply, goal, copies }),
-          (result) => planRunDocument(result, goal, path),
+          (result, view) =>
+            renderPlanRun(result, { ...view, applied: apply, goal, copies, runId: record.id }),
+          (result) => planRunDocument(result, { goal, call: context.call, runId: record.id }, path),
         ),
       // A failed check must not skip the prompt, because the next check may pass.
       changes: (result) => countPending(result) + result.errors.length,

@@ -23,11 +23,17 @@ import {
 } from '../../policy/changes/copy-change.js';
 import { isSameListing, listForChange } from '../copies/copy-directory.js';
 import { allowBatches } from '../copies/root-release.js';
+import type { CurrentRun } from '../quarantine/current-run.js';
 import { discardEntry, quarantineCopy, type CopyToBackUp } from '../quarantine/quarantine-entry.js';
 import type { Problem } from '../runtime/problem.js';
 import { requireSpaceForLinkedFiles } from './linked-files.js';
 import { applyFileChanges, removeLeftovers } from './apply-file-changes.js';
-import { entryInMarker, removeIntentMarkers, writeIntentMarker, type Intent } from './intent-markers.js';
+import {
+  entryInMarker,
+  removeIntentMarkers,
+  writeIntentMarker,
+  type Intent,
+} from './intent-markers.js';
 
 /** A copy and its file listing at the time of the assessment. */
 type ListedCopy = Pick<CopyToBackUp, 'logRoot' | 'directory' | 'presentFiles'>;
@@ -53,6 +59,8 @@ export interface WriteOptions extends InUseOptions {
 export interface ChangeOptions extends InUseOptions {
   /** The directory returned by `resolveQuarantine`; `null` to make no backup. */
   readonly quarantine: string | null;
+  /** The run to record in each entry that the change creates or reuses. */
+  readonly run?: CurrentRun | undefined;
 }
 
 /**
@@ -77,6 +85,7 @@ export function changeCopy(
     if (entry === null && changes.length > 0 && options.quarantine !== null)
       entry = backUp(disk, copy, options.quarantine, options);
     else requireUntouched(disk, copy, options);
+    if (begun?.outcome === 'finished') options.run?.resume(disk, begun.entry);
     if (copy.bringsBatches === true) allowBatches(disk, logRoot);
     if (changes.length > 0) writeIntentMarker(disk, directory, copy, entry);
   } catch (error) {
@@ -95,14 +104,20 @@ export function discardPreparedFiles(disk: Disk, directory: string): void {
   });
 }
 
-/** Applies the rest of an interrupted change, whose backup and intent marker already exist. */
+/**
+ * Applies the rest of an interrupted change, whose backup and intent marker already exist.
+ *
+ * @param entry the backup that is reused, if any.
+ */
 export function finishChange(
   disk: Disk,
   copy: ListedCopy,
   changes: readonly FileChange[],
-  options: InUseOptions,
+  entry: string | null,
+  options: Omit<ChangeOptions, 'quarantine'>,
 ): void {
   requireUntouched(disk, copy, options);
+  if (entry !== null) options.run?.resume(disk, entry);
   finish(disk, copy.directory, orderChanges(changes));
 }
 
@@ -133,14 +148,15 @@ function finish(
   removeIntentMarkers(disk, directory);
 }
 
-function backUp(disk: Disk, copy: CopyChange, quarantine: string, options: InUseOptions): string {
+function backUp(disk: Disk, copy: CopyChange, quarantine: string, options: ChangeOptions): string {
   const sinceSeen = performance.now() - (unusedSince.get(copy.logRoot) ?? -Infinity);
   if (sinceSeen > RECENT_CHECK_MS) requireUntouched(disk, copy, options);
   else requireSameListing(disk, copy);
   let entry: string | null = null;
   try {
-    entry = quarantineCopy(disk, quarantine, copy, new Date());
+    entry = quarantineCopy(disk, quarantine, copy, new Date(), options.run?.record);
     requireUntouched(disk, copy, options);
+    options.run?.add(entry);
     return entry;
   } catch (error) {
     if (entry !== null && isExpected(error)) discardEntry(disk, entry);

@@ -103,8 +103,8 @@ export function resumeInterruptedRepair(
         .filter(([, state]) => state === 'as_it_was' || state === 'between')
         .map(([file]) => preparedChange(disk, directory, file)),
     );
-  if (options.apply)
-    finishChange(disk, copy, work?.outcome === 'finished' ? work.changes : [], options);
+  const { changes = [], entry = NO_ENTRY } = work?.outcome === 'finished' ? work : {};
+  if (options.apply) finishChange(disk, copy, changes, entry === NO_ENTRY ? null : entry, options);
   return work;
 }
 

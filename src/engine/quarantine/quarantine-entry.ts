@@ -30,6 +30,7 @@ import {
   type Manifest,
   type ManifestFile,
 } from './quarantine-manifest.js';
+import type { RunRecord } from './run-record.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 
 /** A copy that is about to be changed. */
@@ -63,11 +64,13 @@ export function quarantineCopy(
   quarantine: string,
   copy: CopyToBackUp,
   now: Date,
+  run: RunRecord | null = null,
 ): string {
   requireSidecarSizes(copy);
   const plans = planFiles(disk, copy);
   const backupBytes = sumOf(plans, (plan) => plan.keepTo - plan.leftBytes);
-  const neededBytes = backupBytes + MANIFEST_BYTES + MANIFEST_BYTES_PER_FILE * plans.length;
+  const manifestBytes = MANIFEST_BYTES + MANIFEST_BYTES_PER_FILE * plans.length;
+  const neededBytes = backupBytes + manifestBytes + (run ? JSON.stringify(run).length : 0);
   makeQuarantine(disk, quarantine);
   requireFreeSpace(
     disk,
@@ -84,7 +87,7 @@ export function quarantineCopy(
     const files = plans.map((plan) => backUpFile(disk, entry, plan));
     const head = { operation, createdAt: now.toISOString(), node, segment, logRoot, directory };
     const { directoryMade = false } = copy;
-    const manifest: Manifest = { ...head, fromByte, toByte, directoryMade, files };
+    const manifest: Manifest = { ...head, fromByte, toByte, directoryMade, run, files };
     replaceFile(disk, join(entry, MANIFEST_NAME), Buffer.from(renderManifest(manifest)));
     disk.syncDirectory(quarantine);
     return entry;

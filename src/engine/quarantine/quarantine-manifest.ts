@@ -7,6 +7,7 @@ import { readSmallFile } from '../../disk/file-source.js';
 import { logRootOfCopy } from '../copies/log-root.js';
 import type { Digested } from './file-pieces.js';
 import { isEntryName } from './quarantine-name.js';
+import { parseRunRecord, runDocument, type RunRecord } from './run-record.js';
 import { InvalidInputError, unlessMissing } from '../../errors.js';
 import { parseCopyFileName, copyFileOf } from '../../format/layout/names.js';
 import type { Hole } from '../../format/scan/tolerant-source.js';
@@ -59,6 +60,8 @@ export interface Manifest {
   readonly operation: string;
   /** UTC, as ISO 8601. */
   readonly createdAt: string;
+  /** The run that created the entry. Earlier releases recorded none. */
+  readonly run?: RunRecord | null;
   readonly node: string | null;
   readonly segment: string;
   readonly logRoot: string;
@@ -91,6 +94,7 @@ export function renderManifest(manifest: Manifest): string {
     from_byte: head.fromByte,
     to_byte: head.toByte,
     ...(head.directoryMade && { directory_made: true }),
+    ...(head.run && { run: runDocument(head.run) }),
     files: files.map(({ name, before, after }) => ({
       name,
       before: before && {
@@ -147,6 +151,7 @@ function parseManifest(path: string, text: string): Manifest {
   const manifest = {
     operation: root.field('operation').text('the name of a command'),
     createdAt: root.field('created_at').text('a time'),
+    run: parseRunRecord(root.field('run')),
     node: root.field('node').nullable((node) => node.text('the name of a node')),
     segment: root.field('segment').text("a segment's name"),
     logRoot: root.field('log_root').text('a path'),

@@ -14,6 +14,7 @@ import {
   type FileTarget,
   type TargetOptions,
 } from '../../engine/copies/file-targets.js';
+import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import { inProcessRunner, runEach, type JobRunner } from '../../engine/runtime/jobs.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
@@ -27,6 +28,8 @@ export interface RecoveryEnd {
   readonly gaps: readonly SegmentGap[];
   /** Paths that could not be read or changed. */
   readonly errors: readonly Problem[];
+  /** Absent if no backup was made or reused. */
+  readonly run?: UndoableRun;
   readonly summary: Readonly<Record<RecoveredFileReport['outcome'], number>> & {
     readonly files: number;
     /** Number of files that need a change or the removal of an obsolete intent marker. */
@@ -104,7 +107,12 @@ export async function* recoverStream(
     roots.release();
   }
   const problems = [...targets.problems, ...errors];
-  return { gaps, errors: problems, summary: { ...summary, gaps: gaps.length } };
+  return {
+    gaps,
+    errors: problems,
+    summary: { ...summary, gaps: gaps.length },
+    ...request.run?.result(),
+  };
 }
 
 /** Marks a planned recovery as refused. The reason is reported in `errors`. */

@@ -5,6 +5,7 @@ import type { Taken } from '../../policy/repair/layout.js';
 import type { NodeRepairCount } from '../../policy/repair/repair-limit.js';
 import type { CopyRepair } from '../../policy/repair/plan-repair.js';
 import type { SegmentRepairPlan } from '../../engine/assess/segment-plan.js';
+import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { InterruptedRepair } from '../../engine/assess/repair-task.js';
 
@@ -64,6 +65,8 @@ export interface RepairEnd {
   readonly summary: Readonly<Record<RepairOutcome, number>>;
   /** Files that were partly or entirely unreadable. */
   readonly errors: readonly Problem[];
+  /** Absent if no backup was made or reused. */
+  readonly run?: UndoableRun;
 }
 
 export interface RepairResult extends RepairEnd {

@@ -21,6 +21,7 @@ import { readMetadata } from '../../engine/cluster/metadata.js';
 import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { refuseMisnamed } from '../../engine/cluster/segment-targets.js';
 import { clusterInputAt, requireOneCluster } from '../../engine/cluster/one-cluster.js';
+import type { CurrentRun } from '../../engine/quarantine/current-run.js';
 import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { runEach, type JobRunner } from '../../engine/runtime/jobs.js';
@@ -67,6 +68,8 @@ export interface RepairRequest {
   readonly apply: boolean;
   /** Unresolved path of the quarantine for replaced data; `null` disables the backup. */
   readonly quarantine: string | null;
+  /** The run to record in the quarantine. */
+  readonly run?: CurrentRun | undefined;
   /** Write the repaired copies to this new log directory instead of repairing in place. */
   readonly out: string | null;
   /** Skip confirmation, and proceed even if the open-file check is unavailable. */
@@ -139,7 +142,7 @@ export async function* repairStream(
     const inputs = { ...request, nodes: listedNodes, snapshot };
     const bySegment = await taskDonors(disk, inputs, { ...listener, archives });
     const freshTasks = planTasks(disk, inputs, bySegment);
-    const changeOptions = { quarantine, assumeUnused: yes };
+    const changeOptions = { quarantine, assumeUnused: yes, run: request.run };
     const leftOvers: Problem[] = [];
     const tasks =
       out === null
@@ -170,6 +173,7 @@ export async function* repairStream(
       startOrder: request.nodes.map(({ node }) => node),
       summary,
       errors: uniqueProblems([...errors, ...leftOvers]),
+      ...request.run?.result(),
     };
   } finally {
     if (!listener.archives) archives.close();

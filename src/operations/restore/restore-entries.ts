@@ -16,6 +16,11 @@ import { checkFormat, logRootOfCopy } from '../../engine/copies/log-root.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import { totalBytes, withProgress, type Progress } from '../../engine/runtime/progress.js';
 import {
+  entriesToUndo,
+  readHistory,
+  requireRuns,
+} from '../../engine/quarantine/quarantine-history.js';
+import {
   entriesAt,
   latestFirst,
   readManifest,
@@ -42,6 +47,8 @@ export interface RestoreResult {
 export interface RestoreEntriesOptions extends WriteOptions, RelocateOptions {
   /** Also accept log directories with an unsupported `malachi.format`. */
   readonly ignoreFormat?: boolean;
+  /** Restore only these runs. Every path must then be a quarantine. */
+  readonly runs?: readonly string[];
   readonly onRelocated?: (recordedRoot: string, currentRoot: string) => void;
   readonly progress?: Progress | undefined;
 }
@@ -59,9 +66,7 @@ export async function restoreEntries(
   const results: Restoration[] = [];
   let errors: Problem[] = [];
   const validEntries: FoundEntry[] = [];
-  const paths = entries.flatMap(
-    (path) => orProblem(path, errors, () => entriesAt(disk, path)) ?? [],
-  );
+  const paths = await findEntries(disk, entries, options.runs ?? [], errors);
   for (const entry of new Set(paths)) {
     const manifest = orProblem(entry, errors, () => readManifest(disk, entry));
     if (manifest) validEntries.push({ entry, manifest });
@@ -99,6 +104,21 @@ export async function restoreEntries(
     }
   });
   return { applied: options.apply, results, unfinished: unfinishedEntries, errors };
+}
+
+async function findEntries(
+  disk: Disk,
+  paths: readonly string[],
+  runs: readonly string[],
+  errors: Problem[],
+): Promise<string[]> {
+  if (runs.length === 0)
+    return paths.flatMap((path) => orProblem(path, errors, () => entriesAt(disk, path)) ?? []);
+  const history = await readHistory(disk, paths);
+  requireRuns(history, runs);
+  // An unreadable entry may belong to the run.
+  errors.push(...history.errors);
+  return [...entriesToUndo(history, runs).map(({ entry }) => entry), ...history.unfinished];
 }
 
 /** Size of an entry's backup data, all of which is read during verification. */

@@ -20,6 +20,7 @@ import { inProcessRunner, type JobRunner } from '../../engine/runtime/jobs.js';
 import type { PlanInputs } from '../../engine/assess/plan-overrun.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { totalBytes, withProgress, type Progress } from '../../engine/runtime/progress.js';
+import type { CurrentRun, UndoableRun } from '../../engine/quarantine/current-run.js';
 import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import { sealAsPlanned } from './seal-at.js';
 import { failedResult, type SealResult } from './seal-result.js';
@@ -42,6 +43,8 @@ export interface SettleRequest {
   readonly dropRot: boolean;
   /** Unresolved path of the quarantine for truncated data; `null` disables the backup. */
   readonly quarantine: string | null;
+  /** The run to record in the quarantine. */
+  readonly run?: CurrentRun | undefined;
   readonly assumeUnused: boolean;
 }
 
@@ -53,6 +56,8 @@ export interface SettleResult extends PlanFindings, BatchCounts {
   readonly unreached: readonly UnreachedSegment[] | null;
   readonly summary: Readonly<Record<SealOutcome, number>>;
   readonly errors: readonly Problem[];
+  /** Absent if no backup was made or reused. */
+  readonly run?: UndoableRun;
 }
 
 /** Callbacks and services supplied by the caller. */
@@ -120,7 +125,7 @@ export async function settle(
       SEAL_OUTCOMES,
       results.map(({ outcome }) => outcome),
     );
-    return { ...head, unreached: unreachedSegments, summary, errors };
+    return { ...head, unreached: unreachedSegments, summary, errors, ...request.run?.result() };
   } finally {
     openedGates.release();
   }

@@ -151,6 +151,13 @@ export const errorCodes: ExplanationGroup = {
         'entry until "malachi compare" shows that the copy is intact. "malachi repair --donor ' +
         'ENTRY" can use its records.',
     ),
+    code(
+      'ENEEDED',
+      'an interrupted change may still need the quarantine entry',
+      'Resume or undo the interrupted change, then prune again. If the log directory is missing ' +
+        'or empty, mount the volume at the path in the message. If the volume is permanently ' +
+        'gone, delete the entry with "rm -r".',
+    ),
     code('EDECLINED', 'the change was not confirmed', 'Nothing was changed.'),
     code(
       'EWANTSYES',

@@ -62,8 +62,8 @@ export const glossary: ExplanationGroup = {
       aliases: ['restore', 'rollback', 'roll back', 'revert'],
       summary: 'roll back a plan, repair, settle or recover',
       what:
-        'Stop the node and run "malachi restore ENTRY --apply" with the quarantine entry that ' +
-        'the command reported. The copy must not have changed since that command. To undo a plan ' +
+        'Stop the node and run "malachi restore DIR --run ID --apply", as printed at the end of ' +
+        'the command. The copy must not have changed since that command. To undo a plan ' +
         'on every host, run "malachi restore PLAN --apply" before any node starts.',
     },
   ],

@@ -30,8 +30,29 @@ export const usingMalachi: ExplanationGroup = {
         'the log directory, where a node would delete it. If the quarantine is full, nothing ' +
         'is removed.',
       next:
-        'Undo a change with "malachi restore ENTRY --apply". Delete entries that you no longer ' +
-        'need.',
+        'See what was done with "malachi quarantine list DIR". Delete entries that you no longer ' +
+        'need with "malachi quarantine prune". See run, undo and prune.',
+    },
+    {
+      term: 'run',
+      aliases: ['run ID', 'audit'],
+      summary: 'one invocation of apply, repair, settle or recover',
+      what:
+        'A run has an ID. Its quarantine entries record the time, user, host, command line and ' +
+        'sources. An entry from an earlier release counts as a run of its own. A run that makes ' +
+        'no backup is not recorded.',
+      next:
+        'List the runs with "malachi quarantine list DIR". Undo one with "malachi restore DIR ' +
+        '--run ID --apply", which also undoes any interrupted run that it resumed.',
+    },
+    {
+      term: 'prune',
+      summary: 'delete quarantine entries permanently',
+      what:
+        '"malachi quarantine prune DIR" selects entries by --older-than, --run or --topic. It ' +
+        'keeps entries that an interrupted change may need, entries without a manifest, and ' +
+        'anything that is not an entry. Quarantined records outlive a purge of their topic.',
+      next: 'Review the dry run, then add --apply. After an interruption, run the command again.',
     },
     {
       term: 'intent marker',

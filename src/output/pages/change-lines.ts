@@ -1,8 +1,9 @@
+import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { countBlockingProblems, type Problem } from '../../engine/runtime/problem.js';
 import { count } from '../../basics/counting.js';
-import { applyCommandLine, diagnoseCommandLine } from '../command-line.js';
+import { applyCommandLine, diagnoseCommandLine, renderWords } from '../command-line.js';
 import type { ChangeView, RunView } from '../page.js';
-import { breakdown, suggestCommand } from '../prose.js';
+import { breakdown, indented, suggestCommand } from '../prose.js';
 import { labelOf } from '../labels.js';
 
 /* Text shared by all commands that modify files. */
@@ -45,8 +46,10 @@ export function noBackupWarning(loss: string): string {
   return `DATA LOSS: quarantine is disabled, so ${loss} cannot be restored.`;
 }
 
-/** Maximum number of quarantine entries to list in a suggested `restore` command. */
-export const MAX_LISTED_ENTRIES = 3;
+/** The last lines of a run that has backups. */
+export function undoText({ id, undo }: UndoableRun): string {
+  return `To undo run ${id}, before any node starts:\n${indented([renderWords(undo)])}`;
+}
 
 /**
  * Suggests running `diagnose`. Even after a successful change, starting a node can lose records in

@@ -5,7 +5,6 @@ import type {
 } from '../../operations/recover/recover-file.js';
 import { describeOtherRules } from '../../policy/findings/files/corruption.js';
 import { mayBeRecordText } from '../../policy/findings/files/torn.js';
-import { restoreCommandLine } from '../command-line.js';
 import type { ChangeView } from '../page.js';
 import { breakdown, paragraph } from '../prose.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
@@ -96,12 +95,9 @@ function paragraphOf(
       const start = applied ? `Discarded ${tail}.` : `Would discard ${tail}.`;
       const loss = lostRecords(beyond, applied);
       if (quarantineDisabled) loss.push(noBackupWarning('the discarded data'));
-      const undoLines =
-        quarantine === null
-          ? ''
-          : `  Backed up in ${safeText(quarantine)}\n  To undo: ${restoreCommandLine([quarantine])}\n`;
+      const backup = quarantine === null ? '' : `  Backed up in ${safeText(quarantine)}\n`;
       const warning = file.mayBeRecord ? text(mayBeRecordText(file)) : '';
-      return `${title}${[start, ...loss].map(text).join('')}${warning}${undoLines}\n`;
+      return `${title}${[start, ...loss].map(text).join('')}${warning}${backup}\n`;
     }
     case 'none':
     case 'extended':

@@ -1,4 +1,3 @@
-import { dirname } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { SettleResult } from '../../operations/settle/settle.js';
 import { offsetsText } from '../../basics/counting.js';
@@ -8,23 +7,16 @@ import {
   nextBatchLine,
   verifyRecordsCommandLine,
   METADATA_LINE,
-  restoreCommandLine,
 } from '../command-line.js';
 import type { RunView, ChangeView } from '../page.js';
 import { paragraph, suggestCommand } from '../prose.js';
-import {
-  applyText,
-  beforeStartText,
-  noBackupWarning,
-  outcomesText,
-  MAX_LISTED_ENTRIES,
-} from './change-lines.js';
+import { applyText, beforeStartText, noBackupWarning, outcomesText } from './change-lines.js';
 import { unreachedText } from './seal-lines.js';
 import { safeText } from '../safe-text.js';
 import { type Style } from '../style.js';
 import { count, number, sentenceList, shellWord } from '../words.js';
 
-/** Renders the totals of `settle`, unresolved problems, and commands to apply, undo or verify. */
+/** Renders the totals of `settle`, unresolved problems, and commands to apply or verify. */
 export function renderSettleSummary(result: SettleResult, view: ChangeView): string {
   const { applied, results } = result;
   const { style, willPrompt, quarantineDisabled } = view;
@@ -40,8 +32,6 @@ export function renderSettleSummary(result: SettleResult, view: ChangeView): str
     unresolvedText(result, view);
   if (!willPrompt && (!applied || result.remaining > 0)) text += sizesText(result, view);
   if (!applied) return text + applyText(view, hasChanges);
-  const entries = results.flatMap(({ quarantine }) => quarantine ?? []);
-  text += undoText(hasTruncation ? 'truncated' : 'replaced', entries, view);
   if (hasChanges) text += suggestCommand('To verify', verifySettleCommandLine(view.call), style);
   return text + nextText(result, view);
 }
@@ -112,19 +102,4 @@ function unresolvedText(
     text += paragraph(line, style);
   }
   return text;
-}
-
-/** Shows where the backups are and how to restore them. Empty if no backup was made. */
-function undoText(
-  change: 'truncated' | 'replaced',
-  entries: readonly string[],
-  { style, call }: RunView,
-): string {
-  const [first] = entries;
-  if (first === undefined) return '';
-  const place = `The ${change} data is backed up in ${safeText(dirname(first))}`;
-  if (entries.length <= MAX_LISTED_ENTRIES)
-    return suggestCommand(`${place}. To undo`, restoreCommandLine(entries, call), style);
-  const text = `${place}, in ${number(entries.length)} entries. To restore every backup there, including those from other runs`;
-  return suggestCommand(text, restoreCommandLine([dirname(first)], call), style);
 }

@@ -1,15 +1,17 @@
 /* The output of `apply`, and of `restore` with a plan. */
 import { count, number } from '../../basics/counting.js';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
+import type { UndoableRun } from '../../engine/quarantine/current-run.js';
+import { commandArgv } from '../../policy/common/command-call.js';
 import { changedCopies, countChangedCopies, segmentOf } from '../../policy/plan/copy-files.js';
 import type { ClusterPlan, NodeRun } from '../../policy/plan/plan.js';
 import { confirmations } from '../../remote/plan/plan-commands.js';
 import type { PlanRun } from '../../remote/plan/run-plan.js';
-import { applyCommandLine, inputsOf, renderCall } from '../command-line.js';
+import { applyCommandLine, inputsOf } from '../command-line.js';
 import { diagnosisDocument, renderDiagnosis } from '../diagnosis/diagnosis-page.js';
 import { schemaOf } from '../json.js';
 import type { ChangeView } from '../page.js';
-import { dryRunBanner } from '../pages/change-lines.js';
+import { dryRunBanner, undoText } from '../pages/change-lines.js';
 import { joinSections, paragraph, paragraphs, suggestCommand } from '../prose.js';
 import { renderTable, type Column } from '../table.js';
 import { numberOr } from '../words.js';
@@ -18,6 +20,7 @@ import { renderLosses, renderReview, unresolvedSentences } from './plan-review.j
 export interface PlanRunView extends ChangeView {
   readonly goal: 'apply' | 'undo';
   readonly copies: boolean;
+  readonly runId: string;
 }
 
 const RESUME =
@@ -97,7 +100,7 @@ const hasFailed = ({ changedCopies }: NodeRun): boolean => changedCopies === nul
 
 function renderApplied(run: PlanRun, view: PlanRunView): string {
   const { plan, nodes, diagnosis } = run;
-  const { call, style } = view;
+  const { style } = view;
   const changed = changedNodes(run);
   const outcome = nodes.some(hasFailed)
     ? `Plan ${plan.id} is only partly applied. ${RESUME}`
@@ -109,8 +112,7 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
         : group.map(({ node }) => node).join(', ');
     return `Backups of ${owners}: ${path}`;
   });
-  const options = [...inputsOf(call, ['--node', '--quarantine']), { flag: '--apply' }];
-  const undo = renderCall({ ...call, name: 'restore', options });
+  const undoable = undoableRun(run, view);
   return joinSections([
     renderLosses(plan, view),
     nodeTable(run, 'CHANGED NOW', view),
@@ -121,11 +123,21 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
         ...(backups.length > MAX_BACKUP_PATHS ? [BACKUPS] : backups),
       ],
       style,
-    ) + suggestCommand('To undo, before any node starts', changed.length > 0 ? undo : null, style),
+    ),
     diagnosis
       ? renderDiagnosis(diagnosis, view, style)
       : paragraphs(nodes.some(hasFailed) ? [] : [NOT_VERIFIED], style),
+    undoable ? undoText(undoable) : '',
   ]);
+}
+
+type RunIdentity = Pick<PlanRunView, 'goal' | 'call' | 'runId'>;
+
+/** `restore PLAN` also undoes the changes of earlier, interrupted runs of the plan. */
+function undoableRun(run: PlanRun, { goal, call, runId }: RunIdentity): UndoableRun | undefined {
+  if (goal !== 'apply' || !run.applied || changedNodes(run).length === 0) return undefined;
+  const options = [...inputsOf(call, ['--node', '--quarantine']), { flag: '--apply' }];
+  return { id: runId, undo: commandArgv({ ...call, name: 'restore', options }) };
 }
 
 function renderUndone(run: PlanRun, view: PlanRunView): string {
@@ -148,15 +160,16 @@ export function planDocument(plan: ClusterPlan, path: string): object {
   return { path, id, createdAt, losses, reconstructed, unresolved, changes };
 }
 
-export function planRunDocument(run: PlanRun, goal: PlanRunView['goal'], path: string): object {
+export function planRunDocument(run: PlanRun, identity: RunIdentity, path: string): object {
   const { applied, plan, nodes, diagnosis, errors } = run;
   return {
     schema: schemaOf('apply'),
-    goal,
+    goal: identity.goal,
     applied,
     plan: planDocument(plan, path),
     nodes,
     diagnosis: diagnosis && diagnosisDocument(diagnosis),
     errors,
+    run: undoableRun(run, identity),
   };
 }

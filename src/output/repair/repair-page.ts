@@ -49,7 +49,6 @@ export class RepairPage {
     conflicts: new Set(),
     absent: new Set(),
     absentSegments: 0,
-    entries: [],
     preferences: [],
   };
 
@@ -70,10 +69,9 @@ export class RepairPage {
       for (const node of segment.absent) this.#tally.absent.add(node);
     }
     for (const copy of segment.copies) {
-      const { outcome, replica, quarantine } = copy;
+      const { outcome, replica } = copy;
       this.#tally.copies++;
       this.#tally.areNew ||= replica === null;
-      if (quarantine !== null) this.#tally.entries.push(quarantine);
       if (outcome !== 'whole' || replica === null) {
         this.#rows.push(rowOf(segment.segment, copy, this.#run));
       }

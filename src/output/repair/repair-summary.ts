@@ -1,4 +1,3 @@
-import { dirname } from 'node:path';
 import {
   REPAIR_OUTCOMES,
   countRepaired,
@@ -13,19 +12,13 @@ import { filledRecords } from '../../policy/findings/placeholders.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import { isStagedPath } from '../../policy/digests/export-commands.js';
 import { limitThatPasses } from '../../policy/repair/repair-limit.js';
-import { applyCommandLine, hasOption, valuesOf, restoreCommandLine } from '../command-line.js';
+import { applyCommandLine, hasOption, valuesOf } from '../command-line.js';
 import { staleCopy } from '../explanations/copies.js';
 import { OUTCOME_TERMS } from '../explanations/repairing.js';
 import type { ChangeView, RunView } from '../page.js';
 import { indented, paragraphs } from '../prose.js';
-import { safeText } from '../safe-text.js';
 import { count, number, sentenceList } from '../words.js';
-import {
-  beforeStartText,
-  noBackupWarning,
-  outcomesText,
-  MAX_LISTED_ENTRIES,
-} from '../pages/change-lines.js';
+import { beforeStartText, noBackupWarning, outcomesText } from '../pages/change-lines.js';
 import { labelOf } from '../labels.js';
 
 /** Explanations for the outcomes that need the operator's attention. */
@@ -49,8 +42,6 @@ export interface RepairTally {
   absentSegments: number;
   /** The recommended --prefer node for each segment, from `nodeToPrefer`. */
   readonly preferences: { readonly segment: string; readonly node: string }[];
-  /** Quarantine entries. */
-  readonly entries: string[];
 }
 
 export function renderRepairSummary(end: RepairEnd, tally: RepairTally, run: ChangeView): string {
@@ -95,8 +86,7 @@ export function renderRepairSummary(end: RepairEnd, tally: RepairTally, run: Cha
   }
   const text = paragraphs(remarks, style);
   const next = tally.areNew ? '' : nextText(run);
-  if (applied) return text + undoText(tally.entries, call) + next;
-  if (countRepaired(summary) === 0) return text + next;
+  if (applied || countRepaired(summary) === 0) return text + next;
   if (willPrompt) return text;
   const condition = overLimit.length > 0 ? ', once you have checked the volume' : '';
   const lines = applyingLines(call, limitThatPasses(overLimit), tally);
@@ -156,12 +146,4 @@ function summaryLine(
   if (copies === 0) return 'No copy to repair was found.';
   const head = `${count(copies, 'copy', 'copies')} of ${count(segments, 'segment')}`;
   return `${head}${outcomesText(REPAIR_OUTCOMES, REPAIRED_OUTCOMES, summary, view)}.`;
-}
-
-function undoText(entries: readonly string[], call: CommandCall): string {
-  const [first] = entries;
-  if (first === undefined) return '';
-  const areFew = entries.length <= MAX_LISTED_ENTRIES;
-  const purpose = `To undo${areFew ? '' : ' the first repair'}`;
-  return `The replaced data is backed up in ${safeText(dirname(first))}. ${purpose}:\n  ${restoreCommandLine(areFew ? entries : [first], call)}\n`;
 }

@@ -16,6 +16,7 @@ import {
 } from '../../engine/commit/change-copy.js';
 import { resumeInterruptedRepair } from '../../engine/commit/interrupted-change.js';
 import { makeIfMissing, removeIfEmpty } from '../../engine/copies/copy-place.js';
+import { CurrentRun } from '../../engine/quarantine/current-run.js';
 import { orDiscard } from '../../engine/runtime/interrupt.js';
 import { RefusedError, StorageError } from '../../errors.js';
 import {
@@ -39,7 +40,7 @@ export function install(agent: Agent, request: Requests['install']): Promise<Res
     const waiting = copies.flatMap(({ state, plan }) => (state === 'before' ? plan.path : []));
     if (waiting.join() !== pending.join())
       throw stalePlan(root, 'another run has changed the files');
-    const options = { quarantine, assumeUnused };
+    const options = { quarantine, assumeUnused, run: request.run && new CurrentRun(request.run) };
     for (const copy of copies) {
       if (copy.state === 'before')
         await installCopy(agent, copy, options, request.plan.upgradesFormat);

@@ -1,6 +1,7 @@
 /* Checks every host against a plan before any of them is changed. */
 import { itemAt } from '../../basics/lists.js';
 import { pathExists } from '../../disk/durable.js';
+import type { RunRecord } from '../../engine/quarantine/run-record.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { InvalidInputError } from '../../errors.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
@@ -32,6 +33,8 @@ export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
   readonly quarantine: { readonly local: string; readonly remote: string };
   readonly confirmedVolumes: readonly string[];
   readonly assumeUnused: boolean;
+  /** The run to record in the quarantine of each host. */
+  readonly run?: RunRecord;
   /** Options that select the cluster, for the commands in the final diagnosis. */
   readonly inputs?: readonly GivenOption[];
 }

@@ -4,6 +4,7 @@
  * copies that are already in the target state.
  */
 import { itemAt, sumOf } from '../../basics/lists.js';
+import type { RunInputs } from '../../engine/quarantine/run-record.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { isExpected } from '../../errors.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
@@ -45,7 +46,7 @@ export async function runPlan(controller: Controller, request: PlanRunRequest): 
     return { plan, applied: false, nodes: nodesAfter([]), diagnosis: null, errors };
 
   const changes = await (goal === 'apply'
-    ? install(controller, path, hosts)
+    ? install(controller, request, hosts)
     : onEachHost(controller, hosts, undo));
   const result = { plan, applied: true, nodes: nodesAfter(changes), diagnosis: null };
   const failures = problemsAmong(changes);
@@ -66,9 +67,21 @@ export async function runPlan(controller: Controller, request: PlanRunRequest): 
   }
 }
 
+/** The sources to record for a run of a plan. `nodes` overrides the plan's log directories. */
+export function planRunInputs(
+  path: string,
+  plan: ClusterPlan,
+  nodes: PlanRunRequest['nodes'],
+): RunInputs {
+  return {
+    nodes: plan.nodes.map((planned) => nodes.find(({ node }) => node === planned.node) ?? planned),
+    metadata: [path, ...plan.metadata.paths],
+  };
+}
+
 async function install(
   controller: Controller,
-  path: string,
+  { path, run }: PlanRunRequest,
   hosts: readonly CheckedHost[],
 ): Promise<HostOutcome<number>[]> {
   const store = new BlockReader(controller.disk, blockFileOf(path));
@@ -84,7 +97,7 @@ async function install(
     for (const block of new Map(blocks.map((one) => [one.sha256, one])).values()) store.read(block);
     const send = async ({ host, body, untouched }: CheckedHost): Promise<number> => {
       if (changedCopies(body.plan).length === 0) return 0;
-      const request = { ...body, pending: untouched.map((copy) => copy.path) };
+      const request = { ...body, run, pending: untouched.map((copy) => copy.path) };
       return (await host.request('install', request, { send: blocksFor(untouched) })).changedCopies;
     };
     const totalBytes = sumOf(hosts, ({ untouched }) => bytesToSend(untouched));

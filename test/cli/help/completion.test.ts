@@ -69,6 +69,11 @@ describe('bash', () => {
     }
   });
 
+  test('completes the action of quarantine, then a directory', () => {
+    expect(complete(['quarantine', ''], tree())).toEqual(['list', 'prune']);
+    expect(complete(['quarantine', 'list', 'da'], tree())).toEqual(['data one', 'data two']);
+  });
+
   test('completes fixed choices and offers nothing for a number', () => {
     expect(complete(['completion', ''])).toEqual(['bash', 'fish', 'zsh']);
     expect(complete(['explain', 'orphan'])).toContain('orphaned_fence');

@@ -3,6 +3,7 @@ import { Writable } from 'node:stream';
 import { parse } from 'lossless-json';
 import { Context } from '../../../src/cli/context.js';
 import { buildProgram } from '../../../src/cli/program.js';
+import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { MalachiError } from '../../../src/errors.js';
 import { Output } from '../../../src/output/output.js';
@@ -16,7 +17,10 @@ export interface CommandResult {
 }
 
 /** Runs the CLI in the test process, which is much faster than spawning it. */
-export async function runInProcess(argv: readonly string[]): Promise<CommandResult> {
+export async function runInProcess(
+  argv: readonly string[],
+  disk: Disk = nodeDisk,
+): Promise<CommandResult> {
   const out = new Collected();
   const err = new Collected();
   const output = new Output(
@@ -24,7 +28,7 @@ export async function runInProcess(argv: readonly string[]): Promise<CommandResu
     err as unknown as NodeJS.WriteStream,
   );
   requireOwnServer(argv);
-  const context = new Context(withoutProcesses(nodeDisk), output);
+  const context = new Context(withoutProcesses(disk), output);
   let failed = 0;
   try {
     const program = await buildProgram(context, argv);

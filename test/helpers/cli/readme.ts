@@ -9,6 +9,7 @@ const CONSOLE_BLOCK = /^```console\n(.*?)^```$/gms;
 export const STAMP = /\d{8}T\d{6}\.\d{3}Z/g;
 /** A plan's ID depends on the paths and times of the files. */
 const PLAN_ID = /(?<=[Pp]lan |quarantine\/)[\da-f]{16}\b/g;
+const RUN_ID = /\b\d{8}-\d{6}-[\da-f]{6}\b/g;
 /** Optional overrides: another executable to test, and the directory it sees as `/`. */
 const { MALACHI_PROGRAM: program = bin, MALACHI_ROOT: rootOfProgram = '' } = process.env;
 /** Matches warnings about unrelated processes on the test machine. */
@@ -47,6 +48,7 @@ export function withCurrentOutput(text: string, directory: string): string {
         .replaceAll(workplace.slice(rootOfProgram.length), '/srv')
         .replace(STAMP, '20261130T031500.000Z')
         .replace(PLAN_ID, '5f0c2a9e7b41d368')
+        .replace(RUN_ID, '20261130-031500-5f3a9c')
         .replace(MACHINE_NOTE, '');
       shown += `${line}\n${output}${status === 0 ? '' : `(exit ${status})\n`}`;
     }

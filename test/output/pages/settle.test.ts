@@ -139,8 +139,6 @@ describe('settle output', () => {
       'Only sizes were checked for the other copies: a copy of the correct size can',
       'still be corrupt. To verify the records:',
       "  malachi compare --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
-      'The truncated data is backed up in /q. To undo:',
-      `  malachi restore ${quarantine}`,
       'To verify:',
       "  malachi plan-overrun --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
       'Next batch:',
@@ -158,16 +156,6 @@ describe('settle output', () => {
       'To verify:\n  malachi settle --plan plan.json\n' +
         'For the next batch, plan again with --after events-r0-s1/malachi@n3.\n',
     );
-  });
-
-  test('suggests restoring the entire quarantine if there are many entries', () => {
-    const results = [1, 2, 3, 4].map((n) => ({ ...trimmed, quarantine: `/q/entry-${n}` }));
-    const many = renderSettling(resultWith(results, { applied: true }), { call, style });
-    expect(many).toContain(
-      'backed up in /q, in 4 entries. To restore every backup\nthere, including those from other runs:\n  malachi restore /q\n',
-    );
-    const few = renderSettling(resultWith(results.slice(1), { applied: true }), { call, style });
-    expect(few).toContain('\n  malachi restore /q/entry-2 /q/entry-3 /q/entry-4\n');
   });
 
   test('reports short copies, orphaned fences and remote copies with next steps', () => {

@@ -1,0 +1,164 @@
+/*
+ * `malachi quarantine prune` deletes entries. Each entry is first renamed, so that an interrupted
+ * prune leaves no partial entry and the next prune can finish the deletion.
+ */
+import { basename, dirname, join } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { TEMPORARY_SUFFIX, bestEffort, pathExists } from '../../disk/durable.js';
+import { RefusedError, unlessMissing } from '../../errors.js';
+import {
+  FORMAT_MARKER,
+  INTENT_MARKERS,
+  mayHoldCopies,
+  parseCopyFileName,
+} from '../../format/layout/names.js';
+import { WritableRoots } from '../../engine/commit/writable-roots.js';
+import { removeIfEmpty } from '../../engine/copies/copy-place.js';
+import { logRootOfCopy } from '../../engine/copies/log-root.js';
+import {
+  PRUNED_SUFFIX,
+  isPlanDirectory,
+  isResumeFileName,
+  readHistory,
+  requireRuns,
+  type StoredEntry,
+} from '../../engine/quarantine/quarantine-history.js';
+import { MANIFEST_NAME } from '../../engine/quarantine/quarantine-manifest.js';
+import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
+import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
+import { orProblem, type Problem } from '../../engine/runtime/problem.js';
+import { selectEntries, type Selection } from './select-entries.js';
+
+export interface PruneRequest extends Selection {
+  readonly apply: boolean;
+  readonly onInterrupt: OnInterrupt;
+}
+
+export interface PrunedEntry extends Pick<StoredEntry, 'entry' | 'node' | 'segment' | 'bytes'> {
+  /** The ID of the run that created the entry. */
+  readonly runId: string;
+}
+
+export interface PruneResult {
+  readonly applied: boolean;
+  readonly pruned: readonly PrunedEntry[];
+  /** Directories from an interrupted prune, which are deleted regardless of the selection. */
+  readonly partlyPruned: readonly string[];
+  /** Entries without a manifest. They are never deleted. */
+  readonly unfinished: readonly string[];
+  /** Entries that were not deleted. */
+  readonly errors: readonly Problem[];
+}
+
+/** Deletes the selected entries, except those that an interrupted or running change may need. */
+export async function prune(
+  disk: Disk,
+  quarantine: string,
+  request: PruneRequest,
+): Promise<PruneResult> {
+  const { apply } = request;
+  const history = await readHistory(disk, [quarantine]);
+  const { unfinished, errors } = history;
+  // The interrupted prune may have renamed the last entry of a run.
+  if (history.partlyPruned.length === 0) requireRuns(history, request.runs);
+  const remove = (path: string, names: readonly string[]): void => {
+    for (const name of names) disk.unlink(join(path, name));
+    disk.removeDirectory(path);
+    const parent = dirname(path);
+    disk.syncDirectory(parent);
+    if (parent === join(quarantine, basename(parent)) && isPlanDirectory(basename(parent)))
+      bestEffort(() => removeIfEmpty(disk, parent));
+  };
+  const partlyPruned = history.partlyPruned.filter((path) =>
+    orProblem(path, errors, () => {
+      const names = ownFiles(disk, path);
+      if (apply) remove(path, names);
+      return true;
+    }),
+  );
+
+  const pruned: PrunedEntry[] = [];
+  const mountedRoots = new Set<string>();
+  const locks = new WritableRoots(disk);
+  const unregister = request.onInterrupt(() => locks.release());
+  try {
+    for (const stored of selectEntries(history.entries, request)) {
+      await yieldToEventLoop();
+      const { entry, node, segment, directory, bytes, creator } = stored;
+      orProblem(entry, errors, () => {
+        const root = logRootOfCopy(directory);
+        if (
+          !(mountedRoots.has(root) || isMounted(disk, root)) ||
+          !pathExists(disk, dirname(directory))
+        )
+          throw uncheckable(entry, root);
+        mountedRoots.add(root);
+        // A running change has an entry before it has an intent marker.
+        if (apply) locks.lock(root);
+        requireNoInterruptedChange(disk, stored);
+        const names = ownFiles(disk, entry);
+        if (apply) {
+          disk.rename(entry, entry + PRUNED_SUFFIX);
+          disk.syncDirectory(dirname(entry));
+          remove(entry + PRUNED_SUFFIX, names);
+        }
+        pruned.push({ entry, runId: creator.id, node, segment, bytes });
+      });
+    }
+  } finally {
+    locks.release();
+    unregister();
+  }
+  return { applied: apply, pruned, partlyPruned, unfinished, errors };
+}
+
+/** A missing copy was deleted by its node only if the log directory is not a bare mount point. */
+function isMounted(disk: Disk, root: string): boolean {
+  const children = unlessMissing(() => disk.readDirectory(root)) ?? [];
+  return children.some(({ name }) => name === FORMAT_MARKER || mayHoldCopies(name));
+}
+
+function uncheckable(entry: string, root: string): RefusedError {
+  return new RefusedError(
+    'ENEEDED',
+    `${entry}: refused, cannot check for an interrupted change because ${root} is missing or ` +
+      'empty: mount the volume there or, if it is permanently gone, delete the entry with rm -r',
+  );
+}
+
+/** Any marker protects every entry of its copy, because a rollback may need the older ones too. */
+function requireNoInterruptedChange(disk: Disk, { entry, directory }: StoredEntry): void {
+  if (!pathExists(disk, directory)) return;
+  if (unlessMissing(() => disk.stat(directory)) === null) throw uncheckable(entry, directory);
+  for (const [marker, command] of INTENT_MARKERS) {
+    if (!pathExists(disk, join(directory, marker))) continue;
+    throw new RefusedError(
+      'ENEEDED',
+      `${entry}: refused, ${directory} has an interrupted ${command}: resume or undo it first`,
+    );
+  }
+}
+
+/**
+ * Lists an entry's files in the order of deletion. The manifest is first, because `restore` accepts
+ * any directory that has one.
+ *
+ * @throws RefusedError if the entry contains anything that `malachi` did not write.
+ */
+function ownFiles(disk: Disk, entry: string): string[] {
+  const children = disk.readDirectory(entry);
+  const foreign = children.find(({ name, kind }) => kind !== 'file' || !isOwnName(name));
+  if (foreign)
+    throw new RefusedError(
+      'EBADNAME',
+      `${entry}: refused, ${foreign.name} is not a backup file: move it out of the entry first`,
+    );
+  const names = children.map(({ name }) => name);
+  return names.sort((a, b) => Number(b === MANIFEST_NAME) - Number(a === MANIFEST_NAME));
+}
+
+function isOwnName(name: string): boolean {
+  const original = /^(.+)\.\d+-\d+$/.exec(name)?.[1];
+  if (original !== undefined) return parseCopyFileName(original) !== null;
+  return name === MANIFEST_NAME || isResumeFileName(basename(name, TEMPORARY_SUFFIX));
+}

@@ -1,0 +1,99 @@
+import { groupBy, sumOf } from '../../basics/lists.js';
+import type { ListedRun, RunList } from '../../operations/quarantine/list-runs.js';
+import type { PruneResult } from '../../operations/quarantine/prune.js';
+import type { RunView } from '../page.js';
+import { indented, joinSections, paragraphs } from '../prose.js';
+import { safeText } from '../safe-text.js';
+import { renderTable, type Column } from '../table.js';
+import { bytesInUnits, count, firstOf, number } from '../words.js';
+import { applyText, dryRunBanner } from './change-lines.js';
+
+const MAX_LISTED_SEGMENTS = 3;
+
+const entriesText = (entries: number): string => count(entries, 'entry', 'entries');
+
+/** Text output of `quarantine list`: one block for each run. */
+export function renderRunList({ runs, unfinished, partlyPruned }: RunList, view: RunView): string {
+  const summary = [runs.length === 0 ? 'No runs found.' : `${count(runs.length, 'run')}.`];
+  if (partlyPruned.length > 0)
+    summary.push('A prune was interrupted. Run it again to finish deleting its entries.');
+  return joinSections([
+    ...runs.map((run) => renderRun(run, view)),
+    unfinishedText(unfinished, view),
+    paragraphs(summary, view.style),
+  ]);
+}
+
+function renderRun(run: ListedRun, { style }: RunView): string {
+  const { id, startedAt, user, host, command, sources, plan } = run;
+  const segments = firstOf(run.segments, MAX_LISTED_SEGMENTS, (rest) => `${rest} more`);
+  const fields: [label: string, values: readonly string[]][] = [
+    ['Started', [startedAt]],
+    ['User', user === null ? [] : [`${user} on ${host}`]],
+    ['Command', [command ?? `${run.operation} (earlier release, no details recorded)`]],
+    ['Plan', plan === null ? [] : [plan]],
+    ['Resumed', run.resumed],
+    ['Replicas', sources?.replicas ?? []],
+    ['Donors', sources?.donors ?? []],
+    ['Metadata', sources?.metadata ?? []],
+    ['Segments', [segments.join(', ')]],
+    ['Backups', [`${entriesText(run.entries)}, ${bytesInUnits(run.bytes)}`]],
+  ];
+  const lines = fields.flatMap(([label, values]) =>
+    values.map((value, at) => (at === 0 ? `${label}:` : '').padEnd(10) + safeText(value)),
+  );
+  return `${style.chalk.bold(`Run ${safeText(id)}`)}\n${indented(lines)}`;
+}
+
+function unfinishedText(entries: readonly string[], { style }: RunView): string {
+  if (entries.length === 0) return '';
+  const text =
+    'These entries have no manifest, so they are neither restored nor pruned. They may contain ' +
+    'records. Delete them with rm -r once you have verified that their copies are intact:';
+  return paragraphs([text], style) + indented(entries.map(safeText));
+}
+
+const COLUMNS: readonly Column[] = [
+  { head: 'RUN' },
+  { head: 'SEGMENT', flexible: true },
+  { head: 'ENTRIES', align: 'right' },
+  { head: 'BYTES', align: 'right' },
+];
+
+/** Text output of `quarantine prune`. */
+export function renderPruning(result: PruneResult, runView: RunView): string {
+  const { applied, pruned, partlyPruned, unfinished } = result;
+  const view = { ...runView, applied };
+  const bytesOf = (entries: typeof pruned): number => sumOf(entries, ({ bytes }) => bytes);
+  const rows = [...groupBy(pruned, ({ runId }) => runId)]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .flatMap(([id, entries]) =>
+      [...groupBy(entries, ({ segment }) => segment)].map(([segment, group]) => [
+        id,
+        segment,
+        number(group.length),
+        number(bytesOf(group)),
+      ]),
+    );
+  const amount = `${entriesText(pruned.length)} (${bytesInUnits(bytesOf(pruned))})`;
+  const lines: string[] = [];
+  if (pruned.length > 0)
+    lines.push(
+      applied
+        ? `Deleted ${amount}.`
+        : `DATA LOSS: would delete ${amount}. Their changes could no longer be undone.`,
+    );
+  if (partlyPruned.length > 0)
+    lines.push(
+      `${applied ? 'Finished' : 'Would finish'} deleting ${entriesText(partlyPruned.length)} from an interrupted prune.`,
+    );
+  return (
+    dryRunBanner(view) +
+    joinSections([
+      rows.length > 0 ? renderTable(COLUMNS, rows, view.style) : '',
+      unfinishedText(unfinished, view),
+      paragraphs(lines.length > 0 ? lines : ['Nothing to delete.'], view.style) +
+        applyText(view, lines.length > 0),
+    ])
+  );
+}
