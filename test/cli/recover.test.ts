@@ -212,7 +212,7 @@ describe('intact records in a discarded tail', () => {
     expect(recoverText(cwd, '--no-quarantine')).toContain('the discarded data cannot be restored');
     const applied = recoverText(cwd, '--apply');
     expect(applied).toContain('DATA LOSS: the tail contained 3 intact records (offsets 2 to 4).');
-    const undo = /\n  malachi (restore .*)\n$/.exec(applied)?.[1]?.split(' ') ?? [];
+    const undo = /malachi (restore .* --apply)/.exec(applied)?.[1]?.split(' ') ?? [];
     expect(malachi(undo, { cwd }).status).toBe(0);
     expect(recoverText(cwd)).toBe(dry);
   });
