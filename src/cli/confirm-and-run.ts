@@ -60,7 +60,7 @@ export async function confirmAndRun<End extends WithProblems>(
   const result = writes ? new BufferedResult() : undefined;
   const noteUndo = (): void => {
     const run = command.currentRun?.result().run;
-    if (run) context.output.note(`To undo the changes so far: ${renderWords(run.undo)}`);
+    if (run) context.output.note('To undo the changes so far:', renderWords(run.undo));
   };
   const release = writes ? warnOnInterrupt(context, options, noteUndo) : undefined;
   let end: End | null;
