@@ -75,6 +75,7 @@ export function planRunInputs(
 ): RunInputs {
   return {
     nodes: plan.nodes.map((planned) => nodes.find(({ node }) => node === planned.node) ?? planned),
+    donors: plan.options.donors,
     metadata: [path, ...plan.metadata.paths],
   };
 }
