@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 import { encodeFrame } from '../dist/format/frame/frame.js';
 import { MIB, noise, withDirectory } from './files.mjs';
-import { MACHINE, newLog, usageOf } from './processes.mjs';
+import { MACHINE, bin, newLog, reporter } from './processes.mjs';
 
 const SIZES_GIB = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [0.5, 5];
 const SEGMENT_BYTES = 16 * MIB;
@@ -59,12 +59,19 @@ function writeArchive(path, compress, headers, file) {
   appendFileSync(path, compress(Buffer.alloc(2 * BLOCK_BYTES)));
 }
 
-/** Includes the decompressor, which is a child of tar. */
-function tarSeconds(path) {
-  const script = 'TIMEFORMAT="%U %S"; time tar -tf "$0" >/dev/null';
-  const { status, stderr } = spawnSync('bash', ['-c', script, path], { encoding: 'utf8' });
-  if (status !== 0) throw new Error(stderr);
-  return stderr.split(' ').reduce((sum, seconds) => sum + Number(seconds), 0);
+/** The CPU time includes child processes, such as the decompressor. */
+function timed(...command) {
+  const args = ['-c', 'TIMEFORMAT="%U %S"; time "$@"', 'bash', ...command];
+  const { status, stderr } = spawnSync('bash', args, { encoding: 'utf8' });
+  if (status > 1) throw new Error(stderr);
+  const lines = stderr.trim().split('\n');
+  const [user, system] = lines.pop().split(' ').map(Number);
+  return { cpuSeconds: user + system, lastLine: lines.pop() };
+}
+
+function usageOf(...args) {
+  const { cpuSeconds, lastLine } = timed(process.execPath, reporter, bin, ...args);
+  return { cpuSeconds, peakMib: JSON.parse(lastLine).peakMib };
 }
 
 const file = segmentFile();
@@ -90,7 +97,7 @@ for (const gib of SIZES_GIB) {
     for (const [format, compress] of Object.entries(FORMATS)) {
       const path = join(directory, `backup.${format}`);
       writeArchive(path, compress, headers, file);
-      const [usage, seconds] = [measure(path), tarSeconds(path)];
+      const [usage, seconds] = [measure(path), timed('tar', '-tf', path).cpuSeconds];
       const ratio = (usage.cpuSeconds / seconds).toFixed(2);
       report(`${gib} GiB ${format}`, usage, `; tar -t ${seconds.toFixed(2)} s, ratio ${ratio}`);
       rmSync(path);

@@ -2,6 +2,7 @@
 import { Readable, pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { Decompress } from 'fzstd';
+import { runFilter } from '../../disk/filter.js';
 import { isExpected } from '../../errors.js';
 import { ArchiveError, truncatedArchive } from './archive-kind.js';
 import { CHUNK_BYTES, readExactly, type ByteStream } from './byte-stream.js';
@@ -37,18 +38,60 @@ export async function* gunzip(input: ByteStream): AsyncGenerator<Buffer, void> {
   }
 }
 
-/** Does not verify the optional checksum of a zstd frame, which fzstd ignores. */
+/**
+ * Uses the `zstd` program if it is installed, as `tar` does. The fallback is several times slower
+ * and does not verify the checksums of frames.
+ */
 export async function* unzstd(input: ByteStream): AsyncGenerator<Buffer, void> {
+  async function* frames(): AsyncGenerator<Buffer, void> {
+    for await (const { bytes } of zstdBlocks(input)) yield bytes;
+  }
+  const output = runFilter(['zstd', '-dcq'], frames());
+  if (output === null) return yield* decodeBlocks(zstdBlocks(input));
+  const { code, signal, stderr } = yield* output;
+  if (signal !== null) throw new ArchiveError(`the zstd program was terminated by ${signal}`);
+  if (code !== 0) throw corruptData('zstd', stderr.slice(stderr.lastIndexOf(':') + 1).trim());
+}
+
+/** A frame header or a block, followed by the next block header or the frame's checksum. */
+interface ZstdBlock {
+  readonly bytes: Buffer;
+  readonly endsFrame: boolean;
+}
+
+/**
+ * Feeds fzstd one block at a time, because it decodes all of its input at once, and four bytes can
+ * expand to 128 KiB. It also retains any input that ends exactly at the end of a block.
+ */
+async function* decodeBlocks(blocks: AsyncIterable<ZstdBlock>): AsyncGenerator<Buffer, void> {
+  const output: Buffer[] = [];
+  let decoder: Decompress | null = null;
+  for await (const { bytes, endsFrame } of blocks) {
+    decoder ??= new Decompress(({ buffer, byteOffset, length }) => {
+      output.push(Buffer.from(buffer, byteOffset, length));
+    });
+    try {
+      decoder.push(bytes, endsFrame);
+    } catch (error) {
+      throw corruptData('zstd', error);
+    }
+    if (endsFrame) decoder = null;
+    yield* output.splice(0);
+  }
+}
+
+/** Drops padding and skippable frames, and rejects truncated and unsupported frames. */
+async function* zstdBlocks(input: ByteStream): AsyncGenerator<ZstdBlock, void> {
   const take = async (bytes: number): Promise<Buffer> => {
-    const piece = await readExactly(input, bytes);
-    if (piece) return piece;
+    const data = await readExactly(input, bytes);
+    if (data) return data;
     throw truncatedArchive('in its zstd data');
   };
   for (let first; (first = await input.read(1)).length > 0;) {
     // bsdtar pads the output with zeros if it writes to a pipe or a tape.
     if (first[0] === 0) continue;
     const magic = Buffer.concat([first, await take(3)]);
-    if (magic.readUInt32LE() === ZSTD_MAGIC) yield* decodeFrame(magic, take);
+    if (magic.readUInt32LE() === ZSTD_MAGIC) yield* blocksOfFrame(magic, take);
     else if (magic.readUInt32LE() >>> 4 !== SKIPPABLE_MAGIC)
       throw corruptData('zstd', 'expected a frame');
     else if (!(await input.skip((await take(4)).readUInt32LE())))
@@ -56,39 +99,22 @@ export async function* unzstd(input: ByteStream): AsyncGenerator<Buffer, void> {
   }
 }
 
-/**
- * Feeds fzstd one block at a time, because it decodes all that it is given at once, and four bytes
- * can expand to 128 KiB. Each piece includes the header of the next block, because fzstd retains
- * every piece that ends exactly at the end of a block.
- */
-async function* decodeFrame(
+async function* blocksOfFrame(
   magic: Buffer,
   take: (bytes: number) => Promise<Buffer>,
-): AsyncGenerator<Buffer, void> {
+): AsyncGenerator<ZstdBlock, void> {
   const descriptor = await take(1);
   const flags = descriptor.readUInt8();
   const fields = await readFrameFields(flags, take);
-  const output: Buffer[] = [];
-  const decoder = new Decompress(({ buffer, byteOffset, length }) => {
-    output.push(Buffer.from(buffer, byteOffset, length));
-  });
-  const push = (piece: Buffer, isLast: boolean): Buffer[] => {
-    try {
-      decoder.push(piece, isLast);
-    } catch (error) {
-      throw corruptData('zstd', error);
-    }
-    return output.splice(0);
-  };
-  let piece: Buffer = Buffer.concat([magic, descriptor, fields, await take(BLOCK_HEADER_BYTES)]);
+  let bytes: Buffer = Buffer.concat([magic, descriptor, fields, await take(BLOCK_HEADER_BYTES)]);
   for (let isLast = false; !isLast;) {
-    const header = piece.readUIntLE(piece.length - BLOCK_HEADER_BYTES, BLOCK_HEADER_BYTES);
-    yield* push(piece, false);
+    const header = bytes.readUIntLE(bytes.length - BLOCK_HEADER_BYTES, BLOCK_HEADER_BYTES);
+    yield { bytes, endsFrame: false };
     isLast = (header & 1) === 1;
-    const bytes = ((header >> 1) & 3) === RLE_BLOCK ? 1 : header >> 3;
-    piece = await take(bytes + (isLast ? flags & HAS_CHECKSUM : BLOCK_HEADER_BYTES));
+    const size = ((header >> 1) & 3) === RLE_BLOCK ? 1 : header >> 3;
+    bytes = await take(size + (isLast ? flags & HAS_CHECKSUM : BLOCK_HEADER_BYTES));
   }
-  yield* push(piece, true);
+  yield { bytes, endsFrame: true };
 }
 
 /** Reads the window size, dictionary ID and content size of a frame header. */

@@ -1,7 +1,8 @@
+import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { archiveKindOf } from '../../../src/engine/archive/archive-kind.js';
 import { chunkStream } from '../../../src/engine/archive/byte-stream.js';
@@ -111,6 +112,7 @@ test('reads an uncompressed sparse archive', async () => {
 });
 
 test('decodes highly compressed zstd data only as it is consumed', async () => {
+  hideZstdProgram();
   let blocks = 0;
   async function* endless(): AsyncGenerator<Buffer, void> {
     yield await Promise.resolve(Buffer.from('28b52ffd0038', 'hex'));
@@ -129,3 +131,31 @@ test.each([
 ])('refuses the zstd frame %s', async (hex, message) => {
   await expect(read(Buffer.from(hex, 'hex'))).rejects.toThrow(message);
 });
+
+test.each(['gnu.tar.zst', 'bsdtar.tar.zst'])('reads %s without the zstd program', async (name) => {
+  const files = await read(fixture(name));
+  hideZstdProgram();
+  expect(await read(fixture(name))).toEqual(files);
+  await expect(read(fixture(name).subarray(0, 600))).rejects.toThrow('is truncated');
+});
+
+test.skipIf(spawnSync('zstd', ['--version']).error)('reports a wrong zstd checksum', async () => {
+  const archive = fixture('gnu.tar.zst');
+  archive.fill(0, archive.length - 4);
+  await expect(read(archive, false)).rejects.toThrow(/zstd data is corrupt .*checksum/);
+});
+
+test('stops decoding zstd data when the reader stops', async () => {
+  async function* endless(): AsyncGenerator<Buffer, void> {
+    yield await Promise.resolve(Buffer.from('28b52ffd0038', 'hex'));
+    for (;;) yield Buffer.from('02001078', 'hex');
+  }
+  const output = chunkStream(unzstd(chunkStream(endless())));
+  expect((await output.read(3)).toString()).toBe('xxx');
+  expect(await output.close()).toMatchObject({ done: true });
+});
+
+function hideZstdProgram(): void {
+  vi.stubEnv('PATH', '/nonexistent');
+  onTestFinished(() => void vi.unstubAllEnvs());
+}
