@@ -29,12 +29,17 @@ test('restores every entry when given the quarantine directory', () => {
   }
 });
 
+test('exits 2 for a file that is not a plan', () => {
+  const { status, stderr } = malachi(['restore', 'metadata.json'], { cwd: settled() });
+  expect(status).toBe(2);
+  expect(stderr).toContain('metadata.json: /schema: expected "malachi.plan/1"');
+});
+
 test('exits 2 for a path that is neither a quarantine nor an entry', () => {
   const cwd = settled();
   const expected = 'expected a quarantine entry, a directory with a manifest.json';
   for (const [path, found] of [
     ['n1', 'found none in it'],
-    ['metadata.json', 'found none in it'],
     ['nowhere', 'found nothing'],
   ] as const) {
     const { status, stderr } = malachi(['restore', path], { cwd });

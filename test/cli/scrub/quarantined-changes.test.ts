@@ -1,5 +1,5 @@
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { framesOf } from '../../helpers/clusters/log-files.js';
@@ -9,7 +9,7 @@ import { sealedRoot } from '../../helpers/operations/scrubbing.js';
 
 const FRAME = framesOf(0, 1).length;
 
-test('with --quarantine, ignores changes by repair and settle but reports other changes', () => {
+test('with --quarantine, ignores changes by repair, settle and apply but reports other changes', () => {
   const place = tempDirectory();
   const files = NODES.map((_, n) => {
     const root = join(place, `n${n + 1}`);
@@ -60,4 +60,15 @@ test('with --quarantine, ignores changes by repair and settle but reports other 
 
   writeFileSync(first, framesOf(0, 5, 'third'));
   expect(scrubBoth()[1]).toEqual(changed);
+
+  writeFileSync(first, framesOf(0, 5, 'other'));
+  expect(scrub('planned')).toEqual([]);
+  const plan = join(place, 'plan.json');
+  const choice = ['--prefer', `${basename(dirname(first))}=${NODES[1] ?? ''}`, '--plan-out', plan];
+  const diagnosed = malachi(['diagnose', ...nodes, '--metadata', metadata, ...choice]);
+  expect(diagnosed.status, diagnosed.stderr).toBe(1);
+  const backups = ['--quarantine', join(place, 'plan-quarantine')];
+  const applied = malachi(['apply', plan, '--apply', '--yes', ...backups]);
+  expect(applied.status, applied.stderr).toBe(0);
+  expect(scrub('planned', ...backups)).toEqual([]);
 });
