@@ -70,7 +70,8 @@ const ISO_TIME =
  * Fractions of a millisecond round up, which keeps both `>=` and `<` comparisons exact.
  */
 export function parseTime(text: string): bigint {
-  if (/^\d+$/.test(text)) return BigInt(text);
+  // A number such as 2026 or 20260131 is more likely a date than a moment in January 1970.
+  if (/^\d+$/.test(text) && !/^20\d\d(\d\d){0,2}$/.test(text)) return BigInt(text);
   const [, date, time = '00:00', seconds = ':00', fraction = '', hours = '+00', minutes = '00'] =
     ISO_TIME.exec(text) ?? [];
   const ms = date === undefined ? NaN : Date.parse(`${date}T${time}${seconds}${hours}:${minutes}`);

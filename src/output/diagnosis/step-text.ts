@@ -53,7 +53,7 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
   unpack: ({ nodes }) => `Unpack the copies from ${nodes} so that repair can read every replica.`,
   heal: ({ segments }) =>
     `Search backups and quarantine entries for the missing or corrupt records of ${segments}, and pass any that you find to malachi repair with ` +
-    '--donor. The command below attempts to reconstruct the corrupt records; add --apply to write the result. If nothing is recovered, continue.',
+    '--donor, which takes a directory or a tar archive. The command below attempts to reconstruct the corrupt records; add --apply to write the result. If nothing is recovered, continue.',
   repair: ({ segments, at }) => `Repair ${segments}${at} using the intact records of all replicas.`,
   decide: ({ segments }, { cause, suspects, choices = [] }) =>
     suspects

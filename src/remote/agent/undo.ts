@@ -87,7 +87,7 @@ function latestEntry(disk: Disk, copy: PlannedCopy, quarantine: string): string 
   if (entry !== undefined) return entry;
   throw new RefusedError(
     'ENOCOPY',
-    `${copy.directory}: refused, ${quarantine} has no backup of this copy: undo any later plan first, and use the same quarantine as for apply`,
+    `${copy.directory}: refused, ${quarantine} has no backup of this copy: undo any later plan first, and use the same quarantine as for apply. A pruned plan cannot be undone`,
   );
 }
 

@@ -172,12 +172,19 @@ describe('parseTime', () => {
     expect(parseTime(text)).toBe(expected);
   });
 
-  test.each(['', '-1', '1e3', 'Nov 14', '2023-02-30', '2023-13-01', '2023-11-14T25:00Z'])(
-    'rejects %j',
-    (text) => {
-      expect(() => parseTime(text)).toThrow('ISO 8601');
-    },
-  );
+  test.each([
+    '',
+    '-1',
+    '1e3',
+    '2023',
+    '20231114',
+    'Nov 14',
+    '2023-02-30',
+    '2023-13-01',
+    '2023-11-14T25:00Z',
+  ])('rejects %j', (text) => {
+    expect(() => parseTime(text)).toThrow('ISO 8601');
+  });
 });
 
 test('inspect --by-topic totals each topic across shards and files', async () => {
