@@ -16,7 +16,7 @@ import { copyAsideCommands } from './backups.js';
 import { byHost, backupLocationOn, withExplicitNodes, type StepInputs } from './step-inputs.js';
 import { copiesWhere, type Choice, type Step, type StepList } from './step.js';
 import { hasLogFile } from '../assess/copy-state.js';
-import { backupCommands } from './backup-commands.js';
+import { backupCommands } from './backup-steps.js';
 
 /* Steps that collect missing inputs: the metadata and the inventories of other hosts. */
 

@@ -1,4 +1,3 @@
-import { commandArgv, optionsOf } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
 import {
   addAbsentNodeSteps,
@@ -11,12 +10,12 @@ import {
   withFinerRule,
 } from './input-steps.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { copiesToBackUp, exportRecordsCommand } from './backups.js';
+import { copiesToBackUp } from './backups.js';
 import { addRepairSteps, convergingSegments } from './repair-steps.js';
 import type { Need } from '../model/need.js';
 import { guardStep } from './guard-steps.js';
 import { startLosses } from './start-losses.js';
-import { APPLY, byHost, optionsOn, type StepInputs } from './step-inputs.js';
+import { byHost, type StepInputs } from './step-inputs.js';
 import {
   copiesThatNeed,
   copiesWhere,
@@ -27,7 +26,7 @@ import {
   type StepKind,
 } from './step.js';
 import { addResumeSteps } from './resume-steps.js';
-import { backupCommands } from './backup-commands.js';
+import { addReplaySteps, backupCommands } from './backup-steps.js';
 import { addMoves, withExactEnds } from './evidence-steps.js';
 import { addVolumeFixes, raftStartAdvice } from './volume-steps.js';
 
@@ -233,42 +232,6 @@ function addMetadataSteps(
     plan.staleness.get(segment),
   )) {
     if (doubt) steps.addFor('retake', replicasOf(group), { commands, doubt });
-  }
-}
-
-/** Offers to restore or replay records that a restart truncated and a backup still contains. */
-function addReplaySteps(steps: StepList, plan: StepInputs): void {
-  for (const [segment, segmentBackups] of groupBy(
-    plan.kept.filter(({ isCut }) => isCut),
-    (one) => one.segment,
-  )) {
-    const directories = segmentBackups.map(({ directory }) => directory);
-    const donor = segmentBackups.find(({ followsEnd }) => followsEnd)?.directory;
-    const options = [
-      ...optionsOn(null, plan),
-      ...optionsOf('--segment', [segment]),
-      ...optionsOf('--donor', donor === undefined ? [] : [donor]),
-      ...optionsOf('--without', plan.without),
-      APPLY,
-    ];
-    const back = {
-      when: "To restore the records that directly follow the segment's end, with the nodes stopped",
-      host: null,
-      commands: [commandArgv({ name: 'repair', options })],
-    };
-    const aside = {
-      when: 'After you have replayed the records or accepted their loss',
-      host: null,
-      commands: directories.map((directory) => ['mv', directory, `${directory}.done`]),
-    };
-    const commands = segmentBackups.map(({ directory, offsets }) =>
-      exportRecordsCommand(directory, offsets),
-    );
-    steps.add('rescue', {
-      segments: [segment],
-      commands,
-      choices: plan.isRemote || donor === undefined ? [aside] : [back, aside],
-    });
   }
 }
 

@@ -1,0 +1,76 @@
+import { basename, dirname, join, relative } from 'node:path';
+import { groupBy } from '../../basics/lists.js';
+import { commandArgv, optionsOf } from '../common/command-call.js';
+import { BACKUP_DIRECTORY, copyAsideCommands, exportRecordsCommand } from './backups.js';
+import { APPLY, backupLocationOn, optionsOn, rootOf, type StepInputs } from './step-inputs.js';
+import type { StepList, TargetCopy } from './step.js';
+
+/** Backs up the copies on a host. `cp` stops at a bad sector, so `dd` copies the affected files first. */
+export function backupCommands(
+  targets: readonly TargetCopy[],
+  host: string | null,
+  plan: StepInputs,
+): string[][] {
+  const place = backupLocationOn(host, plan);
+  const rescues = targets.flatMap(({ segment, copy: { node, directory } }) => {
+    const names = filesWithBadSectors(segment, node, plan);
+    if (directory === null || names.length === 0) return [];
+    const backup = join(place.outside, BACKUP_DIRECTORY, place.run, node, segment);
+    return [
+      ['mkdir', '-p', backup],
+      ...names.map((name) => [
+        'dd',
+        `if=${join(directory, name)}`,
+        `of=${join(backup, name)}`,
+        'bs=4096',
+        'conv=noerror,sync,excl',
+      ]),
+    ];
+  });
+  return [...rescues, ...copyAsideCommands(targets, place)];
+}
+
+function filesWithBadSectors(segment: string, node: string, plan: StepInputs): string[] {
+  const root = rootOf(node, plan);
+  if (root === null) return [];
+  const paths = (plan.badSectorFiles ?? []).filter(
+    (path) => basename(dirname(path)) === segment && !relative(root, path).startsWith('..'),
+  );
+  return [...new Set(paths.map((path) => basename(path)))];
+}
+
+/** Offers to restore or replay records that a restart truncated and a backup still contains. */
+export function addReplaySteps(steps: StepList, plan: StepInputs): void {
+  for (const [segment, segmentBackups] of groupBy(
+    plan.kept.filter(({ isCut }) => isCut),
+    (one) => one.segment,
+  )) {
+    const directories = segmentBackups.map(({ directory }) => directory);
+    const donor = segmentBackups.find(({ followsEnd }) => followsEnd)?.directory;
+    const options = [
+      ...optionsOn(null, plan),
+      ...optionsOf('--segment', [segment]),
+      ...optionsOf('--donor', donor === undefined ? [] : [donor]),
+      ...optionsOf('--without', plan.without),
+      APPLY,
+    ];
+    const back = {
+      when: "To restore the records that directly follow the segment's end, with the nodes stopped",
+      host: null,
+      commands: [commandArgv({ name: 'repair', options })],
+    };
+    const aside = {
+      when: 'After you have replayed the records or accepted their loss',
+      host: null,
+      commands: directories.map((directory) => ['mv', directory, `${directory}.done`]),
+    };
+    const commands = segmentBackups.map(({ directory, offsets }) =>
+      exportRecordsCommand(directory, offsets),
+    );
+    steps.add('rescue', {
+      segments: [segment],
+      commands,
+      choices: plan.isRemote || donor === undefined ? [aside] : [back, aside],
+    });
+  }
+}
