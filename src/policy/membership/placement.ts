@@ -26,6 +26,8 @@ export interface FileContext {
   readonly expectedStart: bigint | null;
   /** Where the next file starts or the segment is sealed; `null` if unknown. */
   readonly expectedEnd: bigint | null;
+  /** The first offset of the next file, if that file starts with intact records. */
+  readonly nextFileStart: bigint | null;
   /** The runs of all files that are verified so far. */
   readonly verified: ReadonlySet<Run>;
   readonly witnesses: Witnesses;
@@ -159,6 +161,7 @@ function isDisputed(
   const sides = [from && evidenceOf(from, run), next && evidenceOf(boundaryAfter(run), next.run)];
   if (sides.includes('connected')) return false;
   if (comparison === 'different') return true;
+  if (belongsInLaterFile(run, context)) return true;
   // With no boundary before it, nothing shows that the island is not part of a value.
   if (from === null && context.file.format !== 'batch') return true;
   return endOf(run) !== context.expectedEnd && sides.includes('contradicted');
@@ -179,6 +182,7 @@ function isStrayBlock(
     return false;
   const gap = gapBefore(from, run, context);
   if (gap === 'connected') return false;
+  if (belongsInLaterFile(run, context)) return true;
   if (witnesses.sizeBetween(from.offset, run.firstOffset) === bytes) return false;
   // Surviving headers leave no room for the skipped offsets, and lost bytes cannot explain so many.
   const isCrowded = gap === 'contradicted' && records > SHRUNKEN_RECORDS && file.format !== 'batch';
@@ -204,6 +208,10 @@ function isStrayBlock(
     (bytes > MAX_ISLAND_BYTES && bytes > run.bytes) ||
     (isBlock && gap === 'unwritten')
   );
+}
+
+function belongsInLaterFile({ firstOffset }: Run, { nextFileStart }: FileContext): boolean {
+  return nextFileStart !== null && firstOffset >= nextFileStart;
 }
 
 function meanSize({ bytes, records }: Run): number {

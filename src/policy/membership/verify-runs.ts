@@ -58,6 +58,7 @@ export function verifyRuns(
         bytes: () => bytesOf(number),
         expectedStart: sourceEnds.get(file.source) ?? seal?.startOffset ?? activeFrom,
         expectedEnd: next?.source === file.source ? next.baseOffset : seal && seal.endOffset,
+        nextFileStart: next?.source === file.source && next.records > 0 ? next.baseOffset : null,
         verified,
         witnesses,
         acceptsIslands,

@@ -267,3 +267,15 @@ test('extends an active segment across a gap only for a preferred donor', async 
   await cluster.repair('--donor', donor, '--prefer', donor, '--fill-lost');
   expect(cluster.layouts()).toEqual(['ooo__oo']);
 });
+
+test.each(
+  FORMATS.flatMap(([format, encode]) => [0, 50].map((tail) => [format, tail, encode] as const)),
+)('rejects %s that belong in a later file, before %i corrupt bytes', async (_, tail, encode) => {
+  const foreign = concat(encode(50, 10, 'foreign'), Buffer.alloc(tail, 0xee));
+  const stray = concat(encode(0, 20), Buffer.alloc(3000, 0xee), foreign);
+  const cluster = setUp([{ 0: stray, 30: encode(30, 10) }, encode(0, 30)], [sealed(80)]);
+  expect(await cluster.repair('--fill-lost')).toMatchObject({
+    segments: [{ unverified: [{ first: 50, last: 59 }] }],
+  });
+  expect(await cluster.diagnose()).toMatchObject({ exitCode: 0 });
+});
