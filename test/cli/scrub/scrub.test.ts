@@ -167,7 +167,9 @@ test('refuses a concurrent run, and saves its state and prints its result on SIG
 
 test('fits findings into 80 columns without splitting paths', () => {
   const cwd = fileURLToPath(new URL('../../..', import.meta.url));
-  const line = 'stty cols 80; "$NODE" "$BIN" scrub --node n2=fixtures/incident/n2 --state "$STATE"';
+  // On a slow machine, the progress line would count toward the length of the first line.
+  const line =
+    'stty cols 80; "$NODE" "$BIN" scrub --no-progress --node n2=fixtures/incident/n2 --state "$STATE"';
   const env = {
     ...bareEnvironment,
     TERM: 'dumb',
