@@ -51,7 +51,7 @@ export interface WalkOptions {
    */
   readonly onUnreadable?: (frame: UnreadableFrame) => void;
   /** Collects the offsets of placeholders. */
-  readonly filled?: Omit<PlaceholderCollector, 'endBatch'> & Partial<PlaceholderCollector>;
+  readonly filled?: Pick<PlaceholderCollector, 'look'> & Partial<PlaceholderCollector>;
   /** Stop once this many records of the file have been read. Default: no limit. */
   readonly recordLimit?: number;
   readonly sidecar?: SidecarBuilder;
