@@ -32,3 +32,14 @@ export function refusalText(segment: string, reason: StalenessReason): string {
  * - `older`: a later segment is listed, so this one may have expired
  */
 export type Unlisted = 'newer' | 'topic' | 'older';
+
+/**
+ * Whether only newer metadata can resolve a doubt, so that trusting the metadata is not offered.
+ * @param hasNewerSegments whether the disks have segments that were opened after the metadata.
+ */
+export function requiresNewerMetadata(
+  doubt: StalenessReason | undefined,
+  hasNewerSegments: boolean,
+): boolean {
+  return doubt === 'uncertain' || (doubt === 'rolled' && hasNewerSegments);
+}

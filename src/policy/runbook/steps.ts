@@ -12,6 +12,7 @@ import {
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { copiesToBackUp } from './backups.js';
 import { addRepairSteps, convergingSegments } from './repair-steps.js';
+import { requiresNewerMetadata } from '../metadata/staleness.js';
 import type { Need } from '../model/need.js';
 import { guardStep } from './guard-steps.js';
 import { startLosses } from './start-losses.js';
@@ -52,8 +53,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
     return (
       unlisted === 'newer' ||
       unlisted === 'topic' ||
-      doubt === 'uncertain' ||
-      (doubt === 'rolled' && newerSegments.length > 0)
+      requiresNewerMetadata(doubt, newerSegments.length > 0)
     );
   };
   const addDiagnosis = (kind: StepKind, flags: readonly string[] = [], nextPlan = plan): Step[] => {

@@ -11,6 +11,7 @@ import { FORMAT_MARKER } from '../../format/layout/names.js';
 import { autoRunner } from '../../jobs/auto-runner.js';
 import { conclude, diagnose, type Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { examine, type Examination } from '../../operations/diagnose/examine.js';
+import { requiresNewerMetadata } from '../../policy/metadata/staleness.js';
 import { changedCopies, segmentOf } from '../../policy/plan/copy-files.js';
 import { preventsPlanning, stepsWithPlan, withStop } from '../../policy/plan/plan-steps.js';
 import type { ClusterPlan, NodePlan, PlanChoices } from '../../policy/plan/plan.js';
@@ -142,10 +143,11 @@ async function planIn(
   }
 }
 
-/** No option overrides uncertain Raft state. */
+/** The segments for which `--trust-metadata` is offered. */
 function doubtedSegments({ review }: Examination): string[] {
+  const hasNewerSegments = [...review.unlisted.values()].includes('newer');
   return [...review.staleness].flatMap(([segment, doubt]) =>
-    doubt === 'uncertain' ? [] : segment,
+    requiresNewerMetadata(doubt, hasNewerSegments) ? [] : segment,
   );
 }
 
