@@ -40,7 +40,8 @@ function* pathsThatNodeWrites(disk: Disk, directory: string, isShard = false): G
     if (!id) continue;
     const range = `${id.topic}/${id.range}`;
     const previous = newest.get(range);
-    if (!previous || id.segment > previous.segment) newest.set(range, { segment: id.segment, path });
+    if (!previous || id.segment > previous.segment)
+      newest.set(range, { segment: id.segment, path });
   }
   for (const { path } of newest.values())
     for (const name of namesIn(path)) if (parseCopyFileName(name)) yield join(path, name);
