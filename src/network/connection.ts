@@ -5,7 +5,7 @@ import { itemAt } from '../basics/lists.js';
 export interface ConnectionEnd {
   readonly status: number | null;
   readonly signal: string | null;
-  /** The last lines of its standard error, joined into one. */
+  /** The last lines of the process's stderr, joined into one line. */
   readonly stderr: string;
   readonly timedOut: boolean;
   /** The errno name if the program could not be started. */

@@ -184,7 +184,7 @@ function isStrayBlock(
   if (gap === 'connected') return false;
   if (belongsInLaterFile(run, context)) return true;
   if (witnesses.sizeBetween(from.offset, run.firstOffset) === bytes) return false;
-  // Surviving headers leave no room for the skipped offsets, and lost bytes cannot explain so many.
+  // The gap cannot hold the skipped offsets, and too many are skipped to blame a shortened file.
   const isCrowded = gap === 'contradicted' && records > SHRUNKEN_RECORDS && file.format !== 'batch';
   if (isCrowded && run.bytes <= MAX_ISLAND_BYTES) return true;
   const isBlock = isIsland(candidate) && (ending === 'next_record' || file.format === 'batch');

@@ -41,7 +41,7 @@ export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
 
 export interface CheckedHost extends Omit<Responses['check'], 'states'> {
   readonly host: Host;
-  /** The host's part of the plan, as every further request needs it. */
+  /** The host's part of the plan, which is sent with every later request. */
   readonly body: Requests['undo'];
   /** The number of copies that are not in the target state. */
   readonly unfinished: number;

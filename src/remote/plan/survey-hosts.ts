@@ -26,7 +26,7 @@ export interface HostSurvey {
  * log directories itself.
  *
  * @param scratch receives the inventories.
- * @param stamps take each log directory's fingerprint first, as a plan requires.
+ * @param stamps whether to fingerprint each log directory before scanning it. A plan needs this.
  * @throws MultipleErrors if hosts fail; InvalidInputError.
  */
 export async function surveyHosts(

@@ -6,7 +6,7 @@ import type { RequestKind, Requests, Responses, Target } from '../messages.js';
 
 /** The binary data that accompanies a request. */
 export interface Transfer {
-  /** Blocks for the host. They are read only as fast as the host accepts them. */
+  /** Blocks to send to the host. The iterator advances only as the host accepts them. */
   readonly send?: Iterable<Uint8Array>;
   /** Called with each block from the host. The buffer is valid only during the call. */
   readonly receive?: (bytes: Uint8Array) => void;
