@@ -1,17 +1,18 @@
-// Repairs one record from a backup archive, and compares the CPU time with that of `tar -t`.
+// Repairs one record from a backup archive, and compares the time with that of `tar -t`.
 // Usage: node bench/archives.mjs [GIB…]. Requires GNU tar, gzip, zstd and bash.
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { appendFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 import { encodeFrame } from '../dist/format/frame/frame.js';
-import { MIB, noise, withDirectory } from './files.mjs';
-import { MACHINE, bin, newLog, reporter } from './processes.mjs';
+import { MIB, median, noise, withDirectory } from './files.mjs';
+import { MACHINE, bin, newLog, reporter, timed } from './processes.mjs';
 
 const SIZES_GIB = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [0.5, 5];
 const SEGMENT_BYTES = 16 * MIB;
 const BLOCK_BYTES = 512;
+const RUNS = 3;
 const FORMATS = {
   tar: (bytes) => bytes,
   'tar.gz': (bytes) => gzipSync(bytes),
@@ -59,19 +60,18 @@ function writeArchive(path, compress, headers, file) {
   appendFileSync(path, compress(Buffer.alloc(2 * BLOCK_BYTES)));
 }
 
-/** The CPU time includes child processes, such as the decompressor. */
-function timed(...command) {
-  const args = ['-c', 'TIMEFORMAT="%U %S"; time "$@"', 'bash', ...command];
-  const { status, stderr } = spawnSync('bash', args, { encoding: 'utf8' });
-  if (status > 1) throw new Error(stderr);
-  const lines = stderr.trim().split('\n');
-  const [user, system] = lines.pop().split(' ').map(Number);
-  return { cpuSeconds: user + system, lastLine: lines.pop() };
+function usageOf(...args) {
+  const { elapsed, cpu, stderr } = timed([process.execPath, reporter, bin, ...args]);
+  return { elapsed, cpu, peakMib: JSON.parse(stderr.split('\n').at(-1)).peakMib };
 }
 
-function usageOf(...args) {
-  const { cpuSeconds, lastLine } = timed(process.execPath, reporter, bin, ...args);
-  return { cpuSeconds, peakMib: JSON.parse(lastLine).peakMib };
+/** Runs the measurements in turn, and returns the medians of each one's figures. */
+function mediansOf(...measurements) {
+  const runs = Array.from({ length: RUNS }, () => measurements.map((measure) => measure()));
+  return measurements.map((_, at) => {
+    const medianOf = (key) => median(runs.map((run) => run[at][key]));
+    return { elapsed: medianOf('elapsed'), cpu: medianOf('cpu'), peakMib: medianOf('peakMib') };
+  });
 }
 
 const file = segmentFile();
@@ -91,15 +91,23 @@ for (const gib of SIZES_GIB) {
       rmSync(out, { recursive: true });
       return usage;
     };
-    const report = (name, { cpuSeconds, peakMib }, rest = '') =>
-      console.log(`${name}: ${cpuSeconds.toFixed(2)} s, ${peakMib.toFixed(0)} MiB${rest}`);
-    report('directory', measure(backup));
     for (const [format, compress] of Object.entries(FORMATS)) {
       const path = join(directory, `backup.${format}`);
       writeArchive(path, compress, headers, file);
-      const [usage, seconds] = [measure(path), timed('tar', '-tf', path).cpuSeconds];
-      const ratio = (usage.cpuSeconds / seconds).toFixed(2);
-      report(`${gib} GiB ${format}`, usage, `; tar -t ${seconds.toFixed(2)} s, ratio ${ratio}`);
+      execFileSync('sync', [path]);
+      const [archive, extracted, tar] = mediansOf(
+        () => measure(path),
+        () => measure(backup),
+        () => timed(['tar', '-tf', path]),
+      );
+      console.log(`${gib} GiB ${format}: ${archive.peakMib.toFixed(0)} MiB`);
+      for (const clock of ['elapsed', 'cpu']) {
+        const [total, base, listing] = [archive, extracted, tar].map((usage) => usage[clock]);
+        console.log(
+          `  ${clock}: repair ${total.toFixed(2)} s, from a directory ${base.toFixed(2)} s, ` +
+            `tar -t ${listing.toFixed(2)} s, difference / tar -t ${((total - base) / listing).toFixed(2)}`,
+        );
+      }
       rmSync(path);
     }
   });

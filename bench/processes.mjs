@@ -48,6 +48,23 @@ export function malachiAbreast(...calls) {
   if (stderr.length > 0) throw new Error(stderr.toString());
 }
 
+/**
+ * Runs a command and returns its `elapsed` and `cpu` time in seconds, and its `stderr`. The CPU time
+ * includes child processes. Throws if the exit code is above `maxExitCode`.
+ */
+export function timed(command, maxExitCode = 1) {
+  const script = 'TIMEFORMAT="%3R %3U %3S"; time "$@" >/dev/null';
+  const { status, stderr } = spawnSync('bash', ['-c', script, 'bash', ...command], {
+    encoding: 'utf8',
+    env: { ...process.env, LC_ALL: 'C' },
+  });
+  if (status === null || status > maxExitCode)
+    throw new Error(`${command.join(' ')}: exit code ${status}: ${stderr}`);
+  const lines = stderr.trim().split('\n');
+  const [elapsed, user, system] = lines.pop().split(' ').map(Number);
+  return { elapsed, cpu: user + system, stderr: lines.join('\n') };
+}
+
 export function usageOfNode(args) {
   const lines = node([reporter, ...args]).trim();
   return JSON.parse(lines.slice(lines.lastIndexOf('\n') + 1));
