@@ -121,6 +121,16 @@ const lazyTables = {
   },
 };
 
+/** Loads libzstd from a bundle file of its own, which only runs that compress a batch read. */
+const lazyLibzstd = {
+  name: 'lazy-libzstd',
+  enforce: 'pre',
+  load: (id) =>
+    id === source('format/batch/libzstd-binary')
+      ? "export const libzstdBinary = () => Buffer.from(require('./libzstd.js'), 'base64');"
+      : undefined,
+};
+
 /** Drops cli-table3's optional colour library. Cells are coloured with chalk. */
 const withoutTableColours = {
   name: 'without-table-colours',
@@ -155,6 +165,7 @@ function bundle(name, entry, manualChunks) {
       withoutPrograms,
       withoutColourProbe,
       lazyTables,
+      lazyLibzstd,
       withoutTableColours,
       minified,
       quickSpreads,
@@ -206,6 +217,10 @@ await bundle('cli-table3', createRequire(import.meta.url).resolve('cli-table3'))
 const tableLicenses = `${output}/cli-table3-licenses.md`;
 appendFileSync(`${output}/main-licenses.md`, readFileSync(tableLicenses));
 rmSync(tableLicenses);
+const libzstd = new URL('zstd.wasm', import.meta.resolve('@bokuweb/zstd-wasm'));
+writeFileSync(`${output}/libzstd.js`, `module.exports = '${readFileSync(libzstd, 'base64')}';\n`);
+const libzstdLicense = readFileSync(`${root}scripts/libzstd-license.md`, 'utf8');
+appendFileSync(`${output}/main-licenses.md`, `\n${libzstdLicense}`);
 await bundle('worker', source('jobs/worker'), chunks({ worker: JOB }));
 writeFileSync(`${output}/package.json`, '{ "type": "commonjs" }\n');
 writeFileSync(`${root}dist/build.json`, `${JSON.stringify({ commit: commit() })}\n`);

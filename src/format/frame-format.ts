@@ -12,9 +12,10 @@ import {
   lengthsAgree,
   readBatchHead,
   startsWithBatchMagic,
+  type Codec,
 } from './batch/batch-head.js';
 import { findBatches } from './batch/find-batches.js';
-import { packBatches } from './batch/pack.js';
+import { PLAIN, packBatches } from './batch/pack.js';
 import { MAX_RECORDS_PER_BYTE } from './batch/placed-batches.js';
 import { RecordView } from './batch/record-view.js';
 import { walkBatches } from './batch/walk-batches.js';
@@ -67,8 +68,8 @@ export interface FrameFormat {
   readonly isUnfinished: (source: ByteSource, validBytes: number) => boolean;
   /** Presents the file's records as record frames. */
   readonly view: (source: ByteSource, baseOffset: bigint | null) => ByteSource;
-  /** Encodes record frames in this format. */
-  readonly pack: (frames: Iterable<Uint8Array>) => Iterable<Uint8Array>;
+  /** Encodes record frames in this format. `codec` applies to batches. Default: `none`. */
+  readonly pack: (frames: Iterable<Uint8Array>, codec?: Codec) => Iterable<Uint8Array>;
 }
 
 /** The rule since Malachi 0.26: the magic determines how the frame size is read. */
@@ -118,7 +119,7 @@ const batchFrames: FrameFormat = {
     readTailShape(source, validBytes, currentDeclaredSize).zerosStartInsideFrame &&
     !mayBeBatch(source, validBytes),
   view: (source, baseOffset) => new RecordView(source, baseOffset),
-  pack: (frames) => packBatches(frames),
+  pack: (frames, codec = 'none') => packBatches(frames, { ...PLAIN, codec }),
 };
 
 /** Formats for writing. The differences between releases affect only reading. */
@@ -195,11 +196,12 @@ export function storedAs(
   format: FormatName,
   view: ByteSource,
   range: ViewRange,
+  codec?: Codec,
 ): Iterable<Uint8Array> {
   const { position, bytes, firstOffset, records } = range;
   if (format === 'batch' && view instanceof RecordView)
     return view.batches(position, firstOffset, records);
-  return FORMATS[format].pack(readInChunks(view, position, position + bytes));
+  return FORMATS[format].pack(readInChunks(view, position, position + bytes), codec);
 }
 
 /** Whether the file starts with the record magic or the batch magic. */

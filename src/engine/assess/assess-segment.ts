@@ -98,7 +98,7 @@ export function* assessReadCopiesSteps(
       return {
         replica: out ? null : node,
         directory,
-        judgement: verdict ? planRepair(outline, verdict, seal) : null,
+        judgement: verdict ? planRepair(outline, verdict, seal, bytesOf) : null,
         problem,
       };
     }),

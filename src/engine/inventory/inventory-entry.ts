@@ -137,6 +137,7 @@ function readTail(tail: JsonNode): LogTail {
   return {
     sealed: tail.object('the end of its last file, an object').field('sealed').boolean(),
     damagedBytes: readNumber(tail.field('damaged_bytes')),
+    ...(tail.has('declared_end') && { declaredEnd: tail.field('declared_end').u64() }),
     unfinished: tail.field('unfinished').boolean(),
   };
 }

@@ -1,6 +1,7 @@
 import type { Disk } from '../../disk/disk.js';
 import { FileSource } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
+import { RecordView } from '../../format/batch/record-view.js';
 import { recordsIn, FORMATS } from '../../format/frame-format.js';
 import { BufferedSource } from '../../format/scan/buffered-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
@@ -47,9 +48,14 @@ export class OpenFiles {
 
   sourceOf(file: KnownFile): KnownSource {
     const { sizeBytes: size, diff = null } = file;
+    const batches = (): RecordView | null => {
+      const view = this.#bytesOf(file);
+      return view instanceof RecordView ? view : null;
+    };
     return {
       size,
       diff,
+      ...(file.format === 'batch' && { batches }),
       readInto: (target, position) => this.#bytesOf(file).readInto(target, position),
     };
   }

@@ -13,6 +13,7 @@ import { hasInvalidFrames } from '../../policy/model/copy-holding.js';
 import type { Digests } from '../../policy/digests/digests.js';
 import { subtractRanges, mergeRanges } from '../../policy/common/offset-ranges.js';
 import { rangeOfRun } from '../../policy/model/outline.js';
+import { declaredEnd } from '../../policy/runs/corrupt-batch-regions.js';
 import { bytesWrittenAfter, type Run } from '../../policy/runs/catalogue.js';
 import { firstTimestampOf } from '../../policy/runs/run-cursor.js';
 import { verifyRuns } from '../../policy/membership/verify-runs.js';
@@ -190,7 +191,9 @@ function tailOf(
   const damagedBytes = isDamage(file.verdict)
     ? bytesWrittenAfter(runs, sourceOf(lastFile, openFiles))
     : 0;
-  return { tail: { sealed: file.sealed, damagedBytes, unfinished: file.unfinished !== null } };
+  const end = damagedBytes > 0 ? declaredEnd(runs, file, openFiles.sourceOf(file)) : undefined;
+  const tail = { sealed: file.sealed, damagedBytes, unfinished: file.unfinished !== null };
+  return { tail: { ...tail, ...(end !== undefined && { declaredEnd: end }) } };
 }
 
 /** Returns why commands would refuse to change the copy, or `null`. Recorded in inventories. */

@@ -5,7 +5,13 @@ import type { Disk } from '../../disk/disk.js';
 import { createForOwner, writeFully } from '../../disk/durable.js';
 import { withFileSteps } from '../../disk/file-source.js';
 import { RefusedError, StorageError } from '../../errors.js';
-import { FORMATS, recordsIn, storedAs, type FormatName } from '../../format/frame-format.js';
+import {
+  framesOfBatch,
+  partOfBatch,
+  repackBatches,
+  withTombstones,
+} from '../../format/batch/pack.js';
+import { FORMATS, recordsIn, storedAs } from '../../format/frame-format.js';
 import { encodePlaceholders } from '../../format/healing/placeholder.js';
 import { parseLogName } from '../../format/layout/names.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
@@ -43,8 +49,9 @@ export function* writeLogFileSteps(
   const fd = createForOwner(disk, path, finalPath);
   try {
     let at = 0;
+    const tombstones = new Set(file.encoding?.tombstones);
     for (const piece of file.pieces) {
-      for (const bytes of bytesOf(disk, piece, file.format)) {
+      for (const bytes of withTombstones(bytesOf(disk, piece, file), tombstones)) {
         writeFully(disk, fd, bytes, at);
         fileHash.update(bytes);
         at += bytes.length;
@@ -64,12 +71,23 @@ export function* writeLogFileSteps(
   );
 }
 
-function bytesOf(disk: Disk, piece: RepairFilePart, format: FormatName): Iterable<Uint8Array> {
-  if (piece.kind !== 'range')
-    return FORMATS[format].pack(piece.kind === 'bytes' ? [piece.bytes] : encodePlaceholders(piece));
-  return withFileSteps(withPaddedBackups(disk), piece.path, function* (source) {
-    yield* storedAs(format, recordsIn(source, parseLogName(basename(piece.path))), piece);
-  });
+function bytesOf(
+  disk: Disk,
+  piece: RepairFilePart,
+  { format, encoding }: RepairFilePlan,
+): Iterable<Uint8Array> {
+  const codec = encoding?.codec;
+  if (piece.kind === 'filled') return FORMATS[format].pack(encodePlaceholders(piece), codec);
+  if (piece.kind === 'range') {
+    return withFileSteps(withPaddedBackups(disk), piece.path, function* (source) {
+      const view = recordsIn(source, parseLogName(basename(piece.path)));
+      const frames = storedAs(format, view, piece, codec);
+      yield* piece.isRepacked ? repackBatches(frames) : frames;
+    });
+  }
+  const { kind, bytes, firstOffset, records } = piece;
+  if (kind === 'bytes') return FORMATS[format].pack([bytes], codec);
+  return [(format === 'batch' ? partOfBatch : framesOfBatch)(bytes, firstOffset, records)];
 }
 
 /**

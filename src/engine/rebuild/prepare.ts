@@ -85,7 +85,12 @@ export function removeIfMade(disk: Disk, { directory, exists }: CopyRepairPlan):
 }
 
 /** Disk space needed for a log file, if it is rewritten, plus an upper bound for its sidecars. */
-function spaceNeeded({ kept, bytes, sealed }: RepairFilePlan): number {
+function spaceNeeded({
+  kept,
+  bytes: logicalBytes,
+  storedBytes: bytes = logicalBytes,
+  sealed,
+}: RepairFilePlan): number {
   const blocks = (size: number): number => Math.ceil(size / BLOCK_BYTES) * BLOCK_BYTES;
   const indexBytes = SIDECAR_ENTRY_BYTES * (1 + Math.floor(bytes / DEFAULT_INDEX_INTERVAL));
   return (kept ? 0 : blocks(bytes)) + (sealed ? blocks(indexBytes) + BLOCK_BYTES : 0);

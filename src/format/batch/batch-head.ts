@@ -3,7 +3,7 @@ import { readU32 } from '../frame/frame-header.js';
 import { readBytes, type ByteSource } from '../scan/byte-source.js';
 import type { Halt } from '../scan/halt.js';
 import type { SlidingWindow } from '../scan/sliding-window.js';
-import { asZstdFrame } from './zstd.js';
+import { compress } from './compress.js';
 
 /*
  * A batch frame stores many records (Malachi 0.26 and later). Integers are big-endian and unsigned.
@@ -18,6 +18,8 @@ import { asZstdFrame } from './zstd.js';
  */
 
 export const BATCH_MAGIC = Buffer.from('MB');
+export const BATCH_CHECKSUM_AT = 10;
+export const BATCH_LENGTH_AT = 14;
 export const BATCH_HEADER_BYTES = 18;
 /** The header and the fixed fields of the body. */
 export const BATCH_FRONT_BYTES = 62;
@@ -121,6 +123,26 @@ export function declaredBatchBytes(front: Uint8Array): number | 'batch_too_large
   return bytes < BATCH_FRONT_BYTES || lengthsConflict ? 'bad_length' : bytes;
 }
 
+/** The frame sizes that the two length fields imply. They are equal unless one is corrupt. */
+export function declaredSizes(front: Uint8Array): number[] {
+  const sizes = [
+    BATCH_HEADER_BYTES + readU32(front, BATCH_LENGTH_AT),
+    BATCH_FRONT_BYTES + readU32(front, 58),
+  ];
+  return [...new Set(sizes)].filter((bytes) => bytes > BATCH_FRONT_BYTES);
+}
+
+/** The header of a batch with this offset and frame size. The checksum's bytes are `null`. */
+export function expectedHeader(offset: bigint, bytes: number): (number | null)[] {
+  const header = Buffer.alloc(BATCH_HEADER_BYTES);
+  header.set(BATCH_MAGIC);
+  header.writeBigUInt64BE(BigInt.asUintN(64, offset), BATCH_MAGIC.length);
+  header.writeUInt32BE(bytes - BATCH_HEADER_BYTES, BATCH_LENGTH_AT);
+  return [...header].map((byte, at) =>
+    at >= BATCH_CHECKSUM_AT && at < BATCH_LENGTH_AT ? null : byte,
+  );
+}
+
 function headOf(front: Uint8Array, bytes: number): BatchHead {
   const view = new DataView(front.buffer, front.byteOffset, BATCH_FRONT_BYTES);
   return {
@@ -152,7 +174,7 @@ export function frameBatch(
   content: BatchContent,
   codec: Codec,
 ): Buffer {
-  const payload = codec === 'zstd' ? asZstdFrame(entries) : entries;
+  const payload = codec === 'zstd' ? compress(entries) : entries;
   const frame = Buffer.alloc(BATCH_FRONT_BYTES + payload.length);
   frame.set(BATCH_MAGIC);
   frame.writeBigUInt64BE(offset, 2);

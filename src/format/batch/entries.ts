@@ -11,6 +11,7 @@ import type { StoredRecord } from '../frame/stored-record.js';
 import {
   BATCH_FRONT_BYTES,
   BATCH_HEADER_BYTES,
+  parseBatchHead,
   type BatchContent,
   type BatchHead,
 } from './batch-head.js';
@@ -78,10 +79,32 @@ export function decodeEntries(frame: Buffer, head: BatchHead): Entries | null {
   return matchesHead ? entries : null;
 }
 
+export interface DecodedBatch {
+  readonly frame: Buffer;
+  readonly head: BatchHead;
+  readonly entries: Entries;
+}
+
+/** Returns `null` unless the bytes are exactly one batch at `offset` that passes both checksums. */
+export function decodeBatch(bytes: Uint8Array, offset: bigint): DecodedBatch | null {
+  const frame = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const head = parseBatchHead(frame, frame.length);
+  if (typeof head === 'string' || head.fault) return null;
+  if (head.bytes !== frame.length || head.offset !== offset) return null;
+  if (crc32(frame.subarray(BATCH_HEADER_BYTES)) !== head.checksum) return null;
+  const entries = decodeEntries(frame, head);
+  return entries && { frame, head, entries };
+}
+
 /**
  * Parses entries up to the record limit. Returns `null` if they are malformed or there are none.
+ * @param onEntry called with the position of each entry's flags, and the entry's index.
  */
-export function parseEntries(bytes: Buffer, maxRecords = Infinity): Entries | null {
+export function parseEntries(
+  bytes: Buffer,
+  maxRecords = Infinity,
+  onEntry?: (at: number, record: number) => void,
+): Entries | null {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   let at = 0;
   let records = 0;
@@ -92,6 +115,7 @@ export function parseEntries(bytes: Buffer, maxRecords = Infinity): Entries | nu
   try {
     for (; at < bytes.length && records < maxRecords; records++) {
       if (view.getUint8(at) > 1) return null;
+      onEntry?.(at, records);
       const keyBytes = optionalFieldLength(view, at + 1);
       at += keyBytes < 0 ? 2 : 6 + keyBytes;
       const valueBytes = view.getUint32(at);

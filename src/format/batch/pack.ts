@@ -1,7 +1,14 @@
-import { readU32 } from '../frame/frame-header.js';
+import { readU32, readU64 } from '../frame/frame-header.js';
 import { FRAME_HEADER_BYTES, decodePayload } from '../frame/frame.js';
-import { frameBatch, type BatchHead, type Codec } from './batch-head.js';
-import { encodeEntry, parseEntries, type Entries } from './entries.js';
+import { BATCH_MAGIC, frameBatch, type BatchHead, type Codec } from './batch-head.js';
+import {
+  decodeBatch,
+  encodeEntry,
+  entriesAsFrames,
+  parseEntries,
+  type DecodedBatch,
+  type Entries,
+} from './entries.js';
 
 export interface Packing {
   readonly codec: Codec;
@@ -9,9 +16,20 @@ export interface Packing {
   readonly batchRecords: number;
 }
 
+/** How a rewritten file stores its records. */
+export interface BatchEncoding {
+  /** The codec of new batches. */
+  readonly codec: Codec;
+  /** Offsets whose entries get the tombstone flag. */
+  readonly tombstones: readonly bigint[];
+}
+
 /** Target batch size, far below the server's limit. */
 const BATCH_BYTES = 1024 * 1024;
-const PLAIN: Packing = { codec: 'none', batchRecords: 1000 };
+/** A compressed batch with at least this many bytes of entries gains little from merging. */
+const LARGE_BATCH_BYTES = 16 * 1024;
+const TOMBSTONE = 1;
+export const PLAIN: Packing = { codec: 'none', batchRecords: 1000 };
 
 /**
  * Packs record frames into batches. The input may be split into chunks anywhere. A jump in the
@@ -48,9 +66,87 @@ export function sliceBatch(
   skippedRecords: number,
   records: number,
 ): Buffer {
-  const rest =
-    skippedRecords === 0 ? bytes : bytes.subarray(firstEntries(bytes, skippedRecords).bytes.length);
-  return batchOf(head.offset + BigInt(skippedRecords), rest, head.codec, records);
+  const offset = head.offset + BigInt(skippedRecords);
+  return batchOf(offset, skipEntries(bytes, skippedRecords), head.codec, records);
+}
+
+/** Returns records of an intact batch as a batch. The frame is reused if it has no others. */
+export function partOfBatch(frame: Uint8Array, first: bigint, records: number): Uint8Array {
+  const { head, entries } = decodeIntact(frame);
+  if (records === head.records) return frame;
+  return sliceBatch(entries, head, Number(first - head.offset), records);
+}
+
+/** Returns records of an intact batch as record frames. */
+export function framesOfBatch(frame: Uint8Array, first: bigint, records: number): Buffer {
+  return entriesAsFrames(entriesOfBatch(frame, first, records), first);
+}
+
+export function tombstonesOfBatch(frame: Uint8Array, first: bigint, records: number): bigint[] {
+  return tombstonesIn(entriesOfBatch(frame, first, records), first);
+}
+
+/** The offsets of the entries that have the tombstone flag. */
+export function tombstonesIn({ bytes }: Entries, first: bigint): bigint[] {
+  const offsets: bigint[] = [];
+  parseEntries(bytes, Infinity, (at, record) => {
+    if (bytes[at] === TOMBSTONE) offsets.push(first + BigInt(record));
+  });
+  return offsets;
+}
+
+/** Sets the tombstone flag at the given offsets. Re-encodes only batches that lack a flag. */
+export function* withTombstones(
+  frames: Iterable<Uint8Array>,
+  offsets: ReadonlySet<bigint>,
+): Generator<Uint8Array> {
+  if (offsets.size === 0) return yield* frames;
+  for (const frame of frames) {
+    const { head, entries } = decodeIntact(frame);
+    const flagged = Buffer.from(entries.bytes);
+    parseEntries(entries.bytes, Infinity, (at, record) => {
+      if (offsets.has(head.offset + BigInt(record))) flagged[at] = TOMBSTONE;
+    });
+    yield flagged.equals(entries.bytes) ? frame : batchOf(head.offset, flagged, head.codec);
+  }
+}
+
+/** Merges consecutive batches and compresses them. Large compressed batches are reused. */
+export function* repackBatches(frames: Iterable<Uint8Array>): Generator<Uint8Array> {
+  let pending: Buffer[] = [];
+  let bytes = 0;
+  let offset = 0n;
+  for (const frame of frames) {
+    const { head, entries } = decodeIntact(frame);
+    const isReused = head.codec === 'zstd' && head.entriesBytes >= LARGE_BATCH_BYTES;
+    if (pending.length > 0 && (isReused || bytes + head.entriesBytes > BATCH_BYTES)) {
+      yield batchOf(offset, Buffer.concat(pending), 'zstd');
+      [pending, bytes] = [[], 0];
+    }
+    if (isReused) {
+      yield frame;
+      continue;
+    }
+    if (pending.length === 0) offset = head.offset;
+    pending.push(entries.bytes);
+    bytes += head.entriesBytes;
+  }
+  if (pending.length > 0) yield batchOf(offset, Buffer.concat(pending), 'zstd');
+}
+
+function decodeIntact(frame: Uint8Array): DecodedBatch {
+  const batch = decodeBatch(frame, readU64(frame, BATCH_MAGIC.length));
+  if (!batch) throw new RangeError('a previously validated batch is malformed');
+  return batch;
+}
+
+function entriesOfBatch(frame: Uint8Array, first: bigint, records: number): Entries {
+  const { head, entries } = decodeIntact(frame);
+  return firstEntries(skipEntries(entries.bytes, Number(first - head.offset)), records);
+}
+
+function skipEntries(bytes: Buffer, records: number): Buffer {
+  return records === 0 ? bytes : bytes.subarray(firstEntries(bytes, records).bytes.length);
 }
 
 function batchOf(offset: bigint, bytes: Buffer, codec: Codec, records = Infinity): Buffer {

@@ -10,9 +10,9 @@ import {
   entriesAsFrames,
   decodeEntries,
   hasPlausibleSizes,
-  type Entries,
+  type DecodedBatch,
 } from './entries.js';
-import { sliceBatch } from './pack.js';
+import { sliceBatch, tombstonesIn } from './pack.js';
 import { placedBatches } from './placed-batches.js';
 
 /** Represents corrupt bytes. Zeros would be mistaken for unwritten space. */
@@ -42,13 +42,17 @@ interface Part {
  */
 export class RecordView implements ByteSource {
   readonly size: number;
-  readonly #source: ByteSource;
+  /** The batch file itself. */
+  readonly stored: ByteSource;
+  /** Sizes of the batches whose headers are readable, including corrupt batches. */
+  readonly totals = { bytes: 0, logicalBytes: 0, isCompressed: false };
+  readonly #tombstones = new Map<Part, readonly bigint[]>();
   readonly #parts: Part[] = [];
   #inflated: { readonly part: Part; readonly frames: Buffer | null } | null = null;
 
   /** @param baseOffset `null` if the file name has no offset. */
   constructor(source: ByteSource, baseOffset: bigint | null) {
-    this.#source = source;
+    this.stored = source;
     let position = 0;
     let start = 0;
     let expectedOffset = baseOffset;
@@ -61,6 +65,8 @@ export class RecordView implements ByteSource {
     for (const batch of placedBatches(source, baseOffset)) {
       const bytes = batch.position - position;
       const corruptBatch = bytes > 0 ? readBatchHead(source, position) : null;
+      this.#count(batch);
+      this.#count(corruptBatch);
       for (const head of [batch, corruptBatch])
         if (head?.codec === 'zstd' && hasPlausibleSizes(head))
           recordsPerByte = Math.max(recordsPerByte, (DENSITY_MARGIN * head.records) / head.bytes);
@@ -78,6 +84,7 @@ export class RecordView implements ByteSource {
       add(batch.offset, batch.bytes, batch.logicalBytes);
       expectedOffset = batch.offset + BigInt(batch.records);
     }
+    this.#count(readBatchHead(source, position));
     add('damage', writtenEnd(source, position) - position);
     // Emit at least two zeros: older releases do not treat a single zero as a blank tail.
     if (position < source.size) add('blank', 0, Math.max(2, source.size - position));
@@ -100,7 +107,7 @@ export class RecordView implements ByteSource {
   /** Maps a view position to the file position where its batch or corrupt region starts. */
   storedPosition(position: number): number {
     return (
-      this.#parts[position < this.size ? this.#partAt(position) : -1]?.position ?? this.#source.size
+      this.#parts[position < this.size ? this.#partAt(position) : -1]?.position ?? this.stored.size
     );
   }
 
@@ -137,6 +144,54 @@ export class RecordView implements ByteSource {
     }
   }
 
+  /**
+   * Estimates the stored size of a range of the view. A partial batch counts in proportion.
+   * `isAligned` is true if the range splits no batch.
+   */
+  measure(position: number, bytes: number): { storedBytes: number; isAligned: boolean } {
+    const end = position + bytes;
+    let storedBytes = 0;
+    let isAligned = true;
+    for (
+      let at = this.#partAt(position), part;
+      (part = this.#parts[at]) && part.start < end;
+      at++
+    ) {
+      const partEnd = this.#endOf(at);
+      const share =
+        (Math.min(end, partEnd) - Math.max(position, part.start)) / (partEnd - part.start);
+      storedBytes += share * ((this.#parts[at + 1]?.position ?? this.stored.size) - part.position);
+      isAligned &&= share === 1;
+    }
+    return { storedBytes, isAligned };
+  }
+
+  /** The tombstones in `[first, end)`. The record at `first` is at the view position `position`. */
+  tombstones(position: number, first: bigint, end: bigint): bigint[] {
+    const lists: (readonly bigint[])[] = [];
+    for (let at = this.#partAt(position), next = first; next < end; at++) {
+      const part = this.#parts[at];
+      if (typeof part?.content !== 'bigint') break;
+      let offsets = this.#tombstones.get(part);
+      if (!offsets) {
+        const batch = this.#read(part);
+        offsets = batch ? tombstonesIn(batch.entries, part.content) : [];
+        this.#tombstones.set(part, offsets);
+      }
+      lists.push(offsets);
+      const head = readBatchHead(this.stored, part.position);
+      next = head ? part.content + BigInt(head.records) : end;
+    }
+    return lists.flat().filter((offset) => first <= offset && offset < end);
+  }
+
+  #count(head: BatchHead | null): void {
+    if (!head || !hasPlausibleSizes(head)) return;
+    this.totals.bytes += head.bytes;
+    this.totals.logicalBytes += head.logicalBytes;
+    this.totals.isCompressed ||= head.codec === 'zstd';
+  }
+
   #framesOf(part: Part): Buffer | null {
     if (this.#inflated?.part !== part) {
       const batch = this.#read(part);
@@ -145,8 +200,8 @@ export class RecordView implements ByteSource {
     return this.#inflated.frames;
   }
 
-  #read({ position, content }: Part): ReadBatch | null {
-    return typeof content === 'bigint' ? readBatch(this.#source, position, content) : null;
+  #read({ position, content }: Part): DecodedBatch | null {
+    return typeof content === 'bigint' ? readBatch(this.stored, position, content) : null;
   }
 
   #endOf(at: number): number {
@@ -158,17 +213,15 @@ export class RecordView implements ByteSource {
   }
 }
 
-interface ReadBatch {
-  readonly frame: Buffer;
-  readonly head: BatchHead;
-  readonly entries: Entries;
-}
-
 /**
  * Reads a batch and replaces its stored offset with the validated `offset`. Returns `null` if the
  * batch is corrupt or cannot be decoded.
  */
-export function readBatch(source: ByteSource, position: number, offset: bigint): ReadBatch | null {
+export function readBatch(
+  source: ByteSource,
+  position: number,
+  offset: bigint,
+): DecodedBatch | null {
   const head = readBatchHead(source, position);
   if (!head) return null;
   const frame = Buffer.allocUnsafe(head.bytes);

@@ -2,6 +2,8 @@ import * as zlib from 'node:zlib';
 import { Decompress } from 'fzstd';
 
 const MAGIC = 0xfd2fb528;
+/** The low four bits of a skippable frame's magic can have any value. */
+const SKIPPABLE_MAGIC = 0x184d2a50;
 const BLOCK_BYTES = 128 * 1024;
 const SINGLE_SEGMENT = 0x20;
 const RLE_BLOCK = 1;
@@ -36,22 +38,31 @@ export function inflate(payload: Buffer, bytes: number): Buffer | null {
 }
 
 /**
- * Splits a payload into zstd frames. A decoder allocates whatever window a frame declares, so the
- * window is capped at the capacity of the frame's blocks and at `maxBytes`. No back-reference can
- * reach further.
+ * Splits a payload into zstd frames and omits skippable frames. A decoder allocates whatever window
+ * a frame declares, so the window is capped at the capacity of the frame's blocks and at
+ * `maxBytes`. No back-reference can reach further.
  * @throws RangeError if a frame is malformed.
  */
 function* boundedFrames(payload: Buffer, maxBytes: number): Generator<Buffer> {
   for (let start = 0, at = 0; start < payload.length; start = at) {
-    if (payload.readUInt32LE(at) !== MAGIC) throw new RangeError('not a zstd frame');
+    const magic = payload.readUInt32LE(at);
+    if (magic >>> 4 === SKIPPABLE_MAGIC >>> 4) {
+      at += 8 + payload.readUInt32LE(at + 4);
+      if (at > payload.length) throw new RangeError('truncated skippable frame');
+      continue;
+    }
+    if (magic !== MAGIC) throw new RangeError('not a zstd frame');
     const flags = payload.readUInt8(at + 4);
     const isSingle = (flags & SINGLE_SEGMENT) !== 0;
     const sizeBytes = flags >> 6 === 0 ? Number(isSingle) : 1 << (flags >> 6);
     const dictionaryBytes = (1 << (flags & 3)) >> 1;
     at += (isSingle ? 5 : 6) + dictionaryBytes + sizeBytes;
-    const declaredSize = payload
-      .subarray(at - sizeBytes, at)
-      .reduceRight((size, byte) => size * 256 + byte, 0);
+    const declaredSize =
+      payload.subarray(at - sizeBytes, at).reduceRight((size, byte) => size * 256 + byte, 0) +
+      (sizeBytes === 2 ? 256 : 0);
+    // The server requires this of the first frame.
+    if (start === 0 && sizeBytes > 0 && declaredSize !== maxBytes)
+      throw new RangeError('the first zstd frame declares another size than the batch');
     let capacity = 0;
     for (let header = 0; (header & 1) === 0; capacity += BLOCK_BYTES) {
       header = payload.readUIntLE(at, 3);
@@ -68,7 +79,7 @@ function* boundedFrames(payload: Buffer, maxBytes: number): Generator<Buffer> {
   }
 }
 
-/** Wraps bytes in uncompressed zstd blocks, so that every host produces identical output. */
+/** Wraps bytes in uncompressed zstd blocks. */
 export function asZstdFrame(bytes: Buffer): Buffer {
   const head = Buffer.alloc(9);
   head.writeUInt32LE(MAGIC);

@@ -43,6 +43,8 @@ export interface BitFlip {
 /** A bit whose correction makes the record at `offset` intact. */
 export interface HealedBit extends BitFlip {
   readonly offset: bigint;
+  /** For a batch: the number of records recovered, from `offset` onward. */
+  readonly records?: number;
 }
 
 export interface HealedFrame {
@@ -136,7 +138,7 @@ function* candidateBits(bytes: Uint8Array, fits: (length: number) => boolean): G
 }
 
 /** Yields the set bits of a big-endian mask that covers `maskBytes` bytes at `at`. */
-function* bitsSet(mask: number, at: number, maskBytes: number): Generator<BitPlace> {
+export function* bitsSet(mask: number, at: number, maskBytes: number): Generator<BitPlace> {
   for (let n = 0; n < maskBytes * 8; n++) {
     if ((mask >>> n) & 1) yield { at: at + maskBytes - 1 - (n >>> 3), bit: n & 7 };
   }
@@ -166,7 +168,7 @@ function magicDamage(bytes: Uint8Array, at = 0): number {
   return readU16(bytes, at) ^ MAGIC;
 }
 
-function isOneBit(mask: number): boolean {
+export function isOneBit(mask: number): boolean {
   return mask !== 0 && (mask & (mask - 1)) === 0;
 }
 

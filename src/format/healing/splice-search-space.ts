@@ -1,5 +1,4 @@
 import { itemAt } from '../../basics/lists.js';
-import { FRAME_HEADER_BYTES, MAGIC } from '../frame/frame.js';
 
 const SECTOR_BYTES = 512;
 /**
@@ -13,6 +12,14 @@ export interface SpliceVersion {
   readonly bytes: Uint8Array;
   /** File position, which determines the sector boundaries. */
   readonly position: number;
+}
+
+/** The properties of a record frame or batch frame that splicing relies on. */
+export interface FrameShape {
+  /** The expected header, with `null` for unknown bytes. The checksum covers all later bytes. */
+  readonly header: readonly (number | null)[];
+  readonly checksumAt: number;
+  readonly isIntact: (frame: Uint8Array) => boolean;
 }
 
 /** A partially reconstructed record. */
@@ -36,21 +43,22 @@ export interface SearchSpace {
 }
 
 /**
- * Resolves the bytes that need no search: bytes identical in all versions, and the known magic and
- * length.
+ * Resolves the bytes that need no search: bytes identical in all versions, and the known bytes of
+ * the header.
  * @param majority also accept a byte's most common value if at least two versions share it.
  */
-export function withMajority(versions: readonly SpliceVersion[], majority: boolean): PartialRecord {
+export function withMajority(
+  versions: readonly SpliceVersion[],
+  { header }: FrameShape,
+  majority: boolean,
+): PartialRecord {
   const base = Uint8Array.from(itemAt(versions, 0).bytes);
   const unresolved = new Uint8Array(base.length);
-  const front = Buffer.alloc(6);
-  front.writeUInt16BE(MAGIC);
-  front.writeUInt32BE(base.length - FRAME_HEADER_BYTES, 2);
   for (let at = 0; at < base.length; at++) {
     const first = base[at];
     if (versions.every(({ bytes }) => bytes[at] === first)) continue;
-    const expectedByte = front[at];
-    if (expectedByte !== undefined && versions.some(({ bytes }) => bytes[at] === expectedByte)) {
+    const expectedByte = header[at] ?? null;
+    if (expectedByte !== null && versions.some(({ bytes }) => bytes[at] === expectedByte)) {
       base[at] = expectedByte;
       continue;
     }
@@ -81,12 +89,13 @@ function mostCommon(values: readonly number[]): number | null {
  */
 export function finestSearchSpace(
   versions: readonly SpliceVersion[],
+  { header }: FrameShape,
   { base, open }: PartialRecord,
   bySector: boolean,
   limit: number,
 ): SearchSpace | null {
   const canMerge = (a: number, b: number): boolean =>
-    a < FRAME_HEADER_BYTES === b < FRAME_HEADER_BYTES &&
+    a < header.length === b < header.length &&
     (!bySector || versions.every(({ position }) => sector(position + a) === sector(position + b)));
 
   for (const gapBytes of GAPS_BYTES) {

@@ -1,12 +1,13 @@
 import { itemAt } from '../../basics/lists.js';
 import { crc32OfSuffix } from '../frame/crc32-combine.js';
 import { crc32 } from '../frame/crc32.js';
-import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../frame/frame.js';
+import { FRAME_HEADER_BYTES, MAGIC, MIN_FRAME_BYTES } from '../frame/frame.js';
 import { readU32 } from '../frame/frame-header.js';
 import { isIntactRecord } from './intact-record.js';
 import {
   finestSearchSpace,
   withMajority,
+  type FrameShape,
   type SpliceVersion,
   type SearchSpace,
 } from './splice-search-space.js';
@@ -51,15 +52,29 @@ export function spliceFrame(versions: readonly SpliceVersion[], offset: bigint):
   if (versions.some(({ bytes }) => bytes.length !== length)) {
     throw new RangeError('all versions of a record must have the same length');
   }
+  if (length < MIN_FRAME_BYTES) return { kind: 'none', combinations: 0 };
+  const front = Buffer.alloc(6);
+  front.writeUInt16BE(MAGIC);
+  front.writeUInt32BE(length - FRAME_HEADER_BYTES, 2);
+  return spliceVersions(versions, {
+    header: [...front, null, null, null, null],
+    checksumAt: front.length,
+    isIntact: (frame) => isIntactRecord(frame, offset),
+  });
+}
+
+/** Splices a frame of any format from at least two versions of equal length. */
+export function spliceVersions(
+  versions: readonly SpliceVersion[],
+  shape: FrameShape,
+): SpliceResult {
   const frames: Uint8Array[] = [];
   let combinations = 0;
-  if (length >= MIN_FRAME_BYTES) {
-    for (const space of searchSpaces(versions, () => SPLICE_MAX_COMBINATIONS - combinations)) {
-      combinations += space.combinations;
-      for (const frame of matchingCombinations(space)) {
-        const isNew = frames.every((earlierFrame) => Buffer.compare(earlierFrame, frame) !== 0);
-        if (isNew && isIntactRecord(frame, offset)) frames.push(frame);
-      }
+  for (const space of searchSpaces(versions, shape, () => SPLICE_MAX_COMBINATIONS - combinations)) {
+    combinations += space.combinations;
+    for (const frame of matchingCombinations(space, shape)) {
+      const isNew = frames.every((earlierFrame) => Buffer.compare(earlierFrame, frame) !== 0);
+      if (isNew && shape.isIntact(frame)) frames.push(frame);
     }
   }
   const [frame] = frames;
@@ -71,13 +86,14 @@ export function spliceFrame(versions: readonly SpliceVersion[], offset: bigint):
 /** Yields the search spaces in order of preference while the combination budget lasts. */
 function* searchSpaces(
   versions: readonly SpliceVersion[],
+  shape: FrameShape,
   remainder: () => number,
 ): Generator<SearchSpace> {
   for (const majority of versions.length > 2 ? [true, false] : [false]) {
-    const start = withMajority(versions, majority);
+    const start = withMajority(versions, shape, majority);
     // Disks lose entire sectors, so adjacent sectors may have to come from different replicas.
     for (const bySector of [true, false]) {
-      const space = finestSearchSpace(versions, start, bySector, remainder());
+      const space = finestSearchSpace(versions, shape, start, bySector, remainder());
       if (space) yield space;
     }
   }
@@ -87,10 +103,14 @@ function* searchSpaces(
  * Yields the combinations whose checksum matches. CRC is linear, so each part's contribution is
  * computed only once.
  */
-function* matchingCombinations({ base, parts, combinations }: SearchSpace): Generator<Uint8Array> {
-  const syndrome = (crc32(base.subarray(FRAME_HEADER_BYTES)) ^ readU32(base, 6)) >>> 0;
+function* matchingCombinations(
+  { base, parts, combinations }: SearchSpace,
+  shape: FrameShape,
+): Generator<Uint8Array> {
+  const syndrome =
+    (crc32(base.subarray(shape.header.length)) ^ readU32(base, shape.checksumAt)) >>> 0;
   const weights = parts.map(({ at, choices }) =>
-    choices.map((bytes) => syndromeDelta(base, at, bytes)),
+    choices.map((bytes) => syndromeDelta(base, shape, at, bytes)),
   );
   for (let n = 0; n < combinations; n++) {
     let rest = n;
@@ -112,11 +132,11 @@ function* matchingCombinations({ base, parts, combinations }: SearchSpace): Gene
  * Returns the change in the syndrome when `bytes` are written at `at`. The range must not span both
  * header and payload.
  */
-function syndromeDelta(base: Uint8Array, at: number, bytes: Uint8Array): number {
-  if (at < FRAME_HEADER_BYTES) {
-    const header = Uint8Array.from(base.subarray(0, FRAME_HEADER_BYTES));
+function syndromeDelta(base: Uint8Array, shape: FrameShape, at: number, bytes: Uint8Array): number {
+  if (at < shape.header.length) {
+    const header = Uint8Array.from(base.subarray(0, shape.header.length));
     header.set(bytes, at);
-    return (readU32(header, 6) ^ readU32(base, 6)) >>> 0;
+    return (readU32(header, shape.checksumAt) ^ readU32(base, shape.checksumAt)) >>> 0;
   }
   const end = at + bytes.length;
   const difference = crc32(bytes) ^ crc32(base.subarray(at, end));

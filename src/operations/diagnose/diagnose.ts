@@ -215,7 +215,9 @@ export function conclude(
     summary: {
       segments: total,
       healthy: total - segments.length,
-      lostRecords: countOffsets(reported.flatMap(({ lost }) => lost)),
+      lostRecords: countOffsets(
+        reported.flatMap(({ lost, truncated = [] }) => [...lost, ...truncated]),
+      ),
       isHealthy: total > 0 && steps.length + comparison.skipped.length + errors.length === 0,
     },
     errors,

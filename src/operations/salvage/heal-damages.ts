@@ -1,11 +1,14 @@
 import type { Interruptible } from '../../basics/interruptible.js';
-import type { HealedBit } from '../../format/healing/heal-bits.js';
+import { RecordView } from '../../format/batch/record-view.js';
+import { followBatches } from '../../format/healing/corrupt-batches.js';
+import type { CorruptRegion, HealedBit } from '../../format/healing/heal-bits.js';
 import { healRegion } from '../../format/healing/heal-region.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import type { FrameRuns } from '../../policy/sequence/frame-runs.js';
 
 /**
- * Searches the corrupt ranges for records with a single flipped bit. Yields the file position.
+ * Searches the corrupt ranges for records or batches with a single flipped bit. Yields the file
+ * position.
  *
  * @param base offset of the first record, if known from the file name.
  */
@@ -24,15 +27,10 @@ export function* healDamages(
     const end = next?.position ?? source.size;
     const records = nextOffset === null || next === null ? null : Number(next.first - nextOffset);
     if (nextOffset !== null && end > position && (records === null || records > 0)) {
-      for (const { place, result: answer } of healRegion(source, {
-        position,
-        end,
-        offset: nextOffset,
-        records,
-      })) {
-        if (answer.kind === 'healed') bits.push({ offset: place.offset, ...answer.flip });
-        yield place.position;
-      }
+      const region = { position, end, offset: nextOffset, records };
+      yield* source instanceof RecordView
+        ? healBatches(source, region, bits)
+        : healRecords(source, region, bits);
     }
     if (next) {
       position = next.end;
@@ -40,4 +38,30 @@ export function* healDamages(
     }
   }
   return bits;
+}
+
+function* healRecords(
+  source: ByteSource,
+  region: CorruptRegion,
+  bits: HealedBit[],
+): Interruptible<void> {
+  for (const { place, result } of healRegion(source, region)) {
+    if (result.kind === 'healed') bits.push({ offset: place.offset, ...result.flip });
+    yield place.position;
+  }
+}
+
+/** The region refers to the view. The bits refer to the stored file. */
+function* healBatches(
+  view: RecordView,
+  region: CorruptRegion,
+  bits: HealedBit[],
+): Interruptible<void> {
+  const position = view.storedPosition(region.position);
+  for (const { offset, records, healed } of followBatches(view.stored, position, region.offset)) {
+    if (region.records !== null && Number(offset - region.offset) + records > region.records)
+      return;
+    if (healed?.flip) bits.push({ offset, records, ...healed.flip });
+    yield position;
+  }
 }

@@ -104,7 +104,7 @@ export class SalvageLedger {
   }
 
   addHealed(record: HealedInFile): void {
-    this.#healed++;
+    this.#healed += record.records ?? 1;
     list(this.#healedList, record);
   }
 

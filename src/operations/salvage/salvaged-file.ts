@@ -65,10 +65,9 @@ export class SalvagedFile {
       this.size = size;
       const tolerant = new TolerantSource(source, onScanned ? null : this.#holes);
       this.format = formatOf(tolerant);
-      const view = this.format.view(tolerant, this.baseOffset);
-      const result = await use(
-        this.#healed.length === 0 ? view : new HealedSource(view, this.#healed),
-      );
+      const stored =
+        this.#healed.length === 0 ? tolerant : new HealedSource(tolerant, this.#healed);
+      const result = await use(this.format.view(stored, this.baseOffset));
       requireUnchanged(source, ADVICE);
       onScanned?.(tolerant);
       return result;

@@ -18,7 +18,7 @@ export function headlineOf(diagnosis: Diagnosis): Headline {
   const verdict = `${number(segments.length)} of ${total} ${segments.length === 1 ? 'needs' : 'need'} attention`;
   if (summary.lostRecords === 0n) return { tone: 'bad', verdict };
   const scope = segments
-    .filter(({ lost }) => lost.length > 0)
+    .filter(({ lost, truncated }) => lost.length > 0 || truncated)
     .map(scopeOfLoss)
     .find(Boolean);
   const loss = `${count(summary.lostRecords, 'record is', 'records are')} not intact on any replica`;

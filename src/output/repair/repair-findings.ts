@@ -112,19 +112,25 @@ export function versionLines(
 
 /** Lists the bit that was corrected in each healed record. */
 export function healedText(records: readonly HealedRecord[]): string[] {
-  const lines = records.slice(0, SHOWN).map(({ offset, path, field, position, bit }) => {
-    return `healed: offset ${offset}: bit ${bit} of byte ${position} (${field}) of ${path}`;
+  const lines = records.slice(0, SHOWN).map((record) => {
+    const { path, field, position, bit } = record;
+    return `healed: ${extentText(record)}: bit ${bit} of byte ${position} (${field}) of ${path}`;
   });
   return [...lines, ...more(records.length)];
 }
 
 /** Lists the records that were reassembled from fragments, with their source files. */
 export function splicedText(records: readonly SplicedRecord[]): string[] {
-  const lines = records.slice(0, SHOWN).map(({ offset, blocks }) => {
+  const lines = records.slice(0, SHOWN).map((record) => {
+    const { blocks } = record;
     const paths = new Set(blocks.flatMap((block) => block.paths.slice(0, 1)));
-    return `spliced: offset ${offset}: ${count(blocks.length, 'part')} from ${sentenceList([...paths])}`;
+    return `spliced: ${extentText(record)}: ${count(blocks.length, 'part')} from ${sentenceList([...paths])}`;
   });
   return [...lines, ...more(records.length)];
+}
+
+function extentText({ offset, records = 1 }: HealedRecord | SplicedRecord): string {
+  return offsetsText({ first: offset, last: offset + BigInt(records - 1) });
 }
 
 function more(total: number | bigint): string[] {

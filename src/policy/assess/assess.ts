@@ -13,7 +13,7 @@ import { countOffsets } from '../common/offset-ranges.js';
 import { chooseHistory } from '../membership/histories.js';
 import { findSuspects } from '../membership/reused-names.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
-import { rangeOf, type CopyRange } from './copy-range.js';
+import { rangeOf, remainderOf, type CopyRange } from './copy-range.js';
 import { reasonOf, type CopyReason } from './copy-reason.js';
 import type { Evidence } from '../model/evidence.js';
 import { assessCopy, type CopyOutcome } from './assess-copy.js';
@@ -210,5 +210,5 @@ function withReconstructedTail(
 ): CopyRange {
   const { end } = spans.at(-1) ?? bounds;
   const grows = range.end === bounds.end && end > range.end && (range.isActive || range.damage);
-  return grows ? { ...range, end, damage: null } : range;
+  return grows ? { ...range, end, damage: remainderOf(range.damage, end) } : range;
 }

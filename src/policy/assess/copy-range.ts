@@ -84,8 +84,9 @@ function resyncRange<V extends VersionOutline>(
     furthestReach(outline, [...sourcesWithRole(outline, 'replica'), ...preferred], start),
   );
   const reach = furthestReach(outline, itself, start);
-  // The corrupt tail of a shorter copy is covered by the records of the longest copy.
-  const damage = reach === end ? corruptTailOf(evidence, source, end, true) : null;
+  // The longest copy covers the corrupt tail of a shorter copy, unless a batch there ends later.
+  const tail = corruptTailOf(evidence, source, reach, true);
+  const damage = reach === end ? tail : reach < end ? remainderOf(tail, end) : null;
   const basis = {
     source,
     damage,
@@ -100,6 +101,11 @@ function resyncRange<V extends VersionOutline>(
   const from = contiguousEnd(donations, start) < ownStart ? ownStart : start;
   const to = contiguousEnd(donations, larger(from, reach));
   return { ...basis, start: from, end: to, isShort: from > start || to < end };
+}
+
+/** The part of a tail of corrupt batches that extends past `end`, or `null`. */
+export function remainderOf(tail: CorruptTail | null, end: bigint): CorruptTail | null {
+  return tail?.end !== undefined && tail.end > end ? { bytes: null, end: tail.end } : null;
 }
 
 /** Returns the end of the chain records that continue from an offset without a gap. */

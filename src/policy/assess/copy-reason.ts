@@ -1,5 +1,5 @@
 import { sumOf, itemAt } from '../../basics/lists.js';
-import { offsetRangesText } from '../../basics/counting.js';
+import { count, offsetRangesText } from '../../basics/counting.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { REUSED_NAME_REASON } from '../findings/segments/reused-name.js';
 import { mergeRanges, subtractRanges } from '../common/offset-ranges.js';
@@ -138,8 +138,13 @@ function describeTruncation(
     return { reason, prefer: supplier.name };
   }
   if (segmentFormat(outline, source) === 'batch') {
+    const loss =
+      damage.end !== undefined && damage.end > end
+        ? ` and discards ${count(damage.end - end, 'record')}`
+        : '';
+    const advice = healBits ? '' : '. Add --heal-bits --splice to try to reconstruct it';
     return {
-      reason: `the repair truncates the log after the last intact batch, from offset ${end} onward: the next batch is corrupt or its offset cannot be verified`,
+      reason: `the repair truncates the log after the last intact batch, from offset ${end} onward${loss}: the next batch is corrupt or its offset cannot be verified${advice}`,
     };
   }
   return {

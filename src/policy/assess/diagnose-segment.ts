@@ -54,6 +54,8 @@ export interface CopyDiagnosis extends CopyNeed {
 /** A segment that needs attention. */
 export interface SegmentDiagnosis extends SegmentFacts {
   readonly verdict: CompareVerdict;
+  /** Offsets in corrupt batches at the end, which the repair truncates. They are not in `lost`. */
+  readonly truncated?: readonly OffsetRange[];
   /** Most severe first. */
   readonly copies: readonly CopyDiagnosis[];
 }
@@ -105,7 +107,16 @@ export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): S
     (range) => (preview.copies.size > 0 ? intersectRanges(verified, range) : range),
   );
   const findings = { lost, unsure, conflictRecords, differing, notKnown, atRisk, unowned };
-  return { segment, control, primary, verdict, copies, ...findings };
+  const { truncated } = preview;
+  return {
+    segment,
+    control,
+    primary,
+    verdict,
+    copies,
+    ...findings,
+    ...(truncated.length > 0 && { truncated }),
+  };
 }
 
 /** The frames after corruption in a copy that are verified records. */

@@ -15,6 +15,8 @@ import { ownerOf, rangeOfRun, type Outline, type RunOutline } from '../model/out
 /** The expected result of a repair: the part of an `Assessment` that a diagnosis retains. */
 export interface RepairPreview extends SegmentLosses {
   readonly copies: ReadonlyMap<string, CopyRepairPreview>;
+  /** Offsets in corrupt batches that the repair truncates, and that no source has intact. */
+  readonly truncated: readonly OffsetRange[];
   /** The values of `--prefer` that resolve a conflict. */
   readonly resolutions: readonly Resolution[];
   /**
@@ -49,6 +51,7 @@ export interface CopyRepairPreview {
 export const EMPTY_REPAIR_PREVIEW: RepairPreview = {
   copies: new Map(),
   lost: [],
+  truncated: [],
   unsure: [],
   conflictRecords: 0n,
   differing: [],
@@ -101,8 +104,17 @@ export function repairPreviewOf(
   const suspects =
     versions.length > conflicts.length ? [] : versions.flatMap(({ holders }) => holders);
   const holes = offsetsOf(spans.filter(({ kind }) => kind === 'missing'));
+  const tails = assessments.flatMap((copy) => {
+    if (copy.outcome !== 'mended') return [];
+    const { end, damage } = copy.range;
+    return damage?.end !== undefined && damage.end > end
+      ? { first: end, last: damage.end - 1n }
+      : [];
+  });
+  const accountedFor = tails.length > 0 ? [...outline.runs.map(rangeOfRun), ...holes] : [];
   return {
     ...EMPTY_REPAIR_PREVIEW,
+    truncated: subtractRanges(mergeRanges(tails), mergeRanges(accountedFor)),
     copies: new Map(copies.map((copy) => [copy.node, ofCopy(copy)])),
     lost: holes.map((hole) => ({ ...hole, timestampBefore: null, timestampAfter: null })),
     conflictRecords: countOffsets(differing),

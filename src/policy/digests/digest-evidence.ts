@@ -103,7 +103,7 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
         ({ last, doubtful }) => !doubtful && last === ranges.at(-1)?.last,
       );
       if (tail && outline.files[file + 1]?.source !== source)
-        return tail.damagedBytes > 0 ? { bytes: tail.damagedBytes } : null;
+        return tail.damagedBytes > 0 ? { bytes: tail.damagedBytes, end: tail.declaredEnd } : null;
       return endsIntact === true ? null : { bytes: null };
     },
 
@@ -117,6 +117,13 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
           containsOffset([one], end),
         );
         if (!range || !offer) continue;
+        if (damage.end !== undefined) {
+          const coveredEnd = smaller(offer.last + 1n, damage.end);
+          return {
+            end: coveredEnd,
+            damage: coveredEnd < damage.end ? { ...damage, bytes: null } : null,
+          };
+        }
         const estimatedRecords =
           damage.bytes === null
             ? range.records

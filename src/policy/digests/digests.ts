@@ -33,6 +33,8 @@ export interface LogTail {
   readonly sealed: boolean;
   /** Bytes written after the last intact record. */
   readonly damagedBytes: number;
+  /** The exclusive end offset that the headers of corrupt batches in those bytes declare. */
+  readonly declaredEnd?: bigint;
   /** The bytes look like an interrupted write. */
   readonly unfinished: boolean;
 }

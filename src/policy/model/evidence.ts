@@ -42,6 +42,8 @@ export interface SizeBounds {
 export interface CorruptTail {
   /** `null` if the inventory does not record the size. */
   readonly bytes: number | null;
+  /** Batch files only: the exclusive end offset that the corrupt batches' headers declare. */
+  readonly end?: bigint | undefined;
 }
 
 export interface CopyEnd {

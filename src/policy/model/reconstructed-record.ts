@@ -13,19 +13,22 @@ export interface ReconstructionOptions {
 
 export const NO_RECONSTRUCTION: ReconstructionOptions = { healBits: false, splice: false };
 
-/** A record reconstructed from its corrupt versions. */
-export type ReconstructedRecord =
+/** A record or batch reconstructed from its corrupt versions. */
+export type ReconstructedRecord = {
+  readonly frame: Uint8Array;
+  /** `frame` is a stored batch. It may contain more records than the span that uses it. */
+  readonly isBatch?: boolean;
+} & (
   | {
       readonly kind: 'healed';
-      readonly frame: Uint8Array;
       /** Index of the file that had the flipped bit. */
       readonly file: number;
       readonly flip: BitFlip;
     }
   | {
       readonly kind: 'spliced';
-      readonly frame: Uint8Array;
       /** The file index of each version that the blocks refer to. */
       readonly files: readonly number[];
       readonly blocks: readonly SplicedBlock[];
-    };
+    }
+);

@@ -1,3 +1,4 @@
+import type { BatchEncoding } from '../../format/batch/pack.js';
 import type { FormatName } from '../../format/frame-format.js';
 import type { PlaceholderSequence } from '../../format/healing/placeholder.js';
 
@@ -15,9 +16,12 @@ export type RepairFilePart =
       readonly bytes: number;
       readonly firstOffset: bigint;
       readonly records: number;
+      /** The source's batches take too much space, so they are merged and compressed. */
+      readonly isRepacked?: boolean;
     }
   | {
-      readonly kind: 'bytes';
+      /** `bytes` contains record frames, or one batch that includes the records. */
+      readonly kind: 'bytes' | 'batch';
       readonly bytes: Uint8Array;
       readonly firstOffset: bigint;
       readonly records: number;
@@ -33,6 +37,9 @@ export interface RepairFilePlan {
   readonly bytes: number;
   readonly records: number;
   readonly pieces: readonly RepairFilePart[];
+  /** Set for a batch file that is rewritten. `storedBytes` estimates its size on disk. */
+  readonly encoding?: BatchEncoding;
+  readonly storedBytes?: number;
   /** The existing file contains exactly these frames and is not rewritten. */
   readonly kept: boolean;
   /** Gets a sidecar and a `.sealed` marker. */

@@ -1,4 +1,4 @@
-import { sumOf } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { edgesOf } from '../common/offset-ranges.js';
 import type { Evidence } from '../model/evidence.js';
@@ -11,13 +11,20 @@ import {
   dropSupersededPlaceholders,
 } from './insert-placeholders.js';
 import { verifyRuns } from '../membership/verify-runs.js';
+import { declaredEnd } from '../runs/corrupt-batch-regions.js';
+import { reconstructBatches } from './reconstruct-batches.js';
 import { reconstructMissing } from './reconstruct.js';
-import { RunCursor, firstTimestampOf, type FileBytes } from '../runs/run-cursor.js';
+import {
+  RunCursor,
+  firstTimestampOf,
+  type FileBytes,
+  type KnownSource,
+} from '../runs/run-cursor.js';
 import type { Version } from '../runs/span.js';
 import { findVersions } from '../runs/versions.js';
 
-/** Maximum number of records to reconstruct from a corrupt tail. */
-const MAX_TAIL_RECORDS = 10_000n;
+/** A corrupt tail can contain any number of records. The reconstruction has its own limits. */
+const MAX_TAIL_RECORDS = 2n ** 40n;
 
 export interface ByteEvidence extends Evidence<Version> {
   readonly outline: Catalogue;
@@ -57,15 +64,14 @@ export function byteEvidence(
       ),
 
     corruptTail(file) {
-      const bytes = bytesWrittenAfter(
-        runs.filter((run) => run.file === file),
-        damagedBytesOf(file),
-      );
-      return bytes > 0 ? { bytes } : null;
+      const ownRuns = runs.filter((run) => run.file === file);
+      const bytes = bytesWrittenAfter(ownRuns, damagedBytesOf(file));
+      if (bytes === 0) return null;
+      return { bytes, end: declaredEnd(ownRuns, itemAt(files, file), damagedBytesOf(file)) };
     },
 
     // Takes records from the preferred source only, until their sizes cover the corrupt bytes.
-    coverCorruptTail(from, { bytes }) {
+    coverCorruptTail(from, { bytes, end: tailEnd }) {
       const offers = runs.filter((run) => ownerOf(catalogue, run).name === prefer);
       let end = from;
       for (let run; bytes !== null && (run = offers.find((one) => runContains(one, end)));) {
@@ -73,10 +79,10 @@ export function byteEvidence(
         while (end < endOf(run)) {
           cursor.seekOffset(end++);
           bytes -= cursor.frameBytes();
-          if (bytes <= 0) return { end, damage: null };
+          if (tailEnd === undefined ? bytes <= 0 : end >= tailEnd) return { end, damage: null };
         }
       }
-      return { end, damage: { bytes } };
+      return { end, damage: { bytes: bytes !== null && bytes > 0 ? bytes : null, end: tailEnd } };
     },
 
     *remake(spans, remaking, openEnd, owners) {
@@ -86,14 +92,17 @@ export function byteEvidence(
           openEnd === null
             ? null
             : ({ kind: 'missing', first: openEnd, end: openEnd + MAX_TAIL_RECORDS } as const);
-        spans = yield* reconstructMissing(
-          tailSpan ? [...spans, tailSpan] : spans,
-          history,
-          remaking,
-          damagedBytesOf,
-        );
+        if (tailSpan) spans = [...spans, tailSpan];
+        spans = yield* reconstructBatches(spans, history, remaking, damagedBytesOf);
+        spans = yield* reconstructMissing(spans, history, remaking, damagedBytesOf);
         // Drop the rest of the speculative span: there is no evidence that those records existed.
-        if (tailSpan && spans.at(-1)?.end === tailSpan.end) spans = spans.slice(0, -1);
+        // Records after a gap in the tail are only usable if the gap gets placeholders.
+        if (tailSpan) {
+          const gap = remaking.fillLost
+            ? spans.length - 1
+            : spans.findIndex(({ kind, first }) => kind === 'missing' && first >= tailSpan.first);
+          spans = spans.slice(0, gap);
+        }
       }
       return remaking.fillLost === true || replacesPlaceholders(spans, catalogue)
         ? insertPlaceholders(spans, {
@@ -108,9 +117,12 @@ export function byteEvidence(
 
 /** Tolerates read errors, so that partly unreadable records can still be examined. */
 function toleratingReadErrors(bytesOf: FileBytes): FileBytes {
-  const sources = new Map<number, TolerantSource>();
+  const sources = new Map<number, KnownSource>();
   return (file) => {
-    const source = sources.get(file) ?? new TolerantSource(bytesOf(file));
+    const bytes = bytesOf(file);
+    // The view of a batch file already tolerates read errors.
+    const source =
+      sources.get(file) ?? (bytes.batches ? { ...bytes, diff: null } : new TolerantSource(bytes));
     sources.set(file, source);
     return source;
   };

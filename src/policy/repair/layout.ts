@@ -1,6 +1,5 @@
 import { compareBigints } from '../../basics/bigints.js';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
-import { FORMATS } from '../../format/frame-format.js';
 import { LOG_SUFFIX, fileStem } from '../../format/layout/names.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { filesInRange, type CopyRange } from '../assess/copy-range.js';
@@ -8,6 +7,8 @@ import { filesOf, ownerOf, sourceOf, segmentFormat, type NamedFile } from '../mo
 import type { Catalogue, CatalogueFile } from '../runs/catalogue.js';
 import type { KnownSpan } from '../model/choice.js';
 import type { RepairFilePlan, RepairFilePart } from '../model/repair-plan.js';
+import type { FileBytes } from '../runs/run-cursor.js';
+import { BatchLayout } from './batch-layout.js';
 import type { Holder, Version } from '../runs/span.js';
 
 /** An inclusive range of records copied from another source. */
@@ -39,13 +40,15 @@ export function layOutCopy(
   catalogue: Catalogue,
   copy: CopyRange,
   spans: readonly KnownSpan<Version>[],
+  bytesOf: FileBytes,
 ): CopyLayout {
-  const parts = chooseHolders(catalogue, copy, spans);
+  const format = segmentFormat(catalogue, copy.source);
+  const batches = format === 'batch' ? new BatchLayout(catalogue, bytesOf) : null;
+  const parts = chooseHolders(catalogue, copy, spans, batches);
   const bases = boundaries(catalogue, copy, parts);
   const ownFiles = new Map(
     filesOf(catalogue.files, copy.source).map((file) => [file.baseOffset, file]),
   );
-  const format = segmentFormat(catalogue, copy.source);
   const files: RepairFilePlan[] = [];
   const taken: Taken[] = [];
   let at = 0;
@@ -55,13 +58,17 @@ export function layOutCopy(
     while ((parts[at]?.span.end ?? end + 1n) <= end) at++;
     const fileParts = parts.slice(from, at);
     const isLast = n === bases.length - 1;
-    const file = planFile(catalogue, copy, base, fileParts, isLast, ownFiles.get(base));
-    // A copy may end in the middle of its source's batch. The full batch replaces the partial one.
-    const singleRunParts =
-      copy.isActive && !FORMATS[format].countsBySize && !file.kept
-        ? fromOneRun(catalogue, fileParts)
-        : null;
-    files.push({ ...file, format, pieces: singleRunParts ?? file.pieces });
+    const file = {
+      ...planFile(catalogue, copy, base, fileParts, isLast, ownFiles.get(base)),
+      format,
+    };
+    if (batches && !file.kept) {
+      // A copy may end in the middle of its source's batch. The full batch replaces the partial one.
+      const oneRun = copy.isActive ? fromOneRun(catalogue, fileParts) : null;
+      const pieces = oneRun && !batches.isLarger(oneRun, file.pieces) ? oneRun : file.pieces;
+      const fileSpans = fileParts.map(({ span }) => span);
+      files.push(batches.encode({ ...file, pieces }, fileSpans, copy.source));
+    } else files.push(file);
     if (!file.kept) for (const part of fileParts) addTaken(taken, catalogue, copy, part);
   }
   return { files, taken };
@@ -74,6 +81,7 @@ function chooseHolders(
   catalogue: Catalogue,
   { source }: CopyRange,
   spans: readonly KnownSpan<Version>[],
+  batches: BatchLayout | null,
 ): Part[] {
   const supplierOf = ({ run }: Holder): number => sourceOf(catalogue, run);
   let lastSupplier: Holder | null = null;
@@ -82,13 +90,14 @@ function chooseHolders(
     if (made) return [{ span, holder: null }];
     const last = lastSupplier;
     const ownHolders = holders.filter((one) => supplierOf(one) === source);
+    const others = batches && ownHolders.length === 0 ? batches.bestHolders(span) : holders;
     const holder: Holder | undefined =
       latest(ownHolders.filter(({ run }) => run.chain)) ??
       latest(ownHolders) ??
-      holders.find((one) => one.run === last?.run) ??
-      holders.find((one) => last !== null && supplierOf(one) === supplierOf(last)) ??
-      holders.find((one) => one.run.chain) ??
-      holders[0];
+      others.find((one) => one.run === last?.run) ??
+      others.find((one) => last !== null && supplierOf(one) === supplierOf(last)) ??
+      others.find((one) => one.run.chain) ??
+      others[0];
     if (!holder) return [];
     if (supplierOf(holder) !== source) lastSupplier = holder;
     return [{ span, holder }];
@@ -204,12 +213,18 @@ function addPiece(
   { first, end, version: { bytes, made } }: KnownSpan<Version>,
   holder: Holder | null,
 ): void {
+  const records = Number(end - first);
   if (made?.kind === 'filled') pieces.push(made);
-  else if (made) pieces.push({ kind: 'bytes', bytes: made.frame, firstOffset: first, records: 1 });
+  else if (made)
+    pieces.push({
+      kind: made.isBatch ? 'batch' : 'bytes',
+      bytes: made.frame,
+      firstOffset: first,
+      records,
+    });
   if (!holder) return;
   const { run, position } = holder;
   const path = itemAt(files, run.file).path;
-  const records = Number(end - first);
   const last = pieces.at(-1);
   if (last?.kind === 'range' && last.path === path && last.position + last.bytes === position) {
     const sizes = { bytes: last.bytes + bytes, records: last.records + records };

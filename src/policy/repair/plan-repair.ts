@@ -11,6 +11,7 @@ import type { Seal } from '../seal/seal-decision.js';
 import type { Catalogue } from '../runs/catalogue.js';
 import { layOutCopy, type CopyLayout, type Taken } from './layout.js';
 import type { CopyRepairPlan, SeenFile } from '../model/repair-plan.js';
+import type { FileBytes } from '../runs/run-cursor.js';
 import type { Version } from '../runs/span.js';
 
 /** A local copy that the repair can write to. */
@@ -41,11 +42,12 @@ export interface CopyRepair extends CopyReason {
   readonly plan: CopyRepairPlan | null;
 }
 
-/** Turns a copy's assessment into a plan of the files to write and remove. Performs no I/O. */
+/** Turns a copy's assessment into a plan of the files to write and remove. Writes nothing. */
 export function planRepair(
   catalogue: Catalogue,
   assessment: CopyAssessment<Version, CopyToRepair>,
   seal: Seal | null,
+  bytesOf: FileBytes,
 ): CopyRepair {
   const { copy, outcome, reason, prefer } = assessment;
   const isOwn = ({ holders }: Version): boolean =>
@@ -61,7 +63,7 @@ export function planRepair(
   }
   if (outcome !== 'mended') return { records, bytes, taken: [], reason, plan: null, outcome };
   const { range, spans } = assessment;
-  const layout = layOutCopy(catalogue, range, spans);
+  const layout = layOutCopy(catalogue, range, spans, bytesOf);
   const kinds = new Set(
     spans.map(({ version }) =>
       version.isFilled && !isOwn(version) ? 'filled' : version.made?.kind,

@@ -26,6 +26,8 @@ export interface HealedRecord extends HealedBit {
 /** A spliced record and the origin of each block. Positions are bytes from the record's start. */
 export interface SplicedRecord {
   readonly offset: bigint;
+  /** For a batch: the number of records recovered, from `offset` onward. */
+  readonly records?: number;
   readonly blocks: readonly {
     readonly at: number;
     readonly bytes: number;
@@ -114,15 +116,16 @@ function reconstructedRecordsOf(
     const record = span.kind === 'known' ? span.version.made : undefined;
     if (!record || record.kind === 'filled') continue;
     const { first: offset } = span;
+    const extent = { offset, ...(record.isBatch && { records: Number(span.end - offset) }) };
     if (record.kind === 'healed') {
-      healed.push({ offset, path: itemAt(files, record.file).path, ...record.flip });
+      healed.push({ ...extent, path: itemAt(files, record.file).path, ...record.flip });
       continue;
     }
     const paths = record.files.map((file) => itemAt(files, file).path);
     const blocks = record.blocks.map(({ at, bytes, from }) => {
       return { at, bytes, paths: from.flatMap((version) => paths[version] ?? []) };
     });
-    spliced.push({ offset, blocks });
+    spliced.push({ ...extent, blocks });
   }
   return { healed, spliced };
 }

@@ -1,5 +1,6 @@
 import { itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
+import type { RecordView } from '../../format/batch/record-view.js';
 import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
@@ -11,6 +12,8 @@ export type FileBytes = (file: number) => KnownSource;
 
 export interface KnownSource extends ByteSource {
   readonly diff?: FileDiff | null;
+  /** Set for a batch file. The view is valid until another file is read. */
+  readonly batches?: () => RecordView | null;
 }
 
 /** Iterates over a run by following frame headers. The frames are already verified. */

@@ -1,3 +1,4 @@
+import { framesOfBatch } from '../../format/batch/pack.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import type { ChosenSpan } from '../model/choice.js';
 import { RunCursor, type FileBytes } from './run-cursor.js';
@@ -12,7 +13,10 @@ export function timestampAt(
   if (span?.kind !== 'known' || offset < span.first || offset >= span.end) return null;
   const { made } = span.version;
   if (made?.kind === 'filled') return made.timestamp;
-  if (made) return Buffer.from(made.frame).readBigUInt64BE(FRAME_HEADER_BYTES + 8);
+  if (made) {
+    const frame = made.isBatch ? framesOfBatch(made.frame, offset, 1) : Buffer.from(made.frame);
+    return frame.readBigUInt64BE(FRAME_HEADER_BYTES + 8);
+  }
   return cursorAt(span.version, offset, bytesOf)?.timestamp() ?? null;
 }
 

@@ -12,7 +12,7 @@ export interface Holder {
 export interface Version {
   readonly bytes: number;
   readonly holders: readonly Holder[];
-  /** Set if no source has the span: one reconstructed record, or placeholders for all offsets. */
+  /** Set if no source has the span: a reconstructed frame, or placeholders for all offsets. */
   readonly made?: ReconstructedRecord | ({ readonly kind: 'filled' } & PlaceholderSequence);
   /** The records are placeholders, from this repair or an earlier one. */
   readonly isFilled?: boolean;

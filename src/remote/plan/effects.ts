@@ -109,7 +109,10 @@ export class Effects {
       if (placeholders.length > 0)
         this.#losses.push({ ...loss, kind: 'placeholders', offsets: placeholders, reason: null });
     }
-    const offsets = [...healed, ...spliced].map(({ offset }) => ({ first: offset, last: offset }));
+    const offsets = [...healed, ...spliced].map(({ offset, records = 1 }) => ({
+      first: offset,
+      last: offset + BigInt(records - 1),
+    }));
     if (offsets.length > 0) this.reconstructed.push({ segment, offsets: mergeRanges(offsets) });
     return copies.length;
   }

@@ -46,11 +46,15 @@ test.each(CODECS)(
       return Buffer.from(readBytes(view, 0, view.size));
     };
     expect(shown(intact)).toEqual(records);
+    const entries = (file: Buffer) => inflate(file.subarray(62), intact.readUInt32BE(42));
     for (let at = 18; at < intact.length; at++) {
       const file = Buffer.from(intact);
       file.writeUInt8(file.readUInt8(at) ^ 0x0f, at);
       file.writeUInt32BE(crc32(file.subarray(18)), 10);
-      expect(shown(file).includes('MQ'), `byte ${at}`).toBe(false);
+      // Some bits of a compressed block do not affect its contents.
+      if (at >= 62 && entries(file)?.equals(entries(intact) ?? Buffer.alloc(0)))
+        expect(shown(file)).toEqual(records);
+      else expect(shown(file).includes('MQ'), `byte ${at}`).toBe(false);
       expect(shown(file).length).toBeLessThan(4 * intact.length);
     }
   },

@@ -50,11 +50,11 @@ export function applyPlans(mends: readonly CopyRepairPlan[]): void {
   const files = mends.flatMap(({ directory, files }) =>
     files.map(({ name, pieces }) => {
       const bytes = pieces.map((piece) =>
-        piece.kind === 'bytes'
-          ? piece.bytes
+        piece.kind === 'range'
+          ? readFileSync(piece.path).subarray(piece.position, piece.position + piece.bytes)
           : piece.kind === 'filled'
             ? Buffer.concat([...encodePlaceholders(piece)])
-            : readFileSync(piece.path).subarray(piece.position, piece.position + piece.bytes),
+            : piece.bytes,
       );
       return { path: join(directory, name), bytes: Buffer.concat(bytes) };
     }),

@@ -54,7 +54,9 @@ function countAccesses(count: number): number {
   const range = { source: 0, start: 0n, end: BigInt(count) };
   const copy = { ...range, ...sealed, isShort: false, leavesUnfinished: false };
   const sources = [0, 1].map((number) => ({ name: `n${number}`, role: 'replica' as const }));
-  const { files: planned } = layOutCopy({ sources, files: counted, runs }, copy, spans);
+  const { files: planned } = layOutCopy({ sources, files: counted, runs }, copy, spans, () =>
+    expect.unreachable('record files are not read'),
+  );
   expect(planned.filter(({ kept }) => !kept).map(({ baseOffset }) => baseOffset)).toEqual([
     BigInt(count - 1),
   ]);

@@ -32,13 +32,10 @@ export const torn: FileFinding = {
 
 /** The warning for a torn tail whose frame is full length. */
 export function mayBeRecordText({ format }: Pick<FileFacts, 'format'>): string {
-  const [frame, healing] =
-    format === 'batch'
-      ? ['batch of many records', '']
-      : ['record', ', or attempts to reconstruct it with --heal-bits'];
+  const frame = format === 'batch' ? 'batch of many records' : 'record';
   return (
     `WARNING: this may be a corrupt ${frame} rather than a torn write, because the frame is full length. ` +
-    `malachi repair restores it from another copy${healing}.`
+    'malachi repair restores it from another copy, or attempts to reconstruct it with --heal-bits.'
   );
 }
 

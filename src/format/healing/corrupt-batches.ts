@@ -1,0 +1,41 @@
+import { BATCH_FRONT_BYTES, parseBatchHead, type BatchHead } from '../batch/batch-head.js';
+import { hasPlausibleSizes } from '../batch/entries.js';
+import { readBytes, type ByteSource } from '../scan/byte-source.js';
+import { healBatch, type HealedBatch } from './heal-batch.js';
+
+/** The extent of one batch in a corrupt region. */
+export interface CorruptBatch {
+  readonly offset: bigint;
+  /** Unverified, unless the batch was healed. */
+  readonly records: number;
+  readonly healed: HealedBatch | null;
+}
+
+/** Reads the header of a corrupt or truncated batch. Returns `null` unless it is plausible. */
+export function plausibleHead(source: ByteSource, position: number): BatchHead | null {
+  if (position + BATCH_FRONT_BYTES > source.size) return null;
+  const head = parseBatchHead(readBytes(source, position, BATCH_FRONT_BYTES), Infinity);
+  return typeof head !== 'string' && head.records > 0 && hasPlausibleSizes(head) ? head : null;
+}
+
+/**
+ * Follows the batches from `position`, where `offset` is expected, for as long as their headers can
+ * be read or healed.
+ */
+export function* followBatches(
+  source: ByteSource,
+  position: number,
+  offset: bigint,
+): Generator<CorruptBatch> {
+  for (;;) {
+    const healed = healBatch(source, position, offset);
+    const head = healed?.head ?? plausibleHead(source, position);
+    if (!head) return;
+    // An offset with more than one wrong bit belongs to a misdirected write.
+    const wrongBits = head.offset ^ offset;
+    if ((wrongBits & (wrongBits - 1n)) !== 0n) return;
+    yield { offset, records: head.records, healed };
+    position += head.bytes;
+    offset += BigInt(head.records);
+  }
+}

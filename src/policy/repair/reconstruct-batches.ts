@@ -1,0 +1,80 @@
+import { larger, smaller } from '../../basics/bigints.js';
+import type { Interruptible } from '../../basics/interruptible.js';
+import { itemAt } from '../../basics/lists.js';
+import { partitionPoint } from '../../basics/search.js';
+import { framesOfBatch } from '../../format/batch/pack.js';
+import { readBytes } from '../../format/scan/byte-source.js';
+import type { ChosenSpan, SpanBounds } from '../model/choice.js';
+import type { ReconstructionOptions } from '../model/reconstructed-record.js';
+import type { Catalogue } from '../runs/catalogue.js';
+import type { FileBytes } from '../runs/run-cursor.js';
+import { cursorAt } from '../runs/span-records.js';
+import type { Version } from '../runs/span.js';
+import { reconstructStoredBatches, type ReconstructedBatch } from './stored-batches.js';
+
+/**
+ * Replaces missing spans with records from reconstructed batches. A batch is used only if it agrees
+ * with every intact record and every other reconstructed batch at the same offsets.
+ */
+export function* reconstructBatches(
+  spans: readonly ChosenSpan<Version>[],
+  catalogue: Catalogue,
+  options: ReconstructionOptions,
+  bytesOf: FileBytes,
+): Interruptible<readonly ChosenSpan<Version>[]> {
+  const missing = spans.filter(({ kind }) => kind === 'missing');
+  if (missing.length === 0 || !catalogue.files.some(({ format }) => format === 'batch'))
+    return spans;
+  const candidates = yield* reconstructStoredBatches(missing, catalogue, options, bytesOf);
+  const rejected = new Set<ReconstructedBatch>();
+  for (const [at, batch] of candidates.entries()) {
+    yield 0;
+    if (!agreesWithSpans(batch, spans, bytesOf)) rejected.add(batch);
+    for (let n = at + 1, other; (other = candidates[n]) && other.first < batch.end; n++) {
+      const shared = overlapOf(batch, other);
+      if (!framesIn(batch, shared).equals(framesIn(other, shared))) rejected.add(batch).add(other);
+    }
+  }
+  const batches = candidates.filter((batch) => !rejected.has(batch));
+  return spans.flatMap((span) => (span.kind === 'missing' ? fill(span, batches) : span));
+}
+
+function fill(span: SpanBounds, batches: readonly ReconstructedBatch[]): ChosenSpan<Version>[] {
+  const result: ChosenSpan<Version>[] = [];
+  let { first } = span;
+  for (const batch of batches) {
+    const shared = overlapOf(batch, { first, end: span.end });
+    if (shared.first >= shared.end) continue;
+    if (first < shared.first) result.push({ kind: 'missing', first, end: shared.first });
+    const version = { bytes: framesIn(batch, shared).length, holders: [], made: batch.made };
+    result.push({ kind: 'known', ...shared, version });
+    first = shared.end;
+  }
+  return first < span.end ? [...result, { kind: 'missing', first, end: span.end }] : result;
+}
+
+function agreesWithSpans(
+  batch: ReconstructedBatch,
+  spans: readonly ChosenSpan<Version>[],
+  bytesOf: FileBytes,
+): boolean {
+  const start = partitionPoint(spans.length, (at) => itemAt(spans, at).end <= batch.first);
+  for (let at = start, span; (span = spans[at]) && span.first < batch.end; at++) {
+    if (span.kind === 'conflict') return false;
+    if (span.kind === 'missing' || span.version.isFilled) continue;
+    const shared = overlapOf(batch, span);
+    const frames = framesIn(batch, shared);
+    const cursor = cursorAt(span.version, shared.first, bytesOf);
+    if (!cursor || cursor.bytesLeft < frames.length) return false;
+    if (!frames.equals(readBytes(cursor.source, cursor.position, frames.length))) return false;
+  }
+  return true;
+}
+
+function overlapOf(a: SpanBounds, b: SpanBounds): SpanBounds {
+  return { first: larger(a.first, b.first), end: smaller(a.end, b.end) };
+}
+
+function framesIn({ made }: ReconstructedBatch, { first, end }: SpanBounds): Buffer {
+  return framesOfBatch(made.frame, first, Number(end - first));
+}

@@ -1,0 +1,144 @@
+import { compareBigints, smaller } from '../../basics/bigints.js';
+import type { Interruptible } from '../../basics/interruptible.js';
+import { groupBy, itemAt } from '../../basics/lists.js';
+import { readBatchHead } from '../../format/batch/batch-head.js';
+import { plausibleHead } from '../../format/healing/corrupt-batches.js';
+import { healBatch } from '../../format/healing/heal-batch.js';
+import { spliceBatches } from '../../format/healing/splice-batch.js';
+import { memorySource } from '../../format/scan/byte-source.js';
+import type { SpanBounds } from '../model/choice.js';
+import type { ReconstructedRecord, ReconstructionOptions } from '../model/reconstructed-record.js';
+import type { Catalogue } from '../runs/catalogue.js';
+import { batchBoundaryAfter, type BatchBoundary } from '../runs/corrupt-batch-regions.js';
+import type { FileBytes } from '../runs/run-cursor.js';
+
+/** Limits per segment. Reconstructed batches are kept in memory. */
+const MAX_BATCHES = 10_000;
+const MAX_TOTAL_BYTES = 256 * 1024 * 1024;
+
+export interface ReconstructedBatch extends SpanBounds {
+  readonly made: ReconstructedRecord;
+}
+
+/** The next batch in a corrupt region of one file. */
+interface Cursor extends BatchBoundary {
+  readonly file: number;
+  /** The end of the last missing span that the region may contain. */
+  readonly limit: bigint;
+  /** The preceding batch, if it was reconstructed. */
+  readonly previous?: ReconstructedRecord | undefined;
+}
+
+/**
+ * Heals or splices the stored batches that may contain missing records. Advances through all files
+ * in offset order, so that the copies of one batch are examined together.
+ *
+ * @returns the batches, ascending by first offset. They can overlap.
+ */
+export function* reconstructStoredBatches(
+  missing: readonly SpanBounds[],
+  catalogue: Catalogue,
+  options: ReconstructionOptions,
+  bytesOf: FileBytes,
+): Interruptible<ReconstructedBatch[]> {
+  const waiting = regionsWith(missing, catalogue, bytesOf);
+  const batches: ReconstructedBatch[] = [];
+  let cursors: Cursor[] = [];
+  let totalBytes = 0;
+  while (batches.length < MAX_BATCHES && totalBytes < MAX_TOTAL_BYTES) {
+    const offsets = [...cursors, ...waiting.slice(-1)].map((cursor) => cursor.offset);
+    if (offsets.length === 0) break;
+    yield 0;
+    const offset = offsets.reduce(smaller);
+    while (waiting.at(-1)?.offset === offset) cursors.push(...waiting.splice(-1));
+    const group = cursors.filter((cursor) => cursor.offset === offset);
+    const results = reconstructAt(group, offset, options);
+    for (const made of new Set(results.values())) {
+      const records = readBatchHead(memorySource(made.frame), 0)?.records;
+      if (records === undefined) continue;
+      batches.push({ first: offset, end: offset + BigInt(records), made });
+      totalBytes += made.frame.length;
+    }
+    cursors = [
+      ...cursors.filter((cursor) => cursor.offset !== offset),
+      ...group.flatMap((cursor) => advance(cursor, results.get(cursor)) ?? []),
+    ];
+  }
+  return batches;
+}
+
+/** The starts of the corrupt regions that overlap a missing span, descending by offset. */
+function regionsWith(
+  missing: readonly SpanBounds[],
+  { files, runs, sources }: Catalogue,
+  bytesOf: FileBytes,
+): Cursor[] {
+  const runsByFile = groupBy(runs, ({ file }) => file);
+  const regions = files.flatMap((outline, file) => {
+    if (outline.format === 'record') return [];
+    const { rejectedFrom } = itemAt(sources, outline.source);
+    const ownRuns = runsByFile.get(file) ?? [];
+    return [undefined, ...ownRuns].flatMap((run, at) => {
+      const start = batchBoundaryAfter(run, outline, bytesOf(file));
+      if (!start) return [];
+      const next = ownRuns[at]?.firstOffset;
+      const last = missing.findLast(
+        ({ first, end }) =>
+          (next === undefined || first < next) &&
+          (rejectedFrom === undefined || end <= rejectedFrom),
+      );
+      return last && start.offset < last.end ? { ...start, file, limit: last.end } : [];
+    });
+  });
+  return regions.sort((a, b) => compareBigints(b.offset, a.offset));
+}
+
+/** Returns the batch of each cursor that has one. Equal frames share one result. */
+function reconstructAt(
+  group: readonly Cursor[],
+  offset: bigint,
+  { healBits, splice }: ReconstructionOptions,
+): Map<Cursor, ReconstructedRecord> {
+  const results = new Map<Cursor, ReconstructedRecord>();
+  const add = (cursor: Cursor, made: ReconstructedRecord): void => {
+    const twin = [...results.values()].find(({ frame }) => Buffer.compare(frame, made.frame) === 0);
+    results.set(cursor, twin ?? made);
+  };
+  const corrupt: Cursor[] = [];
+  const healedCursors: [Cursor, ReconstructedRecord][] = [];
+  for (const cursor of group) {
+    const { source, position, file, previous } = cursor;
+    const healed = healBatch(source, position, offset);
+    if (!healed || healed.flip) corrupt.push(cursor);
+    if (!healed) continue;
+    const { frame, flip } = healed;
+    if (flip && healBits)
+      healedCursors.push([cursor, { kind: 'healed', frame, file, flip, isBatch: true }]);
+    // The scan rejected this intact batch. A reconstructed predecessor confirms its offset.
+    if (!flip && previous) add(cursor, { ...previous, frame });
+  }
+  for (const [cursor, made] of healedCursors) add(cursor, made);
+  if (!splice || corrupt.every((cursor) => results.has(cursor))) return results;
+  for (const { frame, places, blocks } of spliceBatches(corrupt, offset)) {
+    const files = places.map(({ file }) => file);
+    // Splicing makes far fewer guesses than bit correction, so its result takes precedence.
+    for (const cursor of places) {
+      const healed = results.get(cursor);
+      if (healed && Buffer.compare(healed.frame, frame) !== 0) results.delete(cursor);
+    }
+    for (const cursor of places)
+      add(cursor, { kind: 'spliced', frame, files, blocks, isBatch: true });
+  }
+  return results;
+}
+
+/** Moves past a batch. The next batch's stored offset must confirm an unverified record count. */
+function advance(cursor: Cursor, made: ReconstructedRecord | undefined): Cursor | null {
+  const head = made
+    ? readBatchHead(memorySource(made.frame), 0)
+    : plausibleHead(cursor.source, cursor.position);
+  if (!head) return null;
+  const offset = cursor.offset + BigInt(head.records);
+  const position = cursor.position + head.bytes;
+  return offset < cursor.limit ? { ...cursor, position, offset, previous: made } : null;
+}
