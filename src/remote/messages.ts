@@ -47,7 +47,13 @@ const runRecord = v.object({
 
 export const REQUESTS = {
   /** Describes the volume. With `records`, streams a record inventory as blocks. */
-  inventory: v.object({ records: v.boolean(), readsRaft: v.boolean(), stamps: v.boolean() }),
+  inventory: v.object({
+    records: v.boolean(),
+    readsRaft: v.boolean(),
+    stamps: v.boolean(),
+    /** Requests keyed digests instead of SHA-256 and MD5. */
+    key: v.optional(v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/))),
+  }),
   /** Lists the files of some segments with the digests of their blocks. */
   list: v.object({ segments: names }),
   /** Streams the requested blocks, in order. */

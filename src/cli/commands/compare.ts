@@ -56,7 +56,8 @@ async function runCompare(context: Context, options: Options): Promise<void> {
   }
   const snapshot = await snapshotOf(context.disk, options.metadata);
   const progress = context.progress(options);
-  const request = { inventories, ignoreFormat, onlyLooks: true, progress };
+  const md5 = options.json || copies;
+  const request = { inventories, ignoreFormat, onlyLooks: true, progress, md5 };
   const stream = compareStream(context.disk, nodes, snapshot, request, context.runner(options));
   const result = streamedResult(stream, {
     list: 'segments',

@@ -28,13 +28,13 @@ export interface DiagnosisWithPlan {
   readonly fields?: object;
 }
 
-/** Runs an operation on the inventories of the cluster file's hosts. */
+/** Runs an operation on the inventories of the cluster file's hosts, with MD5 digests. */
 export function withHostInventories<Result extends { readonly diagnosis: Diagnosis }>(
   context: Context,
   options: Omit<ClusterRequest, 'hosts'> & HostOptions & RunnerOptions,
   operation: (request: DiagnoseRequest) => Promise<Result>,
 ): Promise<Result> {
-  const cluster = { ...options, hosts: context.hosts };
+  const cluster = { ...options, hosts: context.hosts, md5: true };
   return withInventories(controllerOf(context, options), cluster, operation);
 }
 

@@ -8,8 +8,10 @@ import {
   type CopyHolding,
 } from '../../policy/model/copy-holding.js';
 import { areSameRuns } from '../../policy/digests/differ-by-records.js';
-import type { RangeRule } from '../../policy/model/digested-range.js';
+import type { DigestedRange, RangeRule } from '../../policy/model/digested-range.js';
+import { digestRanges } from '../../policy/digests/digest-ranges.js';
 import { digestRuns, NO_DIGESTS, type Digests } from '../../policy/digests/digests.js';
+import { combineDigests } from '../../policy/digests/range-hash.js';
 import { RangeStream } from '../../policy/digests/range-stream.js';
 import type { Run } from '../../policy/runs/catalogue.js';
 import { subtractFromRange, type OffsetRange } from '../../policy/common/offset-ranges.js';
@@ -25,6 +27,7 @@ import {
   flawsOf,
   whyUnchangeable,
   type CopiesToRead,
+  type ReadCopy,
 } from '../reading/read-copies.js';
 import { sumUpCopy } from '../reading/sum-up-copy.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
@@ -70,11 +73,15 @@ export interface CopiesToInventory extends Pick<CopiesToRead, 'paths' | 'cachedL
 /**
  * Builds inventory entries for a segment's copies, hashing identical copies only once. Periodically
  * yields the total bytes read.
+ *
+ * If the rule has a key, a copy's digest is derived from its range digests instead of using MD5.
  */
 export function* inventoryCopiesSteps(
   disk: Disk,
   { paths, cachedListings, rule }: CopiesToInventory,
+  md5 = false,
 ): Interruptible<InventoriedCopy[]> {
+  const withoutMd5 = rule.key === undefined || md5 ? undefined : { key: rule.key };
   const stream = new RangeStream(rule);
   const segmentRead = yield* readCopiesSteps(disk, {
     paths,
@@ -83,20 +90,31 @@ export function* inventoryCopiesSteps(
     live: true,
     tolerant: true,
     onFrames: stream,
+    withoutMd5,
   });
+  const isStreamed = !stream.isBroken && segmentRead.copies[0]?.failures.length === 0;
+  const streamed = isStreamed ? stream.finish() : null;
   const files = new OpenFiles(disk);
   try {
     const originals: { readonly runs: readonly Run[]; readonly digests: Digests }[] = [];
     const copies: InventoriedCopy[] = [];
     for (const [at, copy] of segmentRead.copies.entries()) {
-      const reading = sumUpCopy(disk, copy);
+      if (withoutMd5 && !isInOrder(copy)) {
+        copies.push(...(yield* inventoryCopiesSteps(disk, { paths: [copy.path], rule }, true)));
+        continue;
+      }
+      const prefix = at === 0 ? streamed : null;
+      const substitute =
+        withoutMd5 &&
+        combineDigests(
+          prefix ?? (yield* digestRanges(chainOf(copy), files.of(segmentRead.files), rule)),
+        );
+      const reading = sumUpCopy(disk, copy, substitute);
       const runs = reading.scanned ? runsOf(copy) : [];
       const twin = originals.find((one) => areSameRuns(one.runs, runs));
       const digests =
         twin?.digests ??
-        (at === 0 && !reading.holding.files.some(hasInvalidFrames)
-          ? streamedDigests(stream, runs)
-          : null) ??
+        (reading.holding.files.some(hasInvalidFrames) ? null : streamedDigests(prefix, runs)) ??
         (yield* digestRuns(runs, files.of(segmentRead.files), rule));
       if (!twin) originals.push({ runs, digests });
       const log = inventoriedLog(reading, {
@@ -121,9 +139,26 @@ export function* inventoryCopiesSteps(
  * Returns the digests computed during the scan. Returns `null` if they do not cover exactly the
  * intact records, because records follow a corruption or the read failed.
  */
-function streamedDigests(stream: RangeStream, runs: readonly Run[]): Digests | null {
+function streamedDigests(
+  ranges: readonly DigestedRange[] | null,
+  runs: readonly Run[],
+): Digests | null {
   const isSeen = runs.length > 0 && runs.every(({ chain }) => chain);
-  return isSeen && !stream.isBroken ? { ranges: stream.finish(), doubtful: [] } : null;
+  return isSeen && ranges ? { ranges, doubtful: [] } : null;
+}
+
+/** Whether the valid prefixes have strictly increasing offsets, so that ranges describe them. */
+function isInOrder({ files }: ReadCopy): boolean {
+  return files.every(({ scanned }, at) => {
+    const next = files[at + 1]?.scanned.baseOffset;
+    const overlaps = next !== undefined && next < scanned.baseOffset + BigInt(scanned.records);
+    return !overlaps && !hasInvalidFrames(scanned);
+  });
+}
+
+/** The runs of the valid prefixes; none if the copy could not be read completely. */
+function chainOf(copy: ReadCopy): Run[] {
+  return copy.failures.length > 0 ? [] : runsOf(copy).filter(({ chain }) => chain);
 }
 
 /** Returns the size-only inventory fields, reusing the scan's results if possible. */

@@ -34,7 +34,11 @@ export interface InventoriedNodes {
  * @throws {InvalidInputError} if an inventory is corrupt, was taken without `--records`, or uses
  *   different hashing parameters from the others.
  */
-export function openInventories(disk: Disk, paths: readonly string[]): InventoriedNodes {
+export function openInventories(
+  disk: Disk,
+  paths: readonly string[],
+  algorithm = 'sha256',
+): InventoriedNodes {
   const heads: InventoryHead[] = [];
   const places = new EntryIndex();
   const nodes: InventoriedNode[] = [];
@@ -48,7 +52,7 @@ export function openInventories(disk: Disk, paths: readonly string[]): Inventori
       ),
     );
     heads.push(head);
-    requireCompatible(head, heads[0] ?? head);
+    requireCompatible(head, heads[0] ?? head, algorithm);
     for (const node of head.nodes) {
       const number = nodes.length;
       const copies = {
@@ -61,16 +65,16 @@ export function openInventories(disk: Disk, paths: readonly string[]): Inventori
   return { nodes, places, inventories: heads, rule: heads[0] ? ruleOf(heads[0]) : null };
 }
 
-function requireCompatible(head: InventoryHead, first: InventoryHead): void {
+function requireCompatible(head: InventoryHead, first: InventoryHead, algorithm: string): void {
   const { name, rule } = head;
   if (!rule) {
     throw new InvalidInputError(
       `${name}: expected ${RECORDS_SCHEMA}, found an inventory without records: take it again with --records`,
     );
   }
-  if (rule.algorithm !== 'sha256') {
+  if (rule.algorithm !== algorithm) {
     throw new InvalidInputError(
-      `${name}: /algorithm: expected "sha256", found "${rule.algorithm}"`,
+      `${name}: /algorithm: expected "${algorithm}", found "${rule.algorithm}"`,
     );
   }
   const firstRule = first.rule;

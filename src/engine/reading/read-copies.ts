@@ -21,6 +21,7 @@ import { requireChangeable } from '../copies/copy-directory.js';
 import { listCopyFiles, type CopyFiles, type CachedListing } from '../copies/copy-files.js';
 import { logRootOfCopy } from '../copies/log-root.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
+import type { WithoutMd5 } from './digester.js';
 import { withLostFiles } from './lost-files.js';
 import type { OpenFiles } from './open-files.js';
 import type { FrameListener } from './read-copy-file.js';
@@ -40,6 +41,8 @@ export interface CopiesToRead extends LockstepOptions {
   readonly cachedListings?: readonly (CachedListing | null)[] | undefined;
   /** Leave out the digests, which only a comparison needs. */
   readonly undigested?: boolean;
+  /** Leave out MD5. `sumUpCopy` then needs a substitute for each copy's digest. */
+  readonly withoutMd5?: WithoutMd5 | undefined;
   /** Receives the first copy's valid frames. `begin` is called again if a file is reread. */
   readonly onFrames?: FrameListener;
 }
@@ -67,7 +70,14 @@ export interface CopiesRead {
  */
 export function* readCopiesSteps(
   disk: Disk,
-  { paths, cachedListings = [], undigested = false, onFrames, ...options }: CopiesToRead,
+  {
+    paths,
+    cachedListings = [],
+    undigested = false,
+    withoutMd5,
+    onFrames,
+    ...options
+  }: CopiesToRead,
 ): Interruptible<CopiesRead> {
   const copies = listCopies(disk, paths, cachedListings);
   const files = new Map<number, ReadFile['file']>();
@@ -84,7 +94,9 @@ export function* readCopiesSteps(
         );
         files.set(number, reading.file);
       };
-      const before = undigested ? 'none' : (copy.files.at(-1)?.digests?.records ?? null);
+      const before = undigested
+        ? 'none'
+        : (withoutMd5 ?? copy.files.at(-1)?.digests?.records ?? null);
       return [
         {
           ...file,

@@ -17,7 +17,7 @@ import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
 import type { SeenFile } from '../../policy/model/repair-plan.js';
 import { builderLike, endInIndex, validateIndex, type FoundIndex } from './check-index.js';
 import { drawDamage, type DamagedFile } from './damaged-file.js';
-import { Digester, type FileDigests } from './digester.js';
+import { Digester, type FileDigests, type WithoutMd5 } from './digester.js';
 import { scannedOf } from './scan-log-file.js';
 
 /** The parameters for scanning one file of a copy or donor. */
@@ -33,9 +33,10 @@ export interface CopyFileToRead {
   /** The segment's sealed end offset, if known. */
   readonly endOffset: bigint | null;
   /**
-   * The digest of the copy's preceding files; `null` for the first file, `none` to skip hashing.
+   * The digest of the copy's preceding files; `null` for the first file, `none` to skip all
+   * digests.
    */
-  readonly before: Md5 | null | 'none';
+  readonly before: Md5 | null | WithoutMd5 | 'none';
   /** Build a map and hex dump if the file is corrupt. */
   readonly drawn: boolean;
   readonly onFrames: FrameListener | null;

@@ -29,10 +29,13 @@ import { isBadSector } from '../runtime/bad-sectors.js';
 
 /**
  * Summarises a copy in the form that inventories use. The copy must have been read with digests.
+ *
+ * @param substitute replaces the digest of the records if the copy was read without MD5.
  */
 export function sumUpCopy(
   disk: Disk,
   { path, listing, files: readings, failures }: ReadCopy,
+  substitute?: string,
 ): CopyReading {
   const errors = readings.flatMap(({ unread, unreadIndex }) => unread ?? unreadIndex ?? []);
   const problems = [...failures, ...errors.filter((error) => !isBadSector(error))].slice(0, 1);
@@ -43,7 +46,7 @@ export function sumUpCopy(
       : null;
   if (!listing || !claim) return unreadable(problems);
 
-  const files = readings.map(comparedFile);
+  const files = readings.map((reading) => comparedFile(reading, substitute));
   const damaged = readings.flatMap(({ damage }) => damage ?? []);
   const last = readings.at(-1);
   const filled = mergeRanges(readings.flatMap(({ file }) => file.filled));
@@ -60,7 +63,7 @@ export function sumUpCopy(
     firstOffset: files[0]?.baseOffset ?? null,
     nextOffset: last ? nextOffsetOf(last) : null,
     gaps: gapsOf(basename(path), readings.map(extentOfFile)),
-    digest: (last ? digestsOf(last).records.copy() : new Md5()).digest(),
+    digest: substitute ?? md5OfRecords(last),
     trailing: sumOf(readings, (file) => digestsOf(file).trailing),
     files,
     ...(filled.length > 0 && { filled }),
@@ -85,7 +88,7 @@ function statusOf(files: readonly ReadFile[]): Exclude<CopyStatus, 'missing' | '
   return files.some(({ file }) => file.badIndex) ? 'bad_index' : 'ok';
 }
 
-function comparedFile(reading: ReadFile): ComparedFile {
+function comparedFile(reading: ReadFile, substitute: string | undefined): ComparedFile {
   const {
     baseOffset,
     sizeBytes,
@@ -100,7 +103,8 @@ function comparedFile(reading: ReadFile): ComparedFile {
   return {
     baseOffset,
     size: sizeBytes,
-    md5: digestsOf(reading).md5,
+    // The copy's records and a file's size determine the bytes of an intact record file.
+    md5: digestsOf(reading).file ?? `${substitute}-${sizeBytes}`,
     records,
     valid: validBytes,
     ...(!FORMATS[format].countsBySize && { logicalBytes }),
@@ -108,6 +112,12 @@ function comparedFile(reading: ReadFile): ComparedFile {
     ...(firstUnreadablePosition !== undefined && { firstUnreadablePosition }),
     ...(namedEnd !== null && { namedEnd }),
   };
+}
+
+function md5OfRecords(last: ReadFile | undefined): string {
+  const records = last ? digestsOf(last).records : new Md5();
+  if (!records) throw new RangeError('a copy was read without MD5 and has no substitute');
+  return records.copy().digest();
 }
 
 function digestsOf({ digests }: ReadFile): FileDigests {

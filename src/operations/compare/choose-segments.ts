@@ -31,7 +31,7 @@ export interface ChosenSegment {
 export function* chooseSegments(
   nodes: ComparedNodes,
   snapshot: Snapshot | null,
-  { segments, previewOptions, drawn = false }: ListOptions,
+  { segments, previewOptions, drawn = false, md5 = true }: ListOptions,
   skip: (segment: UncomparedSegment) => void,
 ): Generator<ChosenSegment> {
   const selection = segments && new Set(segments);
@@ -64,6 +64,7 @@ export function* chooseSegments(
       copies,
       live: true,
       drawn,
+      md5,
       rule: nodes.rule && ruleFor(nodes.rule, segment, entry?.state !== 'sealed'),
       // A plain comparison does not plan to resync active segments: the nodes may be running.
       aim: previewOptions ? aim : { ...aim, activeFrom: null },

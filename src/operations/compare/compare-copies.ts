@@ -31,12 +31,14 @@ import {
   runsOf,
   flawsOf,
   whyUnchangeable,
+  type CopiesRead,
   type CopiesToRead,
   type ReadCopy,
 } from '../../engine/reading/read-copies.js';
 import { sumUpCopy } from '../../engine/reading/sum-up-copy.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { directoriesOf, unreadAt, type CopyToCompare } from './copy-location.js';
+import { labelCopies, mayBeIdentical } from './label-copies.js';
 
 export interface CopiesToCompare extends Pick<CopiesToRead, 'cachedListings' | 'live' | 'drawn'> {
   readonly segment: string;
@@ -44,6 +46,8 @@ export interface CopiesToCompare extends Pick<CopiesToRead, 'cachedListings' | '
   readonly aim: SegmentTarget;
   /** How the inventories split records into digest ranges; `null` without inventories. */
   readonly rule: RangeRule | null;
+  /** See `ListOptions.md5`. */
+  readonly md5: boolean;
   /**
    * Requests a repair preview. Copies on several hosts are always assessed, to determine which
    * ranges to export.
@@ -83,18 +87,15 @@ export function* compareCopiesSteps(
     place.kind === 'inventory' ? place.entry : null,
   );
   const entries = readEntries(disk, texts, places, aim.seal);
-  const segmentRead = yield* readCopiesSteps(disk, {
-    ...request,
-    paths: directoriesOf(request.copies),
-    tolerant: previewOptions !== undefined,
-    endOffset: aim.seal && aim.seal.endOffset,
-  });
+  const needsMd5 = request.md5 || entries.some((entry) => entry !== null);
+  const { segmentRead, labels } = yield* readLocalCopies(disk, request, needsMd5);
   let next = 0;
   const copies = request.copies.map((copy, at): LoadedCopy => {
     const { node, root, place, isStray } = copy;
     const entry = itemAt(entries, at);
+    const label = labels?.[next];
     const files = place.kind === 'directory' ? itemAt(segmentRead.copies, next++) : null;
-    const reading = entry?.reading ?? (files ? sumUpCopy(disk, files) : unreadAt(place, []));
+    const reading = entry?.reading ?? (files ? sumUpCopy(disk, files, label) : unreadAt(place, []));
     return {
       node,
       root,
@@ -150,6 +151,27 @@ export function* compareCopiesSteps(
   } finally {
     openFiles.close();
   }
+}
+
+/** Reads the local copies, without MD5 if labels can replace the digests. */
+function* readLocalCopies(
+  disk: Disk,
+  request: CopiesToCompare,
+  needsMd5: boolean,
+): Interruptible<{ segmentRead: CopiesRead; labels: readonly string[] | null }> {
+  const { copies, aim, previewOptions, cachedListings = [] } = request;
+  const toRead = {
+    ...request,
+    paths: directoriesOf(copies),
+    tolerant: previewOptions !== undefined,
+    endOffset: aim.seal && aim.seal.endOffset,
+  };
+  if (!needsMd5 && mayBeIdentical(cachedListings)) {
+    const segmentRead = yield* readCopiesSteps(disk, { ...toRead, withoutMd5: { key: null } });
+    const labels = labelCopies(segmentRead.copies);
+    if (labels) return { segmentRead, labels };
+  }
+  return { segmentRead: yield* readCopiesSteps(disk, toRead), labels: null };
 }
 
 /** @param digest computes the inventory digests of a local copy. */

@@ -113,6 +113,8 @@ export interface ListOptions {
   readonly ignoreFormat?: boolean;
   /** Paths of record-level inventories, for nodes on other hosts. */
   readonly inventories?: readonly string[];
+  /** The inventories' hash algorithm (default: SHA-256). Local copies require the default. */
+  readonly algorithm?: string | undefined;
   /** Names of the segments to compare; all if not given. */
   readonly segments?: readonly string[];
   /** Reject any node name that looks like a typo, because recovery steps depend on the names. */
@@ -131,6 +133,11 @@ export interface ListOptions {
   };
   /** Build corruption maps of local files for the HTML report. */
   readonly drawn?: boolean;
+  /**
+   * Whether the caller outputs MD5 digests (default: true). If not, the digest fields may contain
+   * labels, which are only comparable between the copies of one segment.
+   */
+  readonly md5?: boolean;
 }
 
 /**
@@ -146,7 +153,7 @@ export async function listNodes(
 ): Promise<ComparedNodes> {
   const { inventories = [], progress, onlyLooks = false } = options;
   checkNodeRoots(disk, roots, { ...ANY_FORMAT, onlyLooks });
-  const remoteNodes = openInventories(disk, inventories);
+  const remoteNodes = openInventories(disk, inventories, options.algorithm);
   options.onInventories?.(remoteNodes.inventories);
   if (!onlyLooks || inventories.length > 0) requireOneCluster(disk, roots, remoteNodes.inventories);
   const names = new Set(roots.map(({ node }) => node));

@@ -28,6 +28,8 @@ import { RangeGaps, type RangeGap } from '../../policy/metadata/range-gaps.js';
 
 /** What agents found on their hosts, in addition to the inventories. */
 export interface HostFacts {
+  /** The hash algorithm of the inventories. */
+  readonly algorithm: string;
   readonly running: readonly string[];
   readonly withoutRaftState: readonly string[];
   /** As `NODE:PATH`. */
@@ -58,6 +60,8 @@ export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'dr
   readonly donorsBySegment?: ReadonlyMap<string, readonly Donor[]>;
   /** Input flags to repeat in the printed commands. Defaults to `--node` and `--metadata`. */
   readonly inputs?: readonly GivenOption[];
+  /** Compute the MD5 digests that `onCompared` receives. A diagnosis itself contains none. */
+  readonly md5?: boolean;
   /** Called for each compared segment, in segment ID order. */
   readonly onCompared?: (segment: ExaminedSegment, healthy: boolean) => void;
 }
@@ -117,6 +121,7 @@ export async function survey(
   const options: ListOptions = {
     ignoreFormat,
     inventories,
+    algorithm: request.hosts?.algorithm,
     refusesMisnamed: true,
     progress,
     ...(segments && { segments }),
@@ -126,6 +131,7 @@ export async function survey(
     },
     previewOptions: { without, kept, donors: request.donorsBySegment },
     drawn: request.drawn === true,
+    md5: request.md5 === true,
   };
   const comparison = await readAnswer(
     examineStream(disk, roots, snapshot, options, runner),

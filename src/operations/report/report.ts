@@ -59,7 +59,7 @@ export async function report(
   };
   const diagnosis = await diagnose(
     disk,
-    { ...request, onCompared, onInventories, drawn: true },
+    { ...request, onCompared, onInventories, drawn: true, md5: true },
     runner,
     progress,
   );

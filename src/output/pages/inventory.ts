@@ -1,6 +1,7 @@
 import { RECORDS_SCHEMA } from '../../control-plane/inventory-head.js';
 import { InventoryScan } from '../../control-plane/inventory-scan.js';
 import type { RecordsPart } from '../../engine/inventory/take-records.js';
+import { algorithmOf } from '../../policy/digests/range-hash.js';
 import type { RangeRule } from '../../policy/model/digested-range.js';
 import { jsonLine } from '../json.js';
 
@@ -21,8 +22,10 @@ export class InventoryPage {
   readonly #scan = new InventoryScan();
   #between = '';
 
-  start({ takenAt, cluster, host, version, rangeRecords, rangeBytes, exact }: RecordsHead): string {
-    const head = { schema: RECORDS_SCHEMA, takenAt, cluster, host, version, algorithm: 'sha256' };
+  start({ takenAt, cluster, host, version, ...rule }: RecordsHead): string {
+    const { rangeRecords, rangeBytes, exact } = rule;
+    const algorithm = algorithmOf(rule);
+    const head = { schema: RECORDS_SCHEMA, takenAt, cluster, host, version, algorithm };
     const text = jsonLine({ ...head, rangeRecords, rangeBytes, ...(exact && { exact }) });
     return this.#digested(`${text.slice(0, -1)},"nodes":[`);
   }

@@ -1,4 +1,3 @@
-import { hash } from 'node:crypto';
 import { compareBigints } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import type { Interruptible } from '../../basics/interruptible.js';
@@ -10,6 +9,7 @@ import type { Version } from '../runs/span.js';
 import { findVersions } from '../runs/versions.js';
 import { extentOfRuns, versionsInCopy } from './differ-by-records.js';
 import type { DigestedRange, RangeRule } from '../model/digested-range.js';
+import { digestRange } from './range-hash.js';
 import { RangeStream } from './range-stream.js';
 
 /** Digests a copy range by range. Periodically yields the number of bytes read. */
@@ -26,7 +26,7 @@ export function* digestRanges(
   for (const span of yield* findVersions(runs, extent.first, extent.end, [], bytesOf)) {
     const versions = versionsInCopy(span, ownRuns);
     if (versions.length > 1) {
-      for (const range of rangesOfVersions(span, versions, bytesOf)) {
+      for (const range of rangesOfVersions(span, versions, bytesOf, rule)) {
         ambiguities.push(range);
         yield range.bytes;
       }
@@ -53,6 +53,7 @@ function* rangesOfVersions(
   { first, end }: SpanBounds,
   versions: readonly Version[],
   bytesOf: FileBytes,
+  rule: RangeRule,
 ): Generator<DigestedRange> {
   const cursors = versions.map(({ holders }) => new RunCursor(itemAt(holders, 0).run, bytesOf));
   for (let offset = first; offset < end; offset++) {
@@ -66,7 +67,7 @@ function* rangesOfVersions(
       last: offset,
       records: frames.length,
       bytes: bytes.length,
-      sha256: hash('sha256', bytes),
+      sha256: digestRange(rule, bytes),
     };
   }
 }

@@ -8,7 +8,7 @@ export interface DigestedRange {
   readonly records: number;
   /** Total size of the frames. */
   readonly bytes: number;
-  /** Digest of the concatenated frames. */
+  /** Digest of the concatenated frames. A keyed digest if the rule has a `key`. */
   readonly sha256: string;
   /**
    * The CRC-32 of each record, big-endian, in base64. Present only near the end of a copy that may
@@ -30,6 +30,8 @@ export interface RangeRule {
   readonly exact?: readonly SegmentOffsetRange[];
   /** The segment may be active, so its last ranges get `checksums`. */
   readonly mayGrow?: boolean;
+  /** Use `KeyedHash` instead of SHA-256 and MD5. Only for the temporary inventories of agents. */
+  readonly key?: string;
 }
 
 /** Restricts a rule to one segment. */

@@ -23,7 +23,7 @@ const ROOT_USER = 0;
 
 export async function inventory(
   agent: Agent,
-  { records, readsRaft, stamps }: Requests['inventory'],
+  { records, readsRaft, stamps, key }: Requests['inventory'],
 ): Promise<Responses['inventory']> {
   const { disk, target } = agent;
   const root = resolveRoot(agent);
@@ -47,7 +47,7 @@ export async function inventory(
     expectedOwner: volumeFixes(disk, [target])[0]?.owner ?? null,
     raft: readsRaft ? readOwnRaft(agent) : [],
   };
-  if (records) await sendInventory(agent, root);
+  if (records) await sendInventory(agent, root, key);
   return response;
 }
 
@@ -73,12 +73,12 @@ export function readOwnRaft(agent: Agent): NodeRaft[] {
   return raftDirectoriesOf(agent).map((directory) => reportRaftNode(agent.disk, directory));
 }
 
-async function sendInventory(agent: Agent, root: string): Promise<void> {
+async function sendInventory(agent: Agent, root: string, key: string | undefined): Promise<void> {
   const { disk, target, version, runner } = agent;
   const nodes = [{ node: target.node, root }];
   const page = new InventoryPage();
   const { cluster } = compareClusters(disk, nodes);
-  const rule = DEFAULT_RANGE_RULE;
+  const rule = { ...DEFAULT_RANGE_RULE, ...(key !== undefined && { key }) };
   let text = page.start({ takenAt: Date.now(), cluster, host: hostname(), version, ...rule });
   for await (const part of takeRecords(disk, nodes, { ...target, rule }, runner)) {
     text += page.part(part);

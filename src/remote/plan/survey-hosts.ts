@@ -3,7 +3,9 @@ import { join } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import { writeFully } from '../../disk/durable.js';
 import { InvalidInputError } from '../../errors.js';
+import { newHashKey } from '../../format/digest/keyed-hash.js';
 import type { DiagnoseRequest, HostFacts } from '../../operations/diagnose/survey.js';
+import { algorithmOf } from '../../policy/digests/range-hash.js';
 import type { Responses } from '../messages.js';
 import type { Controller, Host } from '../transport/host.js';
 import { onEveryHost, openHosts, type ClusterHosts } from '../transport/hosts.js';
@@ -47,6 +49,7 @@ export async function surveyHosts(
     host,
     inventory: join(scratch, `inventory-${index}.json`),
   }));
+  const hashing = request.md5 === true ? {} : { key: newHashKey() };
   const hosts = await onEveryHost(controller, items, async ({ host, inventory }) => {
     const fd = disk.open(inventory, 'create');
     let position = 0;
@@ -55,7 +58,7 @@ export async function surveyHosts(
       position += bytes.length;
     };
     try {
-      const body = { records: isRemote, readsRaft: isRemote, stamps };
+      const body = { records: isRemote, readsRaft: isRemote, stamps, ...hashing };
       return { ...(await host.request('inventory', body, { receive })), host };
     } finally {
       disk.close(fd);
@@ -66,7 +69,7 @@ export async function surveyHosts(
   const remote = isRemote && {
     nodes: [],
     inventories: items.map(({ inventory }) => inventory),
-    hosts: factsOf(hosts, metadata),
+    hosts: { ...factsOf(hosts, metadata), algorithm: algorithmOf(hashing) },
   };
   return { hosts, metadata, request: { ...request, ...remote, metadata: metadata.paths } };
 }
@@ -81,7 +84,10 @@ function requireSeparateVolumes(hosts: readonly SurveyedHost[]): void {
   }
 }
 
-function factsOf(hosts: readonly SurveyedHost[], { raftDirectories }: ClusterMetadata): HostFacts {
+function factsOf(
+  hosts: readonly SurveyedHost[],
+  { raftDirectories }: ClusterMetadata,
+): Omit<HostFacts, 'algorithm'> {
   const nodesWhere = (predicate: (host: SurveyedHost) => boolean): string[] =>
     hosts.filter(predicate).map(({ host }) => host.target.node);
   const sign = (['hasRaftState', 'hasIncarnation'] as const).find((key) =>
