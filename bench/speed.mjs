@@ -1,0 +1,124 @@
+// Compares a diagnosis with a scan, and a scan with `cat`, on 3 x 8 healthy segments. Linux only.
+//
+// node bench/speed.mjs [MIB_A_COPY [RUNS]]   (64 5)
+import { execFileSync, spawnSync } from 'node:child_process';
+import { statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { NODES, commandsOn, logOf, writeCluster } from './cluster.mjs';
+import { MIB, median, recordFrames, withDirectory } from './files.mjs';
+import { MACHINE, bin } from './processes.mjs';
+
+const SEGMENTS = 8;
+const VALUE_BYTES = 1024;
+const COLD_RUNS = 3;
+const [copyMib = 64, runs = 5] = process.argv.slice(2).map(Number);
+
+/** Each row is a command, its baseline and the highest acceptable ratio. */
+const WARM_ROWS = [
+  ['cat'],
+  ['inspect', 'cat', 2.5],
+  ['diagnose', 'inspect', 1.3],
+  ['compare', 'inspect', 1.3],
+  ['remote diagnose', 'inspect', 2.2],
+  ['compare --json', 'inspect'],
+];
+const COLD_ROWS = [['cat'], ['diagnose', 'cat']];
+
+/** Writes a cluster, and returns its log files and the command lines by name. */
+function createCluster(directory, records) {
+  const framesFrom = (offset) => recordFrames(offset, records, VALUE_BYTES);
+  writeCluster(directory, { to: SEGMENTS, records, framesFrom });
+  const files = NODES.flatMap((node) =>
+    Array.from({ length: SEGMENTS }, (_, seq) => logOf(directory, node, seq, records)),
+  );
+  // Dirty pages cannot be dropped, and writeback would disturb the measurement.
+  execFileSync('sync', files);
+  const { inspect, diagnose, compare } = commandsOn(directory, directory);
+  const malachi = (...args) => [process.execPath, bin, ...args, '--jobs', '1'];
+  const commands = {
+    cat: ['cat', ...files],
+    inspect: malachi(...inspect),
+    diagnose: malachi(...diagnose),
+    compare: malachi(...compare),
+    'remote diagnose': malachi('diagnose', '--cluster', writeClusterFile(directory)),
+    'compare --json': malachi(...compare, '--json'),
+  };
+  return { files, commands };
+}
+
+/** Every node gets a local agent. An agent uses all available cores, so each is limited to one. */
+function writeClusterFile(directory) {
+  const [core] = /\d+/.exec(
+    execFileSync('grep', ['Cpus_allowed_list', '/proc/self/status'], { encoding: 'utf8' }),
+  );
+  const host = { exec: ['taskset', '-c', core, process.execPath], program: bin };
+  const byNode = (valueOf) =>
+    Object.fromEntries(NODES.map((node) => [`malachi@${node}`, valueOf(node)]));
+  const nodes = byNode((node) => join(directory, node));
+  const path = join(directory, 'cluster.json');
+  writeFileSync(
+    path,
+    JSON.stringify({ nodes, hosts: byNode(() => host), metadata: ['metadata.json'] }),
+  );
+  return path;
+}
+
+/** Runs a command, which must succeed. The CPU time includes its child processes. */
+function secondsOf(command) {
+  const script = 'TIMEFORMAT="%3R %3U %3S"; time "$@" >/dev/null';
+  const { status, stderr } = spawnSync('bash', ['-c', script, 'bash', ...command], {
+    encoding: 'utf8',
+    env: { ...process.env, LC_ALL: 'C' },
+  });
+  if (status !== 0) throw new Error(`${command.join(' ')}: exit code ${status}: ${stderr}`);
+  const [elapsed, user, system] = stderr.trim().split('\n').at(-1).split(' ').map(Number);
+  return { elapsed, cpu: user + system };
+}
+
+/** Evicts only these files from the page cache. Has no effect on tmpfs. */
+function dropFromCache(files) {
+  for (const file of files)
+    execFileSync('dd', [`if=${file}`, 'iflag=nocache', 'count=0', 'status=none']);
+}
+
+/** Runs the rows in turn, and prints each median minus the median on the tiny cluster. */
+function printRows(rows, { full, tiny }, { clock, count, prepare = () => undefined }) {
+  const samples = rows.map(() => ({ full: [], tiny: [] }));
+  for (let run = 0; run < count; run++) {
+    for (const [at, [name]] of rows.entries()) {
+      samples[at].tiny.push(secondsOf(tiny.commands[name])[clock]);
+      prepare();
+      samples[at].full.push(secondsOf(full.commands[name])[clock]);
+    }
+  }
+  const seconds = Object.fromEntries(
+    rows.map(([name], at) => [name, median(samples[at].full) - median(samples[at].tiny)]),
+  );
+  const bytes = full.files.length * statSync(full.files[0]).size;
+  for (const [name, baseline, atMost] of rows) {
+    const ratio = seconds[name] / seconds[baseline];
+    const cells = [
+      name.padEnd(16),
+      `${seconds[name].toFixed(2).padStart(5)} s`,
+      `${(bytes / seconds[name] / 1e9).toFixed(2).padStart(5)} GB/s`,
+      baseline && `${ratio.toFixed(2).padStart(5)} x ${baseline.padEnd(7)}`,
+      atMost && `wanted <= ${atMost}${ratio > atMost ? '  MISSED' : ''}`,
+    ];
+    console.log(`  ${cells.filter(Boolean).join('  ')}`);
+  }
+}
+
+withDirectory((directory) => {
+  const records = Math.ceil((copyMib * MIB) / (VALUE_BYTES + 39));
+  const clusters = {
+    full: createCluster(join(directory, 'full'), records),
+    tiny: createCluster(join(directory, 'tiny'), 1),
+  };
+  console.log(MACHINE);
+  console.log(`3 x ${SEGMENTS} copies of ${copyMib} MiB, one job, start-up subtracted`);
+  console.log(`Warm cache, CPU time, median of ${runs}:`);
+  printRows(WARM_ROWS, clusters, { clock: 'cpu', count: runs });
+  console.log(`Cold cache, elapsed time, median of ${COLD_RUNS}:`);
+  const prepare = () => dropFromCache(clusters.full.files);
+  printRows(COLD_ROWS, clusters, { clock: 'elapsed', count: COLD_RUNS, prepare });
+});
