@@ -1,12 +1,12 @@
 // Compares a diagnosis with a scan, and a scan with `cat`, on 3 x 8 healthy segments. Linux only.
 //
-// node bench/speed.mjs [MIB_A_COPY [RUNS]]   (64 5)
-import { execFileSync, spawnSync } from 'node:child_process';
+// Usage: node bench/speed.mjs [MIB_PER_COPY [RUNS]]. Defaults: 64 and 5.
+import { execFileSync } from 'node:child_process';
 import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NODES, commandsOn, logOf, writeCluster } from './cluster.mjs';
 import { MIB, median, recordFrames, withDirectory } from './files.mjs';
-import { MACHINE, bin } from './processes.mjs';
+import { MACHINE, bin, timed } from './processes.mjs';
 
 const SEGMENTS = 8;
 const VALUE_BYTES = 1024;
@@ -63,18 +63,6 @@ function writeClusterFile(directory) {
   return path;
 }
 
-/** Runs a command, which must succeed. The CPU time includes its child processes. */
-function secondsOf(command) {
-  const script = 'TIMEFORMAT="%3R %3U %3S"; time "$@" >/dev/null';
-  const { status, stderr } = spawnSync('bash', ['-c', script, 'bash', ...command], {
-    encoding: 'utf8',
-    env: { ...process.env, LC_ALL: 'C' },
-  });
-  if (status !== 0) throw new Error(`${command.join(' ')}: exit code ${status}: ${stderr}`);
-  const [elapsed, user, system] = stderr.trim().split('\n').at(-1).split(' ').map(Number);
-  return { elapsed, cpu: user + system };
-}
-
 /** Evicts only these files from the page cache. Has no effect on tmpfs. */
 function dropFromCache(files) {
   for (const file of files)
@@ -86,9 +74,9 @@ function printRows(rows, { full, tiny }, { clock, count, prepare = () => undefin
   const samples = rows.map(() => ({ full: [], tiny: [] }));
   for (let run = 0; run < count; run++) {
     for (const [at, [name]] of rows.entries()) {
-      samples[at].tiny.push(secondsOf(tiny.commands[name])[clock]);
+      samples[at].tiny.push(timed(tiny.commands[name], 0)[clock]);
       prepare();
-      samples[at].full.push(secondsOf(full.commands[name])[clock]);
+      samples[at].full.push(timed(full.commands[name], 0)[clock]);
     }
   }
   const seconds = Object.fromEntries(
@@ -102,7 +90,7 @@ function printRows(rows, { full, tiny }, { clock, count, prepare = () => undefin
       `${seconds[name].toFixed(2).padStart(5)} s`,
       `${(bytes / seconds[name] / 1e9).toFixed(2).padStart(5)} GB/s`,
       baseline && `${ratio.toFixed(2).padStart(5)} x ${baseline.padEnd(7)}`,
-      atMost && `wanted <= ${atMost}${ratio > atMost ? '  MISSED' : ''}`,
+      atMost && `target <= ${atMost}${ratio > atMost ? '  MISSED' : ''}`,
     ];
     console.log(`  ${cells.filter(Boolean).join('  ')}`);
   }

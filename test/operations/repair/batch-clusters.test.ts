@@ -32,8 +32,9 @@ function recordsOf(directory: string): Buffer[] {
   });
 }
 
-const CASES = ['corruption', 'added faults'].flatMap((variant) =>
-  Array.from({ length: CLUSTERS }, (_, n) => [variant, FIRST + n] as const),
+const VARIANTS = { corruption: CLUSTERS, 'added faults': CLUSTERS, reconstruction: CLUSTERS / 3 };
+const CASES = Object.entries(VARIANTS).flatMap(([variant, length]) =>
+  Array.from({ length }, (_, n) => [variant, FIRST + n] as const),
 );
 
 test.each(CASES)('recovers every intact batch, with %s: cluster %i', async (variant, seed) => {
@@ -83,7 +84,8 @@ test.each(CASES)('recovers every intact batch, with %s: cluster %i', async (vari
     const before = stateOf();
     const quarantine = join(place, 'quarantine');
     const changing = [...nodes, ...metadata, '--quarantine', quarantine, '--apply', '--yes'];
-    const repair = await run('repair', '--fill-lost', ...changing);
+    const methods = variant === 'reconstruction' ? ['--heal-bits', '--splice'] : [];
+    const repair = await run('repair', '--fill-lost', ...methods, ...changing);
     expect(repair.exitCode, repair.what).toBeLessThan(2);
     await run('settle', '--all', ...changing);
     await run('recover', ...copies, '--quarantine', quarantine, '--apply');
