@@ -40,119 +40,29 @@ function foldRound(text: i32): void {
   foldSpan(text, 211, 300);
 }
 
-/** Unrolled with constant offsets, because the loop overhead otherwise rivals the work. */
+/** Unrolled, because the loop overhead otherwise rivals the work. */
 function foldSpan(text: i32, from: i32, to: i32): void {
-  let own = from * 16;
-  let a = ((from + 89) % 300) * 16;
-  let b = ((from + 117) % 300) * 16;
-  let c = ((from + 155) % 300) * 16;
-  let input = text + own;
-  const end = to * 16;
-  for (; own + 128 <= end; own += 128, input += 128, a += 128, b += 128, c += 128) {
-    v128.store(
-      own,
-      xor5(
-        v128.load(input, 0),
-        v128.load(own, RING + 0),
-        v128.load(a, RING + 0),
-        v128.load(b, RING + 0),
-        v128.load(c, RING + 0),
-      ),
-      RING + 0,
-    );
-    v128.store(
-      own,
-      xor5(
-        v128.load(input, 16),
-        v128.load(own, RING + 16),
-        v128.load(a, RING + 16),
-        v128.load(b, RING + 16),
-        v128.load(c, RING + 16),
-      ),
-      RING + 16,
-    );
-    v128.store(
-      own,
-      xor5(
-        v128.load(input, 32),
-        v128.load(own, RING + 32),
-        v128.load(a, RING + 32),
-        v128.load(b, RING + 32),
-        v128.load(c, RING + 32),
-      ),
-      RING + 32,
-    );
-    v128.store(
-      own,
-      xor5(
-        v128.load(input, 48),
-        v128.load(own, RING + 48),
-        v128.load(a, RING + 48),
-        v128.load(b, RING + 48),
-        v128.load(c, RING + 48),
-      ),
-      RING + 48,
-    );
-    v128.store(
-      own,
-      xor5(
-        v128.load(input, 64),
-        v128.load(own, RING + 64),
-        v128.load(a, RING + 64),
-        v128.load(b, RING + 64),
-        v128.load(c, RING + 64),
-      ),
-      RING + 64,
-    );
-    v128.store(
-      own,
-      xor5(
-        v128.load(input, 80),
-        v128.load(own, RING + 80),
-        v128.load(a, RING + 80),
-        v128.load(b, RING + 80),
-        v128.load(c, RING + 80),
-      ),
-      RING + 80,
-    );
-    v128.store(
-      own,
-      xor5(
-        v128.load(input, 96),
-        v128.load(own, RING + 96),
-        v128.load(a, RING + 96),
-        v128.load(b, RING + 96),
-        v128.load(c, RING + 96),
-      ),
-      RING + 96,
-    );
-    v128.store(
-      own,
-      xor5(
-        v128.load(input, 112),
-        v128.load(own, RING + 112),
-        v128.load(a, RING + 112),
-        v128.load(b, RING + 112),
-        v128.load(c, RING + 112),
-      ),
-      RING + 112,
-    );
+  let input = text + from * 16;
+  let own = RING + from * 16;
+  let a = RING + ((from + 89) % 300) * 16;
+  let b = RING + ((from + 117) % 300) * 16;
+  let c = RING + ((from + 155) % 300) * 16;
+  const end = RING + to * 16;
+  for (; own + 128 <= end; input += 128, own += 128, a += 128, b += 128, c += 128) {
+    inline.always(foldVector(input, own, a, b, c, 0));
+    inline.always(foldVector(input, own, a, b, c, 16));
+    inline.always(foldVector(input, own, a, b, c, 32));
+    inline.always(foldVector(input, own, a, b, c, 48));
+    inline.always(foldVector(input, own, a, b, c, 64));
+    inline.always(foldVector(input, own, a, b, c, 80));
+    inline.always(foldVector(input, own, a, b, c, 96));
+    inline.always(foldVector(input, own, a, b, c, 112));
   }
-  for (; own < end; own += 16, input += 16, a += 16, b += 16, c += 16) {
-    v128.store(
-      own,
-      xor5(
-        v128.load(input),
-        v128.load(own, RING),
-        v128.load(a, RING),
-        v128.load(b, RING),
-        v128.load(c, RING),
-      ),
-      RING,
-    );
-  }
+  for (let at = 0; own + at < end; at += 16) inline.always(foldVector(input, own, a, b, c, at));
 }
 
-function xor5(a: v128, b: v128, c: v128, d: v128, e: v128): v128 {
-  return v128.xor(v128.xor(v128.xor(a, b), v128.xor(c, d)), e);
+function foldVector(input: i32, own: i32, a: i32, b: i32, c: i32, at: i32): void {
+  const front = v128.xor(v128.load(input + at), v128.load(own + at));
+  const taps = v128.xor(v128.xor(v128.load(a + at), v128.load(b + at)), v128.load(c + at));
+  v128.store(own + at, v128.xor(front, taps));
 }
