@@ -27,7 +27,10 @@ export function writeCluster(directory, { from = 0, to, records, framesFrom }) {
     }
   }
   for (const node of NODES) {
-    writeFileSync(join(directory, node, 'malachi.format'), 'format=1\nwritten_by=0.1.0\nrequires=0.1.0\n');
+    writeFileSync(
+      join(directory, node, 'malachi.format'),
+      'format=1\nwritten_by=0.1.0\nrequires=0.1.0\n',
+    );
   }
   const byteSize = framesFrom(0n).length;
   const segments = Array.from({ length: to }, (_, seq) => ({

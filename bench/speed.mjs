@@ -35,12 +35,14 @@ function createCluster(directory, records) {
   execFileSync('sync', files);
   const { inspect, diagnose, compare } = commandsOn(directory, directory);
   const malachi = (...args) => [process.execPath, bin, ...args, '--jobs', '1'];
+  const clusterFile = writeClusterFile(directory);
   const commands = {
     cat: ['cat', ...files],
     inspect: malachi(...inspect),
     diagnose: malachi(...diagnose),
     compare: malachi(...compare),
-    'remote diagnose': malachi('diagnose', '--cluster', writeClusterFile(directory)),
+    // Hosts do not share a CPU cache, so the local agents take turns.
+    'remote diagnose': malachi('diagnose', '--cluster', clusterFile, '--parallel', '1'),
     'compare --json': malachi(...compare, '--json'),
   };
   return { files, commands };

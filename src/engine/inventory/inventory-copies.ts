@@ -11,8 +11,7 @@ import { areSameRuns } from '../../policy/digests/differ-by-records.js';
 import type { DigestedRange, RangeRule } from '../../policy/model/digested-range.js';
 import { digestRanges } from '../../policy/digests/digest-ranges.js';
 import { digestRuns, NO_DIGESTS, type Digests } from '../../policy/digests/digests.js';
-import { combineDigests } from '../../policy/digests/range-hash.js';
-import { RangeStream } from '../../policy/digests/range-stream.js';
+import { combineDigests, rangeStreamFor } from '../../policy/digests/range-hash.js';
 import type { Run } from '../../policy/runs/catalogue.js';
 import { subtractFromRange, type OffsetRange } from '../../policy/common/offset-ranges.js';
 import { listCopyFiles } from '../copies/copy-files.js';
@@ -82,7 +81,7 @@ export function* inventoryCopiesSteps(
   md5 = false,
 ): Interruptible<InventoriedCopy[]> {
   const withoutMd5 = rule.key === undefined || md5 ? undefined : { key: rule.key };
-  const stream = new RangeStream(rule);
+  const stream = rangeStreamFor(rule);
   const segmentRead = yield* readCopiesSteps(disk, {
     paths,
     cachedListings,

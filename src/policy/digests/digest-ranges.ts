@@ -9,8 +9,7 @@ import type { Version } from '../runs/span.js';
 import { findVersions } from '../runs/versions.js';
 import { extentOfRuns, versionsInCopy } from './differ-by-records.js';
 import type { DigestedRange, RangeRule } from '../model/digested-range.js';
-import { digestRange } from './range-hash.js';
-import { RangeStream } from './range-stream.js';
+import { digestRange, rangeStreamFor } from './range-hash.js';
 
 /** Digests a copy range by range. Periodically yields the number of bytes read. */
 export function* digestRanges(
@@ -20,7 +19,7 @@ export function* digestRanges(
 ): Interruptible<DigestedRange[]> {
   const extent = extentOfRuns(runs);
   if (!extent) return [];
-  const stream = new RangeStream(rule);
+  const stream = rangeStreamFor(rule);
   const ambiguities: DigestedRange[] = [];
   const ownRuns = new Set(runs);
   for (const span of yield* findVersions(runs, extent.first, extent.end, [], bytesOf)) {

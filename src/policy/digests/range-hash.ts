@@ -1,13 +1,11 @@
-import { createHash, hash } from 'node:crypto';
+/* Chooses between SHA-256, for inventories that are stored, and the keyed hash of agents. */
+import { hash } from 'node:crypto';
 import { KEYED_ALGORITHM, KeyedHash } from '../../format/digest/keyed-hash.js';
 import type { DigestedRange, RangeRule } from '../model/digested-range.js';
+import { KeyedRangeStream } from './keyed-range-stream.js';
+import { RangeStream } from './range-stream.js';
 
 type HashChoice = Pick<RangeRule, 'key'>;
-
-export interface RangeHash {
-  update(bytes: Uint8Array): unknown;
-  digest(): string;
-}
 
 /** The value of an inventory's `algorithm` field. */
 export function algorithmOf({ key }: HashChoice): string {
@@ -18,11 +16,9 @@ export function digestRange({ key }: HashChoice, frames: Uint8Array): string {
   return key === undefined ? hash('sha256', frames) : new KeyedHash(key).update(frames).digest();
 }
 
-/** Like `digestRange`, for a range that arrives in chunks. */
-export function startRangeHash({ key }: HashChoice): RangeHash {
-  if (key !== undefined) return new KeyedHash(key);
-  const sha256 = createHash('sha256');
-  return { update: (bytes) => sha256.update(bytes), digest: () => sha256.digest('hex') };
+/** @param rule must be restricted to one segment with `ruleFor`. */
+export function rangeStreamFor(rule: RangeRule): RangeStream | KeyedRangeStream {
+  return rule.key === undefined ? new RangeStream(rule) : new KeyedRangeStream(rule, rule.key);
 }
 
 /** Combines range digests. Range boundaries do not depend on files, so neither does the result. */

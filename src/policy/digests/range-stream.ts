@@ -1,15 +1,12 @@
+import { createHash, hash, type Hash } from 'node:crypto';
 import { itemAt } from '../../basics/lists.js';
 import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
 import { readU32 } from '../../format/frame/frame-header.js';
 import type { DigestedRange, RangeRule } from '../model/digested-range.js';
 import { intersectRanges } from '../common/offset-ranges.js';
-import { digestRange, startRangeHash, type RangeHash } from './range-hash.js';
 import { TailChecksums } from './tail-checksums.js';
 
 const FIRST_BYTES = 64 * 1024;
-/** Buffers of finished streams. Reusing them avoids page faults and garbage collections. */
-const idleBuffers: Buffer[] = [];
-const NO_BUFFER = Buffer.alloc(0);
 
 /** A half-open range of record indexes within a cell. */
 interface CellPart {
@@ -27,16 +24,14 @@ export class RangeStream {
   readonly #tail: TailChecksums | null;
   readonly #ranges: DigestedRange[] = [];
   /** The running hash of a frame larger than `rangeBytes`, which is not buffered. */
-  #largeFrame: RangeHash | null = null;
+  #largeFrame: Hash | null = null;
   /** Bytes of the current frame that have not arrived yet. */
   #pendingBytes = 0;
   /** Offset of the first buffered record, or of the next record if the buffer is empty. */
   #first = 0n;
   /** End position of each record in the buffer. */
   #ends: number[] = [];
-  #bytes: Buffer = idleBuffers.pop() ?? Buffer.allocUnsafe(FIRST_BYTES);
-  /** Position of the first buffered byte. `#ends` and `#filled` are relative to this position. */
-  #start = 0;
+  #bytes = Buffer.allocUnsafe(FIRST_BYTES);
   #filled = 0;
   /** Index of the next record within its cell. */
   #number = 0;
@@ -102,26 +97,19 @@ export class RangeStream {
 
   finish(): DigestedRange[] {
     this.#endCell();
-    if (this.#bytes !== NO_BUFFER) idleBuffers.push(this.#bytes);
-    this.#bytes = NO_BUFFER;
     return this.#tail?.attachTo(this.#ranges) ?? this.#ranges;
   }
 
   #append(bytes: Uint8Array): void {
     const length = this.#filled + bytes.length;
-    if (!this.#largeFrame && this.#start + length > this.#bytes.length) {
-      const buffered = this.#buffered(this.#filled);
-      if (length > this.#bytes.length) this.#bytes = Buffer.allocUnsafe(2 * length);
-      this.#bytes.set(buffered);
-      this.#start = 0;
+    if (!this.#largeFrame && length > this.#bytes.length) {
+      const larger = Buffer.allocUnsafe(2 * length);
+      larger.set(this.#bytes.subarray(0, this.#filled));
+      this.#bytes = larger;
     }
     if (this.#largeFrame) this.#largeFrame.update(bytes);
-    else this.#bytes.set(bytes, this.#start + this.#filled);
+    else this.#bytes.set(bytes, this.#filled);
     this.#filled = length;
-  }
-
-  #buffered(bytes: number): Buffer {
-    return this.#bytes.subarray(this.#start, this.#start + bytes);
   }
 
   /** Halves the current part until the incoming frame fits or is the part's only record. */
@@ -138,7 +126,7 @@ export class RangeStream {
       }
     }
     this.#part = { from, end };
-    if (this.#pendingBytes > this.#rule.rangeBytes) this.#largeFrame = startRangeHash(this.#rule);
+    if (this.#pendingBytes > this.#rule.rangeBytes) this.#largeFrame = createHash('sha256');
   }
 
   #endPart(): void {
@@ -168,11 +156,12 @@ export class RangeStream {
     if (records <= 0) return;
     const bytes = itemAt(this.#ends, records - 1);
     const next = this.#first + BigInt(records);
-    const sha256 = this.#largeFrame?.digest() ?? digestRange(this.#rule, this.#buffered(bytes));
+    const sha256 =
+      this.#largeFrame?.digest('hex') ?? hash('sha256', this.#bytes.subarray(0, bytes));
     this.#ranges.push({ first: this.#first, last: next - 1n, records, bytes, sha256 });
     this.#largeFrame = null;
+    this.#bytes.copyWithin(0, bytes, this.#filled);
     this.#filled -= bytes;
-    this.#start = this.#filled === 0 ? 0 : this.#start + bytes;
     this.#ends = this.#ends.slice(records).map((end) => end - bytes);
     this.#first = next;
   }

@@ -30,7 +30,10 @@ export interface RangeRule {
   readonly exact?: readonly SegmentOffsetRange[];
   /** The segment may be active, so its last ranges get `checksums`. */
   readonly mayGrow?: boolean;
-  /** Use `KeyedHash` instead of SHA-256 and MD5. Only for the temporary inventories of agents. */
+  /**
+   * Use `KeyedRangeStream` instead of SHA-256 and MD5. Only for the temporary inventories of
+   * agents, which have no `exact` ranges.
+   */
   readonly key?: string;
 }
 
