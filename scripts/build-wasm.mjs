@@ -1,16 +1,12 @@
-// Compiles assembly/ into embeddable WebAssembly modules. Run `npm run build:wasm` after changing
-// that folder. Tests verify that the generated modules match their source.
+// Compiles assembly/ into an embeddable WebAssembly module. Run `npm run build:wasm` after changing
+// that folder. A test verifies that the generated module matches its source.
 import { writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
-import { compileModule, MODULES } from './compile-modules.mjs';
+import { ENTRY, compileKernel } from './compile-kernel.mjs';
 
-for (const [name, { entry, path }] of Object.entries(MODULES)) {
-  const bytes = await compileModule(name);
-  writeFileSync(
-    fileURLToPath(new URL(`../${path}`, import.meta.url)),
-    `/** \`${entry}\`, compiled by \`npm run build:wasm\`, in Base64. */
-export const ${name} =
-  '${Buffer.from(bytes).toString('base64')}';
+writeFileSync(
+  new URL('../src/format/kernel/frame-kernel-wasm.ts', import.meta.url),
+  `/** \`${ENTRY}\`, compiled by \`npm run build:wasm\`, in Base64. */
+export const FRAME_KERNEL_WASM =
+  '${Buffer.from(await compileKernel()).toString('base64')}';
 `,
-  );
-}
+);

@@ -4,7 +4,6 @@
  * are done, so output order does not depend on scheduling.
  */
 import pLimit from 'p-limit';
-import { sumOf } from '../basics/lists.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import type { Job, JobQueue } from '../engine/runtime/job-queue.js';
 import { runToOutcome, type JobKind, type Outcome } from '../engine/runtime/jobs.js';
@@ -45,7 +44,6 @@ export async function* runInPool<I, O>(
   threads: number,
 ): AsyncGenerator<Outcome<O>, void> {
   const steps = await kind.load();
-  const { concurrency = 1 } = kind;
   /** Batches that were dispatched but not yet yielded, in job order. */
   const backlog: Batch<I, O>[] = [];
   let pendingJobs = 0;
@@ -57,7 +55,7 @@ export async function* runInPool<I, O>(
     wake();
   };
 
-  const limit = pLimit(concurrency);
+  const limit = pLimit(1);
   const advance = (bytes: number): void => {
     if (isStopped) throw new Error('the job pool was stopped');
     queue.advance(bytes);
@@ -82,10 +80,6 @@ export async function* runInPool<I, O>(
   const hasCapacity = ({ batches, isWorker }: Executor<I, O>): boolean => {
     if (batches.size === 0) return true;
     const bytes = totalBytes([...batches]);
-    if (sumOf(batches, ({ jobs }) => jobs.length) < concurrency) {
-      const assignedBytes = sumOf(executors, (executor) => totalBytes([...executor.batches]));
-      return bytes < (assignedBytes + queue.waitingBytes) / executors.length;
-    }
     // Queue less work near the end, so that all threads finish at about the same time.
     const fairBytes = Math.min(BYTES_AHEAD, queue.waitingBytes / executors.length);
     return isWorker && batches.size < BATCHES_AHEAD && bytes < fairBytes;

@@ -1,5 +1,5 @@
 import { parentPort } from 'node:worker_threads';
-import pLimit, { type LimitFunction } from 'p-limit';
+import pLimit from 'p-limit';
 import { nodeDisk } from '../disk/node-disk.js';
 import { runToOutcome } from '../engine/runtime/jobs.js';
 import { monotonicMs } from '../engine/runtime/monotonic.js';
@@ -10,8 +10,8 @@ const PROGRESS_INTERVAL_MS = 100;
 
 let doneBytes = 0;
 let lastUpdateMs = monotonicMs();
-/** Shared by all batches, so that jobs start in arrival order. */
-let limit: LimitFunction | null = null;
+/** Shared by all batches, so that jobs run one at a time, in arrival order. */
+const limit = pLimit(1);
 
 function postUpdate(result?: WorkerMessage['done']): void {
   parentPort?.postMessage(
@@ -27,9 +27,7 @@ function advance(bytes: number): void {
 }
 
 async function execute({ number, kind: name, jobs }: WorkerRequest): Promise<void> {
-  const kind = jobKindNamed(name);
-  limit ??= pLimit(kind.concurrency ?? 1);
-  const steps = await kind.load();
+  const steps = await jobKindNamed(name).load();
   const outcomes = await limit.map(jobs, (job) =>
     runToOutcome(job, () => steps(nodeDisk, job.input), advance),
   );

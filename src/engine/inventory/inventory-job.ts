@@ -4,7 +4,6 @@ import type { CopiesToInventory, InventoriedCopy } from './inventory-copies.js';
 /** Builds the inventory entries for the copies of one segment. */
 export const inventoryJob: JobKind<CopiesToInventory, readonly InventoriedCopy[]> = {
   name: 'inventory',
-  concurrency: 8,
   load: async () => {
     const { inventoryCopiesSteps } = await import('./inventory-copies.js');
     return inventoryCopiesSteps;

@@ -16,11 +16,6 @@ export type JobSteps<Input, Output> = (disk: Disk, input: Input) => Interruptibl
 /** A job type. Worker threads look it up by name. */
 export interface JobKind<Input, Output> {
   readonly name: string;
-  /**
-   * Concurrent jobs per thread in a multi-threaded run (default: 1). Computing eight MD5 digests
-   * together takes little longer than computing one.
-   */
-  readonly concurrency?: number;
   /** Loads the implementation on first use. */
   load(): Promise<JobSteps<Input, Output>>;
 }

@@ -4,7 +4,6 @@ import type { CopiesCompared, CopiesToCompare } from './compare-copies.js';
 /** Reads and compares the copies of one segment. */
 export const compareJob: JobKind<CopiesToCompare, CopiesCompared> = {
   name: 'compare',
-  concurrency: 8,
   load: async () => {
     const { compareCopiesSteps } = await import('./compare-copies.js');
     const { EntryTexts } = await import('../../engine/inventory/entry-texts.js');

@@ -17,7 +17,7 @@ vi.mock('node:crypto', async (importActual) => {
   };
 });
 
-test('computes single and parallel digests when OpenSSL disables MD5 (FIPS)', () => {
+test('computes and copies digests when OpenSSL disables MD5 (FIPS)', () => {
   expect(() => crypto.createHash('md5')).toThrow('unsupported');
   const bytes = randomBytes(randomFrom(7), 3_000_000);
   const lengths = [0, 1, 55, 56, 64, 1000, 65_536, 3_000_000];
@@ -32,6 +32,4 @@ test('computes single and parallel digests when OpenSSL disables MD5 (FIPS)', ()
     const md5 = startDigest(length);
     expect([md5.copy().digest(), md5.digest()]).toEqual([reference(length), reference(length)]);
   }
-  const together = lengths.map(startDigest);
-  expect(together.map((md5) => md5.digest())).toEqual(lengths.map(reference));
 });

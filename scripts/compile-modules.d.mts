@@ -1,1 +1,0 @@
-export function compileModule(name: 'FRAME_KERNEL_WASM' | 'MD5_WASM'): Promise<Uint8Array>;
