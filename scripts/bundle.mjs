@@ -121,7 +121,7 @@ const lazyTables = {
   },
 };
 
-/** Loads libzstd from a bundle file of its own, which only runs that compress a batch read. */
+/** Loads libzstd from a bundle file of its own, so that runs without zstd batches never read it. */
 const lazyLibzstd = {
   name: 'lazy-libzstd',
   enforce: 'pre',

@@ -1,5 +1,7 @@
 /* Streaming decompression. Memory use depends on neither the size nor the compression ratio. */
 import { Readable, pipeline } from 'node:stream';
+import { isNativeError } from 'node:util/types';
+import { Script, createContext } from 'node:vm';
 import { createGunzip } from 'node:zlib';
 import { Decompress } from 'fzstd';
 import { runFilter } from '../../disk/filter.js';
@@ -16,9 +18,11 @@ const RLE_BLOCK = 1;
 const BLOCK_HEADER_BYTES = 3;
 /** The default limit of the zstd program. */
 const MAX_WINDOW_BYTES = 128 * MIB;
+/** A block takes about a millisecond, but some corrupt blocks make fzstd loop forever. */
+const BLOCK_TIMEOUT_MS = 5000;
 
 function corruptData(format: string, cause: unknown): ArchiveError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = isNativeError(cause) ? cause.message : String(cause);
   return new ArchiveError(`the ${format} data is corrupt (${reason}). Use another backup`);
 }
 
@@ -66,12 +70,15 @@ interface ZstdBlock {
 async function* decodeBlocks(blocks: AsyncIterable<ZstdBlock>): AsyncGenerator<Buffer, void> {
   const output: Buffer[] = [];
   let decoder: Decompress | null = null;
+  // Only a script can be interrupted.
+  const [script, context] = [new Script('decode()'), createContext()];
   for await (const { bytes, endsFrame } of blocks) {
     decoder ??= new Decompress(({ buffer, byteOffset, length }) => {
       output.push(Buffer.from(buffer, byteOffset, length));
     });
     try {
-      decoder.push(bytes, endsFrame);
+      context['decode'] = decoder.push.bind(decoder, bytes, endsFrame);
+      script.runInContext(context, { timeout: BLOCK_TIMEOUT_MS });
     } catch (error) {
       throw corruptData('zstd', error);
     }

@@ -3,7 +3,7 @@ import { readU32 } from '../frame/frame-header.js';
 import { readBytes, type ByteSource } from '../scan/byte-source.js';
 import type { Halt } from '../scan/halt.js';
 import type { SlidingWindow } from '../scan/sliding-window.js';
-import { compress } from './compress.js';
+import { compress } from './zstd.js';
 
 /*
  * A batch frame stores many records (Malachi 0.26 and later). Integers are big-endian and unsigned.

@@ -1,5 +1,7 @@
 import * as zlib from 'node:zlib';
 import { Decompress } from 'fzstd';
+import { itemAt } from '../../basics/lists.js';
+import { libzstdCompress, libzstdDecompress } from './libzstd.js';
 
 const MAGIC = 0xfd2fb528;
 /** The low four bits of a skippable frame's magic can have any value. */
@@ -14,27 +16,65 @@ const native = (
 ).zstdDecompressSync;
 
 /**
+ * Returns one zstd frame that declares its size. Uses the pinned libzstd even if Node has its own,
+ * so that every host writes the same bytes. Without WebAssembly the frame is not compressed.
+ */
+export function compress(bytes: Buffer): Buffer {
+  const frame = libzstdCompress(bytes);
+  return typeof frame === 'string' ? asZstdFrame(bytes) : frame;
+}
+
+/**
  * Returns `null` unless the payload is valid zstd that decompresses to exactly `bytes` bytes. Never
  * retains more output than that.
  */
 export function inflate(payload: Buffer, bytes: number): Buffer | null {
-  const pieces: Uint8Array[] = [];
+  const frames = unlessInvalid(() => [...boundedFrames(payload, bytes)]);
+  if (!frames) return null;
+  const pieces: Buffer[] = [];
   let leftBytes = bytes;
-  const take = (piece: Uint8Array): void => {
-    leftBytes -= piece.length;
-    if (leftBytes < 0) throw new RangeError('zstd output exceeds the declared size');
+  for (const { frame, capacity } of frames) {
+    const piece = decodeFrame(frame, Math.min(capacity, leftBytes));
+    if (!piece) return null;
     pieces.push(piece);
-  };
+    leftBytes -= piece.length;
+  }
+  if (leftBytes !== 0) return null;
+  return pieces.length === 1 ? itemAt(pieces, 0) : Buffer.concat(pieces);
+}
+
+/** Prefers libzstd, which nodes use. fzstd is slower, and some invalid frames make it hang. */
+function decodeFrame(frame: Buffer, maxBytes: number): Buffer | null {
+  if (native) return unlessInvalid(() => native(frame, { maxOutputLength: maxBytes + 1 }));
+  const result = libzstdDecompress(frame, maxBytes);
+  if (result === 'unavailable') return unlessInvalid(() => decodeWithFzstd(frame, maxBytes));
+  return result === 'failed' ? null : result;
+}
+
+function decodeWithFzstd(frame: Buffer, maxBytes: number): Buffer {
+  const pieces: Uint8Array[] = [];
+  const decoder = new Decompress((piece) => {
+    maxBytes -= piece.length;
+    if (maxBytes < 0) throw new RangeError('zstd output exceeds the declared size');
+    pieces.push(piece);
+  });
+  decoder.push(frame, true);
+  return Buffer.concat(pieces);
+}
+
+/** Invalid input makes the decoders throw, as does reading past the end of the payload. */
+function unlessInvalid<T>(decode: () => T): T | null {
   try {
-    for (const frame of boundedFrames(payload, bytes)) {
-      if (native) take(native(frame, { maxOutputLength: leftBytes + 1 }));
-      else new Decompress(take).push(frame, true);
-    }
+    return decode();
   } catch {
-    // Invalid input makes either decoder throw, as does reading past the end of the payload.
     return null;
   }
-  return leftBytes === 0 ? Buffer.concat(pieces) : null;
+}
+
+interface BoundedFrame {
+  readonly frame: Buffer;
+  /** The most that the frame's blocks can decompress to. */
+  readonly capacity: number;
 }
 
 /**
@@ -43,7 +83,7 @@ export function inflate(payload: Buffer, bytes: number): Buffer | null {
  * `maxBytes`. No back-reference can reach further.
  * @throws RangeError if a frame is malformed.
  */
-function* boundedFrames(payload: Buffer, maxBytes: number): Generator<Buffer> {
+function* boundedFrames(payload: Buffer, maxBytes: number): Generator<BoundedFrame> {
   for (let start = 0, at = 0; start < payload.length; start = at) {
     const magic = payload.readUInt32LE(at);
     if (magic >>> 4 === SKIPPABLE_MAGIC >>> 4) {
@@ -75,7 +115,8 @@ function* boundedFrames(payload: Buffer, maxBytes: number): Generator<Buffer> {
       throw new RangeError('zstd frame size is out of bounds');
     const frame = payload.subarray(start, at);
     const window = Math.ceil(Math.log2(Math.max(bound, BLOCK_BYTES)) - 10) << 3;
-    yield isSingle || frame.readUInt8(5) <= window ? frame : Buffer.from(frame).fill(window, 5, 6);
+    const fits = isSingle || frame.readUInt8(5) <= window;
+    yield { frame: fits ? frame : Buffer.from(frame).fill(window, 5, 6), capacity };
   }
 }
 

@@ -10,6 +10,7 @@ import { unzstd } from '../../../src/engine/archive/decompress.js';
 import { layoutOf } from '../../../src/engine/archive/sparse-map.js';
 import { tarMembers } from '../../../src/engine/archive/tar-members.js';
 import { asZstdFrame } from '../../../src/format/batch/zstd.js';
+import { ENDLESS_ZSTD_FRAME } from '../../helpers/clusters/order-batches.js';
 import { INTACT, LOG, archiveFixture, tarOf } from '../../helpers/clusters/backups.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -137,6 +138,11 @@ test.each(['gnu.tar.zst', 'bsdtar.tar.zst'])('reads %s without the zstd program'
   hideZstdProgram();
   expect(await read(fixture(name))).toEqual(files);
   await expect(read(fixture(name).subarray(0, 600))).rejects.toThrow('is truncated');
+});
+
+test('reports corrupt zstd data on which the JavaScript decoder never returns', async () => {
+  hideZstdProgram();
+  await expect(read(ENDLESS_ZSTD_FRAME)).rejects.toThrow(/zstd data is corrupt .*timed out/);
 });
 
 test.skipIf(spawnSync('zstd', ['--version']).error)('reports a wrong zstd checksum', async () => {

@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { compress } from '../../../src/format/batch/compress.js';
-import { asZstdFrame, inflate } from '../../../src/format/batch/zstd.js';
-import { orderFrames } from '../../helpers/clusters/order-batches.js';
+import { asZstdFrame, compress, inflate } from '../../../src/format/batch/zstd.js';
+import { ENDLESS_ZSTD_FRAME, orderFrames } from '../../helpers/clusters/order-batches.js';
 
 const DATA = Buffer.from('data');
 const hex = (text: string): Buffer => Buffer.from(text, 'hex');
@@ -29,6 +28,16 @@ test.each([
   expect(inflate(Buffer.concat(parts), 4)).toBeNull();
 });
 
+test('rejects a Huffman table whose weights consume no bits', () => {
+  expect(inflate(ENDLESS_ZSTD_FRAME, 97)).toBeNull();
+});
+
+test('keeps working after a batch of 70 MB', () => {
+  const bytes = Buffer.alloc(70_000_000, 'order');
+  expect(inflate(compress(bytes), bytes.length)?.equals(bytes)).toBe(true);
+  expect(inflate(compress(DATA), DATA.length)).toEqual(DATA);
+});
+
 test.each([1, 255, 256, 65_791, 65_792, 9_000_000])('compresses %i bytes reversibly', (size) => {
   const bytes = Buffer.alloc(size, orderFrames(0, 50));
   expect(inflate(compress(bytes), size)?.equals(bytes)).toBe(true);
@@ -43,10 +52,15 @@ test('compresses to the same bytes on every host', () => {
   );
 });
 
-test('writes a valid frame without WebAssembly', async () => {
+test('writes and reads frames without WebAssembly', async () => {
+  const bytes = orderFrames(0, 2000);
+  const compressed = compress(bytes);
   onTestFinished(() => void vi.unstubAllGlobals());
   vi.resetModules();
-  const fresh = await import('../../../src/format/batch/compress.js');
+  const fresh = await import('../../../src/format/batch/zstd.js');
   vi.stubGlobal('WebAssembly', undefined);
   expect(fresh.compress(DATA)).toEqual(asZstdFrame(DATA));
+  const payload = Buffer.concat([compressed, SKIPPABLE]);
+  expect(fresh.inflate(payload, bytes.length)?.equals(bytes)).toBe(true);
+  expect(fresh.inflate(payload, bytes.length - 1)).toBeNull();
 });
