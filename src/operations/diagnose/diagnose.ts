@@ -10,6 +10,7 @@ import {
   compareSeverity,
   diagnoseSegment,
   type SegmentDiagnosis,
+  unrecoverableIn,
 } from '../../policy/assess/diagnose-segment.js';
 import type { BackupRecords } from '../../policy/runbook/backups.js';
 import type { Step } from '../../policy/runbook/step.js';
@@ -215,9 +216,7 @@ export function conclude(
     summary: {
       segments: total,
       healthy: total - segments.length,
-      lostRecords: countOffsets(
-        reported.flatMap(({ lost, truncated = [] }) => [...lost, ...truncated]),
-      ),
+      lostRecords: countOffsets(reported.flatMap(unrecoverableIn)),
       isHealthy: total > 0 && steps.length + comparison.skipped.length + errors.length === 0,
     },
     errors,

@@ -1,6 +1,7 @@
 import type { Tone } from '../../report-viewer/data/model.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { count, number } from '../../basics/counting.js';
+import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 import { scopeOfLoss } from '../../policy/findings/segments/lost.js';
 
 /** The summary line of a diagnosis or report. The sentences have no final period. */
@@ -18,7 +19,7 @@ export function headlineOf(diagnosis: Diagnosis): Headline {
   const verdict = `${number(segments.length)} of ${total} ${segments.length === 1 ? 'needs' : 'need'} attention`;
   if (summary.lostRecords === 0n) return { tone: 'bad', verdict };
   const scope = segments
-    .filter(({ lost, truncated }) => lost.length > 0 || truncated)
+    .filter((segment) => unrecoverableIn(segment).length > 0)
     .map(scopeOfLoss)
     .find(Boolean);
   const loss = `${count(summary.lostRecords, 'record is', 'records are')} not intact on any replica`;

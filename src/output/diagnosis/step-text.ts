@@ -10,6 +10,7 @@ import { PLAN_STEP_TEXT } from './plan-steps.js';
 import { transferExamples } from './transfer-examples.js';
 import { bootAdvice, minorityAdvice } from './notices.js';
 
+const UNLESS_RECONSTRUCTED = 'Records that can be reconstructed are restored instead.';
 /** The number of list items to show in a sentence. JSON output has the full lists. */
 const SHOWN = 3;
 
@@ -54,7 +55,10 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
   heal: ({ segments }) =>
     `Search backups and quarantine entries for the missing or corrupt records of ${segments}, and pass any that you find to malachi repair with ` +
     '--donor, which takes a directory or a tar archive. The command below attempts to reconstruct the corrupt records; add --apply to write the result. If nothing is recovered, continue.',
-  repair: ({ segments, at }) => `Repair ${segments}${at} using the intact records of all replicas.`,
+  repair: ({ segments, at }, { lostRecords }) =>
+    lostRecords
+      ? `${DATA_LOSS}repair ${segments}${at}, and truncate ${count(lostRecords, 'record')} in corrupt batches. ${UNLESS_RECONSTRUCTED}`
+      : `Repair ${segments}${at} using the intact records of all replicas.`,
   decide: ({ segments }, { cause, suspects, choices = [] }) =>
     suspects
       ? suspectText(segments, suspects, choices.length > 0)
@@ -72,7 +76,7 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
   fill: ({ segments }, step) =>
     step.purgedRecords && !step.lostRecords && !step.cause
       ? `Replace ${count(step.purgedRecords, 'corrupt record')} of ${segments} with placeholders so that later records are readable. Only purged records are affected, so no data is lost.`
-      : `${DATA_LOSS}${placeholderText(segments, step)}. Records that can be reconstructed are restored instead.`,
+      : `${DATA_LOSS}${placeholderText(segments, step)}. ${UNLESS_RECONSTRUCTED}`,
   inventory: (_, step) => `Take a new inventory${fetchText(step)}.`,
   diagnose: () =>
     'Diagnose again before starting any node. It is not yet known whether starting a node would lose data.',

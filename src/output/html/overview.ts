@@ -2,6 +2,7 @@ import type { Overview } from '../../report-viewer/data/model.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { Origin } from '../../operations/report/origin.js';
 import { MAPPED_COPIES } from '../../operations/report/report.js';
+import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
 import { headlineOf, headlineText } from '../diagnosis/headline.js';
 import { nodeRemarks, pastLossRemarks, ageSentence, lossSentences } from '../diagnosis/remarks.js';
@@ -41,9 +42,9 @@ export function overviewOf(
     origin: originFacts(origin, facts.takenAt),
     losses: [...lossSentences(segments, diagnosis.steps), ...pastLossRemarks(diagnosis)],
     lostRecords: segments
-      .filter(({ lost }) => lost.length > 0)
-      .slice(0, COUNTED_LOSSES)
-      .map(({ segment, lost }) => ({ segment, records: countOffsets(lost) })),
+      .map((one) => ({ segment: one.segment, records: countOffsets(unrecoverableIn(one)) }))
+      .filter(({ records }) => records > 0n)
+      .slice(0, COUNTED_LOSSES),
     segmentStates: needStates,
     copyStates,
     stepsTitle: stepsTitle(steps),

@@ -1,3 +1,5 @@
+import { sentenceList } from '../../basics/counting.js';
+import { groupBy, itemAt } from '../../basics/lists.js';
 import { copyName } from '../../control-plane/copy-key.js';
 import type {
   RepairedCopy,
@@ -135,21 +137,31 @@ function findingsText(
     ...(copies.some(({ outcome }) => outcome === 'filled')
       ? placeholderText(rest.filled, isApplied)
       : placeholderLines(rest.filled.map((range) => ({ ...range, segment })))),
-    ...copies.flatMap((copy) => {
-      const { reason, outcome, begun } = copy;
-      // The segment name is already in the heading.
-      const name = copy.replica ?? copy.directory;
-      return [
-        ...(begun ? [`${name}: ${interruptedText(begun, isApplied)}`] : []),
-        ...(reason === null ? [] : [`${outcomeLabel(outcome, isApplied)}, ${name}: ${reason}.`]),
-      ];
-    }),
+    ...copies.flatMap((copy) =>
+      copy.begun ? `${nameOf(copy)}: ${interruptedText(copy.begun, isApplied)}` : [],
+    ),
+    ...reasonLines(copies, isApplied),
   ];
   if (lines.length === 0) return '';
   return `${safeText(segment)}\n${paragraphs(lines, style, 2)}${indented(versionLines(conflicts, copies), 4)}`;
 }
 
 /** Describes how an interrupted repair is handled. */
+/** The segment name is already in the heading. */
+function nameOf({ replica, directory }: RepairedCopy): string {
+  return replica ?? directory;
+}
+
+/** Copies with the same outcome and reason share a line. */
+function reasonLines(copies: readonly RepairedCopy[], isApplied: boolean): string[] {
+  const explained = copies.filter(({ reason }) => reason !== null);
+  const groups = groupBy(explained, ({ outcome, reason }) => `${outcome} ${reason}`);
+  return [...groups.values()].map((group) => {
+    const { outcome, reason } = itemAt(group, 0);
+    return `${outcomeLabel(outcome, isApplied)}, ${sentenceList(group.map(nameOf))}: ${reason}.`;
+  });
+}
+
 function interruptedText({ reason }: InterruptedRepair, isApplied: boolean): string {
   const verb = isApplied ? 'was' : 'would be';
   return reason === null

@@ -139,9 +139,7 @@ function describeTruncation(
   }
   if (segmentFormat(outline, source) === 'batch') {
     const loss =
-      damage.end !== undefined && damage.end > end
-        ? ` and discards ${count(damage.end - end, 'record')}`
-        : '';
+      damage.end !== undefined && damage.end > end ? ` (${count(damage.end - end, 'record')})` : '';
     const advice = healBits ? '' : '. Add --heal-bits --splice to try to reconstruct it';
     return {
       reason: `the repair truncates the log after the last intact batch, from offset ${end} onward${loss}: the next batch is corrupt or its offset cannot be verified${advice}`,

@@ -51,6 +51,11 @@ export interface CopyDiagnosis extends CopyNeed {
   readonly behindDamage: readonly UnreachableRange[];
 }
 
+/** The offsets of a segment that are intact on no replica, including those of truncated batches. */
+export function unrecoverableIn({ lost, truncated = [] }: SegmentDiagnosis): OffsetRange[] {
+  return [...lost, ...truncated];
+}
+
 /** A segment that needs attention. */
 export interface SegmentDiagnosis extends SegmentFacts {
   readonly verdict: CompareVerdict;

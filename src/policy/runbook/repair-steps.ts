@@ -89,8 +89,13 @@ export function addRepairSteps(
   for (const heals of [true, false]) {
     const copies = targets.filter(({ segment }) => healableNames.has(segment) === heals);
     const how = heals ? [...RECONSTRUCT_OPTIONS, APPLY] : [APPLY];
-    for (const { copies: group, ...step } of repairCommands(copies, segments, how, plan))
-      steps.addFor('repair', group, step);
+    for (const { copies: group, ...step } of repairCommands(copies, segments, how, plan)) {
+      const names = new Set(group.map(({ segment }) => segment));
+      const lostRecords = countOffsets(
+        segments.flatMap(({ segment, truncated = [] }) => (names.has(segment) ? truncated : [])),
+      );
+      steps.addFor('repair', group, { ...step, ...(lostRecords > 0n && { lostRecords }) });
+    }
   }
   const unions = convergingSegments(segments, plan);
   for (const segment of unions) {

@@ -106,8 +106,9 @@ export interface Step {
   readonly doubt?: StalenessReason;
   /** For `decide`, if no records differ: the sources that may hold an earlier segment of this name. */
   readonly suspects?: readonly string[];
-  /** For `fill`: the number of records lost, and of later records that become readable. */
+  /** The records that `fill` replaces, or that `repair` truncates in corrupt batches. */
   readonly lostRecords?: bigint;
+  /** For `fill`: the later records that become readable. */
   readonly keptRecords?: bigint;
   readonly nodes: readonly string[];
   readonly segments: readonly string[];

@@ -51,6 +51,7 @@ function cluster(length: number | null, ...copies: Buffer[]) {
     repair: (...words: string[]) => json('repair', '--segment', SEGMENT, ...changing, ...words),
     settle: () => json('settle', '--all', ...changing),
     diagnose: () => json('diagnose', ...nodes),
+    diagnosisText: async () => (await runInProcess(['diagnose', ...nodes, ...metadata])).stdout,
     async diagnoseInventory() {
       const inventory = join(place, 'inventory.json');
       writeFileSync(inventory, (await runInProcess(['inventory', '--records', ...nodes])).stdout);
@@ -144,10 +145,17 @@ describe('a corrupt last batch', () => {
     expect(await diagnoseInventory()).toMatchObject({ summary: { lost_records: records } });
   });
 
+  test('labels the repair step as data loss, and explains it once for all replicas', async () => {
+    const { diagnosisText } = cluster(null, joined(X, wiped(Y)), joined(X, wiped(Y)));
+    const text = (await diagnosisText()).replaceAll(/\s+/g, ' ');
+    expect(text).toMatch(/3\. DATA LOSS: [^.]*truncate 500 records in corrupt batches/);
+    expect(text.match(/the repair truncates/g)).toHaveLength(1);
+  });
+
   test('reports the records that remain lost after healing', async () => {
     const { repair, log } = cluster(null, joined(flipBit(X, 300), wiped(Y), flipBit(Z, 300)));
     expect(JSON.stringify(await repair(...RECONSTRUCT))).toContain(
-      'from offset 500 onward and discards 1,000 records',
+      'from offset 500 onward (1,000 records)',
     );
     expect(log().equals(X)).toBe(true);
   });

@@ -1,3 +1,5 @@
+import { sentenceList } from '../../../basics/counting.js';
+import { groupBy } from '../../../basics/lists.js';
 import type { CopyNeed, SegmentFinding } from '../segment-facts.js';
 
 export const truncatedCorruption: SegmentFinding = {
@@ -9,9 +11,10 @@ export const truncatedCorruption: SegmentFinding = {
   next: 'Back up the copy first, as "malachi diagnose" describes. See backup and heal.',
   describe: (segments) =>
     segments.flatMap(({ segment, copies }) =>
-      copies
-        .filter(truncatesCorruption)
-        .map(({ node, reason }) => `${segment} on ${node}: ${reason}.`),
+      [...groupBy(copies.filter(truncatesCorruption), ({ reason }) => reason)].map(
+        ([reason, group]) =>
+          `${segment} on ${sentenceList(group.map(({ node }) => node))}: ${reason}.`,
+      ),
     ),
 };
 
