@@ -1,28 +1,27 @@
 // Compares batched with unbatched files, and `dump` of compressed batches with raw decompression.
-import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
+import { writeFileSync } from 'node:fs';
 import { packBatches } from '../dist/format/batch/pack.js';
 import { inflate } from '../dist/format/batch/zstd.js';
 import { encodeFrame } from '../dist/format/frame/frame.js';
-import { MIB, noise, processorMs, withDirectory, writeSegment } from './files.mjs';
+import { MIB, compare, noise, processorMs, rateOver, withDirectory } from './files.mjs';
 import { newLog, timeOver, usageOf } from './processes.mjs';
 import { scan } from './scan.mjs';
 
 const FRONT_BYTES = 62;
 
-const batchesOf = (frames) => [...packBatches(frames, { codec: 'none', batchRecords: 100 })];
+const batchesOf = (frames, codec) => [...packBatches(frames, { codec, batchRecords: 100 })];
 
-function scanOverRecords(directory, valueBytes) {
+function scanOverRecords(directory, valueBytes, codec) {
   const [records, batches] = [0, 1].map((segment) => newLog(directory, segment));
-  writeSegment(records, 64 * MIB, valueBytes);
-  writeFileSync(batches, Buffer.concat(batchesOf([readFileSync(records)])));
-  return timeOver(
-    () => scan(records),
+  const frames = Buffer.concat(textFrames(valueBytes));
+  writeFileSync(records, frames);
+  writeFileSync(batches, Buffer.concat(batchesOf([frames], codec)));
+  const { firstMs, secondMs } = compare(
     () => scan(batches),
+    () => scan(records),
     processorMs,
   );
+  return rateOver(frames.length, firstMs, secondMs);
 }
 
 /** 32 MiB of records with text that compresses to about a third. */
@@ -35,29 +34,10 @@ function textFrames(valueBytes) {
   });
 }
 
-/** Uses the external `zstd` program, because malachi can only decompress. */
-function compressed(directory, batches) {
-  const names = batches.map((batch, n) => {
-    writeFileSync(join(directory, `${n}`), batch.subarray(FRONT_BYTES));
-    return `${n}`;
-  });
-  const { status } = spawnSync('zstd', ['-q', '--no-check', ...names], { cwd: directory });
-  if (status !== 0) throw new Error('cannot compress batches: check that zstd is installed');
-  return batches.map((batch, n) => {
-    const payload = readFileSync(join(directory, `${n}.zst`));
-    const frame = Buffer.concat([batch.subarray(0, FRONT_BYTES), payload]);
-    frame.writeUInt32BE(frame.length - 18, 14);
-    frame.writeUInt8(1, 21);
-    frame.writeUInt32BE(payload.length, 58);
-    frame.writeUInt32BE(crc32(frame.subarray(18)), 10);
-    return frame;
-  });
-}
-
 function dumpOverParts(directory, valueBytes) {
   const [records, batches] = [0, 1].map((segment) => newLog(directory, segment));
   const frames = textFrames(valueBytes);
-  const packed = compressed(directory, batchesOf(frames));
+  const packed = batchesOf(frames, 'zstd');
   writeFileSync(records, Buffer.concat(frames));
   writeFileSync(batches, Buffer.concat(packed));
   const dumpMs = (path) => usageOf('dump', path, '--format', 'ndjson').cpuSeconds * 1000;
@@ -73,11 +53,13 @@ function dumpOverParts(directory, valueBytes) {
 
 export function* batching() {
   for (const valueBytes of [64, 1024]) {
-    yield {
-      name: `scan of batches of 100, values of ${valueBytes} bytes: rate over that of the same records`,
-      atLeast: 1,
-      measure: () => withDirectory((directory) => scanOverRecords(directory, valueBytes)),
-    };
+    for (const codec of ['none', 'zstd']) {
+      yield {
+        name: `scan of batches of 100, codec ${codec}, values of ${valueBytes} bytes: rate over that of the same records`,
+        ...(codec === 'none' && { atLeast: 1 }),
+        measure: () => withDirectory((directory) => scanOverRecords(directory, valueBytes, codec)),
+      };
+    }
     yield {
       name: `dump of zstd batches, values of ${valueBytes} bytes: rate over inflating and a dump of the same records`,
       atLeast: 0.8,

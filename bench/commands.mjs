@@ -6,13 +6,14 @@ import {
   linkSync,
   openSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packBatches } from '../dist/format/batch/pack.js';
 import { encodeFrame } from '../dist/format/frame/frame.js';
-import { MIB, recordsFrom, withDirectory } from './files.mjs';
+import { MIB, compare, rateOver, recordsFrom, withDirectory } from './files.mjs';
 import {
   bin,
   largeRoot,
@@ -90,11 +91,13 @@ function searchOverInspect(directory, pack) {
   const first = newLog(directory, 0);
   writeFileSync(first, Buffer.concat(pack(frames)));
   for (let n = 1; n < SEARCHED_SEGMENTS; n++) linkSync(first, newLog(directory, n));
-  return timeOver(
-    () => usageOf('dump', directory, ...NO_MATCH).cpuSeconds,
-    () => usageOf('inspect', directory, '--jobs', '1').cpuSeconds,
-    (measure) => measure(),
+  const { firstMs, secondMs } = compare(
+    () => usageOf('dump', directory, ...NO_MATCH),
+    () => usageOf('inspect', directory, '--jobs', '1'),
+    (measure) => measure().cpuSeconds * 1000,
   );
+  const bytes = SEARCHED_SEGMENTS * statSync(first).size;
+  return { ...rateOver(bytes, firstMs, secondMs), value: firstMs / secondMs };
 }
 
 /** Compares a search that finds nothing with `inspect` of the same log directory. */

@@ -110,3 +110,9 @@ export function compare(first, second, timeOf = elapsedMs) {
   }
   return { firstMs: median(times.first), secondMs: median(times.second) };
 }
+
+/** The speed of some work relative to a baseline, with both speeds in GB/s as a remark. */
+export function rateOver(bytes, ms, baselineMs) {
+  const rate = (time) => (bytes / time / 1e6).toFixed(2);
+  return { value: baselineMs / ms, remark: ` (${rate(ms)} and ${rate(baselineMs)} GB/s)` };
+}

@@ -48,13 +48,14 @@ for (const suite of [
 ]) {
   for (const { name, atLeast, atMost, measure } of suite()) {
     if (!name.includes(words)) continue;
-    const value = measure();
+    const result = measure();
+    const { value, remark = '' } = typeof result === 'number' ? { value: result } : result;
     const wanted = atLeast ? `>= ${atLeast}` : atMost ? `<= ${atMost}` : '';
     const isMissed = value < (atLeast ?? 0) || value > (atMost ?? Infinity);
     if (isMissed) missed++;
     const last = shown(rows[name]?.value);
     console.log(
-      `${shown(value).padStart(6)} ${last.padStart(6)}  ${wanted.padEnd(7)} ${isMissed ? 'MISSED ' : ''}${name}`,
+      `${shown(value).padStart(6)} ${last.padStart(6)}  ${wanted.padEnd(7)} ${isMissed ? 'MISSED ' : ''}${name}${remark}`,
     );
     rows[name] = { value: Number(value.toPrecision(3)), atLeast, atMost };
   }

@@ -16,6 +16,7 @@ import {
   limitPass,
   noise,
   processorMs,
+  rateOver,
   withDirectory,
   writeFile,
   writeSegment,
@@ -112,7 +113,7 @@ export function* scanning() {
             () => limitPass(path),
             processorMs,
           );
-          return secondMs / firstMs;
+          return rateOver(statSync(path).size, firstMs, secondMs);
         }),
     };
   }
