@@ -5,6 +5,7 @@
 import { count } from '../../basics/counting.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { optionsOf, type GivenOption } from '../common/command-call.js';
+import { TRUST_CONDITION } from '../runbook/guard-steps.js';
 import { DATA_LOSS, StepList, type Step, type StepKind } from '../runbook/step.js';
 import { historyOptions } from './actions.js';
 import type { UnresolvedSegment } from './plan.js';
@@ -150,12 +151,7 @@ function decisionSteps({ openSteps, doubted }: PlanOutcome, { diagnose }: PlanCo
     kind: 'repair',
     viaPlan: 'trust',
     segments: doubted,
-    choices: [
-      choice(
-        'Only if refreshed metadata gives the same result',
-        optionsOf('--trust-metadata', doubted),
-      ),
-    ],
+    choices: [choice(TRUST_CONDITION, optionsOf('--trust-metadata', doubted))],
   };
   return [...conflicts, ...losses, ...(doubted.length > 0 ? [trust] : [])];
 }

@@ -3,7 +3,7 @@ import { TRUST_FLAG, type StalenessReason } from '../metadata/staleness.js';
 
 type Command = readonly string[];
 
-const CONDITION = 'Only if refreshed metadata gives the same result';
+export const TRUST_CONDITION = 'Only if refreshed metadata gives the same result';
 
 /** Turns the commands that change a segment with doubtful metadata into a choice for the operator. */
 export function guardStep(step: Step, staleness: ReadonlyMap<string, StalenessReason>): Step {
@@ -36,7 +36,8 @@ export function guardStep(step: Step, staleness: ReadonlyMap<string, StalenessRe
     ...choice,
     commands: choice.commands.map(trusting),
   }));
-  if (guarded.length > 0) choices.push({ when: CONDITION, host: step.host, commands: guarded });
+  if (guarded.length > 0)
+    choices.push({ when: TRUST_CONDITION, host: step.host, commands: guarded });
   return { ...step, commands, ...(choices.length > 0 && { choices }) };
 }
 
