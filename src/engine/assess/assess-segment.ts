@@ -14,6 +14,8 @@ import { NO_MARKERS } from '../../policy/model/assessment-request.js';
 import { byteEvidence } from '../../policy/repair/byte-evidence.js';
 import { planRepair, type CopyToRepair } from '../../policy/repair/plan-repair.js';
 import type { Version } from '../../policy/runs/span.js';
+import { logRootOfCopy } from '../copies/log-root.js';
+import { supportsBatches } from '../copies/root-release.js';
 import { readCopiesSteps, type CopiesRead } from '../reading/read-copies.js';
 import type { Problem } from '../runtime/problem.js';
 import { findingsOf } from '../../policy/repair/span-findings.js';
@@ -95,10 +97,14 @@ export function* assessReadCopiesSteps(
     copies: targets.map((target) => {
       const { node, directory, problem } = target;
       const verdict = judgement.copies.find(({ copy }) => copy === target);
+      const isRewritten = verdict?.outcome === 'mended' && target.source !== null;
+      const root = {
+        supportsBatches: isRewritten && supportsBatches(disk, logRootOfCopy(directory)),
+      };
       return {
         replica: out ? null : node,
         directory,
-        judgement: verdict ? planRepair(outline, verdict, seal, bytesOf) : null,
+        judgement: verdict ? planRepair({ ...outline, ...root }, verdict, seal, bytesOf) : null,
         problem,
       };
     }),

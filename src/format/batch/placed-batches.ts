@@ -1,3 +1,4 @@
+import { differInOneBit } from '../../basics/bigints.js';
 import { crc32 } from '../frame/crc32.js';
 import { readU32 } from '../frame/frame-header.js';
 import { LOWEST_OFFSET } from '../frame/frame.js';
@@ -109,12 +110,12 @@ function resolveOffset(
     const isConfirmed =
       next?.offset === due + BigInt(records) ||
       (position > 0 && (offset ^ due) >= IMPLAUSIBLE_OFFSET_JUMP);
-    if (isConfirmed && isOneBit(offset ^ due)) return due;
+    if (isConfirmed && differInOneBit(offset, due)) return due;
     // The file's name is probably wrong. The caller still needs evidence for the batch's offset.
     const isMisnamed =
       position === 0 &&
       offset < due &&
-      (!isOneBit(offset ^ due) || due - offset >= IMPLAUSIBLE_OFFSET_JUMP);
+      (!differInOneBit(offset, due) || due - offset >= IMPLAUSIBLE_OFFSET_JUMP);
     return isMisnamed ? offset : null;
   }
   // The record count of a corrupt batch is usually still readable.
@@ -129,16 +130,13 @@ function resolveOffset(
       : null;
   const gapFits =
     offset > due && offset - due <= (position - predecessor.position) * MAX_RECORDS_PER_BYTE;
-  const isContradicted = isAdjacent && countedOffset !== null && isOneBit(offset ^ countedOffset);
+  const isContradicted =
+    isAdjacent && countedOffset !== null && differInOneBit(offset, countedOffset);
   return gapFits &&
     (!isContradicted ||
       checksumMatchesWithCount(source, predecessor.position, damagedHead, offset - due))
     ? offset
     : null;
-}
-
-function isOneBit(bits: bigint): boolean {
-  return (bits & (bits - 1n)) === 0n;
 }
 
 /** Whether a corrupt batch passes its checksum once its record count is replaced by `count`. */

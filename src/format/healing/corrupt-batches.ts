@@ -1,3 +1,4 @@
+import { differInOneBit } from '../../basics/bigints.js';
 import { BATCH_FRONT_BYTES, parseBatchHead, type BatchHead } from '../batch/batch-head.js';
 import { hasPlausibleSizes } from '../batch/entries.js';
 import { readBytes, type ByteSource } from '../scan/byte-source.js';
@@ -32,8 +33,7 @@ export function* followBatches(
     const head = healed?.head ?? plausibleHead(source, position);
     if (!head) return;
     // An offset with more than one wrong bit belongs to a misdirected write.
-    const wrongBits = head.offset ^ offset;
-    if ((wrongBits & (wrongBits - 1n)) !== 0n) return;
+    if (head.offset !== offset && !differInOneBit(head.offset, offset)) return;
     yield { offset, records: head.records, healed };
     position += head.bytes;
     offset += BigInt(head.records);

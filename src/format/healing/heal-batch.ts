@@ -2,6 +2,7 @@
  * Corrects a single flipped bit in a stored batch frame. The frame's checksum locates the bit. The
  * checksum of the decompressed entries then confirms the correction.
  */
+import { differInOneBit } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import {
   BATCH_CHECKSUM_AT,
@@ -11,9 +12,10 @@ import {
   BATCH_MAGIC,
   declaredSizes,
   expectedHeader,
+  readBatchHead,
   type BatchHead,
 } from '../batch/batch-head.js';
-import { decodeBatch } from '../batch/entries.js';
+import { decodeBatch, type DecodedBatch } from '../batch/entries.js';
 import { crc32 } from '../frame/crc32.js';
 import { readU32, readU64 } from '../frame/frame-header.js';
 import { readBytes, type ByteSource } from '../scan/byte-source.js';
@@ -37,7 +39,7 @@ export interface HealedBatch {
 
 /**
  * Returns the batch at `position` if it is intact, or if exactly one correction makes it intact.
- * Never corrects the base offset: no checksum could confirm it.
+ * Never corrects the base offset: see `healBatchOffset`.
  */
 export function healBatch(
   source: ByteSource,
@@ -65,6 +67,29 @@ export function healBatch(
     }
   }
   return results.length === 1 ? itemAt(results, 0) : null;
+}
+
+/**
+ * Returns the batch at `position` if its only fault is one flipped bit in its base offset. No
+ * checksum covers that field, so the caller needs other evidence that the batch belongs at `offset`.
+ */
+export function healBatchOffset(
+  source: ByteSource,
+  position: number,
+  offset: bigint,
+): (HealedBatch & { readonly flip: BitFlip; readonly stored: DecodedBatch }) | null {
+  const head = readBatchHead(source, position);
+  if (!head || !differInOneBit(head.offset, offset) || head.bytes > MAX_RECONSTRUCTED_BATCH_BYTES)
+    return null;
+  const stored = decodeBatch(Buffer.from(readBytes(source, position, head.bytes)), head.offset);
+  if (!stored) return null;
+  const frame = Buffer.from(stored.frame);
+  frame.writeBigUInt64BE(offset, BATCH_MAGIC.length);
+  const at = frame.findIndex((byte, n) => byte !== stored.frame[n]);
+  const bit = Math.log2(itemAt(frame, at) ^ itemAt(stored.frame, at));
+  // As for a record, the offset counts as part of the payload.
+  const flip = { field: 'payload', position: position + at, bit } as const;
+  return { frame, head: { ...head, offset }, flip, stored };
 }
 
 function* candidateBits(frame: Buffer, offset: bigint): Generator<BitPlace> {

@@ -9,6 +9,7 @@
  * A misdirected write leaves an island: a short run with corrupt bytes on both sides. So do two
  * separate corruptions. An island is accepted only if nothing else contradicts its position.
  */
+import { differInOneBit } from '../../basics/bigints.js';
 import { itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
@@ -70,7 +71,7 @@ export function placeRuns(runs: readonly Run[], context: FileContext): readonly 
     );
     const [previous, next] = [accepted[at - 1], accepted[at]];
     const from = previous ? boundaryAfter(previous.run) : start;
-    if (!follows(from, candidate, context)) return false;
+    if (!follows(from, candidate, context) || hasCorruptOffset(candidate, context)) return false;
     if (next && !follows(boundaryAfter(run), next, context)) return false;
     // The file agrees with another replica again after this run, so it has not diverged.
     if (comparison === 'different' && next?.comparison === 'same') return false;
@@ -207,6 +208,22 @@ function isStrayBlock(
     (othersEndHere && bytes > SECTOR_BYTES) ||
     (bytes > MAX_ISLAND_BYTES && bytes > run.bytes) ||
     (isBlock && gap === 'unwritten')
+  );
+}
+
+/**
+ * No checksum covers the offset of a batch. It is probably corrupt if another copy has different
+ * records there, or if flipping one of its bits would make the batch end where the file should.
+ */
+function hasCorruptOffset(
+  { run, comparison, isConnected }: Candidate,
+  { expectedEnd }: FileContext,
+): boolean {
+  if (run.isLoneBatch !== true || isConnected || comparison === 'same') return false;
+  const finalOffset = expectedEnd === null ? null : expectedEnd - BigInt(run.records);
+  return (
+    comparison === 'different' ||
+    (finalOffset !== null && differInOneBit(run.firstOffset, finalOffset))
   );
 }
 

@@ -13,6 +13,8 @@ export interface Outline {
   readonly unverified?: readonly RunOutline[];
   /** The format to use if no file has one. */
   readonly defaultFormat?: FormatName | undefined;
+  /** The log directory of the copy that is repaired has a format that allows batches. */
+  readonly supportsBatches?: boolean;
 }
 
 /** A node's copy, or a donor. */
@@ -127,12 +129,14 @@ export function filesOf<File extends FileOutline>(
 
 /** Detects a segment's format from the copy's own files, then other nodes, then donors. */
 export function segmentFormat(
-  { files, defaultFormat }: Outline,
+  { files, defaultFormat, supportsBatches = false }: Outline,
   source: number | null,
 ): FormatName {
   const witnesses = files.filter(({ records }) => records > 0);
   const file =
     witnesses.find((one) => one.source === source) ??
+    // Corruption can make a record file look like a batch file, which an older node cannot read.
+    files.find((one) => supportsBatches && one.source === source && one.format === 'batch') ??
     witnesses[0] ??
     files.find(({ format }) => format !== null);
   return file?.format ?? defaultFormat ?? 'record';

@@ -24,6 +24,8 @@ export type ReconstructedRecord = {
       /** Index of the file that had the flipped bit. */
       readonly file: number;
       readonly flip: BitFlip;
+      /** For a batch whose base offset was corrected: the offset in the file. */
+      readonly storedOffset?: bigint;
     }
   | {
       readonly kind: 'spliced';

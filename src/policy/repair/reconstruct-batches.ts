@@ -2,6 +2,7 @@ import { larger, smaller } from '../../basics/bigints.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
+import { BATCH_MAGIC } from '../../format/batch/batch-head.js';
 import { framesOfBatch } from '../../format/batch/pack.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import type { ChosenSpan, SpanBounds } from '../model/choice.js';
@@ -29,7 +30,8 @@ export function* reconstructBatches(
   const rejected = new Set<ReconstructedBatch>();
   for (const [at, batch] of candidates.entries()) {
     yield 0;
-    if (!agreesWithSpans(batch, spans, bytesOf)) rejected.add(batch);
+    if (!agreesWithSpans(batch, spans, bytesOf) || isDuplicate(batch, spans, bytesOf))
+      rejected.add(batch);
     for (let n = at + 1, other; (other = candidates[n]) && other.first < batch.end; n++) {
       const shared = overlapOf(batch, other);
       if (!framesIn(batch, shared).equals(framesIn(other, shared))) rejected.add(batch).add(other);
@@ -69,6 +71,27 @@ function agreesWithSpans(
     if (!frames.equals(readBytes(cursor.source, cursor.position, frames.length))) return false;
   }
   return true;
+}
+
+/** Whether a batch with a corrected offset is a misdirected write of records that exist. */
+function isDuplicate(
+  { first, end, made }: ReconstructedBatch,
+  spans: readonly ChosenSpan<Version>[],
+  bytesOf: FileBytes,
+): boolean {
+  if (made.kind !== 'healed' || made.storedOffset === undefined) return false;
+  const frame = Buffer.from(made.frame);
+  frame.writeBigUInt64BE(made.storedOffset, BATCH_MAGIC.length);
+  const asStored = {
+    first: made.storedOffset,
+    end: made.storedOffset + end - first,
+    made: { ...made, frame },
+  };
+  return spans.some((span) => {
+    const shared = overlapOf(asStored, span);
+    const isComparable = span.kind === 'known' && !span.version.isFilled;
+    return isComparable && shared.first < shared.end && agreesWithSpans(asStored, [span], bytesOf);
+  });
 }
 
 function overlapOf(a: SpanBounds, b: SpanBounds): SpanBounds {

@@ -3,7 +3,7 @@ import type { Interruptible } from '../../basics/interruptible.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { readBatchHead } from '../../format/batch/batch-head.js';
 import { plausibleHead } from '../../format/healing/corrupt-batches.js';
-import { healBatch } from '../../format/healing/heal-batch.js';
+import { healBatch, healBatchOffset } from '../../format/healing/heal-batch.js';
 import { spliceBatches } from '../../format/healing/splice-batch.js';
 import { memorySource } from '../../format/scan/byte-source.js';
 import type { SpanBounds } from '../model/choice.js';
@@ -117,6 +117,7 @@ function reconstructAt(
     // The scan rejected this intact batch. A reconstructed predecessor confirms its offset.
     if (!flip && previous) add(cursor, { ...previous, frame });
   }
+  if (healBits) healedCursors.push(...healOffsets(corrupt, offset));
   for (const [cursor, made] of healedCursors) add(cursor, made);
   if (!splice || corrupt.every((cursor) => results.has(cursor))) return results;
   for (const { frame, places, blocks } of spliceBatches(corrupt, offset)) {
@@ -130,6 +131,26 @@ function reconstructAt(
       add(cursor, { kind: 'spliced', frame, files, blocks, isBatch: true });
   }
   return results;
+}
+
+/**
+ * Corrects base offsets. The corrected batch must end exactly where the missing records end, or
+ * another file must have the same batch with a different bit flipped.
+ */
+function healOffsets(cursors: readonly Cursor[], offset: bigint): [Cursor, ReconstructedRecord][] {
+  const candidates = cursors.flatMap((cursor) => {
+    const healed = healBatchOffset(cursor.source, cursor.position, offset);
+    return healed ? { cursor, ...healed } : [];
+  });
+  return candidates.flatMap(({ cursor, frame, head, flip, stored }) => {
+    const isConfirmed =
+      offset + BigInt(head.records) === cursor.limit ||
+      candidates.some(
+        (other) => other.frame.equals(frame) && other.stored.head.offset !== stored.head.offset,
+      );
+    const made = { kind: 'healed', frame, file: cursor.file, flip, isBatch: true } as const;
+    return isConfirmed ? [[cursor, { ...made, storedOffset: stored.head.offset }]] : [];
+  });
 }
 
 /** Moves past a batch. The next batch's stored offset must confirm an unverified record count. */

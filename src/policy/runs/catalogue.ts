@@ -22,6 +22,8 @@ export interface Run extends RunOutline {
   readonly marks: readonly Mark[];
   /** Batch files only: the gap before this run, which the record view hides. */
   readonly storedGap?: GapEvidence;
+  /** The run is a single batch after corruption, so no neighbour confirms its offset. */
+  readonly isLoneBatch?: boolean;
 }
 
 /** The scan result for one log file. */

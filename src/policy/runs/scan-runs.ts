@@ -1,4 +1,5 @@
 import type { Interruptible } from '../../basics/interruptible.js';
+import { readBatchHead } from '../../format/batch/batch-head.js';
 import { FORMATS, storedPosition, type FrameFormat } from '../../format/frame-format.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { PlaceholderCollector } from '../../format/healing/placeholder-collector.js';
@@ -146,7 +147,9 @@ function withStoredGaps(
     if (run.chain) return run;
     const previous = runs[at - 1];
     const from = previous ? stored(boundaryAfter(previous)) : { position: 0, offset: baseOffset };
-    return { ...run, storedGap: examineGap(source, 'batch', from, stored(startOf(run))) };
+    const start = stored(startOf(run));
+    const isLoneBatch = readBatchHead(source, start.position)?.records === run.records;
+    return { ...run, storedGap: examineGap(source, 'batch', from, start), isLoneBatch };
   });
 }
 
