@@ -26,6 +26,10 @@ export interface CreatePlanOptions extends Omit<ClusterOptions, 'segments'>, Hos
   readonly donors?: OneOrMore;
   /** DATA LOSS: by segment, the node whose records are kept if the replicas diverge. */
   readonly prefer?: Readonly<Record<string, string>>;
+  /** Reconstruct records and batches that have one flipped bit on every replica. */
+  readonly healBits?: boolean;
+  /** Reconstruct records and batches from several corrupt copies. */
+  readonly splice?: boolean;
   /** DATA LOSS: segments whose unrecoverable records are replaced with placeholders. */
   readonly fillLost?: OneOrMore;
   /** Segments to repair even if their metadata looks stale. */
@@ -86,7 +90,7 @@ const COMMON_OPTIONS = [
 const CREATE_OPTIONS = [
   ...COMMON_OPTIONS,
   ...(['out', 'prefer', 'fillLost', 'trustMetadata', 'without', 'backfill'] as const),
-  ...(['donors', 'stagingBytes', 'ignoreFormat'] as const),
+  ...(['donors', 'healBits', 'splice', 'stagingBytes', 'ignoreFormat'] as const),
 ] satisfies (keyof CreatePlanOptions)[];
 const RUN_OPTIONS = [
   ...COMMON_OPTIONS,
@@ -109,6 +113,8 @@ export async function createPlan(options: CreatePlanOptions): Promise<CreatedPla
     out: textOf('out', options.out),
     choices: {
       prefer: Object.entries(prefer).map(([segment, node]) => ({ segment, node })),
+      healBits: options.healBits === true,
+      splice: options.splice === true,
       fillLost: listOf('fillLost', options.fillLost),
       trustMetadata: listOf('trustMetadata', options.trustMetadata),
     },

@@ -37,6 +37,14 @@ const OPTIONS = {
     "with --plan-out, DATA LOSS: keep this node's records of a segment whose replicas diverge",
     parseHistoryChoice,
   ),
+  healBits: flagOption(
+    '--heal-bits',
+    'with --plan-out: reconstruct records and batches that have one flipped bit',
+  ),
+  splice: flagOption(
+    '--splice',
+    'with --plan-out: reconstruct records and batches from several corrupt copies',
+  ),
   fillLost: listOption(
     '--fill-lost <segment>',
     'with --plan-out, DATA LOSS: replace unrecoverable records with empty placeholders',
@@ -58,7 +66,15 @@ const OPTIONS = {
 };
 type Options = ValuesOf<typeof OPTIONS>;
 
-const PLAN_FLAGS = ['--donor', '--prefer', '--fill-lost', '--trust-metadata', '--staging-size'];
+const PLAN_FLAGS = [
+  '--donor',
+  '--prefer',
+  '--heal-bits',
+  '--splice',
+  '--fill-lost',
+  '--trust-metadata',
+  '--staging-size',
+];
 
 export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'find problems and print the recovery steps',

@@ -14,7 +14,8 @@ import type { RunnerOptions } from '../options/common.js';
 import type { HostOptions } from '../options/hosts.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
 
-interface Options extends Omit<ClusterRequest, 'hosts'>, PlanChoices, HostOptions, RunnerOptions {
+interface Options
+  extends Omit<ClusterRequest, 'hosts'>, Required<PlanChoices>, HostOptions, RunnerOptions {
   readonly planOut: string | null;
   readonly donors: readonly string[];
   readonly stagingBytes: number;
@@ -42,7 +43,7 @@ export async function diagnoseWithPlan(
   context: Context,
   options: Options,
 ): Promise<DiagnosisWithPlan> {
-  const { planOut: out, prefer, fillLost, trustMetadata } = options;
+  const { planOut: out, prefer, fillLost, trustMetadata, healBits, splice } = options;
   const controller = controllerOf(context, options);
   const cluster = { ...options, hosts: context.hosts };
   if (out === null) return { diagnosis: await diagnoseHosts(controller, cluster) };
@@ -55,7 +56,7 @@ export async function diagnoseWithPlan(
   const result = await createPlan(controller, {
     ...cluster,
     out,
-    choices: { prefer, fillLost, trustMetadata },
+    choices: { prefer, fillLost, trustMetadata, healBits, splice },
     hasExplicitMetadata: hasExplicitMetadata(context),
   });
   return {

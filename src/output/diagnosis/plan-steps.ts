@@ -23,7 +23,7 @@ export const PLAN_STEP_TEXT: Readonly<
     (lostRecords || !purgedRecords
       ? `${lostRecords ? count(lostRecords, 'record is', 'records are') : 'records are'} not intact on any replica. Look for a backup first, and pass it with --donor. `
       : 'purged records are corrupt on every replica. ') +
-    `Planning again with --fill-lost tries to reconstruct the records and inserts empty placeholders for the rest${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.`,
+    `Planning again with --fill-lost inserts empty placeholders${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.`,
   trust: ({ segments }) => `The plan leaves ${segments} unchanged: the metadata may be stale.`,
   add_nodes: ({ nodes }) =>
     `Add ${nodes} to the cluster file. A node that was not checked may have the only copy of some records.`,

@@ -55,10 +55,12 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
   heal: ({ segments }) =>
     `Search backups and quarantine entries for the missing or corrupt records of ${segments}, and pass any that you find to malachi repair with ` +
     '--donor, which takes a directory or a tar archive. The command below attempts to reconstruct the corrupt records; add --apply to write the result. If nothing is recovered, continue.',
-  repair: ({ segments, at }, { lostRecords }) =>
+  repair: ({ segments, at }, { lostRecords, removesData }) =>
     lostRecords
       ? `${DATA_LOSS}repair ${segments}${at}, and truncate ${count(lostRecords, 'record')} in corrupt batches. ${UNLESS_RECONSTRUCTED}`
-      : `Repair ${segments}${at} using the intact records of all replicas.`,
+      : removesData
+        ? `${DATA_LOSS}repair ${segments}${at}, and remove corrupt, unverified or misplaced data that may contain records. ${UNLESS_RECONSTRUCTED}`
+        : `Repair ${segments}${at} using the intact records of all replicas.`,
   decide: ({ segments }, { cause, suspects, choices = [] }) =>
     suspects
       ? suspectText(segments, suspects, choices.length > 0)

@@ -9,21 +9,24 @@ export const OUTCOME_TERMS = {
   healed: {
     term: 'healed',
     aliases: ['heal-bits', 'flipped bit'],
-    summary: 'a corrupt record was reconstructed by flipping one bit',
+    summary: 'a corrupt record or batch was reconstructed by flipping one bit',
     what:
       '--heal-bits searches for a single flipped bit. The result must be unique, pass its ' +
       'checksum, parse and have the expected offset. Multi-bit corruption passes these ' +
-      'checks in about 2 cases per million for a 1 KiB record. See docs/healing.md.',
+      'checks in about 2 cases per million for a 1 KiB record. A batch of up to 16 MiB is ' +
+      'corrected as a whole. Compression adds a second check. Without compression, the risk ' +
+      'rises to 1 in 4,096 at 128 KiB, and larger payloads are skipped. So are records over ' +
+      '4 KiB. See docs/healing.md.',
     next: REVIEW_ADVICE,
   },
   spliced: {
     term: 'spliced',
     aliases: ['splice'],
-    summary: 'a record was reconstructed from several corrupt copies',
+    summary: 'a record or batch was reconstructed from several corrupt copies',
     what:
       '--splice tries up to 256 combinations of the parts in which the copies differ. The ' +
       'result must be unique, pass its checksum, parse and have the expected offset. At most ' +
-      '0.06 results per million are wrong.',
+      '0.06 results per million are wrong. Batches over 16 MiB are skipped.',
     next: REVIEW_ADVICE,
   },
   incomplete: {
@@ -35,8 +38,8 @@ export const OUTCOME_TERMS = {
       'leaves the copy unchanged.',
     next:
       'Search backups, quarantine entries and other replicas, and pass them with --donor. ' +
-      'Otherwise try --heal-bits and --splice. As a last resort, --fill-lost inserts ' +
-      'placeholders so that later records become readable.',
+      '--heal-bits and --splice can reconstruct records, within the limits that "malachi explain ' +
+      'healed" gives. As a last resort, --fill-lost inserts placeholders so that later records become readable.',
   },
 } satisfies Record<string, Explanation>;
 

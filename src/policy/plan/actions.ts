@@ -64,6 +64,8 @@ export function stagedActions(steps: readonly Step[], choices: PlanChoices): Sta
       case 'repair':
       case 'settle':
         return [...actionsOf(step.commands), ...actionsOf(offered, choices.trustMetadata)];
+      case 'heal':
+        return actionsOf(reconstructionCommands(step, choices));
       case 'fill':
         return actionsOf([...step.commands, ...offered], choices.fillLost);
       case 'decide':
@@ -73,6 +75,23 @@ export function stagedActions(steps: readonly Step[], choices: PlanChoices): Sta
     }
   });
 }
+
+/** Turns the step's dry runs into repairs with the methods that the operator has chosen. */
+function reconstructionCommands({ commands }: Step, choices: PlanChoices): Command[] {
+  const flags = reconstructionFlags(choices);
+  if (flags.length === 0) return [];
+  return commands.map((command) => [
+    ...command.filter((word) => !ALL_RECONSTRUCTION_FLAGS.includes(word)),
+    ...flags,
+    '--apply',
+  ]);
+}
+
+export function reconstructionFlags({ healBits, splice }: Partial<PlanChoices>): string[] {
+  return [...(healBits ? ['--heal-bits'] : []), ...(splice ? ['--splice'] : [])];
+}
+
+export const ALL_RECONSTRUCTION_FLAGS = reconstructionFlags({ healBits: true, splice: true });
 
 function actionOf(
   command: Command,

@@ -7,7 +7,7 @@ import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { optionsOf, type GivenOption } from '../common/command-call.js';
 import { TRUST_CONDITION } from '../runbook/guard-steps.js';
 import { DATA_LOSS, StepList, type Step, type StepKind } from '../runbook/step.js';
-import { historyOptions } from './actions.js';
+import { ALL_RECONSTRUCTION_FLAGS, historyOptions } from './actions.js';
 import type { UnresolvedSegment } from './plan.js';
 
 export interface PlanCommands {
@@ -121,7 +121,10 @@ function withPlanOut(step: Draft, { planOptions }: PlanCommands): Draft {
   return { ...step, commands: extend(step.commands), ...(choices && { choices }) };
 }
 
-function decisionSteps({ openSteps, doubted }: PlanOutcome, { diagnose }: PlanCommands): Draft[] {
+function decisionSteps(
+  { openSteps, doubted }: PlanOutcome,
+  { diagnose, planOptions }: PlanCommands,
+): Draft[] {
   const choice = (when: string, options: readonly GivenOption[]) => ({
     when,
     host: null,
@@ -138,13 +141,23 @@ function decisionSteps({ openSteps, doubted }: PlanOutcome, { diagnose }: PlanCo
       );
       return { ...draftOf(step), choices, ...(choices.length > 0 && { viaPlan: 'prefer' }) };
     });
+  const untried = ALL_RECONSTRUCTION_FLAGS.filter((flag) => !planOptions.includes(flag));
+  const reconstruction =
+    untried.length === 0
+      ? []
+      : [
+          choice(
+            'To try to reconstruct the records first',
+            untried.map((flag) => ({ flag })),
+          ),
+        ];
   const losses = openSteps
     .filter(({ kind }) => kind === 'fill')
     .map((step): Draft => {
       const when = step.lostRecords
         ? `${DATA_LOSS}to accept the loss of ${count(step.lostRecords, 'record')}`
         : 'To insert the placeholders';
-      const choices = [choice(when, optionsOf('--fill-lost', step.segments))];
+      const choices = [...reconstruction, choice(when, optionsOf('--fill-lost', step.segments))];
       return { ...draftOf(step), viaPlan: 'fill', commands: [], choices };
     });
   const trust: Draft = {

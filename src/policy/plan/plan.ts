@@ -97,9 +97,12 @@ export interface PlanChoices {
   readonly fillLost: readonly string[];
   /** Segments to change even if their metadata looks stale. */
   readonly trustMetadata: readonly string[];
+  /** Methods with which to reconstruct records that are corrupt on every replica. */
+  readonly healBits?: boolean;
+  readonly splice?: boolean;
 }
 
-export interface PlanOptions extends PlanChoices {
+export interface PlanOptions extends Omit<PlanChoices, 'healBits' | 'splice'> {
   /** Absolute paths of the backups that were read. Applying the plan does not need them. */
   readonly donors: readonly string[];
   readonly without: readonly string[];

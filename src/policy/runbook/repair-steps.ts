@@ -94,7 +94,11 @@ export function addRepairSteps(
       const lostRecords = countOffsets(
         segments.flatMap(({ segment, truncated = [] }) => (names.has(segment) ? truncated : [])),
       );
-      steps.addFor('repair', group, { ...step, ...(lostRecords > 0n && { lostRecords }) });
+      steps.addFor('repair', group, {
+        ...step,
+        ...(group.some(({ copy }) => truncatesCorruption(copy)) && { removesData: true }),
+        ...(lostRecords > 0n && { lostRecords }),
+      });
     }
   }
   const unions = convergingSegments(segments, plan);

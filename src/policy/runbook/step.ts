@@ -106,6 +106,8 @@ export interface Step {
   readonly doubt?: StalenessReason;
   /** For `decide`, if no records differ: the sources that may hold an earlier segment of this name. */
   readonly suspects?: readonly string[];
+  /** For `repair`: it removes corrupt or misplaced data, as the `reason` of a copy describes. */
+  readonly removesData?: true;
   /** The records that `fill` replaces, or that `repair` truncates in corrupt batches. */
   readonly lostRecords?: bigint;
   /** For `fill`: the later records that become readable. */

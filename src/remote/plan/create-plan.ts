@@ -116,7 +116,9 @@ async function planIn(
         sha256: metadataDigest(survey.metadata),
       },
       options: {
-        ...choices,
+        prefer: choices.prefer,
+        fillLost: choices.fillLost,
+        trustMetadata: choices.trustMetadata,
         donors: (request.donors ?? []).map((path) => resolve(path)),
         without,
         backfill,

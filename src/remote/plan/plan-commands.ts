@@ -1,6 +1,7 @@
 import { commandArgv, optionsOf, type GivenOption } from '../../policy/common/command-call.js';
 import { inputsOfRequest } from '../../operations/diagnose/diagnose.js';
 import type { PlanCommands } from '../../policy/plan/plan-steps.js';
+import { reconstructionFlags } from '../../policy/plan/actions.js';
 import type { ClusterPlan, PlanChoices } from '../../policy/plan/plan.js';
 import type { ClusterRequest } from './survey-hosts.js';
 
@@ -24,6 +25,7 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
       '--prefer',
       choices.prefer.map(({ segment, node }) => `${segment}=${node}`),
     ),
+    ...reconstructionFlags(choices).map((flag) => ({ flag })),
     ...optionsOf('--fill-lost', choices.fillLost),
     ...optionsOf('--trust-metadata', choices.trustMetadata),
   ];
