@@ -154,7 +154,7 @@ const UNRESOLVED: Readonly<Record<UnresolvedSegment['reason'], (segment: string)
   conflict: (segment) =>
     `The copies conflict. To choose whose records to keep, plan again with --prefer ${segment}=NODE.`,
   lost: (segment) =>
-    `Records are not intact on any replica. To accept the loss, plan again with --fill-lost ${segment}.`,
+    `Records are not intact on any replica. Plan again with --heal-bits --splice to try to reconstruct them, or with --fill-lost ${segment} to accept the loss.`,
   metadata: () => 'The metadata may be stale. See the steps of malachi diagnose.',
   other: () => 'See the steps of malachi diagnose.',
 };
