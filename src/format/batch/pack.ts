@@ -100,7 +100,10 @@ export function* withTombstones(
   frames: Iterable<Uint8Array>,
   offsets: ReadonlySet<bigint>,
 ): Generator<Uint8Array> {
-  if (offsets.size === 0) return yield* frames;
+  if (offsets.size === 0) {
+    yield* frames;
+    return;
+  }
   for (const frame of frames) {
     const { head, entries } = decodeIntact(frame);
     const flagged = Buffer.from(entries.bytes);

@@ -1,7 +1,6 @@
 /* Decides how a repaired batch file is stored: from which replicas, with which codec and flags. */
 import { itemAt, sumOf } from '../../basics/lists.js';
-import { tombstonesOfBatch } from '../../format/batch/pack.js';
-import type { BatchEncoding } from '../../format/batch/pack.js';
+import { tombstonesOfBatch, type BatchEncoding } from '../../format/batch/pack.js';
 import type { KnownSpan } from '../model/choice.js';
 import type { RepairFilePart, RepairFilePlan } from '../model/repair-plan.js';
 import type { Catalogue, CatalogueFile } from '../runs/catalogue.js';

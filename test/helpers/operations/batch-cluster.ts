@@ -47,7 +47,7 @@ export function batchCluster(length: number | null, ...copies: Buffer[]) {
     settle: () => json('settle', '--all', ...changing),
     diagnose: (...words: string[]) => json('diagnose', ...nodes, ...words),
     diagnosisText: async () => (await runInProcess(['diagnose', ...nodes, ...metadata])).stdout,
-    async diagnoseInventory() {
+    diagnoseInventory: async () => {
       const inventory = join(place, 'inventory.json');
       writeFileSync(inventory, (await runInProcess(['inventory', '--records', ...nodes])).stdout);
       return json('diagnose', '--inventory', inventory);
