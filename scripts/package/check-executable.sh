@@ -45,6 +45,12 @@ done
 inside report --quiet --node n1=fixtures/golden-cluster/n1 --out tmp/report.html >/dev/null || [ $? = 1 ]
 grep -q '</html>' "$host/tmp/report.html"
 
+# Check that libzstd is embedded. Exporting part of a batch compresses it again.
+words='salvage fixtures/golden-batch/one-zstd-batch --from-offset 1 --quiet --out'
+node bin/malachi.js $words "$host/tmp/expected.log" >/dev/null
+inside $words tmp/answer.log >/dev/null
+cmp "$host/tmp/expected.log" "$host/tmp/answer.log"
+
 # Run the examples in the documentation.
 MALACHI_PROGRAM="$host/inside" MALACHI_ROOT="$host" TMPDIR="$host/tmp" npx vitest run test/readme.test.ts
 

@@ -63,12 +63,13 @@ const OPTIONS = {
   ),
   healBits: flagOption(
     '--heal-bits',
-    'try to correct a single flipped bit in records that are corrupt on every replica ' +
-      '(outcome: "healed")',
+    'try to correct a single flipped bit in records or batches that are corrupt on every ' +
+      'replica (outcome: "healed")',
   ),
   splice: flagOption(
     '--splice',
-    'reconstruct records that are corrupt at different bytes on each replica (outcome: "spliced")',
+    'reconstruct records or batches that are corrupt at different bytes on each replica ' +
+      '(outcome: "spliced")',
   ),
   fillLost: flagOption(
     '--fill-lost',

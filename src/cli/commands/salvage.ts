@@ -36,7 +36,7 @@ const OPTIONS = {
   ),
   healBits: flagOption(
     '--heal-bits',
-    'also include records that can be corrected by flipping one bit (reported as "healed")',
+    'also include records or batches that flipping one bit corrects (reported as "healed")',
   ),
   ignoreFormat: IGNORE_FORMAT,
 };
