@@ -39,12 +39,14 @@ async function repairLocally({ directory }: FaultyCluster): Promise<void> {
   }
 }
 
-/** The values of a flag in the first choice of each step. */
-function offered({ steps }: Diagnosis, flag: string): string[] {
-  return steps.flatMap(({ viaPlan, choices }) => {
-    const words = viaPlan && choices?.[0]?.commands[0];
-    return words ? words.filter((_, at) => words[at - 1] === flag) : [];
-  });
+/** The words of the first choice of each step. */
+function offeredWords({ steps }: Diagnosis): string[] {
+  return steps.flatMap(({ viaPlan, choices }) => (viaPlan && choices?.[0]?.commands[0]) ?? []);
+}
+
+/** The values of a flag in those choices. */
+function offered(diagnosis: Diagnosis, flag: string): string[] {
+  return offeredWords(diagnosis).filter((_, at, words) => words[at - 1] === flag);
 }
 
 async function expectSameAsLocal(make: () => FaultyCluster, stagingBytes = 2 ** 30): Promise<void> {
@@ -59,7 +61,10 @@ async function expectSameAsLocal(make: () => FaultyCluster, stagingBytes = 2 ** 
     });
     const fillLost = [...new Set(offered(diagnosis, '--fill-lost'))];
     const trustMetadata = [...new Set(offered(diagnosis, '--trust-metadata'))];
-    ({ diagnosis, plan } = await hosts.plan({ prefer, fillLost, trustMetadata }, { stagingBytes }));
+    const healBits = offeredWords(diagnosis).includes('--heal-bits');
+    const splice = offeredWords(diagnosis).includes('--splice');
+    const choices = { prefer, fillLost, trustMetadata, healBits, splice };
+    ({ diagnosis, plan } = await hosts.plan(choices, { stagingBytes }));
   }
   expect(hosts.volumes()).toEqual(original);
 
