@@ -6,15 +6,17 @@ import { createGunzip } from 'node:zlib';
 import { Decompress } from 'fzstd';
 import { runFilter } from '../../disk/filter.js';
 import { isExpected } from '../../errors.js';
+import {
+  RLE_BLOCK,
+  SINGLE_SEGMENT,
+  ZSTD_MAGIC,
+  isSkippableFrame,
+} from '../../format/batch/zstd.js';
 import { ArchiveError, truncatedArchive } from './archive-kind.js';
 import { CHUNK_BYTES, readExactly, type ByteStream } from './byte-stream.js';
 
 const MIB = 2 ** 20;
-const ZSTD_MAGIC = 0xfd2fb528;
-const SKIPPABLE_MAGIC = 0x184d2a5;
-const SINGLE_SEGMENT = 0x20;
 const HAS_CHECKSUM = 4;
-const RLE_BLOCK = 1;
 const BLOCK_HEADER_BYTES = 3;
 /** The default limit of the zstd program. */
 const MAX_WINDOW_BYTES = 128 * MIB;
@@ -70,7 +72,7 @@ interface ZstdBlock {
 async function* decodeBlocks(blocks: AsyncIterable<ZstdBlock>): AsyncGenerator<Buffer, void> {
   const output: Buffer[] = [];
   let decoder: Decompress | null = null;
-  // Only a script can be interrupted.
+  // Node can apply a timeout to synchronous code only through `vm`.
   const [script, context] = [new Script('decode()'), createContext()];
   for await (const { bytes, endsFrame } of blocks) {
     decoder ??= new Decompress(({ buffer, byteOffset, length }) => {
@@ -99,8 +101,7 @@ async function* zstdBlocks(input: ByteStream): AsyncGenerator<ZstdBlock, void> {
     if (first[0] === 0) continue;
     const magic = Buffer.concat([first, await take(3)]);
     if (magic.readUInt32LE() === ZSTD_MAGIC) yield* blocksOfFrame(magic, take);
-    else if (magic.readUInt32LE() >>> 4 !== SKIPPABLE_MAGIC)
-      throw corruptData('zstd', 'expected a frame');
+    else if (!isSkippableFrame(magic.readUInt32LE())) throw corruptData('zstd', 'expected a frame');
     else if (!(await input.skip((await take(4)).readUInt32LE())))
       throw truncatedArchive('in its zstd data');
   }

@@ -124,12 +124,16 @@ export function declaredBatchBytes(front: Uint8Array): number | 'batch_too_large
 }
 
 /** The frame sizes that the two length fields imply. They are equal unless one is corrupt. */
-export function declaredSizes(front: Uint8Array): number[] {
-  const sizes = [
+export function impliedSizes(front: Uint8Array): number[] {
+  return [
     BATCH_HEADER_BYTES + readU32(front, BATCH_LENGTH_AT),
     BATCH_FRONT_BYTES + readU32(front, 58),
   ];
-  return [...new Set(sizes)].filter((bytes) => bytes > BATCH_FRONT_BYTES);
+}
+
+/** The distinct implied sizes that leave room for a payload. */
+export function declaredSizes(front: Uint8Array): number[] {
+  return [...new Set(impliedSizes(front))].filter((bytes) => bytes > BATCH_FRONT_BYTES);
 }
 
 /** The header of a batch with this offset and frame size. The checksum's bytes are `null`. */

@@ -1,12 +1,12 @@
 import { differInOneBit } from '../../basics/bigints.js';
 import { crc32 } from '../frame/crc32.js';
-import { readU32 } from '../frame/frame-header.js';
 import { LOWEST_OFFSET } from '../frame/frame.js';
 import { isAllZero, readBytes, type ByteSource } from '../scan/byte-source.js';
 import { runToEnd } from '../scan/walk.js';
 import {
   BATCH_FRONT_BYTES,
   BATCH_HEADER_BYTES,
+  impliedSizes,
   lengthsAgree,
   readBatchHead,
   startsWithBatchMagic,
@@ -158,10 +158,7 @@ function nextBatchAfterCorruption(
   position: number,
 ): PlacedBatch | null {
   const front = readBytes(source, position, Math.min(BATCH_FRONT_BYTES, source.size - position));
-  const ends = [
-    BATCH_HEADER_BYTES + readU32(front, 14),
-    BATCH_FRONT_BYTES + readU32(front, 58),
-  ].map((bytes) => position + bytes);
+  const ends = impliedSizes(front).map((bytes) => position + bytes);
   const claimedEnd =
     lengthsAgree(front) || startsWithBatchMagic(front) ? Math.max(...ends) : position;
   for (let from = position + 1; ;) {

@@ -3,12 +3,10 @@ import { Decompress } from 'fzstd';
 import { itemAt } from '../../basics/lists.js';
 import { libzstdCompress, libzstdDecompress } from './libzstd.js';
 
-const MAGIC = 0xfd2fb528;
-/** The low four bits of a skippable frame's magic can have any value. */
-const SKIPPABLE_MAGIC = 0x184d2a50;
+export const ZSTD_MAGIC = 0xfd2fb528;
 const BLOCK_BYTES = 128 * 1024;
-const SINGLE_SEGMENT = 0x20;
-const RLE_BLOCK = 1;
+export const SINGLE_SEGMENT = 0x20;
+export const RLE_BLOCK = 1;
 
 /** Available since Node 22.15. */
 const native = (
@@ -71,6 +69,11 @@ function unlessInvalid<T>(decode: () => T): T | null {
   }
 }
 
+/** The low four bits of a skippable frame's magic can have any value. */
+export function isSkippableFrame(magic: number): boolean {
+  return magic >>> 4 === 0x184d2a5;
+}
+
 interface BoundedFrame {
   readonly frame: Buffer;
   /** The most that the frame's blocks can decompress to. */
@@ -86,12 +89,12 @@ interface BoundedFrame {
 function* boundedFrames(payload: Buffer, maxBytes: number): Generator<BoundedFrame> {
   for (let start = 0, at = 0; start < payload.length; start = at) {
     const magic = payload.readUInt32LE(at);
-    if (magic >>> 4 === SKIPPABLE_MAGIC >>> 4) {
+    if (isSkippableFrame(magic)) {
       at += 8 + payload.readUInt32LE(at + 4);
       if (at > payload.length) throw new RangeError('truncated skippable frame');
       continue;
     }
-    if (magic !== MAGIC) throw new RangeError('not a zstd frame');
+    if (magic !== ZSTD_MAGIC) throw new RangeError('not a zstd frame');
     const flags = payload.readUInt8(at + 4);
     const isSingle = (flags & SINGLE_SEGMENT) !== 0;
     const sizeBytes = flags >> 6 === 0 ? Number(isSingle) : 1 << (flags >> 6);
@@ -123,7 +126,7 @@ function* boundedFrames(payload: Buffer, maxBytes: number): Generator<BoundedFra
 /** Wraps bytes in uncompressed zstd blocks. */
 export function asZstdFrame(bytes: Buffer): Buffer {
   const head = Buffer.alloc(9);
-  head.writeUInt32LE(MAGIC);
+  head.writeUInt32LE(ZSTD_MAGIC);
   head.writeUInt8(0x80 | SINGLE_SEGMENT, 4);
   head.writeUInt32LE(bytes.length, 5);
   const parts: Buffer[] = [head];

@@ -15,7 +15,8 @@ import {
   readBatchHead,
   type BatchHead,
 } from '../batch/batch-head.js';
-import { decodeBatch, type DecodedBatch } from '../batch/entries.js';
+import { decodeBatch } from '../batch/entries.js';
+import { readBatch } from '../batch/record-view.js';
 import { crc32 } from '../frame/crc32.js';
 import { readU32, readU64 } from '../frame/frame-header.js';
 import { readBytes, type ByteSource } from '../scan/byte-source.js';
@@ -69,27 +70,31 @@ export function healBatch(
   return results.length === 1 ? itemAt(results, 0) : null;
 }
 
+export interface MovedBatch extends HealedBatch {
+  readonly flip: BitFlip;
+  /** The base offset before the correction. */
+  readonly storedOffset: bigint;
+}
+
 /**
- * Returns the batch at `position` if its only fault is one flipped bit in its base offset. No
- * checksum covers that field, so the caller needs other evidence that the batch belongs at `offset`.
+ * Corrects one flipped bit in the base offset of an otherwise intact batch. No checksum covers that
+ * field, so the caller must confirm that the batch belongs at `offset`.
  */
 export function healBatchOffset(
   source: ByteSource,
   position: number,
   offset: bigint,
-): (HealedBatch & { readonly flip: BitFlip; readonly stored: DecodedBatch }) | null {
-  const head = readBatchHead(source, position);
-  if (!head || !differInOneBit(head.offset, offset) || head.bytes > MAX_RECONSTRUCTED_BATCH_BYTES)
-    return null;
-  const stored = decodeBatch(Buffer.from(readBytes(source, position, head.bytes)), head.offset);
-  if (!stored) return null;
-  const frame = Buffer.from(stored.frame);
-  frame.writeBigUInt64BE(offset, BATCH_MAGIC.length);
-  const at = frame.findIndex((byte, n) => byte !== stored.frame[n]);
-  const bit = Math.log2(itemAt(frame, at) ^ itemAt(stored.frame, at));
-  // As for a record, the offset counts as part of the payload.
-  const flip = { field: 'payload', position: position + at, bit } as const;
-  return { frame, head: { ...head, offset }, flip, stored };
+): MovedBatch | null {
+  const stored = readBatchHead(source, position);
+  if (!stored || stored.fault || stored.bytes > MAX_RECONSTRUCTED_BATCH_BYTES) return null;
+  const batch = differInOneBit(stored.offset, offset) && readBatch(source, position, offset);
+  if (!batch) return null;
+  const bitIndex = (stored.offset ^ offset).toString(2).length - 1;
+  // The offset is big-endian and ends at the checksum.
+  const at = BATCH_CHECKSUM_AT - 1 - (bitIndex >> 3);
+  // Report the field as `payload`, which is where a record frame stores its offset.
+  const flip = { field: 'payload', position: position + at, bit: bitIndex & 7 } as const;
+  return { frame: batch.frame, head: batch.head, flip, storedOffset: stored.offset };
 }
 
 function* candidateBits(frame: Buffer, offset: bigint): Generator<BitPlace> {

@@ -1,4 +1,3 @@
-import { itemAt } from '../../basics/lists.js';
 import {
   BATCH_CHECKSUM_AT,
   BATCH_FRONT_BYTES,
@@ -44,7 +43,7 @@ export function spliceBatches<Place extends BatchPlace>(
   const sizes = new Set(fronts.flatMap(({ front }) => declaredSizes(front)));
   return [...sizes].flatMap((bytes) => {
     const candidates = fronts.flatMap(({ place, front }) => {
-      const isOtherBatch = lengthsAgree(front) && itemAt(declaredSizes(front), 0) !== bytes;
+      const isOtherBatch = lengthsAgree(front) && !declaredSizes(front).includes(bytes);
       return isOtherBatch || place.position + bytes > place.source.size ? [] : place;
     });
     if (candidates.length < 2 || bytes > MAX_RECONSTRUCTED_BATCH_BYTES) return [];

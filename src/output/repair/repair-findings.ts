@@ -1,10 +1,11 @@
 import { itemAt } from '../../basics/lists.js';
 import type { LostRecords } from '../../policy/findings/segment-facts.js';
-import type {
-  Conflict,
-  HealedRecord,
-  SpanFindings,
-  SplicedRecord,
+import {
+  recoveredOffsets,
+  type Conflict,
+  type HealedRecord,
+  type SpanFindings,
+  type SplicedRecord,
 } from '../../policy/repair/span-findings.js';
 import type { RepairedCopy } from '../../operations/repair/repair-result.js';
 import { writtenTimes } from '../../policy/findings/segments/lost.js';
@@ -114,7 +115,7 @@ export function versionLines(
 export function healedText(records: readonly HealedRecord[]): string[] {
   const lines = records.slice(0, SHOWN).map((record) => {
     const { path, field, position, bit } = record;
-    return `healed: ${extentText(record)}: bit ${bit} of byte ${position} (${field}) of ${path}`;
+    return `healed: ${offsetsText(recoveredOffsets(record))}: bit ${bit} of byte ${position} (${field}) of ${path}`;
   });
   return [...lines, ...more(records.length)];
 }
@@ -124,13 +125,9 @@ export function splicedText(records: readonly SplicedRecord[]): string[] {
   const lines = records.slice(0, SHOWN).map((record) => {
     const { blocks } = record;
     const paths = new Set(blocks.flatMap((block) => block.paths.slice(0, 1)));
-    return `spliced: ${extentText(record)}: ${count(blocks.length, 'part')} from ${sentenceList([...paths])}`;
+    return `spliced: ${offsetsText(recoveredOffsets(record))}: ${count(blocks.length, 'part')} from ${sentenceList([...paths])}`;
   });
   return [...lines, ...more(records.length)];
-}
-
-function extentText({ offset, records = 1 }: HealedRecord | SplicedRecord): string {
-  return offsetsText({ first: offset, last: offset + BigInt(records - 1) });
 }
 
 function more(total: number | bigint): string[] {

@@ -2,7 +2,7 @@ import { compareBigints, larger, smaller } from '../../basics/bigints.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { reachOf } from '../membership/reach.js';
 import type { VersionOutline } from '../model/choice.js';
-import type { CopyEnd, CorruptTail, Evidence } from '../model/evidence.js';
+import { remainderOf, type CopyEnd, type CorruptTail, type Evidence } from '../model/evidence.js';
 import {
   endOf,
   filesOf,
@@ -101,11 +101,6 @@ function resyncRange<V extends VersionOutline>(
   const from = contiguousEnd(donations, start) < ownStart ? ownStart : start;
   const to = contiguousEnd(donations, larger(from, reach));
   return { ...basis, start: from, end: to, isShort: from > start || to < end };
-}
-
-/** The part of a tail of corrupt batches that extends past `end`, or `null`. */
-export function remainderOf(tail: CorruptTail | null, end: bigint): CorruptTail | null {
-  return tail?.end !== undefined && tail.end > end ? { bytes: null, end: tail.end } : null;
 }
 
 /** Returns the end of the chain records that continue from an offset without a gap. */

@@ -3,6 +3,7 @@ import { count, offsetRangesText } from '../../basics/counting.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { REUSED_NAME_REASON } from '../findings/segments/reused-name.js';
 import { mergeRanges, subtractRanges } from '../common/offset-ranges.js';
+import { remainderOf } from '../model/evidence.js';
 import type { ReconstructionOptions } from '../model/reconstructed-record.js';
 import { offsetsOf, type KnownSpan, type VersionOutline } from '../model/choice.js';
 import type { CopyRange } from './copy-range.js';
@@ -138,8 +139,8 @@ function describeTruncation(
     return { reason, prefer: supplier.name };
   }
   if (segmentFormat(outline, source) === 'batch') {
-    const loss =
-      damage.end !== undefined && damage.end > end ? ` (${count(damage.end - end, 'record')})` : '';
+    const rest = remainderOf(damage, end);
+    const loss = rest ? ` (${count(rest.end - end, 'record')})` : '';
     const advice = healBits ? '' : '. Add --heal-bits --splice to try to reconstruct it';
     return {
       reason: `the repair truncates the log after the last intact batch, from offset ${end} onward${loss}: the next batch is corrupt or its offset cannot be verified${advice}`,

@@ -6,6 +6,7 @@ import {
   mergeRanges,
   type OffsetRange,
 } from '../common/offset-ranges.js';
+import { remainderOf } from '../model/evidence.js';
 import type { ExportedRange } from '../model/exported-range.js';
 import { offsetsOf, versionsOf, type VersionOutline } from '../model/choice.js';
 import type { CopyOutcome } from './assess-copy.js';
@@ -107,9 +108,8 @@ export function repairPreviewOf(
   const tails = assessments.flatMap((copy) => {
     if (copy.outcome !== 'mended') return [];
     const { end, damage } = copy.range;
-    return damage?.end !== undefined && damage.end > end
-      ? { first: end, last: damage.end - 1n }
-      : [];
+    const rest = remainderOf(damage, end);
+    return rest ? { first: end, last: rest.end - 1n } : [];
   });
   const accountedFor = tails.length > 0 ? [...outline.runs.map(rangeOfRun), ...holes] : [];
   return {

@@ -2,7 +2,7 @@ import { smaller } from '../../basics/bigints.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import type { NotKnown } from '../findings/segment-facts.js';
 import { sweepRuns, type Span, type VersionOutline } from '../model/choice.js';
-import type { Evidence } from '../model/evidence.js';
+import { remainderOf, type Evidence } from '../model/evidence.js';
 import { ownerOf, sourceOf, unverifiedOnly, type RunOutline } from '../model/outline.js';
 import type { Seal } from '../seal/seal-decision.js';
 import { ambiguousIn, outlineOf, possiblyEmbeddedIn, type DigestedCopy } from './digested-copy.js';
@@ -119,10 +119,7 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
         if (!range || !offer) continue;
         if (damage.end !== undefined) {
           const coveredEnd = smaller(offer.last + 1n, damage.end);
-          return {
-            end: coveredEnd,
-            damage: coveredEnd < damage.end ? { ...damage, bytes: null } : null,
-          };
+          return { end: coveredEnd, damage: remainderOf(damage, coveredEnd) };
         }
         const estimatedRecords =
           damage.bytes === null

@@ -46,6 +46,14 @@ export interface CorruptTail {
   readonly end?: bigint | undefined;
 }
 
+/** The part of a tail of corrupt batches that extends past `end`, or `null`. */
+export function remainderOf(
+  tail: CorruptTail | null,
+  end: bigint,
+): (CorruptTail & { readonly end: bigint }) | null {
+  return tail?.end !== undefined && tail.end > end ? { bytes: null, end: tail.end } : null;
+}
+
 export interface CopyEnd {
   readonly end: bigint;
   /** Corrupt records or a partial write after `end`. Only set if no seal defines the end. */

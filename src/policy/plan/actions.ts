@@ -5,6 +5,7 @@
  */
 import { parseArgs } from 'node:util';
 import { InvalidInputError } from '../../errors.js';
+import { RECONSTRUCT_OPTIONS } from '../runbook/repair-commands.js';
 import type { Step } from '../runbook/step.js';
 import type { PlanChoices } from './plan.js';
 
@@ -81,7 +82,7 @@ function reconstructionCommands({ commands }: Step, choices: PlanChoices): Comma
   const flags = reconstructionFlags(choices);
   if (flags.length === 0) return [];
   return commands.map((command) => [
-    ...command.filter((word) => !ALL_RECONSTRUCTION_FLAGS.includes(word)),
+    ...command.filter((word) => RECONSTRUCT_OPTIONS.every(({ flag }) => flag !== word)),
     ...flags,
     '--apply',
   ]);
@@ -90,8 +91,6 @@ function reconstructionCommands({ commands }: Step, choices: PlanChoices): Comma
 export function reconstructionFlags({ healBits, splice }: Partial<PlanChoices>): string[] {
   return [...(healBits ? ['--heal-bits'] : []), ...(splice ? ['--splice'] : [])];
 }
-
-export const ALL_RECONSTRUCTION_FLAGS = reconstructionFlags({ healBits: true, splice: true });
 
 function actionOf(
   command: Command,

@@ -6,8 +6,9 @@ import { count } from '../../basics/counting.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { optionsOf, type GivenOption } from '../common/command-call.js';
 import { TRUST_CONDITION } from '../runbook/guard-steps.js';
+import { RECONSTRUCT_OPTIONS } from '../runbook/repair-commands.js';
 import { DATA_LOSS, StepList, type Step, type StepKind } from '../runbook/step.js';
-import { ALL_RECONSTRUCTION_FLAGS, historyOptions } from './actions.js';
+import { historyOptions } from './actions.js';
 import type { UnresolvedSegment } from './plan.js';
 
 export interface PlanCommands {
@@ -141,16 +142,9 @@ function decisionSteps(
       );
       return { ...draftOf(step), choices, ...(choices.length > 0 && { viaPlan: 'prefer' }) };
     });
-  const untried = ALL_RECONSTRUCTION_FLAGS.filter((flag) => !planOptions.includes(flag));
+  const untried = RECONSTRUCT_OPTIONS.filter(({ flag }) => !planOptions.includes(flag));
   const reconstruction =
-    untried.length === 0
-      ? []
-      : [
-          choice(
-            'To try to reconstruct the records first',
-            untried.map((flag) => ({ flag })),
-          ),
-        ];
+    untried.length > 0 ? [choice('To try to reconstruct the records first', untried)] : [];
   const losses = openSteps
     .filter(({ kind }) => kind === 'fill')
     .map((step): Draft => {

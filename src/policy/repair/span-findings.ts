@@ -23,6 +23,14 @@ export interface HealedRecord extends HealedBit {
   readonly path: string;
 }
 
+/** The offsets that a healed or spliced frame recovers. */
+export function recoveredOffsets({
+  offset,
+  records = 1,
+}: HealedRecord | SplicedRecord): OffsetRange {
+  return { first: offset, last: offset + BigInt(records - 1) };
+}
+
 /** A spliced record and the origin of each block. Positions are bytes from the record's start. */
 export interface SplicedRecord {
   readonly offset: bigint;

@@ -23,7 +23,7 @@ export interface ReconstructedBatch extends SpanBounds {
 /** The next batch in a corrupt region of one file. */
 interface Cursor extends BatchBoundary {
   readonly file: number;
-  /** The end of the last missing span that the region may contain. */
+  /** The search stops at this offset, where the last missing span in the region ends. */
   readonly limit: bigint;
   /** The preceding batch, if it was reconstructed. */
   readonly previous?: ReconstructedRecord | undefined;
@@ -114,7 +114,8 @@ function reconstructAt(
     const { frame, flip } = healed;
     if (flip && healBits)
       healedCursors.push([cursor, { kind: 'healed', frame, file, flip, isBatch: true }]);
-    // The scan rejected this intact batch. A reconstructed predecessor confirms its offset.
+    // The scan skipped this intact batch because it could not confirm the offset. The reconstructed
+    // batch before it now does.
     if (!flip && previous) add(cursor, { ...previous, frame });
   }
   if (healBits) healedCursors.push(...healOffsets(corrupt, offset));
@@ -142,14 +143,12 @@ function healOffsets(cursors: readonly Cursor[], offset: bigint): [Cursor, Recon
     const healed = healBatchOffset(cursor.source, cursor.position, offset);
     return healed ? { cursor, ...healed } : [];
   });
-  return candidates.flatMap(({ cursor, frame, head, flip, stored }) => {
+  return candidates.flatMap(({ cursor, frame, head, flip, storedOffset }) => {
     const isConfirmed =
       offset + BigInt(head.records) === cursor.limit ||
-      candidates.some(
-        (other) => other.frame.equals(frame) && other.stored.head.offset !== stored.head.offset,
-      );
+      candidates.some((other) => other.frame.equals(frame) && other.storedOffset !== storedOffset);
     const made = { kind: 'healed', frame, file: cursor.file, flip, isBatch: true } as const;
-    return isConfirmed ? [[cursor, { ...made, storedOffset: stored.head.offset }]] : [];
+    return isConfirmed ? [[cursor, { ...made, storedOffset }]] : [];
   });
 }
 

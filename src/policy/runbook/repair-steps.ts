@@ -90,9 +90,8 @@ export function addRepairSteps(
     const copies = targets.filter(({ segment }) => healableNames.has(segment) === heals);
     const how = heals ? [...RECONSTRUCT_OPTIONS, APPLY] : [APPLY];
     for (const { copies: group, ...step } of repairCommands(copies, segments, how, plan)) {
-      const names = new Set(group.map(({ segment }) => segment));
       const lostRecords = countOffsets(
-        segments.flatMap(({ segment, truncated = [] }) => (names.has(segment) ? truncated : [])),
+        segmentsOfCopies(segments, group).flatMap(({ truncated = [] }) => truncated),
       );
       steps.addFor('repair', group, {
         ...step,
@@ -114,6 +113,14 @@ export function addRepairSteps(
     steps.addFor('keep', copies, { ...step, cause: 'not_known' });
 }
 
+function segmentsOfCopies(
+  segments: readonly SegmentDiagnosis[],
+  copies: readonly TargetCopy[],
+): SegmentDiagnosis[] {
+  const names = new Set(copies.map(({ segment }) => segment));
+  return segments.filter(({ segment }) => names.has(segment));
+}
+
 function choiceOf(when: string, { host, commands }: HostCommands): Choice {
   return { when, host, commands };
 }
@@ -131,8 +138,7 @@ function addPlaceholderSteps(
       [...PLACEHOLDER_OPTIONS, APPLY],
       plan,
     )) {
-      const names = new Set(step.copies.map(({ segment }) => segment));
-      const ownSegments = group.filter(({ segment }) => names.has(segment));
+      const ownSegments = segmentsOfCopies(group, step.copies);
       const lostRecords = countOffsets(
         ownSegments.flatMap(({ segment, lost }) => withoutPurged(lost, segment, plan.snapshot)),
       );
@@ -185,9 +191,8 @@ function addSettleSteps(
     'retake',
   );
   for (const [host, targets] of byHost(overruns, plan)) {
-    const names = new Set(targets.map(({ segment }) => segment));
     const records = countOffsets(
-      segments.flatMap(({ segment, unowned }) => (names.has(segment) ? unowned : [])),
+      segmentsOfCopies(segments, targets).flatMap(({ unowned }) => unowned),
     );
     const choice = {
       when: `${DATA_LOSS}only if the refreshed metadata is unchanged, to discard up to ${count(records, 'record')} that it assigns to no segment`,

@@ -12,6 +12,7 @@ import {
   mergeRanges,
   subtractRanges,
 } from '../../policy/common/offset-ranges.js';
+import { recoveredOffsets } from '../../policy/repair/span-findings.js';
 import type { CopyPlan, PlannedLoss, SegmentOffsets } from '../../policy/plan/plan.js';
 
 export interface StagedDiagnosis {
@@ -109,10 +110,7 @@ export class Effects {
       if (placeholders.length > 0)
         this.#losses.push({ ...loss, kind: 'placeholders', offsets: placeholders, reason: null });
     }
-    const offsets = [...healed, ...spliced].map(({ offset, records = 1 }) => ({
-      first: offset,
-      last: offset + BigInt(records - 1),
-    }));
+    const offsets = [...healed, ...spliced].map(recoveredOffsets);
     if (offsets.length > 0) this.reconstructed.push({ segment, offsets: mergeRanges(offsets) });
     return copies.length;
   }
