@@ -30,7 +30,7 @@ import { isBadSector } from '../runtime/bad-sectors.js';
 /**
  * Summarises a copy in the form that inventories use. The copy must have been read with digests.
  *
- * @param substitute replaces the digest of the records if the copy was read without MD5.
+ * @param substitute the value to report as the copy's digest. Required if MD5 was not computed.
  */
 export function sumUpCopy(
   disk: Disk,

@@ -7,7 +7,7 @@ import { libzstdBinary } from './libzstd-binary.js';
 
 /** libzstd's default level. */
 const LEVEL = 3;
-/** ZSTD_error_memory_allocation, as a function returns it. */
+/** The return value for ZSTD_error_memory_allocation. */
 const OUT_OF_MEMORY = -64;
 const PAGE_BYTES = 65_536;
 /** WebAssembly memory never shrinks, so an instance that has grown beyond this is discarded. */
@@ -65,7 +65,7 @@ function run(
 }
 
 function load(): Libzstd | null {
-  // Outside the try block, so that a missing file is reported.
+  // A missing file is a broken installation. Throw instead of falling back.
   const binary = libzstdBinary();
   const abort = (): never => {
     throw new RangeError('internal error: libzstd aborted');

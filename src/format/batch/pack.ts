@@ -70,7 +70,7 @@ export function sliceBatch(
   return batchOf(offset, skipEntries(bytes, skippedRecords), head.codec, records);
 }
 
-/** Returns records of an intact batch as a batch. The frame is reused if it has no others. */
+/** Extracts records of an intact batch into a new batch. Returns `frame` if all are selected. */
 export function partOfBatch(frame: Uint8Array, first: bigint, records: number): Uint8Array {
   const { head, entries } = decodeIntact(frame);
   if (records === head.records) return frame;

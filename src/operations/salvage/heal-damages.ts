@@ -51,7 +51,7 @@ function* healRecords(
   }
 }
 
-/** The region refers to the view. The bits refer to the stored file. */
+/** `region` has positions in the view. The resulting `bits` have positions in the stored file. */
 function* healBatches(
   view: RecordView,
   region: CorruptRegion,

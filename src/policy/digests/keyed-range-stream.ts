@@ -5,9 +5,9 @@ import type { DigestedRange, RangeRule } from '../model/digested-range.js';
 import { TailChecksums } from './tail-checksums.js';
 
 /**
- * The counterpart of `RangeStream` for keyed digests. Buffering a range would cost as much as
- * hashing it, so each record decides alone whether it ends a range: it does at the offsets where
- * `RangeStream` would end one if all records had this record's size.
+ * Splits records into ranges and computes keyed digests without buffering, which would cost as much
+ * as hashing. A boundary depends only on the offset and size of the record before it. For records of
+ * equal size, the boundaries match those of `RangeStream`.
  */
 export class KeyedRangeStream {
   readonly #rule: RangeRule;
@@ -65,7 +65,7 @@ export class KeyedRangeStream {
     return this.#tail?.attachTo(this.#ranges) ?? this.#ranges;
   }
 
-  /** Counts frames up to the end of the range or chunk. Returns that position, and which end it is. */
+  /** Scans to the end of the range or chunk. Returns the position and whether the range ended. */
   #advance(frames: Uint8Array, at: number): [number, boolean] {
     const { rangeRecords, rangeBytes } = this.#rule;
     for (;;) {
@@ -81,7 +81,7 @@ export class KeyedRangeStream {
       this.#records++;
       this.#bytes += this.#frameBytes;
       const number = (this.#number = (this.#number + 1) % rangeRecords);
-      // A part of twice this many records would be the smallest that spans the boundary.
+      // An aligned range that crosses this boundary has at least `2 * alignment` records.
       const alignment = number & -number;
       if (number === 0 || 2 * alignment * this.#frameBytes > rangeBytes) return [at, true];
     }

@@ -9,7 +9,7 @@ import type { Holder, Version } from '../runs/span.js';
 
 /** Batches from other sources are recompressed if the file would grow by more than this factor. */
 const MAX_GROWTH = 1.5;
-/** A usual choice of source is only changed to save more than this factor. */
+/** The default source is kept unless its batches are this many times larger than another's. */
 const SIGNIFICANT = 1.25;
 
 type Span = KnownSpan<Version>;
@@ -43,7 +43,7 @@ export class BatchLayout {
       .map(({ holder }) => holder);
   }
 
-  /** Whether `pieces` take significantly more space than `others`. */
+  /** Whether `pieces` need more than `SIGNIFICANT` times the disk space of `others`. */
   isLarger(pieces: readonly RepairFilePart[], others: readonly RepairFilePart[]): boolean {
     return this.#storedBytes(pieces) > SIGNIFICANT * this.#storedBytes(others);
   }
