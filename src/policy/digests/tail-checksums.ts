@@ -13,11 +13,11 @@ const CRC_BYTES = 4;
 
 /** A ring buffer of the checksums of a copy's most recent records. */
 export class TailChecksums {
-  readonly #ring: number[] = [];
+  readonly #ring = new DataView(Buffer.allocUnsafeSlow(TAIL_RECORDS * CRC_BYTES).buffer);
   #count = 0;
 
   add(crc: number): void {
-    this.#ring[this.#count++ % TAIL_RECORDS] = crc;
+    this.#ring.setUint32((this.#count++ % TAIL_RECORDS) * CRC_BYTES, crc);
   }
 
   /**
@@ -25,10 +25,9 @@ export class TailChecksums {
    * added records.
    */
   attachTo(ranges: readonly DigestedRange[]): DigestedRange[] {
-    const oldest = this.#count % TAIL_RECORDS;
-    const bytes = Buffer.alloc(this.#ring.length * CRC_BYTES);
-    for (const [at, crc] of [...this.#ring.slice(oldest), ...this.#ring.slice(0, oldest)].entries())
-      bytes.writeUInt32BE(crc, at * CRC_BYTES);
+    const used = Buffer.from(this.#ring.buffer, 0, Math.min(this.#count, TAIL_RECORDS) * CRC_BYTES);
+    const oldest = (this.#count % TAIL_RECORDS) * CRC_BYTES;
+    const bytes = Buffer.concat([used.subarray(oldest), used.subarray(0, oldest)]);
     let end = bytes.length - this.#count * CRC_BYTES;
     return ranges.map((range) => {
       const start = end;
