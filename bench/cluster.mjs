@@ -5,10 +5,11 @@ import { join } from 'node:path';
 export const NODES = ['n1', 'n2', 'n3'];
 const NAMES = NODES.map((node) => `malachi@${node}`);
 
+export const logName = (offset) => `${String(offset).padStart(20, '0')}.log`;
+
 /** Returns the path of a copy's log file, assuming that every segment has `records` records. */
 export function logOf(directory, node, seq, records) {
-  const name = `${String(seq * records).padStart(20, '0')}.log`;
-  return join(directory, node, `bench-r0-s${seq}`, name);
+  return join(directory, node, `bench-r0-s${seq}`, logName(seq * records));
 }
 
 /**

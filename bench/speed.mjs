@@ -2,9 +2,9 @@
 //
 // Usage: node bench/speed.mjs [MIB_PER_COPY [RUNS]]. Defaults: 64 and 5.
 import { execFileSync } from 'node:child_process';
-import { statSync, writeFileSync } from 'node:fs';
+import { statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { NODES, commandsOn, logOf, writeCluster } from './cluster.mjs';
+import { NODES, commandsOn, logName, logOf, writeCluster } from './cluster.mjs';
 import { MIB, median, recordFrames, withDirectory } from './files.mjs';
 import { MACHINE, bin, timed } from './processes.mjs';
 
@@ -21,13 +21,15 @@ const WARM_ROWS = [
   ['compare', 'inspect', 1.3],
   ['remote diagnose', 'inspect', 2.2],
   ['compare --json', 'inspect'],
+  ['unequal diagnose', 'inspect'],
 ];
 const COLD_ROWS = [['cat'], ['diagnose', 'cat']];
 
 /** Writes a cluster, and returns its log files and the command lines by name. */
 function createCluster(directory, records) {
   const framesFrom = (offset) => recordFrames(offset, records, VALUE_BYTES);
-  writeCluster(directory, { to: SEGMENTS, records, framesFrom });
+  const layout = { to: SEGMENTS, records, framesFrom };
+  writeCluster(directory, layout);
   const files = NODES.flatMap((node) =>
     Array.from({ length: SEGMENTS }, (_, seq) => logOf(directory, node, seq, records)),
   );
@@ -44,8 +46,28 @@ function createCluster(directory, records) {
     // Hosts do not share a CPU cache, so the local agents take turns.
     'remote diagnose': malachi('diagnose', '--cluster', clusterFile, '--parallel', '1'),
     'compare --json': malachi(...compare, '--json'),
+    'unequal diagnose': malachi(...createUnequalCluster(`${directory}-unequal`, layout).diagnose),
   };
   return { files, commands };
+}
+
+/** The same records, but each node rolls to a second file at a different offset. */
+function createUnequalCluster(directory, layout) {
+  const { records, framesFrom } = layout;
+  writeCluster(directory, layout);
+  for (let seq = 0; seq < SEGMENTS; seq++) {
+    const frames = framesFrom(BigInt(seq * records));
+    for (const [at, node] of NODES.entries()) {
+      const count = Math.floor((records * (at + 1)) / (NODES.length + 1));
+      if (count === 0) continue;
+      const path = logOf(directory, node, seq, records);
+      const bytes = (frames.length / records) * count;
+      truncateSync(path, bytes);
+      writeFileSync(join(path, '..', logName(seq * records + count)), frames.subarray(bytes));
+    }
+  }
+  execFileSync('sync', ['--file-system', directory]);
+  return commandsOn(directory, directory);
 }
 
 /** Every node gets a local agent. An agent uses all available cores, so each is limited to one. */

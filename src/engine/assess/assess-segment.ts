@@ -37,7 +37,7 @@ export function* readAndAssessSteps(
     cachedListings: task.copies.map(({ cachedListing }) => cachedListing),
     endOffset: null,
     tolerant: true,
-    undigested: true,
+    hashing: null,
   });
   const files = new OpenFiles(disk);
   try {

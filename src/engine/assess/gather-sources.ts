@@ -80,7 +80,8 @@ export function* gatherSourcesSteps(
       const request: FileReadRequest = {
         ...file,
         number: 0,
-        before: 'none',
+        hashing: null,
+        before: null,
         onFrames: null,
         onRead,
         onFailed: (problem) => problems.push(problem),

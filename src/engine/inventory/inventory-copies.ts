@@ -74,13 +74,16 @@ export interface CopiesToInventory extends Pick<CopiesToRead, 'paths' | 'cachedL
  * yields the total bytes read.
  *
  * If the rule has a key, a copy's digest is derived from its range digests instead of using MD5.
+ *
+ * @param hashesRecords hash each copy's records even if the rule has a key.
  */
 export function* inventoryCopiesSteps(
   disk: Disk,
   { paths, cachedListings, rule }: CopiesToInventory,
-  md5 = false,
+  hashesRecords = false,
 ): Interruptible<InventoriedCopy[]> {
-  const withoutMd5 = rule.key === undefined || md5 ? undefined : { key: rule.key };
+  const { key = null } = rule;
+  const isDerived = key !== null && !hashesRecords;
   const stream = rangeStreamFor(rule);
   const segmentRead = yield* readCopiesSteps(disk, {
     paths,
@@ -89,7 +92,7 @@ export function* inventoryCopiesSteps(
     live: true,
     tolerant: true,
     onFrames: stream,
-    withoutMd5,
+    hashing: { key, scope: isDerived ? 'batch_files' : 'all' },
   });
   const isStreamed = !stream.isBroken && segmentRead.copies[0]?.failures.length === 0;
   const streamed = isStreamed ? stream.finish() : null;
@@ -98,16 +101,16 @@ export function* inventoryCopiesSteps(
     const originals: { readonly runs: readonly Run[]; readonly digests: Digests }[] = [];
     const copies: InventoriedCopy[] = [];
     for (const [at, copy] of segmentRead.copies.entries()) {
-      if (withoutMd5 && !isInOrder(copy)) {
+      if (isDerived && !isInOrder(copy)) {
         copies.push(...(yield* inventoryCopiesSteps(disk, { paths: [copy.path], rule }, true)));
         continue;
       }
       const prefix = at === 0 ? streamed : null;
-      const substitute =
-        withoutMd5 &&
-        combineDigests(
-          prefix ?? (yield* digestRanges(chainOf(copy), files.of(segmentRead.files), rule)),
-        );
+      const substitute = isDerived
+        ? combineDigests(
+            prefix ?? (yield* digestRanges(chainOf(copy), files.of(segmentRead.files), rule)),
+          )
+        : undefined;
       const reading = sumUpCopy(disk, copy, substitute);
       const runs = reading.scanned ? runsOf(copy) : [];
       const twin = originals.find((one) => areSameRuns(one.runs, runs));

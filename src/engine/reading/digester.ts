@@ -1,44 +1,64 @@
 import type { Interruptible } from '../../basics/interruptible.js';
-import { KeyedHash } from '../../format/digest/keyed-hash.js';
+import { KeyedBlockHash } from '../../format/digest/keyed-block-hash.js';
 import { Md5 } from '../../format/digest/md5.js';
 import { FORMATS, type FrameFormat } from '../../format/frame-format.js';
 import { isAllZero, readInChunks, type ByteSource } from '../../format/scan/byte-source.js';
 import type { LogFileReading } from '../../format/scan/read-log-file.js';
 import { TappedSource } from '../../format/scan/tapped-source.js';
 
+export type RunningDigest = Md5 | KeyedBlockHash;
+
 export interface FileDigests {
   /** The digest of the entire file; `null` if the file was not hashed. */
   readonly file: string | null;
-  /** The running digest of the copy's records, up to and including this file; `null` without MD5. */
-  readonly records: Md5 | null;
+  /** The running digest of the copy's records, up to and including this file, if requested. */
+  readonly records: RunningDigest | null;
   /** The number of non-zero bytes after the last valid frame. */
   readonly trailing: number;
 }
 
-/** Requests a scan without MD5. */
-export interface WithoutMd5 {
-  /** If set, batch files get a keyed digest, because their records do not determine their bytes. */
+/** Selects the digests of a scan. */
+export interface Hashing {
+  /** A key from `newHashKey`, for digests that are discarded after one comparison; `null` for MD5. */
   readonly key: string | null;
+  /**
+   * Unless this is `all`, `sumUpCopy` needs a substitute for the digest of each copy's records.
+   * `batch_files` hashes only the files whose records do not determine their bytes.
+   */
+  readonly scope: 'all' | 'batch_files' | 'nothing';
+}
+
+export const WITH_MD5: Hashing = { key: null, scope: 'all' };
+
+function startDigest({ key }: Hashing): RunningDigest {
+  return key === null ? new Md5() : new KeyedBlockHash(key);
 }
 
 /** Computes a file's digests during its scan, avoiding a second read. */
 export class Digester {
   /** The scan must read through this source. */
   readonly source: TappedSource;
-  readonly #file: Md5 | KeyedHash | null = null;
-  #records: Md5 | null = null;
+  readonly #file: RunningDigest | null = null;
+  #records: RunningDigest | null = null;
   #trailing = 0;
   #blankBytes = 0;
 
   /** @param before the digest of the copy's preceding files; `null` for the first file. */
-  constructor(file: ByteSource, format: FrameFormat, before: Md5 | null | WithoutMd5) {
-    if (before === null || before instanceof Md5) {
-      const md5 = new Md5();
-      this.#file = md5;
-      // For a first file in record format, both digests are equal up to the tail, so hash once.
-      this.#records = before?.copy() ?? (format === FORMATS.record ? md5 : new Md5());
-    } else if (before.key !== null && format !== FORMATS.record) {
-      this.#file = new KeyedHash(before.key);
+  constructor(
+    file: ByteSource,
+    format: FrameFormat,
+    hashing: Hashing,
+    before: RunningDigest | null,
+  ) {
+    const isRecordFile = format === FORMATS.record;
+    if (hashing.scope === 'all') {
+      this.#records = before?.copy() ?? startDigest(hashing);
+      // A record file consists of its records and a tail, so one pass gives both digests. A keyed
+      // digest may also cover the earlier files, because only entire copies are compared.
+      const isShared = isRecordFile && (before === null || hashing.key !== null);
+      this.#file = isShared ? this.#records : startDigest(hashing);
+    } else if (hashing.scope === 'batch_files' && !isRecordFile) {
+      this.#file = startDigest(hashing);
     }
     this.source = new TappedSource(file, file.size, (tail) => {
       this.#file?.update(tail);

@@ -21,7 +21,7 @@ import { requireChangeable } from '../copies/copy-directory.js';
 import { listCopyFiles, type CopyFiles, type CachedListing } from '../copies/copy-files.js';
 import { logRootOfCopy } from '../copies/log-root.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
-import type { WithoutMd5 } from './digester.js';
+import { WITH_MD5, type Hashing } from './digester.js';
 import { withLostFiles } from './lost-files.js';
 import type { OpenFiles } from './open-files.js';
 import type { FrameListener } from './read-copy-file.js';
@@ -39,10 +39,8 @@ export interface CopiesToRead extends LockstepOptions {
   readonly paths: readonly string[];
   /** Any listings that were cached when the job was queued. */
   readonly cachedListings?: readonly (CachedListing | null)[] | undefined;
-  /** Leave out the digests, which only a comparison needs. */
-  readonly undigested?: boolean;
-  /** Leave out MD5. `sumUpCopy` then needs a substitute for each copy's digest. */
-  readonly withoutMd5?: WithoutMd5 | undefined;
+  /** Default: MD5. Pass `null` if the copies will not be passed to `sumUpCopy`. */
+  readonly hashing?: Hashing | null;
   /** Receives the first copy's valid frames. `begin` is called again if a file is reread. */
   readonly onFrames?: FrameListener;
 }
@@ -70,14 +68,7 @@ export interface CopiesRead {
  */
 export function* readCopiesSteps(
   disk: Disk,
-  {
-    paths,
-    cachedListings = [],
-    undigested = false,
-    withoutMd5,
-    onFrames,
-    ...options
-  }: CopiesToRead,
+  { paths, cachedListings = [], hashing = WITH_MD5, onFrames, ...options }: CopiesToRead,
 ): Interruptible<CopiesRead> {
   const copies = listCopies(disk, paths, cachedListings);
   const files = new Map<number, ReadFile['file']>();
@@ -94,14 +85,12 @@ export function* readCopiesSteps(
         );
         files.set(number, reading.file);
       };
-      const before = undigested
-        ? 'none'
-        : (withoutMd5 ?? copy.files.at(-1)?.digests?.records ?? null);
       return [
         {
           ...file,
           number,
-          before,
+          hashing,
+          before: copy.files.at(-1)?.digests?.records ?? null,
           onFrames: (place === 0 && onFrames) || null,
           onRead,
           onFailed: (problem) => copy.failures.push(problem),

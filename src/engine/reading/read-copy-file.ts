@@ -1,7 +1,6 @@
 import { basename } from 'node:path';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { StorageError } from '../../errors.js';
-import type { Md5 } from '../../format/digest/md5.js';
 import { formatOf } from '../../format/frame-format.js';
 import { readU64 } from '../../format/frame/frame-header.js';
 import { TIMESTAMP_AT } from '../../format/frame/frame.js';
@@ -17,7 +16,7 @@ import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
 import type { SeenFile } from '../../policy/model/repair-plan.js';
 import { builderLike, endInIndex, validateIndex, type FoundIndex } from './check-index.js';
 import { drawDamage, type DamagedFile } from './damaged-file.js';
-import { Digester, type FileDigests, type WithoutMd5 } from './digester.js';
+import { Digester, type FileDigests, type Hashing, type RunningDigest } from './digester.js';
 import { scannedOf } from './scan-log-file.js';
 
 /** The parameters for scanning one file of a copy or donor. */
@@ -32,11 +31,10 @@ export interface CopyFileToRead {
   readonly manifested: boolean;
   /** The segment's sealed end offset, if known. */
   readonly endOffset: bigint | null;
-  /**
-   * The digest of the copy's preceding files; `null` for the first file, `none` to skip all
-   * digests.
-   */
-  readonly before: Md5 | null | WithoutMd5 | 'none';
+  /** `null` to skip `digests`. */
+  readonly hashing: Hashing | null;
+  /** The digest of the copy's preceding files; `null` for the first file. */
+  readonly before: RunningDigest | null;
   /** Build a map and hex dump if the file is corrupt. */
   readonly drawn: boolean;
   readonly onFrames: FrameListener | null;
@@ -76,13 +74,14 @@ export function* readCopyFile(
     index,
     manifested,
     endOffset,
+    hashing,
     before,
     drawn,
     onFrames,
   }: CopyFileToRead,
 ): Interruptible<CopyFileReading> {
   const format = formatOf(file);
-  const digester = before === 'none' ? null : new Digester(file, format, before);
+  const digester = hashing && new Digester(file, format, hashing, before);
   const source = digester?.source ?? file;
   const sidecar = index && builderLike(index);
   const content = manifested ? new FileContent() : undefined;

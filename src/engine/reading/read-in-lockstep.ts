@@ -25,7 +25,7 @@ export interface FileToRead extends Omit<LogFile, 'baseOffset'> {
 
 /** A file to read, with callbacks for the result. */
 export interface FileReadRequest
-  extends FileToRead, Pick<CopyFileToRead, 'number' | 'before' | 'onFrames'> {
+  extends FileToRead, Pick<CopyFileToRead, 'number' | 'hashing' | 'before' | 'onFrames'> {
   readonly onRead: (file: ReadFile) => void;
   readonly onFailed: (problem: Problem) => void;
 }

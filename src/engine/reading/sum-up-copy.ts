@@ -1,7 +1,6 @@
 import { basename } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { Md5 } from '../../format/digest/md5.js';
 import { FORMATS } from '../../format/frame-format.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type {
@@ -27,10 +26,12 @@ import type { ReadCopy } from './read-copies.js';
 import type { ReadFile } from './read-in-lockstep.js';
 import { isBadSector } from '../runtime/bad-sectors.js';
 
+const MD5_OF_NOTHING = 'd41d8cd98f00b204e9800998ecf8427e';
+
 /**
  * Summarises a copy in the form that inventories use. The copy must have been read with digests.
  *
- * @param substitute the value to report as the copy's digest. Required if MD5 was not computed.
+ * @param substitute the value to report as the copy's digest. Required if records were not hashed.
  */
 export function sumUpCopy(
   disk: Disk,
@@ -63,7 +64,7 @@ export function sumUpCopy(
     firstOffset: files[0]?.baseOffset ?? null,
     nextOffset: last ? nextOffsetOf(last) : null,
     gaps: gapsOf(basename(path), readings.map(extentOfFile)),
-    digest: substitute ?? md5OfRecords(last),
+    digest: substitute ?? digestOfRecords(last),
     trailing: sumOf(readings, (file) => digestsOf(file).trailing),
     files,
     ...(filled.length > 0 && { filled }),
@@ -114,9 +115,10 @@ function comparedFile(reading: ReadFile, substitute: string | undefined): Compar
   };
 }
 
-function md5OfRecords(last: ReadFile | undefined): string {
-  const records = last ? digestsOf(last).records : new Md5();
-  if (!records) throw new RangeError('a copy was read without MD5 and has no substitute');
+function digestOfRecords(last: ReadFile | undefined): string {
+  if (!last) return MD5_OF_NOTHING;
+  const { records } = digestsOf(last);
+  if (!records) throw new RangeError('the records of a copy were not hashed');
   return records.copy().digest();
 }
 

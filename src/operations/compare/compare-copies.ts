@@ -3,6 +3,7 @@ import { itemAt } from '../../basics/lists.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { withPaddedBackups } from '../../engine/quarantine/padded-backups.js';
+import { newHashKey } from '../../format/digest/keyed-hash.js';
 import { contentOf } from '../../policy/model/compare-verdict.js';
 import { hasIntactLogs, hasInvalidFrames, isMeasured } from '../../policy/model/copy-holding.js';
 import { differByRanges } from '../../policy/digests/differ-by-ranges.js';
@@ -87,6 +88,7 @@ export function* compareCopiesSteps(
     place.kind === 'inventory' ? place.entry : null,
   );
   const entries = readEntries(disk, texts, places, aim.seal);
+  // Stored inventories contain MD5 digests, which the local copies are compared with.
   const needsMd5 = request.md5 || entries.some((entry) => entry !== null);
   const { segmentRead, labels } = yield* readLocalCopies(disk, request, needsMd5);
   let next = 0;
@@ -153,25 +155,29 @@ export function* compareCopiesSteps(
   }
 }
 
-/** Reads the local copies, without MD5 if labels can replace the digests. */
+/** Reads the local copies, with the cheapest digests that can compare them. */
 function* readLocalCopies(
   disk: Disk,
   request: CopiesToCompare,
   needsMd5: boolean,
 ): Interruptible<{ segmentRead: CopiesRead; labels: readonly string[] | null }> {
-  const { copies, aim, previewOptions, cachedListings = [] } = request;
+  const { copies, aim, previewOptions, cachedListings } = request;
   const toRead = {
     ...request,
     paths: directoriesOf(copies),
     tolerant: previewOptions !== undefined,
     endOffset: aim.seal && aim.seal.endOffset,
   };
-  if (!needsMd5 && mayBeIdentical(cachedListings)) {
-    const segmentRead = yield* readCopiesSteps(disk, { ...toRead, withoutMd5: { key: null } });
+  if (!needsMd5 && cachedListings && mayBeIdentical(cachedListings)) {
+    const segmentRead = yield* readCopiesSteps(disk, {
+      ...toRead,
+      hashing: { key: null, scope: 'nothing' },
+    });
     const labels = labelCopies(segmentRead.copies);
     if (labels) return { segmentRead, labels };
   }
-  return { segmentRead: yield* readCopiesSteps(disk, toRead), labels: null };
+  const hashing = { key: needsMd5 ? null : newHashKey(), scope: 'all' } as const;
+  return { segmentRead: yield* readCopiesSteps(disk, { ...toRead, hashing }), labels: null };
 }
 
 /** @param digest computes the inventory digests of a local copy. */

@@ -1,5 +1,5 @@
 /*
- * Replaces MD5 in a comparison of local copies. Reading in lockstep has already proved which copies
+ * Replaces digests in a comparison of local copies. Reading in lockstep has already proved which copies
  * are identical, and copies whose records differ in total size cannot have the same records.
  */
 import { sumOf } from '../../basics/lists.js';

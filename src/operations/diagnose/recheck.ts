@@ -127,8 +127,7 @@ async function readAgain(
     aim: segmentTargetOf(null, [], []),
     live: true,
     rule: null,
-    // A backup rarely matches the replica, so trying without MD5 could cost a second read.
-    md5: directories.length > 1,
+    md5: false,
   };
   for await (const outcome of runner.run(compareJob, [
     { path: directories.join(', '), bytes: 0, input },

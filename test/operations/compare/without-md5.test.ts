@@ -13,6 +13,7 @@ import { contentOf } from '../../../src/policy/model/compare-verdict.js';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/digested-range.js';
 import { diagnoseHosts } from '../../../src/remote/plan/diagnose-hosts.js';
 import { runInProcess } from '../../helpers/cli/in-process.js';
+import { NODES, SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.js';
 import { writeBatches } from '../../helpers/clusters/batch-copy.js';
 import { frames } from '../../helpers/clusters/copies.js';
 import {
@@ -76,11 +77,22 @@ async function outcomeOfInventories(cluster: FaultyCluster, key?: string) {
   return { ...outcome, summary: { ...outcome.summary, wholeFile: null } };
 }
 
+/** Runs an operation and fails if it computes an MD5 digest. */
+async function withoutMd5<Result>(operation: () => Promise<Result>): Promise<Result> {
+  const update = vi.spyOn(Md5.prototype, 'update');
+  const result = await operation();
+  expect(update.mock.calls.length).toBe(0);
+  update.mockRestore();
+  return result;
+}
+
 /** Returns the verdicts. */
 async function expectSameResults(cluster: FaultyCluster): Promise<string[]> {
   const expected = await outcomeOf(cluster, { md5: true });
-  expect(await outcomeOf(cluster, { md5: false })).toEqual(expected);
-  expect(await outcomeOfInventories(cluster, KEY)).toEqual(await outcomeOfInventories(cluster));
+  expect(await withoutMd5(() => outcomeOf(cluster, { md5: false }))).toEqual(expected);
+  expect(await withoutMd5(() => outcomeOfInventories(cluster, KEY))).toEqual(
+    await outcomeOfInventories(cluster),
+  );
   const metadata = [join(cluster.directory, 'metadata.json')];
   const request = { nodes: nodesOf(cluster), metadata, ignoreFormat: false };
   const diagnosisWith = async (md5: boolean): Promise<string> => {
@@ -88,7 +100,7 @@ async function expectSameResults(cluster: FaultyCluster): Promise<string[]> {
     // The names of backup directories contain the current time.
     return inspect(diagnosis, { depth: null }).replaceAll(/\d{8}T[\d.]+Z/g, 'TIME');
   };
-  expect(await diagnosisWith(false)).toBe(await diagnosisWith(true));
+  expect(await withoutMd5(() => diagnosisWith(false))).toBe(await diagnosisWith(true));
   return expected.segments.map(({ verdict }) => verdict);
 }
 
@@ -153,6 +165,18 @@ test.each([
   const metadata = join(cluster.directory, 'metadata.json');
   const { exitCode } = await runInProcess([...args, ...nodes, '--metadata', metadata]);
   expect([exitCode, update.mock.calls.length > 0]).toEqual([0, isExpected]);
+});
+
+test('a repair, and a diagnosis that compares a backup with a replica, compute no MD5', async () => {
+  const cluster = new SmallCluster();
+  cluster.write('n1', 1, recordsOf(10, 18));
+  cluster.write('malachi-kept/earlier/malachi@n2', 1, recordsOf(10, 22));
+  const nodes = NODES.flatMap((node) => ['--node', `malachi@${node}=${join(cluster.cwd, node)}`]);
+  const args = [...nodes, '--metadata', join(cluster.cwd, 'metadata.json')];
+  const repair = await withoutMd5(() => runInProcess(['repair', ...args, '--apply', '--yes']));
+  expect(repair.exitCode, repair.stderr).toBe(0);
+  const { stdout } = await withoutMd5(() => runInProcess(['diagnose', '--json', ...args]));
+  expect(JSON.parse(stdout)).toMatchObject({ kept: [{ offsets: [{ first: 20, last: 21 }] }] });
 });
 
 test.each([false, true])('agents compute MD5 only on request: %s', async (md5) => {
