@@ -4,6 +4,7 @@ import { LOWEST_OFFSET } from '../frame/frame.js';
 import { isAllZero, readBytes, type ByteSource } from '../scan/byte-source.js';
 import { runToEnd } from '../scan/walk.js';
 import {
+  BATCH_CHECKSUM_AT,
   BATCH_FRONT_BYTES,
   BATCH_HEADER_BYTES,
   impliedSizes,
@@ -20,12 +21,18 @@ export const MAX_RECORDS_PER_BYTE = 4;
 /** A skipped or duplicated batch cannot shift an offset this far from the expected value. */
 const IMPLAUSIBLE_OFFSET_JUMP = 2n ** 20n;
 
-/** The data preceding a batch, which determines the batch's expected offset (`due`). */
-type Predecessor =
-  /** A trusted batch, or the start of the file. */
-  | { readonly kind: 'whole'; readonly due: bigint }
-  /** Corruption that starts at `position`, where offset `due` was expected. */
-  | { readonly kind: 'damage'; readonly due: bigint; readonly position: number };
+/** Corruption that starts at `position`, where offset `due` was expected. */
+interface Damage {
+  readonly kind: 'damage';
+  readonly due: bigint;
+  readonly position: number;
+}
+
+/**
+ * The data preceding a batch, which determines the batch's expected offset (`due`). `whole` is a
+ * trusted batch, or the start of the file.
+ */
+type Predecessor = { readonly kind: 'whole'; readonly due: bigint } | Damage;
 
 /**
  * Yields the batches before and after any corruption, with validated offsets. No checksum covers a
@@ -42,6 +49,8 @@ export function* placedBatches(
   let duplicates: ReadonlySet<string> | undefined;
   let position = 0;
   let predecessor: Predecessor = { kind: 'whole', due: baseOffset ?? LOWEST_OFFSET };
+  /** The corruption before the latest batches whose offsets no earlier header confirms. */
+  let beforeJump: Damage | null = null;
   const damageHere = (): Predecessor =>
     predecessor.kind === 'damage'
       ? predecessor
@@ -61,7 +70,13 @@ export function* placedBatches(
       continue;
     }
     const batch: PlacedBatch = { ...head, position };
-    const trustedOffset: bigint | null = resolveOffset(source, predecessor, batch, next);
+    const trustedOffset: bigint | null = resolveOffset(
+      source,
+      predecessor,
+      beforeJump,
+      batch,
+      next,
+    );
     // A misdirected write duplicates an intact batch. Do not mistake that for a corrupt offset.
     const isDuplicate: boolean =
       trustedOffset !== null &&
@@ -71,6 +86,12 @@ export function* placedBatches(
       (isDuplicate ? null : trustedOffset) ?? (baseOffset === null ? head.offset : null);
     if (offset !== null && hasPlausibleSizes(head))
       yield { ...batch, offset, isMoved: offset !== head.offset };
+    if (
+      offset !== null &&
+      predecessor.kind === 'damage' &&
+      offset !== countedOffset(source, predecessor, position)
+    )
+      beforeJump = predecessor;
     predecessor =
       offset === null ? damageHere() : { kind: 'whole', due: offset + BigInt(head.records) };
     position += head.bytes;
@@ -97,9 +118,11 @@ function endOf({ offset, records }: BatchHead): bigint {
   return offset + BigInt(records);
 }
 
+/** @param beforeJump replaces `predecessor` if the batches between the two are foreign. */
 function resolveOffset(
   source: ByteSource,
   predecessor: Predecessor,
+  beforeJump: Damage | null,
   batch: PlacedBatch,
   next: BatchHead | null,
 ): bigint | null {
@@ -118,37 +141,44 @@ function resolveOffset(
       (!differInOneBit(offset, due) || due - offset >= IMPLAUSIBLE_OFFSET_JUMP);
     return isMisnamed ? offset : null;
   }
-  // The record count of a corrupt batch is usually still readable.
-  const damagedHead = readBatchHead(source, predecessor.position);
-  const isAdjacent = damagedHead !== null && predecessor.position + damagedHead.bytes === position;
-  const countedOffset = isAdjacent ? due + BigInt(damagedHead.records) : null;
-  if (offset === countedOffset) return offset;
+  const counted = countedOffset(source, predecessor, position);
+  if (offset === counted) return offset;
   if (next)
     return readBatchHead(source, position + bytes + next.bytes)?.offset ===
       endOf(batch) + BigInt(next.records)
       ? offset
       : null;
-  const gapFits =
-    offset > due && offset - due <= (position - predecessor.position) * MAX_RECORDS_PER_BYTE;
-  const isContradicted =
-    isAdjacent && countedOffset !== null && differInOneBit(offset, countedOffset);
-  return gapFits &&
-    (!isContradicted ||
-      checksumMatchesWithCount(source, predecessor.position, damagedHead, offset - due))
-    ? offset
-    : null;
+  const fitsAfter = (damage: Damage | null): boolean =>
+    damage !== null &&
+    offset > damage.due &&
+    offset - damage.due <= (position - damage.position) * MAX_RECORDS_PER_BYTE;
+  if (counted !== null && differInOneBit(offset, counted))
+    return fitsAfter(predecessor) &&
+      checksumMatchesWithCount(source, predecessor.position, position, offset - due)
+      ? offset
+      : null;
+  return fitsAfter(predecessor) || fitsAfter(beforeJump) ? offset : null;
+}
+
+/**
+ * The offset after a single corrupt batch that ends at `end`, according to its record count, which
+ * is usually still readable. Returns `null` if no such batch spans the corruption.
+ */
+function countedOffset(source: ByteSource, { due, position }: Damage, end: number): bigint | null {
+  const head = readBatchHead(source, position);
+  return head && position + head.bytes === end ? due + BigInt(head.records) : null;
 }
 
 /** Whether a corrupt batch passes its checksum once its record count is replaced by `count`. */
 function checksumMatchesWithCount(
   source: ByteSource,
   position: number,
-  head: BatchHead,
+  end: number,
   count: bigint,
 ): boolean {
-  const frame = Buffer.from(readBytes(source, position, head.bytes).buffer);
+  const frame = Buffer.from(readBytes(source, position, end - position).buffer);
   frame.writeUInt32BE(Number(count), 22);
-  return crc32(frame.subarray(BATCH_HEADER_BYTES)) === head.checksum;
+  return crc32(frame.subarray(BATCH_HEADER_BYTES)) === frame.readUInt32BE(BATCH_CHECKSUM_AT);
 }
 
 /** Finds the first intact batch after a corrupt batch, skipping batches embedded in its values. */
@@ -166,15 +196,17 @@ function nextBatchAfterCorruption(
     if (!batch || ends.includes(batch.position)) return batch;
     // An embedded batch is followed by its entry's timestamp and header count. Real batches form a
     // chain that extends past the corrupt batch or to the end of the file.
-    from = batch.position;
+    let [last, end] = [batch.position, batch.position];
     for (
       let head: BatchHead | null = batch;
-      head && from < claimedEnd;
-      head = readBatchHead(source, from)
+      head && end < claimedEnd;
+      head = readBatchHead(source, end)
     )
-      from += head.bytes;
-    const nextHeader = readBytes(source, from, Math.min(BATCH_HEADER_BYTES, source.size - from));
-    if (from >= claimedEnd || isAllZero(nextHeader) || startsWithBatchMagic(nextHeader))
+      [last, end] = [end, end + head.bytes];
+    const nextHeader = readBytes(source, end, Math.min(BATCH_HEADER_BYTES, source.size - end));
+    if (end >= claimedEnd || isAllZero(nextHeader) || startsWithBatchMagic(nextHeader))
       return batch;
+    // The last batch of the chain may be incomplete, so an intact batch can start before its end.
+    from = Math.max(last, batch.position + batch.bytes);
   }
 }

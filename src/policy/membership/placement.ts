@@ -136,9 +136,8 @@ function endsData({ run, ending }: Candidate): boolean {
 
 function isIsland(candidate: Candidate): boolean {
   const { run, comparison, isConnected } = candidate;
-  return (
-    comparison !== 'same' && !isConnected && !endsData(candidate) && run.bytes <= MAX_ISLAND_BYTES
-  );
+  const isShort = (run.storedBytes ?? run.bytes) <= MAX_ISLAND_BYTES;
+  return isShort && comparison !== 'same' && !isConnected && !endsData(candidate);
 }
 
 function gapBefore(from: Boundary, run: Run, { bytes }: FileContext): GapEvidence {
@@ -188,16 +187,17 @@ function isStrayBlock(
   // The gap cannot hold the skipped offsets, and too many are skipped to blame a shortened file.
   const isCrowded = gap === 'contradicted' && records > SHRUNKEN_RECORDS && file.format !== 'batch';
   if (isCrowded && run.bytes <= MAX_ISLAND_BYTES) return true;
-  const isBlock = isIsland(candidate) && (ending === 'next_record' || file.format === 'batch');
+  // The size of a batch does not predict its number of records, so no gap can confirm a block.
+  if (file.format === 'batch' && isIsland(candidate)) return true;
+  const isBlock = isIsland(candidate) && ending === 'next_record';
   const startsBlank = gap === 'unwritten' || gap === 'blank';
   const sizeError = (sample: Run): number => Math.abs(bytes / records / meanSize(sample) - 1);
   // A block with records of another size is foreign, unless the gap could be a corrupt sector.
-  const isMismatch =
-    file.format !== 'batch' && records > SHRUNKEN_RECORDS && sizeError(run) > BLOCK_SIZE_TOLERANCE;
+  const isMismatch = records > SHRUNKEN_RECORDS && sizeError(run) > BLOCK_SIZE_TOLERANCE;
   if (isBlock && isMismatch && (gap === 'unwritten' || bytes < SECTOR_BYTES)) return true;
   // Equally sized records predict the size of the gap, unless the earlier records vouch for them.
   const isUnlike = !previous || Math.abs(meanSize(previous) / meanSize(run) - 1) > SIZE_TOLERANCE;
-  if (isBlock && isUnlike && sizeError(run) > SIZE_TOLERANCE && isUniform(run, context))
+  if (isBlock && isUnlike && sizeError(run) > SIZE_TOLERANCE && isUniform(run, witnesses))
     return true;
   if (!startsBlank) return false;
   // Zeroed records are unlikely to start exactly where the other copies end.
@@ -236,8 +236,8 @@ function meanSize({ bytes, records }: Run): number {
 }
 
 /** Whether a run has enough records, all of similar size, to predict the size of others. */
-function isUniform(run: Run, { file, witnesses }: FileContext): boolean {
-  if (file.format === 'batch' || run.records < MIN_SAMPLE_RECORDS) return false;
+function isUniform(run: Run, witnesses: Witnesses): boolean {
+  if (run.records < MIN_SAMPLE_RECORDS) return false;
   for (let offset = run.firstOffset; offset < endOf(run); offset++) {
     const bytes = witnesses.sizeOf(run, offset, offset + 1n);
     if (Math.abs(bytes / meanSize(run) - 1) > SIZE_TOLERANCE) return false;

@@ -22,6 +22,8 @@ export interface Run extends RunOutline {
   readonly marks: readonly Mark[];
   /** Batch files only: the gap before this run, which the record view hides. */
   readonly storedGap?: GapEvidence;
+  /** Set with `storedGap`: the size of the run's batches, which may be compressed. */
+  readonly storedBytes?: number;
   /** The run is a single batch after corruption, so no neighbour confirms its offset. */
   readonly isLoneBatch?: boolean;
 }

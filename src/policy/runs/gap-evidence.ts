@@ -1,5 +1,5 @@
 /* Reads what is left of the frame headers in the corrupt bytes between two runs. */
-import { BATCH_FRONT_BYTES, readBatchHead } from '../../format/batch/batch-head.js';
+import { BATCH_FRONT_BYTES, impliedSizes, readBatchHead } from '../../format/batch/batch-head.js';
 import type { FormatName } from '../../format/frame-format.js';
 import { HEADER_LIMIT } from '../../format/frame/damaged-record.js';
 import { readU32, readU64, startsWithMagic } from '../../format/frame/frame-header.js';
@@ -42,8 +42,7 @@ export function examineGap(
   let cursor = from;
   let trusted = from;
   while (cursor.offset < to.offset && cursor.position + TIMESTAMP_AT <= to.position) {
-    const header =
-      format === 'batch' ? batchHeader(source, cursor) : recordHeader(source, cursor, to);
+    const header = (format === 'batch' ? batchHeader : recordHeader)(source, cursor, to);
     if (!header || header.bytes < minimum) break;
     const isTrusted =
       trusted === cursor && header.isIntact && cursor.position + header.bytes <= source.size;
@@ -66,9 +65,19 @@ export function examineGap(
   return zeros >= (trusted === from ? FRAME_HEADER_BYTES : 2 * minimum) ? 'unwritten' : 'unknown';
 }
 
-function batchHeader(source: ByteSource, { position, offset }: Boundary): Header | null {
+/** A corrupt header still gives the batch's size if one of its two lengths leads to `to`. */
+function batchHeader(
+  source: ByteSource,
+  { position, offset }: Boundary,
+  to: Boundary,
+): Header | null {
   const head = readBatchHead(source, position);
-  return head && { bytes: head.bytes, records: head.records, isIntact: head.offset === offset };
+  if (head) return { bytes: head.bytes, records: head.records, isIntact: head.offset === offset };
+  const bytes = to.position - position;
+  return bytes >= BATCH_FRONT_BYTES &&
+    impliedSizes(readBytes(source, position, BATCH_FRONT_BYTES)).includes(bytes)
+    ? { bytes, records: Number(to.offset - offset), isIntact: false }
+    : null;
 }
 
 /**

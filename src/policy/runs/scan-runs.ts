@@ -149,7 +149,13 @@ function withStoredGaps(
     const from = previous ? stored(boundaryAfter(previous)) : { position: 0, offset: baseOffset };
     const start = stored(startOf(run));
     const isLoneBatch = readBatchHead(source, start.position)?.records === run.records;
-    return { ...run, storedGap: examineGap(source, 'batch', from, start), isLoneBatch };
+    const storedBytes = inFile(run.position + run.bytes) - start.position;
+    return {
+      ...run,
+      storedGap: examineGap(source, 'batch', from, start),
+      storedBytes,
+      isLoneBatch,
+    };
   });
 }
 
