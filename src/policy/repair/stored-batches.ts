@@ -120,7 +120,9 @@ function reconstructAt(
   }
   if (healBits) healedCursors.push(...healOffsets(corrupt, offset));
   for (const [cursor, made] of healedCursors) add(cursor, made);
-  if (!splice || corrupt.every((cursor) => results.has(cursor))) return results;
+  const outcomes = new Set(corrupt.map((cursor) => results.get(cursor)));
+  // Copies that heal to different frames may include a wrong correction.
+  if (!splice || (outcomes.size <= 1 && !outcomes.has(undefined))) return results;
   for (const { frame, places, blocks } of spliceBatches(corrupt, offset)) {
     const files = places.map(({ file }) => file);
     // Splicing makes far fewer guesses than bit correction, so its result takes precedence.
