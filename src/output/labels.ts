@@ -29,6 +29,10 @@ export function labelOf(value: string): string {
   return LABELS[value] ?? value;
 }
 
+export function changesFiles(outcome: string): boolean {
+  return outcome in VERBS;
+}
+
 /** Returns the table cell for an outcome: "repaired", or "would repair" in a dry run. */
 export function outcomeLabel(outcome: string, isApplied: boolean): string {
   const verb = VERBS[outcome];

@@ -1,7 +1,11 @@
 /* `diagnose` with remote hosts or `--plan-out`. */
 import { InvalidInputError } from '../../errors.js';
 import type { DiagnoseRequest, Diagnosis } from '../../operations/diagnose/diagnose.js';
-import { planSummary, renderLosses } from '../../output/plan/plan-review.js';
+import {
+  planSummary,
+  reconstructionSentences,
+  renderLosses,
+} from '../../output/plan/plan-review.js';
 import { planDocument } from '../../output/plan/plan-run-page.js';
 import { paragraphs } from '../../output/prose.js';
 import type { Style } from '../../output/style.js';
@@ -82,6 +86,7 @@ function renderPlan(
     ...(previousPlan
       ? [`The previous plan is now ${previousPlan}. Keep it to undo its changes.`]
       : []),
+    ...reconstructionSentences(plan),
   ];
   return paragraphs(lines, style) + renderLosses(plan, { style, copies: false }) + end;
 }

@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { NO_ENTRY } from '../../format/layout/markers.js';
+import { REPLACED_BAD_SECTORS } from '../../policy/assess/copy-reason.js';
 import type { CopyRepairPlan } from '../../policy/model/repair-plan.js';
 import {
   resumeInterruptedRepair,
@@ -105,8 +106,6 @@ function totalBytes(copyPlans: readonly (CopyRepairPlan | null)[]): number {
   const files = copyPlans.flatMap((copyPlan) => copyPlan?.files ?? []);
   return sumOf(files, ({ bytes }) => bytes);
 }
-
-const REPLACED_BAD_SECTORS = 'a log file had bad sectors and was replaced; check the disk';
 
 /** Repairs the copies of a segment together, because they may supply records to each other. */
 async function applySegmentRepairs(

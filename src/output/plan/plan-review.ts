@@ -29,6 +29,9 @@ const MAX_ROWS = 40;
 const MIN_ROWS_PER_NODE = 2;
 const MAX_NAMES = 3;
 
+const RECONSTRUCTION_RISK =
+  'A reconstructed record matches its checksum, but can be wrong in rare cases. See "malachi explain healed".';
+
 export interface ReviewView {
   readonly style: Style;
   /** List every loss and every copy. */
@@ -142,12 +145,14 @@ function listOf(names: readonly string[]): string {
   return sentenceList(firstOf(names, MAX_NAMES, (rest) => `${number(rest)} more`));
 }
 
-function reconstructionSentences({ reconstructed }: ClusterPlan): string[] {
+export function reconstructionSentences({ reconstructed }: ClusterPlan): string[] {
   if (reconstructed.length === 0) return [];
   const places = reconstructed.map(
     ({ segment, offsets }) => `${offsetRangesText(offsets)} of ${segment}`,
   );
-  return [`Corrupt on every replica, and reconstructed to match the checksum: ${listOf(places)}.`];
+  return [
+    `The plan reconstructs records that are corrupt on every replica: ${listOf(places)}. ${RECONSTRUCTION_RISK}`,
+  ];
 }
 
 const UNRESOLVED: Readonly<Record<UnresolvedSegment['reason'], (segment: string) => string>> = {

@@ -15,7 +15,12 @@ import { dryRunBanner, undoText } from '../pages/change-lines.js';
 import { joinSections, paragraph, paragraphs, suggestCommand } from '../prose.js';
 import { renderTable, type Column } from '../table.js';
 import { numberOr } from '../words.js';
-import { renderLosses, renderReview, unresolvedSentences } from './plan-review.js';
+import {
+  reconstructionSentences,
+  renderLosses,
+  renderReview,
+  unresolvedSentences,
+} from './plan-review.js';
 
 export interface PlanRunView extends ChangeView {
   readonly goal: 'apply' | 'undo';
@@ -119,6 +124,7 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
     paragraphs(
       [
         outcome,
+        ...reconstructionSentences(plan),
         ...unresolvedSentences(plan),
         ...(backups.length > MAX_BACKUP_PATHS ? [BACKUPS] : backups),
       ],

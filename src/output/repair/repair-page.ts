@@ -9,7 +9,8 @@ import type {
 } from '../../operations/repair/repair-result.js';
 import type { InterruptedRepair } from '../../engine/assess/repair-task.js';
 import { placeholderLines } from '../../policy/findings/placeholders.js';
-import { nodeToPrefer } from '../../policy/assess/copy-reason.js';
+import { DATA_LOSS } from '../../policy/runbook/step.js';
+import { REPLACED_BAD_SECTORS, nodeToPrefer } from '../../policy/assess/copy-reason.js';
 import type { ChangeView } from '../page.js';
 import { indented, joinSections, paragraphs } from '../prose.js';
 import { safeText } from '../safe-text.js';
@@ -27,7 +28,7 @@ import {
   unusedText,
   versionLines,
 } from './repair-findings.js';
-import { outcomeLabel } from '../labels.js';
+import { changesFiles, outcomeLabel } from '../labels.js';
 import { dryRunBanner } from '../pages/change-lines.js';
 
 const COLUMNS: readonly Column[] = [
@@ -146,7 +147,6 @@ function findingsText(
   return `${safeText(segment)}\n${paragraphs(lines, style, 2)}${indented(versionLines(conflicts, copies), 4)}`;
 }
 
-/** Describes how an interrupted repair is handled. */
 /** The segment name is already in the heading. */
 function nameOf({ replica, directory }: RepairedCopy): string {
   return replica ?? directory;
@@ -158,7 +158,10 @@ function reasonLines(copies: readonly RepairedCopy[], isApplied: boolean): strin
   const groups = groupBy(explained, ({ outcome, reason }) => `${outcome} ${reason}`);
   return [...groups.values()].map((group) => {
     const { outcome, reason } = itemAt(group, 0);
-    return `${outcomeLabel(outcome, isApplied)}, ${sentenceList(group.map(nameOf))}: ${reason}.`;
+    const names = sentenceList(group.map(nameOf));
+    return changesFiles(outcome) && reason !== REPLACED_BAD_SECTORS
+      ? `${DATA_LOSS}on ${names}, ${reason}.`
+      : `${outcomeLabel(outcome, isApplied)}, ${names}: ${reason}.`;
   });
 }
 

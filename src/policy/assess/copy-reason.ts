@@ -28,6 +28,9 @@ export interface CopyReason {
   readonly prefer?: string;
 }
 
+/** The only reason of a repaired copy that does not describe discarded data. */
+export const REPLACED_BAD_SECTORS = 'a log file had bad sectors and was replaced; check the disk';
+
 export function reasonOf(
   outline: Outline,
   copy: CopyOutcome<VersionOutline>,
@@ -141,7 +144,9 @@ function describeTruncation(
   if (segmentFormat(outline, source) === 'batch') {
     const rest = remainderOf(damage, end);
     const loss = rest ? ` (${count(rest.end - end, 'record')})` : '';
-    const advice = healBits ? '' : '. Add --heal-bits --splice to try to reconstruct it';
+    const advice = healBits
+      ? ''
+      : '. With --heal-bits --splice, a repair first tries to reconstruct it';
     return {
       reason: `the repair truncates the log after the last intact batch, from offset ${end} onward${loss}: the next batch is corrupt or its offset cannot be verified${advice}`,
     };
@@ -149,7 +154,7 @@ function describeTruncation(
   return {
     reason: healBits
       ? `${cut}: no record could be reconstructed`
-      : `${cut}. Add --heal-bits to try to reconstruct the records`,
+      : `${cut}. With --heal-bits, a repair first tries to reconstruct the records`,
   };
 }
 

@@ -112,7 +112,7 @@ describe('a last record that is corrupt on every replica, without metadata', () 
     expect(stored.every((bytes) => bytes.equals(frames(0, 8)))).toBe(true);
     const bytes = frames(8, 9).length;
     expect(text.replace(/\s+/g, ' ')).toContain(
-      `the repair truncates ${bytes} bytes of corrupt data after the last intact record, from offset 8 onward. Add --heal-bits`,
+      `DATA LOSS: on malachi@n1 and malachi@n2, the repair truncates ${bytes} bytes of corrupt data after the last intact record, from offset 8 onward. With --heal-bits`,
     );
   });
 

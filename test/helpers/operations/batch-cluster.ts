@@ -46,7 +46,8 @@ export function batchCluster(length: number | null, ...copies: Buffer[]) {
     repair: (...words: string[]) => json('repair', '--segment', SEGMENT, ...changing, ...words),
     settle: () => json('settle', '--all', ...changing),
     diagnose: (...words: string[]) => json('diagnose', ...nodes, ...words),
-    diagnosisText: async () => (await runInProcess(['diagnose', ...nodes, ...metadata])).stdout,
+    diagnosisText: async (...words: string[]) =>
+      (await runInProcess(['diagnose', ...nodes, ...metadata, ...words])).stdout,
     diagnoseInventory: async () => {
       const inventory = join(place, 'inventory.json');
       writeFileSync(inventory, (await runInProcess(['inventory', '--records', ...nodes])).stdout);

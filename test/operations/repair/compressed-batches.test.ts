@@ -42,6 +42,20 @@ describe('reconstruction', () => {
     for (const at of [0, 1, 2]) expect(log(at).equals(joined(X, Y))).toBe(true);
   });
 
+  test('splices if the replicas heal to different batches', async () => {
+    const batch = orderBatch(0, 100, PLAIN);
+    // These bits, with the one before them, form the CRC polynomial, so they mimic one flipped bit.
+    const at = batch.indexOf('shipped');
+    const mimic = [6, 9, 10, 16, 20, 21, 22, 24, 25, 27, 28, 30, 31, 32].reduce(
+      (bytes, bit) => flipBit(bytes, at + (bit >> 3), bit % 8),
+      batch,
+    );
+    const { repair, log } = batchCluster(100, mimic, flipBit(batch, 2000), flipBit(batch, 3000));
+    expect(await repair('--heal-bits')).toMatchObject({ segments: [{ missing: [{ last: 99 }] }] });
+    expect(await repair(...RECONSTRUCT)).toMatchObject({ segments: [{ missing: [] }] });
+    for (const node of [0, 1, 2]) expect(log(node).equals(batch)).toBe(true);
+  });
+
   test('heals a batch that follows an unrecoverable batch', async () => {
     const { repair } = batchCluster(1500, joined(wiped(X), flipBit(Y, 300), Z));
     expect(await repair(...RECONSTRUCT, '--fill-lost')).toMatchObject({
@@ -144,6 +158,21 @@ test('a plan reconstructs a batch on request, without data loss', async () => {
     plan: { unresolved: [], losses: [], reconstructed: [{ offsets: [{ first: 0, last: 499 }] }] },
   });
   expect(await runInProcess(['apply', plan, '--apply', '--yes'])).toMatchObject({ exitCode: 0 });
+  expect(log().equals(joined(X, Y))).toBe(true);
+});
+
+test('diagnose and apply announce that a plan reconstructs a corrupt tail', async () => {
+  const { place, diagnosisText, log } = batchCluster(null, joined(X, flipBit(Y, 300)));
+  const plan = join(place, 'plan.json');
+  const texts = [
+    await diagnosisText('--plan-out', plan),
+    (await runInProcess(['apply', plan])).stdout,
+    (await runInProcess(['apply', plan, '--apply', '--yes'])).stdout,
+  ];
+  for (const text of texts)
+    expect(text.replace(/\s+/g, ' ')).toMatch(
+      /The plan reconstructs .* 500 to 999 .* can be wrong/,
+    );
   expect(log().equals(joined(X, Y))).toBe(true);
 });
 
