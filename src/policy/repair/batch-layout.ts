@@ -6,6 +6,7 @@ import type { RepairFilePart, RepairFilePlan } from '../model/repair-plan.js';
 import type { Catalogue, CatalogueFile } from '../runs/catalogue.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import type { Holder, Version } from '../runs/span.js';
+import { tombstonesInCorruptBatches } from './reconstruct-batches.js';
 
 /** Batches from other sources are recompressed if the file would grow by more than this factor. */
 const MAX_GROWTH = 1.5;
@@ -15,13 +16,13 @@ const SIGNIFICANT = 1.25;
 type Span = KnownSpan<Version>;
 
 export class BatchLayout {
-  readonly #files: Catalogue['files'];
+  readonly #catalogue: Catalogue;
   readonly #numbers: ReadonlyMap<string, number>;
   readonly #bytesOf: FileBytes;
 
-  constructor({ files }: Catalogue, bytesOf: FileBytes) {
-    this.#files = files;
-    this.#numbers = new Map(files.map(({ path }, number) => [path, number]));
+  constructor(catalogue: Catalogue, bytesOf: FileBytes) {
+    this.#catalogue = catalogue;
+    this.#numbers = new Map(catalogue.files.map(({ path }, number) => [path, number]));
     this.#bytesOf = bytesOf;
   }
 
@@ -54,7 +55,7 @@ export class BatchLayout {
    * @param source the copy that is repaired; `null` if it is missing.
    */
   encode(file: RepairFilePlan, spans: readonly Span[], source: number | null): RepairFilePlan {
-    const ownFiles = this.#files.filter((one) => one.source === source);
+    const ownFiles = this.#catalogue.files.filter((one) => one.source === source);
     const ownFile = ownFiles.find(({ baseOffset }) => baseOffset === file.baseOffset);
     const totals = (ownFile ? [ownFile] : ownFiles).flatMap((one) => this.#view(one)?.totals ?? []);
     const logicalBytes = sumOf(totals, (total) => total.logicalBytes);
@@ -67,7 +68,10 @@ export class BatchLayout {
     const isOversized = expectedBytes > 0 && copiedBytes > MAX_GROWTH * expectedBytes;
     const encoding: BatchEncoding = {
       codec: isOversized || totals.some(({ isCompressed }) => isCompressed) ? 'zstd' : 'none',
-      tombstones: spans.flatMap((span) => this.#allTombstones(span)),
+      tombstones: [
+        ...spans.flatMap((span) => this.#allTombstones(span)),
+        ...tombstonesInCorruptBatches(spans, this.#catalogue, this.#bytesOf),
+      ],
     };
     const ownPaths = new Set(ownFiles.map(({ path }) => path));
     const pieces = file.pieces.map((piece) =>
@@ -103,7 +107,8 @@ export class BatchLayout {
 
   #view({ path }: Pick<CatalogueFile, 'path'>) {
     const number = this.#numbers.get(path);
-    if (number === undefined || itemAt(this.#files, number).format !== 'batch') return null;
+    if (number === undefined || itemAt(this.#catalogue.files, number).format !== 'batch')
+      return null;
     return this.#bytesOf(number).batches?.() ?? null;
   }
 }

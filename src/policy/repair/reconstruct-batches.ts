@@ -3,9 +3,11 @@ import type { Interruptible } from '../../basics/interruptible.js';
 import { itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
 import { BATCH_MAGIC } from '../../format/batch/batch-head.js';
-import { framesOfBatch } from '../../format/batch/pack.js';
+import { framesOfBatch, tombstonesOfBatch } from '../../format/batch/pack.js';
 import { readBytes } from '../../format/scan/byte-source.js';
-import type { ChosenSpan, SpanBounds } from '../model/choice.js';
+import { isDamage } from '../../format/scan/tail.js';
+import { runToEnd } from '../../format/scan/walk.js';
+import type { ChosenSpan, KnownSpan, SpanBounds } from '../model/choice.js';
 import type { ReconstructionOptions } from '../model/reconstructed-record.js';
 import type { Catalogue } from '../runs/catalogue.js';
 import type { FileBytes } from '../runs/run-cursor.js';
@@ -39,6 +41,35 @@ export function* reconstructBatches(
   }
   const batches = candidates.filter((batch) => !rejected.has(batch));
   return spans.flatMap((span) => (span.kind === 'missing' ? fill(span, batches) : span));
+}
+
+/**
+ * Returns the tombstones that corrupt batches have for intact records, whose only intact replica may
+ * lack the flags. A reconstructed batch counts only if it has exactly those records.
+ */
+export function tombstonesInCorruptBatches(
+  spans: readonly KnownSpan<Version>[],
+  catalogue: Catalogue,
+  bytesOf: FileBytes,
+): bigint[] {
+  if (!catalogue.files.some(({ format, verdict }) => format === 'batch' && isDamage(verdict)))
+    return [];
+  const intact = spans.filter(({ version }) => version.holders.length > 0 && !version.isFilled);
+  const methods = { healBits: true, splice: true };
+  return runToEnd(reconstructStoredBatches(intact, catalogue, methods, bytesOf)).flatMap(
+    (batch) => {
+      const offsets = tombstonesOfBatch(
+        batch.made.frame,
+        batch.first,
+        Number(batch.end - batch.first),
+      );
+      if (offsets.length === 0 || !agreesWithSpans(batch, intact, bytesOf)) return [];
+      const shared = intact.filter(({ first, end }) => first < batch.end && batch.first < end);
+      return offsets.filter((offset) =>
+        shared.some(({ first, end }) => first <= offset && offset < end),
+      );
+    },
+  );
 }
 
 function fill(span: SpanBounds, batches: readonly ReconstructedBatch[]): ChosenSpan<Version>[] {

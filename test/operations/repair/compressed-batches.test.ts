@@ -246,6 +246,22 @@ describe('tombstone flags', () => {
     expect(log()).toEqual(flagged((offset) => offset === 2 || offset === 7));
   });
 
+  test.each([
+    ['a flipped bit', [flipBit(even, 300)]],
+    ['different corrupt bytes on two replicas', [wiped(even), wiped(even, 300)]],
+  ])('are recovered from a batch with %s', async (_, corrupt) => {
+    const { repair, log } = batchCluster(10, ...corrupt, orderBatch(0, 10, PLAIN));
+    await repair();
+    expect(log()).toEqual(even);
+  });
+
+  test('are not taken from a corrupt batch with other records', async () => {
+    const other = orderBatch(0, 10, { ...PLAIN, isTombstone: () => true, status: 'foreign' });
+    const { repair, log } = batchCluster(10, flipBit(other, 300), orderBatch(0, 10, PLAIN));
+    await repair();
+    expect(log()).toEqual(orderBatch(0, 10, PLAIN));
+  });
+
   test('survive a resync from a longer replica without them', async () => {
     const { repair, log } = batchCluster(null, even, orderBatch(0, 12, PLAIN));
     await repair();
