@@ -7,6 +7,8 @@ cd "$(dirname "$0")/../../deploy/ansible"
 export LC_ALL=C.UTF-8
 # Keep bytecode out of these directories, which the package check packs concurrently.
 export PYTHONDONTWRITEBYTECODE=1
+# An unbuffered Python reads each piped module one byte at a time.
+unset PYTHONUNBUFFERED
 # Node parses extra certificates at every start, and these tests download nothing.
 unset NODE_EXTRA_CA_CERTS
 
