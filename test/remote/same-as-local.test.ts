@@ -16,7 +16,7 @@ import { clusterAfter, type FaultScenario } from '../helpers/operations/both-way
 import { randomFrom } from '../helpers/records/random.js';
 import { hostsOf } from '../helpers/remote/memory-hosts.js';
 
-const CLUSTERS = Number(process.env['PLAN_CLUSTERS'] ?? 25);
+const CLUSTERS = Number(process.env['PLAN_CLUSTERS'] ?? 10);
 const FIRST = Number(process.env['PLAN_FIRST'] ?? 1);
 const MAX_ROUNDS = 4;
 

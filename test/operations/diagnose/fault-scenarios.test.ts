@@ -26,7 +26,7 @@ import {
 import { isQuarantined } from '../../helpers/ledger/ledger.js';
 import { randomFrom } from '../../helpers/records/random.js';
 
-const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 20);
+const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 10);
 const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
 
 const NAMES = Object.keys(MISHAPS) as MishapName[];

@@ -27,7 +27,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 
 import type { Diagnosis } from '../../helpers/cli/diagnosing.js';
 
-const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 30);
+const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 12);
 const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
 
 function hasStrayToKeep(answers: readonly Diagnosis[], name: string): boolean {

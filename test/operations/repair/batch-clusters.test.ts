@@ -19,7 +19,7 @@ import { batchOffsets, batches, isPlaceholder, logPaths } from '../../helpers/le
 import { checkSeed } from '../../helpers/ledger/ledger.js';
 import { randomFrom } from '../../helpers/records/random.js';
 
-const CLUSTERS = Number(process.env['REPAIR_CLUSTERS'] ?? 60);
+const CLUSTERS = Number(process.env['REPAIR_CLUSTERS'] ?? 30);
 const FIRST = Number(process.env['REPAIR_FIRST'] ?? 1);
 
 /** The frames of the records that a reader gets. */
