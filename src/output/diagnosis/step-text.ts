@@ -57,7 +57,7 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
     '--donor, which takes a directory or a tar archive. The command below attempts to reconstruct the corrupt records; add --apply to write the result. If nothing is recovered, continue.',
   repair: ({ segments, at }, { lostRecords, removesData }) =>
     lostRecords
-      ? `${DATA_LOSS}repair ${segments}${at}, and truncate ${count(lostRecords, 'record')} in corrupt batches. ${UNLESS_RECONSTRUCTED}`
+      ? `${DATA_LOSS}repair ${segments}${at}, and truncate at least ${count(lostRecords, 'record')} in corrupt batches. ${UNLESS_RECONSTRUCTED}`
       : removesData
         ? `${DATA_LOSS}repair ${segments}${at}, and remove corrupt, unverified or misplaced data that may contain records. ${UNLESS_RECONSTRUCTED}`
         : `Repair ${segments}${at} using the intact records of all replicas.`,

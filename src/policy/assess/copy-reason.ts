@@ -2,7 +2,7 @@ import { sumOf, itemAt } from '../../basics/lists.js';
 import { count, offsetRangesText } from '../../basics/counting.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { REUSED_NAME_REASON } from '../findings/segments/reused-name.js';
-import { mergeRanges, subtractRanges } from '../common/offset-ranges.js';
+import { countOffsets, mergeRanges, subtractRanges } from '../common/offset-ranges.js';
 import { remainderOf } from '../model/evidence.js';
 import type { ReconstructionOptions } from '../model/reconstructed-record.js';
 import { offsetsOf, type KnownSpan, type VersionOutline } from '../model/choice.js';
@@ -75,7 +75,7 @@ function describeUnverified(outline: Outline, { source }: CopyRange): string | n
   const ownRuns = unverified.filter((run) => sourceOf(outline, run) === source);
   const offsets = unverifiedOnly(outline, ownRuns);
   return offsets.length > 0
-    ? `the repair removes unverified frames (${offsetRangesText(offsets)}), whose offsets are inconsistent with their position in the file`
+    ? `the repair removes ${count(countOffsets(offsets), 'unverified frame')} (${offsetRangesText(offsets)}), whose offsets are inconsistent with their position in the file`
     : null;
 }
 
@@ -143,12 +143,12 @@ function describeTruncation(
   }
   if (segmentFormat(outline, source) === 'batch') {
     const rest = remainderOf(damage, end);
-    const loss = rest ? ` (${count(rest.end - end, 'record')})` : '';
+    const loss = rest ? count(rest.end - end, 'record') : 'an unknown number of records';
     const advice = healBits
       ? ''
       : '. With --heal-bits --splice, a repair first tries to reconstruct it';
     return {
-      reason: `the repair truncates the log after the last intact batch, from offset ${end} onward${loss}: the next batch is corrupt or its offset cannot be verified${advice}`,
+      reason: `the repair truncates the log after the last intact batch, from offset ${end} onward (${loss}): the next batch is corrupt or its offset cannot be verified${advice}`,
     };
   }
   return {

@@ -131,7 +131,7 @@ test.each(STORIES.map((story) => [story.join('; '), story] as const))(
 test.each<[MishapName, string]>([
   ['a sealed last file truncated', 'from offset 111 on'],
   ['records in front', 'offsets 98 to 99: intact, but outside this segment'],
-  ['a foreign record at the end', 'unverified frames (offset 900)'],
+  ['a foreign record at the end', '1 unverified frame (offset 900)'],
   ['rot in the last two records', 'from offset 110 on'],
 ])('reports and backs up data before a repair truncates it: %s', async (mishap, words) => {
   for (const { segments, steps } of await diagnoseBothWays(

@@ -130,7 +130,7 @@ describe('a corrupt last batch', () => {
   test('labels the repair step as data loss, and explains it once for all replicas', async () => {
     const { diagnosisText } = batchCluster(null, joined(X, wiped(Y)), joined(X, wiped(Y)));
     const text = (await diagnosisText()).replaceAll(/\s+/g, ' ');
-    expect(text).toMatch(/3\. DATA LOSS: [^.]*truncate 500 records in corrupt batches/);
+    expect(text).toMatch(/3\. DATA LOSS: [^.]*truncate at least 500 records in corrupt batches/);
     expect(text.match(/the repair truncates/g)).toHaveLength(1);
   });
 
