@@ -5,6 +5,7 @@ import { isAllZero, readBytes, type ByteSource } from '../scan/byte-source.js';
 import { runToEnd } from '../scan/walk.js';
 import {
   BATCH_CHECKSUM_AT,
+  BATCH_COUNT_AT,
   BATCH_FRONT_BYTES,
   BATCH_HEADER_BYTES,
   impliedSizes,
@@ -177,7 +178,7 @@ function checksumMatchesWithCount(
   count: bigint,
 ): boolean {
   const frame = Buffer.from(readBytes(source, position, end - position).buffer);
-  frame.writeUInt32BE(Number(count), 22);
+  frame.writeUInt32BE(Number(count), BATCH_COUNT_AT);
   return crc32(frame.subarray(BATCH_HEADER_BYTES)) === frame.readUInt32BE(BATCH_CHECKSUM_AT);
 }
 

@@ -136,7 +136,7 @@ function endsData({ run, ending }: Candidate): boolean {
 
 function isIsland(candidate: Candidate): boolean {
   const { run, comparison, isConnected } = candidate;
-  const isShort = (run.storedBytes ?? run.bytes) <= MAX_ISLAND_BYTES;
+  const isShort = (run.stored?.bytes ?? run.bytes) <= MAX_ISLAND_BYTES;
   return isShort && comparison !== 'same' && !isConnected && !endsData(candidate);
 }
 
@@ -187,8 +187,8 @@ function isStrayBlock(
   // The gap cannot hold the skipped offsets, and too many are skipped to blame a shortened file.
   const isCrowded = gap === 'contradicted' && records > SHRUNKEN_RECORDS && file.format !== 'batch';
   if (isCrowded && run.bytes <= MAX_ISLAND_BYTES) return true;
-  // The size of a batch does not predict its number of records, so no gap can confirm a block.
-  if (file.format === 'batch' && isIsland(candidate)) return true;
+  if (file.format === 'batch' && isIsland(candidate))
+    return !hasEvenDensity(previous, records, run);
   const isBlock = isIsland(candidate) && ending === 'next_record';
   const startsBlank = gap === 'unwritten' || gap === 'blank';
   const sizeError = (sample: Run): number => Math.abs(bytes / records / meanSize(sample) - 1);
@@ -233,6 +233,17 @@ function belongsInLaterFile({ firstOffset }: Run, { nextFileStart }: FileContext
 
 function meanSize({ bytes, records }: Run): number {
   return bytes / records;
+}
+
+/** Whether a run of batches, the gap before it and the previous run have similar sizes per record. */
+function hasEvenDensity(previous: Run | undefined, gapRecords: number, run: Run): boolean {
+  if (!run.stored || Math.min(run.records, (previous ?? run).records) < MIN_SAMPLE_RECORDS)
+    return false;
+  const before = previous?.stored;
+  const gap = run.stored.position - (before ? before.position + before.bytes : 0);
+  const sizes = [gap / gapRecords, ...(before ? [before.bytes / previous.records] : [])];
+  const ownSize = run.stored.bytes / run.records;
+  return sizes.every((size) => Math.abs(size / ownSize - 1) <= BLOCK_SIZE_TOLERANCE);
 }
 
 /** Whether a run has enough records, all of similar size, to predict the size of others. */

@@ -22,8 +22,8 @@ export interface Run extends RunOutline {
   readonly marks: readonly Mark[];
   /** Batch files only: the gap before this run, which the record view hides. */
   readonly storedGap?: GapEvidence;
-  /** Set with `storedGap`: the size of the run's batches, which may be compressed. */
-  readonly storedBytes?: number;
+  /** Batch files only: the run's extent in the file, where its records may be compressed. */
+  readonly stored?: { readonly position: number; readonly bytes: number };
   /** The run is a single batch after corruption, so no neighbour confirms its offset. */
   readonly isLoneBatch?: boolean;
 }

@@ -1,5 +1,10 @@
 /* Reads what is left of the frame headers in the corrupt bytes between two runs. */
-import { BATCH_FRONT_BYTES, impliedSizes, readBatchHead } from '../../format/batch/batch-head.js';
+import {
+  BATCH_COUNT_AT,
+  BATCH_FRONT_BYTES,
+  impliedSizes,
+  readBatchHead,
+} from '../../format/batch/batch-head.js';
 import type { FormatName } from '../../format/frame-format.js';
 import { HEADER_LIMIT } from '../../format/frame/damaged-record.js';
 import { readU32, readU64, startsWithMagic } from '../../format/frame/frame-header.js';
@@ -65,7 +70,7 @@ export function examineGap(
   return zeros >= (trusted === from ? FRAME_HEADER_BYTES : 2 * minimum) ? 'unwritten' : 'unknown';
 }
 
-/** A corrupt header still gives the batch's size if one of its two lengths leads to `to`. */
+/** A corrupt header still gives the batch's size if its count and either length lead to `to`. */
 function batchHeader(
   source: ByteSource,
   { position, offset }: Boundary,
@@ -73,10 +78,11 @@ function batchHeader(
 ): Header | null {
   const head = readBatchHead(source, position);
   if (head) return { bytes: head.bytes, records: head.records, isIntact: head.offset === offset };
-  const bytes = to.position - position;
-  return bytes >= BATCH_FRONT_BYTES &&
-    impliedSizes(readBytes(source, position, BATCH_FRONT_BYTES)).includes(bytes)
-    ? { bytes, records: Number(to.offset - offset), isIntact: false }
+  const [bytes, records] = [to.position - position, Number(to.offset - offset)];
+  if (bytes < BATCH_FRONT_BYTES) return null;
+  const front = readBytes(source, position, BATCH_FRONT_BYTES);
+  return impliedSizes(front).includes(bytes) && readU32(front, BATCH_COUNT_AT) === records
+    ? { bytes, records, isIntact: false }
     : null;
 }
 

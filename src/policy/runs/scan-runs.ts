@@ -127,9 +127,9 @@ export function* scanRuns(
 }
 
 /**
- * Adds `storedGap` to each run that follows corruption in a batch file. The membership rule needs
- * the corrupt bytes before such a run, but the record view contains only decoded records, so this
- * function examines the bytes in the file itself.
+ * Adds `stored` to the runs of a batch file, and `storedGap` to those that follow corruption. The
+ * membership rule needs the corrupt bytes before such a run, but the record view contains only
+ * decoded records, so this function examines the bytes in the file itself.
  *
  * @param inFile maps a position in the record view to a position in the batch file.
  */
@@ -144,16 +144,17 @@ function withStoredGaps(
     offset,
   });
   return runs.map((run, at) => {
-    if (run.chain) return run;
+    const start = stored(startOf(run));
+    const { position } = start;
+    const extent = { position, bytes: inFile(run.position + run.bytes) - position };
+    if (run.chain) return { ...run, stored: extent };
     const previous = runs[at - 1];
     const from = previous ? stored(boundaryAfter(previous)) : { position: 0, offset: baseOffset };
-    const start = stored(startOf(run));
-    const isLoneBatch = readBatchHead(source, start.position)?.records === run.records;
-    const storedBytes = inFile(run.position + run.bytes) - start.position;
+    const isLoneBatch = readBatchHead(source, position)?.records === run.records;
     return {
       ...run,
+      stored: extent,
       storedGap: examineGap(source, 'batch', from, start),
-      storedBytes,
       isLoneBatch,
     };
   });

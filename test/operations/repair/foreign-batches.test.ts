@@ -30,6 +30,7 @@ describe('a foreign block at the end of an active segment', () => {
       overwritten(joined(head, tail), head.length + 5, foreignBlock(13)),
     ],
     ['follows a corrupt batch', joined(head, wiped(tail), Buffer.alloc(300), foreignBlock(20))],
+    ['skips too many offsets', joined(head, wiped(tail), foreignBlock(40, 8))],
     ['follows unwritten space', joined(head, Buffer.alloc(800), foreignBlock(20))],
     ['decompresses to over 64 KiB', joined(head, wiped(tail), foreignBlock(100, 1000, 'zstd'))],
   ])('does not extend the segment if it %s', async (_, copy) => {
@@ -54,6 +55,14 @@ describe('the batches after a foreign block', () => {
         { filled: [{ first: 14, last: 23 }], copies: [{ records: 24 + 2 * rest.length }] },
       ],
     });
+  });
+});
+
+test('keeps the batches between a zeroed sector and a torn write', async () => {
+  const batches = Array.from({ length: 40 }, (_, n) => orderBatch(10 * n, 10 * n + 10));
+  const copy = overwritten(joined(...batches), 4096, Buffer.alloc(512)).subarray(0, -50);
+  expect(await batchCluster(null, copy).repair('--fill-lost')).toMatchObject({
+    segments: [{ filled: [{}], copies: [{ records: 390 }] }],
   });
 });
 
