@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
 import { encodeFrame } from '../dist/format/frame/frame.js';
+import { logName } from './cluster.mjs';
 import { MIB } from './files.mjs';
 import { MACHINE, bin, reporter } from './processes.mjs';
 
@@ -53,7 +54,7 @@ function writeHosts(directory, { hosts: all, segments: count, damaged, records }
       const bytes = Buffer.from(frames);
       if (isDamaged && host === hosts[1]) bytes[(bytes.length + VALUE_BYTES) >> 1] ^= 0xff;
       mkdirSync(copy, { recursive: true });
-      writeFileSync(join(copy, `${String(start).padStart(20, '0')}.log`), bytes);
+      writeFileSync(join(copy, logName(start)), bytes);
       writeFileSync(join(copy, 'SEALED'), '');
     }
     const names = hosts.map((host) => `malachi@${host}`);

@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
+import { Md5 } from '../../format/digest/md5.js';
 import { FORMATS } from '../../format/frame-format.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type {
@@ -25,8 +26,6 @@ import type { FileDigests } from './digester.js';
 import type { ReadCopy } from './read-copies.js';
 import type { ReadFile } from './read-in-lockstep.js';
 import { isBadSector } from '../runtime/bad-sectors.js';
-
-const MD5_OF_NOTHING = 'd41d8cd98f00b204e9800998ecf8427e';
 
 /**
  * Summarises a copy in the form that inventories use. The copy must have been read with digests.
@@ -116,8 +115,7 @@ function comparedFile(reading: ReadFile, substitute: string | undefined): Compar
 }
 
 function digestOfRecords(last: ReadFile | undefined): string {
-  if (!last) return MD5_OF_NOTHING;
-  const { records } = digestsOf(last);
+  const records = last ? digestsOf(last).records : new Md5();
   if (!records) throw new RangeError('the records of a copy were not hashed');
   return records.copy().digest();
 }

@@ -71,7 +71,7 @@ export function readBatchTotals(
   return {
     bytes: BATCH_HEADER_BYTES + view.getUint32(at + 14),
     checksum: view.getUint32(at + 10),
-    records: view.getUint32(at + 22),
+    records: view.getUint32(at + BATCH_COUNT_AT),
     entriesBytes: view.getUint32(at + 42),
     logicalBytes: view.getUint32(at + 50),
     entriesChecksum: view.getUint32(at + 54),
@@ -155,7 +155,7 @@ function headOf(front: Uint8Array, bytes: number): BatchHead {
     offset: view.getBigUint64(2),
     checksum: view.getUint32(10),
     codec: view.getUint8(21) === 0 ? 'none' : 'zstd',
-    records: view.getUint32(22),
+    records: view.getUint32(BATCH_COUNT_AT),
     firstTimestamp: view.getBigUint64(26),
     greatestTimestamp: view.getBigUint64(34),
     entriesBytes: view.getUint32(42),
@@ -168,7 +168,7 @@ function headOf(front: Uint8Array, bytes: number): BatchHead {
 function faultOf(front: DataView): Halt | null {
   if (front.getUint8(18) !== VERSION) return 'unknown_version';
   if (front.getUint16(19) !== 0) return 'bad_attributes';
-  if (front.getUint32(22) === 0) return 'bad_length';
+  if (front.getUint32(BATCH_COUNT_AT) === 0) return 'bad_length';
   return front.getUint8(21) < CODECS.length ? null : 'unknown_codec';
 }
 
@@ -186,7 +186,7 @@ export function frameBatch(
   frame.writeUInt32BE(FIXED_BODY_BYTES + payload.length, 14);
   frame.writeUInt8(VERSION, 18);
   frame.writeUInt8(CODECS.indexOf(codec), 21);
-  frame.writeUInt32BE(content.records, 22);
+  frame.writeUInt32BE(content.records, BATCH_COUNT_AT);
   frame.writeBigUInt64BE(content.firstTimestamp, 26);
   frame.writeBigUInt64BE(content.greatestTimestamp, 34);
   frame.writeUInt32BE(entries.length, 42);

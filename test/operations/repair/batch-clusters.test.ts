@@ -33,104 +33,94 @@ function recordsOf(directory: string): Buffer[] {
 }
 
 const VARIANTS = { corruption: CLUSTERS, 'added faults': CLUSTERS, reconstruction: CLUSTERS / 3 };
-const CASES = Object.entries(VARIANTS).flatMap(([variant, length]) =>
-  Array.from({ length }, (_, n) => [variant, FIRST + n] as const),
-);
+/** Regression seeds: a misdirected write can add foreign records or hide intact records. */
+const MISDIRECTED = [43000049, 43000100, 43000149, 43000178, 43000200, 43000432, 43001168];
+const CASES = [
+  ...Object.entries(VARIANTS).flatMap(([variant, length]) =>
+    Array.from({ length }, (_, n) => [variant, FIRST + n] as const),
+  ),
+  ...MISDIRECTED.map((seed) => ['added faults', seed] as const),
+];
 
-/** Misdirected writes that once added foreign records or hid intact ones. */
-const REGRESSIONS = [43000049, 43000100, 43000149, 43000178, 43000200, 43000432, 43001168].map(
-  (seed) => ['added faults', seed] as const,
-);
+test.each(CASES)('recovers every intact batch, with %s: cluster %i', async (variant, seed) => {
+  const random = randomFrom(seed);
+  const place = tempDirectory();
+  const written = 8 + random(40);
+  const length = random(2) ? written - random(6) : null;
+  const copies = NODES.map((node) => join(place, node, SEGMENT));
+  const intact = copies.map((copy, at) => {
+    const isMissing = at > 0 && random(8) === 0;
+    mkdirSync(dirname(copy));
+    writeFileSync(
+      join(dirname(copy), 'malachi.format'),
+      `format=${isMissing ? 1 : 2}\nwritten_by=0.28.0\nrequires=0.24.0\n`,
+    );
+    return isMissing
+      ? []
+      : writeBatches(random, copy, at > 0 && random(2) ? 1 + random(written) : written);
+  });
+  const stream = faultStream(seed);
+  const target = copies[stream(copies.length)] ?? '';
+  const faults =
+    variant === 'corruption' ? [] : misdirectWrite(stream, target, 0n, written, batches);
+  const remaining = logPaths(target).flatMap((path) => batchOffsets(readFileSync(path)));
+  const whole = intact.flatMap((offsets, at) =>
+    offsets.filter((offset) => copies[at] !== target || remaining.includes(offset)),
+  );
+  const metadata = [
+    '--metadata',
+    length === null ? writeActive(place) : writeSealed(place, 0, length),
+  ];
+  const nodes = NODES.flatMap((node) => ['--node', `${node}=${join(place, node)}`]);
+  const run = async (...words: string[]) => {
+    const { exitCode, stdout, stderr } = await runInProcess(words);
+    return { exitCode, stdout, what: `seed ${seed}, ${words[0]}: ${stdout}${stderr}` };
+  };
+  await checkSeed(`batch-${seed}${faults.length > 0 ? '-faults' : ''}`, place, faults, async () => {
+    const inventory = join(place, 'inventory.json');
+    writeFileSync(inventory, (await run('inventory', '--records', ...nodes)).stdout);
+    const verdictOf = async (...given: string[]) =>
+      /"verdict": "\w+"/.exec((await run('compare', '--json', ...given, ...metadata)).stdout)?.[0];
+    expect(await verdictOf('--inventory', inventory), `seed ${seed}`).toBe(
+      await verdictOf(...nodes),
+    );
 
-test.each([...CASES, ...REGRESSIONS])(
-  'recovers every intact batch, with %s: cluster %i',
-  async (variant, seed) => {
-    const random = randomFrom(seed);
-    const place = tempDirectory();
-    const written = 8 + random(40);
-    const length = random(2) ? written - random(6) : null;
-    const copies = NODES.map((node) => join(place, node, SEGMENT));
-    const intact = copies.map((copy, at) => {
-      const isMissing = at > 0 && random(8) === 0;
-      mkdirSync(dirname(copy));
-      writeFileSync(
-        join(dirname(copy), 'malachi.format'),
-        `format=${isMissing ? 1 : 2}\nwritten_by=0.28.0\nrequires=0.24.0\n`,
+    const stateOf = () => copies.map((copy) => existsSync(copy) && readTree(copy));
+    const before = stateOf();
+    const quarantine = join(place, 'quarantine');
+    const changing = [...nodes, ...metadata, '--quarantine', quarantine, '--apply', '--yes'];
+    const methods = variant === 'reconstruction' ? ['--heal-bits', '--splice'] : [];
+    const repair = await run('repair', '--fill-lost', ...methods, ...changing);
+    expect(repair.exitCode, repair.what).toBeLessThan(2);
+    await run('settle', '--all', ...changing);
+    await run('recover', ...copies, '--quarantine', quarantine, '--apply');
+    for (const command of ['compare', 'diagnose', 'plan-overrun', 'repair']) {
+      const { exitCode, what } = await run(command, ...nodes, ...metadata);
+      expect(exitCode, what + repair.what).toBe(0);
+    }
+    for (const copy of copies) {
+      const records = recordsOf(copy);
+      const isOwn = (offset: number): boolean =>
+        records[offset]?.equals(frames(offset, offset + 1)) === true;
+      expect(
+        whole.filter((offset) => offset < (length ?? written) && !isOwn(offset)),
+        repair.what,
+      ).toEqual([]);
+      expect(
+        records.filter((record, offset) => !isOwn(offset) && !isPlaceholder(record)),
+        repair.what,
+      ).toEqual([]);
+      expect((await run('inspect', '--json', copy)).stdout, repair.what).not.toContain(
+        '"format": "record"',
       );
-      return isMissing
-        ? []
-        : writeBatches(random, copy, at > 0 && random(2) ? 1 + random(written) : written);
-    });
-    const stream = faultStream(seed);
-    const target = copies[stream(copies.length)] ?? '';
-    const faults =
-      variant === 'corruption' ? [] : misdirectWrite(stream, target, 0n, written, batches);
-    const remaining = logPaths(target).flatMap((path) => batchOffsets(readFileSync(path)));
-    const whole = intact.flatMap((offsets, at) =>
-      offsets.filter((offset) => copies[at] !== target || remaining.includes(offset)),
-    );
-    const metadata = [
-      '--metadata',
-      length === null ? writeActive(place) : writeSealed(place, 0, length),
-    ];
-    const nodes = NODES.flatMap((node) => ['--node', `${node}=${join(place, node)}`]);
-    const run = async (...words: string[]) => {
-      const { exitCode, stdout, stderr } = await runInProcess(words);
-      return { exitCode, stdout, what: `seed ${seed}, ${words[0]}: ${stdout}${stderr}` };
-    };
-    await checkSeed(
-      `batch-${seed}${faults.length > 0 ? '-faults' : ''}`,
-      place,
-      faults,
-      async () => {
-        const inventory = join(place, 'inventory.json');
-        writeFileSync(inventory, (await run('inventory', '--records', ...nodes)).stdout);
-        const verdictOf = async (...given: string[]) =>
-          /"verdict": "\w+"/.exec(
-            (await run('compare', '--json', ...given, ...metadata)).stdout,
-          )?.[0];
-        expect(await verdictOf('--inventory', inventory), `seed ${seed}`).toBe(
-          await verdictOf(...nodes),
-        );
-
-        const stateOf = () => copies.map((copy) => existsSync(copy) && readTree(copy));
-        const before = stateOf();
-        const quarantine = join(place, 'quarantine');
-        const changing = [...nodes, ...metadata, '--quarantine', quarantine, '--apply', '--yes'];
-        const methods = variant === 'reconstruction' ? ['--heal-bits', '--splice'] : [];
-        const repair = await run('repair', '--fill-lost', ...methods, ...changing);
-        expect(repair.exitCode, repair.what).toBeLessThan(2);
-        await run('settle', '--all', ...changing);
-        await run('recover', ...copies, '--quarantine', quarantine, '--apply');
-        for (const command of ['compare', 'diagnose', 'plan-overrun', 'repair']) {
-          const { exitCode, what } = await run(command, ...nodes, ...metadata);
-          expect(exitCode, what + repair.what).toBe(0);
-        }
-        for (const copy of copies) {
-          const records = recordsOf(copy);
-          const isOwn = (offset: number): boolean =>
-            records[offset]?.equals(frames(offset, offset + 1)) === true;
-          expect(
-            whole.filter((offset) => offset < (length ?? written) && !isOwn(offset)),
-            repair.what,
-          ).toEqual([]);
-          expect(
-            records.filter((record, offset) => !isOwn(offset) && !isPlaceholder(record)),
-            repair.what,
-          ).toEqual([]);
-          expect((await run('inspect', '--json', copy)).stdout, repair.what).not.toContain(
-            '"format": "record"',
-          );
-          expect(supportsBatches(nodeDisk, dirname(copy))).toBe(true);
-        }
-        if (existsSync(quarantine))
-          await run(
-            'restore',
-            ...readdirSync(quarantine).map((name) => join(quarantine, name)),
-            '--apply',
-          );
-        expect(stateOf(), `seed ${seed}`).toEqual(before);
-      },
-    );
-  },
-);
+      expect(supportsBatches(nodeDisk, dirname(copy))).toBe(true);
+    }
+    if (existsSync(quarantine))
+      await run(
+        'restore',
+        ...readdirSync(quarantine).map((name) => join(quarantine, name)),
+        '--apply',
+      );
+    expect(stateOf(), `seed ${seed}`).toEqual(before);
+  });
+});

@@ -1,6 +1,7 @@
 /* Misdirected writes in batch files: a block of another segment, with a partial batch at each end. */
 import { describe, expect, test } from 'vitest';
 import { flipBit, orderBatch } from '../../helpers/clusters/order-batches.js';
+import { overwrite } from '../../helpers/ledger/frames.js';
 import { batchCluster, joined, wiped } from '../../helpers/operations/batch-cluster.js';
 
 const PLAIN = { codec: 'none' } as const;
@@ -13,22 +14,15 @@ function foreignBlock(first: number, records = 2, codec: 'none' | 'zstd' = 'none
   return joined(batch(first).subarray(40), batch(first), batch(first + records).subarray(0, 90));
 }
 
-function overwritten(file: Buffer, position: number, block: Buffer): Buffer {
-  return joined(file.subarray(0, position), block, file.subarray(position + block.length));
-}
-
 describe('a foreign block at the end of an active segment', () => {
   const [head, tail] = [own(0, 10), own(10, 14)];
 
   test.each([
     [
       'overwrites the last batch',
-      overwritten(joined(head, tail), head.length + 100, foreignBlock(16)),
+      overwrite(joined(head, tail), head.length + 100, foreignBlock(16)),
     ],
-    [
-      'destroys the last header',
-      overwritten(joined(head, tail), head.length + 5, foreignBlock(13)),
-    ],
+    ['destroys the last header', overwrite(joined(head, tail), head.length + 5, foreignBlock(13))],
     ['follows a corrupt batch', joined(head, wiped(tail), Buffer.alloc(300), foreignBlock(20))],
     ['skips too many offsets', joined(head, wiped(tail), foreignBlock(40, 8))],
     ['follows unwritten space', joined(head, Buffer.alloc(800), foreignBlock(20))],
@@ -60,7 +54,7 @@ describe('the batches after a foreign block', () => {
 
 test('keeps the batches between a zeroed sector and a torn write', async () => {
   const batches = Array.from({ length: 40 }, (_, n) => orderBatch(10 * n, 10 * n + 10));
-  const copy = overwritten(joined(...batches), 4096, Buffer.alloc(512)).subarray(0, -50);
+  const copy = overwrite(joined(...batches), 4096, Buffer.alloc(512)).subarray(0, -50);
   expect(await batchCluster(null, copy).repair('--fill-lost')).toMatchObject({
     segments: [{ filled: [{}], copies: [{ records: 390 }] }],
   });
