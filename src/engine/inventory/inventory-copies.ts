@@ -73,9 +73,9 @@ export interface CopiesToInventory extends Pick<CopiesToRead, 'paths' | 'cachedL
  * Builds inventory entries for a segment's copies, hashing identical copies only once. Periodically
  * yields the total bytes read.
  *
- * If the rule has a key, a copy's digest is derived from its range digests instead of using MD5.
+ * If the rule has a key, a copy's digest is derived from its range digests to avoid a second hash.
  *
- * @param hashesRecords hash each copy's records even if the rule has a key.
+ * @param hashesRecords disables that shortcut, which requires increasing offsets.
  */
 export function* inventoryCopiesSteps(
   disk: Disk,

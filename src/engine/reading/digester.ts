@@ -11,7 +11,7 @@ export type RunningDigest = Md5 | KeyedBlockHash;
 export interface FileDigests {
   /** The digest of the entire file; `null` if the file was not hashed. */
   readonly file: string | null;
-  /** The running digest of the copy's records, up to and including this file, if requested. */
+  /** The running digest of the copy's records through this file; `null` if they are not hashed. */
   readonly records: RunningDigest | null;
   /** The number of non-zero bytes after the last valid frame. */
   readonly trailing: number;
@@ -19,7 +19,7 @@ export interface FileDigests {
 
 /** Selects the digests of a scan. */
 export interface Hashing {
-  /** A key from `newHashKey`, for digests that are discarded after one comparison; `null` for MD5. */
+  /** A key from `newHashKey`, valid for one comparison; `null` for MD5. */
   readonly key: string | null;
   /**
    * Unless this is `all`, `sumUpCopy` needs a substitute for the digest of each copy's records.
@@ -53,8 +53,9 @@ export class Digester {
     const isRecordFile = format === FORMATS.record;
     if (hashing.scope === 'all') {
       this.#records = before?.copy() ?? startDigest(hashing);
-      // A record file consists of its records and a tail, so one pass gives both digests. A keyed
-      // digest may also cover the earlier files, because only entire copies are compared.
+      // A record file consists of its records and a tail, so one pass gives both digests. An MD5
+      // file digest must cover only this file. A keyed file digest can include the earlier files,
+      // because it is only used to compare entire copies.
       const isShared = isRecordFile && (before === null || hashing.key !== null);
       this.#file = isShared ? this.#records : startDigest(hashing);
     } else if (hashing.scope === 'batch_files' && !isRecordFile) {

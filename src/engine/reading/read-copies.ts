@@ -39,7 +39,7 @@ export interface CopiesToRead extends LockstepOptions {
   readonly paths: readonly string[];
   /** Any listings that were cached when the job was queued. */
   readonly cachedListings?: readonly (CachedListing | null)[] | undefined;
-  /** Default: MD5. Pass `null` if the copies will not be passed to `sumUpCopy`. */
+  /** The digests to compute (default: MD5). `null` skips them, but `sumUpCopy` requires them. */
   readonly hashing?: Hashing | null;
   /** Receives the first copy's valid frames. `begin` is called again if a file is reread. */
   readonly onFrames?: FrameListener;

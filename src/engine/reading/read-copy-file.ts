@@ -31,7 +31,7 @@ export interface CopyFileToRead {
   readonly manifested: boolean;
   /** The segment's sealed end offset, if known. */
   readonly endOffset: bigint | null;
-  /** `null` to skip `digests`. */
+  /** The digests to compute; `null` for none. */
   readonly hashing: Hashing | null;
   /** The digest of the copy's preceding files; `null` for the first file. */
   readonly before: RunningDigest | null;

@@ -22,7 +22,7 @@ export const MAX_RECORDS_PER_BYTE = 4;
 /** A skipped or duplicated batch cannot shift an offset this far from the expected value. */
 const IMPLAUSIBLE_OFFSET_JUMP = 2n ** 20n;
 
-/** Corruption that starts at `position`, where offset `due` was expected. */
+/** A corrupt region: its position in the file and the offset expected there (`due`). */
 interface Damage {
   readonly kind: 'damage';
   readonly due: bigint;
@@ -50,7 +50,7 @@ export function* placedBatches(
   let duplicates: ReadonlySet<string> | undefined;
   let position = 0;
   let predecessor: Predecessor = { kind: 'whole', due: baseOffset ?? LOWEST_OFFSET };
-  /** The corruption before the latest batches whose offsets no earlier header confirms. */
+  /** The corrupt region before the last unconfirmed jump in offsets, which may be foreign data. */
   let beforeJump: Damage | null = null;
   const damageHere = (): Predecessor =>
     predecessor.kind === 'damage'
@@ -119,7 +119,7 @@ function endOf({ offset, records }: BatchHead): bigint {
   return offset + BigInt(records);
 }
 
-/** @param beforeJump replaces `predecessor` if the batches between the two are foreign. */
+/** @param beforeJump the fallback reference for the offset, in case the preceding batches are foreign. */
 function resolveOffset(
   source: ByteSource,
   predecessor: Predecessor,

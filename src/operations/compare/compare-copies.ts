@@ -88,7 +88,7 @@ export function* compareCopiesSteps(
     place.kind === 'inventory' ? place.entry : null,
   );
   const entries = readEntries(disk, texts, places, aim.seal);
-  // Stored inventories contain MD5 digests, which the local copies are compared with.
+  // A local copy needs MD5 to be compared with an inventory entry.
   const needsMd5 = request.md5 || entries.some((entry) => entry !== null);
   const { segmentRead, labels } = yield* readLocalCopies(disk, request, needsMd5);
   let next = 0;

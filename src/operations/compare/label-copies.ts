@@ -1,6 +1,6 @@
 /*
- * Replaces digests in a comparison of local copies. Reading in lockstep has already proved which copies
- * are identical, and copies whose records differ in total size cannot have the same records.
+ * Compares local copies without hashing them. Reading in lockstep shows which copies are identical,
+ * and copies whose records differ in total size cannot have the same records.
  */
 import { sumOf } from '../../basics/lists.js';
 import { matchesLogGlob } from '../../format/layout/names.js';

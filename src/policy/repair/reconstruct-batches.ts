@@ -44,8 +44,8 @@ export function* reconstructBatches(
 }
 
 /**
- * Returns the tombstones that corrupt batches have for intact records, whose only intact replica may
- * lack the flags. A reconstructed batch counts only if it has exactly those records.
+ * Recovers tombstone flags from corrupt batches whose records are intact on another replica, which
+ * may lack the flags. Ignores a reconstructed batch that differs from the intact records.
  */
 export function tombstonesInCorruptBatches(
   spans: readonly KnownSpan<Version>[],
@@ -56,20 +56,16 @@ export function tombstonesInCorruptBatches(
     return [];
   const intact = spans.filter(({ version }) => version.holders.length > 0 && !version.isFilled);
   const methods = { healBits: true, splice: true };
-  return runToEnd(reconstructStoredBatches(intact, catalogue, methods, bytesOf)).flatMap(
-    (batch) => {
-      const offsets = tombstonesOfBatch(
-        batch.made.frame,
-        batch.first,
-        Number(batch.end - batch.first),
-      );
-      if (offsets.length === 0 || !agreesWithSpans(batch, intact, bytesOf)) return [];
-      const shared = intact.filter(({ first, end }) => first < batch.end && batch.first < end);
-      return offsets.filter((offset) =>
-        shared.some(({ first, end }) => first <= offset && offset < end),
-      );
-    },
-  );
+  const batches = runToEnd(reconstructStoredBatches(intact, catalogue, methods, bytesOf));
+  return batches.flatMap((batch) => {
+    const { made, first, end } = batch;
+    const offsets = tombstonesOfBatch(made.frame, first, Number(end - first));
+    if (offsets.length === 0 || !agreesWithSpans(batch, intact, bytesOf)) return [];
+    const shared = intact.filter((span) => span.first < end && first < span.end);
+    return offsets.filter((offset) =>
+      shared.some((span) => span.first <= offset && offset < span.end),
+    );
+  });
 }
 
 function fill(span: SpanBounds, batches: readonly ReconstructedBatch[]): ChosenSpan<Version>[] {

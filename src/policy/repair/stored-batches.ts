@@ -114,8 +114,8 @@ function reconstructAt(
     const { frame, flip } = healed;
     if (flip && healBits)
       healedCursors.push([cursor, { kind: 'healed', frame, file, flip, isBatch: true }]);
-    // The scan skipped this intact batch because it could not confirm the offset. The reconstructed
-    // batch before it now does.
+    // The scan skipped this intact batch because its offset was unconfirmed. The preceding
+    // reconstructed batch confirms the offset.
     if (!flip && previous) add(cursor, { ...previous, frame });
   }
   if (healBits) healedCursors.push(...healOffsets(corrupt, offset));
