@@ -11,6 +11,7 @@ const POLICY_LAYERS = [
   'digests',
   'repair',
   'metadata',
+  'start',
   'runbook',
   'plan',
   'sequence',

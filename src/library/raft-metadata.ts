@@ -4,10 +4,12 @@ import { listOf, type OneOrMore } from './cluster-options.js';
 
 /**
  * Reads the cluster metadata from the Raft directories of stopped nodes, like
- * `malachi metadata --ra-dir`. Check `faults` and `uncertainties` before relying on the result.
+ * `malachi metadata --ra-dir`. Check `faults`, `conflicts` and `uncertainties` before relying on the result.
  *
  * @throws InvalidInputError if a directory does not exist, or two belong to the same node.
  */
 export function readRaftMetadata(directories: OneOrMore): RaftMetadata {
-  return readRaft(nodeDisk, listOf('directories', directories));
+  const state = readRaft(nodeDisk, listOf('directories', directories));
+  const { topics, groups, uncertainties, faults, conflicts } = state;
+  return { topics, groups, uncertainties, faults, conflicts };
 }

@@ -91,6 +91,8 @@ export const RESPONSES = {
     /** The volume has no copy, no marker and no Raft state. */
     isBlank: v.boolean(),
     hasRaftState: v.boolean(),
+    /** The node's Raft directory is known to be empty or absent. */
+    lacksRaftState: v.boolean(),
     hasIncarnation: v.boolean(),
     /** `UID:GID` of the log directory; `null` for root. */
     owner: v.nullable(v.string()),

@@ -34,20 +34,46 @@ const topic = v.object({
   ranges: v.array(range),
 });
 
-const member = v.object({
+const memberFields = {
   group: v.string(),
   node: v.string(),
+  machine: v.string(),
   voters: names,
   directory: v.string(),
   applied: v.number(),
-  term: v.nullable(v.number()),
-  isGuess: v.boolean(),
-  faults,
   log: v.object({
     lastIndex: v.number(),
     terms: v.pipe(v.array(v.object({ index: v.number(), term: v.number() })), v.nonEmpty()),
     electedAt: v.array(v.tuple([v.number(), u64])),
+    hasCommands: v.boolean(),
   }),
+};
+
+const state = v.object({
+  node: v.string(),
+  directory: v.string(),
+  isReadable: v.boolean(),
+  members: v.array(
+    v.object({
+      ...memberFields,
+      isRegistered: v.boolean(),
+      hasChangedVoters: v.boolean(),
+      unusedSegments: v.nullable(size),
+    }),
+  ),
+  faults,
+  absentMembers: v.array(v.object({ group: v.string(), directory: v.string() })),
+  strayFiles: names,
+  copies: names,
+  otherNames: names,
+});
+
+const member = v.object({
+  ...memberFields,
+  hasTornEntries: v.boolean(),
+  term: v.nullable(v.number()),
+  isGuess: v.boolean(),
+  faults,
   replay: v.nullable(
     v.object({
       topics: v.array(topic),
@@ -62,7 +88,7 @@ const member = v.object({
 
 /** Validates the Raft state that a host reports. */
 export const nodeRaft: v.GenericSchema<unknown, NodeRaft> = v.object({
-  directory: v.string(),
+  state,
   members: v.array(member),
   faults,
 });

@@ -45,6 +45,13 @@ describe('metadata --ra-dir', () => {
     },
   );
 
+  test('exits 1 for a minority, which can lack entries without any sign of it', () => {
+    const { run } = cluster('clean');
+    const statusOf = (volumes: string[]) =>
+      run(`metadata --out saved.json --ra-dir ${volumes.join(' --ra-dir ')}`).status;
+    expect([statusOf(['n1']), statusOf(['n1', 'n2'])]).toEqual([1, 0]);
+  });
+
   test('saves the topics that the nodes reported', () => {
     const { run, text } = cluster('resharded');
     run(`metadata ${RA_DIRS} --out saved.json`);
@@ -84,7 +91,9 @@ describe('choice of the metadata source', () => {
     expect(run('plan-overrun --cluster n1/cluster.json').stderr).toContain(
       'Raft state at n1/moved',
     );
-    expect(run('metadata --cluster n1/cluster.json --out saved.json').status).toBe(0);
+    expect(run('metadata --cluster n1/cluster.json --out saved.json').stdout).toContain(
+      'replayed from n1@127.0.0.1',
+    );
   });
 
   test.each([

@@ -1,11 +1,17 @@
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readRaftMetadata } from '../../src/library/raft-metadata.js';
+import { tempCopy } from '../helpers/disk/temp.js';
 import { atom, command, map, noop, numbered, tuple } from '../helpers/raft/encoder.js';
 import {
   CREATE,
+  VOLUMES,
   findFile,
   flip,
+  goldenCase,
   kindsOf,
+  raDirs,
   register,
   replicas,
   seal,
@@ -64,19 +70,55 @@ test('a corrupt member does not confirm an entry that it later overwrote', () =>
 });
 
 test.each([
-  ['lost entries', COMMON, 4],
-  ['was wiped', [], 0],
-])('a member that %s does not complete a majority', (_, entries, applied) => {
+  ['lost entries', COMMON, 4, 3],
+  ['was wiped', [], 0, 0],
+])('a member that %s does not complete a majority', (_, entries, applied, committedIndex) => {
   const result = withOldLeader(
     writeMember('n2', entries, { applied, term: 2 }),
     corrupt(writeMember('n3', [...COMMON, ...NEW], { applied: 4, term: 2 })),
   );
-  expect(result.groups).toMatchObject([{ hasMajority: false, committedIndex: 3 }]);
+  expect(result.groups).toMatchObject([{ hasMajority: false, committedIndex }]);
 });
 
-test('a corrupt member confirms what it applied under the same leader', () => {
-  expect(kindsOf(withOldLeader(corrupt(writeMember('n2', OLD))))).toEqual([]);
+test("a corrupt member confirms an intact member's applied index under the same leader", () => {
+  const read = (term: number) =>
+    readRaftMetadata([writeMember('n1', OLD), corrupt(writeMember('n2', OLD, { term }))]);
+  expect([kindsOf(read(1)), kindsOf(read(2))]).toEqual([[], ['uncommitted']]);
 });
+
+test("a corrupt member's meta.dets alone proves nothing", () => {
+  expect(kindsOf(withOldLeader(corrupt(writeMember('n2', OLD))))).toEqual(['uncommitted']);
+});
+
+test('an applied index does not commit an entry that a majority lacks', () => {
+  const others = ['n2', 'n3'].map((node) => writeMember(node, COMMON));
+  expect(kindsOf(readRaftMetadata([writeMember('n1', OLD), ...others]))).toEqual(['uncommitted']);
+});
+
+test.each([[['n2']], [['n2', 'n3']]])(
+  'no flipped bit in meta.dets makes an overwritten seal certain (WAL lost on %j)',
+  (withoutWal) => {
+    const root = tempCopy(goldenCase('overwritten'));
+    for (const volume of withoutWal) rmSync(findFile(join(root, volume), '.wal'));
+    const lengths = new Set<bigint | null>();
+    for (const path of VOLUMES.map((volume) => findFile(join(root, volume), 'meta.dets'))) {
+      const bytes = readFileSync(path);
+      // The term and the applied index follow the uid.
+      const start = bytes.indexOf('MALACH') + 18;
+      for (let bit = 8 * start; bit < 8 * (start + 36); bit++) {
+        const mask = (at: number) => (at === bit >> 3 ? 1 << (bit & 7) : 0);
+        writeFileSync(
+          path,
+          bytes.map((byte, at) => byte ^ mask(at)),
+        );
+        const [, second] = segmentsOf(readRaftMetadata(raDirs(root)));
+        if (second && !second.uncertain) lengths.add(second.length);
+      }
+      writeFileSync(path, bytes);
+    }
+    expect([...lengths]).toEqual(withoutWal.length < 2 ? [25n] : []);
+  },
+);
 
 test('the state is outdated if only a corrupt member has the applied entries', () => {
   const result = withOldLeader(corrupt(writeMember('n2', [...COMMON, ...NEW], { term: 2 })));

@@ -12,13 +12,14 @@ import {
 import { describe, expect, test } from 'vitest';
 import { schemaViolations } from '../helpers/cli/schema.js';
 import { cluster } from '../helpers/raft/cluster.js';
-import { command, map, noop, numbered, walFile } from '../helpers/raft/encoder.js';
+import { command, map, noop, numbered } from '../helpers/raft/encoder.js';
 import {
   CREATE,
   HOLD,
   VOLUMES,
   findFile,
   flip,
+  memberWal,
   nodeName,
   range,
   register,
@@ -85,7 +86,7 @@ describe('volumes', () => {
     follow(diagnose().steps);
     expect(text(firstLog('n3'))).toBe(text(firstLog('n1')));
     expect(page()).toMatch(
-      /^Healthy.*but a node has no Raft state.*n3.*Only if a majority.*MALACHI_ADOPT_ORPHANED_LOG_DIR/,
+      /^No corruption.*no usable Raft state.*start n1\S+ and n2\S+ together.*Then start n3\S+ once with MALACHI_ADOPT/,
     );
   });
 
@@ -125,7 +126,7 @@ describe('volumes', () => {
     corrupt(['n3']);
     const result = diagnose();
     expect(result).toMatchObject({ errors: [{ code: 'ERAFT' }] });
-    expect(kinds(result)).toEqual(['repair', 'start', 'check']);
+    expect(kinds(result)).toEqual(['repair', 'keep', 'start', 'start', 'check']);
   });
 });
 
@@ -173,7 +174,7 @@ describe('without current metadata', () => {
     setLog(...TWO_SEGMENTS);
     writeFileSync(
       findFile(at('n1'), '.wal'),
-      walFile('UID', numbered([noop(12), CREATE, ...TWO_SEGMENTS, seal(1, 15, 1135)])),
+      memberWal(numbered([noop(12), CREATE, ...TWO_SEGMENTS, seal(1, 15, 1135)])),
     );
     const result = diagnose();
     expect(result.steps).toMatchObject([{ doubt: 'uncertain' }, { kind: 'diagnose' }]);
@@ -205,16 +206,17 @@ describe('without current metadata', () => {
     expect(run(`explain orders-r0-s1 ${NODES}`).stdout).toMatch(/overrun,\s+if\s+the\s+seal/);
   });
 
-  test('backs up an uncertain segment, and repairs it once metadata is fetched', () => {
+  test('leaves an uncertain segment alone, and repairs it once metadata is supplied', () => {
     const { corrupt, contents, diagnose, follow } = volumes('overwritten');
     corrupt(['n2', 'n3']);
     const before = contents();
     const result = diagnose();
     expect(JSON.stringify(result.steps)).not.toMatch(/--apply|"mv |"start"/);
-    expect(lastChoices(result)[0]?.commands.join()).toMatch(/cp .*n2\/log\/orders-r0-s1/);
-    follow(lastChoices(result));
+    expect(lastChoices(result)).toEqual([]);
+    follow(result.steps);
     expect(contents()).toEqual(before);
-    expect(kinds(diagnose('. --metadata expected.json'))).toEqual(['repair', 'start', 'check']);
+    const steps = kinds(diagnose('. --metadata expected.json'));
+    expect(steps).toEqual(['keep', 'look', 'repair', 'diagnose']);
   });
 });
 
@@ -237,7 +239,7 @@ describe('unlisted segments', () => {
     setLog(...TWO_SEGMENTS);
     writeFileSync(
       findFile(at('n1'), '.wal'),
-      walFile('UID', numbered([noop(12), CREATE, ...TWO_SEGMENTS, deletion])),
+      memberWal(numbered([noop(12), CREATE, ...TWO_SEGMENTS, deletion])),
     );
     const result = JSON.stringify(diagnose());
     expect(result).not.toMatch(/"leftovers"|"mv /);
@@ -246,26 +248,26 @@ describe('unlisted segments', () => {
     expect(JSON.stringify(diagnose('. --metadata saved.json'))).not.toMatch(/"leftovers"|"mv /);
   });
 
-  test.each(['OTHER/config', 'OTHER/0000000000000001.segment'])(
-    'stay in place if %s of another group is corrupt',
-    (file) => {
-      const { at, setLog, diagnose } = volumes('tail');
-      setLog(...TWO_SEGMENTS);
-      for (const volume of VOLUMES) {
-        const raft = at(`${volume}/ra/${nodeName(volume)}`);
-        cpSync(`${writeMember(volume, [], { group: 'other' })}/UID`, `${raft}/OTHER`, {
-          recursive: true,
-        });
-        writeFileSync(`${raft}/${file}`, 'corrupt contents');
-        cpSync(at(`${volume}/log/orders-r0-s0`), at(`${volume}/log/audit-r0-s0`), {
-          recursive: true,
-        });
-      }
-      const result = diagnose();
-      expect(kinds(result)).toEqual(['metadata', 'diagnose']);
-      expect(JSON.stringify(result)).not.toContain('"mv ');
-    },
-  );
+  test.each([
+    ['OTHER/config', ['metadata', 'diagnose']],
+    ['OTHER/0000000000000001.segment', ['keep', 'look', 'diagnose']],
+  ])('stay in place if %s of another group is corrupt', (file, steps) => {
+    const { at, setLog, diagnose } = volumes('tail');
+    setLog(...TWO_SEGMENTS);
+    for (const volume of VOLUMES) {
+      const raft = at(`${volume}/ra/${nodeName(volume)}`);
+      cpSync(`${writeMember(volume, [], { group: 'other' })}/UID`, `${raft}/OTHER`, {
+        recursive: true,
+      });
+      writeFileSync(`${raft}/${file}`, 'corrupt contents');
+      cpSync(at(`${volume}/log/orders-r0-s0`), at(`${volume}/log/audit-r0-s0`), {
+        recursive: true,
+      });
+    }
+    const result = diagnose();
+    expect(kinds(result)).toEqual(steps);
+    expect(JSON.stringify(result)).not.toContain('"mv ');
+  });
 });
 
 test.each([

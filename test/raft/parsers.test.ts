@@ -2,8 +2,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { MemberLog } from '../../src/control-plane/raft/member-log.js';
 import { Replay } from '../../src/control-plane/raft/replay.js';
+import { parseConfig } from '../../src/format/raft/config.js';
+import { parseDets } from '../../src/format/raft/dets.js';
 import { scanSegment, scanWal, type EntrySink } from '../../src/format/raft/log-files.js';
-import { parseConfig, parseDets, parseSnapshot } from '../../src/format/raft/state-files.js';
+import { parseSnapshot } from '../../src/format/raft/state-files.js';
 import { RaftFormatError, decodeTerm } from '../../src/format/raft/term.js';
 import { memorySource } from '../../src/format/scan/byte-source.js';
 import { readRaftMetadata } from '../../src/library/raft-metadata.js';
@@ -55,10 +57,14 @@ function collect(scan: (sink: EntrySink) => void): Buffer[] {
   return bodies;
 }
 
+function reject(_index: number, reason: string): never {
+  throw new RaftFormatError(reason);
+}
+
 const readWal = (bytes: Buffer) =>
   collect((sink) => scanWal(memorySource(bytes), new Map([['UID', sink]]), true));
 const readSegment = (bytes: Buffer) =>
-  collect((sink) => scanSegment(memorySource(bytes), sink, 0, true));
+  collect((sink) => scanSegment(memorySource(bytes), sink, 0, true, reject));
 
 function mutate(random: Random, original: Buffer): Buffer {
   const bytes = Buffer.from(original);
@@ -86,8 +92,8 @@ test.each<[string, Buffer, (bytes: Buffer) => unknown]>([
   ['compressed term', term(compressed(HOLD)), decodeTerm],
   ['WAL', real('.wal'), readWal],
   ['segment', segmentFile(ENTRIES), readSegment],
-  ['config', real('config'), parseConfig],
-  ['DETS table', real('meta.dets').subarray(-600), parseDets],
+  ['config', real('config'), (bytes) => parseConfig(bytes, 'UID')],
+  ['DETS table', real('meta.dets'), parseDets],
   ['snapshot', real('snapshot.dat'), parseSnapshot],
   [
     'snapshot state',

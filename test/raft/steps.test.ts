@@ -29,7 +29,8 @@ function volumes(name: string) {
     for (const { commands, fetch } of steps.slice(0, -1)) {
       for (const line of commands) {
         expect(line).not.toContain('--url');
-        expect(run(line).status, line).toBe(0);
+        const isMinority = line.split('--ra-dir').length === 2;
+        expect(run(line).status, line).toBe(isMinority ? 1 : 0);
       }
       if (fetch) cpSync(fetch.from, base.at(fetch.to));
     }
@@ -115,37 +116,38 @@ describe('without a majority of the Raft state', () => {
     if (damage === 'corrupt') corrupt(['n2', 'n3']);
     else for (const volume of ['n2', 'n3']) remove(`${volume}/ra`);
     expect(run('diagnose .').status).toBe(1);
-    const [start] = stepsOf();
-    expect(start).toMatchObject({ kind: 'start', without_raft_majority: ['malachi_log'] });
-    expect(start).not.toHaveProperty('choices');
-    expect(start?.what).toContain('back up every log directory');
-    expect(start?.what).not.toContain('start such a node once');
+    const steps = stepsOf();
+    expect(kinds(steps)).toEqual(['keep', 'look', 'diagnose']);
+    expect(steps[1]).toMatchObject({ raft_action: 'keep_stopped' });
+    expect(steps[1]).toHaveProperty(
+      'without_raft_majority',
+      expect.arrayContaining(['malachi_log']),
+    );
+    expect(JSON.stringify(steps)).not.toMatch(/"choices"|ADOPT_ORPHANED_LOG_DIR=true/);
   });
 
   test("an old leader's disk alone is not reported as healthy", () => {
     const { stepsOf } = volumes('overwritten');
     const steps = stepsOf(`diagnose n1 --without ${nodeName('n2')} --without ${nodeName('n3')}`);
-    expect(steps[0]).toMatchObject({ without_raft_majority: ['malachi_log'] });
+    expect(steps[1]).toMatchObject({ without_raft_majority: ['malachi_log'] });
   });
 
-  test('does not advise reading the Raft state that was just read', () => {
+  test('does not advise a start to fetch the metadata', () => {
     const { stepsOf, remove } = volumes('overwritten');
     for (const volume of ['n2', 'n3']) remove(`${volume}/ra`);
     const steps = stepsOf();
-    expect(steps[0]?.what).toContain('does not list orders-r0-s2');
-    expect(JSON.stringify(steps)).not.toContain('--ra-dir');
-    expect(JSON.stringify(steps.at(-1))).toContain('back up all log directories');
+    expect(kinds(steps)).toEqual(['keep', 'look', 'diagnose']);
+    expect(JSON.stringify(steps)).not.toMatch(/--url|"choices"/);
   });
 });
 
-test('the start step can move corrupt Raft state aside', () => {
+test('the last start step moves corrupt Raft state aside', () => {
   const volume = 'n2';
   const { at, run, corrupt, stepsOf } = volumes('clean');
   corrupt([volume]);
   const steps = stepsOf();
-  expect(kinds(steps)).toEqual(['start', 'check']);
-  for (const line of steps[0]?.choices?.flatMap(({ commands }) => commands) ?? [])
-    execSync(line, { cwd: at('.') });
+  expect(kinds(steps)).toEqual(['keep', 'start', 'start', 'check']);
+  for (const line of steps[2]?.commands ?? []) execSync(line, { cwd: at('.') });
   expect(VOLUMES.filter((one) => !existsSync(at(`${one}/ra/${nodeName(one)}`)))).toEqual([volume]);
   expect(JSON.parse(run('diagnose . --json').stdout)).toMatchObject({
     without_raft_state: [nodeName(volume)],

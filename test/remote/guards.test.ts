@@ -110,9 +110,11 @@ test('fills a blank volume only after confirmation, and undoes that completely',
   const before = hosts.volumes();
   expect((await hosts.run('apply')).errors).toMatchObject([{ code: 'EWANTSYES' }]);
   expect(hosts.volumes()).toEqual(before);
-  expect((await hosts.run('apply', { confirmedVolumes: [N1] })).diagnosis?.summary.isHealthy).toBe(
-    true,
-  );
+  expect((await hosts.run('apply', { confirmedVolumes: [N1] })).diagnosis).toMatchObject({
+    segments: [],
+    errors: [],
+    start: { order: { kind: 'staged', later: [N1] } },
+  });
   expect(readdirSync(root)).toEqual(['malachi.format', 'shard_3']);
   await hosts.run('undo');
   expect(hosts.volumes()).toEqual(before);

@@ -78,7 +78,7 @@ export const metadataCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'every topic is in the file',
-    1: 'a topic could not be fetched, or there are no topics; the file is unchanged. With --ra-dir: an entry is uncertain or a member is corrupt',
+    1: 'a topic could not be fetched, or there are no topics; the file is unchanged. With --ra-dir: an entry is uncertain, a member is corrupt or was replaced, logs are unrelated, or no majority was read',
     2: 'invalid input, a rejected login (not retried), or the URL is not a Malachi dashboard',
     3: 'the node is unreachable or not ready, or the file cannot be written',
     4: '--out is inside a log directory',
@@ -113,7 +113,8 @@ async function readFromRaft(context: Context, options: Options): Promise<void> {
     ...options,
     onInterrupt: context.onInterrupt,
   });
-  if (result.uncertainties.length > 0) context.raise(1);
+  const isMinority = result.groups.some(({ hasMajority }) => !hasMajority);
+  if (result.uncertainties.length > 0 || isMinority) context.raise(1);
   await printResult(context, options, completeResult(result, renderRaftMetadata));
   reportProblems(context, result.errors);
 }

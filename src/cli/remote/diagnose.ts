@@ -78,7 +78,9 @@ function renderPlan(
   const end = diagnosis.steps.length > 0 ? '\n' : '';
   if (!plan) {
     const reason =
-      diagnosis.running.length > 0 ? 'stop all nodes first' : 'follow the steps below first';
+      diagnosis.running.length > 0 && diagnosis.start?.order.kind !== 'forbidden'
+        ? 'stop all nodes first'
+        : 'follow the steps below first';
     return paragraphs([`No plan was written: ${reason}.`], style) + end;
   }
   const lines = [

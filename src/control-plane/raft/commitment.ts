@@ -36,23 +36,47 @@ export function commitmentOf(
   const members = [...intact, ...corrupt];
   // A member that lost entries may have acknowledged more than its log shows.
   const complete = intact.filter((member) => member.log.lastIndex >= Math.max(1, member.applied));
-  const quorumIndex = complete
+  const matches = complete
     .filter(({ node }) => voters.includes(node))
     .map((member) => log.matchIndex(member.log))
-    .sort((a, b) => b - a)[Math.floor(voters.length / 2)];
+    .sort((a, b) => a - b);
+  const majority = Math.floor(voters.length / 2) + 1;
+  const quorumIndex = matches.at(-majority);
   const hasMajority = quorumIndex !== undefined;
-  const provenBy = (member: MemberProgress): number => {
-    if (complete.includes(member)) return Math.min(member.applied, log.matchIndex(member.log));
-    // The unreadable part may have overwritten the readable part, but only under a later leader.
-    const sawNoLaterLeader = member.term !== null && member.term <= log.lastTerm;
-    return sawNoLaterLeader ? Math.min(member.applied, log.lastIndex) : log.base;
-  };
   return {
     committedIndex: Math.max(
-      ...members.map(provenBy),
+      // An entry that a majority lacks is not committed, whatever meta.dets says.
+      Math.min(appliedIndex(log, members, complete), matches[majority - 1] ?? Infinity),
       hasMajority && log.termAt(quorumIndex) === log.lastTerm ? quorumIndex : log.base,
     ),
     isOutdated: members.some(({ applied }) => applied > log.lastIndex),
     hasMajority,
   };
+}
+
+/**
+ * The highest entry of `log` that a member is known to have applied. meta.dets has no checksum, so if
+ * any member is damaged, a second member must have stored or applied the entry too.
+ */
+function appliedIndex(
+  log: MemberLog,
+  members: readonly MemberProgress[],
+  complete: readonly MemberProgress[],
+): number {
+  const claimOf = (member: MemberProgress): number => {
+    if (complete.includes(member)) return Math.min(member.applied, log.matchIndex(member.log));
+    // The unreadable part may have overwritten the readable part, but only under a later leader.
+    return member.term === log.lastTerm ? Math.min(member.applied, log.lastIndex) : log.base;
+  };
+  if (complete.length === members.length) return Math.max(...members.map(claimOf));
+  const confirmedBy = (other: MemberProgress): number =>
+    Math.max(claimOf(other), log.matchIndex(other.log));
+  return Math.max(
+    log.base,
+    ...complete.flatMap((member) =>
+      members.flatMap((other) =>
+        other === member ? [] : Math.min(claimOf(member), confirmedBy(other)),
+      ),
+    ),
+  );
 }

@@ -1,6 +1,6 @@
 import { itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
-import type { EntrySink } from '../../format/raft/log-files.js';
+import { entryKind, type EntrySink } from '../../format/raft/log-files.js';
 import { entryTime } from '../../format/raft/term-access.js';
 
 /** A `MemberLog` as plain data, for another host. */
@@ -9,6 +9,7 @@ export interface LogSummary {
   /** The first index of each term. Starts with the snapshot. */
   readonly terms: readonly { readonly index: number; readonly term: number }[];
   readonly electedAt: readonly (readonly [term: number, time: bigint])[];
+  readonly hasCommands: boolean;
 }
 
 /** Records which indexes and terms a member has. Memory grows with elections, not with entries. */
@@ -18,18 +19,22 @@ export class MemberLog implements EntrySink {
   lastIndex: number;
   /** The first index that is missing or has an impossible term; `null` if the log is contiguous. */
   brokenAt: number | null = null;
+  /** Whether the member stores anything besides elections. A snapshot counts. */
+  hasCommands: boolean;
   readonly #terms: { readonly index: number; readonly term: number }[];
   /** The time of each term's first entry. */
   readonly #electedAt = new Map<number, bigint>();
 
   constructor(snapshot = { index: 0, term: 0 }) {
     this.base = this.lastIndex = snapshot.index;
+    this.hasCommands = snapshot.index > 0;
     this.#terms = [snapshot];
   }
 
-  static from({ lastIndex, terms, electedAt }: LogSummary): MemberLog {
+  static from({ lastIndex, terms, electedAt, hasCommands }: LogSummary): MemberLog {
     const log = new MemberLog(itemAt(terms, 0));
     log.lastIndex = lastIndex;
+    log.hasCommands = hasCommands;
     for (const start of terms.slice(1)) log.#terms.push(start);
     for (const [term, time] of electedAt) log.#electedAt.set(term, time);
     return log;
@@ -37,7 +42,8 @@ export class MemberLog implements EntrySink {
 
   summary(): LogSummary {
     const terms = this.#terms.map(({ index, term }) => ({ index, term }));
-    return { lastIndex: this.lastIndex, terms, electedAt: [...this.#electedAt] };
+    const { lastIndex, hasCommands } = this;
+    return { lastIndex, terms, electedAt: [...this.#electedAt], hasCommands };
   }
 
   get lastTerm(): number {
@@ -46,21 +52,22 @@ export class MemberLog implements EntrySink {
 
   /** An entry replaces its own index and all higher ones, as a new leader's entry does. */
   add(index: number, term: number, bytes: Buffer, dropsEarlier: boolean): void {
-    if (this.brokenAt !== null && index > this.brokenAt) return;
-    const keptIndex = Math.max(this.base, index - 1);
-    if (keptIndex < this.lastIndex) {
-      this.#terms.length = this.#termsUpTo(keptIndex);
-      this.lastIndex = keptIndex;
-    }
-    this.brokenAt = null;
-    if (index <= this.base) return;
+    if (!this.#truncateBefore(index)) return;
+    const isCommand = entryKind(bytes) === 'command';
+    // A segment's checksums do not cover terms, but every term starts with a noop.
+    const isPossible = term === this.lastTerm || (term > this.lastTerm && !isCommand);
     if (dropsEarlier && index > this.base + 1) this.brokenAt = this.base + 1;
-    else if (index !== this.lastIndex + 1 || term < this.lastTerm)
-      this.brokenAt = this.lastIndex + 1;
+    else if (index !== this.lastIndex + 1 || !isPossible) this.brokenAt = this.lastIndex + 1;
     else {
       if (term !== this.lastTerm) this.#startTerm(index, term, bytes);
       this.lastIndex = index;
+      this.hasCommands ||= isCommand;
     }
+  }
+
+  /** Records an unreadable entry. It breaks the log until another entry replaces it. */
+  addCorrupt(index: number): void {
+    if (this.#truncateBefore(index)) this.brokenAt = this.lastIndex + 1;
   }
 
   termAt(index: number): number | null {
@@ -86,8 +93,28 @@ export class MemberLog implements EntrySink {
     );
   }
 
+  /** Whether both logs start with the same election; `null` if one is empty or has a snapshot. */
+  startsLike(other: MemberLog): boolean | null {
+    const [own, theirs] = [this, other].map((log) =>
+      log.base === 0 && log.lastIndex > 0 ? log.#electedAt.get(Number(log.termAt(1))) : undefined,
+    );
+    return own === undefined || theirs === undefined ? null : own === theirs;
+  }
+
+  /** Returns `false` if an entry at this index is covered by the snapshot or follows a gap. */
+  #truncateBefore(index: number): boolean {
+    if (this.brokenAt !== null && index > this.brokenAt) return false;
+    const keptIndex = Math.max(this.base, index - 1);
+    if (keptIndex < this.lastIndex) {
+      this.#terms.length = this.#termsUpTo(keptIndex);
+      this.lastIndex = keptIndex;
+    }
+    this.brokenAt = null;
+    return index > this.base;
+  }
+
   #startTerm(index: number, term: number, bytes: Buffer): void {
-    const time = entryTime(bytes);
+    const time = entryKind(bytes) === 'noop' ? entryTime(bytes) : null;
     if (time !== null) this.#electedAt.set(term, time);
     this.#terms.push({ index, term });
   }

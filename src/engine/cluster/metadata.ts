@@ -6,7 +6,7 @@ import { readSmallFile } from '../../disk/file-source.js';
 import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
 import { topicJson } from '../../control-plane/raft/topic-json.js';
 import { isRaftDirectory } from '../raft/raft-sources.js';
-import { isComplete, readRaft, type RaftMetadata } from '../raft/read-raft.js';
+import { isComplete, readRaft, type RaftState } from '../raft/read-raft.js';
 
 const NO_TEXT_FILE = new Set(['EISDIR', 'ENOTREG', 'EFBIG']);
 
@@ -27,11 +27,7 @@ export function readMetadata(disk: Disk, paths: readonly string[]): Snapshot {
 }
 
 /** Builds a snapshot from metadata files and a Raft state. @throws InvalidInputError */
-export function snapshotOf(
-  disk: Disk,
-  files: readonly string[],
-  raft: RaftMetadata | null,
-): Snapshot {
+export function snapshotOf(disk: Disk, files: readonly string[], raft: RaftState | null): Snapshot {
   if (raft?.groups.length === 0) {
     const reason = raft.faults[0]?.message ?? 'no Raft group stores topics';
     throw new InvalidInputError(`cannot read the metadata from the Raft state: ${reason}`, 'ERAFT');
@@ -46,11 +42,11 @@ export function snapshotOf(
 }
 
 /** One command asks several times with the same array, and a replay can take seconds. */
-const replays = new WeakMap<readonly string[], RaftMetadata>();
+const replays = new WeakMap<readonly string[], RaftState>();
 
 export interface LoadedMetadata {
   readonly snapshot: Snapshot;
-  readonly raft: RaftMetadata | null;
+  readonly raft: RaftState | null;
 }
 
 const pinnedMetadata = new WeakMap<readonly string[], LoadedMetadata>();
@@ -66,7 +62,7 @@ export function pinMetadata(paths: readonly string[], metadata: LoadedMetadata):
 }
 
 /** Replays the Raft directories among the paths; `null` if there are none. */
-export function raftMetadataOf(disk: Disk, paths: readonly string[]): RaftMetadata | null {
+export function raftMetadataOf(disk: Disk, paths: readonly string[]): RaftState | null {
   const pinned = pinnedMetadata.get(paths);
   if (pinned) return pinned.raft;
   const directories = paths.filter((path) => isRaftDirectory(disk, path));
@@ -96,7 +92,7 @@ export function metadataTakenAt(disk: Disk, path: string): bigint | null {
 function* textsOf(
   disk: Disk,
   paths: readonly string[],
-  raft: RaftMetadata | null,
+  raft: RaftState | null,
 ): Generator<SourceText<string | Uint8Array>> {
   for (const path of paths) yield { name: path, text: readBytes(disk, path) };
   if (raft)

@@ -5,17 +5,14 @@ import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { isStorageError, orNull, unlessMissing } from '../../errors.js';
 import { INCARNATION_MARKER } from '../../format/layout/names.js';
 import type { VolumeFix } from '../../policy/runbook/volume-steps.js';
-import { directoriesIn } from '../copies/roots-below.js';
-import { findRaftDirectories } from '../raft/raft-sources.js';
+import { nodeDirectoriesIn } from '../raft/sibling-directories.js';
 import type { NodeRoot } from './nodes.js';
 import { ROOT_USER, hasRootOwnedPath } from './root-owned.js';
 
 export const LOG_DIRECTORY = 'log';
 
 function raftDirectoriesOn(disk: Disk, volume: string): string[] {
-  return RAFT_DIRECTORY_NAMES.flatMap(
-    (name) => orNull(() => directoriesIn(disk, join(volume, name)), isStorageError) ?? [],
-  ).filter((path) => basename(path).includes('@'));
+  return RAFT_DIRECTORY_NAMES.flatMap((name) => nodeDirectoriesIn(disk, join(volume, name)).nodes);
 }
 
 /** The node that a volume belongs to; `null` unless its Raft directory names exactly one. */
@@ -36,7 +33,7 @@ export function volumeFixes(disk: Disk, nodes: readonly NodeRoot[]): VolumeFix[]
   const stat = (path: string) => orNull(() => disk.stat(path), isStorageError);
   return nodes.flatMap((entry) => {
     const { root } = entry;
-    if (basename(resolve(root)) !== LOG_DIRECTORY) return [];
+    if (nameOf(root) !== LOG_DIRECTORY) return [];
     const raft = raftDirectoryOf(disk, entry);
     const models =
       raft === undefined ? [join(root, '..'), ...nodes.map((peer) => peer.root)] : [raft];
@@ -53,17 +50,29 @@ export function volumeFixes(disk: Disk, nodes: readonly NodeRoot[]): VolumeFix[]
 }
 
 /**
- * Lists the nodes whose disks look replaced: they lack the Raft directory or, if no node has one
- * beside its log, the incarnation marker that their peers have.
+ * Lists the nodes that appear to have lost their Raft state: `ra/` has none for them, or they lack the
+ * `ra/` or the incarnation marker that their peers have.
  */
 export function nodesWithoutRaftState(disk: Disk, nodes: readonly NodeRoot[]): string[] {
-  const signs = [
-    (entry: NodeRoot) => findRaftDirectories(disk, [entry]).length > 0,
-    (entry: NodeRoot) => raftDirectoryOf(disk, entry) !== undefined,
-    ({ root }: NodeRoot) => mayExist(disk, join(root, INCARNATION_MARKER)),
-  ];
-  const hasState = signs.find((sign) => nodes.some(sign));
-  return hasState ? nodes.filter((entry) => !hasState(entry)).map(({ node }) => node) : [];
+  const withState = nodes.filter((entry) => raftDirectoryOf(disk, entry) !== undefined);
+  const hasMarker = ({ root }: NodeRoot) => mayExist(disk, join(root, INCARNATION_MARKER));
+  const isLost = (entry: NodeRoot): boolean => {
+    const { node, root } = entry;
+    const paths = RAFT_DIRECTORY_NAMES.map((name) => join(root, '..', name));
+    const ra = paths.find((path) => mayExist(disk, path));
+    // A directory that cannot be listed proves nothing.
+    if (ra !== undefined) return isEmpty(disk, join(ra, node));
+    const isLikePeer = withState.some((peer) => nameOf(peer.root) === nameOf(root));
+    return isLikePeer || (!hasMarker(entry) && nodes.some(hasMarker));
+  };
+  return nodes.filter(isLost).map(({ node }) => node);
+}
+
+const nameOf = (path: string): string => basename(resolve(path));
+
+function isEmpty(disk: Disk, directory: string): boolean {
+  const list = () => unlessMissing(() => disk.someNames(directory, 1)) ?? [];
+  return orNull(list, isStorageError)?.length === 0;
 }
 
 /** A path that cannot be examined counts as existing, and is reported when it is read. */

@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { commitmentOf, compareLogs } from '../../control-plane/raft/commitment.js';
+import type { RaftFault, RaftNode } from '../../control-plane/raft/node-state.js';
 import type { ReplayResult } from '../../control-plane/raft/replay.js';
 import {
   describeTopic,
@@ -11,7 +12,10 @@ import {
 } from '../../control-plane/raft/topics.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { InvalidInputError } from '../../errors.js';
-import type { Member, RaftFault } from './node-directory.js';
+import { compareGroups } from '../../policy/start/raft-groups.js';
+import { isIntact, type Member } from './member-directory.js';
+import type { NodeReading } from './node-directory.js';
+import { countSegments } from './replay-members.js';
 
 export interface RaftGroup {
   readonly name: string;
@@ -36,6 +40,13 @@ export interface RaftMetadata {
   /** Everything that may differ after a restart. The affected segments are marked in `topics`. */
   readonly uncertainties: readonly RaftUncertainty[];
   readonly faults: readonly RaftFault[];
+  /** Replaced members and unrelated logs, in any group. No node may start while there are any. */
+  readonly conflicts?: readonly RaftFault[];
+}
+
+export interface RaftState extends RaftMetadata {
+  readonly conflicts: readonly RaftFault[];
+  readonly nodes: readonly RaftNode[];
 }
 
 export interface RaftUncertainty {
@@ -44,18 +55,17 @@ export interface RaftUncertainty {
   readonly message: string;
 }
 
-export const isIntact = ({ faults }: Member): boolean => faults.length === 0;
-
 /**
  * @param replay returns the replay of each group's first intact member. The members are ordered by
  *   the age of their logs, newest first.
  * @throws InvalidInputError if two members of a group belong to one node.
  */
 export function combineMembers(
-  members: Member[],
-  faults: readonly RaftFault[],
+  readings: readonly NodeReading[],
   replay: (groups: readonly (readonly Member[])[]) => Iterable<readonly [Member, ReplayResult]>,
-): RaftMetadata {
+): RaftState {
+  const members = readings.flatMap((reading) => reading.members);
+  const nodes = readings.map(({ state }) => state);
   for (const [first, second] of groupBy(
     members,
     ({ group, node }) => `${group} ${node}`,
@@ -67,11 +77,13 @@ export function combineMembers(
   }
   const byGroup = groupBy(members.sort(compareLogs), ({ group }) => group);
   const uncertainties: RaftUncertainty[] = [];
+  const { conflicts } = compareGroups(nodes);
   const results = [...replay([...byGroup.values()])].map(([member, result]) =>
     describeGroup(
       member,
       result,
       members.filter(({ group }) => group === member.group),
+      conflicts.find(({ kind, group }) => kind === 'replaced' && group === member.group),
       uncertainties,
     ),
   );
@@ -88,7 +100,15 @@ export function combineMembers(
     topics: topics.sort((a, b) => compareUtf8(a.name, b.name)),
     groups: results.map(({ group }) => group).sort((a, b) => compareUtf8(a.name, b.name)),
     uncertainties,
-    faults: [...new Set([...faults, ...members.flatMap((member) => member.faults)])],
+    // The members of a node share the faults of its WAL.
+    faults: [
+      ...groupBy(
+        [...readings, ...members].flatMap(({ faults }) => faults),
+        ({ message }) => message,
+      ).values(),
+    ].map((same) => itemAt(same, 0)),
+    conflicts: conflicts.map(({ path, message }) => ({ path, message })),
+    nodes,
   };
 }
 
@@ -104,6 +124,7 @@ function describeGroup(
   { group, node, log }: Member,
   replay: ReplayResult,
   members: readonly Member[],
+  replaced: RaftFault | undefined,
   uncertainties: RaftUncertainty[],
 ): { group: RaftGroup; topics: TopicClaim[] } {
   const { voters, version, unknownRules, changedAt } = replay;
@@ -124,6 +145,13 @@ function describeGroup(
       report(
         'ambiguous',
         `the logs of ${node} and ${unrelated.node} are from different clusters, or the group was recreated`,
+      ),
+    // The copies on disk may belong to earlier segments with the same names.
+    replaced &&
+      countSegments(replay) > 0 &&
+      report(
+        'ambiguous',
+        `the segments on disk may belong to the replaced member ${replaced.path}`,
       ),
     guess &&
       report(

@@ -1,177 +1,208 @@
+/* Reads one `ra/<node>` directory, and predicts what `ra` does when it boots from it. */
 import { basename, join } from 'node:path';
-import { groupBy, itemAt } from '../../basics/lists.js';
-import type { MemberProgress } from '../../control-plane/raft/commitment.js';
-import { MemberLog } from '../../control-plane/raft/member-log.js';
-import type { Disk } from '../../disk/disk.js';
-import { readSmallFile, withFile } from '../../disk/file-source.js';
-import { StorageError, unlessMissing } from '../../errors.js';
-import { scanSegment, scanWal, type EntrySink } from '../../format/raft/log-files.js';
+import { groupBy } from '../../basics/lists.js';
 import {
-  parseConfig,
-  parseDets,
-  parseSnapshot,
-  type MemberConfig,
-} from '../../format/raft/state-files.js';
-import { entryTime, textOf, unsignedOf } from '../../format/raft/term-access.js';
-import { MAX_TERM_BYTES, RaftFormatError, type Term } from '../../format/raft/term.js';
+  faultAt,
+  type MemberState,
+  type RaftFault,
+  type RaftNode,
+} from '../../control-plane/raft/node-state.js';
+import type { Disk } from '../../disk/disk.js';
+import { METADATA_MACHINE } from '../../format/raft/config.js';
+import { emptySegmentFaults, strayFilesIn, walFaults } from './file-checks.js';
+import { LogCheck } from './log-check.js';
+import {
+  findSnapshot,
+  isAccessFault,
+  orFault,
+  pathsIn,
+  readConfig,
+  scanMembers,
+  type Member,
+} from './member-directory.js';
+import { readTables, type NodeTables } from './node-tables.js';
+import { countSegments, replayGroups } from './replay-members.js';
+import { siblingsOf } from './sibling-directories.js';
 
-/** A file that is corrupt, unsupported or unreadable. The message starts with the path. */
-export interface RaftFault {
-  readonly path: string;
-  readonly message: string;
+export interface NodeReading {
+  readonly state: RaftNode;
+  /** For each group that holds topics, the member that the node uses. */
+  readonly members: readonly Member[];
+  /** The faults that affect the metadata, but do not prevent a particular member's replay. */
+  readonly faults: readonly RaftFault[];
 }
 
-/** One node's member of a group that holds topics. */
-export interface Member extends MemberConfig, MemberProgress {
-  readonly directory: string;
-  readonly snapshotPath: string | null;
-  /** A member with a fault is not replayed. */
-  readonly faults: RaftFault[];
-  /** names.dets does not confirm that the node uses this directory. */
-  isGuess: boolean;
-}
-
-const MAX_CONFIG_BYTES = 64 * 1024;
-const MAX_DETS_BYTES = 16 * 1024 * 1024;
-const SNAPSHOT_DIRECTORIES = ['snapshots', 'checkpoints', 'recovery_checkpoint'];
-
-export function faultAt(path: string, reason: string): RaftFault {
-  return { path, message: `${path}: ${reason}` };
-}
-
-/** Runs `read`. If the file is bad, records a fault and returns `null`. */
-export function orFault<T>(path: string, faults: RaftFault[], read: () => T): T | null {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof RaftFormatError) faults.push(faultAt(path, error.message));
-    else if (error instanceof StorageError) faults.push({ path, message: error.message });
-    else throw error;
-    return null;
-  }
-}
-
-/** Sorted by name. A copy of a Raft directory can lack its empty directories. */
-function pathsIn(disk: Disk, directory: string, suffix = ''): string[] {
-  return (unlessMissing(() => disk.readDirectory(directory)) ?? [])
-    .flatMap(({ name }) => (name.endsWith(suffix) ? join(directory, name) : []))
-    .sort();
-}
-
-/**
- * Finds the members in `ra/<node>` and verifies their logs.
- *
- * @param faults receives the faults that do not prevent a particular member's replay.
- */
-export function readMembers(disk: Disk, directory: string, faults: RaftFault[]): Member[] {
-  const table = (name: string) => {
-    const path = join(directory, name);
-    const bytes = orFault(path, faults, () =>
-      unlessMissing(() => readSmallFile(disk, path, MAX_DETS_BYTES)),
-    );
-    return bytes ? parseDets(bytes) : [];
-  };
-  const uids = new Map(table('names.dets').map(([group, uid]) => [group, textOf(uid)]));
-  const progress = new Map(table('meta.dets').map((row) => [textOf(row[0]), row]));
-  const candidates = disk.readDirectory(directory).flatMap(({ name, kind }) => {
-    const path = join(directory, name);
-    const open = () => openMember(disk, path, progress.get(name) ?? [], faults);
-    return (kind === 'directory' && orFault(join(path, 'config'), faults, open)) || [];
-  });
-  const members = [...groupBy(candidates, ({ group }) => group)].map(([group, rivals]) => {
-    const registered = rivals.find((member) => basename(member.directory) === uids.get(group));
-    if (registered) return registered;
-    if (rivals.length === 1 && !uids.has(group)) return itemAt(rivals, 0);
-    return { ...lastWritten(disk, directory, rivals), isGuess: true };
-  });
-  scanMembers(disk, directory, new Map(members.map((member) => [member, member.log])), true);
-  for (const member of members.filter((one) => one.faults.length === 0)) {
-    const { brokenAt, lastIndex } = member.log;
-    if (brokenAt !== null)
-      member.faults.push(faultAt(member.directory, `the log has a gap at entry ${brokenAt}`));
-    else if (lastIndex < member.applied)
-      // A shortened log still yields an older state. An empty log yields nothing.
-      (lastIndex === 0 ? member.faults : faults).push(
-        faultAt(
-          member.directory,
-          `the log ends at entry ${lastIndex}, but entry ${member.applied} was applied`,
-        ),
-      );
-  }
-  return members;
-}
-
-function openMember(
-  disk: Disk,
-  directory: string,
-  [, savedTerm, , savedIndex]: readonly Term[],
-  faults: RaftFault[],
-): Member | null {
-  if (pathsIn(disk, directory).length === 0) return null;
-  if (basename(directory) === 'snapshot_store') {
-    faults.push(faultAt(directory, 'shared snapshot stores are not supported'));
-    return null;
-  }
-  const config = parseConfig(readSmallFile(disk, join(directory, 'config'), MAX_CONFIG_BYTES));
-  if (!config) return null;
-  // The names are `<term>_<index>` with fixed widths, so the newest sorts last.
-  const snapshots = SNAPSHOT_DIRECTORIES.flatMap((name) => pathsIn(disk, join(directory, name)))
-    .sort((a, b) => (basename(a) < basename(b) ? 1 : -1))
-    .flatMap((path) => pathsIn(disk, path, 'snapshot.dat'));
-  // Even a corrupt snapshot shows, by its name, how far the member had applied the log.
-  const hexIndex = snapshots[0]?.match(/_([\dA-F]{16}).snapshot\.dat$/i)?.[1];
-  const applied = Math.max(Number(unsignedOf(savedIndex)), hexIndex ? parseInt(hexIndex, 16) : 0);
-  const term = typeof savedTerm === 'bigint' ? Number(savedTerm) : null;
-  const member = { ...config, directory, term, faults: [], isGuess: false };
-  for (const snapshotPath of snapshots) {
-    const header = orFault(snapshotPath, faults, () => readRaftSnapshot(disk, snapshotPath).header);
-    if (header)
-      return {
-        ...member,
-        snapshotPath,
-        log: new MemberLog(header),
-        applied: Math.max(applied, header.index),
-      };
-  }
-  return { ...member, snapshotPath: null, log: new MemberLog(), applied };
-}
-
-export function readRaftSnapshot(disk: Disk, path: string): ReturnType<typeof parseSnapshot> {
-  return parseSnapshot(readSmallFile(disk, path, MAX_TERM_BYTES));
-}
-
-/** Terms and indexes restart in each directory, so only the time of the last entry orders them. */
-function lastWritten(disk: Disk, directory: string, rivals: readonly Member[]): Member {
-  const lastEntries = new Map<Member, Buffer>();
-  const sinks = rivals.map((member): [Member, EntrySink] => [
-    { ...member, faults: [] },
-    { add: (_index, _term, bytes) => void lastEntries.set(member, Buffer.from(bytes)) },
-  ]);
-  scanMembers(disk, directory, new Map(sinks), true);
-  const timeOf = (member: Member): number => {
-    const bytes = lastEntries.get(member);
-    return Number(bytes ? entryTime(bytes) : null);
-  };
-  return rivals.reduce((newest, member) => (timeOf(member) > timeOf(newest) ? member : newest));
-}
-
-/** Streams the entries of members of one node in log order, and records faults on the members. */
-export function scanMembers(
-  disk: Disk,
-  directory: string,
-  sinks: ReadonlyMap<Member, EntrySink>,
-  verifies: boolean,
-): void {
-  for (const [{ directory: home, log, faults }, sink] of sinks) {
-    for (const path of pathsIn(disk, home, '.segment'))
-      orFault(path, faults, () =>
-        withFile(disk, path, (source) => scanSegment(source, sink, log.base, verifies)),
-      );
-  }
-  const byUid = new Map([...sinks].map(([member, sink]) => [basename(member.directory), sink]));
+/** Verifies the files of all groups on a node. */
+export function readNode(disk: Disk, directory: string): NodeReading {
   const faults: RaftFault[] = [];
-  for (const path of pathsIn(disk, directory, '.wal'))
-    orFault(path, faults, () => withFile(disk, path, (source) => scanWal(source, byUid, verifies)));
-  // The groups share the WAL, so corruption in it can hide entries of any of them.
-  for (const member of sinks.keys()) member.faults.push(...faults);
+  const reading = orFault(directory, faults, () => new NodeReader(disk, directory).read());
+  if (reading) return reading;
+  const state = {
+    node: basename(directory),
+    directory,
+    isReadable: !faults.some(isAccessFault),
+    members: [],
+    faults,
+    absentMembers: [],
+    strayFiles: [],
+    copies: [],
+    otherNames: [],
+  };
+  return { state, members: [], faults };
+}
+
+/** A running node may move entries between files during the read, so a fault must be seen twice. */
+export function readRunningNode(disk: Disk, directory: string): NodeReading {
+  const reading = readNode(disk, directory);
+  return reading.state.faults.length === 0 ? reading : readNode(disk, directory);
+}
+
+const holdsTopics = ({ member }: LogCheck): boolean => member.machine === METADATA_MACHINE;
+const uidOf = ({ member }: LogCheck): string => basename(member.directory);
+
+class NodeReader {
+  readonly #disk: Disk;
+  readonly #directory: string;
+  readonly #tables: NodeTables;
+  readonly #metadataFaults: RaftFault[] = [];
+  readonly #bootFaults: RaftFault[] = [];
+  readonly #misconfigured = new Set<LogCheck>();
+
+  constructor(disk: Disk, directory: string) {
+    this.#disk = disk;
+    this.#directory = directory;
+    this.#tables = readTables(disk, directory);
+  }
+
+  read(): NodeReading {
+    const [disk, directory, tables] = [this.#disk, this.#directory, this.#tables];
+    const homes = disk
+      .readDirectory(directory)
+      .flatMap(({ name, kind }) => (kind === 'directory' ? join(directory, name) : []))
+      .filter((home) => tables.groups.has(basename(home)) || pathsIn(disk, home).length > 0)
+      .sort();
+    const checks = homes.flatMap((home) => this.#open(home) ?? []);
+    const groups = [...groupBy(checks, ({ member }) => member.group).values()];
+    // Terms and indexes restart in each directory, so only the time of the last entry orders them.
+    for (const rivals of groups.filter(({ length }) => length > 1))
+      for (const check of rivals.filter(holdsTopics)) check.needsTime = true;
+    const sinks = new Map(checks.map((check) => [check.member, check]));
+    const wal = scanMembers(disk, directory, sinks, true);
+    const inUse = groups.map((rivals) => this.#choose(rivals));
+    for (const check of inUse) this.#checkLog(check, wal.faults.length > 0);
+    const withoutWalEntries = inUse.filter((check) => !check.hasWalEntries).map(uidOf);
+    const faults = [
+      ...(homes.length > 0 ? tables.faults : []),
+      ...this.#bootFaults,
+      ...wal.faults,
+      ...walFaults(disk, directory, withoutWalEntries, wal.otherUids),
+    ];
+    const state: RaftNode = {
+      node: nodeOf(directory, checks),
+      directory,
+      isReadable: !faults.some(isAccessFault),
+      members: checks.flatMap((check) =>
+        this.#misconfigured.has(check) ? [] : this.#state(check, inUse.includes(check)),
+      ),
+      faults: [...new Set(faults)],
+      absentMembers: [...tables.groups]
+        .map(([uid, group]) => ({ group, directory: join(directory, uid) }))
+        .filter((member) => !homes.includes(member.directory)),
+      strayFiles: strayFilesIn(disk, directory, homes),
+      ...siblingsOf(disk, directory),
+    };
+    const members = inUse.filter(holdsTopics).map(({ member }) => member);
+    return { state, members, faults: this.#metadataFaults };
+  }
+
+  #open(directory: string): LogCheck | null {
+    const [uid, path] = [basename(directory), join(directory, 'config')];
+    if (uid === 'snapshot_store') {
+      this.#metadataFaults.push(faultAt(directory, 'shared snapshot stores are not supported'));
+      return null;
+    }
+    const faults: RaftFault[] = [];
+    const registeredAs = this.#tables.groups.get(uid);
+    const opened = orFault(path, faults, () => ({
+      ...readConfig(this.#disk, directory),
+      snapshot: findSnapshot(this.#disk, directory),
+    }));
+    // Without its configuration, the directory may belong to a group that holds topics.
+    this.#metadataFaults.push(...faults);
+    // `ra` ignores a directory that names.dets does not list.
+    if (registeredAs !== undefined) this.#bootFaults.push(...faults);
+    if (!opened) return null;
+    const { config, snapshot } = opened;
+    const { log, snapshotPath } = snapshot;
+    const saved = this.#tables.progress.get(uid);
+    const applied = Math.max(snapshot.applied, Number(saved?.applied ?? log.base));
+    const progress = { log, applied, term: saved?.term ?? null };
+    const flags = { isGuess: false, hasTornEntries: false };
+    const member = { ...config, ...progress, ...flags, directory, snapshotPath, faults };
+    const check = new LogCheck(member, snapshot);
+    const fault =
+      opened.fault ??
+      (registeredAs === undefined || registeredAs === config.group
+        ? null
+        : 'names.dets lists this member under another group');
+    if (fault !== null) this.#misconfigured.add(check);
+    if (fault !== null && registeredAs !== undefined) this.#bootFaults.push(faultAt(path, fault));
+    return check;
+  }
+
+  #choose(rivals: readonly LogCheck[]): LogCheck {
+    const registered = rivals.find((check) => this.#isRegistered(check));
+    if (registered) return registered;
+    const newest = rivals.reduce((a, b) => (Number(b.writtenAt) > Number(a.writtenAt) ? b : a));
+    newest.member.isGuess =
+      rivals.length > 1 || [...this.#tables.groups.values()].includes(newest.member.group);
+    return newest;
+  }
+
+  #isRegistered(check: LogCheck): boolean {
+    return this.#tables.groups.get(uidOf(check)) === check.member.group;
+  }
+
+  #checkLog(check: LogCheck, isWalCorrupt: boolean): void {
+    const { member } = check;
+    if (member.faults.length === 0) {
+      const [gap, end] = [check.gapFault(), check.endFault()];
+      // A shortened log still yields an older state. An empty log yields nothing.
+      const isUsable = gap === null && member.log.lastIndex > 0;
+      const fault = gap ?? end ?? check.originFault();
+      if (fault !== null && !isUsable) member.faults.push(fault);
+      else if (fault !== null) this.#bootFaults.push(fault);
+      if (end !== null && isUsable && holdsTopics(check)) this.#metadataFaults.push(end);
+    }
+    this.#bootFaults.push(...member.faults);
+    if (!isWalCorrupt && member.faults.length === 0)
+      this.#bootFaults.push(...emptySegmentFaults(this.#disk, member.directory));
+  }
+
+  #state(check: LogCheck, isInUse: boolean): MemberState {
+    const { group, node, machine, voters, directory, applied, log } = check.member;
+    const { changedVoters } = check;
+    const unused = !isInUse && holdsTopics(check) ? [check.member] : [];
+    const [replay] = replayGroups(this.#disk, [unused]).values();
+    return {
+      group,
+      node,
+      machine,
+      voters: changedVoters ?? voters,
+      hasChangedVoters: changedVoters !== null,
+      directory,
+      isRegistered: this.#isRegistered(check),
+      applied,
+      log: log.summary(),
+      unusedSegments: replay ? countSegments(replay) : null,
+    };
+  }
+}
+
+/** The directory's name, unless it is a copy under another name. */
+function nodeOf(directory: string, checks: readonly LogCheck[]): string {
+  const nodes = checks.map(({ member }) => member.node);
+  return nodes.includes(basename(directory))
+    ? basename(directory)
+    : (nodes[0] ?? basename(directory));
 }

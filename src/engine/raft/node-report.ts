@@ -3,11 +3,13 @@
  * reports only the resulting topics, and the indexes and terms of its logs.
  */
 import { MemberLog, type LogSummary } from '../../control-plane/raft/member-log.js';
+import type { RaftFault, RaftNode } from '../../control-plane/raft/node-state.js';
 import type { ReplayResult } from '../../control-plane/raft/replay.js';
 import type { Disk } from '../../disk/disk.js';
-import { combineMembers, isIntact, type RaftMetadata } from './combine-members.js';
-import { orFault, readMembers, type Member, type RaftFault } from './node-directory.js';
-import { replayGroups } from './read-raft.js';
+import { combineMembers, type RaftState } from './combine-members.js';
+import { isIntact, type Member } from './member-directory.js';
+import type { NodeReading } from './node-directory.js';
+import { replayGroups } from './replay-members.js';
 
 export interface MemberReport extends Omit<Member, 'log' | 'snapshotPath'> {
   readonly log: LogSummary;
@@ -16,52 +18,62 @@ export interface MemberReport extends Omit<Member, 'log' | 'snapshotPath'> {
 }
 
 /** The contents of one `ra/<node>` directory, as plain data. */
-export interface NodeRaft {
-  readonly directory: string;
+export interface NodeRaft extends Omit<NodeReading, 'members'> {
   readonly members: readonly MemberReport[];
-  readonly faults: readonly RaftFault[];
 }
 
-export function reportRaftNode(disk: Disk, directory: string): NodeRaft {
-  const faults: RaftFault[] = [];
-  const members = orFault(directory, faults, () => readMembers(disk, directory, faults)) ?? [];
+export function reportRaftNode(disk: Disk, reading: NodeReading): NodeRaft {
   const replays = replayGroups(
     disk,
-    members.map((member) => [member]),
+    reading.members.map((member) => [member]),
   );
-  const reports = members.map((member) => ({
+  const members = reading.members.map((member) => ({
     ...member,
     log: member.log.summary(),
     replay: replays.get(member) ?? null,
   }));
-  return { directory, members: reports, faults };
+  return { ...reading, members };
 }
 
 /** @param reports with the prefix that identifies the host in paths, such as `NODE:`. */
-export function combineRaftReports(
-  reports: readonly (readonly [string, NodeRaft])[],
-): RaftMetadata {
+export function combineRaftReports(reports: readonly (readonly [string, NodeRaft])[]): RaftState {
   const replays = new Map<Member, ReplayResult | null>();
-  const nodeFaults = reports.flatMap(([prefix, report]) => {
-    // The members of a node share the faults of its WAL, which must be listed only once.
-    const faults = new Map<string, RaftFault>();
-    const located = ({ path, message }: RaftFault): RaftFault => {
-      const fault = faults.get(message) ?? { path: prefix + path, message: prefix + message };
-      faults.set(message, fault);
-      return fault;
-    };
-    for (const { replay, ...member } of report.members) {
-      const [directory, log] = [prefix + member.directory, MemberLog.from(member.log)];
-      const own = { directory, log, snapshotPath: null, faults: member.faults.map(located) };
-      replays.set({ ...member, ...own }, replay);
-    }
-    return report.faults.map(located);
+  const readings = reports.map(([prefix, report]): NodeReading => {
+    const members = report.members.map(({ replay, ...fields }) => {
+      const [log, faults] = [MemberLog.from(fields.log), located(prefix, fields.faults)];
+      const member = { ...withPrefix(prefix, fields), log, faults, snapshotPath: null };
+      replays.set(member, replay);
+      return member;
+    });
+    const state = locatedNode(prefix, report.state);
+    return { state, members, faults: located(prefix, report.faults) };
   });
-  return combineMembers([...replays.keys()], nodeFaults, (groups) =>
+  return combineMembers(readings, (groups) =>
     groups.flatMap((members) => {
       const member = members.find(isIntact);
       const replay = member && replays.get(member);
       return replay ? [[member, replay] as const] : [];
     }),
   );
+}
+
+function locatedNode(prefix: string, node: RaftNode): RaftNode {
+  const prefixed = (paths: readonly string[]): string[] => paths.map((path) => prefix + path);
+  return {
+    ...withPrefix(prefix, node),
+    members: node.members.map((member) => withPrefix(prefix, member)),
+    faults: located(prefix, node.faults),
+    absentMembers: node.absentMembers.map((member) => withPrefix(prefix, member)),
+    strayFiles: prefixed(node.strayFiles),
+    copies: prefixed(node.copies),
+    otherNames: prefixed(node.otherNames),
+  };
+}
+
+function withPrefix<T extends { readonly directory: string }>(prefix: string, item: T): T {
+  return { ...item, directory: prefix + item.directory };
+}
+
+function located(prefix: string, faults: readonly RaftFault[]): RaftFault[] {
+  return faults.map(({ path, message }) => ({ path: prefix + path, message: prefix + message }));
 }

@@ -1,4 +1,5 @@
 import { basename, join } from 'node:path';
+import type { RaftFault } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { isStorageError, orNull } from '../../errors.js';
@@ -40,7 +41,7 @@ export function findRaftDirectories(
   return [...named, ...volumes.flatMap(on)];
 }
 
-export function faultProblems({ faults }: RaftMetadata): Problem[] {
+export function faultProblems(faults: readonly RaftFault[]): Problem[] {
   return faults.map((fault) => ({ ...fault, code: 'ERAFT', exitCode: 1 }));
 }
 

@@ -1,7 +1,7 @@
 /* Streams the entries of the two kinds of log file that the `ra` library writes. */
 import ADLER32 from 'adler-32';
 import { crc32 } from '../frame/crc32.js';
-import type { ByteSource } from '../scan/byte-source.js';
+import { isAllZero, type ByteSource } from '../scan/byte-source.js';
 import { writtenEnd } from '../scan/written-end.js';
 import { MAX_TERM_BYTES, RaftFormatError } from './term.js';
 
@@ -14,6 +14,9 @@ export interface EntrySink {
 const WINDOW_BYTES = 1024 * 1024;
 const WAL = { magic: 'RAWA', headerBytes: 5, cut: 0x800000, known: 0x400000, fixedBytes: 24 };
 const SEGMENT_HEADER_BYTES = 8;
+const NO_BYTES = Buffer.alloc(0);
+const SMALL_TUPLE = 104;
+const DOLLAR = 36;
 
 /** A sliding buffer over a file. */
 class Window {
@@ -74,7 +77,7 @@ export function readVersion(header: Buffer, magic: string, bytes: number, newest
  */
 export function scanWal(
   source: ByteSource,
-  sinks: ReadonlyMap<string, EntrySink>,
+  sinks: { get(uid: string): EntrySink | undefined },
   verifies: boolean,
 ): void {
   const { size } = source;
@@ -143,34 +146,64 @@ function requireTorn(
 }
 
 /**
- * Reads the entries of a `.segment` file above the index `after`, which a snapshot covers.
+ * Reads the entries of a `.segment` file. Those up to the index `after`, which a snapshot covers,
+ * are passed on without their bytes.
  *
- * @throws RaftFormatError if one of them is corrupt.
+ * @param onCorrupt receives each entry that cannot be read. An interrupted flush leaves such entries.
+ *   They do no harm if a later slot or the WAL has the same index.
+ * @throws RaftFormatError if the header or the slot table is corrupt.
  */
 export function scanSegment(
   source: ByteSource,
   sink: EntrySink,
   after: number,
   verifies: boolean,
+  onCorrupt: (index: number, reason: string) => void,
 ): void {
   const { size } = source;
   const window = new Window(source);
   const header = window.slice(0, Math.min(size, SEGMENT_HEADER_BYTES));
   const slotBytes = readVersion(header, 'RASG', 2, 2) === 1 ? 28 : 32;
   if (size < SEGMENT_HEADER_BYTES) throw new RaftFormatError('the header is truncated');
-  const tableBytes = Math.min(size - SEGMENT_HEADER_BYTES, header.readUInt16BE(6) * slotBytes);
+  const dataStart = SEGMENT_HEADER_BYTES + header.readUInt16BE(6) * slotBytes;
+  const tableBytes = Math.min(size, dataStart) - SEGMENT_HEADER_BYTES;
   const table = Buffer.from(window.slice(SEGMENT_HEADER_BYTES, tableBytes));
-  for (let at = 0; at + slotBytes <= tableBytes; at += slotBytes) {
-    const index = readIndex(table, at);
+  let [at, dataEnd, nextIndex] = [0, dataStart, Infinity];
+  for (; at < tableBytes; at += slotBytes) {
+    if (at + slotBytes > tableBytes) throw new RaftFormatError('the slot table is truncated');
+    const [index, term] = [readIndex(table, at), readIndex(table, at + 8)];
     const position = slotBytes === 28 ? table.readUInt32BE(at + 16) : readIndex(table, at + 16);
     const length = table.readUInt32BE(at + slotBytes - 8);
     const checksum = table.readUInt32BE(at + slotBytes - 4);
-    if (index === 0 && position === 0 && length === 0) return;
-    if (index <= after) continue;
-    if (position + length > size) throw new RaftFormatError(`entry ${index} is truncated`);
-    const bytes = window.slice(position, length);
-    if (verifies && checksum !== 0 && crc32(bytes) !== checksum)
-      throw new RaftFormatError(`entry ${index} has a wrong checksum`);
-    sink.add(index, readIndex(table, at + 8), bytes, false);
+    if (position === 0 && isAllZero(table.subarray(at, at + slotBytes))) break;
+    // ra appends after the last slot's entry, so a wrong position makes it overwrite other entries.
+    if (position !== dataEnd || length === 0)
+      throw new RaftFormatError(`the slot at byte ${SEGMENT_HEADER_BYTES + at} is corrupt`);
+    dataEnd = position + length;
+    nextIndex = index + 1;
+    if (index <= after) sink.add(index, term, NO_BYTES, false);
+    else if (dataEnd > size) onCorrupt(index, `entry ${index} is truncated`);
+    else {
+      const bytes = window.slice(position, length);
+      if (!verifies || checksum === 0 || crc32(bytes) === checksum)
+        sink.add(index, term, bytes, false);
+      else onCorrupt(index, `entry ${index} has a wrong checksum`);
+    }
   }
+  const hasMore = !isAllZero(table.subarray(at)) || writtenEnd(source, dataEnd) > dataEnd;
+  if (hasMore) onCorrupt(nextIndex, `the slot at byte ${SEGMENT_HEADER_BYTES + at} is missing`);
+}
+
+export type EntryKind = 'command' | 'noop' | 'membership' | 'unknown';
+
+/**
+ * Classifies an entry by the atom that starts it: `$usr`, `noop` or `$ra_cluster_change`. The entry
+ * is not decoded, so this is safe for groups that store secrets.
+ */
+export function entryKind(bytes: Buffer): EntryKind {
+  // The length of an atom takes one byte or two.
+  const start = bytes[4] === 0 ? 6 : 5;
+  if (bytes[1] !== SMALL_TUPLE) return 'unknown';
+  if (bytes[start - 1] === 4) return bytes[start] === DOLLAR ? 'command' : 'noop';
+  return bytes[start - 1] === '$ra_cluster_change'.length ? 'membership' : 'unknown';
 }

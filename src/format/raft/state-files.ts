@@ -1,38 +1,8 @@
-/* Parses the small files of a Raft directory: member configurations, snapshots and DETS tables. */
+/* Parses the snapshots of a Raft member. */
 import { crc32 } from '../frame/crc32.js';
 import { readVersion } from './log-files.js';
-import {
-  asNode,
-  asUnsigned,
-  elementsOf,
-  fieldOf,
-  pairsOf,
-  asList,
-  type MaybeTerm,
-} from './term-access.js';
-import { RaftFormatError, decodeTerm, type Term } from './term.js';
-
-export interface MemberConfig {
-  readonly group: string;
-  readonly node: string;
-  readonly voters: readonly string[];
-}
-
-const METADATA_MACHINE = "'Elixir.Malachi.Cluster.MetadataMachine'";
-const MEMBER = String.raw`\{'?([^',{}]+)'?,'?([^',{}]+)'?\}`;
-
-/** Returns `null` for a group that holds no topics. */
-export function parseConfig(bytes: Buffer): MemberConfig | null {
-  const text = bytes.toString().replace(/\s/g, '');
-  const machine = /[{,]machine=>\{module,([^,]+),/.exec(text)?.[1];
-  if (machine !== undefined && machine !== METADATA_MACHINE) return null;
-  const [, group, node] = new RegExp(`[{,]id=>${MEMBER}`).exec(text) ?? [];
-  const members = /[{,]initial_members=>\[([^[\]]*)\]/.exec(text)?.[1];
-  if (machine === undefined || group === undefined || node === undefined || members === undefined)
-    throw new RaftFormatError('expected a configuration with id, machine and initial_members');
-  const voters = [...members.matchAll(new RegExp(MEMBER, 'g'))].flatMap((match) => match.slice(2));
-  return { group, node, voters };
-}
+import { asNode, asUnsigned, fieldOf, pairsOf, asList, type MaybeTerm } from './term-access.js';
+import { RaftFormatError, decodeTerm } from './term.js';
 
 export interface SnapshotHeader {
   readonly index: number;
@@ -65,25 +35,4 @@ export function votersOf(cluster: MaybeTerm): string[] {
     const membership = fieldOf(fieldOf(status, 'voter_status'), 'membership');
     return membership === undefined || membership === 'voter' ? asNode(member) : [];
   });
-}
-
-const DETS_BLOCK = Buffer.of(0x12, 0x34, 0x56, 0x78);
-
-/** Returns the readable rows of a DETS table. A crash can leave a table half written, so other blocks are skipped. */
-export function parseDets(bytes: Buffer): (readonly Term[])[] {
-  const rows: (readonly Term[])[] = [];
-  for (let at = bytes.indexOf(DETS_BLOCK, 4); at >= 0; at = bytes.indexOf(DETS_BLOCK, at)) {
-    const end = Math.min(bytes.length, at - 4 + bytes.readUInt32BE(at - 4));
-    for (at += 4; at + 4 < end;) {
-      const next = at + bytes.readUInt32BE(at);
-      if (next <= at + 4 || next > end) break;
-      try {
-        rows.push(elementsOf(decodeTerm(bytes.subarray(at + 4, next))));
-      } catch (error) {
-        if (!(error instanceof RaftFormatError)) throw error;
-      }
-      at = next;
-    }
-  }
-  return rows;
 }

@@ -34,14 +34,16 @@ import type { DiagnoseRequest, Survey } from './survey.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 import type { FilelessSegment } from './observations.js';
 import { NO_START } from '../../engine/copies/boot-markers.js';
-import { nodesWithoutRaftState } from '../../engine/cluster/volumes.js';
-import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
+import { faultProblems, findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
 import { clusterNotices, type ClusterNotices } from './cluster-notices.js';
-import { NO_RAFT_FINDINGS, raftFindings } from './raft-findings.js';
+import { NOT_EXAMINED } from '../../policy/start/decide-start.js';
+import { newerRaftState } from './raft-findings.js';
 import { interruptedRestores } from './interrupted-restores.js';
 
 export type { DiagnoseRequest } from './survey.js';
+
+const NOTHING_CHECKED = 'no segment was found: check the paths and the mounts';
 
 export interface Diagnosis extends ClusterNotices {
   /** The nodes whose copies were given. */
@@ -107,7 +109,7 @@ export function conclude(
 ): Diagnosis {
   const { metadata, hosts, without = [], backfill = false } = request;
   const { nodes, fixes, raft, snapshot, outside, problems, backups, cluster } = examination;
-  const { unhealthy, lagging, notKnown, backupRecords, earlierBackups } = examination;
+  const { unhealthy, lagging, notKnown, backupRecords, earlierBackups, start } = examination;
   const { leftovers, ...findings } = examination.review;
   const { comparison, isRemote, repairPreviews, running } = cluster;
   const needs = new RepairCounter(cluster.bareNodes);
@@ -131,34 +133,34 @@ export function conclude(
   const unverifiedEnds = notKnown.filter(
     (unverified) => unverified.what === 'same_records' || isStalledPrimary(unverified),
   );
-  const withoutRaftState = [
-    ...new Set([
-      ...(hosts?.withoutRaftState ?? nodesWithoutRaftState(disk, nodes)),
-      ...cluster.emptyNodes,
-    ]),
-  ].filter(
-    (node) => !running.includes(node) && !raft?.groups.some(({ intact }) => intact.includes(node)),
-  );
   const isQuestioned = segments.some(
     ({ segment, copies }) =>
       findings.staleness.has(segment) ||
       findings.unlisted.has(segment) ||
       copies.some(({ need }) => need === 'retake'),
   );
+  const errors = uniqueProblems([
+    ...comparison.errors,
+    ...problems,
+    ...cluster.problems,
+    ...faultProblems(start?.findings ?? []),
+  ]);
+  const total = comparison.summary.segments;
   const steps = planSteps(segments, {
     ...cluster,
-    ...((isRemote && !hosts) || running.length > 0 || !snapshot
-      ? NO_RAFT_FINDINGS
-      : raftFindings(
-          disk,
-          hosts?.raftDirectories ?? findRaftDirectories(disk, nodes),
-          metadata,
-          isQuestioned,
-        )),
+    newerRaftState:
+      isQuestioned && snapshot && !raft && running.length === 0 && !(isRemote && !hosts)
+        ? newerRaftState(disk, hosts?.raftDirectories ?? findRaftDirectories(disk, nodes), metadata)
+        : [],
+    start: start ?? NOT_EXAMINED,
+    otherFindings: [
+      ...(total === 0 ? [NOTHING_CHECKED] : []),
+      ...comparison.skipped.map(({ segment }) => `${segment} could not be checked`),
+      ...errors.map(({ message }) => message),
+    ],
     hasAgents: hosts !== undefined,
     snapshot,
     usesRaftState: raft !== null,
-    withoutRaftState,
     volumeFixes: fixes.filter(({ node }) => !running.includes(node) && !without.includes(node)),
     inputs: request.inputs ?? inputsOfRequest(request),
     metadata,
@@ -189,14 +191,12 @@ export function conclude(
     alreadyBackedUp: isRemote ? new Set() : alreadyBackedUp(disk, backups, segments),
     run: stampOf(new Date()),
   });
-  const errors = uniqueProblems([...comparison.errors, ...problems, ...cluster.problems]);
   const reported = segments.map((one) =>
     deferIfMetadataStale(
       { ...one, lost: withoutPurged(one.lost, one.segment, snapshot) },
       findings.staleness.get(one.segment),
     ),
   );
-  const total = comparison.summary.segments;
   return {
     nodes: [...cluster.nodes.keys()],
     directory: disk.realPath('.'),
@@ -211,13 +211,13 @@ export function conclude(
     kept: backupRecords,
     ...(leftovers.size > 0 && { leftovers: [...leftovers] }),
     ...(earlierBackups.length > 0 && { earlierBackups }),
-    ...clusterNotices(segments, snapshot, cluster.rangeGaps, withoutRaftState, request.segments),
+    ...clusterNotices(segments, snapshot, cluster.rangeGaps, start, request.segments),
     steps,
     summary: {
       segments: total,
       healthy: total - segments.length,
       lostRecords: countOffsets(reported.flatMap(unrecoverableIn)),
-      isHealthy: total > 0 && steps.length + comparison.skipped.length + errors.length === 0,
+      isHealthy: steps.length === 0,
     },
     errors,
   };

@@ -6,7 +6,7 @@ import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { volumeFixes } from '../../engine/cluster/volumes.js';
 import { outsideLogRoots } from '../../engine/copies/log-root.js';
 import { faultProblems } from '../../engine/raft/raft-sources.js';
-import type { RaftMetadata } from '../../engine/raft/read-raft.js';
+import type { RaftState } from '../../engine/raft/read-raft.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
@@ -18,8 +18,10 @@ import { notKnownOf } from '../../policy/findings/segments/not-known.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
 import type { BackupRecords } from '../../policy/runbook/backups.js';
 import type { VolumeFix } from '../../policy/runbook/volume-steps.js';
+import type { StartDecision } from '../../policy/start/decide-start.js';
 import { findBackups } from './find-backups.js';
 import { MetadataReview, isEarlierBackup, type MetadataFindings } from './metadata-review.js';
+import { examineStart } from './raft-findings.js';
 import { checkReplicationLag, recordsOnlyInBackups } from './recheck.js';
 import { survey, type DiagnoseRequest, type Survey } from './survey.js';
 
@@ -28,7 +30,7 @@ export interface Examination {
   /** The local log directories that exist. */
   readonly nodes: readonly NodeRoot[];
   readonly fixes: readonly VolumeFix[];
-  readonly raft: RaftMetadata | null;
+  readonly raft: RaftState | null;
   readonly snapshot: Snapshot | null;
   /** A working directory outside every log directory. */
   readonly outside: string;
@@ -37,6 +39,8 @@ export interface Examination {
   readonly backups: ReadonlyMap<string, readonly string[]>;
   readonly cluster: Survey;
   readonly review: MetadataFindings;
+  /** `null` if only some segments were selected, which is not enough to allow a start. */
+  readonly start: StartDecision | null;
   /** Unlike in `cluster`, includes stalled replicas and omits expired segments. */
   readonly unhealthy: readonly ComparedFacts[];
   readonly lagging: readonly string[];
@@ -65,7 +69,7 @@ export async function examine(
   const raft = raftMetadataOf(disk, metadata);
   const snapshot = metadata.length > 0 ? readMetadata(disk, metadata) : null;
   const outside = safeWorkingDirectory(disk, nodes);
-  const problems: Problem[] = raft ? faultProblems(raft) : [];
+  const problems: Problem[] = raft ? faultProblems(raft.faults) : [];
   // Steps that run on a node's own host store their backups next to its log directory.
   const places = new Set([
     outside,
@@ -123,6 +127,7 @@ export async function examine(
     backups,
     cluster,
     review: findings,
+    start: request.segments ? null : examineStart(disk, request, { nodes, raft, cluster }),
     unhealthy,
     lagging,
     notKnown,

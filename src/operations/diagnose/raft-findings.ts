@@ -1,49 +1,70 @@
-import { basename, resolve, sep } from 'node:path';
+import { basename, resolve } from 'node:path';
+import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import { raftMetadataOf, readMetadata } from '../../engine/cluster/metadata.js';
+import { nodesWithoutRaftState } from '../../engine/cluster/volumes.js';
 import { compareWithRaft } from '../../engine/raft/compare-file.js';
+import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
+import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import type { RaftMetadata } from '../../engine/raft/read-raft.js';
 import { isExpected, orNull } from '../../errors.js';
-import type { RaftFindings } from '../../policy/runbook/volume-steps.js';
+import { decideStart, type StartDecision } from '../../policy/start/decide-start.js';
+import type { Examination } from './examine.js';
+import type { DiagnoseRequest } from './survey.js';
 
-export const NO_RAFT_FINDINGS: RaftFindings = {
-  newerRaftState: [],
-  withoutRaftMajority: [],
-  replaceableRaftState: [],
-};
-
-/**
- * Examines the Raft state of stopped nodes.
- *
- * @param isQuestioned the files on disk contradict `metadata`. Only then is a metadata file compared
- *   with the Raft state, which takes a replay.
- */
-export function raftFindings(
+/** Checks the Raft directory that each node would boot from, and decides how the nodes may start. */
+export function examineStart(
   disk: Disk,
-  directories: readonly string[],
-  metadata: readonly string[],
-  isQuestioned: boolean,
-): RaftFindings {
-  const raft = raftMetadataOf(disk, metadata);
-  if (raft) {
-    const withoutRaftMajority = groupsWithoutMajority(raft);
-    const replaceableRaftState =
-      withoutRaftMajority.length === 0 ? replaceable(raft, directories) : [];
-    return { ...NO_RAFT_FINDINGS, withoutRaftMajority, replaceableRaftState };
-  }
-  const isNewer =
-    isQuestioned && orNull(() => isRaftNewer(disk, directories, metadata), isExpected) === true;
-  return { ...NO_RAFT_FINDINGS, newerRaftState: isNewer ? directories : [] };
+  { hosts, without = [] }: DiagnoseRequest,
+  { nodes, raft, cluster }: Pick<Examination, 'nodes' | 'raft' | 'cluster'>,
+): StartDecision {
+  const { absent, running, emptyNodes } = cluster;
+  const read = raft?.nodes ?? [];
+  const stateAt = (path: string, node: string): RaftNode => {
+    const state = read.find(({ directory }) => resolve(directory) === resolve(path));
+    const reading = running.includes(node) ? readRunningNode : readNode;
+    const isReusable = state && !(running.includes(node) && state.faults.length > 0);
+    return isReusable ? state : reading(disk, path).state;
+  };
+  const beside = nodes.flatMap((entry) =>
+    findRaftDirectories(disk, [entry]).map(
+      (path) => [entry.node, stateAt(path, basename(path))] as const,
+    ),
+  );
+  // A directory that was passed as metadata may be a copy, so the node's own one takes precedence.
+  const directories = new Map([
+    ...read.map((state) => [state.node, state] as const),
+    ...beside,
+    ...(hosts?.raftNodes ?? []),
+  ]);
+  for (const node of without) directories.delete(node);
+  const isComplete = raft !== null && absent.length + running.length === 0;
+  return decideStart({
+    nodes: [...cluster.nodes.keys()],
+    absent,
+    without,
+    running,
+    directories,
+    replacedDisks: [
+      ...(hosts?.withoutRaftState ?? nodesWithoutRaftState(disk, nodes)),
+      ...emptyNodes,
+    ],
+    outdatedGroups: isComplete ? groupsWithoutMajority(raft) : [],
+  });
 }
 
-function isRaftNewer(
+/** Returns the directories if a majority in them has newer metadata than the files. Takes a replay. */
+export function newerRaftState(
   disk: Disk,
   directories: readonly string[],
   files: readonly string[],
-): boolean {
-  const raft = raftMetadataOf(disk, directories);
-  if (!raft || groupsWithoutMajority(raft).length > 0) return false;
-  return compareWithRaft(disk, files, raft, readMetadata(disk, directories)) === 'raft';
+): readonly string[] {
+  const isNewer = (): boolean => {
+    const raft = raftMetadataOf(disk, directories);
+    if (!raft || groupsWithoutMajority(raft).length > 0) return false;
+    return compareWithRaft(disk, files, raft, readMetadata(disk, directories)) === 'raft';
+  };
+  return orNull(isNewer, isExpected) === true ? directories : [];
 }
 
 /** A group without any intact member appears only among the uncertainties. */
@@ -54,17 +75,4 @@ function groupsWithoutMajority({ groups, uncertainties }: RaftMetadata): string[
   ]);
   for (const { name, hasMajority } of groups) if (hasMajority) names.delete(name);
   return [...names];
-}
-
-/** A node's directory holds all of its groups, so each group needs a majority without it. */
-function replaceable({ groups, faults }: RaftMetadata, directories: readonly string[]): string[] {
-  const faulty = directories.filter((directory) =>
-    faults.some(({ path }) => resolve(path).startsWith(resolve(directory) + sep)),
-  );
-  const nodes = faulty.map((directory) => basename(directory));
-  const keepsMajority = groups.every(({ voters, intact }) => {
-    const remaining = voters.filter((node) => intact.includes(node) && !nodes.includes(node));
-    return remaining.length * 2 > voters.length;
-  });
-  return keepsMajority ? faulty : [];
 }

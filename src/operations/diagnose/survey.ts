@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import type { InventoryHead } from '../../control-plane/inventory-head.js';
+import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
@@ -34,6 +35,7 @@ export interface HostFacts {
   readonly withoutRaftState: readonly string[];
   /** As `NODE:PATH`. */
   readonly raftDirectories: readonly string[];
+  readonly raftNodes: ReadonlyMap<string, RaftNode>;
   readonly volumeFixes: readonly VolumeFix[];
 }
 

@@ -1,4 +1,5 @@
 import { topicText } from '../../control-plane/node-api/topic-text.js';
+import type { RaftFault } from '../../control-plane/raft/node-state.js';
 import { topicJson } from '../../control-plane/raft/topic-json.js';
 import type { RaftTopic } from '../../control-plane/raft/topics.js';
 import type { Disk } from '../../disk/disk.js';
@@ -14,6 +15,8 @@ export interface RaftMetadataResult
   extends Omit<MetadataResult, 'url'>, Pick<RaftMetadata, 'groups' | 'uncertainties'> {
   readonly raDirs: readonly string[];
   readonly uncertainSegments: readonly string[];
+  /** Faults that do not affect the metadata, but that a node must not start with. */
+  readonly bootFaults: readonly RaftFault[];
 }
 
 export interface RaftSaveRequest {
@@ -67,7 +70,10 @@ export async function saveRaftMetadata(
     uncertainSegments: topics.flatMap(uncertainSegmentsOf),
     processNames: [],
     keptAside: written ? await writeMetadata(disk, place, texts, takenAt, onInterrupt) : null,
-    errors: faultProblems(raft),
+    bootFaults: raft.nodes
+      .flatMap(({ faults }) => faults)
+      .filter((fault) => !raft.faults.some(({ message }) => message === fault.message)),
+    errors: faultProblems([...raft.faults, ...raft.conflicts]),
   };
 }
 

@@ -8,13 +8,8 @@ import type { Style } from '../style.js';
 import { renderCopies } from './copy-table.js';
 import { headlineOf } from './headline.js';
 import { remarksOf, ageSentence, lossSentences } from './remarks.js';
-import {
-  shownStep,
-  stepDocument,
-  stepsTitle,
-  withPrerequisites,
-  HOW_TO_START,
-} from './step-text.js';
+import { healthyStartSentences } from './start-text.js';
+import { shownStep, stepDocument, stepsTitle, withPrerequisites } from './step-text.js';
 
 export interface DiagnosisView {
   /** Show one row per copy instead of grouping similar copies. */
@@ -34,16 +29,10 @@ export function renderDiagnosis(
     ageText(diagnosis, style),
     renderCopies(diagnosis, view.copies, style),
     renderLosses(segments, steps, style),
-    paragraphs([...remarksOf(diagnosis), ...startAdvice(diagnosis)], style),
+    paragraphs([...remarksOf(diagnosis), ...healthyStartSentences(diagnosis)], style),
     planText,
     renderSteps(steps, style),
   ].join('');
-}
-
-function startAdvice({ summary, running }: Diagnosis): string[] {
-  return summary.isHealthy && running.length === 0
-    ? [`If the nodes are stopped, start them ${HOW_TO_START}.`]
-    : [];
 }
 
 function headline(diagnosis: Diagnosis, { chalk }: Style): string {
@@ -108,6 +97,7 @@ export function clusterDocument({
   rangeGaps,
   legalHolds,
   withoutRaftState,
+  start,
   steps,
 }: Diagnosis): object {
   return {
@@ -123,6 +113,7 @@ export function clusterDocument({
     ...(rangeGaps && { rangeGaps }),
     ...(legalHolds && { legalHolds }),
     ...(withoutRaftState && { withoutRaftState }),
+    ...(start && { startOrder: start.order.kind, raftNodes: start.nodes }),
     steps: steps.map(stepDocument),
   };
 }

@@ -3,6 +3,7 @@ import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { count, number } from '../../basics/counting.js';
 import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 import { scopeOfLoss } from '../../policy/findings/segments/lost.js';
+import { raftVerdict, startWarning } from './start-text.js';
 
 /** The summary line of a diagnosis or report. The sentences have no final period. */
 export interface Headline {
@@ -16,7 +17,7 @@ export function headlineOf(diagnosis: Diagnosis): Headline {
   const { summary, segments } = diagnosis;
   const total = count(summary.segments, 'segment');
   if (segments.length === 0) return clusterHeadline(diagnosis, total);
-  const verdict = `${number(segments.length)} of ${total} ${segments.length === 1 ? 'needs' : 'need'} attention`;
+  const verdict = `${number(segments.length)} of ${total} ${segments.length === 1 ? 'needs' : 'need'} attention${startWarning(diagnosis)}`;
   if (summary.lostRecords === 0n) return { tone: 'bad', verdict };
   const scope = segments
     .filter((segment) => unrecoverableIn(segment).length > 0)
@@ -34,6 +35,8 @@ export function headlineText({ verdict, loss }: Headline): string {
 function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
   const { summary, steps, kept, errors, notKnown, activeWithoutFiles, rangeGaps } = diagnosis;
   const inconclusive = (verdict: string): Headline => ({ tone: 'unknown', verdict });
+  const raft = raftVerdict(diagnosis);
+  if (raft !== null) return { tone: 'bad', verdict: `No corruption in ${total}, but ${raft}` };
   if (rangeGaps)
     return {
       tone: 'bad',
@@ -56,8 +59,6 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
     return inconclusive(
       `No corruption in ${total}; the copies agree, but replication lag is not known`,
     );
-  if (summary.isHealthy && diagnosis.withoutRaftState?.length)
-    return { tone: 'good', verdict: `Healthy: ${total}, but a node has no Raft state` };
   if (summary.isHealthy) return { tone: 'good', verdict: `Healthy: ${total}, nothing to do` };
   if (summary.segments === 0)
     return { tone: 'bad', verdict: 'No segment copies were found, so nothing was checked' };

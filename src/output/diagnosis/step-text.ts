@@ -8,7 +8,7 @@ import { fetchMetadataText, refreshText, UNREPAIRABLE } from './metadata-steps.j
 import { suspectSentence } from '../../policy/findings/segments/reused-name.js';
 import { PLAN_STEP_TEXT } from './plan-steps.js';
 import { transferExamples } from './transfer-examples.js';
-import { bootAdvice, minorityAdvice } from './notices.js';
+import { RAFT_STEP_TEXT, startText } from './start-text.js';
 
 const UNLESS_RECONSTRUCTED = 'Records that can be reconstructed are restored instead.';
 /** The number of list items to show in a sentence. JSON output has the full lists. */
@@ -19,9 +19,6 @@ type StepPhrases = Readonly<Record<'nodes' | 'segments' | 'at' | 'files', string
   readonly obstacles: string | null;
 };
 
-export const HOW_TO_START =
-  'together. Do not wait for one node to become ready before starting the next';
-
 const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => string>> = {
   retake: ({ segments }, step) => refreshText(segments, step),
   metadata: ({ segments, nodes }, step) => fetchMetadataText(segments, nodes, step),
@@ -31,7 +28,9 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
     layoutText(step, nodes, segments) ??
     (obstacles === null
       ? `Take an inventory (adjust the log directory if necessary)${fetchText(step)}. This node may have the only copy of some records, which starting the nodes could discard.`
-      : `Fix the errors that prevent reading or changing ${segments} on ${nodes}${obstacles}.`),
+      : step.segments.length === 0
+        ? `Resolve these findings${obstacles}.`
+        : `Fix the errors that prevent reading or changing ${segments} on ${nodes}${obstacles}.`),
   finish: ({ segments, at, obstacles }) =>
     `Resume the interrupted command on ${segments}${at}. If it was malachi apply or the undo of a plan, run that command again instead. The remaining steps depend on its result.` +
     (obstacles === null ? '' : ` Blocked${obstacles}.`),
@@ -82,10 +81,7 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
   inventory: (_, step) => `Take a new inventory${fetchText(step)}.`,
   diagnose: () =>
     'Diagnose again before starting any node. It is not yet known whether starting a node would lose data.',
-  start: (_, { nodes, cause }) =>
-    (cause === 'not_known'
-      ? 'If diagnose lists new steps, follow those instead. Otherwise start '
-      : 'Start ') + (nodes.length === 1 ? `${nodes.join()}.` : `all nodes ${HOW_TO_START}.`),
+  start: (_, step) => startText(step),
   seal: ({ segments, nodes }, step) =>
     `Let the control plane seal ${segments}: ` +
     (step.segments.length === 1
@@ -137,13 +133,18 @@ function placeholderText(segments: string, { lostRecords, keptRecords, cause }: 
 
 /** The instruction for a step, without its prerequisites. */
 export function stepText(step: Step): string {
-  const { kind, host, nodes, segments, files = [], obstacles } = step;
+  const { kind, host, nodes, segments, files = [], obstacles, raftAction, viaPlan } = step;
   const namesOf = (list: readonly string[], noun: string): string => {
     return list.length <= SHOWN ? sentenceList(list) : count(list.length, noun);
   };
   const who = namesOf(nodes, 'node');
   const at = host === null ? ` on ${who}` : '';
-  const text = (step.viaPlan ? PLAN_STEP_TEXT[step.viaPlan] : TEXT_OF[kind])(
+  const textOf = raftAction
+    ? () => RAFT_STEP_TEXT[raftAction](step)
+    : viaPlan
+      ? PLAN_STEP_TEXT[viaPlan]
+      : TEXT_OF[kind];
+  const text = textOf(
     {
       nodes: who,
       segments: namesOf(segments, 'segment'),
@@ -155,9 +156,7 @@ export function stepText(step: Step): string {
   );
   const sentences = [
     ...startLossSentences(step),
-    ...minorityAdvice(step.withoutRaftMajority),
     text,
-    ...(step.withoutRaftMajority ? [] : bootAdvice(step.withoutRaftState)),
     ...excludedNodeWarnings(step.unseen ?? []),
   ].join(' ');
   return host === null ? sentences : withPrefix(`On ${host}:`, sentences);
@@ -249,7 +248,9 @@ export function stepsTitle(steps: readonly Step[]): string {
   const start = steps.find(({ kind }) => kind === 'start');
   if (start && start.number > 1)
     return `Recovery steps (keep the nodes stopped until step ${start.number})`;
-  return steps.some(({ kind }) => kind === 'repair' || kind === 'settle' || kind === 'fill')
+  return steps.some(
+    ({ kind, raftAction }) => raftAction ?? ['repair', 'settle', 'fill'].includes(kind),
+  )
     ? 'Recovery steps (keep the nodes stopped)'
     : 'Recovery steps';
 }

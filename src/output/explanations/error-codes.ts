@@ -108,8 +108,8 @@ export const errorCodes: ExplanationGroup = {
     ),
     code(
       'ERAFT',
-      'a file in a Raft directory is corrupt, unreadable or unsupported',
-      'The metadata is read from another member if one is intact. The node itself may refuse to start.',
+      'a Raft directory is damaged, unreadable or unsupported',
+      'A start can fail or delete entries. Run "malachi diagnose" on the volumes, and start nodes only as its steps say.',
     ),
     code(
       'EINSIDE',

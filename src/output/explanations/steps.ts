@@ -101,20 +101,22 @@ export const steps: ExplanationGroup = {
       term: 'diagnose',
       summary: 'diagnose again before starting any node',
       what: 'An input was unavailable, or the result of earlier steps must be verified.',
-      next: 'Follow any new steps. If the cluster is healthy, start the nodes.',
+      next: 'Follow any new steps. Start the nodes only when and as the diagnosis says.',
     },
     {
       term: 'start',
-      summary: 'start the nodes, in any order',
+      summary: 'start the nodes, in the order that diagnose gives',
       what:
-        'The assigned primary leads a segment regardless of start order or copy length. ' +
-        'Starting is safe only when the copies are in sync.',
+        'The assigned primary leads a segment regardless of start order or copy length, so the ' +
+        'copies must be in sync. Nodes with intact Raft state start together. A node without it ' +
+        'starts after a majority is ready. Without an intact majority, no node may start.',
       node:
         'A node waits 60 s for a control plane quorum (MALACHI_LOG_RING_BOOT_TIMEOUT_MS), then ' +
-        'refuses to boot.',
+        'refuses to boot. A node without Raft state can replace the metadata of peers that are ' +
+        'still booting. The orphan sweep then deletes every segment.',
       next:
-        'Start all nodes together. Do not wait for one to become ready before starting the ' +
-        'next.',
+        'Run "malachi diagnose" on the volumes. Start the nodes of one step together, without ' +
+        'waiting for one to become ready before starting the next.',
     },
     {
       term: 'seal',

@@ -14,6 +14,8 @@ const SHOWN_NAMES = 10;
 const SHARDS_NOTE =
   "With multiple data shards (MALACHI_DATA_SHARDS), nodes report only the first shard's topics.";
 
+const DIAGNOSE_FIRST = 'Run malachi diagnose on the volumes before you start any node.';
+
 /** Text output of `metadata`. */
 export function renderMetadata(result: MetadataResult, { call, style }: RunView): string {
   const { url, out, written, topics, errors } = result;
@@ -40,8 +42,9 @@ export function renderMetadata(result: MetadataResult, { call, style }: RunView)
 
 /** Text output of `metadata --ra-dir`. */
 export function renderRaftMetadata(result: RaftMetadataResult, { style }: RunView): string {
-  const { out, written, topics, groups, uncertainSegments } = result;
-  if (!written) return paragraphs([`Not written: ${out}. No Raft member is intact.`], style);
+  const { out, written, topics, groups, uncertainSegments, bootFaults } = result;
+  if (!written)
+    return paragraphs([`Not written: ${out}. No Raft member is intact.`, DIAGNOSE_FIRST], style);
   const segments = sumOf(topics, (topic) => topic.segments);
   const names = firstOf(uncertainSegments, SHOWN_NAMES, (rest) => `${rest} more`);
   const lines = [
@@ -51,6 +54,8 @@ export function renderRaftMetadata(result: RaftMetadataResult, { style }: RunVie
         `Group ${name}: replayed from ${replayed}, ${committedIndex} of ${lastIndex} entries known to be committed.`,
     ),
     ...raftWarnings(result),
+    ...bootFaults.map(({ message }) => `Warning: ${message}.`),
+    ...(bootFaults.length + result.errors.length > 0 ? [DIAGNOSE_FIRST] : []),
     ...(names.length > 0 ? [`No command will change these segments: ${sentenceList(names)}.`] : []),
     ...remarks(result),
   ];

@@ -91,7 +91,8 @@ export function stepsWithPlan(
   const replaced = [...CHANGES, ...TRANSFERS, ...CLOSING, ...(isPending ? ['keep'] : [])];
   const list = new StepList();
   const add = ({ kind, ...step }: Draft): void => list.add(kind, step);
-  for (const step of steps.filter(({ kind }) => !replaced.includes(kind))) add(draftOf(step));
+  for (const step of steps.filter(({ kind, raftAction }) => raftAction ?? !replaced.includes(kind)))
+    add(draftOf(step));
   const closing = steps.filter(({ kind }) => CLOSING.includes(kind)).map(draftOf);
   const again = closing.find(({ kind }) => kind === 'diagnose');
   for (const step of decisions) add({ ...step, after: [] });

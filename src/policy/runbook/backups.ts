@@ -5,7 +5,7 @@ import { truncatesCorruption } from '../findings/segments/truncated-corruption.j
 import type { OffsetRange } from '../common/offset-ranges.js';
 import { hasLogFile } from '../assess/copy-state.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import type { StartLoss } from './start-losses.js';
+import type { StartLoss } from '../start/start-losses.js';
 import type { TargetCopy } from './step.js';
 
 /** Backups go in `malachi-kept/RUN/NODE/SEGMENT`, where RUN identifies the diagnosis. */

@@ -6,6 +6,7 @@ import {
   isPipePath,
   type GivenOption,
 } from '../common/command-call.js';
+import { sentenceList } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
 import { notKnownOf, offsetsToDigest } from '../findings/segments/not-known.js';
 import { DEFAULT_RANGE_RULE, exactArguments } from '../model/digested-range.js';
@@ -16,6 +17,7 @@ import { copyAsideCommands } from './backups.js';
 import { byHost, backupLocationOn, withExplicitNodes, type StepInputs } from './step-inputs.js';
 import { copiesWhere, type Choice, type Step, type StepList } from './step.js';
 import { hasLogFile } from '../assess/copy-state.js';
+import { nodesIn } from '../start/decide-start.js';
 import { backupCommands } from './backup-steps.js';
 
 /* Steps that collect missing inputs: the metadata and the inventories of other hosts. */
@@ -97,11 +99,13 @@ export function startForMetadataChoices(
     host,
     commands: backupCommands(copies, host, plan),
   }));
+  const { order } = plan.start;
+  const nodes = order.kind === 'staged' ? `only ${sentenceList(order.first)}` : 'all nodes';
   const when =
-    `${backups.length > 0 ? 'Then' : `${condition},`} block all producers, start all nodes together and fetch the metadata. ` +
+    `${backups.length > 0 ? 'Then' : `${condition},`} block all producers, start ${nodes} together with MALACHI_RETENTION_ORPHAN_SWEEP=report and fetch the metadata. ` +
     'Stop the nodes again and run the diagnosis above before you allow producers' +
-    (plan.metadata.length === 0 || plan.withoutRaftMajority.length > 0
-      ? '. If a majority of the nodes have lost their Raft state, back up all log directories first: a start can delete every segment'
+    (nodesIn(plan.start, 'unchecked').length > 0
+      ? '. This assumes that the nodes have their Raft state, which was not checked. If in doubt, back up all log directories first: without that state, a start can delete every segment'
       : '');
   return [...backups, { when, host: null, commands: fetchMetadataCommands(plan) }];
 }

@@ -12,7 +12,8 @@ import type { TargetCopy } from './step.js';
 import type { SegmentOffsetRange } from '../common/offset-ranges.js';
 import type { MisplacedCopy, SwappedVolume } from './placement.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import type { RaftFindings, VolumeFix } from './volume-steps.js';
+import type { StartDecision } from '../start/decide-start.js';
+import type { VolumeFix } from './volume-steps.js';
 
 /** The state of the quarantine entry used by an interrupted restore. */
 export type InterruptedRestore =
@@ -29,7 +30,7 @@ export interface SuppliedNode {
 }
 
 /** Everything the planner needs besides the segment diagnoses. */
-export interface StepInputs extends BackupLocation, RaftFindings {
+export interface StepInputs extends BackupLocation {
   /** The command-line options that specify the nodes and the metadata. */
   readonly inputs: readonly GivenOption[];
   /** Paths of the metadata files, if any. */
@@ -37,7 +38,11 @@ export interface StepInputs extends BackupLocation, RaftFindings {
   /** `metadata` lists Raft directories. */
   readonly usesRaftState: boolean;
   readonly snapshot: Snapshot | null;
-  readonly withoutRaftState: readonly string[];
+  /** Raft directories with newer metadata than the supplied file. */
+  readonly newerRaftState: readonly string[];
+  readonly start: StartDecision;
+  /** Why the cluster is not healthy, even if no copy needs attention. */
+  readonly otherFindings: readonly string[];
   readonly volumeFixes: readonly VolumeFix[];
   readonly nodes: ReadonlyMap<string, SuppliedNode>;
   /** The digest ranges of the supplied inventories. New inventories use the same ranges. */

@@ -2,7 +2,7 @@ import type { GivenOption } from '../common/command-call.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import type { Need } from '../model/need.js';
 import type { StalenessReason } from '../metadata/staleness.js';
-import type { StartLoss } from './start-losses.js';
+import type { StartLoss } from '../start/start-losses.js';
 import type { SwappedVolume } from './placement.js';
 
 /** Starts the text of a step or choice that discards records. */
@@ -59,6 +59,13 @@ const PREREQUISITES: Readonly<Partial<Record<StepKind, readonly StepKind[]>>> = 
   seal: ['start'],
 };
 
+const RAFT_PREREQUISITES: Readonly<Record<NonNullable<Step['raftAction']>, readonly StepKind[]>> = {
+  backup: [],
+  remove_stray_files: ['keep'],
+  restore_name: ['keep'],
+  keep_stopped: [],
+};
+
 /** Commands that require an operator's decision and must never run automatically. */
 export interface Choice extends Pick<Step, 'host' | 'commands'> {
   /** The condition shown to the operator. A choice spanning hosts has one entry per host. */
@@ -89,9 +96,19 @@ export interface Step {
   readonly viaPlan?: 'create' | 'apply' | 'prefer' | 'fill' | 'trust' | 'add_nodes';
   /** What is wrong with a log directory, for a step that corrects it. */
   readonly layout?: 'misplaced' | 'markers' | 'no_log_directory' | 'wrong_owner';
-  /** For steps that start nodes: the nodes that may refuse to start because their disks were replaced. */
+  /** What a step does about damaged or missing Raft state. */
+  readonly raftAction?: 'backup' | 'remove_stray_files' | 'restore_name' | 'keep_stopped';
+  /** For steps that start nodes: the nodes that must not start yet. */
+  readonly keepStopped?: readonly string[];
+  /** For `start`: the nodes that must be ready first. */
+  readonly waitFor?: readonly string[];
+  /** For steps that start nodes: the nodes whose Raft state was not checked. */
+  readonly assumesRaftState?: readonly string[];
+  /** For steps that start nodes: the orphan sweep should only report. */
+  readonly reportOnlySweep?: true;
+  /** The nodes that have no usable Raft state. */
   readonly withoutRaftState?: readonly string[];
-  /** For `start`: groups in which no majority of the members has intact Raft state. */
+  /** For a step that forbids a start: groups in which no majority of the members has intact Raft state. */
   readonly withoutRaftMajority?: readonly string[];
   /**
    * For `retake` and `metadata`: the Raft state is already `used`, is `newer` than the supplied
@@ -135,9 +152,15 @@ export class StepList {
   readonly all: Step[] = [];
 
   add(kind: StepKind, step: Partial<Step>): void {
-    const lastOther = this.all.findLastIndex((earlier) => earlier.kind !== kind);
+    // Steps of one kind run side by side on their hosts, but nodes start in order.
+    const lastOther = this.all.findLastIndex(
+      (earlier) => earlier.kind !== kind || kind === 'start',
+    );
+    const prerequisites = step.raftAction
+      ? RAFT_PREREQUISITES[step.raftAction]
+      : PREREQUISITES[kind];
     const after = this.all
-      .filter((earlier, at) => PREREQUISITES[kind]?.includes(earlier.kind) ?? at <= lastOther)
+      .filter((earlier, at) => prerequisites?.includes(earlier.kind) ?? at <= lastOther)
       // These requests concern only segments that the remaining steps leave unchanged.
       .filter(
         ({ cause, doubt }) =>

@@ -15,7 +15,7 @@ import { addRepairSteps, convergingSegments } from './repair-steps.js';
 import { requiresNewerMetadata } from '../metadata/staleness.js';
 import type { Need } from '../model/need.js';
 import { guardStep } from './guard-steps.js';
-import { startLosses } from './start-losses.js';
+import { startLosses } from '../start/start-losses.js';
 import { byHost, type StepInputs } from './step-inputs.js';
 import {
   copiesThatNeed,
@@ -29,7 +29,9 @@ import {
 import { addResumeSteps } from './resume-steps.js';
 import { addReplaySteps, backupCommands } from './backup-steps.js';
 import { addMoves, withExactEnds } from './evidence-steps.js';
-import { addVolumeFixes, raftStartAdvice } from './volume-steps.js';
+import { isRaftHealthy } from '../start/decide-start.js';
+import { addRaftSteps, addStartSteps, firstStart } from './start-steps.js';
+import { addMountCheck, addVolumeFixes } from './volume-steps.js';
 
 /**
  * Plans the recovery steps: collect missing inputs, resume interrupted commands, back up, repair,
@@ -46,6 +48,7 @@ export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInpu
 
 function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
   const steps = new StepList();
+  const isForbidden = plan.start.order.kind === 'forbidden';
   const newerSegments = diagnoses.filter(({ segment }) => plan.unlisted.get(segment) === 'newer');
   // These segments wait for better metadata. All others can be repaired now.
   const isDeferred = ({ segment }: SegmentDiagnosis): boolean => {
@@ -70,16 +73,9 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
       !steps.has('look', 'finish') &&
       !plan.isPartial &&
       plan.running.length === 0;
-    steps.add(
-      kind,
-      isLastResort
-        ? {
-            ...step,
-            choices: startForMetadataChoices(unverified, plan),
-            ...(plan.withoutRaftState.length > 0 && { withoutRaftState: plan.withoutRaftState }),
-          }
-        : step,
-    );
+    if (isLastResort) addRaftSteps(steps, plan);
+    const choices = isLastResort && startForMetadataChoices(unverified, plan);
+    steps.add(kind, choices ? { ...step, ...firstStart(plan), choices } : step);
     return steps.all;
   };
   const runningFlags =
@@ -89,10 +85,19 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
   if (badMarkers.length > 0) steps.add('look', { layout: 'markers', obstacles: badMarkers });
   addVolumeFixes(steps, plan.volumeFixes, plan.hasAgents);
   if (plan.volumeFixes.some(({ exists }) => !exists)) return addDiagnosis('diagnose');
+  if (isForbidden) {
+    // The wrong volume also explains missing Raft state.
+    addMountCheck(steps, plan);
+    addRaftSteps(steps, plan);
+    // A repair would need the nodes stopped, and they could not start again.
+    if (plan.running.length > 0) return addDiagnosis('diagnose', runningFlags);
+  }
   addRaftMetadataStep(steps, plan);
   // Other requests for metadata wait until the Raft state has been saved and diagnosed.
   const savesRaftState = steps.has('metadata', 'retake');
-  if (!savesRaftState) addUnlistedSegmentStep(steps, newerSegments, true, plan);
+  // The others need a running node.
+  const requestsMetadata = !savesRaftState && !isForbidden;
+  if (requestsMetadata) addUnlistedSegmentStep(steps, newerSegments, true, plan);
   // A running node can supply current metadata at once.
   if (newerSegments.length > 0 && plan.running.length > 0)
     return addDiagnosis('diagnose', runningFlags);
@@ -111,7 +116,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
     return addDiagnosis('diagnose');
   }
   const questioned = newerSegments.length > 0 ? segments : diagnoses;
-  if (!savesRaftState) addMetadataSteps(steps, questioned, plan);
+  if (requestsMetadata) addMetadataSteps(steps, questioned, plan);
   addAbsentNodeSteps(steps, questioned, plan);
   const unreadCopies = copiesWhere(questioned, isUnread);
   steps.addFor('look', unreadCopies, { obstacles: obstaclesTo(unreadCopies) });
@@ -123,12 +128,14 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
     // A command that cannot be resumed must not block the recovery of other segments.
     segments = segments.filter((segment) => copiesThatNeed([segment], 'finish').length === 0);
   }
-  const suspects = new Set([...plan.mostlyDamagedNodes, ...plan.emptyNodes]);
-  if (suspects.size > 0) steps.add('volume', { nodes: [...suspects] });
+  if (!isForbidden) addMountCheck(steps, plan);
   addReplaySteps(steps, plan);
-  const raftProblems = plan.withoutRaftMajority.length + plan.replaceableRaftState.length;
-  if (diagnoses.length + steps.all.length + raftProblems === 0)
-    return plan.unverifiedEnds.length > 0 ? addDiagnosis('check', ['--running']) : [];
+  if (diagnoses.length + steps.all.length === 0 && isRaftHealthy(plan.start)) {
+    if (plan.unverifiedEnds.length > 0) return addDiagnosis('check', ['--running']);
+    if (plan.otherFindings.length === 0) return [];
+    steps.add('look', { obstacles: plan.otherFindings });
+    return addDiagnosis('diagnose', runningFlags);
+  }
 
   const unions = new Set(convergingSegments(segments, plan));
   const loses = startLosses(segments, unions);
@@ -165,15 +172,11 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
       plan.isRemote && !plan.hasAgents ? ['--whole-copies'] : [],
       finerPlan ?? plan,
     );
-  const nodes = [...plan.nodes.keys()].filter((node) => !plan.running.includes(node));
-  if (nodes.length > 0)
-    steps.add('start', {
-      nodes,
-      loses,
-      unseen: plan.without,
-      ...raftStartAdvice(plan, plan.withoutRaftState, plan.run),
-      ...(needsVerification && { cause: 'not_known' }),
-    });
+  addStartSteps(steps, plan, {
+    loses,
+    unseen: plan.without,
+    ...(needsVerification && { cause: 'not_known' }),
+  });
   addSealing(steps, segments, plan);
   return addDiagnosis('check', ['--running']);
 }

@@ -4,8 +4,14 @@ import { pathExists } from '../../disk/durable.js';
 import { currentProcess } from '../../disk/process-identity.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
 import { compareClusters } from '../../engine/cluster/one-cluster.js';
-import { LOG_DIRECTORY, nodeOfVolume, volumeFixes } from '../../engine/cluster/volumes.js';
+import {
+  LOG_DIRECTORY,
+  nodeOfVolume,
+  nodesWithoutRaftState,
+  volumeFixes,
+} from '../../engine/cluster/volumes.js';
 import { takeRecords } from '../../engine/inventory/take-records.js';
+import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
 import { reportRaftNode, type NodeRaft } from '../../engine/raft/node-report.js';
 import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { raftNodeDirectories } from '../../engine/raft/read-raft.js';
@@ -35,17 +41,20 @@ export async function inventory(
   const [hasCluster, hasIncarnation = false] = [CLUSTER_MARKER, INCARNATION_MARKER].map((name) =>
     pathExists(disk, join(root, name)),
   );
+  const running = runningNodes(disk, [target]).length > 0;
   const response = {
     identity: `${host} ${bootId} ${identity}`,
     stamp,
-    running: runningNodes(disk, [target]).length > 0,
+    running,
     isBlank:
       !(hasRaftState || hasCluster || hasIncarnation) && emptyRoots(disk, [target]).length > 0,
     hasRaftState,
+    lacksRaftState:
+      target.raDir === null ? nodesWithoutRaftState(disk, [target]).length > 0 : !hasRaftState,
     hasIncarnation,
     owner: ownerId === ROOT_USER ? null : `${ownerId}:${groupId}`,
     expectedOwner: volumeFixes(disk, [target])[0]?.owner ?? null,
-    raft: readsRaft ? readOwnRaft(agent) : [],
+    raft: readsRaft ? readOwnRaft(agent, running) : [],
   };
   if (records) await sendInventory(agent, root, key);
   return response;
@@ -63,14 +72,21 @@ function requireOwnVolume({ disk, target: { node, root, raDir } }: Agent): void 
 
 function raftDirectoriesOf({ disk, target }: Agent): string[] {
   const { node, raDir } = target;
-  return raDir === null
-    ? findRaftDirectories(disk, [target])
-    : raftNodeDirectories(disk, raDir).filter((path) => path === raDir || basename(path) === node);
+  if (raDir === null) return findRaftDirectories(disk, [target]);
+  if (!pathExists(disk, raDir))
+    throw new InvalidInputError(
+      `ra_dir ${raDir}: no such directory. Correct the cluster file, or create the directory if the disk was replaced`,
+      'ENOENT',
+    );
+  return raftNodeDirectories(disk, raDir).filter(
+    (path) => path === raDir || basename(path) === node,
+  );
 }
 
 /** Replays the groups that store topics. Entries of other groups never leave the host. */
-export function readOwnRaft(agent: Agent): NodeRaft[] {
-  return raftDirectoriesOf(agent).map((directory) => reportRaftNode(agent.disk, directory));
+export function readOwnRaft(agent: Agent, isRunning = false): NodeRaft[] {
+  const read = isRunning ? readRunningNode : readNode;
+  return raftDirectoriesOf(agent).map((path) => reportRaftNode(agent.disk, read(agent.disk, path)));
 }
 
 async function sendInventory(agent: Agent, root: string, key: string | undefined): Promise<void> {

@@ -1,5 +1,7 @@
 import { createHash } from 'node:crypto';
 import { sentenceList } from '../../basics/counting.js';
+import { itemAt } from '../../basics/lists.js';
+import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import {
   pinMetadata,
@@ -24,6 +26,8 @@ export interface ClusterMetadata {
   readonly snapshot: Snapshot | null;
   /** The hosts' Raft directories, as `NODE:PATH`. */
   readonly raftDirectories: readonly string[];
+  /** Their contents, by the node of the host. */
+  readonly raftNodes: ReadonlyMap<string, RaftNode>;
 }
 
 /**
@@ -39,8 +43,10 @@ export function loadMetadata(
   const reports = hosts.flatMap(({ host, raft }) =>
     raft.map((report) => [`${host.target.node}:`, report] as const),
   );
-  const raftDirectories = reports.map(([prefix, { directory }]) => prefix + directory);
   const raft = combineRaftReports(reports);
+  const raftDirectories = raft.nodes.map(({ directory }) => directory);
+  const owners = hosts.flatMap(({ host, raft }) => raft.map(() => host.target.node));
+  const raftNodes = new Map(raft.nodes.map((state, at) => [itemAt(owners, at), state]));
   const current = raft.groups.length > 0 ? snapshotOf(disk, [], raft) : null;
   if (paths.length > 0) {
     // Replays are cached per array. A node may have run while the operator was being asked.
@@ -50,17 +56,21 @@ export function loadMetadata(
       note(
         'The Raft state on the hosts is newer than the metadata file. Using the file. To use the Raft state, omit --metadata and the "metadata" key of the cluster file.',
       );
-    return { paths: pinMetadata(paths, loaded), snapshot: loaded.snapshot, raftDirectories };
+    return {
+      paths: pinMetadata(paths, loaded),
+      snapshot: loaded.snapshot,
+      raftDirectories,
+      raftNodes,
+    };
   }
   if (!current) {
     for (const { message } of raft.faults) note(`Cannot use the Raft state: ${message}`);
-    return { paths: [], snapshot: null, raftDirectories };
+    return { paths: [], snapshot: null, raftDirectories, raftNodes };
   }
-  const nodes = hosts.flatMap(({ host, raft }) => (raft.length > 0 ? host.target.node : []));
-  note(`Using the metadata in the Raft state of ${sentenceList(nodes)}.`);
+  note(`Using the metadata in the Raft state of ${sentenceList([...raftNodes.keys()])}.`);
   for (const warning of raftWarnings(raft)) note(warning);
   const pinned = pinMetadata(raftDirectories, { snapshot: current, raft });
-  return { paths: pinned, snapshot: current, raftDirectories };
+  return { paths: pinned, snapshot: current, raftDirectories, raftNodes };
 }
 
 /** Ignores when and how the metadata was saved, so that refreshing it does not outdate a plan. */

@@ -86,7 +86,7 @@ function requireSeparateVolumes(hosts: readonly SurveyedHost[]): void {
 
 function factsOf(
   hosts: readonly SurveyedHost[],
-  { raftDirectories }: ClusterMetadata,
+  { raftDirectories, raftNodes }: ClusterMetadata,
 ): Omit<HostFacts, 'algorithm'> {
   const nodesWhere = (predicate: (host: SurveyedHost) => boolean): string[] =>
     hosts.filter(predicate).map(({ host }) => host.target.node);
@@ -102,8 +102,11 @@ function factsOf(
   });
   return {
     running: nodesWhere(({ running }) => running),
-    withoutRaftState: sign ? nodesWhere((host) => !host[sign]) : [],
+    withoutRaftState: nodesWhere(
+      (host) => host.lacksRaftState || (sign !== undefined && !host[sign]),
+    ),
     raftDirectories,
+    raftNodes,
     volumeFixes,
   };
 }

@@ -6,7 +6,7 @@
 import { StorageError } from '../../errors.js';
 
 const GREETING = 'malachi-agent ';
-const PROTOCOL = 1;
+const PROTOCOL = 2;
 const HEADER_BYTES = 5;
 const MAX_NOISE_BYTES = 1024 * 1024;
 const MAX_FRAME_BYTES = 256 * 1024 * 1024;

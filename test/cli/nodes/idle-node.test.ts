@@ -30,7 +30,7 @@ function prepare() {
 function openWal(volume: string, flags = 'a', name = WAL): void {
   const path = join(volume, name);
   mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(path, 'RAWA');
+  writeFileSync(path, 'RAWA\x01');
   const fd = openSync(path, flags);
   onTestFinished(() => closeSync(fd));
 }

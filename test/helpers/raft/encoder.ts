@@ -79,12 +79,16 @@ export function snapshotFile(header: Value, state: Value, padding = 0): Buffer {
   return Buffer.concat([Buffer.from('RASN\x01'), uint(crc32(rest), 4), rest]);
 }
 
-export function detsFile(row: Buffer): Buffer {
-  const data = term(row);
-  return Buffer.concat([
-    uint(data.length + 12, 4),
-    uint(0x12345678, 4),
-    uint(data.length + 4, 4),
-    data,
-  ]);
+/** A table that was not closed, so it needs no hash table. */
+export function detsFile(...rows: Buffer[]): Buffer {
+  const fields = [0, 0xabcdef, 0, 1, 9, 256, 256, 1, 0, 0, 256, 0x2000000, 1];
+  const header = Buffer.concat(
+    fields.map((field) => uint(field, 4)),
+    1336,
+  );
+  const blocks = rows.map(term).map((data) => {
+    const sizes = [data.length + 12, 0x12345678, data.length + 4].map((field) => uint(field, 4));
+    return Buffer.concat([...sizes, data], 2 ** Math.ceil(Math.log2(data.length + 12)));
+  });
+  return Buffer.concat([header, ...blocks]);
 }

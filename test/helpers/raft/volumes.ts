@@ -30,6 +30,10 @@ export function flip(path: string, position: number): void {
   writeFileSync(path, bytes.fill(bytes.readUInt8(at) ^ 255, at, at + 1));
 }
 
+/** The WAL of the member that `writeMember` creates. Like every log, it starts with entry 0. */
+export const memberWal = (entries: readonly Entry[]): Buffer =>
+  walFile('UID', [[0, 0, atom('undefined')], ...entries]);
+
 /** Writes a node directory with one member of a three-node group, and returns its path. */
 export function writeMember(
   volume: string,
@@ -42,13 +46,15 @@ export function writeMember(
   writeFileSync(
     join(directory, 'UID/config'),
     `#{id => ${id(volume)}, initial_members => [${VOLUMES.map(id).join()}],
-       machine => {module,'Elixir.Malachi.Cluster.MetadataMachine',#{}}}.`,
+       machine => {module,'Elixir.Malachi.Cluster.MetadataMachine',#{}},
+       cluster_name => ${group}, uid => <<"UID">>, log_init_args => #{uid => <<"UID">>}}.`,
   );
+  writeFileSync(join(directory, 'names.dets'), detsFile(tuple(atom(group), 'UID')));
   writeFileSync(
     join(directory, 'meta.dets'),
     detsFile(tuple('UID', term, atom('undefined'), applied)),
   );
-  writeFileSync(join(directory, '0000000000000001.wal'), walFile('UID', entries));
+  writeFileSync(join(directory, '0000000000000001.wal'), memberWal(entries));
   return directory;
 }
 

@@ -1,0 +1,45 @@
+/* What one node's Raft directory contains, as plain data. It includes no entries. */
+import type { MemberConfig } from '../../format/raft/config.js';
+import type { LogSummary } from './member-log.js';
+
+/** A file that is corrupt, unsupported or unreadable. The message starts with the path. */
+export interface RaftFault {
+  readonly path: string;
+  readonly message: string;
+}
+
+export function faultAt(path: string, reason: string): RaftFault {
+  return { path, message: `${path}: ${reason}` };
+}
+
+/** A member directory with a usable configuration. `voters` reflects the membership changes. */
+export interface MemberState extends MemberConfig {
+  readonly directory: string;
+  /** names.dets lists the directory, so `ra` resumes this member. */
+  readonly isRegistered: boolean;
+  /** `voters` comes from the log or a snapshot, not from the configuration. */
+  readonly hasChangedVoters: boolean;
+  readonly applied: number;
+  readonly log: LogSummary;
+  /** The number of segments in the log of a member that the node does not use; otherwise `null`. */
+  readonly unusedSegments: number | null;
+}
+
+export interface RaftNode {
+  readonly node: string;
+  /** `ra/<node>`. */
+  readonly directory: string;
+  /** `false` if a file could not be read for a reason other than damage, such as its permissions. */
+  readonly isReadable: boolean;
+  readonly members: readonly MemberState[];
+  /** Everything that stops `ra` or a member from starting, or makes it discard entries. */
+  readonly faults: readonly RaftFault[];
+  /** Members that names.dets lists, but that have no directory. */
+  readonly absentMembers: readonly { readonly group: string; readonly directory: string }[];
+  /** `._` files from macOS, which `ra` mistakes for log files. */
+  readonly strayFiles: readonly string[];
+  /** Directories beside `directory` that are copies of it. */
+  readonly copies: readonly string[];
+  /** Directories beside `directory` from a start under another node name. */
+  readonly otherNames: readonly string[];
+}

@@ -1,0 +1,107 @@
+/* Parses a member's `config` file: one Erlang map, as text. The file has no checksum. */
+import { elementsOf, fieldOf, pairsOf, textOf, type MaybeTerm } from './term-access.js';
+import { RaftFormatError, type Term } from './term.js';
+
+export interface MemberConfig {
+  readonly group: string;
+  readonly node: string;
+  /** The members when the group was formed. */
+  readonly voters: readonly string[];
+  /** The module of the state machine. */
+  readonly machine: string;
+}
+
+export const METADATA_MACHINE = 'Elixir.Malachi.Cluster.MetadataMachine';
+
+const TOKEN =
+  /\s*('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|#\{|<<|>>|=>|[a-z][\w@]*|-?\d+(?:\.\d+)?|\S)/gy;
+const CLOSING: Readonly<Record<string, string>> = { '#{': '}', '{': '}', '[': ']', '<<': '>>' };
+const MAX_DEPTH = 64;
+
+/**
+ * @param uid the name of the member's directory.
+ * @returns also why `ra` cannot resume a member whose configuration is otherwise readable.
+ * @throws RaftFormatError if the file does not identify a member.
+ */
+export function parseConfig(
+  bytes: Buffer,
+  uid: string,
+): { config: MemberConfig; fault: string | null } {
+  const term = parseTerm(bytes.toString('latin1'));
+  const field = (name: string): MaybeTerm => fieldOf(term, name);
+  const [kind, machine, options, ...rest] = elementsOf(field('machine'));
+  const members = field('initial_members');
+  if (kind !== 'module' || typeof machine !== 'string' || !Array.isArray(members))
+    throw new RaftFormatError('expected a configuration with id, machine and initial_members');
+  const [[group, node], ids] = [memberId(field('id')), members.map(memberId)];
+  const checks = {
+    uid: textOf(field('uid')) === uid,
+    log_init_args: textOf(fieldOf(field('log_init_args'), 'uid')) === uid,
+    cluster_name: field('cluster_name') !== undefined,
+    machine: pairsOf(options) !== null && rest.length === 0,
+    initial_members: ids.every(([name]) => name === group),
+  };
+  const timers = (pairsOf(term) ?? []).flatMap(([key, value]) =>
+    typeof key === 'string' && /_(time|timeout)$/.test(key)
+      ? [[key, value === 'infinity' || (typeof value === 'bigint' && value > 0n)] as const]
+      : [],
+  );
+  const invalid = [...Object.entries(checks), ...timers].find(([, isValid]) => !isValid);
+  return {
+    config: { group, node, machine, voters: ids.map(([, voter]) => voter) },
+    fault: invalid ? `${invalid[0]} is missing or invalid` : null,
+  };
+}
+
+function memberId(term: MaybeTerm): [group: string, node: string] {
+  const [group, node, ...rest] = elementsOf(term);
+  if (typeof group !== 'string' || typeof node !== 'string' || rest.length > 0)
+    throw new RaftFormatError('expected a member as {group, node}');
+  return [group, node];
+}
+
+/** Parses the terms that `ra` writes to this file. Strings and floats become `null`. */
+function parseTerm(text: string): Term {
+  if (text.length === 0) throw new RaftFormatError('the file is empty');
+  const tokens = [...text.matchAll(TOKEN)].flatMap((match) => match.slice(1)).reverse();
+  const expect = (isValid: boolean): void => {
+    if (!isValid) throw new RaftFormatError('the configuration has a syntax error');
+  };
+  const accept = (token: string): boolean => tokens.at(-1) === token && tokens.pop() === token;
+  const items = <T>(closing: string, item: () => T): T[] => {
+    const list: T[] = [];
+    if (accept(closing)) return list;
+    do list.push(item());
+    while (accept(','));
+    expect(accept(closing));
+    return list;
+  };
+  const value = (depth: number): Term => {
+    const [token = '.'] = tokens.splice(-1);
+    const closing = CLOSING[token];
+    if (typeof closing !== 'string') {
+      expect(/^([a-z\d]|['"-].)/s.test(token));
+      return scalar(token);
+    }
+    expect(depth < MAX_DEPTH);
+    const next = (): Term => value(depth + 1);
+    if (token === '<<') return { text: items(closing, () => tokens.pop()?.slice(1, -1)).join('') };
+    if (token !== '#{')
+      return token === '[' ? items(closing, next) : { tuple: items(closing, next) };
+    const pair = (): [Term, Term] => {
+      const key = next();
+      expect(accept('=>'));
+      return [key, next()];
+    };
+    return { pairs: items(closing, pair) };
+  };
+  const term = value(0);
+  expect(accept('.') && tokens.length === 0);
+  return term;
+}
+
+function scalar(token: string): Term {
+  if (/^-?\d+$/.test(token)) return BigInt(token);
+  if (token.startsWith("'")) return token.slice(1, -1);
+  return /^[a-z]/.test(token) ? token : null;
+}

@@ -1,0 +1,135 @@
+/* Everything that a diagnosis says about starting the nodes. The decision is in policy/start. */
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Step } from '../../policy/runbook/step.js';
+import { nodesIn } from '../../policy/start/decide-start.js';
+import { count, firstOf, sentenceList } from '../words.js';
+
+const SHOWN = 3;
+const SHOWN_FAULTS = 5;
+const ADOPT = 'MALACHI_ADOPT_ORPHANED_LOG_DIR';
+const SWEEP = 'MALACHI_RETENTION_ORPHAN_SWEEP=report';
+const FORBIDDEN = 'the nodes must not be started';
+const TOGETHER = 'together. Do not wait for one node to become ready before starting the next.';
+
+const namesOf = (names: readonly string[]): string =>
+  sentenceList(firstOf(names, SHOWN, (rest) => `${rest} more`));
+
+/** The text of a `start` step. */
+export function startText(step: Step): string {
+  const { nodes, cause, keepStopped, waitFor, commands } = step;
+  const who = sentenceList(nodes);
+  const verb =
+    cause === 'not_known'
+      ? 'If diagnose lists new steps, follow those instead. Otherwise start'
+      : 'Start';
+  if (waitFor) {
+    const move = `Stop ${who} if it is running, and move its Raft state aside with the command below. `;
+    return [
+      `Wait until ${sentenceList(waitFor)} ${waitFor.length === 1 ? 'is' : 'are'} ready.`,
+      `${commands.length > 0 ? move : ''}Then start ${who} once with ${ADOPT}=true and ${SWEEP}.`,
+      'It copies the Raft state from its peers.',
+    ].join(' ');
+  }
+  const subject = keepStopped ? who : 'all nodes';
+  const action = nodes.length === 1 ? `${verb} ${who}.` : `${verb} ${subject} ${TOGETHER}`;
+  return [action, ...startConditions(step)].join(' ');
+}
+
+/** What applies to the first nodes that start. */
+function startConditions(step: Step): string[] {
+  const { keepStopped, reportOnlySweep, assumesRaftState } = step;
+  return [
+    ...(keepStopped ? [`Keep ${sentenceList(keepStopped)} stopped.`] : []),
+    ...(reportOnlySweep
+      ? [`Set ${SWEEP} on each node until the cluster is verified, so that none deletes a segment.`]
+      : []),
+    ...(assumesRaftState ? [assumption(assumesRaftState, step.nodes)] : []),
+  ];
+}
+
+function assumption(unchecked: readonly string[], nodes: readonly string[]): string {
+  const isAll = nodes.every((node) => unchecked.includes(node));
+  const who = isAll
+    ? 'every node has its'
+    : `${namesOf(unchecked)} ${unchecked.length === 1 ? 'has its' : 'have their'}`;
+  return (
+    `This assumes that ${who} Raft state, which was not checked. ` +
+    'A node that has lost it must start after the others are ready.'
+  );
+}
+
+export const RAFT_STEP_TEXT: Readonly<
+  Record<NonNullable<Step['raftAction']>, (step: Step) => string>
+> = {
+  backup: ({ nodes }) =>
+    `Back up the Raft directory of ${namesOf(nodes)} before any start, because a start can delete entries. The backup contains password hashes.`,
+  remove_stray_files: ({ nodes }) =>
+    `Remove the "._" files that macOS added to the Raft directory of ${namesOf(nodes)}. The node cannot start beside them.`,
+  restore_name: ({ nodes }) =>
+    `Set the node name back to ${namesOf(nodes)}. Its volume was started under two names, and only this one has the metadata. ` +
+    `Do not set ${ADOPT}. Move the state of the other name aside.`,
+  keep_stopped: ({ withoutRaftMajority, choices, cause }) =>
+    [
+      `Do not start or restart any node, and do not set ${ADOPT}: the cluster could lose its metadata and then delete every segment.`,
+      ...(cause === 'running' ? ['Do not stop a running node either.'] : []),
+      choices
+        ? 'A Raft group has more than one history.'
+        : `No majority of the nodes is known to have intact Raft state${withoutRaftMajority ? ` for ${groupsText(withoutRaftMajority)}` : ''}.`,
+      'If a Raft directory is stored elsewhere, mount it or pass it with --ra-dir.',
+      'Otherwise back up every volume and leave it as it is: malachi cannot rebuild Raft state, but malachi dump can read the records.',
+    ].join(' '),
+};
+
+function groupsText(groups: readonly string[]): string {
+  return groups.length === 1 ? `group ${groups.join()}` : count(groups.length, 'group');
+}
+
+/** The end of the headline if the Raft state needs attention; `null` if it does not. */
+export function raftVerdict({ start }: Diagnosis): string | null {
+  if (!start) return null;
+  if (start.order.kind === 'forbidden') return FORBIDDEN;
+  if (start.order.kind === 'staged')
+    return `${count(start.order.later.length, 'node has', 'nodes have')} no usable Raft state`;
+  return start.findings.length > 0 ? 'a Raft directory needs attention' : null;
+}
+
+/** Extends a headline about segments, because a forbidden start matters more than they do. */
+export function startWarning({ start }: Diagnosis): string {
+  return start?.order.kind === 'forbidden' ? `, and ${FORBIDDEN}` : '';
+}
+
+/** Notes on the Raft state, which apply whether or not the steps include a start. */
+export function raftSentences({ start }: Diagnosis): string[] {
+  if (!start) return [];
+  const { order, findings, leftovers, omittedGroups } = start;
+  const copies = leftovers.flatMap((one) => one.copies);
+  const missing = nodesIn(start, 'missing');
+  const faults = findings.map(({ message }) => `Raft state: ${message}.`);
+  return [
+    ...firstOf(faults, SHOWN_FAULTS, (rest) => `${rest} more Raft findings: see --json.`),
+    ...(missing.length > 0
+      ? [`No Raft state was found for ${namesOf(missing)}, which suggests a replaced disk.`]
+      : []),
+    ...(order.kind === 'staged'
+      ? [
+          `Starting ${namesOf(order.later)} before ${namesOf(order.first)} are ready can erase the metadata. The nodes would then delete every segment.`,
+        ]
+      : []),
+    ...(copies.length > 0 ? [`Ignored copies of Raft directories: ${namesOf(copies)}.`] : []),
+    ...(omittedGroups.length > 0
+      ? [
+          `Not checked: ${count(omittedGroups.length, 'Raft group')} without topics, such as the users. No node has their directories, so this looks like a partial copy.`,
+        ]
+      : []),
+  ];
+}
+
+/** How to start a healthy cluster. Otherwise the steps say so. */
+export function healthyStartSentences({ summary, running, start, nodes }: Diagnosis): string[] {
+  if (!summary.isHealthy || running.length > 0 || !start) return [];
+  const unchecked = nodesIn(start, 'unchecked');
+  return [
+    `If the nodes are stopped, start them ${TOGETHER}`,
+    ...(unchecked.length > 0 ? [assumption(unchecked, nodes)] : []),
+  ];
+}

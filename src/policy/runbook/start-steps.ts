@@ -1,0 +1,152 @@
+/* Turns the start decision into steps: back up the Raft state, then start in order or not at all. */
+import { dirname, join } from 'node:path';
+import { groupBy } from '../../basics/lists.js';
+import { commandArgv, optionsOf } from '../common/command-call.js';
+import { isRaftHealthy, nodesIn } from '../start/decide-start.js';
+import type { RaftConflict } from '../start/raft-groups.js';
+import { BACKUP_DIRECTORY } from './backups.js';
+import { backupLocationOn, type StepInputs } from './step-inputs.js';
+import { DATA_LOSS, type Choice, type Step, type StepList } from './step.js';
+
+interface HostPath {
+  readonly node: string;
+  readonly host: string | null;
+  readonly path: string;
+}
+
+/** The path of a file that an agent read starts with `NODE:`. */
+function locate(node: string, location: string): HostPath {
+  const isOnHost = location.startsWith(`${node}:`);
+  return {
+    node,
+    host: isOnHost ? node : null,
+    path: isOnHost ? location.slice(node.length + 1) : location,
+  };
+}
+
+/** Moves a directory to a name in `ra/` that has no "@", so that it is not mistaken for a node's. */
+function moveAside(path: string, ra: string, label: string, plan: StepInputs): string[] {
+  return ['mv', path, join(ra, `${label}.${plan.run}`)];
+}
+
+/** Adds the steps that must precede any start. They do nothing if the Raft state is healthy. */
+export function addRaftSteps(steps: StepList, plan: StepInputs): void {
+  if (isRaftHealthy(plan.start) || steps.all.some(({ raftAction }) => raftAction)) return;
+  addBackups(steps, plan);
+  addCleanup(steps, plan);
+  const { order, nodes, findings } = plan.start;
+  if (order.kind !== 'forbidden') return;
+  const { withoutMajority, conflicts } = order;
+  const missing = nodesIn(plan.start, 'missing');
+  const choices = conflictChoices(conflicts, plan);
+  steps.add('look', {
+    raftAction: 'keep_stopped',
+    nodes: nodes.map(({ node }) => node),
+    ...(plan.running.length > 0 && { cause: 'running' }),
+    obstacles: findings.map(({ message }) => message),
+    ...(missing.length > 0 && { withoutRaftState: missing }),
+    ...(withoutMajority.length > 0 && { withoutRaftMajority: withoutMajority }),
+    ...(choices.length > 0 && { choices }),
+  });
+}
+
+function addBackups(steps: StepList, plan: StepInputs): void {
+  const { nodes, order } = plan.start;
+  const places = nodes.flatMap(({ node, state, directory }) =>
+    directory === null || state === 'unchecked' ? [] : locate(node, directory),
+  );
+  // A saved file outlives a start that deletes the WAL. Replaced members would save an empty one.
+  const savesMetadata =
+    plan.usesRaftState && order.kind === 'forbidden' && order.conflicts.length === 0;
+  for (const [host, group] of groupBy(places, (place) => place.host)) {
+    const backup = join(backupLocationOn(host, plan).outside, BACKUP_DIRECTORY, plan.run, 'raft');
+    const paths = group.map(({ path }) => path);
+    const options = [
+      ...optionsOf('--ra-dir', paths),
+      ...optionsOf('--out', [join(backup, 'metadata.json')]),
+    ];
+    steps.add('keep', {
+      raftAction: 'backup',
+      host,
+      nodes: group.map(({ node }) => node),
+      commands: [
+        ['mkdir', '-p', '-m', '700', backup],
+        ['cp', '-a', '-L', '-n', ...paths, `${backup}/`],
+        ...(savesMetadata && host === null ? [commandArgv({ name: 'metadata', options })] : []),
+      ],
+    });
+  }
+}
+
+function addCleanup(steps: StepList, plan: StepInputs): void {
+  for (const { node, directory, strayFiles, otherNames } of plan.start.leftovers) {
+    const { host } = locate(node, directory);
+    const pathsOf = (list: readonly string[]) => list.map((one) => locate(node, one).path);
+    const step = { host, nodes: [node] };
+    if (strayFiles.length > 0) {
+      const commands = [['rm', ...pathsOf(strayFiles)]];
+      steps.add('volume', { ...step, raftAction: 'remove_stray_files', commands });
+    }
+    if (otherNames.length > 0) {
+      const commands = pathsOf(otherNames).map((path, at) =>
+        moveAside(path, dirname(path), `renamed-${at + 1}`, plan),
+      );
+      steps.add('volume', { ...step, raftAction: 'restore_name', commands });
+    }
+  }
+}
+
+/** Lets the operator give up a history, after which the next diagnosis checks what remains. */
+function conflictChoices(conflicts: readonly RaftConflict[], plan: StepInputs): Choice[] {
+  const groups = groupBy(conflicts, ({ kind, node }) => `${kind} ${node}`).values();
+  return [...groups].flatMap((group) =>
+    group.slice(0, 1).map(({ kind, node, path: location }) => {
+      const { host, path } = locate(node, location);
+      const ra = dirname(dirname(path));
+      if (kind === 'unrelated') {
+        const when = `${DATA_LOSS}only if the Raft state of ${node} belongs to another cluster or is obsolete`;
+        return { when, host, commands: [moveAside(dirname(path), ra, 'unrelated', plan)] };
+      }
+      const when = `${DATA_LOSS}only if the replacement on ${node} was intended and everything stored before it may be lost`;
+      const commands = group.map((member, at) =>
+        moveAside(locate(node, member.path).path, ra, `replaced-${at + 1}`, plan),
+      );
+      return { when, host, commands };
+    }),
+  );
+}
+
+/** The properties of a step that starts the first nodes. Those without usable Raft state stay stopped. */
+export function firstStart({ start }: StepInputs): Partial<Step> {
+  const unchecked = nodesIn(start, 'unchecked');
+  return {
+    ...(start.order.kind === 'staged' && { keepStopped: start.order.later }),
+    ...(unchecked.length > 0 && { assumesRaftState: unchecked }),
+    ...(!isRaftHealthy(start) && { reportOnlySweep: true }),
+  };
+}
+
+/** Adds the `start` steps. The decision must not forbid a start. */
+export function addStartSteps(steps: StepList, plan: StepInputs, details: Partial<Step>): void {
+  const { order, nodes } = plan.start;
+  const later = order.kind === 'staged' ? order.later : [];
+  const first = [...plan.nodes.keys()].filter((node) => !later.includes(node));
+  const stopped = first.filter((node) => !plan.running.includes(node));
+  addRaftSteps(steps, plan);
+  if (stopped.length > 0) steps.add('start', { nodes: stopped, ...details, ...firstStart(plan) });
+  for (const { node, directory, faults } of nodes.filter((one) => later.includes(one.node))) {
+    const place = directory === null ? null : locate(node, directory);
+    steps.add('start', {
+      ...(!steps.has('start') && details),
+      nodes: [node],
+      withoutRaftState: [node],
+      waitFor: first,
+      reportOnlySweep: true,
+      ...(place && {
+        host: place.host,
+        commands: [moveAside(place.path, dirname(place.path), 'corrupt', plan)],
+      }),
+      ...(faults.length > 0 && { obstacles: faults.map(({ message }) => message) }),
+    });
+  }
+}

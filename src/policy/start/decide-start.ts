@@ -1,0 +1,174 @@
+/*
+ * Decides whether and in which order the nodes may start. Every page and step that mentions a start
+ * uses this decision.
+ *
+ * A node without a member of a Raft group forms that group anew on every peer whose own member is
+ * not running yet. The group is then empty, and the nodes delete the segments that it does not list.
+ * Such a node must therefore start after an intact majority is ready.
+ */
+import { faultAt, type RaftFault, type RaftNode } from '../../control-plane/raft/node-state.js';
+import { compareGroups, type GroupState, type RaftConflict } from './raft-groups.js';
+
+/**
+ * - `intact`: `ra` resumes every member with all its entries
+ * - `damaged`: `ra` or a member would fail to start, or would discard entries
+ * - `missing`: the node has no Raft state, or its disk appears to have been replaced
+ * - `unchecked`: the Raft directory was not supplied or cannot be read
+ */
+export type RaftCondition = 'intact' | 'damaged' | 'missing' | 'unchecked';
+
+export interface NodeCondition {
+  readonly node: string;
+  readonly state: RaftCondition;
+  /** `ra/<node>`, prefixed with `NODE:` if an agent read it; `null` if it was not found. */
+  readonly directory: string | null;
+  readonly faults: readonly RaftFault[];
+}
+
+export type StartOrder =
+  | { readonly kind: 'together' }
+  /** `later` start one at a time, after `first` are ready. */
+  | {
+      readonly kind: 'staged';
+      readonly first: readonly string[];
+      readonly later: readonly string[];
+    }
+  | {
+      readonly kind: 'forbidden';
+      readonly withoutMajority: readonly string[];
+      readonly conflicts: readonly RaftConflict[];
+    };
+
+/** What a node's Raft directory contains besides its state. */
+type Leftovers = Pick<RaftNode, 'node' | 'directory' | 'strayFiles' | 'copies' | 'otherNames'>;
+
+export interface StartDecision {
+  readonly order: StartOrder;
+  readonly nodes: readonly NodeCondition[];
+  readonly leftovers: readonly Leftovers[];
+  /** Groups that were not checked, because their directories were left out of a copy. */
+  readonly omittedGroups: readonly string[];
+  /** Every finding, for the errors of a diagnosis. */
+  readonly findings: readonly RaftFault[];
+}
+
+/** For a diagnosis that does not look at the Raft state, and so includes no start. */
+export const NOT_EXAMINED: StartDecision = {
+  order: { kind: 'together' },
+  nodes: [],
+  leftovers: [],
+  omittedGroups: [],
+  findings: [],
+};
+
+export interface StartFacts {
+  /** The nodes whose log directories were supplied. */
+  readonly nodes: readonly string[];
+  /** Replica nodes that were not supplied. A later diagnosis checks them. */
+  readonly absent: readonly string[];
+  /** Nodes that the operator has declared lost. */
+  readonly without: readonly string[];
+  readonly running: readonly string[];
+  /** By the node that would boot from the directory. */
+  readonly directories: ReadonlyMap<string, RaftNode>;
+  /** Nodes that have lost their Raft state, unless `directories` shows otherwise. */
+  readonly replacedDisks: readonly string[];
+  /** Groups whose metadata was read from less than a majority. */
+  readonly outdatedGroups: readonly string[];
+}
+
+export function decideStart(facts: StartFacts): StartDecision {
+  const directories = [...facts.directories.values()].filter(({ isReadable }) => isReadable);
+  const { groups, faults, conflicts, omittedGroups } = compareGroups(directories);
+  const nodes = facts.nodes.map((node): NodeCondition => {
+    const raft = facts.directories.get(node);
+    if (!raft) {
+      const isLost = facts.replacedDisks.includes(node) && !facts.running.includes(node);
+      return { node, state: isLost ? 'missing' : 'unchecked', directory: null, faults: [] };
+    }
+    const { directory, isReadable, members, absentMembers } = raft;
+    if (!isReadable) return { node, state: 'unchecked', directory, faults: [] };
+    const own = [
+      ...(raft.node === node ? [] : [faultAt(directory, `the state belongs to ${raft.node}`)]),
+      ...raft.faults,
+      ...faults.filter((fault) => fault.node === raft.node),
+    ].map(({ path, message }) => ({ path, message }));
+    const isEmpty = members.length + absentMembers.length === 0;
+    const state = own.length > 0 ? 'damaged' : isEmpty ? 'missing' : 'intact';
+    return { node, state, directory, faults: own };
+  });
+  const usable = nodes.filter(({ state }) => state === 'intact' || state === 'unchecked');
+  const first = usable.map(({ node }) => node);
+  const later = facts.nodes.filter((node) => !first.includes(node));
+  // Running nodes apply entries while their peers are being read.
+  const regressions = facts.running.length > 0 ? [] : lostEntries(groups, first);
+  const withoutMajority = [
+    ...new Set([
+      ...groups.flatMap(({ name, voters }) =>
+        isMajority([...first, ...facts.absent], voters) ? [] : name,
+      ),
+      ...regressions.map(({ group }) => group),
+      ...facts.outdatedGroups,
+    ]),
+  ].sort();
+  // Without any member to name the voters, every node counts as one.
+  const isOutnumbered =
+    groups.length === 0 &&
+    later.length > 0 &&
+    !isMajority([...first, ...facts.absent], [...facts.nodes, ...facts.absent, ...facts.without]);
+  const order: StartOrder =
+    withoutMajority.length + conflicts.length > 0 || isOutnumbered
+      ? { kind: 'forbidden', withoutMajority, conflicts }
+      : later.length > 0
+        ? { kind: 'staged', first, later }
+        : { kind: 'together' };
+  const leftovers = directories.map(({ node, directory, strayFiles, copies, otherNames }) => ({
+    node,
+    directory,
+    strayFiles,
+    copies,
+    otherNames,
+  }));
+  const findings = [
+    ...conflicts,
+    ...regressions.map(({ member }) => member),
+    ...nodes.flatMap((node) => node.faults),
+    ...leftovers.flatMap(leftoverFindings),
+  ].map(({ path, message }) => ({ path, message }));
+  return { order, nodes, leftovers, omittedGroups, findings };
+}
+
+function isMajority(nodes: readonly string[], voters: readonly string[]): boolean {
+  return 2 * voters.filter((voter) => nodes.includes(voter)).length > voters.length;
+}
+
+/** Finds the applied entries that the `starting` nodes could overwrite by electing a leader without them. */
+function lostEntries(groups: readonly GroupState[], starting: readonly string[]) {
+  return groups.flatMap(({ name, voters, lacking }) =>
+    lacking.flatMap(({ member, nodes }) => {
+      const electors = nodes.filter((node) => starting.includes(node));
+      return isMajority(electors, voters) ? { group: name, member } : [];
+    }),
+  );
+}
+
+function leftoverFindings({ node, strayFiles, otherNames }: Leftovers): RaftFault[] {
+  return [
+    ...strayFiles.map((path) => faultAt(path, 'ra cannot start beside this macOS metadata file')),
+    ...otherNames.map((path) =>
+      faultAt(
+        path,
+        `the volume was also started under this name, but only ${node} has the metadata`,
+      ),
+    ),
+  ];
+}
+
+/** Whether the Raft state needs no action, so that the segments alone decide about a start. */
+export function isRaftHealthy({ order, findings }: StartDecision): boolean {
+  return order.kind === 'together' && findings.length === 0;
+}
+
+export function nodesIn({ nodes }: StartDecision, state: RaftCondition): string[] {
+  return nodes.filter((node) => node.state === state).map(({ node }) => node);
+}

@@ -1,0 +1,185 @@
+/* Compares the members of each Raft group across nodes. */
+import { basename, join } from 'node:path';
+import { count } from '../../basics/counting.js';
+import { groupBy } from '../../basics/lists.js';
+import { MemberLog } from '../../control-plane/raft/member-log.js';
+import {
+  faultAt,
+  type MemberState,
+  type RaftFault,
+  type RaftNode,
+} from '../../control-plane/raft/node-state.js';
+import { minorityOf } from '../common/minority.js';
+
+export interface NodeFault extends RaftFault {
+  readonly node: string;
+}
+
+/** A member directory that stores commands which the group's other directories lack. */
+export interface RaftConflict extends NodeFault {
+  /** `replaced`: the node no longer uses the directory. `unrelated`: its peers have another log. */
+  readonly kind: 'replaced' | 'unrelated';
+  readonly group: string;
+}
+
+export interface GroupState {
+  readonly name: string;
+  readonly voters: readonly string[];
+  /** For each member that stores what it has applied: the voters that lack its last applied entry. */
+  readonly lacking: readonly { readonly member: NodeFault; readonly nodes: readonly string[] }[];
+}
+
+export interface GroupComparison {
+  readonly groups: readonly GroupState[];
+  /** The faults that only a comparison reveals. */
+  readonly faults: readonly NodeFault[];
+  readonly conflicts: readonly RaftConflict[];
+  /** Groups whose directories were left out when the Raft directories were copied. */
+  readonly omittedGroups: readonly string[];
+}
+
+interface Peer extends Omit<MemberState, 'log'> {
+  readonly log: MemberLog;
+  readonly home: RaftNode;
+}
+
+/** The server's other groups are named after Elixir modules. */
+const isServiceGroup = (name: string): boolean => name.startsWith('Elixir.');
+
+export function compareGroups(nodes: readonly RaftNode[]): GroupComparison {
+  const peers = nodes.flatMap((home) =>
+    home.members.map((member): Peer => ({ ...member, log: MemberLog.from(member.log), home })),
+  );
+  // A copy that was made to share the metadata has none of the groups that store passwords.
+  const isPartialCopy = peers.length > 0 && !peers.some(({ group }) => isServiceGroup(group));
+  const isOmitted = (group: string): boolean => isPartialCopy && isServiceGroup(group);
+  const faults = nodes.flatMap(({ node, absentMembers }) =>
+    absentMembers
+      .filter(({ group }) => !isOmitted(group))
+      .map(({ group, directory }) => ({
+        node,
+        ...faultAt(directory, `names.dets lists this member of ${group}, but it is missing`),
+      })),
+  );
+  const groups: GroupState[] = [];
+  const conflicts: RaftConflict[] = [];
+  for (const [name, members] of groupBy(peers, ({ group }) => group)) {
+    const registered = members.filter(({ isRegistered }) => isRegistered);
+    const misconfigured = configFaults(registered);
+    const trusted = registered.filter((one) => !misconfigured.has(one));
+    const { voters } = newest(trusted.length > 0 ? trusted : members);
+    const isSilent = ({ node, faults: own }: RaftNode): boolean =>
+      own.length === 0 && !faults.some((fault) => fault.node === node);
+    const withoutMember = nodes
+      .filter((home) => voters.includes(home.node) && home.members.length > 0 && isSilent(home))
+      .filter((home) => !registered.some((member) => member.home === home));
+    faults.push(
+      ...misconfigured.values(),
+      ...withoutMember.map(({ node, directory }) => ({
+        node,
+        ...faultAt(join(directory, 'names.dets'), `the file lists no member of ${name}`),
+      })),
+    );
+    const unrelated = unrelatedLogs(registered);
+    conflicts.push(...replacedMembers(members, registered), ...unrelated.conflicts);
+    faults.push(...unrelated.faults);
+    groups.push({ name, voters, lacking: lackingVoters(registered) });
+  }
+  const absent = nodes.flatMap(({ absentMembers }) => absentMembers.map(({ group }) => group));
+  return {
+    groups,
+    faults,
+    conflicts,
+    omittedGroups: [...new Set(absent.filter(isOmitted))].sort(),
+  };
+}
+
+function newest(members: readonly Peer[]): Peer {
+  return members.reduce((a, b) =>
+    (b.log.lastTerm - a.log.lastTerm || b.log.lastIndex - a.log.lastIndex) > 0 ? b : a,
+  );
+}
+
+function faultOf({ home, directory }: Peer, reason: string, file = ''): NodeFault {
+  return { node: home.node, ...faultAt(join(directory, file), reason) };
+}
+
+/** A configuration has no checksum, so only its neighbours can show that it is wrong. */
+function configFaults(members: readonly Peer[]): Map<Peer, NodeFault> {
+  const differing = (trait: (member: Peer) => string): Peer[] =>
+    minorityOf(new Map(members.map((member) => [member, trait(member)])));
+  // A member that joined later starts with other voters than the founders did.
+  const isStatic = members.every(({ hasChangedVoters }) => !hasChangedVoters);
+  const reasons: [readonly Peer[], string][] = [
+    [differing(({ machine }) => machine), "machine differs from the other members'"],
+    [
+      isStatic ? differing(({ voters }) => [...voters].sort().join()) : [],
+      "initial_members differs from the other members'",
+    ],
+    [
+      isStatic ? members.filter(({ node, voters }) => !voters.includes(node)) : [],
+      'initial_members lacks the member itself',
+    ],
+    [members.filter(({ node, home }) => node !== home.node), 'the member belongs to another node'],
+  ];
+  return new Map(
+    reasons.flatMap(([faulty, reason]) =>
+      faulty.map((member) => [member, faultOf(member, reason, 'config')] as const),
+    ),
+  );
+}
+
+/** An uncommitted first entry can be overwritten, so it only counts once it was applied. */
+function areUnrelated(a: Peer, b: Peer): boolean {
+  const startsDiffer = a.applied > 0 && b.applied > 0 && a.log.startsLike(b.log) === false;
+  return startsDiffer || a.log.isUnrelatedTo(b.log);
+}
+
+/** A log without commands can be dropped. Only the operator can choose between the others. */
+function unrelatedLogs(members: readonly Peer[]) {
+  const faults: NodeFault[] = [];
+  const conflicts: RaftConflict[] = [];
+  for (const member of members) {
+    const rivals = members.filter((other) => areUnrelated(member, other));
+    const stronger = rivals.filter(({ log }) => log.hasCommands);
+    const isOutvoted = !member.log.hasCommands && 2 * rivals.length >= members.length;
+    if (stronger.length === 0 && !isOutvoted) continue;
+    const nodes = rivals.map(({ home }) => home.node).join(' and ');
+    const fault = faultOf(member, `this log of ${member.group} is unrelated to that on ${nodes}`);
+    if (member.log.hasCommands)
+      conflicts.push({ ...fault, kind: 'unrelated', group: member.group });
+    else faults.push(fault);
+  }
+  return { faults, conflicts };
+}
+
+/** A node that forms a group anew leaves its peers' old member directories on disk, unused. */
+function replacedMembers(members: readonly Peer[], registered: readonly Peer[]): RaftConflict[] {
+  const survivesIn = (old: Peer, { log }: Peer): boolean =>
+    log.lastIndex >= old.applied &&
+    (old.log.startsLike(log) ?? (log.base > 0 && !old.log.isUnrelatedTo(log)));
+  return members.flatMap((old) => {
+    const successor = registered.find(({ home }) => home === old.home);
+    if (!successor || old.isRegistered || !old.log.hasCommands) return [];
+    if (registered.some((current) => survivesIn(old, current))) return [];
+    const { group, unusedSegments, log } = old;
+    const contents = unusedSegments
+      ? `lists ${count(unusedSegments, 'segment')}`
+      : `has ${count(log.lastIndex, 'entry', 'entries')}`;
+    const reason = `this member of ${group} ${contents}, but was replaced by ${basename(successor.directory)}`;
+    return { ...faultOf(old, reason), kind: 'replaced', group };
+  });
+}
+
+function lackingVoters(members: readonly Peer[]): GroupState['lacking'] {
+  return members.flatMap((member) => {
+    const { applied, log, group } = member;
+    if (applied > log.lastIndex) return [];
+    const nodes = members
+      .filter((other) => other.log.base < applied && !areUnrelated(member, other))
+      .filter((other) => other.log.termAt(applied) !== log.termAt(applied))
+      .map(({ home }) => home.node);
+    const reason = `entry ${applied} of ${group} was applied here, but is missing on ${nodes.join(' and ')}`;
+    return nodes.length > 0 ? { member: faultOf(member, reason), nodes } : [];
+  });
+}
