@@ -12,6 +12,8 @@ export interface NamedProcess {
   readonly name: string;
 }
 
+type DescriptorUse = 'writer' | 'reader' | 'toolkit' | 'closed';
+
 /** A process that has a file open. */
 export interface FileHolder extends NamedProcess {
   /** The file, as the process sees it. */
@@ -21,8 +23,9 @@ export interface FileHolder extends NamedProcess {
    * - `writer`: another program with the file open for writing
    * - `reader`: another program with the file open read-only
    * - `toolkit`: a `malachi` command with the file open read-only
+   * - `closed`: a program that closed the file during the scan, so its access mode is unknown
    */
-  readonly role: 'node' | 'writer' | 'reader' | 'toolkit';
+  readonly role: 'node' | DescriptorUse;
 }
 
 /** The result of scanning `/proc` for open files. */
@@ -104,13 +107,15 @@ function findHolder(disk: Disk, pid: number, files: FilesOfRoot, root: string): 
     const path = orNull(() => disk.readLink(link), isGone);
     if (path === null || !path.startsWith('/') || DEVICE.test(path)) continue;
     const stat = (): FileStat | null => statOf(disk, link);
-    if (isRaftWal(disk, root, path, stat) && useOf(disk, pid, number) === 'writer')
-      return { pid, name: processName(disk, pid), path, role: 'node' };
-    if (!files.has(path, stat)) continue;
+    const isWal = isRaftWal(disk, root, path, stat);
+    const isWatched = files.has(path, stat);
+    if (!isWal && !isWatched) continue;
     const name = processName(disk, pid);
-    if (NODE_PROGRAM.test(name)) return { pid, name, path, role: 'node' };
-    const use = useOf(disk, pid, number);
-    if (use === 'writer') return { pid, name, path, role: use };
+    if (isWatched && NODE_PROGRAM.test(name)) return { pid, name, path, role: 'node' };
+    const use = useOf(disk, pid, number, path);
+    if (use === 'writer') return { pid, name, path, role: isWal ? 'node' : use };
+    // Reading the WAL does not conflict with a change to the log directory.
+    if (!isWatched && use !== 'closed') continue;
     if (use === 'toolkit') holder ??= { pid, name: commandOf(disk, pid) ?? name, path, role: use };
     else holder = { pid, name, path, role: use };
   }
@@ -122,14 +127,24 @@ const ACCESS_MODE = 0o3;
 const O_NONBLOCK = 0o4000;
 
 /**
- * Classifies a descriptor by its flags. Every release of `malachi` reads with O_NONBLOCK and nodes
- * never do. Nothing else distinguishes `malachi` from other Node.js programs.
+ * Classifies a descriptor that was open on `path`. The process can close the descriptor and reuse
+ * its number at any time, so the flags count only if they are equal before and after the path is
+ * confirmed.
  */
-function useOf(disk: Disk, pid: number, descriptor: string): 'writer' | 'reader' | 'toolkit' {
-  const text = orNull(
-    () => readProcFile(disk, `/proc/${pid}/fdinfo/${descriptor}`),
-    isStorageError,
-  );
+function useOf(disk: Disk, pid: number, descriptor: string, path: string): DescriptorUse {
+  const use = useByFlags(disk, pid, descriptor);
+  const current = orNull(() => disk.readLink(`/proc/${pid}/fd/${descriptor}`), isGone);
+  return current === path && useByFlags(disk, pid, descriptor) === use ? use : 'closed';
+}
+
+/**
+ * Every release of `malachi` reads with O_NONBLOCK and nodes never do. Nothing else distinguishes
+ * `malachi` from other Node.js programs. An open descriptor with unreadable flags counts as a writer.
+ */
+function useByFlags(disk: Disk, pid: number, descriptor: string): DescriptorUse {
+  const read = (): string => readProcFile(disk, `/proc/${pid}/fdinfo/${descriptor}`) ?? ENDED;
+  const text = orNull(read, isStorageError);
+  if (text === ENDED) return 'closed';
   const octal = text?.match(/^flags:\s*([0-7]+)/m)?.[1];
   if (octal === undefined) return 'writer';
   const flags = Number.parseInt(octal, 8);

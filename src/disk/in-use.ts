@@ -83,7 +83,7 @@ function blockerAmong(holders: readonly FileHolder[]): Blocker | null {
     if (!first) continue;
     const more = harmful.length > 1 ? ` (${harmful.length} processes have files open)` : '';
     const finding = `process ${first.pid} (${first.name}) has ${first.path} open${more}`;
-    return inUse(`${finding}: ${advice}`, role === 'reader');
+    return inUse(`${finding}: ${advice}`, role === 'reader' || role === 'closed');
   }
   return null;
 }
@@ -93,6 +93,8 @@ const ADVICE_BY_ROLE = [
   ['node', 'stop the node first'],
   ['writer', 'stop the process first'],
   ['reader', 'wait for the process to finish'],
+  // The process may be a writer that reopens its files, so the scan is repeated.
+  ['closed', 'wait for the process to finish'],
 ] as const;
 
 /**
