@@ -28,12 +28,18 @@ const MAX_CACHED_COPY_BYTES = 64 * 1024 ** 3;
 export class ReadAhead {
   readonly #disk: Disk;
   readonly #listings: readonly RootListing[];
+  readonly #isSelected: (segment: string) => boolean;
   readonly #cached = new Map<string, InventoriedCopy>();
   #cachedBytes = 0;
 
-  constructor(disk: Disk, listings: readonly RootListing[]) {
+  constructor(
+    disk: Disk,
+    listings: readonly RootListing[],
+    isSelected: (segment: string) => boolean,
+  ) {
     this.#disk = disk;
     this.#listings = listings;
+    this.#isSelected = isSelected;
   }
 
   /** Yields the entries of the node at index `at`, in listing order. */
@@ -74,8 +80,9 @@ export class ReadAhead {
     queue: CopiesToInventory['paths'][],
   ): Generator<Job<CopiesToInventory>> {
     const [listing, ...later] = this.#listings.slice(at);
-    const newest = newestOfEachRange(listing?.segments() ?? []);
-    for (const segment of listing?.segments() ?? []) {
+    const segments = [...(listing?.segments() ?? [])].filter(this.#isSelected);
+    const newest = newestOfEachRange(segments);
+    for (const segment of segments) {
       const path = listing?.get(segment);
       if (!path) continue;
       const paths = [path];

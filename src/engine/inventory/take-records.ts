@@ -24,6 +24,8 @@ export type RecordsPart =
 
 export interface RecordsOptions extends RootOptions {
   readonly rule: RangeRule;
+  /** Inventory only these segments. Absent or empty means all segments. */
+  readonly segments?: readonly string[];
   readonly progress?: Progress | undefined;
 }
 
@@ -44,13 +46,15 @@ export async function* takeRecords(
   for (const node of nodes) {
     listings.push(await RootListing.of(disk, node.root, options, options.progress));
   }
-  const ahead = new ReadAhead(disk, listings);
+  const selection = new Set(options.segments);
+  const isSelected = (segment: string): boolean => selection.size === 0 || selection.has(segment);
+  const ahead = new ReadAhead(disk, listings, isSelected);
   for (const [at, node] of nodes.entries()) {
     yield { kind: 'node', node };
     const listing = itemAt(listings, at);
     for await (const copy of ahead.copiesOf(at, options.rule, runner)) yield { kind: 'copy', copy };
     for (const segment of listing.segments()) {
-      if (!listing.obstacleOf(segment)) continue;
+      if (!isSelected(segment) || !listing.obstacleOf(segment)) continue;
       yield { kind: 'copy', copy: { segment, shard: null, ...unreadCopy([]) } };
     }
     yield {
