@@ -51,6 +51,8 @@ export const REQUESTS = {
     records: v.boolean(),
     readsRaft: v.boolean(),
     stamps: v.boolean(),
+    /** Limits the record inventory to these segments. */
+    segments: v.optional(v.pipe(names, v.readonly())),
     /** Requests keyed digests instead of SHA-256 and MD5. */
     key: v.optional(v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/))),
   }),

@@ -29,7 +29,7 @@ const ROOT_USER = 0;
 
 export async function inventory(
   agent: Agent,
-  { records, readsRaft, stamps, key }: Requests['inventory'],
+  { records, readsRaft, stamps, key, segments = [] }: Requests['inventory'],
 ): Promise<Responses['inventory']> {
   const { disk, target } = agent;
   const root = resolveRoot(agent);
@@ -56,7 +56,7 @@ export async function inventory(
     expectedOwner: volumeFixes(disk, [target])[0]?.owner ?? null,
     raft: readsRaft ? readOwnRaft(agent, running) : [],
   };
-  if (records) await sendInventory(agent, root, key);
+  if (records) await sendInventory(agent, root, key, segments);
   return response;
 }
 
@@ -89,14 +89,19 @@ export function readOwnRaft(agent: Agent, isRunning = false): NodeRaft[] {
   return raftDirectoriesOf(agent).map((path) => reportRaftNode(agent.disk, read(agent.disk, path)));
 }
 
-async function sendInventory(agent: Agent, root: string, key: string | undefined): Promise<void> {
+async function sendInventory(
+  agent: Agent,
+  root: string,
+  key: string | undefined,
+  segments: readonly string[],
+): Promise<void> {
   const { disk, target, version, runner } = agent;
   const nodes = [{ node: target.node, root }];
   const page = new InventoryPage();
   const { cluster } = compareClusters(disk, nodes);
   const rule = { ...DEFAULT_RANGE_RULE, ...(key !== undefined && { key }) };
   let text = page.start({ takenAt: Date.now(), cluster, host: hostname(), version, ...rule });
-  for await (const part of takeRecords(disk, nodes, { ...target, rule }, runner)) {
+  for await (const part of takeRecords(disk, nodes, { ...target, rule, segments }, runner)) {
     text += page.part(part);
     if (text.length < BLOCK_BYTES) continue;
     await agent.send(Buffer.from(text));

@@ -29,6 +29,7 @@ export interface HostSurvey {
  *
  * @param scratch receives the inventories.
  * @param stamps whether to fingerprint each log directory before scanning it. A plan needs this.
+ * @param scope limits a repeated survey.
  * @throws MultipleErrors if hosts fail; InvalidInputError.
  */
 export async function surveyHosts(
@@ -36,6 +37,7 @@ export async function surveyHosts(
   { hosts: access, ...request }: ClusterRequest,
   scratch: string,
   stamps: boolean,
+  scope?: { readonly segments: readonly string[]; readonly readsRaft: boolean },
 ): Promise<HostSurvey> {
   const { disk } = controller;
   const isRemote = access.size > 0;
@@ -58,7 +60,7 @@ export async function surveyHosts(
       position += bytes.length;
     };
     try {
-      const body = { records: isRemote, readsRaft: isRemote, stamps, ...hashing };
+      const body = { records: isRemote, readsRaft: isRemote, stamps, ...hashing, ...scope };
       return { ...(await host.request('inventory', body, { receive })), host };
     } finally {
       disk.close(fd);
