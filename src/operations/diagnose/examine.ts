@@ -12,9 +12,6 @@ import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { InvalidInputError } from '../../errors.js';
 import type { ComparedFacts } from '../../policy/assess/copy-state.js';
-import { EMPTY_REPAIR_PREVIEW } from '../../policy/assess/repair-preview.js';
-import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
-import { notKnownOf } from '../../policy/findings/segments/not-known.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
 import type { BackupRecords } from '../../policy/runbook/backups.js';
 import type { VolumeFix } from '../../policy/runbook/volume-steps.js';
@@ -22,11 +19,12 @@ import type { StartDecision } from '../../policy/start/decide-start.js';
 import { findBackups } from './find-backups.js';
 import { MetadataReview, isEarlierBackup, type MetadataFindings } from './metadata-review.js';
 import { examineStart } from './raft-findings.js';
-import { checkReplicationLag, recordsOnlyInBackups } from './recheck.js';
+import { recordsOnlyInBackups } from './recheck.js';
+import { confirmFindings, type RunningState } from './running-cluster.js';
 import { survey, type DiagnoseRequest, type Survey } from './survey.js';
 
 /** Everything that a diagnosis reads from the copies, the backups and the metadata. */
-export interface Examination {
+export interface Examination extends RunningState {
   /** The local log directories that exist. */
   readonly nodes: readonly NodeRoot[];
   readonly fixes: readonly VolumeFix[];
@@ -41,17 +39,15 @@ export interface Examination {
   readonly review: MetadataFindings;
   /** `null` if only some segments were selected, which is not enough to allow a start. */
   readonly start: StartDecision | null;
-  /** Unlike in `cluster`, includes stalled replicas and omits expired segments. */
+  /** Unlike in `cluster`, omits expired segments. */
   readonly unhealthy: readonly ComparedFacts[];
-  readonly lagging: readonly string[];
-  readonly notKnown: readonly SegmentNotKnown[];
   readonly backupRecords: readonly BackupRecords[];
   readonly earlierBackups: readonly string[];
 }
 
 /**
- * Compares the copies of every segment, checks whether the metadata is stale, and rereads lagging
- * replicas and backups.
+ * Compares the copies of every segment, confirms the findings on running nodes, checks whether the
+ * metadata is stale, and reads the backups.
  *
  * @throws InvalidInputError for invalid input.
  */
@@ -77,15 +73,14 @@ export async function examine(
   ]);
   const backups = findBackups(disk, [...places], problems);
   const review = new MetadataReview();
-  const cluster = await survey(disk, review.observe({ ...request, nodes }), {
+  const firstPass = await survey(disk, review.observe({ ...request, nodes }), {
     snapshot,
     kept: backups,
     runner,
     progress,
   });
-  const { repairPreviews } = cluster;
   const invalidNode = without.find(
-    (node) => snapshot?.nodes.has(node) !== true || cluster.nodes.has(node),
+    (node) => snapshot?.nodes.has(node) !== true || firstPass.nodes.has(node),
   );
   if (invalidNode !== undefined) {
     throw new InvalidInputError(
@@ -93,19 +88,12 @@ export async function examine(
     );
   }
 
+  const { cluster, ...runningState } = await confirmFindings(
+    { disk, request: { ...request, nodes }, snapshot, usesRaft: raft !== null, backups, runner },
+    firstPass,
+  );
   const findings = review.findings(disk, snapshot, cluster);
   const unhealthy = cluster.unhealthy.filter(({ segment }) => !findings.leftovers.has(segment));
-  const lagging: string[] = [];
-  const notKnown: SegmentNotKnown[] = [];
-  for (const facts of cluster.lagging) {
-    const { segment } = facts;
-    const lag = await checkReplicationLag(runner, facts);
-    if (lag.kind !== 'stalled') {
-      lagging.push(segment);
-      notKnown.push(...notKnownOf(segment, repairPreviews.get(segment) ?? EMPTY_REPAIR_PREVIEW));
-      if (lag.kind === 'unknown') notKnown.push(...lag.unverified);
-    } else unhealthy.push(facts);
-  }
   const backupRecords: BackupRecords[] = [];
   const earlierBackups: string[] = [];
   for (const facts of cluster.backedUp) {
@@ -129,8 +117,7 @@ export async function examine(
     review: findings,
     start: request.segments ? null : examineStart(disk, request, { nodes, raft, cluster }),
     unhealthy,
-    lagging,
-    notKnown,
+    ...runningState,
     backupRecords,
     earlierBackups,
   };

@@ -1,13 +1,46 @@
 import { join } from 'node:path';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { shardName, shardOf } from '../../format/layout/names.js';
 import { runToEnd } from '../../format/scan/walk.js';
 import { ShardLayout, VolumeOwners } from '../../policy/runbook/placement.js';
 import { hasLogFile, type ComparedFacts } from '../../policy/assess/copy-state.js';
+import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
+import { standingOfSegment } from '../../policy/seal/seal-standing.js';
 import type { ExaminedSegment } from '../compare/compare.js';
 import { hasGrown } from '../../engine/reading/live-file.js';
 import { orProblem } from '../../engine/runtime/problem.js';
+
+/** @param without permanently lost nodes, whose replicas are not expected. */
+export function factsOf(
+  { segment, readings }: ExaminedSegment,
+  snapshot: Snapshot | null,
+  without: readonly string[],
+): ComparedFacts {
+  const { segment: name, copies } = segment;
+  return {
+    ...withoutReplicas(segment, without),
+    strays: new Map(
+      [...readings].flatMap(([node, { holding }]) => (copies.has(node) ? [] : [[node, holding]])),
+    ),
+    primary: snapshot?.byName.get(name)?.primary ?? null,
+    unowned: snapshot?.unowned?.get(name) ?? null,
+  };
+}
+
+/** Removes `nodes` from a segment's replica set, unless the segment has no other copies. */
+function withoutReplicas(segment: ComparedSegment, nodes: readonly string[]): ComparedSegment {
+  const { notSupplied, seal, copies } = segment;
+  if (nodes.length === 0 || copies.size === 0) return segment;
+  return {
+    ...segment,
+    notSupplied: notSupplied.filter((node) => !nodes.includes(node)),
+    seal:
+      seal &&
+      standingOfSegment(new Map([...seal.copies].filter(([node]) => !nodes.includes(node)))),
+  };
+}
 
 /** An active segment with no log file on any replica: it was either never written or deleted. */
 export interface FilelessSegment {

@@ -5,14 +5,13 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
 import { mergeRanges, type SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
-import { passes, type ComparedSegment } from '../../policy/model/compare-verdict.js';
+import { passes } from '../../policy/model/compare-verdict.js';
 import type { ComparedFacts } from '../../policy/assess/copy-state.js';
-import { isHealthy, onlyLags } from '../../policy/assess/health.js';
+import { isHealthy } from '../../policy/assess/health.js';
 import type { SuppliedNode, StepInputs } from '../../policy/runbook/step-inputs.js';
 import type { VolumeFix } from '../../policy/runbook/volume-steps.js';
 import { DEFAULT_RANGE_RULE } from '../../policy/model/digested-range.js';
 import type { RepairPreview } from '../../policy/assess/repair-preview.js';
-import { standingOfSegment } from '../../policy/seal/seal-standing.js';
 import { examineStream, type ComparisonEnd, type ExaminedSegment } from '../compare/compare.js';
 import type { ListOptions } from '../compare/compared-nodes.js';
 import { ruleOf } from '../../engine/inventory/open-inventories.js';
@@ -24,7 +23,7 @@ import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { readAnswer } from '../../engine/runtime/stream.js';
 import { runningNodes, type LocatedSegment } from './recheck.js';
-import { Placement, writingNodes } from './observations.js';
+import { Placement, factsOf, writingNodes } from './observations.js';
 import { RangeGaps, type RangeGap } from '../../policy/metadata/range-gaps.js';
 
 /** What agents found on their hosts, in addition to the inventories. */
@@ -45,6 +44,16 @@ export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'dr
   readonly inventories?: readonly string[];
   /** Set if agents took the inventories, so that the operator does not have to. */
   readonly hosts?: HostFacts | undefined;
+  /**
+   * Takes new inventories of some segments and runs `use` on the request that describes them. Without
+   * this callback, inventories count as stored files that cannot be refreshed.
+   *
+   * @param readsRaft whether the hosts also replay their Raft state again.
+   */
+  readonly resurvey?: <T>(
+    scope: { readonly segments: readonly string[]; readonly readsRaft: boolean },
+    use: (request: DiagnoseRequest) => Promise<T>,
+  ) => Promise<T>;
   /** Paths of metadata files. */
   readonly metadata: readonly string[];
   readonly ignoreFormat: boolean;
@@ -73,7 +82,11 @@ export interface Survey extends Pick<
   StepInputs,
   'nodes' | 'absent' | 'running' | 'emptyNodes' | 'isRemote' | 'repairPreviews' | 'rule'
 > {
-  readonly placement: Placement;
+  /** When the first copy may have been read, in epoch milliseconds. */
+  readonly startedAt: bigint;
+  /** The nodes with an open Raft WAL, an open log file or a growing copy. */
+  readonly seenRunning: ReadonlySet<string>;
+  readonly placement: Omit<Placement, 'add'>;
   readonly rangeGaps: readonly RangeGap[];
   readonly comparison: ComparisonEnd;
   readonly inventoryHeads: readonly InventoryHead[];
@@ -81,11 +94,11 @@ export interface Survey extends Pick<
   readonly bareNodes: readonly { readonly node: string }[];
   /** By node, the number of copies that it has or should have. */
   readonly copyCounts: ReadonlyMap<string, number>;
-  readonly unhealthy: readonly ComparedFacts[];
+  readonly unhealthy: readonly LocatedSegment[];
   /** Errors encountered while assessing the unhealthy segments. */
   readonly problems: readonly Problem[];
-  /** Active segments on running nodes whose copies differ only in length. */
-  readonly lagging: readonly LocatedSegment[];
+  /** By unhealthy segment, its entries in `problems` and in the errors of `comparison`. */
+  readonly problemsBySegment: ReadonlyMap<string, readonly Problem[]>;
   /** Segments that have backups and whose replicas agree. */
   readonly backedUp: readonly LocatedSegment[];
   readonly filled: readonly SegmentOffsetRange[];
@@ -105,18 +118,15 @@ export async function survey(
   { snapshot, kept, runner, progress }: SurveyContext,
 ): Promise<Survey> {
   const { nodes: roots, inventories = [], without = [], ignoreFormat, segments } = request;
-  const seenRunning =
-    request.running === true ? [] : [...(request.hosts?.running ?? runningNodes(disk, roots))];
-  const isRunning = (node: string): boolean =>
-    request.running === true || seenRunning.includes(node);
+  const seenRunning = new Set(request.hosts?.running ?? runningNodes(disk, roots));
   const problems: Problem[] = [];
   const heads: InventoryHead[] = [];
   const startedAt = Date.now();
   const placement = new Placement();
   const rangeGaps = new RangeGaps();
   const presence = new Presence();
-  const unhealthy: ComparedFacts[] = [];
-  const lagging: LocatedSegment[] = [];
+  const unhealthy: LocatedSegment[] = [];
+  const problemsBySegment = new Map<string, readonly Problem[]>();
   const backedUp: LocatedSegment[] = [];
   const filled: SegmentOffsetRange[] = [];
   const previews = new Map<string, RepairPreview>();
@@ -140,33 +150,23 @@ export async function survey(
     (examination) => {
       const { segment, readings, repairPreview } = examination;
       const { segment: name, copies } = segment;
-      const facts: ComparedFacts = {
-        ...withoutReplicas(segment, without),
-        strays: new Map(
-          [...readings].flatMap(([node, { holding }]) =>
-            copies.has(node) ? [] : [[node, holding]],
-          ),
-        ),
-        primary: snapshot?.byName.get(name)?.primary ?? null,
-        unowned: snapshot?.unowned?.get(name) ?? null,
-      };
+      const facts = factsOf(examination, snapshot, without);
       const healthy = isHealthy(facts, repairPreview);
       request.onCompared?.(examination, healthy);
       if (!snapshot && !segments) rangeGaps.add(segment);
       presence.add(facts, healthy);
       const listed = snapshot?.byName.get(name);
       if (listed) placement.add(listed, facts, examination);
-      if (!healthy && listed?.state !== 'sealed' && ![...copies.keys()].every(isRunning))
-        seenRunning.push(...writingNodes(disk, examination, startedAt));
-      const lags =
-        !healthy && [...copies.keys()].every(isRunning) && onlyLags(facts, repairPreview);
+      if (listed?.state !== 'sealed' && (!healthy || request.running === true))
+        for (const node of writingNodes(disk, examination, startedAt)) seenRunning.add(node);
       if (!healthy) {
-        if (lags) lagging.push({ ...facts, locations: examination.copies });
-        else unhealthy.push(facts);
+        unhealthy.push({ ...facts, locations: examination.copies });
         previews.set(name, repairPreview);
         problems.push(...examination.problems);
+        const readErrors = [...readings.values()].flatMap((reading) => reading.problems);
+        problemsBySegment.set(name, [...readErrors, ...examination.problems]);
       }
-      if (kept.has(name) && (healthy || lags || passes(facts.verdict)))
+      if (kept.has(name) && (healthy || passes(facts.verdict)))
         backedUp.push({ ...facts, locations: examination.copies });
       for (const range of mergeRanges([...copies.values()].flatMap((copy) => copy.filled ?? []))) {
         filled.push({ segment: name, ...range });
@@ -195,31 +195,20 @@ export async function survey(
     rangeGaps: rangeGaps.gaps,
     unhealthy,
     repairPreviews: previews,
-    lagging,
+    problemsBySegment,
     backedUp,
     filled,
     problems,
     isRemote: inventories.length > 0,
     nodes,
     absent: [...new Set(absentNodes)].filter((node) => !without.includes(node)).sort(),
-    running: [...nodes.keys()].filter(isRunning),
+    startedAt: comparison.takenAt ?? BigInt(startedAt),
+    seenRunning,
+    running: [...nodes.keys()].filter((node) => request.running === true || seenRunning.has(node)),
     bareNodes,
     copyCounts: presence.copyCounts,
     emptyNodes: presence.emptyNodes(bareNodes, segments !== undefined),
     rule: (heads[0] && ruleOf(heads[0])) ?? DEFAULT_RANGE_RULE,
-  };
-}
-
-/** Removes `nodes` from a segment's replica set, unless the segment has no other copies. */
-function withoutReplicas(segment: ComparedSegment, nodes: readonly string[]): ComparedSegment {
-  const { notSupplied, seal, copies } = segment;
-  if (nodes.length === 0 || copies.size === 0) return segment;
-  return {
-    ...segment,
-    notSupplied: notSupplied.filter((node) => !nodes.includes(node)),
-    seal:
-      seal &&
-      standingOfSegment(new Map([...seal.copies].filter(([node]) => !nodes.includes(node)))),
   };
 }
 

@@ -15,10 +15,7 @@ export function isHealthy(facts: ComparedFacts, preview: RepairPreview): boolean
     notSupplied.length === 0 &&
     offSeal.length === 0 &&
     facts.unfinished.size === 0 &&
-    [...facts.strays.values()].every((stray) => {
-      const offsets = [...copies.values()].flatMap(readableRangesOf);
-      return needOfStray(stray, facts, offsets) === 'nothing';
-    }) &&
+    areStraysHarmless(facts) &&
     [...copies].every(([node, { gaps }]) => gaps.length === 0 && isGood(facts, node)) &&
     (seal === null || seal.good.length === seal.copies.size || hasNoRecords(facts))
   );
@@ -50,16 +47,10 @@ function hasNoRecords({ control, copies }: ComparedFacts): boolean {
   );
 }
 
-/** Whether the copies of an active segment differ only in length, as on a running cluster. */
-export function onlyLags(facts: ComparedFacts, preview: RepairPreview): boolean {
-  const { control, copies, notSupplied, unfinished } = facts;
-  if (control?.state !== 'active' || notSupplied.length + unfinished.size > 0) return false;
-  const outcomes = [...copies.keys()].map((node) => preview.copies.get(node)?.outcome);
-  const states = [...copies].map(([node, { fenced }]) => ({ fenced, state: stateOf(facts, node) }));
-  return (
-    outcomes.every((outcome) => outcome === 'whole' || outcome === 'mended') &&
-    states.some(({ state }) => state === 'behind') &&
-    // A fenced copy rejects writes, so it cannot catch up.
-    states.every(({ state, fenced }) => state === 'good' || (state === 'behind' && fenced !== true))
-  );
+/** Whether no copy outside the replica set needs any action. */
+export function areStraysHarmless(facts: ComparedFacts): boolean {
+  return [...facts.strays.values()].every((stray) => {
+    const offsets = [...facts.copies.values()].flatMap(readableRangesOf);
+    return needOfStray(stray, facts, offsets) === 'nothing';
+  });
 }

@@ -25,11 +25,26 @@ export function withInventories<Result extends { readonly diagnosis: Diagnosis }
 ): Promise<Result> {
   return withScratch(controller, null, async (scratch) => {
     const { request } = await surveyHosts(controller, cluster, scratch, false);
-    const result = await operation(request);
+    const result = await operation(
+      cluster.hosts.size > 0 ? { ...request, resurvey: resurveyor(controller, cluster) } : request,
+    );
     const commands = planCommands({ ...cluster, out, choices: NO_CHOICES });
     const steps = stepsWithPlan(result.diagnosis.steps, commands, null);
     return { ...result, diagnosis: { ...result.diagnosis, steps } };
   });
+}
+
+function resurveyor(
+  controller: Controller,
+  cluster: ClusterRequest,
+): NonNullable<DiagnoseRequest['resurvey']> {
+  // The first survey has already printed the notes about the metadata.
+  const silent = { ...controller, note: () => undefined };
+  return (scope, use) =>
+    withScratch(controller, null, async (scratch) => {
+      const withMetadata = { ...cluster, metadata: scope.readsRaft ? cluster.metadata : [] };
+      return use((await surveyHosts(silent, withMetadata, scratch, false, scope)).request);
+    });
 }
 
 export async function diagnoseHosts(

@@ -1,0 +1,144 @@
+/*
+ * On running nodes, one reading cannot distinguish a fault from a write or a roll in progress. A
+ * finding is therefore reported only if later readings confirm it.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import { hasLogFile, type ComparedFacts } from '../../policy/assess/copy-state.js';
+import { hasGrownOn } from '../../policy/assess/running-copies.js';
+import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
+import { SuspectRules, type SuspectVerdict } from '../../policy/metadata/suspects.js';
+import { reread, type RereadContext } from './reread.js';
+import type { Survey } from './survey.js';
+
+/** The pause before each later reading. Only nodes that are known to run get more than one. */
+const PAUSES_MS = [0, 100, 400, 1000];
+
+export interface RunningState {
+  /** The nodes that count as running only because the request says so. */
+  readonly assumedRunning: readonly string[];
+  /** Active segments with normal replication lag. */
+  readonly lagging: readonly string[];
+  /** Healthy segments that were opened, sealed or deleted after the metadata was read. */
+  readonly newerThanMetadata: readonly string[];
+  /** Segments that were opened after the metadata was read, whether healthy or not. */
+  readonly opened: ReadonlySet<string>;
+  /** Checks on the healthy segments that the inventories could not decide. */
+  readonly notKnown: readonly SegmentNotKnown[];
+}
+
+interface ConfirmContext extends RereadContext {
+  readonly snapshot: Snapshot | null;
+  readonly usesRaft: boolean;
+  /** Backup directories by segment. */
+  readonly backups: ReadonlyMap<string, readonly string[]>;
+}
+
+/** Returns the survey without the findings that the activity of running nodes explains. */
+export async function confirmFindings(
+  context: ConfirmContext,
+  survey: Survey,
+): Promise<RunningState & { readonly cluster: Survey }> {
+  const { verdicts, latest, seenRunning } = await rereadSuspects(context, survey);
+  const isExplained = ({ segment }: ComparedFacts): boolean =>
+    verdicts.get(segment)?.kind === 'explained';
+  const explained = survey.unhealthy.filter(isExplained);
+  const names = explained.map(({ segment }) => segment);
+  const transient = new Set(names.flatMap((name) => survey.problemsBySegment.get(name) ?? []));
+  const { comparison, placement, backedUp } = survey;
+  const hasFilesNow = (segment: string): boolean =>
+    [...(latest.get(segment)?.copies.values() ?? [])].some(hasLogFile);
+  const cluster: Survey = {
+    ...survey,
+    seenRunning,
+    unhealthy: survey.unhealthy.filter((facts) => !isExplained(facts)),
+    comparison: { ...comparison, errors: comparison.errors.filter((one) => !transient.has(one)) },
+    problems: survey.problems.filter((one) => !transient.has(one)),
+    placement: {
+      ...placement,
+      fileless: placement.fileless.filter(({ segment }) => !hasFilesNow(segment)),
+    },
+    backedUp: [
+      ...backedUp,
+      ...explained.filter(
+        ({ segment }) =>
+          context.backups.has(segment) && !backedUp.some((other) => other.segment === segment),
+      ),
+    ],
+  };
+  const changeOf = (segment: string) => verdicts.get(segment)?.change ?? null;
+  return {
+    cluster,
+    assumedRunning: survey.running.filter((node) => !seenRunning.has(node)),
+    lagging: explained.flatMap(({ segment, control, copies }) => {
+      const ends = new Set([...copies.values()].map(({ nextOffset }) => nextOffset));
+      const lags = control?.state === 'active' && ends.size > 1 && changeOf(segment) === null;
+      return lags ? segment : [];
+    }),
+    newerThanMetadata: names.filter((name) => changeOf(name) !== null),
+    opened: new Set([...verdicts.keys()].filter((name) => changeOf(name) === 'opened')),
+    notKnown: [...verdicts.values()].flatMap((one) =>
+      one.kind === 'explained' ? one.notKnown : [],
+    ),
+  };
+}
+
+async function rereadSuspects(context: ConfirmContext, survey: Survey) {
+  const { request, snapshot, usesRaft } = context;
+  const verdicts = new Map<string, SuspectVerdict>();
+  const latest = new Map<string, ComparedFacts>();
+  const seenRunning = new Set(survey.seenRunning);
+  const result = { verdicts, latest, seenRunning };
+  if (!snapshot || survey.running.length === 0) return result;
+
+  const wasReread = (node: string): boolean =>
+    request.resurvey !== undefined || survey.nodes.get(node)?.inventory === null;
+  const nodes = [...survey.nodes.keys()];
+  const rules = new SuspectRules({
+    snapshot,
+    // Without agents, the Raft state on other hosts is out of reach.
+    usesRaft: usesRaft && (request.hosts === undefined || request.resurvey !== undefined),
+    nodes,
+    wasReread,
+    startedAt: survey.startedAt,
+  });
+  let suspects: readonly ComparedFacts[] = survey.unhealthy.filter(
+    (facts) =>
+      [...facts.copies.keys()].every((node) => survey.running.includes(node)) &&
+      rules.isSuspect(facts),
+  );
+  // A node creates the files of a new segment shortly after the control plane has listed it.
+  let fileless = nodes.some(wasReread) ? survey.placement.fileless.map((one) => one.segment) : [];
+  for (const pause of PAUSES_MS) {
+    if (suspects.length + fileless.length === 0) break;
+    if (pause > 0) await sleep(pause);
+    const next = rules.nextReading(suspects, pause > 0);
+    const segments = [...next.segments, ...fileless];
+    const { snapshot: current, readings } = await reread(
+      context,
+      segments,
+      next.snapshot,
+      next.readsRaft,
+    );
+    for (const [name, { facts }] of readings) latest.set(name, facts);
+    const rolls = rules.findRolls(latest);
+    for (const first of suspects) {
+      const later = readings.get(first.segment);
+      const verdict = rules.verdictOf(first, later, current, rolls);
+      const hasErrors = later?.hasErrors === true && verdict.change !== 'deleted';
+      verdicts.set(
+        first.segment,
+        hasErrors ? { kind: 'unexplained', change: verdict.change } : verdict,
+      );
+      for (const node of nodes)
+        if (later && hasGrownOn(node, first, later.facts)) seenRunning.add(node);
+    }
+    fileless = [];
+    suspects = suspects.filter(
+      ({ segment, copies }) =>
+        verdicts.get(segment)?.kind === 'unexplained' &&
+        [...copies.keys()].some((node) => wasReread(node) && seenRunning.has(node)),
+    );
+  }
+  return result;
+}
