@@ -54,9 +54,13 @@ export interface Diagnosis extends ClusterNotices {
   readonly takenAt: bigint | null;
   /** Segments that need attention, most severe first. */
   readonly segments: readonly SegmentDiagnosis[];
-  /** The running nodes. `without` lists the nodes excluded with `--without`. */
+  /** The nodes that are known or assumed to run. `without` lists the nodes excluded with `--without`. */
   readonly running: readonly string[];
   readonly without: readonly string[];
+  /** The nodes in `running` for which there is no evidence; absent if there are none. */
+  readonly assumedRunning?: readonly string[];
+  /** Segments that changed state after the metadata was read. They count as healthy. */
+  readonly newerThanMetadata?: readonly string[];
   /** Active segments with normal replication lag between running nodes. They count as healthy. */
   readonly lagging: readonly string[];
   /** Checks on lagging segments that the inventories could not decide; absent if there are none. */
@@ -110,6 +114,7 @@ export function conclude(
   const { metadata, hosts, without = [], backfill = false } = request;
   const { nodes, fixes, raft, snapshot, outside, problems, backups, cluster } = examination;
   const { unhealthy, lagging, notKnown, backupRecords, earlierBackups, start } = examination;
+  const { assumedRunning, newerThanMetadata } = examination;
   const { leftovers, ...findings } = examination.review;
   const { comparison, isRemote, repairPreviews, running } = cluster;
   const needs = new RepairCounter(cluster.bareNodes);
@@ -179,6 +184,7 @@ export function conclude(
     nonReplicaNodes: comparison.unknownNodes,
     isPartial: request.segments !== undefined,
     ...findings,
+    opened: examination.opened,
     outside,
     kept: backupRecords,
     swapped: request.segments ? [] : volumes.swapped(),
@@ -203,8 +209,10 @@ export function conclude(
     takenAt: comparison.takenAt,
     segments: reported,
     running,
+    ...(assumedRunning.length > 0 && { assumedRunning }),
     without,
     lagging,
+    ...(newerThanMetadata.length > 0 && { newerThanMetadata }),
     ...(notKnown.length > 0 && { notKnown }),
     ...(fileless.length > 0 && { activeWithoutFiles: fileless }),
     filled: cluster.filled,

@@ -86,8 +86,10 @@ export function diagnosisDocument(diagnosis: Diagnosis): object {
 /** The cluster-wide JSON fields shared by `diagnose` and `report`. */
 export function clusterDocument({
   running,
+  assumedRunning,
   without,
   lagging,
+  newerThanMetadata,
   notKnown,
   activeWithoutFiles,
   filled,
@@ -102,8 +104,10 @@ export function clusterDocument({
 }: Diagnosis): object {
   return {
     running,
+    ...(assumedRunning && { assumedRunning }),
     without,
     lagging,
+    ...(newerThanMetadata && { newerThanMetadata }),
     ...(notKnown && { notKnown }),
     ...(activeWithoutFiles && { activeWithoutFiles }),
     filled,

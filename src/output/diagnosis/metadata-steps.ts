@@ -41,7 +41,7 @@ export function refreshText(segments: string, step: Step): string {
 function causeText(segments: string, cause: StepCause | undefined): string {
   switch (cause) {
     case 'running':
-      return 'Fetch the metadata now, while a node is still running.';
+      return 'If a node is running, fetch the metadata before you stop it.';
     case 'outdated':
       return `${REFRESH}: it was saved before the creation of ${segments}. ${NO_NODE} Then diagnose again. Without new metadata, the steps below repair only the segments that it lists.`;
     case 'unowned':

@@ -138,11 +138,12 @@ export const steps: ExplanationGroup = {
       aliases: ['running'],
       summary: 'verify the cluster while the nodes are running',
       what:
-        'A node counts as running if it has a file open in its log directory, or with diagnose ' +
-        '--running. Copies of an active segment may then end at different offsets. With local ' +
-        'log directories, diagnose still reports a primary that stays behind or a follower ' +
-        'that lags by more than 4,096 records.',
-      next: 'Refresh the metadata if segments have been sealed since it was saved.',
+        'A node is known to run if its Raft WAL or a log file is open, or a copy grows. diagnose ' +
+        '--running assumes that the other nodes run too. Copies of an active segment may then end ' +
+        'at different offsets, and segments may be newer than the metadata. diagnose rereads such ' +
+        'segments. It reports a primary that is still behind, and a follower that has stalled or ' +
+        'lags by more than 4,096 records. Inventory files cannot be reread.',
+      next: 'If a node is only assumed to run, check that it does. Otherwise diagnose without --running.',
     },
   ],
 };

@@ -70,7 +70,7 @@ export function addUnlistedSegmentStep(
   // without topics cannot record that it is incomplete.
   const { snapshot } = plan;
   const isIncomplete = snapshot && !(snapshot.isCurrent ?? snapshot.segments.length > 0);
-  const movable = isIncomplete ? [] : blockers;
+  const movable = isIncomplete ? [] : blockers.filter(({ segment }) => !plan.opened.has(segment));
   const choices = [...byHost(movable, plan)].map(([host, group]) => ({
     when: 'Only if the segments were deleted on purpose and refreshed metadata still does not list them',
     host,

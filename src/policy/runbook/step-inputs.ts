@@ -68,6 +68,8 @@ export interface StepInputs extends BackupLocation {
   /** Only some segments were checked, so starting the nodes may be unsafe for the others. */
   readonly isPartial: boolean;
   readonly unlisted: ReadonlyMap<string, Unlisted>;
+  /** Segments that running nodes opened after the metadata was read. */
+  readonly opened: ReadonlySet<string>;
   /** By segment. */
   readonly staleness: ReadonlyMap<string, StalenessReason>;
   /** The interrupted restores. */
