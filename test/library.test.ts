@@ -87,7 +87,9 @@ test('replaces an unrecoverable record only with fillLost, and keeps reporting t
   ]);
   const { losses, remarks } = readReport(stdout).overview;
   expect([status, losses]).toEqual([0, [expect.stringContaining('offset 4')]]);
-  expect(remarks).toContain('Running: malachi@n1, malachi@n2 and malachi@n3.');
+  expect(remarks).toEqual([
+    expect.stringMatching(/^Assumed to be running: malachi@n1, malachi@n2 and malachi@n3\./),
+  ]);
 });
 
 test('refuses one of two concurrent repairs in the same process', async () => {

@@ -82,18 +82,31 @@ function filelessRemarks({ activeWithoutFiles = [] }: Diagnosis): string[] {
 
 /** Reports uncertain metadata, running nodes, replication lag and nodes excluded with --without. */
 export function nodeRemarks(diagnosis: Diagnosis): string[] {
-  const { running, without, lagging, notKnown, steps } = diagnosis;
+  const { without, lagging, newerThanMetadata, notKnown, steps } = diagnosis;
   const remarks = [...uncertaintySentences(diagnosis), ...filelessRemarks(diagnosis)];
-  if (running.length > 0) remarks.push(`Running: ${sentenceList(running)}.`);
-  if (lagging.length > 0) {
+  remarks.push(...runningRemarks(diagnosis));
+  if (lagging.length > 0)
     remarks.push(
       `The copies of ${count(lagging.length, 'active segment')} end at different offsets, which is normal while nodes are writing.`,
-      ...notKnownSentences(notKnown),
     );
-  }
+  if (newerThanMetadata)
+    remarks.push(
+      `${count(newerThanMetadata.length, 'segment was', 'segments were')} opened, sealed or deleted after the metadata was read, which is normal while nodes are running. To check such segments against the metadata, diagnose again with current metadata.`,
+    );
+  remarks.push(...notKnownSentences(notKnown));
   return steps.some(({ kind }) => kind === 'start')
     ? remarks
     : [...remarks, ...excludedNodeWarnings(without)];
+}
+
+function runningRemarks({ running, assumedRunning = [] }: Diagnosis): string[] {
+  const knownNodes = running.filter((node) => !assumedRunning.includes(node));
+  const remarks = knownNodes.length > 0 ? [`Running: ${sentenceList(knownNodes)}.`] : [];
+  if (assumedRunning.length > 0)
+    remarks.push(
+      `Assumed to be running: ${sentenceList(assumedRunning)}. No open Raft WAL, open log file or growing copy confirms this. If the nodes are stopped, diagnose again without --running before you start them.`,
+    );
+  return remarks;
 }
 
 const PLAN_CHECKS =
