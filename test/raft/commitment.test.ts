@@ -95,7 +95,7 @@ test('an applied index does not commit an entry that a majority lacks', () => {
   expect(kindsOf(readRaftMetadata([writeMember('n1', OLD), ...others]))).toEqual(['uncommitted']);
 });
 
-test.each([[['n2']], [['n2', 'n3']]])(
+test.each([[[]], [['n2']], [['n2', 'n3']]])(
   'no flipped bit in meta.dets makes an overwritten seal certain (WAL lost on %j)',
   (withoutWal) => {
     const root = tempCopy(goldenCase('overwritten'));
@@ -116,7 +116,7 @@ test.each([[['n2']], [['n2', 'n3']]])(
       }
       writeFileSync(path, bytes);
     }
-    expect([...lengths]).toEqual(withoutWal.length < 2 ? [25n] : []);
+    expect([...lengths]).toEqual(withoutWal.length === 0 ? [25n] : []);
   },
 );
 

@@ -18,7 +18,7 @@ export function examineStart(
   { hosts, without = [] }: DiagnoseRequest,
   { nodes, raft, cluster }: Pick<Examination, 'nodes' | 'raft' | 'cluster'>,
 ): StartDecision {
-  const { absent, running, emptyNodes } = cluster;
+  const { absent, running, seenRunning, emptyNodes } = cluster;
   const read = raft?.nodes ?? [];
   const stateAt = (path: string, node: string): RaftNode => {
     const state = read.find(({ directory }) => resolve(directory) === resolve(path));
@@ -31,24 +31,23 @@ export function examineStart(
       (path) => [entry.node, stateAt(path, basename(path))] as const,
     ),
   );
+  const own = new Map([...beside, ...(hosts?.raftNodes ?? [])]);
+  const ownPaths = [...own.values()].map(({ directory }) => resolve(directory));
   // A directory that was passed as metadata may be a copy, so the node's own one takes precedence.
-  const directories = new Map([
-    ...read.map((state) => [state.node, state] as const),
-    ...beside,
-    ...(hosts?.raftNodes ?? []),
-  ]);
-  for (const node of without) directories.delete(node);
+  const elsewhere = read.filter(
+    ({ node, directory }) => !own.has(node) && !ownPaths.includes(resolve(directory)),
+  );
+  const directories = [...elsewhere, ...[...own].map(([node, state]) => ({ ...state, node }))];
+  const lost = [...(hosts?.withoutRaftState ?? nodesWithoutRaftState(disk, nodes)), ...emptyNodes];
   const isComplete = raft !== null && absent.length + running.length === 0;
   return decideStart({
     nodes: [...cluster.nodes.keys()],
     absent,
     without,
     running,
-    directories,
-    replacedDisks: [
-      ...(hosts?.withoutRaftState ?? nodesWithoutRaftState(disk, nodes)),
-      ...emptyNodes,
-    ],
+    seenRunning,
+    directories: directories.filter(({ node }) => !without.includes(node)),
+    replacedDisks: lost.filter((node) => !own.has(node)),
     outdatedGroups: isComplete ? groupsWithoutMajority(raft) : [],
   });
 }

@@ -1,11 +1,10 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { firstOf, offsetsText, sentenceList } from '../words.js';
-import { raftSentences } from './start-text.js';
 
 const SHOWN_GAPS = 10;
 const SHOWN_NAMES = 3;
 
-/** Sentences about gaps, legal holds and the nodes' Raft state. */
+/** Sentences about gaps and legal holds. */
 export function noticeSentences(diagnosis: Diagnosis): string[] {
   const { rangeGaps = [], legalHolds = [] } = diagnosis;
   const gaps = rangeGaps.map(
@@ -18,7 +17,6 @@ export function noticeSentences(diagnosis: Diagnosis): string[] {
       (topic) =>
         `Topic ${topic} is under legal hold. Check that changing its files is permitted, and keep the quarantine.`,
     ),
-    ...raftSentences(diagnosis),
   ];
 }
 

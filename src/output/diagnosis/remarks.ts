@@ -10,6 +10,7 @@ import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import { firstOf, sentenceList } from '../words.js';
 import type { Step } from '../../policy/runbook/step.js';
 import { usesPlan } from './plan-steps.js';
+import { raftSentences } from './start-text.js';
 import { excludedNodeWarnings } from './step-text.js';
 import { noticeSentences, uncertaintySentences } from './notices.js';
 
@@ -80,10 +81,14 @@ function filelessRemarks({ activeWithoutFiles = [] }: Diagnosis): string[] {
   ];
 }
 
-/** Reports uncertain metadata, running nodes, replication lag and nodes excluded with --without. */
+/** Reports the Raft state, uncertain metadata, running nodes, replication lag and nodes excluded with --without. */
 export function nodeRemarks(diagnosis: Diagnosis): string[] {
   const { without, lagging, newerThanMetadata, notKnown, steps } = diagnosis;
-  const remarks = [...uncertaintySentences(diagnosis), ...filelessRemarks(diagnosis)];
+  const remarks = [
+    ...raftSentences(diagnosis),
+    ...uncertaintySentences(diagnosis),
+    ...filelessRemarks(diagnosis),
+  ];
   remarks.push(...runningRemarks(diagnosis));
   if (lagging.length > 0)
     remarks.push(

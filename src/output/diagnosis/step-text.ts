@@ -248,9 +248,11 @@ export function stepsTitle(steps: readonly Step[]): string {
   const start = steps.find(({ kind }) => kind === 'start');
   if (start && start.number > 1)
     return `Recovery steps (keep the nodes stopped until step ${start.number})`;
-  return steps.some(
-    ({ kind, raftAction }) => raftAction ?? ['repair', 'settle', 'fill'].includes(kind),
-  )
+  const needsStoppedNodes = ({ kind, raftAction, cause }: Step): boolean =>
+    raftAction === 'keep_stopped'
+      ? cause !== 'running'
+      : ['repair', 'settle', 'fill'].includes(kind);
+  return steps.some(needsStoppedNodes)
     ? 'Recovery steps (keep the nodes stopped)'
     : 'Recovery steps';
 }

@@ -41,8 +41,10 @@ export function preventsPlanning({ kind, layout }: Step): boolean {
 
 /** A plan requires every node to be stopped, even one whose copies need no change. */
 export function withStop(steps: readonly Step[], running: readonly string[]): readonly Step[] {
-  if (running.length === 0 || steps.length === 0 || steps.some(({ kind }) => kind === 'stop'))
-    return steps;
+  const isDecided = steps.some(
+    ({ kind, raftAction }) => kind === 'stop' || raftAction === 'keep_stopped',
+  );
+  if (running.length === 0 || steps.length === 0 || isDecided) return steps;
   const list = new StepList();
   list.add('stop', { nodes: running });
   return [...list.all, ...steps];

@@ -7,7 +7,12 @@
  * Such a node must therefore start after an intact majority is ready.
  */
 import { faultAt, type RaftFault, type RaftNode } from '../../control-plane/raft/node-state.js';
-import { compareGroups, type GroupState, type RaftConflict } from './raft-groups.js';
+import {
+  compareGroups,
+  type GroupState,
+  type NodeFault,
+  type RaftConflict,
+} from './raft-groups.js';
 
 /**
  * - `intact`: `ra` resumes every member with all its entries
@@ -68,35 +73,21 @@ export interface StartFacts {
   readonly absent: readonly string[];
   /** Nodes that the operator has declared lost. */
   readonly without: readonly string[];
+  /** The nodes that are known or assumed to run, and those that are known to. */
   readonly running: readonly string[];
-  /** By the node that would boot from the directory. */
-  readonly directories: ReadonlyMap<string, RaftNode>;
-  /** Nodes that have lost their Raft state, unless `directories` shows otherwise. */
+  readonly seenRunning: ReadonlySet<string>;
+  /** At most one per node. `node` is the node that would boot from the directory. */
+  readonly directories: readonly RaftNode[];
+  /** Nodes that appear to have no Raft state on their volumes. */
   readonly replacedDisks: readonly string[];
   /** Groups whose metadata was read from less than a majority. */
   readonly outdatedGroups: readonly string[];
 }
 
 export function decideStart(facts: StartFacts): StartDecision {
-  const directories = [...facts.directories.values()].filter(({ isReadable }) => isReadable);
+  const directories = facts.directories.filter(({ isReadable }) => isReadable);
   const { groups, faults, conflicts, omittedGroups } = compareGroups(directories);
-  const nodes = facts.nodes.map((node): NodeCondition => {
-    const raft = facts.directories.get(node);
-    if (!raft) {
-      const isLost = facts.replacedDisks.includes(node) && !facts.running.includes(node);
-      return { node, state: isLost ? 'missing' : 'unchecked', directory: null, faults: [] };
-    }
-    const { directory, isReadable, members, absentMembers } = raft;
-    if (!isReadable) return { node, state: 'unchecked', directory, faults: [] };
-    const own = [
-      ...(raft.node === node ? [] : [faultAt(directory, `the state belongs to ${raft.node}`)]),
-      ...raft.faults,
-      ...faults.filter((fault) => fault.node === raft.node),
-    ].map(({ path, message }) => ({ path, message }));
-    const isEmpty = members.length + absentMembers.length === 0;
-    const state = own.length > 0 ? 'damaged' : isEmpty ? 'missing' : 'intact';
-    return { node, state, directory, faults: own };
-  });
+  const nodes = facts.nodes.map((node) => conditionOf(node, facts, faults));
   const usable = nodes.filter(({ state }) => state === 'intact' || state === 'unchecked');
   const first = usable.map(({ node }) => node);
   const later = facts.nodes.filter((node) => !first.includes(node));
@@ -134,9 +125,32 @@ export function decideStart(facts: StartFacts): StartDecision {
     ...regressions.map(({ member }) => member),
     ...nodes.flatMap((node) => node.faults),
     ...leftovers.flatMap(leftoverFindings),
-  ].map(({ path, message }) => ({ path, message }));
+  ].map(plain);
   return { order, nodes, leftovers, omittedGroups, findings };
 }
+
+function conditionOf(
+  node: string,
+  { directories, replacedDisks, seenRunning }: StartFacts,
+  groupFaults: readonly NodeFault[],
+): NodeCondition {
+  const raft = directories.find((one) => one.node === node);
+  const isReplaced = replacedDisks.includes(node);
+  // A node that is running has Raft state somewhere.
+  const withoutState = seenRunning.has(node) ? 'unchecked' : 'missing';
+  if (!raft)
+    return { node, state: isReplaced ? withoutState : 'unchecked', directory: null, faults: [] };
+  const { directory, isReadable, members, absentMembers } = raft;
+  if (!isReadable) return { node, state: 'unchecked', directory, faults: [] };
+  const faults = [...raft.faults, ...groupFaults.filter((fault) => fault.node === node)].map(plain);
+  if (faults.length > 0) return { node, state: 'damaged', directory, faults };
+  const isEmpty = members.length + absentMembers.length === 0;
+  // State that is not on the node's volume may be a backup, which the node would not find.
+  const state = isEmpty ? withoutState : isReplaced ? 'unchecked' : 'intact';
+  return { node, state, directory, faults };
+}
+
+const plain = ({ path, message }: RaftFault): RaftFault => ({ path, message });
 
 function isMajority(nodes: readonly string[], voters: readonly string[]): boolean {
   return 2 * voters.filter((voter) => nodes.includes(voter)).length > voters.length;
