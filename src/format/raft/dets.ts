@@ -1,6 +1,6 @@
 /* Reads the DETS tables `names.dets` and `meta.dets`, and predicts whether Erlang can use them. */
 import { Md5 } from '../digest/md5.js';
-import { elementsOf } from './term-access.js';
+import { elementsOf, keyOf } from './term-access.js';
 import { RaftFormatError, decodeTerm, type Term } from './term.js';
 
 export type DetsRow = readonly Term[];
@@ -87,7 +87,11 @@ function indexedRows(bytes: Buffer): DetsRow[] {
     const [size, start] = [u32(bytes, pair), u32(bytes, pair + 4)];
     if (size === 0 && start === 0) continue;
     check(u32(bytes, start) === size && u32(bytes, start + 4) === MAGIC.block);
+    const first = rows.length;
     readBlock(bytes, start, rows);
+    // A row with a corrupt key is listed, but cannot be looked up.
+    for (const [key] of slots === MIN_SLOTS ? rows.slice(first) : [])
+      check(typeof key !== 'string' || atomHash(key) % MIN_SLOTS === slot);
     extents.push({ start, bytes: 2 ** Math.ceil(Math.log2(size)) });
   }
   check(rows.length === u32(bytes, AT.rowCount));
@@ -100,6 +104,14 @@ function indexedRows(bytes: Buffer): DetsRow[] {
     end = block.start + block.bytes;
   }
   return rows;
+}
+
+/** Erlang's `phash2` of an atom. */
+function atomHash(atom: string): number {
+  return Buffer.from(atom, 'latin1').reduce((sum, byte) => {
+    const hash = (sum << 4) + byte;
+    return (hash ^ ((hash >>> 24) & 0xf0)) & 0x0fffffff;
+  }, 0);
 }
 
 function freeExtents(bytes: Buffer): Extent[] {
@@ -133,8 +145,10 @@ function readBlock(bytes: Buffer, start: number, rows: DetsRow[]): void {
     const size = u32(bytes, at);
     check(size > 4 && size <= MAX_ROW_BYTES && at + size <= Math.min(end, bytes.length));
     check(bytes[at + 5] !== COMPRESSED && rows.length < MAX_ROWS);
-    const row = elementsOf(decodeTerm(bytes.subarray(at + 4, at + size)));
-    check(row.length > 0);
+    const term = decodeTerm(bytes.subarray(at + 4, at + size));
+    const row = elementsOf(term);
+    // Erlang refuses an atom that is not valid UTF-8.
+    check(row.length > 0 && !keyOf(term).includes('\uFFFD'));
     rows.push(row.slice(0, MAX_COLUMNS + 1).map((item) => (isNested(item) ? null : item)));
   }
 }

@@ -37,6 +37,8 @@ test.each<[string, RegExp, Damage]>([
   ['the header is corrupt', /names\.dets$/, flipAt(9)],
   ['the header is corrupt', /names\.dets$/, (path) => writeFileSync(path, Buffer.alloc(6064))],
   ['the table is corrupt', /names\.dets$/, flipAt(314)],
+  ['the table is corrupt', /names\.dets$/, replace('LogRing', 'LogRinh')],
+  ['the table is corrupt', /meta\.dets$/, replace(/nonode@/g, 'nonod\xff@')],
   ['the file lists no member of', /names\.dets$/, (path) => truncateSync(path, 1400)],
   ['the file is empty', /meta\.dets$/, empty],
   ['a row is corrupt', /meta\.dets$/, (path) => writeFileSync(path, detsFile(tuple('UID', 1)))],
