@@ -153,7 +153,8 @@ test.each(
 });
 
 test.each<[string, number, Buffer[]]>([
-  ['machine version 13', 13, []],
+  ['an unknown command at version 13', 13, [command('compact_segment', segment(0))]],
+  ['an unknown format at version 13', 13, [register(1, 10, atom('other'))]],
   ['an unknown command', 12, [command('compact_segment', segment(0))]],
   ['an unknown argument count', 12, [command('seal_segment', segment(0))]],
   [
@@ -162,13 +163,48 @@ test.each<[string, number, Buffer[]]>([
     [command('register_segment', range(7), tuple(range(7), 0), replicas(), 0)],
   ],
   ['two different seals at version 0', 0, [seal(0, 5)]],
-  ['an upgrade after an early split', 0, [OPEN, SPLIT, noop(7)]],
+  [
+    'an upgrade after a write to the child of an early split',
+    0,
+    [
+      OPEN,
+      SPLIT,
+      command('register_segment', range(1), tuple(range(1), 0), replicas(), 0),
+      noop(7),
+    ],
+  ],
   ['a split that the server evidently refused', 0, [OPEN, SPLIT, seal(1, 5), register(2, 15)]],
   ['a registration that the server evidently refused', 0, [register(1, 7), OPEN]],
 ])('%s makes the topic uncertain', (_, version, commands) => {
   const result = replay(version, commands);
   expect(kindsOf(result)).toEqual(['unknown_rules']);
   expect(segmentsOf(result)[0]?.uncertain).toBe('unknown_rules');
+});
+
+test('replays known commands of a newer machine version like version 12', () => {
+  const commands = [OPEN, purge(5), move(), HOLD];
+  const { topics, uncertainties } = replay(13, commands);
+  expect(topics).toEqual(replay(12, commands).topics);
+  expect(uncertainties).toEqual([]);
+});
+
+test.each(
+  Object.entries({
+    'a split with an active segment': [OPEN, SPLIT, seal(1, 5), register(2, 15)],
+    'a second segment at one offset': [OPEN, register(2, 10), seal(1, 5), register(2, 15)],
+    'a second seal': [seal(0, 5), OPEN],
+  }),
+)('refuses %s at version 0 if the log is upgraded later', (_, commands) => {
+  const { topics, uncertainties } = replay(0, [...commands, noop(11), move()]);
+  expect(topics).toEqual(replay(11, [...commands, move()]).topics);
+  expect(uncertainties).toEqual([]);
+});
+
+test('refuses a whole purge if an earlier purge of one range is past its sealed end', () => {
+  const earlier = [OPEN, purge(18), seal(1, 5), SPLIT];
+  expect(replay(12, [...earlier, purge(3, [range(1), 7])]).topics).toEqual(
+    replay(12, earlier).topics,
+  );
 });
 
 test('an uncommitted purge or release of a hold has no effect', () => {

@@ -1,7 +1,7 @@
 /*
  * The commands of the server's metadata state machine. The log also contains commands that the
  * server refused, so each handler checks the same preconditions and changes nothing if one fails.
- * At machine version 0, the looser rules of release 0.7.8 apply.
+ * The looser rules of release 0.7.8 apply only to a log that never leaves machine version 0.
  */
 import { larger, smaller } from '../../basics/bigints.js';
 import { isTopicName } from '../../format/layout/names.js';
@@ -28,11 +28,17 @@ export interface CommandContext {
   readonly version: number;
   readonly index: number;
   readonly timestamp: bigint | null;
+  /**
+   * Whether a command is accepted although only the earliest releases accept it. Call it before
+   * changing the state.
+   */
+  readonly allowsEarlyRule: () => boolean;
 }
 
-type Arguments = readonly MaybeTerm[];
-type Handler = (context: CommandContext, args: Arguments) => void;
+export type Arguments = readonly MaybeTerm[];
+export type Handler = (context: CommandContext, args: Arguments) => void;
 
+/** Later versions are replayed by the same rules, because existing commands keep their meaning. */
 export const NEWEST_MACHINE_VERSION = 12;
 
 /** These commands never affect a segment. The most frequent one is first. */
@@ -87,9 +93,11 @@ function writableSegment(state: MachineState, id: MaybeTerm): SegmentState | nul
 }
 
 /** Checks a precondition that release 0.7.8 does not have. */
-function passesLaterRule(isMet: boolean, topic: TopicState, version: number): boolean {
-  if (!isMet && version === 0) topic.usedEarlyRules = true;
-  return isMet || version === 0;
+function passesLaterRule(isMet: boolean, topic: TopicState, allowsEarly: () => boolean): boolean {
+  if (isMet) return true;
+  if (!allowsEarly()) return false;
+  topic.usedEarlyRules = true;
+  return true;
 }
 
 function migration(change: (state: MachineState, topic: TopicState) => unknown): Handler {
@@ -146,19 +154,20 @@ function setRangeStarts({ state, index }: CommandContext, [name, starts]: Argume
     const range = topic.ranges.get(keyOf(id));
     const offset = unsignedOf(start);
     if (!range || offset === null) return [];
+    const newStart = larger(range.purges.at(-1)?.offset ?? offset, offset);
     const passesEnd =
-      range.activeSegments === 0 && range.sealedEnd !== null && offset > range.sealedEnd;
-    return passesEnd ? [] : { range, offset };
+      range.activeSegments === 0 && range.sealedEnd !== null && newStart > range.sealedEnd;
+    return passesEnd ? [] : { range, offset: newStart };
   });
   if (purges.length === pairs.length)
     for (const { range, offset } of purges) range.purges.push({ offset, index });
 }
 
-function splitRange({ state, version }: CommandContext, [id]: Arguments): void {
+function splitRange({ state, allowsEarlyRule }: CommandContext, [id]: Arguments): void {
   const range = activeRange(state, id);
   if (!range || range.keyEnd - range.keyStart < 2n) return;
   const { topic, keyStart, keyEnd } = range;
-  if (!passesLaterRule(range.activeSegments === 0, topic, version)) return;
+  if (!passesLaterRule(range.activeSegments === 0, topic, allowsEarlyRule)) return;
   const middle = (keyStart + keyEnd) / 2n;
   const parents = [...range.parents, range.key];
   range.isActive = false;
@@ -166,19 +175,19 @@ function splitRange({ state, version }: CommandContext, [id]: Arguments): void {
   state.addRange(topic, middle, keyEnd, parents);
 }
 
-function mergeRanges({ state, version }: CommandContext, ids: Arguments): void {
+function mergeRanges({ state, allowsEarlyRule }: CommandContext, ids: Arguments): void {
   const [a, b] = ids.map((id) => activeRange(state, id));
   if (!a || !b || a.topic !== b.topic) return;
   const size = a.keyEnd - a.keyStart;
   if (b.keyEnd - b.keyStart !== size || (a.keyStart ^ size) !== b.keyStart) return;
-  if (!passesLaterRule(a.activeSegments + b.activeSegments === 0, a.topic, version)) return;
+  if (!passesLaterRule(a.activeSegments + b.activeSegments === 0, a.topic, allowsEarlyRule)) return;
   a.isActive = b.isActive = false;
   const parents = [...new Set([...a.parents, ...b.parents, a.key, b.key])];
   state.addRange(a.topic, smaller(a.keyStart, b.keyStart), larger(a.keyEnd, b.keyEnd), parents);
 }
 
 function registerSegment(
-  { state, version, index, timestamp }: CommandContext,
+  { state, version, index, timestamp, allowsEarlyRule }: CommandContext,
   [rangeId, id, replicas, start, format = 'record']: Arguments,
 ): void {
   const range = activeRange(state, rangeId);
@@ -194,10 +203,15 @@ function registerSegment(
   // A stricter release would have refused the first registration and accepted this one.
   if (existing && existing.startOffset !== start)
     range.topic.isDisputed ||= range.topic.usedEarlyRules;
-  if (existing || (format !== 'record' && format !== 'batch')) return;
+  if (existing) return;
+  if (format !== 'record' && format !== 'batch') {
+    // A newer release may accept this format.
+    range.topic.isDisputed ||= version > NEWEST_MACHINE_VERSION;
+    return;
+  }
   const startOffset = asUnsigned(start);
   const isNext = range.activeSegments === 0 && (range.sealedEnd ?? startOffset) === startOffset;
-  if (!passesLaterRule(isNext, range.topic, version)) return;
+  if (!passesLaterRule(isNext, range.topic, allowsEarlyRule)) return;
   state.putSegment({
     key,
     range,
@@ -211,12 +225,13 @@ function registerSegment(
   });
 }
 
-function sealSegment({ state, version, index }: CommandContext, args: Arguments): void {
+function sealSegment({ state, index, allowsEarlyRule }: CommandContext, args: Arguments): void {
   const [id, length, bytes] = args;
   const segment = writableSegment(state, id);
   if (!segment) return;
   if (segment.seal) {
-    if (version > 0 || (segment.seal.length === length && segment.seal.byteSize === bytes)) return;
+    const isRepeated = segment.seal.length === length && segment.seal.byteSize === bytes;
+    if (isRepeated || !allowsEarlyRule()) return;
     // Releases at machine version 0 disagree on which of two seals counts.
     segment.range.topic.isDisputed = true;
   }

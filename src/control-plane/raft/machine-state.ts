@@ -62,7 +62,12 @@ export class MachineState {
   readonly ranges = new Map<string, RangeState>();
   readonly segments = new Map<string, SegmentState>();
   readonly migrating = new Set<string>();
-  readonly #replicaSets = new Map<string, readonly string[]>();
+  readonly replicaSets = new Map<string, readonly string[]>();
+
+  /** Returns a deep copy. Every field must therefore be public, plain data. */
+  clone(): MachineState {
+    return Object.assign(new MachineState(), structuredClone<MachineState>(this));
+  }
 
   addTopic(name: string): TopicState {
     const topic = this.topics.get(name) ?? {
@@ -141,8 +146,8 @@ export class MachineState {
   /** Equal replica sets share one array. */
   replicaSet(term: MaybeTerm): readonly string[] {
     const nodes = asList(term).map(asNode);
-    const shared = this.#replicaSets.get(nodes.join()) ?? nodes;
-    this.#replicaSets.set(nodes.join(), shared);
+    const shared = this.replicaSets.get(nodes.join()) ?? nodes;
+    this.replicaSets.set(nodes.join(), shared);
     return shared;
   }
 

@@ -2,7 +2,7 @@ import type { EntrySink } from '../../format/raft/log-files.js';
 import { votersOf, type SnapshotHeader } from '../../format/raft/state-files.js';
 import { asUnsigned, elementsOf, fieldOf, unsignedOf } from '../../format/raft/term-access.js';
 import { RaftFormatError, TermReader, decodeTerm } from '../../format/raft/term.js';
-import { COMMANDS, IGNORED_COMMANDS, NEWEST_MACHINE_VERSION } from './commands.js';
+import { COMMANDS, IGNORED_COMMANDS, type Arguments, type Handler } from './commands.js';
 import { MachineState } from './machine-state.js';
 import type { MemberLog } from './member-log.js';
 import { replayedTopic, type ReplayedTopic } from './topics.js';
@@ -27,6 +27,8 @@ export class Replay implements EntrySink {
   /** Why an entry could not be decoded. The replay stops before it. */
   fault: string | null = null;
   #unknownEntry: number | null = null;
+  /** The state under the rules of later releases, once it differs from `state`. */
+  #strictState: MachineState | null = null;
   readonly #log: MemberLog;
 
   constructor(log: MemberLog, voters: readonly string[]) {
@@ -37,8 +39,6 @@ export class Replay implements EntrySink {
 
   /** Why the server may have reached another state; `null` if all rules are known. */
   get unknownRules(): string | null {
-    if (this.version > NEWEST_MACHINE_VERSION)
-      return `machine version ${this.version} is newer than ${NEWEST_MACHINE_VERSION}`;
     return this.#unknownEntry === null ? null : `entry ${this.#unknownEntry} is an unknown command`;
   }
 
@@ -69,20 +69,41 @@ export class Replay implements EntrySink {
 
   #apply(index: number, bytes: Buffer): void {
     const [kind, meta, body] = elementsOf(decodeTerm(bytes));
-    if (kind === 'noop') this.version = Math.max(this.version, Number(asUnsigned(body)));
+    if (kind === 'noop') this.#raiseVersion(Number(asUnsigned(body)));
     else if (kind === '$ra_cluster_change') this.voters = votersOf(body);
     else {
       const [name, ...args] = elementsOf(body);
       const command =
         kind === '$usr' && typeof name === 'string' && COMMANDS[`${name}/${args.length}`];
       const timestamp = unsignedOf(fieldOf(meta, 'ts'));
-      const { state, version } = this;
       this.lastChange = index;
       this.changedAt = timestamp;
-      if (kind === '$ra_cluster' && body === 'delete') this.state = new MachineState();
-      else if (!command) this.#unknownEntry ??= index;
-      else if (command[0] <= version) command[1]({ state, version, index, timestamp }, args);
+      if (kind === '$ra_cluster' && body === 'delete') {
+        this.state = new MachineState();
+        this.#strictState = null;
+      } else if (!command) this.#unknownEntry ??= index;
+      else if (command[0] <= this.version) this.#run(command[1], args, index, timestamp);
     }
+  }
+
+  /** A node applies its own release's rules to its whole log, including entries of version 0. */
+  #raiseVersion(version: number): void {
+    if (version <= this.version) return;
+    this.version = version;
+    this.state = this.#strictState ?? this.state;
+    this.#strictState = null;
+  }
+
+  #run(handler: Handler, args: Arguments, index: number, timestamp: bigint | null): void {
+    const { state, version } = this;
+    const entry = { version, index, timestamp };
+    if (this.#strictState)
+      handler({ ...entry, state: this.#strictState, allowsEarlyRule: () => false }, args);
+    const allowsEarlyRule = (): boolean => {
+      if (version === 0) this.#strictState ??= state.clone();
+      return version === 0;
+    };
+    handler({ ...entry, state, allowsEarlyRule }, args);
   }
 }
 

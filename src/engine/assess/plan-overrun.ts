@@ -86,7 +86,7 @@ export function planMeasured(
   const failedCopies = new Set(inputs.failed.map(renderCopyKey));
   const plan = planOverrun(snapshot, supplied, { ...inputs, failed: failedCopies });
   const refusals = blockedByUncertainty(snapshot, supplied, failedCopies).map((segment) =>
-    metadataProblem(segment, refusalText(segment, 'uncertain')),
+    metadataProblem(segment, refusalText(segment, 'uncertain', snapshot)),
   );
   return { ...plan, errors: [...errors, ...refusals] };
 }

@@ -165,14 +165,13 @@ function describeGroup(
       `the entries after ${committedIndex} on ${node} are not known to be committed`,
     );
   const topics = replay.topics.map((topic): TopicClaim => {
-    const { name, isDisputed, usedEarlyRules, isMigrating } = topic;
-    const uncertainty =
-      isDisputed || (usedEarlyRules && version > 0)
-        ? report(
-            'unknown_rules',
-            `the state of topic ${name} depends on rules that differ between releases`,
-          )
-        : groupWide;
+    const { name, isDisputed, isMigrating } = topic;
+    const uncertainty = isDisputed
+      ? report(
+          'unknown_rules',
+          `the state of topic ${name} depends on rules that differ between releases`,
+        )
+      : groupWide;
     return {
       name,
       group,

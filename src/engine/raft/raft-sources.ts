@@ -1,5 +1,6 @@
 import { basename, join } from 'node:path';
 import type { RaftFault } from '../../control-plane/raft/node-state.js';
+import { versionWarnings } from '../../control-plane/raft/version-warnings.js';
 import type { Disk } from '../../disk/disk.js';
 import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { isStorageError, orNull } from '../../errors.js';
@@ -52,6 +53,7 @@ export function raftWarnings({
 }: Pick<RaftMetadata, 'groups' | 'uncertainties'>): string[] {
   const minority = groups.find(({ hasMajority }) => !hasMajority);
   return [
+    ...versionWarnings(groups),
     ...uncertainties.map(({ group, message }) => `Uncertain in group ${group}: ${message}.`),
     ...(minority
       ? [

@@ -62,7 +62,7 @@ export function metadataGuard(
     }
     const skipped = skip('the metadata may be stale');
     const problems = [...plan.problems, ...plan.segment.copies.flatMap(({ error }) => error ?? [])];
-    return withProblem({ ...skipped, problems }, refusalText(segment, doubt));
+    return withProblem({ ...skipped, problems }, refusalText(segment, doubt, snapshot));
   };
 }
 

@@ -45,7 +45,7 @@ export async function guardWork(
     if (doubt === null) return item;
     return {
       ...item,
-      blocker: new RefusedError('EMETADATA', refusalText(item.copy.segment, doubt)),
+      blocker: new RefusedError('EMETADATA', refusalText(item.copy.segment, doubt, work.metadata)),
     };
   });
   const rolled = work.activeSegments

@@ -1,9 +1,10 @@
 /* The text of the steps that fetch or refresh the metadata. */
-import { STALENESS_TEXT } from '../../policy/metadata/staleness.js';
+import { STALENESS_TEXT, UNKNOWN_RULES_TEXT } from '../../policy/metadata/staleness.js';
 import type { Step, StepCause } from '../../policy/runbook/step.js';
 
 const MORE_METADATA =
   'Diagnose again with the Raft directories of all nodes, or fetch the metadata from a running node';
+const NEWER_TOOL = 'Upgrade malachi and diagnose again, or fetch the metadata from a running node';
 const REFRESH = 'Refresh the metadata from a running node';
 const DIAGNOSE_AGAIN =
   'If the metadata has changed, run malachi diagnose again: the remaining steps depend on it.';
@@ -29,6 +30,8 @@ export function refreshText(segments: string, step: Step): string {
   const { cause, doubt, raftState } = step;
   if (raftState === 'newer')
     return 'Refresh the metadata file from the Raft state on disk, which is newer. No node needs to be running.';
+  if (step.unknownRules)
+    return `${NEWER_TOOL}: ${segments} ${UNKNOWN_RULES_TEXT} and cannot be changed until then.`;
   if (doubt === 'uncertain')
     return `${MORE_METADATA}: ${segments} ${STALENESS_TEXT.uncertain} and cannot be changed until then.`;
   if (doubt)

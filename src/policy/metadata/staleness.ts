@@ -1,3 +1,6 @@
+import type { RaftFacts } from '../../control-plane/listed-segment.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+
 /** Why the metadata entry of a segment may be stale. */
 export type StalenessReason = 'rolled' | 'expired' | 'reused' | 'unowned' | 'uncertain';
 
@@ -15,7 +18,31 @@ export const STALENESS_TEXT: Readonly<Record<StalenessReason, string>> = {
     'may have a wrong sealed length (the metadata assigns the following offsets to no segment)',
 };
 
-export function refusalText(segment: string, reason: StalenessReason): string {
+/** Follows the name of one or more segments. */
+export const UNKNOWN_RULES_TEXT =
+  'may be recorded differently by the nodes (the Raft log has commands that this malachi cannot replay exactly)';
+
+/**
+ * Whether the replay cannot determine the metadata of these segments, however many Raft directories
+ * it reads. An unlisted segment may have been created by an unknown command.
+ */
+export function dependsOnUnknownRules(
+  names: readonly string[],
+  snapshot: Snapshot | null,
+): boolean {
+  if (!snapshot || names.length === 0) return false;
+  const listed = names.flatMap((name) => snapshot.byName.get(name) ?? []);
+  const isAffected = ({ uncertain }: RaftFacts): boolean => uncertain === 'unknown_rules';
+  return listed.length > 0 ? listed.every(isAffected) : snapshot.segments.some(isAffected);
+}
+
+export function refusalText(
+  segment: string,
+  reason: StalenessReason,
+  snapshot: Snapshot | null,
+): string {
+  if (reason === 'uncertain' && dependsOnUnknownRules([segment], snapshot))
+    return `${segment} ${UNKNOWN_RULES_TEXT}, so it is not changed. Upgrade malachi, or fetch the metadata from a running node with "malachi metadata --url"`;
   if (reason === 'uncertain')
     return `${segment} ${STALENESS_TEXT.uncertain}, so it is not changed. Run "malachi diagnose" with the Raft directories of all nodes`;
   return (

@@ -1,5 +1,6 @@
+import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Step } from './step.js';
-import { TRUST_FLAG, type StalenessReason } from '../metadata/staleness.js';
+import { TRUST_FLAG, dependsOnUnknownRules, type StalenessReason } from '../metadata/staleness.js';
 
 type Command = readonly string[];
 
@@ -39,6 +40,13 @@ export function guardStep(step: Step, staleness: ReadonlyMap<string, StalenessRe
   if (guarded.length > 0)
     choices.push({ when: TRUST_CONDITION, host: step.host, commands: guarded });
   return { ...step, commands, ...(choices.length > 0 && { choices }) };
+}
+
+/** Marks a request for metadata that no Raft directory can satisfy. */
+export function markUnknownRules(step: Step, snapshot: Snapshot | null): Step {
+  return step.kind === 'retake' && dependsOnUnknownRules(step.segments, snapshot)
+    ? { ...step, unknownRules: true }
+    : step;
 }
 
 function restrictTo(segments: readonly string[], command: Command): Command {

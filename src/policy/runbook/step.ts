@@ -121,6 +121,8 @@ export interface Step {
   readonly swapped?: readonly SwappedVolume[];
   /** For `retake`: why the metadata of these segments may be stale. */
   readonly doubt?: StalenessReason;
+  /** For `retake`: the Raft log cannot be replayed exactly, so more Raft directories cannot help. */
+  readonly unknownRules?: true;
   /** For `decide`, if no records differ: the sources that may hold an earlier segment of this name. */
   readonly suspects?: readonly string[];
   /** For `repair`: it removes corrupt or misplaced data, as the `reason` of a copy describes. */

@@ -14,8 +14,8 @@ import { copiesToBackUp } from './backups.js';
 import { addRepairSteps, convergingSegments } from './repair-steps.js';
 import { requiresNewerMetadata } from '../metadata/staleness.js';
 import type { Need } from '../model/need.js';
-import { guardStep } from './guard-steps.js';
 import { startLosses } from '../start/start-losses.js';
+import { guardStep, markUnknownRules } from './guard-steps.js';
 import { byHost, type StepInputs } from './step-inputs.js';
 import {
   copiesThatNeed,
@@ -41,9 +41,11 @@ import { addMountCheck, addVolumeFixes } from './volume-steps.js';
 export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
   const usesRaftState = ({ kind }: Step): boolean =>
     plan.usesRaftState && (kind === 'retake' || kind === 'metadata');
-  return listSteps(diagnoses, plan).map((step) =>
-    guardStep(usesRaftState(step) ? { raftState: 'used', ...step } : step, plan.staleness),
-  );
+  return listSteps(diagnoses, plan)
+    .map((step) => markUnknownRules(step, plan.snapshot))
+    .map((step) =>
+      guardStep(usesRaftState(step) ? { raftState: 'used', ...step } : step, plan.staleness),
+    );
 }
 
 function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
