@@ -43,13 +43,23 @@ const RANGE = tuple(TOPIC, integer(0));
 const REPLICAS = list(
   ...[1, 2, 3].map((n) => tuple(atom('Elixir.Malachi.LogReplication'), atom(`malachi@n${n}`))),
 );
-const COMMIT = command('commit_offset', binary('billing'), TOPIC, map(RANGE, integer(12345)));
+const GROUPS = 50;
+/** No commit repeats the previous one of its group. */
+const COMMITS = Array.from({ length: 20 * GROUPS }, (_, n) =>
+  command(
+    'commit_offset',
+    binary(`billing-${n % GROUPS}`),
+    TOPIC,
+    map(RANGE, tuple([97, 0], integer(n))),
+    integer(1),
+  ),
+);
 
 function entryAt(index) {
   if (index === 1) return bytes([131], tuple(atom('noop'), META, integer(12)));
   if (index === 2) return command('create_topic', TOPIC, integer(8));
   const step = index % ENTRIES_PER_ROLL;
-  if (step !== 3 && step !== 4) return COMMIT;
+  if (step !== 3 && step !== 4) return COMMITS[index % COMMITS.length];
   const seq = Math.floor(index / ENTRIES_PER_ROLL);
   const id = tuple(RANGE, integer(seq));
   return step === 3
@@ -116,7 +126,9 @@ function measure(count, write) {
       result.peakMib = Math.max(result.peakMib, peakMib);
       result.bareSeconds = Math.min(result.bareSeconds, usageOfNode([BARE, ra]).cpuSeconds);
     }
-    const { segments } = JSON.parse(readFileSync(out, 'utf8')).topics[0].ranges[0];
+    const [topic] = JSON.parse(readFileSync(out, 'utf8')).topics;
+    const { segments } = topic.ranges[0];
+    if (topic.consumer_positions.length !== GROUPS) throw new Error('positions are missing');
     const sealed = segments.filter(({ state, uncertain }) => state === 'sealed' && !uncertain);
     if (sealed.length !== count / ENTRIES_PER_ROLL) throw new Error('the replay is incomplete');
     return result;

@@ -4,6 +4,7 @@
  * performs no I/O.
  */
 import { InvalidInputError } from '../errors.js';
+import { positionsBySegment, type PlacedPosition } from './consumer-positions.js';
 import { compareSegmentIds } from './copy-key.js';
 import { refuseOverlaps, unownedOffsets } from './offset-ranges.js';
 import type { ForeignSegment, ListedSegment } from './listed-segment.js';
@@ -20,6 +21,8 @@ export interface Snapshot {
   readonly nodes: ReadonlySet<string>;
   /** Offset gaps between segments, keyed by the preceding segment. Absent if there are no gaps. */
   readonly unowned?: ReturnType<typeof unownedOffsets>;
+  /** Consumer positions, keyed by the last segment of their range. Only Raft state records them. */
+  readonly positions?: ReadonlyMap<string, readonly PlacedPosition[]>;
   /** Set for the output of `compare`, which lists only some segments of a topic. */
   readonly isExcerpt?: boolean;
   /**
@@ -47,6 +50,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
   const entries = new Map<string, PlacedSegment>();
   const foreign = new Map<string, ForeignSegment>();
   const nodes = new Set<string>();
+  const positions: PlacedPosition[] = [];
   let isExcerpt = false;
   let isIncomplete = false;
   for (const { name, text } of sources) {
@@ -57,6 +61,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
     isIncomplete ||= parsed.isIncomplete === true;
     isExcerpt ||= parsed.nodes.length > 0;
     for (const node of parsed.nodes) nodes.add(node);
+    for (const position of parsed.positions) positions.push(position);
     for (const segment of parsed.foreign) {
       foreign.set(segment.label, segment);
       for (const node of segment.replicaSet) nodes.add(node);
@@ -80,6 +85,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
     ...(isIncomplete && { isCurrent: false }),
     ...(isExcerpt && { isExcerpt }),
     ...(gaps.size > 0 && { unowned: gaps }),
+    ...(positions.length > 0 && { positions: positionsBySegment(positions, segments) }),
   };
 }
 

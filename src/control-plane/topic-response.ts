@@ -1,5 +1,6 @@
 import { MAX_U64 } from '../basics/bigints.js';
 import { isTopicName, segmentName } from '../format/layout/names.js';
+import { readPositions, type PlacedPosition } from './consumer-positions.js';
 import { isNodeName } from './copy-key.js';
 import type { JsonNode, JsonLocation } from './json-node.js';
 import type { ActiveSegment, ForeignSegment, ListedSegment, RaftFacts } from './listed-segment.js';
@@ -15,6 +16,7 @@ export interface ParsedTopics {
   readonly foreign: ForeignSegment[];
   /** Nodes from `known_nodes`, which the output of `compare` lists in addition to replica sets. */
   readonly nodes: string[];
+  readonly positions: PlacedPosition[];
   /** The Raft state that the topics were saved from may have omitted segments. */
   isIncomplete?: true;
 }
@@ -24,7 +26,7 @@ export type ReplicaSets = Map<string, readonly string[]>;
 
 /** Validates `/topic` responses and collects their segments. */
 export function readTopics(topics: Iterable<JsonNode>, replicaSets: ReplicaSets): ParsedTopics {
-  const parsed: ParsedTopics = { segments: [], foreign: [], nodes: [] };
+  const parsed: ParsedTopics = { segments: [], foreign: [], nodes: [], positions: [] };
   for (const topic of topics) readTopic(topic, parsed, replicaSets);
   return parsed;
 }
@@ -40,6 +42,7 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
       parsed.nodes.push(element.text('the name of a node'));
     }
   }
+  for (const position of readPositions(node, topic)) parsed.positions.push(position);
   const labels = new Set<string>();
   for (const range of node.field('ranges').elements('an array of ranges')) {
     const rangeSeq = readSeq(range.object('a range, an object'));

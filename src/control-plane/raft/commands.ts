@@ -15,6 +15,7 @@ import {
   unsignedOf,
   type MaybeTerm,
 } from '../../format/raft/term-access.js';
+import { loadPositions, markInherited } from './consumer-groups.js';
 import {
   segmentSeq,
   type MachineState,
@@ -41,14 +42,8 @@ export type Handler = (context: CommandContext, args: Arguments) => void;
 /** Later versions are replayed by the same rules, because existing commands keep their meaning. */
 export const NEWEST_MACHINE_VERSION = 12;
 
-/** These commands never affect a segment. The most frequent one is first. */
-export const IGNORED_COMMANDS = [
-  'commit_offset',
-  'open_group',
-  'bind_topic_policy',
-  'define_policy',
-  'set_topic_policy',
-];
+/** These commands affect neither segments nor consumer groups. */
+export const IGNORED_COMMANDS = ['bind_topic_policy', 'define_policy', 'set_topic_policy'];
 
 /** By `name/argument count`: the machine version that introduced the command, and its handler. */
 export const COMMANDS: Readonly<Record<string, readonly [since: number, handler: Handler]>> = {
@@ -68,7 +63,7 @@ export const COMMANDS: Readonly<Record<string, readonly [since: number, handler:
   'set_segment_replicas/3': [7, setReplicas],
   'begin_migration/1': [0, migration((state, { name }) => state.migrating.add(name))],
   'end_migration/1': [0, migration((state, { name }) => state.migrating.delete(name))],
-  'extract_topic/1': [0, migration((state, topic) => state.removeTopic(topic))],
+  'extract_topic/1': [0, migration(extractTopic)],
   'insert_topic/1': [0, insertTopic],
 };
 
@@ -120,12 +115,22 @@ function sealTopic({ state }: CommandContext, [name]: Arguments): void {
 
 function deleteTopic({ state }: CommandContext, [name]: Arguments): void {
   const topic = writableTopic(state, name);
-  if (topic && !topic.isHeld) state.removeTopic(topic);
+  if (!topic || topic.isHeld) return;
+  state.removeTopic(topic);
+  markInherited(state, topic.name);
+}
+
+function extractTopic(state: MachineState, topic: TopicState): void {
+  state.removeTopic(topic);
+  state.consumers.delete(topic.name);
 }
 
 function insertTopic({ state, version, index }: CommandContext, [exported]: Arguments): void {
   const format = fieldOf(exported, 'export_format');
-  if (format === undefined || asUnsigned(format) <= version) state.load(exported, index);
+  if (format === undefined || asUnsigned(format) <= version) {
+    state.load(exported, index);
+    loadPositions(state, exported);
+  }
 }
 
 function setHold({ state, index }: CommandContext, [name, hold]: Arguments): void {

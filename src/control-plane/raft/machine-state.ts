@@ -56,12 +56,37 @@ export interface SegmentState {
   changedAt: number;
 }
 
-/** The part of the server's metadata state machine that describes segments. */
+/** The next offset to read. `source` indexes the range's parents, followed by the range itself. */
+export interface Cursor {
+  readonly source: number;
+  readonly offset: number | bigint;
+}
+
+interface Position {
+  /** `null` at the start of the range. */
+  cursor: Cursor | null;
+  generation: number | bigint;
+  isInherited: boolean;
+}
+
+/** One group's state in one topic. */
+export interface GroupState {
+  /** The number of `open_group` commands. It fences the commits of earlier coordinators. */
+  opens: number;
+  /** By range key. */
+  readonly positions: Map<string, Position>;
+  /** The value of `lastChange` when the positions in inactive ranges were last dropped. */
+  prunedAt: number | null;
+}
+
+/** The part of the server's metadata state machine that describes segments and consumer groups. */
 export class MachineState {
   readonly topics = new Map<string, TopicState>();
   readonly ranges = new Map<string, RangeState>();
   readonly segments = new Map<string, SegmentState>();
   readonly migrating = new Set<string>();
+  /** By topic, then by group. The topic may have been deleted. */
+  readonly consumers = new Map<string, Map<string, GroupState>>();
   readonly replicaSets = new Map<string, readonly string[]>();
 
   /** Returns a deep copy. Every field must therefore be public, plain data. */

@@ -3,6 +3,8 @@ import { votersOf, type SnapshotHeader } from '../../format/raft/state-files.js'
 import { asUnsigned, elementsOf, fieldOf, unsignedOf } from '../../format/raft/term-access.js';
 import { RaftFormatError, TermReader, decodeTerm } from '../../format/raft/term.js';
 import { COMMANDS, IGNORED_COMMANDS, type Arguments, type Handler } from './commands.js';
+import { CommitReader, GENERATIONS_VERSION } from './commit-reader.js';
+import { commitOffsets, loadPositions, nameOf, openGroup, positionsIn } from './consumer-groups.js';
 import { MachineState } from './machine-state.js';
 import type { MemberLog } from './member-log.js';
 import { replayedTopic, type ReplayedTopic } from './topics.js';
@@ -29,6 +31,7 @@ export class Replay implements EntrySink {
   #unknownEntry: number | null = null;
   /** The state under the rules of later releases, once it differs from `state`. */
   #strictState: MachineState | null = null;
+  readonly #commits = new CommitReader();
   readonly #log: MemberLog;
 
   constructor(log: MemberLog, voters: readonly string[]) {
@@ -45,7 +48,7 @@ export class Replay implements EntrySink {
   result(): ReplayResult {
     const { state, voters, version, unknownRules, lastChange, changedAt } = this;
     const topics = [...state.topics.values()].map((topic) =>
-      replayedTopic(topic, state.migrating.has(topic.name)),
+      replayedTopic(topic, state.migrating.has(topic.name), positionsIn(state, topic)),
     );
     return { topics, voters, version, unknownRules, lastChange, changedAt };
   }
@@ -53,18 +56,43 @@ export class Replay implements EntrySink {
   loadSnapshot({ index, voters, machineVersion }: SnapshotHeader, state: Buffer): void {
     this.voters = voters;
     this.version = machineVersion;
-    this.state.load(decodeTerm(state), index);
+    const stored = decodeTerm(state);
+    this.state.load(stored, index);
+    loadPositions(this.state, stored);
   }
 
   add(index: number, term: number, bytes: Buffer): void {
     if (index !== this.index + 1 || term !== this.#log.termAt(index)) return;
     try {
-      if (!isIgnored(bytes)) this.#apply(index, bytes);
+      if (!this.#applyWithoutTopicChange(bytes)) this.#apply(index, bytes);
       this.index = index;
     } catch (error) {
       if (!(error instanceof RaftFormatError)) throw error;
       this.fault = `entry ${index} cannot be decoded: ${error.message}`;
     }
+  }
+
+  /** Applies an entry without fully decoding it. Returns `false` if it may change a topic. */
+  #applyWithoutTopicChange(bytes: Buffer): boolean {
+    const reader = new TermReader(bytes);
+    if (!reader.enterTuple('$usr')) return false;
+    reader.skip();
+    const start = reader.position;
+    const hasGenerations = this.version >= GENERATIONS_VERSION;
+    const commit = this.#commits.read(reader);
+    if (commit) {
+      if (commit.generation !== null && !hasGenerations) return true;
+      commitOffsets(this.state, commit, this.lastChange);
+      if (this.#strictState) commitOffsets(this.#strictState, commit, this.lastChange);
+      return true;
+    }
+    reader.rewind(start);
+    if (reader.smallTupleSize() === 3 && reader.enterTuple('open_group')) {
+      const [group, topic] = [nameOf(reader.read()), nameOf(reader.read())];
+      if (hasGenerations) openGroup(this.state, topic, group);
+      return true;
+    }
+    return IGNORED_COMMANDS.some((name) => reader.enterTuple(name));
   }
 
   #apply(index: number, bytes: Buffer): void {
@@ -105,12 +133,4 @@ export class Replay implements EntrySink {
     };
     handler({ ...entry, state, allowsEarlyRule }, args);
   }
-}
-
-/** Most entries are offset commits, so they are recognized without being decoded. */
-function isIgnored(bytes: Buffer): boolean {
-  const reader = new TermReader(bytes);
-  if (!reader.enterTuple('$usr')) return false;
-  reader.skip();
-  return IGNORED_COMMANDS.some((name) => reader.enterTuple(name));
 }

@@ -1,5 +1,7 @@
 /* Converts a replayed state into topics in the format of a metadata file. */
+import { isDeepStrictEqual } from 'node:util';
 import { compareBigints, larger } from '../../basics/bigints.js';
+import type { TopicPosition } from '../consumer-positions.js';
 import type { RangeState, SegmentState, TopicState } from './machine-state.js';
 
 /**
@@ -42,6 +44,11 @@ export interface RaftTopic {
   /** A hold counts until its release is committed. */
   readonly legalHold?: true;
   readonly ranges: readonly RaftRange[];
+  /**
+   * Absent if there are none. A position counts even if its log entry is not committed: the group
+   * has read that far, and the entry may survive the restart.
+   */
+  readonly consumerPositions?: readonly TopicPosition[];
 }
 
 export type ReplayedSegment = Omit<SegmentState, 'key' | 'range'>;
@@ -58,16 +65,21 @@ export interface ReplayedRange extends Pick<
 export interface ReplayedTopic extends Omit<TopicState, 'nextRangeSeq' | 'ranges'> {
   readonly isMigrating: boolean;
   readonly ranges: readonly ReplayedRange[];
+  readonly positions: readonly TopicPosition[];
 }
 
-export function replayedTopic(topic: TopicState, isMigrating: boolean): ReplayedTopic {
+export function replayedTopic(
+  topic: TopicState,
+  isMigrating: boolean,
+  positions: readonly TopicPosition[],
+): ReplayedTopic {
   const { name, isHeld, releasedAt, isDisputed, usedEarlyRules } = topic;
   const ranges = [...topic.ranges.values()].map((range) => {
     const { seq, keyStart, keyEnd, isActive, purges } = range;
     const segments = [...range.segments].map(replayedSegment);
     return { seq, keyStart, keyEnd, isActive, purges, parents: range.parents.length, segments };
   });
-  return { name, isHeld, releasedAt, isDisputed, usedEarlyRules, isMigrating, ranges };
+  return { name, isHeld, releasedAt, isDisputed, usedEarlyRules, isMigrating, ranges, positions };
 }
 
 function replayedSegment(segment: SegmentState): ReplayedSegment {
@@ -77,7 +89,7 @@ function replayedSegment(segment: SegmentState): ReplayedSegment {
 
 /** `uncertainty`, if given, applies to every segment. */
 export function describeTopic(
-  { name, isHeld, releasedAt, ranges }: ReplayedTopic,
+  { name, isHeld, releasedAt, ranges, positions }: ReplayedTopic,
   committedIndex: number,
   uncertainty: Uncertainty | null,
 ): RaftTopic {
@@ -107,7 +119,13 @@ export function describeTopic(
     name,
     ...((isHeld || releasedAt > committedIndex) && { legalHold: true }),
     ranges: [...ranges].sort(bySeq).map(describeRange),
+    ...(positions.length > 0 && { consumerPositions: positions }),
   };
+}
+
+/** Ignores consumer positions, which keep changing in the target group of a migration. */
+export function isSameTopic(a: RaftTopic, b: RaftTopic): boolean {
+  return a.legalHold === b.legalHold && isDeepStrictEqual(a.ranges, b.ranges);
 }
 
 function describeSegment(segment: ReplayedSegment, uncertain: Uncertainty | null): RaftSegment {

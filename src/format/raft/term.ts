@@ -4,6 +4,7 @@
  * Raft files also contain password hashes, so no error from this folder quotes its input.
  */
 import { inflateSync } from 'node:zlib';
+import { MAX_U64 } from '../../basics/bigints.js';
 
 /** An atom is a string, an integer a bigint and a list an array. Floats, pids and references are `null`. */
 export type Term =
@@ -61,6 +62,30 @@ export class TermReader {
     this.#at = 0;
   }
 
+  /** The uncompressed encoding, to which `position` refers. */
+  get bytes(): Buffer {
+    return this.#bytes;
+  }
+
+  get position(): number {
+    return this.#at;
+  }
+
+  /** Returns to an earlier position. */
+  rewind(position: number): void {
+    this.#at = position;
+  }
+
+  /** The size of the next term if it is a small tuple; otherwise `null`. */
+  smallTupleSize(): number | null {
+    return this.#bytes[this.#at] === TAG.smallTuple ? (this.#bytes[this.#at + 1] ?? null) : null;
+  }
+
+  /** If a map is next, moves to its first key and returns the number of pairs. */
+  enterMap(): number | null {
+    return this.#uint(1) === TAG.map ? this.#count(4) : null;
+  }
+
   /** If a small tuple that starts with this ASCII atom is next, moves to its second element. */
   enterTuple(atom: string): boolean {
     const bytes = this.#bytes;
@@ -73,6 +98,51 @@ export class TermReader {
     for (let n = 0; n < atom.length; n++) if (bytes[start + n] !== atom.charCodeAt(n)) return false;
     this.#at = start + atom.length;
     return true;
+  }
+
+  /** If the next term has exactly this encoding, moves past it. */
+  skipEncoded(term: Uint8Array): boolean {
+    const bytes = this.#bytes;
+    const start = this.#at;
+    if (start + term.length > bytes.length) return false;
+    // Similar names usually differ at the end.
+    for (let n = term.length - 1; n >= 0; n--) if (term[n] !== bytes[start + n]) return false;
+    this.#at += term.length;
+    return true;
+  }
+
+  /** If a small tuple of this size is next, moves to its first element. */
+  enterTupleOf(size: number): boolean {
+    if (this.smallTupleSize() !== size) return false;
+    this.#at += 2;
+    return true;
+  }
+
+  /**
+   * Reads the next term, and returns `null` unless it is a non-negative integer. Integers of up to
+   * 48 bits are returned as numbers, because allocating a bigint is slow.
+   */
+  readUnsigned(): number | bigint | null {
+    const start = this.#at;
+    const tag = this.#uint(1);
+    if (tag === TAG.byte) return this.#uint(1);
+    if (tag === TAG.integer) {
+      const value = this.#uint(4) | 0;
+      return value < 0 ? null : value;
+    }
+    if (tag === TAG.bigInteger) {
+      const length = this.#uint(1);
+      if (length <= 6 && this.#uint(1) === 0) {
+        const first = this.#advance(length);
+        let value = 0;
+        for (let at = this.#at - 1; at >= first; at--)
+          value = value * 256 + (this.#bytes[at] as number);
+        return value;
+      }
+    }
+    this.#at = start;
+    const term = this.read();
+    return typeof term === 'bigint' && term >= 0n && term <= MAX_U64 ? term : null;
   }
 
   read(depth = 0): Term {
@@ -162,11 +232,16 @@ export class TermReader {
     }
   }
 
-  #repeat<T>(countBytes: number, read: () => T): T[] {
+  #count(countBytes: number): number {
     const count = this.#uint(countBytes);
     this.#elements += count;
     if (this.#elements > MAX_ELEMENTS)
       throw new RaftFormatError('a term has over 10 million elements');
+    return count;
+  }
+
+  #repeat<T>(countBytes: number, read: () => T): T[] {
+    const count = this.#count(countBytes);
     const items: T[] = [];
     while (items.length < count) items.push(read());
     return items;
@@ -178,7 +253,10 @@ export class TermReader {
 
   #uint(bytes: number): number {
     const at = this.#advance(bytes);
-    return bytes === 1 ? (this.#bytes[at] as number) : this.#bytes.readUIntBE(at, bytes);
+    // The argument checks of `readUIntBE` cost more than this loop.
+    let value = this.#bytes[at] as number;
+    for (let n = 1; n < bytes; n++) value = value * 256 + (this.#bytes[at + n] as number);
+    return value;
   }
 
   /** Returns the position before the move. */

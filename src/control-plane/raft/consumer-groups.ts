@@ -1,0 +1,141 @@
+/* The consumer groups of the server's metadata state machine. */
+import { compareBigints } from '../../basics/bigints.js';
+import {
+  elementsOf,
+  fieldOf,
+  keyOf,
+  pairsOf,
+  textOf,
+  unsignedOf,
+  type MaybeTerm,
+} from '../../format/raft/term-access.js';
+import type { TopicPosition } from '../consumer-positions.js';
+import { compareUtf8 } from '../utf8-order.js';
+import type { Cursor, GroupState, MachineState, TopicState } from './machine-state.js';
+
+export interface RangeCursor {
+  readonly key: string;
+  readonly cursor: Cursor | null;
+}
+
+export interface OffsetCommit {
+  readonly group: string;
+  readonly topic: string;
+  readonly cursors: readonly RangeCursor[];
+  /** `null` for a commit that is not fenced. */
+  readonly generation: number | bigint | null;
+}
+
+const LOWEST_GENERATION = 0;
+
+export const nameOf = (term: MaybeTerm): string => textOf(term) ?? keyOf(term);
+
+function cursorOf(term: MaybeTerm): Cursor | null {
+  const elements = elementsOf(term);
+  const source = unsignedOf(elements[0]);
+  const offset = unsignedOf(elements[1]);
+  return source === null || offset === null ? null : { source: Number(source), offset };
+}
+
+function groupState({ consumers }: MachineState, topic: string, group: string): GroupState {
+  const existing = consumers.get(topic)?.get(group);
+  if (existing) return existing;
+  const created: GroupState = { opens: 0, positions: new Map(), prunedAt: null };
+  consumers.set(topic, (consumers.get(topic) ?? new Map<string, GroupState>()).set(group, created));
+  return created;
+}
+
+export function openGroup(state: MachineState, topic: string, group: string): void {
+  if (!state.migrating.has(topic)) groupState(state, topic, group).opens++;
+}
+
+/** @param lastChange the index of the last entry that could have changed a range. */
+export function commitOffsets(
+  state: MachineState,
+  { group, topic, cursors, generation }: OffsetCommit,
+  lastChange: number,
+): void {
+  if (state.migrating.has(topic)) return;
+  const consumer = groupState(state, topic, group);
+  if (generation !== null && isFenced(consumer, cursors, generation)) return;
+  const { positions } = consumer;
+  for (const { key, cursor } of cursors) {
+    const position = positions.get(key);
+    if (position) {
+      position.cursor = cursor;
+      position.generation = generation ?? position.generation;
+      position.isInherited = false;
+    } else if (isActiveRange(state, topic, key))
+      positions.set(key, {
+        cursor,
+        generation: generation ?? LOWEST_GENERATION,
+        isInherited: false,
+      });
+  }
+  if (consumer.prunedAt === lastChange) return;
+  consumer.prunedAt = lastChange;
+  for (const key of positions.keys()) if (!isActiveRange(state, topic, key)) positions.delete(key);
+}
+
+function isFenced(
+  { opens, positions }: GroupState,
+  cursors: OffsetCommit['cursors'],
+  generation: number | bigint,
+): boolean {
+  // The bits above the lowest 32 count the coordinators.
+  return (
+    generation < opens * 2 ** 32 ||
+    cursors.some(({ key }) => (positions.get(key)?.generation ?? generation) > generation)
+  );
+}
+
+function isActiveRange({ ranges }: MachineState, topic: string, key: string): boolean {
+  const range = ranges.get(key);
+  return range?.isActive === true && range.topic.name === topic;
+}
+
+/** Deleting a topic keeps its positions, and a new topic of the same name inherits them. */
+export function markInherited({ consumers }: MachineState, topic: string): void {
+  for (const { positions } of consumers.get(topic)?.values() ?? [])
+    for (const position of positions.values()) position.isInherited = true;
+}
+
+/** Loads the positions of a snapshot, or of the export of one topic. */
+export function loadPositions(state: MachineState, stored: MaybeTerm): void {
+  const load = (topic: MaybeTerm, group: MaybeTerm, offsets: MaybeTerm): void => {
+    const consumer = groupState(state, nameOf(topic), nameOf(group));
+    consumer.positions.clear();
+    for (const [range, position] of pairsOf(offsets) ?? []) {
+      const cursor = cursorOf(position);
+      consumer.positions.set(keyOf(range), {
+        cursor,
+        generation: LOWEST_GENERATION,
+        isInherited: false,
+      });
+    }
+  };
+  for (const [key, offsets] of pairsOf(fieldOf(stored, 'committed_offsets')) ?? []) {
+    const [group, topic] = elementsOf(key);
+    load(topic, group, offsets);
+  }
+  for (const [group, offsets] of pairsOf(fieldOf(stored, 'offsets')) ?? [])
+    load(fieldOf(fieldOf(stored, 'topic'), 'name'), group, offsets);
+}
+
+/** Lists each group's furthest position in every range that the group is reading. */
+export function positionsIn({ consumers }: MachineState, topic: TopicState): TopicPosition[] {
+  const result = [...(consumers.get(topic.name) ?? [])].flatMap(([group, { positions }]) => {
+    const furthest = new Map<bigint, TopicPosition>();
+    for (const [key, { cursor, isInherited }] of positions) {
+      const parents = topic.ranges.get(key)?.parents;
+      const source = cursor && parents && [...parents, key][cursor.source];
+      const range = source ? (topic.ranges.get(source)?.seq ?? null) : null;
+      if (!cursor || range === null) continue;
+      const offset = BigInt(cursor.offset);
+      if (offset >= (furthest.get(range)?.offset ?? offset))
+        furthest.set(range, { group, range, offset, ...(isInherited && { inherited: true }) });
+    }
+    return [...furthest.values()];
+  });
+  return result.sort((a, b) => compareUtf8(a.group, b.group) || compareBigints(a.range, b.range));
+}
