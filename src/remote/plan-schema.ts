@@ -135,6 +135,21 @@ export const planContents: Schema<PlanContents> = v.object({
   ),
   reconstructed: v.array(v.object({ segment, offsets })),
   unresolved: v.array(v.object({ segment: v.string(), reason: v.picklist(UNRESOLVED_REASONS) })),
+  consumerGroups: v.optional(
+    v.array(
+      v.object({
+        group: v.string(),
+        topic: v.string(),
+        range: u64,
+        segment,
+        committed: u64,
+        end: u64,
+        inherited: v.exactOptional(v.literal(true)),
+        rangeSealed: v.exactOptional(v.literal(true)),
+        resolved: v.boolean(),
+      }),
+    ),
+  ),
   nodes: uniqueList(nodePlan, ({ node }) => node, 'node'),
 });
 

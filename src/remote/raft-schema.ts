@@ -32,6 +32,14 @@ const topic = v.object({
   usedEarlyRules: v.boolean(),
   isMigrating: v.boolean(),
   ranges: v.array(range),
+  positions: v.array(
+    v.object({
+      group: v.string(),
+      range: u64,
+      offset: u64,
+      inherited: v.exactOptional(v.literal(true)),
+    }),
+  ),
 });
 
 const memberFields = {

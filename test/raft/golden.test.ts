@@ -20,6 +20,9 @@ const CASES = readdirSync(goldenCase('')).filter((name) => name !== 'README.md')
 const KILLED = ['killed', 'restarted', 'lagging', 'overwritten', 'snapshot'];
 const STALE_DISKS = ['lagging/n3', 'overwritten/n1', 'tail/n1'];
 
+/** The nodes do not report these keys. */
+const ADDED_KEYS = ['opened_at', 'uncertain', 'consumer_positions'];
+
 const volumesOf = (name: string) =>
   readdirSync(goldenCase(name)).filter((one) => /^n\d$/.test(one));
 const read = (name: string, volumes = volumesOf(name)) =>
@@ -28,7 +31,7 @@ const read = (name: string, volumes = volumesOf(name)) =>
 function expectTopics({ topics }: RaftMetadata, name: string, file = 'expected.json'): void {
   const actual: unknown = JSON.parse(
     `{"topics":[${topics.map(topicJson).join()}]}`,
-    (key, value: unknown) => (key === 'opened_at' || key === 'uncertain' ? undefined : value),
+    (key, value: unknown) => (ADDED_KEYS.includes(key) ? undefined : value),
   );
   expect(actual).toEqual(JSON.parse(readFileSync(join(goldenCase(name), file), 'utf8')));
 }

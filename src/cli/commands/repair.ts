@@ -74,7 +74,7 @@ const OPTIONS = {
   fillLost: flagOption(
     '--fill-lost',
     'DATA LOSS: replace unrecoverable records with empty placeholders so that later records ' +
-      'are readable (outcome: "filled")',
+      'are readable, and pad active segments up to the committed offsets (outcome: "filled")',
   ),
   ignoreFormat: IGNORE_FORMAT,
 };

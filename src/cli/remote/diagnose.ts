@@ -3,6 +3,7 @@ import { InvalidInputError } from '../../errors.js';
 import type { DiagnoseRequest, Diagnosis } from '../../operations/diagnose/diagnose.js';
 import {
   planSummary,
+  protectedGroupSentences,
   reconstructionSentences,
   renderLosses,
 } from '../../output/plan/plan-review.js';
@@ -89,6 +90,7 @@ function renderPlan(
       ? [`The previous plan is now ${previousPlan}. Keep it to undo its changes.`]
       : []),
     ...reconstructionSentences(plan),
+    ...protectedGroupSentences(plan),
   ];
   return paragraphs(lines, style) + renderLosses(plan, { style, copies: false }) + end;
 }

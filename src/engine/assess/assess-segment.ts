@@ -88,10 +88,11 @@ export function* assessReadCopiesSteps(
   const { bytesOf } = evidence;
   const { sources } = judgement.outline;
   const outline = { ...evidence.outline, sources, defaultFormat: task.defaultFormat };
-  const { bounds, absent, spans } = judgement;
+  const { bounds, absent, spans, endBeforeCommit } = judgement;
   const plan = {
     startOffset: bounds && bounds.first,
     endOffset: bounds && bounds.end,
+    endBeforeCommit,
     absent,
     ...findingsOf(outline, spans, bytesOf),
     copies: targets.map((target) => {

@@ -16,6 +16,8 @@ export interface SegmentRepairPlan extends SpanFindings {
   /** The offset range that the copies should cover; `null` if unknown. */
   readonly startOffset: bigint | null;
   readonly endOffset: bigint | null;
+  /** See `Assessment.endBeforeCommit`. */
+  readonly endBeforeCommit?: bigint | undefined;
   readonly copies: readonly CopyWithPlan[];
   readonly problems: readonly Problem[];
 }

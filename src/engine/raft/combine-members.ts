@@ -1,12 +1,12 @@
 /* Derives the cluster metadata from the members of each Raft group, wherever they were read. */
 import { dirname } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { commitmentOf, compareLogs } from '../../control-plane/raft/commitment.js';
 import type { RaftFault, RaftNode } from '../../control-plane/raft/node-state.js';
 import type { ReplayResult } from '../../control-plane/raft/replay.js';
 import {
   describeTopic,
+  isSameTopic,
   type RaftTopic,
   type Uncertainty,
 } from '../../control-plane/raft/topics.js';
@@ -199,9 +199,7 @@ function describeGroup(
 function resolveTopic(claims: readonly TopicClaim[], uncertainties: RaftUncertainty[]): RaftTopic {
   const claim = claims.find(({ isMigrating }) => !isMigrating) ?? itemAt(claims, 0);
   const topic = claim.describe();
-  const rival = claims.find(
-    (other) => other !== claim && !isDeepStrictEqual(other.describe(), topic),
-  );
+  const rival = claims.find((other) => other !== claim && !isSameTopic(other.describe(), topic));
   if (!rival) return topic;
   const message = `group ${rival.group} has a different version of topic ${claim.name}`;
   uncertainties.push({ kind: 'ambiguous', group: claim.group, message });

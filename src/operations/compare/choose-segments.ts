@@ -58,6 +58,7 @@ export function* chooseSegments(
       entry,
       replicas.map(({ node }) => node),
       previewOptions ? previewOptions.without : [],
+      previewOptions && snapshot?.positions?.get(segment),
     );
     const input: CopiesToCompare = {
       segment,

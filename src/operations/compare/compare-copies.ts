@@ -18,6 +18,7 @@ import {
 import type { ExportSource, ExportTarget } from '../../policy/digests/plan-exports.js';
 import type { RepairPreview } from '../../policy/assess/repair-preview.js';
 import {
+  isCommittedBeyond,
   sourceFor,
   whySkipped,
   type SegmentTarget,
@@ -259,10 +260,8 @@ function areEqual(readings: readonly CopyReading[]): boolean {
  * Whether identical copies can skip the assessment: every replica is present, matches the metadata
  * exactly and has no unexpected marker.
  */
-function areClearlyHealthy(
-  copies: readonly LoadedCopy[],
-  { absent, seal, activeFrom }: SegmentTarget,
-): boolean {
+function areClearlyHealthy(copies: readonly LoadedCopy[], aim: SegmentTarget): boolean {
+  const { absent, seal, activeFrom } = aim;
   const isClearlyHealthy = ({
     holding,
     unfinished,
@@ -270,6 +269,7 @@ function areClearlyHealthy(
     settledByNode = false,
   }: CopyReading): boolean =>
     holding.status === 'ok' &&
+    !isCommittedBeyond(aim, holding.nextOffset) &&
     unfinished === undefined &&
     holding.gaps.length === 0 &&
     holding.files.every(

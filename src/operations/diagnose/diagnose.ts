@@ -35,6 +35,8 @@ import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 import type { FilelessSegment } from './observations.js';
 import { NO_START } from '../../engine/copies/boot-markers.js';
 import { faultProblems, findRaftDirectories } from '../../engine/raft/raft-sources.js';
+import { consumerGaps } from '../../policy/metadata/consumer-gaps.js';
+import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
 import { clusterNotices, type ClusterNotices } from './cluster-notices.js';
 import { NOT_EXAMINED } from '../../policy/start/decide-start.js';
@@ -74,6 +76,8 @@ export interface Diagnosis extends ClusterNotices {
   readonly leftovers?: readonly string[];
   /** Backup directories that probably belong to a deleted segment of the same name. */
   readonly earlierBackups?: readonly string[];
+  /** Consumer positions beyond the end of their range; absent if there are none. */
+  readonly consumerGroups?: readonly ConsumerGap[];
   /** Recovery steps, in execution order. */
   readonly steps: readonly Step[];
   readonly summary: DiagnosisSummary;
@@ -151,6 +155,12 @@ export function conclude(
     ...faultProblems(start?.findings ?? []),
   ]);
   const total = comparison.summary.segments;
+  const consumerGroups = consumerGaps(
+    snapshot,
+    repairPreviews,
+    findings.staleness,
+    request.segments,
+  );
   const steps = planSteps(segments, {
     ...cluster,
     newerRaftState:
@@ -165,6 +175,7 @@ export function conclude(
     ],
     hasAgents: hosts !== undefined,
     snapshot,
+    consumerGroups,
     usesRaftState: raft !== null,
     volumeFixes: fixes.filter(({ node }) => !running.includes(node) && !without.includes(node)),
     inputs: request.inputs ?? inputsOfRequest(request),
@@ -220,6 +231,7 @@ export function conclude(
     ...(leftovers.size > 0 && { leftovers: [...leftovers] }),
     ...(earlierBackups.length > 0 && { earlierBackups }),
     ...clusterNotices(segments, snapshot, cluster.rangeGaps, start, request.segments),
+    ...(consumerGroups.length > 0 && { consumerGroups }),
     steps,
     summary: {
       segments: total,

@@ -20,6 +20,7 @@ import { findBackups } from './find-backups.js';
 import { MetadataReview, isEarlierBackup, type MetadataFindings } from './metadata-review.js';
 import { examineStart } from './raft-findings.js';
 import { recordsOnlyInBackups } from './recheck.js';
+import { comparableWith } from './reread.js';
 import { confirmFindings, type RunningState } from './running-cluster.js';
 import { survey, type DiagnoseRequest, type Survey } from './survey.js';
 
@@ -74,7 +75,7 @@ export async function examine(
   const backups = findBackups(disk, [...places], problems);
   const review = new MetadataReview();
   const firstPass = await survey(disk, review.observe({ ...request, nodes }), {
-    snapshot,
+    snapshot: comparableWith(request, snapshot),
     kept: backups,
     runner,
     progress,

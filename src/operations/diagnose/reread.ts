@@ -5,6 +5,7 @@ import type { JobRunner } from '../../engine/runtime/jobs.js';
 import { readAnswer } from '../../engine/runtime/stream.js';
 import { isExpected, orNull } from '../../errors.js';
 import type { SegmentReading } from '../../policy/assess/running-copies.js';
+import { withoutPositions } from '../../policy/metadata/consumer-gaps.js';
 import { examineStream } from '../compare/compare.js';
 import { factsOf } from './observations.js';
 import type { DiagnoseRequest } from './survey.js';
@@ -20,6 +21,18 @@ export interface Rereading {
   readonly snapshot: Snapshot;
   /** By segment. Omits a segment that is neither listed nor on disk. */
   readonly readings: ReadonlyMap<string, SegmentReading & { readonly hasErrors: boolean }>;
+}
+
+/**
+ * Drops the consumer positions if they may be newer than the copies. Local copies are read after the
+ * metadata, but a running consumer can commit after an inventory was taken.
+ */
+export function comparableWith(
+  { inventories = [], running, hosts }: DiagnoseRequest,
+  snapshot: Snapshot | null,
+): Snapshot | null {
+  const isRunning = running === true || Boolean(hosts?.running.length);
+  return inventories.length > 0 && isRunning ? withoutPositions(snapshot) : snapshot;
 }
 
 /**
@@ -48,14 +61,17 @@ export function reread(
       md5: false,
     };
     const readings = new Map<string, SegmentReading & { hasErrors: boolean }>();
-    await readAnswer(examineStream(disk, nodes, current, options, runner), (examined) => {
-      const copies = [...examined.readings.values()];
-      readings.set(examined.segment.segment, {
-        facts: factsOf(examined, current, without),
-        preview: examined.repairPreview,
-        hasErrors: [examined, ...copies].some(({ problems }) => problems.length > 0),
-      });
-    });
+    await readAnswer(
+      examineStream(disk, nodes, comparableWith(request, current), options, runner),
+      (examined) => {
+        const copies = [...examined.readings.values()];
+        readings.set(examined.segment.segment, {
+          facts: factsOf(examined, current, without),
+          preview: examined.repairPreview,
+          hasErrors: [examined, ...copies].some(({ problems }) => problems.length > 0),
+        });
+      },
+    );
     return { snapshot: current, readings };
   };
   // Replays are cached per array of paths.

@@ -100,7 +100,7 @@ function taskOf(
   const placeIn = (listing: RootListing) => listing.placeFor(segment, listings, shard);
   return {
     segment,
-    ...segmentTargetOf(entry, nodeNames, without),
+    ...segmentTargetOf(entry, nodeNames, without, snapshot?.positions?.get(segment)),
     copies: nodes.flatMap((node) => copyOf(disk, segment, node, entry, isLeftOut, placeIn) ?? []),
     donors,
     prefer,

@@ -1,3 +1,4 @@
+import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
 import { countsOf } from '../../basics/lists.js';
 import type { ExitCode } from '../../errors.js';
 import type { CopyReason } from '../../policy/assess/copy-reason.js';
@@ -44,7 +45,10 @@ export interface RepairedCopy extends CopyReason {
   readonly error: Problem | null;
 }
 
-export interface RepairedSegment extends Omit<SegmentRepairPlan, 'copies' | 'problems'> {
+export interface RepairedSegment extends Omit<
+  SegmentRepairPlan,
+  'copies' | 'problems' | 'endBeforeCommit'
+> {
   readonly segment: string;
   /** `null` without metadata. */
   readonly control: {
@@ -52,6 +56,8 @@ export interface RepairedSegment extends Omit<SegmentRepairPlan, 'copies' | 'pro
     readonly length: bigint | null;
   } | null;
   readonly copies: readonly RepairedCopy[];
+  /** Groups that are beyond the end of this active segment after the repair. Absent if none are. */
+  readonly consumerGroups?: readonly ConsumerGap[];
 }
 
 /** Totals that are available after every segment has been assessed and repaired. */
@@ -105,7 +111,7 @@ const CODE_OF: Readonly<Record<RepairOutcome, ExitCode>> = {
 
 export function exitCodesOf(segment: RepairedSegment): ExitCode[] {
   const codes = segment.copies.map(({ outcome, error }) => error?.exitCode ?? CODE_OF[outcome]);
-  return isInSync(segment) ? codes : [...codes, 1];
+  return isInSync(segment) && !segment.consumerGroups ? codes : [...codes, 1];
 }
 
 /**

@@ -31,6 +31,7 @@ import { collectStream, type AnswerStream } from '../../engine/runtime/stream.js
 import { DonorArchives } from '../../engine/donors/donor-archives.js';
 import { checkDonorFormat, isPartOfDonor } from '../../engine/donors/load-donors.js';
 import { resumeInterruptedRepairs, applyRepairs } from './apply-repairs.js';
+import { withConsumerGaps } from './consumer-gaps.js';
 import { metadataGuard, type MetadataGuard } from './metadata-guard.js';
 import { planTasks, type DonorsBySegment, type NodeToRepair } from './plan-tasks.js';
 import {
@@ -202,7 +203,8 @@ async function* planSegments(
 ): AsyncGenerator<PlannedSegment, void> {
   const jobOf = (task: RepairTask) => jobFor(disk, task);
   for await (const [task, outcome] of runEach(runner, repairJob, tasks, jobOf)) {
-    const plan = guard(task, planOf(task, snapshot?.byName.get(task.segment) ?? null, outcome));
+    const entry = snapshot?.byName.get(task.segment) ?? null;
+    const plan = withConsumerGaps(guard(task, planOf(task, entry, outcome)), task, snapshot);
     for (const [at, { replica, outcome }] of plan.segment.copies.entries()) {
       if (replica === null || outcome === 'skipped') continue;
       needs.add(replica, countsAgainstLimit(plan.copyPlans[at], task.activeFrom !== null));

@@ -16,6 +16,8 @@ export interface PlannedSegment {
   /** Parallel to `segment.copies`; `null` for a copy that is left unchanged. */
   readonly copyPlans: readonly (CopyRepairPlan | null)[];
   readonly problems: readonly Problem[];
+  /** See `Assessment.endBeforeCommit`. */
+  readonly endBeforeCommit?: bigint | undefined;
 }
 
 export function planOf(
@@ -37,7 +39,7 @@ export function planOf(
     ),
     ...copies.flatMap((copy) => skippedCopy(copy) ?? []),
   ];
-  const { problems, ...findings } = result;
+  const { problems, endBeforeCommit, ...findings } = result;
   const control = entry && {
     state: entry.state,
     length: entry.state === 'sealed' ? entry.length : null,
@@ -46,6 +48,7 @@ export function planOf(
     segment: { segment, control, ...findings, copies: plannedCopies.map(({ copy }) => copy) },
     copyPlans: plannedCopies.map(({ plan }) => plan),
     problems,
+    endBeforeCommit,
   };
 }
 

@@ -1,5 +1,5 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import type { Step } from '../../policy/runbook/step.js';
 import { schemaOf } from '../json.js';
 import { indented, listEntry, paragraph, paragraphs } from '../prose.js';
@@ -23,12 +23,12 @@ export function renderDiagnosis(
   style: Style,
   planText = '',
 ): string {
-  const { segments, steps } = diagnosis;
+  const { steps } = diagnosis;
   return [
     `${headline(diagnosis, style)}\n`,
     ageText(diagnosis, style),
     renderCopies(diagnosis, view.copies, style),
-    renderLosses(segments, steps, style),
+    renderLosses(diagnosis, style),
     paragraphs([...remarksOf(diagnosis), ...healthyStartSentences(diagnosis)], style),
     planText,
     renderSteps(steps, style),
@@ -50,12 +50,11 @@ function ageText({ takenAt, segments }: Diagnosis, style: Style): string {
 }
 
 /** Lists the records that are lost or at risk. Empty if there are none. */
-export function renderLosses(
-  segments: readonly SegmentDiagnosis[],
-  steps: readonly Step[],
-  style: Style,
-): string {
-  const text = paragraphs(lossSentences(segments, steps), style);
+export function renderLosses({ segments, steps, consumerGroups }: Diagnosis, style: Style): string {
+  const text = paragraphs(
+    [...lossSentences(segments, steps), ...consumerSentences(consumerGroups)],
+    style,
+  );
   return text === '' ? '' : `${text}\n`;
 }
 
@@ -100,6 +99,7 @@ export function clusterDocument({
   legalHolds,
   withoutRaftState,
   start,
+  consumerGroups = [],
   steps,
 }: Diagnosis): object {
   return {
@@ -118,6 +118,7 @@ export function clusterDocument({
     ...(legalHolds && { legalHolds }),
     ...(withoutRaftState && { withoutRaftState }),
     ...(start && { startOrder: start.order.kind, raftNodes: start.nodes }),
+    consumerGroups,
     steps: steps.map(stepDocument),
   };
 }

@@ -42,6 +42,11 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
       tone: 'bad',
       verdict: `No corruption in ${total}, but records are missing between them`,
     };
+  if (diagnosis.consumerGroups)
+    return {
+      tone: 'bad',
+      verdict: `No corruption in ${total}, but a consumer group is past the end of its range`,
+    };
   if (kept.length > 0)
     return inconclusive(`The copies of ${total} agree, but backups contain records that they lack`);
   if (steps.some(({ layout }) => layout))

@@ -30,9 +30,10 @@ export function renderSegmentDetails({ diagnosis, segments }: Report, { style }:
   return `${entry(headOf(segment) + (isUncertain ? UNCERTAIN : ''))}${copies.join('')}\n${adviceText(diagnosis, style)}`;
 }
 
-function adviceText({ summary, segments, steps }: Diagnosis, style: Style): string {
+function adviceText(diagnosis: Diagnosis, style: Style): string {
+  const { summary, steps } = diagnosis;
   if (summary.isHealthy) return `${style.chalk.green('Nothing to do.')}\n`;
-  return renderLosses(segments, steps, style) + renderSteps(steps, style);
+  return renderLosses(diagnosis, style) + renderSteps(steps, style);
 }
 
 function headOf({ segment, control }: ReportedSegment): string {

@@ -6,6 +6,7 @@ import { renderWords } from '../command-line.js';
 import { count, offsetsText, sentenceList, firstOf } from '../words.js';
 import { fetchMetadataText, refreshText, UNREPAIRABLE } from './metadata-steps.js';
 import { suspectSentence } from '../../policy/findings/segments/reused-name.js';
+import { rewindText } from './consumer-steps.js';
 import { PLAN_STEP_TEXT } from './plan-steps.js';
 import { transferExamples } from './transfer-examples.js';
 import { RAFT_STEP_TEXT, startText } from './start-text.js';
@@ -42,8 +43,10 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
         : swapped
           ? swappedText(swapped)
           : `Check that the correct volume is mounted for ${nodes}: all copies are missing, or many are corrupt. If the volume is correct, continue. Otherwise mount it and diagnose again.`,
-  rescue: ({ segments }) =>
-    `Export the records of ${segments} that survive only in backups, so that you can replay them.`,
+  rescue: ({ segments }, step) =>
+    step.consumerGroups
+      ? rewindText(step)
+      : `Export the records of ${segments} that survive only in backups, so that you can replay them.`,
   keep: ({ segments }, { cause }) =>
     cause === 'not_known'
       ? `If the repairs succeeded, move the stray copies of ${segments} to a backup. The replicas now have every record that could be verified.`

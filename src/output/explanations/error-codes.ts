@@ -21,6 +21,11 @@ export const errorCodes: ExplanationGroup = {
         '--max-mend.',
     ),
     code(
+      'EPADDING',
+      'a committed offset is too far beyond the end of its segment',
+      'The offset is wrong, or is from a deleted topic of the same name. See "malachi explain rewind".',
+    ),
+    code(
       'ENOSHARD',
       'the data shard of a missing copy is unknown',
       'No supplied node has the topic. Find its shard_<n> directory on another replica and ' +

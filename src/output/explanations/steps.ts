@@ -37,6 +37,14 @@ export const steps: ExplanationGroup = {
         'to.',
     },
     {
+      term: 'rewind',
+      summary: 'move a consumer group back to the end of its range',
+      what:
+        'The group has committed an offset beyond the end of the range, so it would skip new records. ' +
+        'Placeholders cannot close the gap, because the last segment is sealed or the gap is too large.',
+      next: 'Stop the consumers. Once the nodes are running, commit the reported end offset for the group with a client, then restart the consumers.',
+    },
+    {
       term: 'rescue',
       label: 'replay',
       aliases: ['replay', 'malachi-kept'],

@@ -4,6 +4,7 @@ import type { Origin } from '../../operations/report/origin.js';
 import { MAPPED_COPIES } from '../../operations/report/report.js';
 import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
+import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import { headlineOf, headlineText } from '../diagnosis/headline.js';
 import { nodeRemarks, pastLossRemarks, ageSentence, lossSentences } from '../diagnosis/remarks.js';
 import { shownStep, stepsTitle } from '../diagnosis/step-text.js';
@@ -40,7 +41,11 @@ export function overviewOf(
     tone: headline.tone,
     cluster: origin.cluster,
     origin: originFacts(origin, facts.takenAt),
-    losses: [...lossSentences(segments, diagnosis.steps), ...pastLossRemarks(diagnosis)],
+    losses: [
+      ...lossSentences(segments, diagnosis.steps),
+      ...consumerSentences(diagnosis.consumerGroups),
+      ...pastLossRemarks(diagnosis),
+    ],
     lostRecords: segments
       .map((one) => ({ segment: one.segment, records: countOffsets(unrecoverableIn(one)) }))
       .filter(({ records }) => records > 0n)

@@ -1,4 +1,5 @@
 import type { Report } from '../../operations/report/report.js';
+import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import { affectedCopies } from '../diagnosis/copy-table.js';
 import { headlineOf, headlineText } from '../diagnosis/headline.js';
 import { NEED_TEXT } from '../diagnosis/needs.js';
@@ -36,6 +37,7 @@ export function renderReportMarkdown({ diagnosis, origin }: Report, now: number)
     ...(rest > 0 ? [`… and ${count(rest, 'more copy', 'more copies')}.`] : []),
     ...[
       ...lossSentences(segments, diagnosis.steps),
+      ...consumerSentences(diagnosis.consumerGroups),
       ...remarksOf(diagnosis),
       ...workingDirectoryNotes(diagnosis, origin),
     ].map(escapeMarkdown),

@@ -2,6 +2,7 @@
 import { count, number, offsetRangesText, sentenceList } from '../../basics/counting.js';
 import { groupBy, sumOf } from '../../basics/lists.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
+import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import {
   bytesToSend,
   changedCopies,
@@ -57,6 +58,7 @@ export function renderReview(plan: ClusterPlan, view: ReviewView): string {
   return joinSections([
     paragraph(style.chalk.bold(`Plan ${plan.id} ${planSummary(plan)}.`), style),
     renderLosses(plan, view),
+    paragraphs(consumerSentences(plan.consumerGroups), style),
     ...changed.map((node) => renderNode(node, filled, isShort ? Infinity : rows, style)),
     paragraphs([...reconstructionSentences(plan), ...unresolvedSentences(plan)], style),
   ]);
@@ -153,6 +155,14 @@ export function reconstructionSentences({ reconstructed }: ClusterPlan): string[
   return [
     `The plan reconstructs records that are corrupt on every replica: ${listOf(places)}. ${RECONSTRUCTION_RISK}`,
   ];
+}
+
+/** For a page that already describes each group's position. */
+export function protectedGroupSentences({ consumerGroups = [] }: ClusterPlan): string[] {
+  const segments = new Set(consumerGroups.flatMap((gap) => (gap.resolved ? gap.segment : [])));
+  return segments.size > 0
+    ? [`The plan extends ${listOf([...segments])} to the committed offset.`]
+    : [];
 }
 
 const UNRESOLVED: Readonly<Record<UnresolvedSegment['reason'], (segment: string) => string>> = {

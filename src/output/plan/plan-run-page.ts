@@ -156,14 +156,14 @@ function renderUndone(run: PlanRun, view: PlanRunView): string {
 
 /** A plan without its file digests. */
 export function planDocument(plan: ClusterPlan, path: string): object {
-  const { id, createdAt, losses, reconstructed, unresolved } = plan;
+  const { id, createdAt, losses, reconstructed, unresolved, consumerGroups } = plan;
   const changes = plan.nodes.flatMap(({ node, copies }) =>
     changedCopies({ copies }).map((copy) => {
       const { action, copiedRecords, overrunRecords } = copy;
       return { node, segment: segmentOf(copy), action, copiedRecords, overrunRecords };
     }),
   );
-  return { path, id, createdAt, losses, reconstructed, unresolved, changes };
+  return { path, id, createdAt, losses, reconstructed, unresolved, consumerGroups, changes };
 }
 
 export function planRunDocument(run: PlanRun, identity: RunIdentity, path: string): object {

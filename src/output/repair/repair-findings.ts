@@ -8,6 +8,8 @@ import {
   type SplicedRecord,
 } from '../../policy/repair/span-findings.js';
 import type { RepairedCopy } from '../../operations/repair/repair-result.js';
+import { consumerSentences } from '../../policy/findings/consumer-groups.js';
+import { isWithinPaddingLimit, type ConsumerGap } from '../../policy/model/consumer-gap.js';
 import { writtenTimes } from '../../policy/findings/segments/lost.js';
 import { suspectSentence } from '../../policy/findings/segments/reused-name.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
@@ -32,6 +34,13 @@ export function missingText(losses: readonly LostRecords[], allCopiesRead: boole
   const where = allCopiesRead ? 'every copy and donor' : 'every copy that could be read';
   const sum = `${count(records, 'record is', 'records are')} corrupt or missing in ${where}.`;
   return [sum, ...lines, ...more(losses.length)];
+}
+
+/** Lists the groups that would skip new records after the repair. */
+export function consumerText(gaps: readonly ConsumerGap[] = []): string[] {
+  const advice =
+    'If no backup has the records, add --fill-lost to pad the segment with placeholders.';
+  return [...consumerSentences(gaps), ...(gaps.some(isWithinPaddingLimit) ? [advice] : [])];
 }
 
 /** Reports the segment's placeholders after a repair, including any from earlier repairs. */

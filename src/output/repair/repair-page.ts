@@ -20,6 +20,7 @@ import { number, numberOr } from '../words.js';
 import { renderRepairSummary, type RepairTally } from './repair-summary.js';
 import {
   conflictText,
+  consumerText,
   hasSeveralVersions,
   healedText,
   missingText,
@@ -131,6 +132,7 @@ function findingsText(
       missing,
       copies.every(({ error }) => error === null),
     ),
+    ...consumerText(rest.consumerGroups),
     ...conflictText(conflicts, conflictRecords),
     ...unusedText(rest),
     ...healedText(healed),

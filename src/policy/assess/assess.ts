@@ -14,6 +14,7 @@ import { chooseHistory } from '../membership/histories.js';
 import { findSuspects } from '../membership/reused-names.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { rangeOf, type CopyRange } from './copy-range.js';
+import { committedTail, withMissingTail } from './committed-tail.js';
 import { reasonOf, type CopyReason } from './copy-reason.js';
 import { remainderOf, type Evidence } from '../model/evidence.js';
 import { assessCopy, type CopyOutcome } from './assess-copy.js';
@@ -25,7 +26,12 @@ export interface Assessment<V, Copy> {
   readonly absent: readonly string[];
   /** The combined range that the copies should contain; `null` if it cannot be determined. */
   readonly bounds: SpanBounds | null;
-  /** The chosen version of each offset and the sources that have it. */
+  /** The end of an active segment, if a consumer group has committed an offset beyond it. */
+  readonly endBeforeCommit?: bigint | undefined;
+  /**
+   * The chosen version of each offset and the sources that have it. A missing span after `bounds`
+   * has the records that only a committed offset proves.
+   */
   readonly spans: readonly ChosenSpan<V>[];
   readonly copies: readonly CopyAssessment<V, Copy>[];
   /** The evidence's outline, with rejected sources marked. */
@@ -49,7 +55,8 @@ export type CopyAssessment<V, Copy> = CopyOutcome<V> & CopyReason & { readonly c
  * 1. Split the offsets into spans and find every version of each span.
  * 2. Choose one version per span, or mark the span as missing or conflicting.
  * 3. If allowed, reconstruct missing records or insert placeholders.
- * 4. Compare each copy with the chosen versions.
+ * 4. Extend an active segment to the offsets that consumer groups have committed.
+ * 5. Compare each copy with the chosen versions.
  */
 export function* assess<
   V extends VersionOutline,
@@ -99,15 +106,21 @@ export function* assess<
       outline.sources,
     );
   }
-  const finalRanges = ranges.map(
+  const recoveredRanges = ranges.map(
     (range) => range && bounds && withReconstructedTail(range, bounds, spans),
   );
+  const { fillLost = false } = allowedReconstruction(question);
+  const tail = committedTail(evidence, spans, boundsOf(recoveredRanges), question, fillLost);
+  const padding = tail.span?.kind === 'known' && { end: tail.span.end };
+  const finalRanges = recoveredRanges.map((range) => range && { ...range, ...padding });
+  if (tail.span) spans = [...spans, tail.span];
   const nodes = spans.some(({ kind }) => kind === 'conflict')
     ? [...copies.map(({ node }) => node), ...outline.sources.map(({ name }) => name)]
     : [];
   return {
     absent: question.absent,
     bounds: boundsOf(finalRanges),
+    endBeforeCommit: tail.endBeforeCommit,
     spans,
     outline,
     resolutions: [...new Set(nodes)].flatMap((node) => {
@@ -115,9 +128,13 @@ export function* assess<
       return lostRecords === null ? [] : { node, lostRecords };
     }),
     copies: copies.map((copy, at) => {
-      const outcome = assessCopy(evidence, copy, itemAt(finalRanges, at), question.seal, spans);
+      const own = assessCopy(evidence, copy, itemAt(finalRanges, at), question.seal, spans);
+      const outcome = withMissingTail(own, tail);
+      // Padding does not recover a corrupt tail, so its truncation is still reported.
+      const range = itemAt(recoveredRanges, at);
+      const unpadded = outcome.outcome === 'mended' && range ? { ...outcome, range } : outcome;
       const isSuspect = copy.source !== null && suspects.has(copy.source);
-      return { ...outcome, ...reasonOf(outline, outcome, question, isSuspect), copy };
+      return { ...outcome, ...reasonOf(outline, unpadded, question, isSuspect), copy };
     }),
   };
 }

@@ -9,6 +9,7 @@ import {
   type UnreachableRange,
 } from '../model/copy-holding.js';
 import {
+  containsOffset,
   mergeRanges,
   intersectRanges,
   subtractFromRange,
@@ -70,6 +71,8 @@ export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): S
   const { segment, control, verdict, notSupplied } = facts;
   const { lost, unsure, conflictRecords, differing, notKnown } = preview;
   const unowned = facts.unowned ? recordsAmong(facts.unowned, facts.copies) : [];
+  const { endBeforeCommit } = preview;
+  const lacksTail = endBeforeCommit !== undefined && containsOffset(lost, endBeforeCommit);
   const copies = [...facts.copies.keys(), ...notSupplied].map((node): CopyDiagnosis => {
     let state = stateOf(facts, node);
     const copyPreview = preview.copies.get(node) ?? null;
@@ -79,6 +82,9 @@ export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): S
     let need = needOf(state, copyPreview, facts, conflictRecords);
     // One inventory may not show a mismatch with the seal that the other inventories prove.
     if (need === 'retake' && state === 'good_after_settle') state = 'damaged';
+    // Truncating or resyncing first would gain nothing: the repair that pads the copies does both.
+    if (lacksTail && need === 'repair') need = 'keep';
+    if (lacksTail && state === 'good') state = 'short';
     if (facts.unlisted) need = swept ? 'look' : 'nothing';
     if (need === 'settle' && unowned.length > 0) need = 'retake';
     if (unfinished !== null) need = 'finish';

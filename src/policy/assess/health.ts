@@ -7,6 +7,7 @@ import { needOfStray } from './stray-copies.js';
 /** Whether no copy of the segment needs any action. */
 export function isHealthy(facts: ComparedFacts, preview: RepairPreview): boolean {
   const { copies, notSupplied, offSeal, seal, unlisted } = facts;
+  if (preview.endBeforeCommit !== undefined) return false;
   const needsRepair = [...preview.copies.values()].some(({ outcome }) => outcome === 'mended');
   if (facts.control?.state === 'active' && needsRepair) return false;
   return (

@@ -18,6 +18,8 @@ export interface RepairPreview extends SegmentLosses {
   readonly copies: ReadonlyMap<string, CopyRepairPreview>;
   /** Offsets in corrupt batches that the repair truncates, and that no source has intact. */
   readonly truncated: readonly OffsetRange[];
+  /** See `Assessment.endBeforeCommit`. */
+  readonly endBeforeCommit?: bigint | undefined;
   /** The values of `--prefer` that resolve a conflict. */
   readonly resolutions: readonly Resolution[];
   /**
@@ -77,6 +79,7 @@ export function repairPreviewOf(
   outline: Outline,
   {
     spans,
+    endBeforeCommit,
     resolutions,
     copies: assessments,
   }: Assessment<VersionOutline, { readonly node: string }>,
@@ -114,6 +117,7 @@ export function repairPreviewOf(
   const accountedFor = tails.length > 0 ? [...outline.runs.map(rangeOfRun), ...holes] : [];
   return {
     ...EMPTY_REPAIR_PREVIEW,
+    ...(endBeforeCommit !== undefined && { endBeforeCommit }),
     truncated: subtractRanges(mergeRanges(tails), mergeRanges(accountedFor)),
     copies: new Map(copies.map((copy) => [copy.node, ofCopy(copy)])),
     lost: holes.map((hole) => ({ ...hole, timestampBefore: null, timestampAfter: null })),

@@ -1,3 +1,4 @@
+import type { ConsumerPosition } from '../../control-plane/consumer-positions.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { ReconstructionOptions } from './reconstructed-record.js';
 import { sealOf, type Seal } from '../seal/seal-decision.js';
@@ -11,6 +12,8 @@ export interface SegmentTarget {
   /** When the segment was opened, in epoch milliseconds. */
   readonly openedAt?: bigint | null;
   readonly primary?: string | null;
+  /** The consumer positions that an active segment must reach. */
+  readonly positions?: readonly ConsumerPosition[];
   /** Replicas that were not supplied. */
   readonly absent: readonly string[];
   /** Replicas to proceed without if they are unavailable (`--without`). */
@@ -22,15 +25,22 @@ export function segmentTargetOf(
   entry: ListedSegment | null,
   nodes: readonly string[],
   without: readonly string[],
+  positions?: readonly ConsumerPosition[],
 ): SegmentTarget {
   return {
     seal: entry?.state === 'sealed' ? sealOf(entry) : null,
     activeFrom: entry?.state === 'active' ? entry.startOffset : null,
     openedAt: entry?.openedAt ?? null,
     primary: entry && entry.primary,
+    ...(entry?.state === 'active' && positions && { positions }),
     absent: entry ? entry.replicaSet.filter((node) => !nodes.includes(node)) : [],
     without,
   };
+}
+
+/** Whether a consumer group has committed an offset beyond `end`. */
+export function isCommittedBeyond({ positions = [] }: SegmentTarget, end: bigint | null): boolean {
+  return positions.some(({ offset }) => end === null || offset > end);
 }
 
 export interface AssessmentRequest extends SegmentTarget {

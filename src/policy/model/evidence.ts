@@ -1,6 +1,6 @@
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { ReconstructionOptions } from './reconstructed-record.js';
-import type { ChosenSpan, KnownSpan, Span, VersionOutline } from './choice.js';
+import type { ChosenSpan, KnownSpan, Span, SpanBounds, VersionOutline } from './choice.js';
 import type { Outline } from './outline.js';
 
 /** The queries that an assessment needs, implemented over file contents or inventory digests. */
@@ -31,6 +31,8 @@ export interface Evidence<V extends VersionOutline> {
     openEnd: bigint | null,
     sources: Outline['sources'],
   ): Interruptible<readonly ChosenSpan<V>[]>;
+  /** Creates the placeholders that extend a segment. Requires access to the file contents. */
+  pad?(bounds: SpanBounds, previous: ChosenSpan<V> | undefined): KnownSpan<V>;
 }
 
 /** Bounds in bytes. They are equal if the exact size is known. */

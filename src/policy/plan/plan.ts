@@ -4,6 +4,7 @@
  * the blocks that its copy lacks.
  */
 import type { OffsetRange } from '../common/offset-ranges.js';
+import type { ConsumerGap } from '../model/consumer-gap.js';
 
 export const PLAN_SCHEMA = 'malachi.plan/1';
 export const BLOCK_BYTES = 256 * 1024;
@@ -84,6 +85,11 @@ export interface UnresolvedSegment {
   readonly reason: (typeof UNRESOLVED_REASONS)[number];
 }
 
+export interface PlannedConsumerGap extends ConsumerGap {
+  /** After the plan is applied, the range reaches the group's position. */
+  readonly resolved: boolean;
+}
+
 export interface HistoryChoice {
   readonly segment: string;
   /** The node whose records are kept. */
@@ -126,6 +132,8 @@ export interface PlanContents {
   /** Records that were corrupt on every replica, and were rebuilt to match their checksums. */
   readonly reconstructed: readonly SegmentOffsets[];
   readonly unresolved: readonly UnresolvedSegment[];
+  /** Absent if there are none, so that plans of earlier releases keep their IDs. */
+  readonly consumerGroups?: readonly PlannedConsumerGap[] | undefined;
   readonly nodes: readonly NodePlan[];
 }
 

@@ -7,6 +7,7 @@ import type { AssessmentRequest } from '../model/assessment-request.js';
 import { bytesWrittenAfter, type Catalogue } from '../runs/catalogue.js';
 import {
   insertPlaceholders,
+  paddingSpan,
   replacesPlaceholders,
   dropSupersededPlaceholders,
 } from './insert-placeholders.js';
@@ -84,6 +85,8 @@ export function byteEvidence(
       }
       return { end, damage: { bytes: bytes !== null && bytes > 0 ? bytes : null, end: tailEnd } };
     },
+
+    pad: (bounds, previous) => paddingSpan(bounds, previous, question.openedAt ?? null, bytesOf),
 
     *remake(spans, remaking, openEnd, owners) {
       const history = { ...catalogue, sources: owners };

@@ -17,7 +17,7 @@ import {
   MAX_GAP_RECORDS,
 } from '../common/offset-ranges.js';
 import type { Catalogue } from '../runs/catalogue.js';
-import type { ChosenSpan, SpanBounds, Span } from '../model/choice.js';
+import type { ChosenSpan, KnownSpan, SpanBounds, Span } from '../model/choice.js';
 import { LostRecordLocator, MAX_SPANS_SEARCHED } from './lost-record-locator.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import { timestampAt } from '../runs/span-records.js';
@@ -159,6 +159,20 @@ export function insertPlaceholders(
     }
   }
   return result;
+}
+
+/** Placeholders after the last record. In an empty segment, they get the time of its opening. */
+export function paddingSpan(
+  { first, end }: SpanBounds,
+  previous: ChosenSpan<Version> | undefined,
+  openedAt: bigint | null,
+  bytesOf: FileBytes,
+): KnownSpan<Version> {
+  const records = recordsOf({ first, end });
+  const bytes = records * STANDARD_PLACEHOLDER_BYTES;
+  const timestamp = timestampAt(previous, first - 1n, bytesOf) ?? openedAt ?? NO_TIMESTAMP;
+  const made = { kind: 'filled', firstOffset: first, records, bytes, timestamp } as const;
+  return { kind: 'known', first, end, version: { bytes, holders: [], made, isFilled: true } };
 }
 
 export function isPlaceholderSpan(span: ChosenSpan<Version>): boolean {

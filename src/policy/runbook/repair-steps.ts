@@ -26,6 +26,7 @@ import {
   type StepList,
 } from './step.js';
 import { withinSeal } from '../assess/stray-copies.js';
+import { canBePadded } from '../metadata/consumer-gaps.js';
 import { withoutPurged } from '../metadata/purges.js';
 
 /** Segments whose replicas converge only after resolving a conflict or inserting placeholders. */
@@ -111,6 +112,14 @@ export function addRepairSteps(
   const unexplained = undisputed.filter((segment) => isUnexplained(segment, plan));
   for (const { copies, ...step } of moveStrayCopies(unexplained, plan))
     steps.addFor('keep', copies, { ...step, cause: 'not_known' });
+}
+
+/** Asks the operator to rewind the groups whose positions placeholders cannot reach. */
+export function addRewindStep(steps: StepList, { consumerGroups, snapshot }: StepInputs): void {
+  const gaps = consumerGroups.filter((gap) => !canBePadded(gap, snapshot));
+  if (gaps.length === 0) return;
+  const segments = [...new Set(gaps.map(({ segment }) => segment))];
+  steps.add('rescue', { segments, consumerGroups: gaps });
 }
 
 function segmentsOfCopies(

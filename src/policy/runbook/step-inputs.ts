@@ -14,6 +14,7 @@ import type { MisplacedCopy, SwappedVolume } from './placement.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { StartDecision } from '../start/decide-start.js';
 import type { VolumeFix } from './volume-steps.js';
+import type { ConsumerGap } from '../model/consumer-gap.js';
 
 /** The state of the quarantine entry used by an interrupted restore. */
 export type InterruptedRestore =
@@ -43,6 +44,7 @@ export interface StepInputs extends BackupLocation {
   readonly start: StartDecision;
   /** Why the cluster is not healthy, even if no copy needs attention. */
   readonly otherFindings: readonly string[];
+  readonly consumerGroups: readonly ConsumerGap[];
   readonly volumeFixes: readonly VolumeFix[];
   readonly nodes: ReadonlyMap<string, SuppliedNode>;
   /** The digest ranges of the supplied inventories. New inventories use the same ranges. */

@@ -1,5 +1,6 @@
 import type { GivenOption } from '../common/command-call.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import type { ConsumerGap } from '../model/consumer-gap.js';
 import type { Need } from '../model/need.js';
 import type { StalenessReason } from '../metadata/staleness.js';
 import type { StartLoss } from '../start/start-losses.js';
@@ -123,6 +124,8 @@ export interface Step {
   readonly doubt?: StalenessReason;
   /** For `retake`: the Raft log cannot be replayed exactly, so more Raft directories cannot help. */
   readonly unknownRules?: true;
+  /** For `rescue`: the step rewinds these consumer groups instead of exporting records. */
+  readonly consumerGroups?: readonly ConsumerGap[];
   /** For `decide`, if no records differ: the sources that may hold an earlier segment of this name. */
   readonly suspects?: readonly string[];
   /** For `repair`: it removes corrupt or misplaced data, as the `reason` of a copy describes. */

@@ -11,7 +11,7 @@ import {
 } from './input-steps.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { copiesToBackUp } from './backups.js';
-import { addRepairSteps, convergingSegments } from './repair-steps.js';
+import { addRepairSteps, addRewindStep, convergingSegments } from './repair-steps.js';
 import { requiresNewerMetadata } from '../metadata/staleness.js';
 import type { Need } from '../model/need.js';
 import { startLosses } from '../start/start-losses.js';
@@ -132,6 +132,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
   }
   if (!isForbidden) addMountCheck(steps, plan);
   addReplaySteps(steps, plan);
+  addRewindStep(steps, plan);
   if (diagnoses.length + steps.all.length === 0 && isRaftHealthy(plan.start)) {
     if (plan.unverifiedEnds.length > 0) return addDiagnosis('check', ['--running']);
     if (plan.otherFindings.length === 0) return [];
@@ -165,7 +166,8 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
   const finerPlan = plan.running.length > 0 ? null : withFinerRule(segments, plan);
   const needsVerification =
     finerPlan !== null ||
-    steps.has('rescue', 'fill') ||
+    steps.has('fill') ||
+    steps.all.some(({ kind, consumerGroups }) => kind === 'rescue' && !consumerGroups) ||
     steps.all.some(({ kind, choices = [] }) => kind === 'decide' && choices.length > 0) ||
     (plan.isRemote && steps.has('repair', 'settle'));
   if (needsVerification)

@@ -24,7 +24,7 @@ import { planDonors } from './plan-donors.js';
 import { checkPlanPlace, identifyPlan, writePlanFile, type PlanPlace } from './plan-file.js';
 import { withScratch } from './scratch.js';
 import { stageSegments, type StagedCluster } from './stage-segments.js';
-import { openSteps, refine, unresolvedSegments } from './staged-findings.js';
+import { openSteps, plannedConsumerGroups, refine, unresolvedSegments } from './staged-findings.js';
 import { dropTrustedDoubts } from './staged-repair.js';
 import { surveyHosts, type HostSurvey } from './survey-hosts.js';
 
@@ -127,6 +127,7 @@ async function planIn(
       losses: staged.effects.losses,
       reconstructed: staged.effects.reconstructed,
       unresolved: unresolvedSegments(diagnosis, examination, staged),
+      ...plannedConsumerGroups(diagnosis, staged),
       nodes: nodePlans(survey, staged, diagnosis),
     };
     const plan = identifyPlan(request.out, contents, new Date().toISOString());

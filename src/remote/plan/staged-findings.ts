@@ -2,8 +2,9 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { Examination } from '../../operations/diagnose/examine.js';
 import type { RepairPreview } from '../../policy/assess/repair-preview.js';
+import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
 import { whyUnresolved } from '../../policy/plan/plan-steps.js';
-import type { UnresolvedSegment } from '../../policy/plan/plan.js';
+import type { PlanContents, UnresolvedSegment } from '../../policy/plan/plan.js';
 import type { Step } from '../../policy/runbook/step.js';
 import type { StagedCluster } from './stage-segments.js';
 import type { Staging } from './staging.js';
@@ -27,9 +28,10 @@ export function refine(examination: Examination, staged: StagedCluster): Examina
       unhealthy.set(facts.segment, facts);
       if (preview) repairPreviews.set(facts.segment, withHostPaths(preview, staging));
     }
-    for (const [segment, { lost, unsure }] of exact.cluster.repairPreviews) {
+    for (const [segment, { lost, unsure, endBeforeCommit }] of exact.cluster.repairPreviews) {
       const preview = repairPreviews.get(segment);
-      if (preview && donors.has(segment)) repairPreviews.set(segment, { ...preview, lost, unsure });
+      if (preview && donors.has(segment))
+        repairPreviews.set(segment, { ...preview, lost, unsure, endBeforeCommit });
     }
   }
   const donorPaths = new Set(
@@ -72,6 +74,22 @@ export function openSteps({ staging, batches }: StagedCluster): Step[] {
       .filter(({ segments }) => !segments.every((name) => examination.review.staleness.has(name)))
       .map((step) => ({ ...step, commands: step.commands.flatMap(onHost) })),
   );
+}
+
+/** The groups that are beyond the end of their range, and whether the staged repairs fix that. */
+export function plannedConsumerGroups(
+  { consumerGroups = [] }: Diagnosis,
+  { batches }: StagedCluster,
+): Pick<PlanContents, 'consumerGroups'> {
+  const staged = new Set(batches.flatMap((batch) => batch.segments));
+  const keyOf = ({ segment, group }: ConsumerGap): string => `${segment}/${group}`;
+  const gaps = new Map(
+    consumerGroups.map((gap) => [keyOf(gap), { ...gap, resolved: staged.has(gap.segment) }]),
+  );
+  // Choosing a shorter history can open a gap that the first diagnosis did not have.
+  for (const gap of batches.flatMap(({ last }) => last.diagnosis.consumerGroups ?? []))
+    gaps.set(keyOf(gap), { ...gap, resolved: false });
+  return gaps.size > 0 ? { consumerGroups: [...gaps.values()] } : {};
 }
 
 export function unresolvedSegments(

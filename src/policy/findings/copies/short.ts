@@ -13,13 +13,14 @@ export const shortCopy: CopyFinding & SealedFinding = {
   summary: 'a copy that lacks records which others have',
   what:
     'For a sealed segment, the log files are smaller than the sealed size or absent. ' +
-    'For an active segment, the copy is shorter than another and cannot be resynced while a replica is unavailable.',
+    'For an active segment, the copy is shorter than another and cannot be resynced while a replica is unavailable, ' +
+    'or it ends before an offset that a consumer group has committed.',
   node: 'A running node backfills sealed segments from another replica, but not active segments.',
   next:
     'Stop the nodes and run "malachi repair --node NAME=LOG_DIR --node NAME=LOG_DIR ' +
     '--metadata FILE". Alternatively, let the node backfill once "malachi diagnose" reports that starting is safe.',
   tone: 'bad',
-  meaning: 'The copy is shorter than the sealed length.',
+  meaning: 'The copy ends before the sealed length or a committed offset.',
   dependsOnSeal: true,
   describeCopy: (records) => `ends after ${records}`,
   appliesToCopy: (facts) =>
