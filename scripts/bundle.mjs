@@ -57,6 +57,7 @@ const COMPARE = [
   'operations/compare/compare-copies',
   'engine/inventory/entry-texts',
   'policy/model/need',
+  'policy/metadata/consumer-gaps',
   'output/diagnosis/needs',
 ].map(source);
 

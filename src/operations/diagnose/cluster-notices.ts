@@ -31,7 +31,7 @@ export function clusterNotices(
   const uncertainSegments = (snapshot?.segments ?? [])
     .filter(({ name, uncertain }) => uncertain && selected?.includes(name) !== false)
     .map(({ name }) => name);
-  const withoutRaftState = start ? nodesIn(start, 'missing') : [];
+  const withoutRaftState = start ? [...nodesIn(start, 'missing'), ...start.suspects] : [];
   return {
     ...(start && { start }),
     ...(uncertainSegments.length > 0 && { uncertainSegments }),

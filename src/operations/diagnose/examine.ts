@@ -116,7 +116,7 @@ export async function examine(
     backups,
     cluster,
     review: findings,
-    start: request.segments ? null : examineStart(disk, request, { nodes, raft, cluster }),
+    start: request.segments ? null : examineStart(disk, { ...request, nodes }, raft, cluster),
     unhealthy,
     ...runningState,
     backupRecords,

@@ -6,17 +6,17 @@ import { nodesWithoutRaftState } from '../../engine/cluster/volumes.js';
 import { compareWithRaft } from '../../engine/raft/compare-file.js';
 import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
 import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
-import type { RaftMetadata } from '../../engine/raft/read-raft.js';
+import type { RaftMetadata, RaftState } from '../../engine/raft/read-raft.js';
 import { isExpected, orNull } from '../../errors.js';
 import { decideStart, type StartDecision } from '../../policy/start/decide-start.js';
-import type { Examination } from './examine.js';
-import type { DiagnoseRequest } from './survey.js';
+import type { DiagnoseRequest, Survey } from './survey.js';
 
 /** Checks the Raft directory that each node would boot from, and decides how the nodes may start. */
 export function examineStart(
   disk: Disk,
-  { hosts, without = [] }: DiagnoseRequest,
-  { nodes, raft, cluster }: Pick<Examination, 'nodes' | 'raft' | 'cluster'>,
+  { nodes, hosts, without = [] }: DiagnoseRequest,
+  raft: RaftState | null,
+  cluster: Survey,
 ): StartDecision {
   const { absent, running, seenRunning, emptyNodes } = cluster;
   const read = raft?.nodes ?? [];
@@ -38,7 +38,7 @@ export function examineStart(
     ({ node, directory }) => !own.has(node) && !ownPaths.includes(resolve(directory)),
   );
   const directories = [...elsewhere, ...[...own].map(([node, state]) => ({ ...state, node }))];
-  const lost = [...(hosts?.withoutRaftState ?? nodesWithoutRaftState(disk, nodes)), ...emptyNodes];
+  const lost = hosts?.withoutRaftState ?? nodesWithoutRaftState(disk, nodes);
   const isComplete = raft !== null && absent.length + running.length === 0;
   return decideStart({
     nodes: [...cluster.nodes.keys()],
@@ -48,6 +48,7 @@ export function examineStart(
     seenRunning,
     directories: directories.filter(({ node }) => !without.includes(node)),
     replacedDisks: lost.filter((node) => !own.has(node)),
+    emptyLogs: emptyNodes.filter((node) => !own.has(node)),
     outdatedGroups: isComplete ? groupsWithoutMajority(raft) : [],
   });
 }

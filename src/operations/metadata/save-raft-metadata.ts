@@ -5,9 +5,15 @@ import type { RaftTopic } from '../../control-plane/raft/topics.js';
 import type { Disk } from '../../disk/disk.js';
 import { checkOutputPlace } from '../../engine/output-files/output-place.js';
 import { faultProblems } from '../../engine/raft/raft-sources.js';
-import { isComplete, readRaft, type RaftMetadata } from '../../engine/raft/read-raft.js';
+import {
+  isComplete,
+  readRaft,
+  type RaftMetadata,
+  type RaftState,
+} from '../../engine/raft/read-raft.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { InvalidInputError } from '../../errors.js';
+import { raftFindingsOf } from '../../policy/start/decide-start.js';
 import type { MetadataResult } from './save-metadata.js';
 import { writeMetadata } from './write-metadata.js';
 
@@ -70,11 +76,14 @@ export async function saveRaftMetadata(
     uncertainSegments: topics.flatMap(uncertainSegmentsOf),
     processNames: [],
     keptAside: written ? await writeMetadata(disk, place, texts, takenAt, onInterrupt) : null,
-    bootFaults: raft.nodes
-      .flatMap(({ faults }) => faults)
-      .filter((fault) => !raft.faults.some(({ message }) => message === fault.message)),
+    bootFaults: bootFaultsOf(raft),
     errors: faultProblems([...raft.faults, ...raft.conflicts]),
   };
+}
+
+function bootFaultsOf({ nodes, faults }: RaftState): RaftFault[] {
+  const reported = new Set(faults.map(({ message }) => message));
+  return raftFindingsOf(nodes).filter(({ message }) => !reported.has(message));
 }
 
 function uncertainSegmentsOf({ name, ranges }: RaftTopic): string[] {

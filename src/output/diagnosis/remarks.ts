@@ -114,6 +114,12 @@ function runningRemarks({ running, assumedRunning = [] }: Diagnosis): string[] {
   return remarks;
 }
 
+/** The messages of the errors that `nodeRemarks` does not cover. */
+export function readErrors({ errors, start }: Diagnosis): string[] {
+  const findings = new Set(start?.findings.map(({ message }) => message));
+  return errors.map(({ message }) => message).filter((message) => !findings.has(message));
+}
+
 const PLAN_CHECKS =
   'Digests cannot show every conflict or loss. Planning the repair compares the records themselves.';
 

@@ -101,7 +101,7 @@ export function startWarning({ start }: Diagnosis): string {
 /** Notes on the Raft state, which apply whether or not the steps include a start. */
 export function raftSentences({ start }: Diagnosis): string[] {
   if (!start) return [];
-  const { order, findings, leftovers, omittedGroups } = start;
+  const { order, findings, suspects, leftovers, omittedGroups } = start;
   const copies = leftovers.flatMap((one) => one.copies);
   const missing = nodesIn(start, 'missing');
   const faults = findings.map(({ message }) => `Raft state: ${message}.`);
@@ -109,6 +109,11 @@ export function raftSentences({ start }: Diagnosis): string[] {
     ...firstOf(faults, SHOWN_FAULTS, (rest) => `${rest} more Raft findings: see --json.`),
     ...(missing.length > 0
       ? [`No Raft state was found for ${namesOf(missing)}, which suggests a replaced disk.`]
+      : []),
+    ...(suspects.length > 0
+      ? [
+          `The log directory is empty on ${namesOf(suspects)}. If the Raft state was lost too, no intact majority remains and no node may start. To check, diagnose with --ra-dir for each node.`,
+        ]
       : []),
     ...(order.kind === 'staged'
       ? [

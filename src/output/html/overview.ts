@@ -6,7 +6,13 @@ import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import { headlineOf, headlineText } from '../diagnosis/headline.js';
-import { nodeRemarks, pastLossRemarks, ageSentence, lossSentences } from '../diagnosis/remarks.js';
+import {
+  nodeRemarks,
+  readErrors,
+  pastLossRemarks,
+  ageSentence,
+  lossSentences,
+} from '../diagnosis/remarks.js';
 import { shownStep, stepsTitle } from '../diagnosis/step-text.js';
 import { count, number, firstOf } from '../words.js';
 import { originFacts } from './origin-text.js';
@@ -32,9 +38,9 @@ export function overviewOf(
   origin: Origin,
   { undetailed, unmapped, ...facts }: OverviewFacts,
 ): Overview {
-  const { takenAt, steps, errors, segments } = diagnosis;
+  const { takenAt, steps, segments } = diagnosis;
   const headline = headlineOf(diagnosis);
-  const problems = errors.map(({ message }) => `Not read: ${message}`);
+  const problems = readErrors(diagnosis).map((message) => `Not read: ${message}`);
   return {
     ...facts,
     headline: headlineText(headline),

@@ -3,7 +3,7 @@ import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import { affectedCopies } from '../diagnosis/copy-table.js';
 import { headlineOf, headlineText } from '../diagnosis/headline.js';
 import { NEED_TEXT } from '../diagnosis/needs.js';
-import { remarksOf, ageSentence, lossSentences } from '../diagnosis/remarks.js';
+import { readErrors, remarksOf, ageSentence, lossSentences } from '../diagnosis/remarks.js';
 import { shownStep, stepsTitle, withPrerequisites } from '../diagnosis/step-text.js';
 import { safeText } from '../safe-text.js';
 import { count } from '../words.js';
@@ -19,7 +19,7 @@ const TABLE_HEAD = [
 
 /** Renders the findings and recovery steps as Markdown, for pasting into a ticket. */
 export function renderReportMarkdown({ diagnosis, origin }: Report, now: number): string {
-  const { takenAt, segments, steps, errors } = diagnosis;
+  const { takenAt, segments, steps } = diagnosis;
   const rows = affectedCopies(diagnosis).map(
     ({ segment, records, state, copy: { node, need } }) => {
       const labels = [state, NEED_TEXT[need].label];
@@ -51,7 +51,7 @@ export function renderReportMarkdown({ diagnosis, origin }: Report, now: number)
       ]);
       return [text, ...[...commandBlock(view.commands), ...choices].map(indented)].join('\n\n');
     }),
-    ...errors.map(({ message }) => `Not read: ${escapeMarkdown(message)}`),
+    ...readErrors(diagnosis).map((message) => `Not read: ${escapeMarkdown(message)}`),
   ];
   return `${parts.join('\n\n')}\n`;
 }

@@ -122,7 +122,7 @@ export function firstStart({ start }: StepInputs): Partial<Step> {
   return {
     ...(start.order.kind === 'staged' && { keepStopped: start.order.later }),
     ...(unchecked.length > 0 && { assumesRaftState: unchecked }),
-    ...(!isRaftHealthy(start) && { reportOnlySweep: true }),
+    ...((!isRaftHealthy(start) || start.suspects.length > 0) && { reportOnlySweep: true }),
   };
 }
 

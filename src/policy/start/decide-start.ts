@@ -50,6 +50,8 @@ type Leftovers = Pick<RaftNode, 'node' | 'directory' | 'strayFiles' | 'copies' |
 export interface StartDecision {
   readonly order: StartOrder;
   readonly nodes: readonly NodeCondition[];
+  /** The `unchecked` nodes whose log directories are empty. */
+  readonly suspects: readonly string[];
   readonly leftovers: readonly Leftovers[];
   /** Groups that were not checked, because their directories were left out of a copy. */
   readonly omittedGroups: readonly string[];
@@ -61,6 +63,7 @@ export interface StartDecision {
 export const NOT_EXAMINED: StartDecision = {
   order: { kind: 'together' },
   nodes: [],
+  suspects: [],
   leftovers: [],
   omittedGroups: [],
   findings: [],
@@ -80,11 +83,25 @@ export interface StartFacts {
   readonly directories: readonly RaftNode[];
   /** Nodes that appear to have no Raft state on their volumes. */
   readonly replacedDisks: readonly string[];
+  /** Nodes that should have copies but have none, and whose Raft directory was not found. */
+  readonly emptyLogs: readonly string[];
   /** Groups whose metadata was read from less than a majority. */
   readonly outdatedGroups: readonly string[];
 }
 
 export function decideStart(facts: StartFacts): StartDecision {
+  const { replacedDisks, emptyLogs, directories } = facts;
+  const cautious = decideOrder({ ...facts, replacedDisks: [...replacedDisks, ...emptyLogs] });
+  // An empty log directory is reason enough to start a node last, but not to forbid every start.
+  if (cautious.order.kind !== 'forbidden' || directories.length > 0) return cautious;
+  const decision = decideOrder(facts);
+  return {
+    ...decision,
+    suspects: nodesIn(decision, 'unchecked').filter((node) => emptyLogs.includes(node)),
+  };
+}
+
+function decideOrder(facts: StartFacts): StartDecision {
   const directories = facts.directories.filter(({ isReadable }) => isReadable);
   const { groups, faults, conflicts, omittedGroups } = compareGroups(directories);
   const nodes = facts.nodes.map((node) => conditionOf(node, facts, faults));
@@ -126,7 +143,7 @@ export function decideStart(facts: StartFacts): StartDecision {
     ...nodes.flatMap((node) => node.faults),
     ...leftovers.flatMap(leftoverFindings),
   ].map(plain);
-  return { order, nodes, leftovers, omittedGroups, findings };
+  return { order, nodes, suspects: [], leftovers, omittedGroups, findings };
 }
 
 function conditionOf(
@@ -176,6 +193,15 @@ function leftoverFindings({ node, strayFiles, otherNames }: Leftovers): RaftFaul
       ),
     ),
   ];
+}
+
+/** The faults of some Raft directories, without regard to the nodes that would boot from them. */
+export function raftFindingsOf(directories: readonly RaftNode[]): RaftFault[] {
+  return [
+    ...directories.flatMap(({ faults }) => faults),
+    ...compareGroups(directories).faults,
+    ...directories.flatMap(leftoverFindings),
+  ].map(plain);
 }
 
 /** Whether the Raft state needs no action, so that the segments alone decide about a start. */

@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 
 /** The prefix of an installation with `bin/erl` and `lib/rabbitmq/plugins`. */
-export const RABBITMQ_PREFIX = process.env.RABBITMQ_PREFIX;
+export const RABBITMQ_PREFIX = process.env['RABBITMQ_PREFIX'];
 
 const PROBE = fileURLToPath(new URL('ra_probe.erl', import.meta.url));
 

@@ -133,6 +133,25 @@ test('a start from log directories alone states its assumption', () => {
   expect(page('v --metadata saved.json')).toMatch(/^Healthy.*assumes that every node has its Raft/);
 });
 
+test.each([
+  [['n3'], [[N1, N2], [N3]], /Starting malachi@n3 before/],
+  [
+    ['n2', 'n3'],
+    [[N1, N2, N3]],
+    /empty on malachi@n2 and malachi@n3.*no node may start.*SWEEP=report/,
+  ],
+])(
+  'without Raft directories, empty log directories on %j affect the start',
+  (empty, starts, text) => {
+    const { root, run, diagnose, page } = realVolumes('short');
+    run('metadata --ra-dir v/n1 --ra-dir v/n2 --out saved.json');
+    for (const volume of VOLUMES) remove(join(root, volume, 'ra'));
+    for (const volume of empty) pathsBelow(join(root, volume, 'log'), /^[^/]+$/).forEach(remove);
+    expect(startsOf(diagnose('v --metadata saved.json'))).toEqual(starts);
+    expect(page('v --metadata saved.json')).toMatch(text);
+  },
+);
+
 test('a backup that is passed as --ra-dir does not prove that its node has Raft state', () => {
   const { root, cwd, page } = realVolumes('boot/three');
   renameSync(join(root, 'n3/ra'), join(cwd, 'backup'));

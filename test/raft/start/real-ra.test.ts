@@ -25,8 +25,8 @@ import {
 } from '../../helpers/real-ra/real-ra.js';
 import { randomFrom } from '../../helpers/records/random.js';
 
-const SEEDS = Number(process.env.RAFT_SEEDS ?? 12);
-const FIRST = Number(process.env.RAFT_FIRST ?? 1);
+const SEEDS = Number(process.env['RAFT_SEEDS'] ?? 12);
+const FIRST = Number(process.env['RAFT_FIRST'] ?? 1);
 /** A key that no longer matches its hash slot, and an atom that is not UTF-8. */
 const CORRUPT_ATOMS = [5074, 5246];
 const CLUSTERS = ['short', 'boot/three', 'short', 'boot/reflushed', 'restarted', 'snapshot'];
@@ -52,7 +52,7 @@ describe.runIf(RABBITMQ_PREFIX)('the real ra', () => {
   beforeAll(() => void (ra = new RealRa(String(RABBITMQ_PREFIX))));
   afterAll(() => {
     ra.close();
-    if (process.env.RAFT_SEEDS) console.log(Object.fromEntries(outcomes));
+    if (process.env['RAFT_SEEDS']) console.log(Object.fromEntries(outcomes));
   });
 
   async function baseline(name: string): Promise<BootReport> {
@@ -76,7 +76,7 @@ describe.runIf(RABBITMQ_PREFIX)('the real ra', () => {
 
   const seeds = [
     ...Array.from({ length: SEEDS }, (_, n) => FIRST + n),
-    ...(process.env.RAFT_SEEDS ? [] : CORRUPT_ATOMS),
+    ...(process.env['RAFT_SEEDS'] ? [] : CORRUPT_ATOMS),
   ];
   test.each(seeds)('boots the nodes that may start with all commands: seed %i', async (seed) => {
     const random = randomFrom(Math.imul(seed, 0x9e3779b1) >>> 1);
