@@ -22,6 +22,9 @@
         - name: Read the files
           ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: preview-restart }
           when: malachi_reads_before_restart | bool and malachi_turn in ['interrupted', 'due']
+        - name: Check the Raft state
+          ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: check-raft }
+          when: malachi_turn in ['interrupted', 'due'] and (malachi_runs or malachi_was_stopped)
       rescue:
         - name: Skip the node
           ansible.builtin.include_role: { name: malachi.kit.fleet, tasks_from: skip-node }

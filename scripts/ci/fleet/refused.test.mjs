@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Bed } from './bed.mjs';
+import { Bed, HOSTS } from './bed.mjs';
 
 /** Position of the length field in a frame. The segment has ten frames of equal size. */
 const LENGTH_AT = 2;
+const RAFT_STATE = new URL(
+  '../../../fixtures/golden-control/killed/n1/ra/n1@127.0.0.1',
+  import.meta.url,
+);
 
 let bed;
 before(() => {
@@ -62,5 +66,18 @@ test('does not stop a node whose restart would discard a possibly corrupt last r
     run.text,
     /discards the last record of \S+bills-r0-s4\S+, which may be a corrupt record/,
   );
+  assert.deepEqual(bed.nodeLog, []);
+});
+
+test('does not stop a node that could not start again from its Raft state', async () => {
+  bed.reset('n4');
+  for (const host of HOSTS) {
+    const directory = join(bed.home, host, 'ra', `malachi@${host}`);
+    cpSync(RAFT_STATE, directory, { recursive: true });
+    rmSync(join(directory, 'names.dets'));
+  }
+  const run = await bed.play('repair');
+  assert.notEqual(run.status, 0);
+  assert.match(run.text, /The Raft state is damaged: \S+names\.dets: the file is missing/);
   assert.deepEqual(bed.nodeLog, []);
 });
