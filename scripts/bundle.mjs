@@ -38,6 +38,7 @@ const NODES = [
   'engine/cluster/volumes',
   'cli/raft/metadata-source',
   'engine/cluster/metadata',
+  'engine/raft/raft-positions',
   'engine/inventory/take-inventory',
   'engine/quarantine/quarantine-name',
   'policy/seal/overrun-plan',

@@ -61,6 +61,10 @@ export function pinMetadata(paths: readonly string[], metadata: LoadedMetadata):
   return key;
 }
 
+export function isPinned(paths: readonly string[]): boolean {
+  return pinnedMetadata.has(paths);
+}
+
 /** Replays the Raft directories among the paths; `null` if there are none. */
 export function raftMetadataOf(disk: Disk, paths: readonly string[]): RaftState | null {
   const pinned = pinnedMetadata.get(paths);

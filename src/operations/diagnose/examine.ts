@@ -1,10 +1,11 @@
 import { join, relative } from 'node:path';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import { raftMetadataOf, readMetadata } from '../../engine/cluster/metadata.js';
+import { raftMetadataOf } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { volumeFixes } from '../../engine/cluster/volumes.js';
 import { outsideLogRoots } from '../../engine/copies/log-root.js';
+import { readMetadataWithPositions } from '../../engine/raft/raft-positions.js';
 import { faultProblems } from '../../engine/raft/raft-sources.js';
 import type { RaftState } from '../../engine/raft/read-raft.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
@@ -64,7 +65,7 @@ export async function examine(
     ({ node }) => !fixes.some((fix) => fix.node === node && !fix.exists),
   );
   const raft = raftMetadataOf(disk, metadata);
-  const snapshot = metadata.length > 0 ? readMetadata(disk, metadata) : null;
+  const snapshot = metadata.length > 0 ? readMetadataWithPositions(disk, metadata, nodes) : null;
   const outside = safeWorkingDirectory(disk, nodes);
   const problems: Problem[] = raft ? faultProblems(raft.faults) : [];
   // Steps that run on a node's own host store their backups next to its log directory.

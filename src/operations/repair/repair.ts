@@ -17,7 +17,7 @@ import type { ChangeOptions } from '../../engine/commit/change-copy.js';
 import { acquireNodes } from '../../engine/commit/node-access.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
-import { readMetadata } from '../../engine/cluster/metadata.js';
+import { readMetadataWithPositions } from '../../engine/raft/raft-positions.js';
 import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { refuseMisnamed } from '../../engine/cluster/segment-targets.js';
 import { clusterInputAt, requireOneCluster } from '../../engine/cluster/one-cluster.js';
@@ -113,7 +113,10 @@ export async function* repairStream(
   requireOneCluster(disk, nodes, donors);
   if (!ignoreFormat) for (const donor of request.donors) checkDonorFormat(disk, donor);
   checkPreferred(request);
-  const snapshot = request.metadata.length > 0 ? readMetadata(disk, request.metadata) : null;
+  const snapshot =
+    request.metadata.length > 0
+      ? readMetadataWithPositions(disk, request.metadata, request.nodes)
+      : null;
   checkExcludedNodes(request, snapshot);
   if (request.remaking.fillLost === true && !snapshot)
     throw new InvalidInputError(

@@ -3,14 +3,11 @@ import { sentenceList } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import {
-  pinMetadata,
-  raftMetadataOf,
-  readMetadata,
-  snapshotOf,
-} from '../../engine/cluster/metadata.js';
+import { pinMetadata, raftMetadataOf, snapshotOf } from '../../engine/cluster/metadata.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { compareWithRaft } from '../../engine/raft/compare-file.js';
 import { combineRaftReports, type NodeRaft } from '../../engine/raft/node-report.js';
+import { readMetadataWithPositions, withRaftPositions } from '../../engine/raft/raft-positions.js';
 import { raftWarnings } from '../../engine/raft/raft-sources.js';
 import { jsonLine } from '../../output/json.js';
 import type { Controller, Host } from '../transport/host.js';
@@ -33,12 +30,14 @@ export interface ClusterMetadata {
 /**
  * Loads the metadata from paths on the controller or, if there are none, from the hosts' Raft state.
  *
+ * @param localNodes nodes whose Raft state is not in `hosts`, but may supply consumer positions.
  * @throws InvalidInputError for an invalid metadata file.
  */
 export function loadMetadata(
   { disk, note }: Controller,
   paths: readonly string[],
   hosts: readonly HostRaft[],
+  localNodes: readonly NodeRoot[] = [],
 ): ClusterMetadata {
   const reports = hosts.flatMap(({ host, raft }) =>
     raft.map((report) => [`${host.target.node}:`, report] as const),
@@ -51,7 +50,11 @@ export function loadMetadata(
   if (paths.length > 0) {
     // Replays are cached per array. A node may have run while the operator was being asked.
     const uncached = [...paths];
-    const loaded = { snapshot: readMetadata(disk, uncached), raft: raftMetadataOf(disk, uncached) };
+    const snapshot = readMetadataWithPositions(disk, uncached, localNodes);
+    const loaded = {
+      snapshot: withRaftPositions(snapshot, current),
+      raft: raftMetadataOf(disk, uncached),
+    };
     if (current && !loaded.raft && compareWithRaft(disk, paths, raft, current) === 'raft')
       note(
         'The Raft state on the hosts is newer than the metadata file. Using the file. To use the Raft state, omit --metadata and the "metadata" key of the cluster file.',

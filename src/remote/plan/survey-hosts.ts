@@ -67,7 +67,7 @@ export async function surveyHosts(
     }
   });
   requireSeparateVolumes(hosts);
-  const metadata = loadMetadata(controller, request.metadata, hosts);
+  const metadata = loadMetadata(controller, request.metadata, hosts, isRemote ? [] : nodes);
   const remote = isRemote && {
     nodes: [],
     inventories: items.map(({ inventory }) => inventory),

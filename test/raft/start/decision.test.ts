@@ -83,6 +83,17 @@ describe.each(['local', 'remote'])('%s volumes', (access) => {
     },
   );
 
+  test('a metadata file without consumer positions does not hide a loss', () => {
+    const { target, cluster, run, diagnose } = open('group-allshort');
+    const file = `--metadata ${fixturePath('golden-raft/group-allshort/expected.json')}`;
+    expect(diagnose(`${target} ${file}`)).toMatchObject({
+      consumer_groups: [{ group: 'workers', committed: 177, end: 172 }],
+    });
+    run(`diagnose ${target} ${file} --plan-out plan.json --fill-lost orders-r0-s5`);
+    expect(run(`apply plan.json --apply${cluster}`).status).toBe(0);
+    expect(diagnose(target).steps).toEqual([]);
+  });
+
   test.each([
     ['short', []],
     ['volume-lost', [[N1, N2], [N3]]],
