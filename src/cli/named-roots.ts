@@ -44,7 +44,9 @@ async function inferNodes(
   const { nodeOfVolume } = await import('../engine/cluster/volumes.js');
   const snapshot = await snapshotOf(disk, metadata);
   const ownRoot = namedRoot(disk, directory, snapshot, hostname());
-  const roots = ownRoot ? [ownRoot] : namedRootsBelow(disk, directory, snapshot);
+  const roots = ownRoot
+    ? [ownRoot]
+    : namedRootsBelow(disk, directory, snapshot, (text) => output.note(text));
   const recorded = roots.filter(({ node, root }) => nodeOfVolume(disk, join(root, '..')) === node);
   const inferred = roots.filter((root) => !recorded.includes(root));
   const list = (nodes: readonly NodeRoot[]) =>

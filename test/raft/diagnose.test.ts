@@ -126,7 +126,7 @@ describe('volumes', () => {
     corrupt(['n3']);
     const result = diagnose();
     expect(result).toMatchObject({ errors: [{ code: 'ERAFT' }] });
-    expect(kinds(result)).toEqual(['repair', 'keep', 'start', 'start', 'check']);
+    expect(kinds(result)).toEqual(['repair', 'keep', 'volume', 'start', 'start', 'check']);
   });
 });
 

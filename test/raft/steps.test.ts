@@ -141,13 +141,13 @@ describe('without a majority of the Raft state', () => {
   });
 });
 
-test('the last start step moves corrupt Raft state aside', () => {
+test('a step before the start moves corrupt Raft state aside', () => {
   const volume = 'n2';
   const { at, run, corrupt, stepsOf } = volumes('clean');
   corrupt([volume]);
   const steps = stepsOf();
-  expect(kinds(steps)).toEqual(['keep', 'start', 'start', 'check']);
-  for (const line of steps[2]?.commands ?? []) execSync(line, { cwd: at('.') });
+  expect(kinds(steps)).toEqual(['keep', 'volume', 'start', 'start', 'check']);
+  for (const line of steps[1]?.commands ?? []) execSync(line, { cwd: at('.') });
   expect(VOLUMES.filter((one) => !existsSync(at(`${one}/ra/${nodeName(one)}`)))).toEqual([volume]);
   expect(JSON.parse(run('diagnose . --json').stdout)).toMatchObject({
     without_raft_state: [nodeName(volume)],

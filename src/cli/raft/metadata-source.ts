@@ -75,6 +75,8 @@ export function chooseMetadataSource(context: Context, command: Command, directo
   const source = readRaftSource(context, locate, isExplicit && metadata.length === 0);
   if (!source) return;
   const { paths, raft, snapshot } = source;
+  // diagnose and report list the faults in their results.
+  const faults = ['diagnose', 'report'].includes(command.name()) ? [] : raft.faults;
   if (metadata.length > 0) {
     const newer = compareWithRaft(disk, metadata, raft, snapshot);
     const usesFile = !isExplicit || newer !== 'raft';
@@ -82,13 +84,14 @@ export function chooseMetadataSource(context: Context, command: Command, directo
       ? ` Using the file.${newer === 'file' ? '' : ' Omit --metadata to use the Raft state.'}`
       : '';
     if (newer !== 'neither') output.note(COMPARISON[newer] + action);
-    if (usesFile) return;
+    if (usesFile) {
+      for (const { message } of faults) output.note(`Cannot use the Raft state: ${message}`);
+      return;
+    }
   }
   output.note(`Using the metadata in the Raft state at ${sentenceList(paths)}.`);
   for (const line of raftWarnings(raft)) output.note(line);
-  // diagnose and report list the faults in their results.
-  if (!['diagnose', 'report'].includes(command.name()))
-    for (const { message } of raft.faults) output.note(`Warning: ${message}`);
+  for (const { message } of faults) output.note(`Warning: ${message}`);
   command.setOptionValue('metadata', paths);
   const { options = [] } = context.call;
   const sources: readonly GivenOption[] = isExplicit

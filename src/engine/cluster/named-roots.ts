@@ -1,4 +1,5 @@
 import { basename, join } from 'node:path';
+import { groupBy } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, isMissing } from '../../errors.js';
@@ -54,6 +55,7 @@ export function namedRootsBelow(
   disk: Disk,
   directory: string,
   snapshot: Snapshot | null,
+  warn: (text: string) => void,
 ): NodeRoot[] {
   const paths = listDirectories(disk, directory);
   const areVolumes = paths.some(
@@ -69,9 +71,20 @@ export function namedRootsBelow(
       nodes.filter((node) => [name, name.replace(/^data-/, '')].includes(shortName(node))),
       nodes.filter((node) => node.startsWith(`${name}@`)),
     ];
-    const node = nodeOfVolume(disk, path) ?? namesakes.find(({ length }) => length === 1)?.[0];
-    return { name, node, root, isLogRoot: looksLikeLogRoot(disk, root) };
+    const namesake = namesakes.find(({ length }) => length === 1)?.[0];
+    const owner = nodeOfVolume(disk, path);
+    if (owner !== null && namesake !== undefined && owner !== namesake)
+      warn(
+        `Warning: ${path} is named after ${namesake}, but has the Raft directory of ${owner}. If ${namesake} uses this volume, it has no Raft state: name the volumes with --node.`,
+      );
+    return { name, owner, node: owner ?? namesake, root, isLogRoot: looksLikeLogRoot(disk, root) };
   });
+  for (const [owner, [first, second]] of groupBy(candidates, (one) => one.owner)) {
+    if (owner !== null && first && second)
+      throw new InvalidInputError(
+        `${directory}: expected one volume of ${owner}, found its Raft directory on ${first.name} and ${second.name}. Move the copy aside, or specify each node with --node NAME=LOG_DIR`,
+      );
+  }
   if (candidates.some(({ isLogRoot }) => isLogRoot)) {
     return candidates
       .filter(({ node, isLogRoot }) => isLogRoot || node !== undefined)

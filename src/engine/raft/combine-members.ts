@@ -135,7 +135,8 @@ function describeGroup(
     uncertainties.push({ kind, group, message });
     return kind;
   };
-  const guess = intact.find(({ isGuess }) => isGuess);
+  const confirmed = intact.filter((member) => !member.isGuess && voters.includes(member.node));
+  const guess = 2 * confirmed.length <= voters.length && intact.find(({ isGuess }) => isGuess);
   const unrelated = members.find((member) => member.log.isUnrelatedTo(log));
   const [groupWide = null] = [
     unknownRules !== null && report('unknown_rules', unknownRules),

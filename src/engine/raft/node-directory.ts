@@ -78,7 +78,7 @@ class NodeReader {
     const [disk, directory, tables] = [this.#disk, this.#directory, this.#tables];
     const homes = disk
       .readDirectory(directory)
-      .flatMap(({ name, kind }) => (kind === 'directory' ? join(directory, name) : []))
+      .flatMap(({ name, kind }) => (kind !== 'file' ? join(directory, name) : []))
       .filter((home) => tables.groups.has(basename(home)) || pathsIn(disk, home).length > 0)
       .sort();
     const checks = homes.flatMap((home) => this.#open(home) ?? []);
@@ -138,14 +138,18 @@ class NodeReader {
     const applied = Math.max(snapshot.applied, Number(saved?.applied ?? log.base));
     const progress = { log, applied, term: saved?.term ?? null };
     const flags = { isGuess: false, hasTornEntries: false };
-    const member = { ...config, ...progress, ...flags, directory, snapshotPath, faults };
+    // A copy of a peer's member must not count as that peer.
+    const owner = basename(this.#directory);
+    const node = config.voters.includes(owner) ? owner : config.node;
+    if (node !== config.node) faults.push(faultAt(path, `the member belongs to ${config.node}`));
+    const member = { ...config, ...progress, ...flags, node, directory, snapshotPath, faults };
     const check = new LogCheck(member, snapshot);
     const fault =
       opened.fault ??
       (registeredAs === undefined || registeredAs === config.group
         ? null
         : 'names.dets lists this member under another group');
-    if (fault !== null) this.#misconfigured.add(check);
+    if (fault !== null || node !== config.node) this.#misconfigured.add(check);
     if (fault !== null && registeredAs !== undefined) this.#bootFaults.push(faultAt(path, fault));
     return check;
   }

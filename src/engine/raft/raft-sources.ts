@@ -3,7 +3,7 @@ import type { RaftFault } from '../../control-plane/raft/node-state.js';
 import { versionWarnings } from '../../control-plane/raft/version-warnings.js';
 import type { Disk } from '../../disk/disk.js';
 import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
-import { isStorageError, orNull } from '../../errors.js';
+import { isStorageError, orNull, unlessMissing } from '../../errors.js';
 import type { NodeRoot } from '../cluster/nodes.js';
 import { directoriesIn, looksLikeLogRoot } from '../copies/roots-below.js';
 import type { Problem } from '../runtime/problem.js';
@@ -40,6 +40,17 @@ export function findRaftDirectories(
     ? [join(directory, '..')]
     : [directory, ...(orNull(() => directoriesIn(disk, directory), isStorageError) ?? [])];
   return [...named, ...volumes.flatMap(on)];
+}
+
+/** Finds the directories that a node would boot from, including one that cannot be listed. */
+export function ownRaftDirectories(disk: Disk, entry: NodeRoot): string[] {
+  const denied = RAFT_DIRECTORY_NAMES.map((name) =>
+    join(entry.root, '..', name, entry.node),
+  ).filter(
+    (path) =>
+      orNull(() => unlessMissing(() => disk.someNames(path, 1)) ?? [], isStorageError) === null,
+  );
+  return [...findRaftDirectories(disk, [entry]), ...denied];
 }
 
 export function faultProblems(faults: readonly RaftFault[]): Problem[] {

@@ -5,7 +5,7 @@ import { raftMetadataOf, readMetadata } from '../../engine/cluster/metadata.js';
 import { nodesWithoutRaftState } from '../../engine/cluster/volumes.js';
 import { compareWithRaft } from '../../engine/raft/compare-file.js';
 import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
-import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
+import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
 import type { RaftMetadata, RaftState } from '../../engine/raft/read-raft.js';
 import { isExpected, orNull } from '../../errors.js';
 import { decideStart, type StartDecision } from '../../policy/start/decide-start.js';
@@ -27,7 +27,7 @@ export function examineStart(
     return isReusable ? state : reading(disk, path).state;
   };
   const beside = nodes.flatMap((entry) =>
-    findRaftDirectories(disk, [entry]).map(
+    ownRaftDirectories(disk, entry).map(
       (path) => [entry.node, stateAt(path, basename(path))] as const,
     ),
   );

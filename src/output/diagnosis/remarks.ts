@@ -69,9 +69,13 @@ export function pastLossRemarks({ filled, kept, steps }: Diagnosis): string[] {
   return remarks;
 }
 
-function filelessRemarks({ activeWithoutFiles = [] }: Diagnosis): string[] {
-  if (activeWithoutFiles.length === 0) return [];
-  const names = activeWithoutFiles.map(({ segment, openedAt }) =>
+function filelessRemarks({ activeWithoutFiles = [], consumerGroups = [] }: Diagnosis): string[] {
+  // A committed offset proves that the segment had records, which is reported as a loss.
+  const unproven = activeWithoutFiles.filter(({ segment }) =>
+    consumerGroups.every((gap) => gap.segment !== segment),
+  );
+  if (unproven.length === 0) return [];
+  const names = unproven.map(({ segment, openedAt }) =>
     openedAt === null ? segment : `${segment} (opened at ${rfc3339(openedAt) ?? openedAt})`,
   );
   return [

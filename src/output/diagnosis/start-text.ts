@@ -1,6 +1,6 @@
 /* Everything that a diagnosis says about starting the nodes. The decision is in policy/start. */
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import type { Step } from '../../policy/runbook/step.js';
+import type { RaftAction, Step } from '../../policy/runbook/step.js';
 import { nodesIn } from '../../policy/start/decide-start.js';
 import { count, firstOf, sentenceList } from '../words.js';
 
@@ -16,21 +16,18 @@ const namesOf = (names: readonly string[]): string =>
 
 /** The text of a `start` step. */
 export function startText(step: Step): string {
-  const { nodes, cause, keepStopped, waitFor, commands } = step;
+  const { nodes, cause, keepStopped, waitFor, unseen = [] } = step;
   const who = sentenceList(nodes);
   const verb =
     cause === 'not_known'
       ? 'If diagnose lists new steps, follow those instead. Otherwise start'
       : 'Start';
-  if (waitFor) {
-    const move = `Stop ${who} if it is running, and move its Raft state aside with the command below. `;
-    return [
-      `Wait until ${sentenceList(waitFor)} ${waitFor.length === 1 ? 'is' : 'are'} ready.`,
-      `${commands.length > 0 ? move : ''}Then start ${who} once with ${ADOPT}=true and ${SWEEP}.`,
-      'It copies the Raft state from its peers.',
-    ].join(' ');
-  }
-  const subject = keepStopped ? who : 'all nodes';
+  if (waitFor)
+    return (
+      `Wait until ${sentenceList(waitFor)} ${waitFor.length === 1 ? 'is' : 'are'} ready. ` +
+      `Then start ${who} once with ${ADOPT}=true and ${SWEEP}. It copies the Raft state from its peers.`
+    );
+  const subject = keepStopped || unseen.length > 0 ? who : 'all nodes';
   const action = nodes.length === 1 ? `${verb} ${who}.` : `${verb} ${subject} ${TOGETHER}`;
   return [action, ...startConditions(step)].join(' ');
 }
@@ -58,9 +55,9 @@ function assumption(unchecked: readonly string[], nodes: readonly string[]): str
   );
 }
 
-export const RAFT_STEP_TEXT: Readonly<
-  Record<NonNullable<Step['raftAction']>, (step: Step) => string>
-> = {
+export const RAFT_STEP_TEXT: Readonly<Record<RaftAction, (step: Step) => string>> = {
+  grant_access: ({ nodes }) =>
+    `Run malachi as root or as the node's user: the Raft directory of ${namesOf(nodes)} cannot be read, so it is not known whether a start is safe.`,
   backup: ({ nodes }) =>
     `Back up the Raft directory of ${namesOf(nodes)} before any start, because a start can delete entries. The backup contains password hashes.`,
   remove_stray_files: ({ nodes }) =>
@@ -68,13 +65,15 @@ export const RAFT_STEP_TEXT: Readonly<
   restore_name: ({ nodes }) =>
     `Set the node name back to ${namesOf(nodes)}. Its volume was started under two names, and only this one has the metadata. ` +
     `Do not set ${ADOPT}. Move the state of the other name aside.`,
+  move_aside: ({ nodes }) =>
+    `Move the damaged Raft state of ${namesOf(nodes)} aside. If the node is running, stop it first.`,
   keep_stopped: ({ withoutRaftMajority, choices, cause }) =>
     [
       `Do not start or restart any node, and do not set ${ADOPT}: the cluster could lose its metadata and then delete every segment.`,
       ...(cause === 'running' ? ['Do not stop a running node either.'] : []),
       choices
         ? 'A Raft group has more than one history.'
-        : `No majority of the nodes is known to have intact Raft state${withoutRaftMajority ? ` for ${groupsText(withoutRaftMajority)}` : ''}.`,
+        : `No majority of the nodes is known to have intact and current Raft state${withoutRaftMajority ? ` for ${groupsText(withoutRaftMajority)}` : ''}.`,
       'If a Raft directory is stored elsewhere, mount it or pass it with --ra-dir.',
       'Otherwise back up every volume and leave it as it is: malachi cannot rebuild Raft state, but malachi dump can read the records.',
     ].join(' '),
@@ -106,10 +105,8 @@ export function raftSentences({ start }: Diagnosis): string[] {
   const missing = nodesIn(start, 'missing');
   const faults = findings.map(({ message }) => `Raft state: ${message}.`);
   return [
-    ...firstOf(faults, SHOWN_FAULTS, (rest) => `${rest} more Raft findings: see --json.`),
-    ...(missing.length > 0
-      ? [`No Raft state was found for ${namesOf(missing)}, which suggests a replaced disk.`]
-      : []),
+    ...firstOf(faults, SHOWN_FAULTS, (rest) => `${count(rest, 'more Raft finding')}: see --json.`),
+    ...(missing.length > 0 ? [`No Raft state was found for ${namesOf(missing)}.`] : []),
     ...(suspects.length > 0
       ? [
           `The log directory is empty on ${namesOf(suspects)}. If the Raft state was lost too, no intact majority remains and no node may start. To check, diagnose with --ra-dir for each node.`,
@@ -123,18 +120,24 @@ export function raftSentences({ start }: Diagnosis): string[] {
     ...(copies.length > 0 ? [`Ignored copies of Raft directories: ${namesOf(copies)}.`] : []),
     ...(omittedGroups.length > 0
       ? [
-          `Not checked: ${count(omittedGroups.length, 'Raft group')} without topics, such as the users. No node has their directories, so this looks like a partial copy.`,
+          `Not checked: ${count(omittedGroups.length, 'Raft group')} without topics, such as the users. No node has their directories, so this is taken for a partial copy. If the real volumes lack them too, a start loses the users and their permissions.`,
         ]
       : []),
   ];
 }
 
 /** How to start a healthy cluster. Otherwise the steps say so. */
-export function healthyStartSentences({ summary, running, start, nodes }: Diagnosis): string[] {
+export function healthyStartSentences({
+  summary,
+  running,
+  start,
+  nodes,
+  without,
+}: Diagnosis): string[] {
   if (!summary.isHealthy || running.length > 0 || !start) return [];
   const unchecked = nodesIn(start, 'unchecked');
   return [
-    `If the nodes are stopped, start them ${TOGETHER}`,
+    `If the nodes are stopped, start ${without.length > 0 ? `only ${sentenceList(nodes)}` : 'them'} ${TOGETHER}`,
     ...(unchecked.length > 0 ? [assumption(unchecked, nodes)] : []),
   ];
 }

@@ -82,8 +82,10 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
       ? `Replace ${count(step.purgedRecords, 'corrupt record')} of ${segments} with placeholders so that later records are readable. Only purged records are affected, so no data is lost.`
       : `${DATA_LOSS}${placeholderText(segments, step)}. ${UNLESS_RECONSTRUCTED}`,
   inventory: (_, step) => `Take a new inventory${fetchText(step)}.`,
-  diagnose: () =>
-    'Diagnose again before starting any node. It is not yet known whether starting a node would lose data.',
+  diagnose: (_, { keepStopped, choices }) =>
+    keepStopped && !choices
+      ? 'Diagnose again if you supply or change a Raft directory. Start no node until a diagnosis allows it.'
+      : 'Diagnose again before starting any node. It is not yet known whether starting a node would lose data.',
   start: (_, step) => startText(step),
   seal: ({ segments, nodes }, step) =>
     `Let the control plane seal ${segments}: ` +

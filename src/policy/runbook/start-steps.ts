@@ -1,6 +1,7 @@
 /* Turns the start decision into steps: back up the Raft state, then start in order or not at all. */
 import { dirname, join } from 'node:path';
-import { groupBy } from '../../basics/lists.js';
+import { count } from '../../basics/counting.js';
+import { groupBy, sumOf } from '../../basics/lists.js';
 import { commandArgv, optionsOf } from '../common/command-call.js';
 import { isRaftHealthy, nodesIn } from '../start/decide-start.js';
 import type { RaftConflict } from '../start/raft-groups.js';
@@ -32,9 +33,13 @@ function moveAside(path: string, ra: string, label: string, plan: StepInputs): s
 /** Adds the steps that must precede any start. They do nothing if the Raft state is healthy. */
 export function addRaftSteps(steps: StepList, plan: StepInputs): void {
   if (isRaftHealthy(plan.start) || steps.all.some(({ raftAction }) => raftAction)) return;
+  const { order, nodes, findings } = plan.start;
+  if (order.kind === 'forbidden' && order.unreadable.length > 0) {
+    steps.add('look', { raftAction: 'grant_access', nodes: order.unreadable });
+    return;
+  }
   addBackups(steps, plan);
   addCleanup(steps, plan);
-  const { order, nodes, findings } = plan.start;
   if (order.kind !== 'forbidden') return;
   const { withoutMajority, conflicts } = order;
   const missing = nodesIn(plan.start, 'missing');
@@ -107,7 +112,12 @@ function conflictChoices(conflicts: readonly RaftConflict[], plan: StepInputs): 
         const when = `${DATA_LOSS}only if the Raft state of ${node} belongs to another cluster or is obsolete`;
         return { when, host, commands: [moveAside(dirname(path), ra, 'unrelated', plan)] };
       }
-      const when = `${DATA_LOSS}only if the replacement on ${node} was intended and everything stored before it may be lost`;
+      const segments = sumOf(group, (member) => member.segments);
+      const loss =
+        segments > 0
+          ? `, and the nodes may delete the ${count(segments, 'segment')} that the old member lists`
+          : '';
+      const when = `${DATA_LOSS}only if the replacement on ${node} was intended${loss}`;
       const commands = group.map((member, at) =>
         moveAside(locate(node, member.path).path, ra, `replaced-${at + 1}`, plan),
       );
@@ -133,20 +143,20 @@ export function addStartSteps(steps: StepList, plan: StepInputs, details: Partia
   const first = [...plan.nodes.keys()].filter((node) => !later.includes(node));
   const stopped = first.filter((node) => !plan.running.includes(node));
   addRaftSteps(steps, plan);
+  for (const { node, directory } of nodes.filter((one) => later.includes(one.node))) {
+    if (directory === null) continue;
+    const { host, path } = locate(node, directory);
+    const commands = [moveAside(path, dirname(path), 'corrupt', plan)];
+    steps.add('volume', { raftAction: 'move_aside', host, nodes: [node], commands });
+  }
   if (stopped.length > 0) steps.add('start', { nodes: stopped, ...details, ...firstStart(plan) });
-  for (const { node, directory, faults } of nodes.filter((one) => later.includes(one.node))) {
-    const place = directory === null ? null : locate(node, directory);
+  for (const node of later) {
     steps.add('start', {
       ...(!steps.has('start') && details),
       nodes: [node],
       withoutRaftState: [node],
       waitFor: first,
       reportOnlySweep: true,
-      ...(place && {
-        host: place.host,
-        commands: [moveAside(place.path, dirname(place.path), 'corrupt', plan)],
-      }),
-      ...(faults.length > 0 && { obstacles: faults.map(({ message }) => message) }),
     });
   }
 }

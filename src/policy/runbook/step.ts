@@ -60,10 +60,12 @@ const PREREQUISITES: Readonly<Partial<Record<StepKind, readonly StepKind[]>>> = 
   seal: ['start'],
 };
 
-const RAFT_PREREQUISITES: Readonly<Record<NonNullable<Step['raftAction']>, readonly StepKind[]>> = {
+const RAFT_PREREQUISITES: Readonly<Record<RaftAction, readonly StepKind[]>> = {
+  grant_access: [],
   backup: [],
   remove_stray_files: ['keep'],
   restore_name: ['keep'],
+  move_aside: ['keep'],
   keep_stopped: [],
 };
 
@@ -75,6 +77,9 @@ export interface Choice extends Pick<Step, 'host' | 'commands'> {
 
 /** The reason for a step, for kinds that have several. */
 export type StepCause = 'outdated' | 'unowned' | 'not_known' | 'running';
+
+export type RaftAction =
+  'grant_access' | 'backup' | 'remove_stray_files' | 'restore_name' | 'move_aside' | 'keep_stopped';
 
 export interface Step {
   /** From 1. */
@@ -98,7 +103,7 @@ export interface Step {
   /** What is wrong with a log directory, for a step that corrects it. */
   readonly layout?: 'misplaced' | 'markers' | 'no_log_directory' | 'wrong_owner';
   /** What a step does about damaged or missing Raft state. */
-  readonly raftAction?: 'backup' | 'remove_stray_files' | 'restore_name' | 'keep_stopped';
+  readonly raftAction?: RaftAction;
   /** For steps that start nodes: the nodes that must not start yet. */
   readonly keepStopped?: readonly string[];
   /** For `start`: the nodes that must be ready first. */

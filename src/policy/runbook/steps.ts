@@ -77,7 +77,11 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
       plan.running.length === 0;
     if (isLastResort) addRaftSteps(steps, plan);
     const choices = isLastResort && startForMetadataChoices(unverified, plan);
-    steps.add(kind, choices ? { ...step, ...firstStart(plan), choices } : step);
+    steps.add(kind, {
+      ...step,
+      ...(choices && { ...firstStart(plan), choices }),
+      ...(isForbidden && { keepStopped: [...plan.nodes.keys()] }),
+    });
     return steps.all;
   };
   const runningFlags =

@@ -40,6 +40,8 @@ export type StartOrder =
     }
   | {
       readonly kind: 'forbidden';
+      /** Stopped nodes whose Raft directories exist but cannot be read. */
+      readonly unreadable: readonly string[];
       readonly withoutMajority: readonly string[];
       readonly conflicts: readonly RaftConflict[];
     };
@@ -124,9 +126,10 @@ function decideOrder(facts: StartFacts): StartDecision {
     groups.length === 0 &&
     later.length > 0 &&
     !isMajority([...first, ...facts.absent], [...facts.nodes, ...facts.absent, ...facts.without]);
+  const unreadable = usable.filter(({ faults }) => faults.length > 0).map(({ node }) => node);
   const order: StartOrder =
-    withoutMajority.length + conflicts.length > 0 || isOutnumbered
-      ? { kind: 'forbidden', withoutMajority, conflicts }
+    withoutMajority.length + conflicts.length + unreadable.length > 0 || isOutnumbered
+      ? { kind: 'forbidden', unreadable, withoutMajority, conflicts }
       : later.length > 0
         ? { kind: 'staged', first, later }
         : { kind: 'together' };
@@ -148,7 +151,7 @@ function decideOrder(facts: StartFacts): StartDecision {
 
 function conditionOf(
   node: string,
-  { directories, replacedDisks, seenRunning }: StartFacts,
+  { directories, replacedDisks, running, seenRunning }: StartFacts,
   groupFaults: readonly NodeFault[],
 ): NodeCondition {
   const raft = directories.find((one) => one.node === node);
@@ -158,7 +161,14 @@ function conditionOf(
   if (!raft)
     return { node, state: isReplaced ? withoutState : 'unchecked', directory: null, faults: [] };
   const { directory, isReadable, members, absentMembers } = raft;
-  if (!isReadable) return { node, state: 'unchecked', directory, faults: [] };
+  // The directory is often private to the node's user. That only matters before a start.
+  if (!isReadable)
+    return {
+      node,
+      state: 'unchecked',
+      directory,
+      faults: running.includes(node) ? [] : raft.faults.map(plain),
+    };
   const faults = [...raft.faults, ...groupFaults.filter((fault) => fault.node === node)].map(plain);
   if (faults.length > 0) return { node, state: 'damaged', directory, faults };
   const isEmpty = members.length + absentMembers.length === 0;

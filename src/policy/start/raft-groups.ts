@@ -20,6 +20,8 @@ export interface RaftConflict extends NodeFault {
   /** `replaced`: the node no longer uses the directory. `unrelated`: its peers have another log. */
   readonly kind: 'replaced' | 'unrelated';
   readonly group: string;
+  /** The number of segments that a replaced member is known to list. */
+  readonly segments: number;
 }
 
 export interface GroupState {
@@ -147,7 +149,7 @@ function unrelatedLogs(members: readonly Peer[]) {
     const nodes = rivals.map(({ home }) => home.node).join(' and ');
     const fault = faultOf(member, `this log of ${member.group} is unrelated to that on ${nodes}`);
     if (member.log.hasCommands)
-      conflicts.push({ ...fault, kind: 'unrelated', group: member.group });
+      conflicts.push({ ...fault, kind: 'unrelated', group: member.group, segments: 0 });
     else faults.push(fault);
   }
   return { faults, conflicts };
@@ -167,7 +169,7 @@ function replacedMembers(members: readonly Peer[], registered: readonly Peer[]):
       ? `lists ${count(unusedSegments, 'segment')}`
       : `has ${count(log.lastIndex, 'entry', 'entries')}`;
     const reason = `this member of ${group} ${contents}, but was replaced by ${basename(successor.directory)}`;
-    return { ...faultOf(old, reason), kind: 'replaced', group };
+    return { ...faultOf(old, reason), kind: 'replaced', group, segments: Number(unusedSegments) };
   });
 }
 

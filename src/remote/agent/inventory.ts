@@ -13,7 +13,7 @@ import {
 import { takeRecords } from '../../engine/inventory/take-records.js';
 import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
 import { reportRaftNode, type NodeRaft } from '../../engine/raft/node-report.js';
-import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
+import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { raftNodeDirectories } from '../../engine/raft/read-raft.js';
 import { InvalidInputError } from '../../errors.js';
 import { CLUSTER_MARKER, INCARNATION_MARKER } from '../../format/layout/names.js';
@@ -72,7 +72,7 @@ function requireOwnVolume({ disk, target: { node, root, raDir } }: Agent): void 
 
 function raftDirectoriesOf({ disk, target }: Agent): string[] {
   const { node, raDir } = target;
-  if (raDir === null) return findRaftDirectories(disk, [target]);
+  if (raDir === null) return ownRaftDirectories(disk, target);
   if (!pathExists(disk, raDir))
     throw new InvalidInputError(
       `ra_dir ${raDir}: no such directory. Correct the cluster file, or create the directory if the disk was replaced`,

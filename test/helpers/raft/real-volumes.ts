@@ -1,6 +1,6 @@
 /* Volumes with all their Raft groups, as the real `ra` wrote them. */
 import { execFileSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
@@ -91,3 +91,10 @@ export function realVolumes(name: string) {
     },
   };
 }
+
+export const [N1, N2, N3] = ['malachi@n1', 'malachi@n2', 'malachi@n3'];
+export const startsOf = ({ steps }: ShownDiagnosis) =>
+  steps.filter(({ kind }) => kind === 'start').map(({ nodes }) => nodes);
+export const actionsOf = ({ steps }: ShownDiagnosis) =>
+  steps.map((step) => step.raft_action ?? step.kind);
+export const remove = (path: string) => rmSync(path, { recursive: true });

@@ -1,35 +1,22 @@
 /* Whether and how the nodes may start, on volumes that real nodes wrote. */
-import {
-  cpSync,
-  mkdirSync,
-  readFileSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { overlay } from '../../../src/disk/overlay.js';
-import { StorageError } from '../../../src/errors.js';
-import { runInProcess } from '../../helpers/cli/in-process.js';
 import { readReport } from '../../helpers/cli/report-file.js';
 import { contentState } from '../../helpers/disk/tree-state.js';
 import {
+  N1,
+  N2,
+  N3,
+  actionsOf,
   fixturePath,
+  remove,
+  startsOf,
   pathsBelow,
   realVolumes,
   type ShownDiagnosis,
 } from '../../helpers/raft/real-volumes.js';
-import { VOLUMES, goldenCase, nodeName } from '../../helpers/raft/volumes.js';
-
-const [N1, N2, N3] = ['malachi@n1', 'malachi@n2', 'malachi@n3'];
-const startsOf = ({ steps }: ShownDiagnosis) =>
-  steps.filter(({ kind }) => kind === 'start').map(({ nodes }) => nodes);
-const actionsOf = ({ steps }: ShownDiagnosis) => steps.map((step) => step.raft_action ?? step.kind);
-const remove = (path: string) => rmSync(path, { recursive: true });
+import { VOLUMES, nodeName } from '../../helpers/raft/volumes.js';
 
 function clusterFile(cwd: string, host: object = {}): string {
   const program = fixturePath('../bin/malachi.js');
@@ -179,22 +166,6 @@ test('empty Raft directories on every node forbid a start', () => {
   expect(JSON.stringify(diagnosis.steps)).not.toContain('choices');
 });
 
-test('an unreadable Raft directory is neither damaged nor known to be intact', async () => {
-  const { root, run, cwd } = realVolumes('boot/three');
-  run('metadata --ra-dir v/n1 --ra-dir v/n2 --out saved.json');
-  const disk = overlay(nodeDisk, {
-    open: (path, mode) => {
-      if (path.includes('/n3/ra/')) throw new StorageError('EACCES', path, `${path}: denied`);
-      return nodeDisk.open(path, mode);
-    },
-  });
-  const args = ['diagnose', root, '--metadata', join(cwd, 'saved.json'), '--json'];
-  expect(JSON.parse((await runInProcess(args, disk)).stdout)).toMatchObject({
-    raft_nodes: [{ state: 'intact' }, { state: 'intact' }, { state: 'unchecked' }],
-    steps: [],
-  });
-});
-
 test('no step stops a running cluster that could not start again', () => {
   const { root, diagnose } = realVolumes('short');
   pathsBelow(root, /names\.dets$/).forEach(remove);
@@ -215,83 +186,9 @@ test('a report has the findings and the start order', () => {
   }
 });
 
-describe('several histories', () => {
-  test('replaced members are reported with what they list', () => {
-    const { run, page } = realVolumes('boot/three-after-race');
-    expect(page().match(/lists 5 segments, but was replaced/g)).toHaveLength(2);
-    const { status, stderr } = run(
-      'metadata --ra-dir v/n1 --ra-dir v/n2 --ra-dir v/n3 --out m.json',
-    );
-    expect(stderr).toContain('was replaced');
-    expect(status).toBe(1);
-  });
-
-  test('giving up the replaced members does not allow a start that deletes their segments', () => {
-    const { diagnose, follow } = realVolumes('raft-replaced');
-    follow(diagnose().steps.flatMap(({ choices = [] }) => choices));
-    expect(actionsOf(diagnose())).toEqual(['metadata', 'diagnose']);
-  });
-
-  test("another cluster's Raft directory blocks a start until it is moved aside", () => {
-    const { root, run, diagnose, follow } = realVolumes('boot/three');
-    remove(join(root, 'n3/ra'));
-    cpSync(goldenCase('killed/n3/ra'), join(root, 'n3/ra'), { recursive: true });
-    expect(run('metadata --ra-dir v/n1 --ra-dir v/n2 --ra-dir v/n3 --out m.json').status).toBe(1);
-    const diagnosis = diagnose();
-    expect(diagnosis.start_order).toBe('forbidden');
-    const choices = diagnosis.steps.flatMap((step) => step.choices ?? []);
-    follow(choices.filter(({ when }) => when.includes(nodeName('n3'))));
-    expect(startsOf(diagnose())).toEqual([['n1', 'n2'].map(nodeName), [nodeName('n3')]]);
-  });
-
-  test('a majority that was restored from an older backup must not outvote the newest member', () => {
-    const { root, diagnose } = realVolumes('short');
-    // Without the WAL and the applied indexes, the segment files are a consistent older state.
-    pathsBelow(root, /^n[23].*(\.wal|meta\.dets|_marker)$/).forEach(remove);
-    const diagnosis = diagnose();
-    expect(diagnosis.start_order).toBe('forbidden');
-    expect(diagnosis.errors[0]?.message).toContain(`is missing on ${N2} and ${N3}`);
-  });
-});
-
-describe('other entries of ra/', () => {
-  test('a copy of a node directory is mentioned and ignored', () => {
-    const { find, page } = realVolumes('boot/three');
-    const directory = find(/ra\/n1@[^/]+$/);
-    cpSync(directory, `${directory}.bak`, { recursive: true });
-    expect(page()).toMatch(/^Healthy.*Ignored copies of Raft directories: \S+\.bak/);
-  });
-
-  test('a volume that was started under two names gets its name back', () => {
-    const { root, diagnose, follow, page } = realVolumes('boot/single');
-    mkdirSync(join(root, 'ra/malachi@3f9a1c'));
-    writeFileSync(join(root, 'ra/malachi@3f9a1c/0000000000000001.wal'), 'RAWA\x01');
-    expect(page()).toMatch(/node name back to nonode@nohost.*Do not set MALACHI_ADOPT/);
-    follow(diagnose().steps);
-    expect(diagnose().steps).toEqual([]);
-  });
-
-  test('a node directory with the state of another node is damaged', () => {
-    const { root, diagnose } = realVolumes('short');
-    remove(join(root, 'n3/ra', N3));
-    renameSync(join(root, 'n2/ra', N2), join(root, 'n3/ra', N3));
-    expect(diagnose().raft_nodes.map(({ state }) => state)).toEqual([
-      'intact',
-      'missing',
-      'damaged',
-    ]);
-  });
-
-  test('macOS companion files are skipped when reading, and removed before a start', () => {
-    const { root, run, diagnose, follow } = realVolumes('boot/single-restarted');
-    const files = readdirSync(root, { recursive: true }).length;
-    for (const path of pathsBelow(root, /\.(wal|segment)$/))
-      writeFileSync(path.replace(/[^/]+$/, '._$&'), '\0\x05\x16\x07\0\x02\0\0');
-    expect(run('metadata --ra-dir v --out m.json').status).toBe(0);
-    const diagnosis = diagnose();
-    expect(actionsOf(diagnosis)).toEqual(['backup', 'remove_stray_files', 'start', 'check']);
-    follow(diagnosis.steps);
-    expect(readdirSync(root, { recursive: true })).toHaveLength(files);
-    expect(diagnose().steps).toEqual([]);
-  });
+test('an excluded node is not among those that start', () => {
+  const { root, diagnose, page } = realVolumes('raft-names-gone');
+  remove(join(root, 'n3'));
+  expect(diagnose(`v --without ${N3}`).steps).toEqual([]);
+  expect(page(`v --without ${N3}`)).toContain(`start only ${N1} and ${N2} together`);
 });
