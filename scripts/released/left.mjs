@@ -21,6 +21,7 @@ export function renamePlace(directory, from, to) {
   for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile() || !/^(manifest\.json|[A-Z]+)$/.test(entry.name)) continue;
     const path = join(entry.parentPath, entry.name);
-    writeFileSync(path, readFileSync(path, 'utf8').replaceAll(from, to));
+    const text = readFileSync(path, 'utf8');
+    if (text.includes(from)) writeFileSync(path, text.replaceAll(from, to));
   }
 }

@@ -62,9 +62,10 @@ function wordsOf(line, place) {
 }
 
 function prepare([what, path, ...words], place, run) {
-  if (what === 'copy') cpSync(join(place, path), join(place, words[0]), { recursive: true });
+  const source = { copy: place, fixture: join(root, 'fixtures') }[what];
+  if (source) return cpSync(join(source, path), join(place, words[0]), { recursive: true });
   const text = what === 'output' ? run(words, place).stdout : `${words.join(' ')}\n`;
-  if (what !== 'copy') writeFileSync(join(place, path), text);
+  writeFileSync(join(place, path), text);
 }
 
 /** Lists each JSON path with its value types, such as `files[].records: number`. */

@@ -6,12 +6,13 @@ import { fixtures } from '../helpers/clusters/golden.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 
 // For each format: the commit that introduced it, followed by the releases.
-const SIZES = ['3aad730', 'a24dc02', '00fbef0', '0b24f10'];
-const RECORDS = ['964bf3d', '00fbef0', '0b24f10'];
+const SIZES = ['3aad730', 'a24dc02', '00fbef0', '0b24f10', '0ad1c2e'];
+const RECORDS = ['964bf3d', '00fbef0', '0b24f10', '0ad1c2e'];
 const STATES = [
   ['f1a6d56', '2026-12-19T00:34'],
   ['00fbef0', '2026-12-19T00:34'],
   ['0b24f10', '2026-12-25T11:00'],
+  ['0ad1c2e', '2026-12-26T08'],
 ];
 
 const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
@@ -74,23 +75,28 @@ test.each(STATES)('resumes a scrub from a state file of %s', (commit, writtenAt)
   expect(rot?.first_seen).toContain(writtenAt);
 });
 
-test('reads a metadata file saved by 0b24f10', () => {
+const SINCE_METADATA = ['0b24f10', '0ad1c2e'];
+
+test.each(SINCE_METADATA)('reads a metadata file saved by %s', (commit) => {
   const cwd = prepareCluster();
   const compare = (file: string) =>
     runJson<Segments>(cwd, 'compare', '--metadata', file, ...nodes).segments;
-  const segments = compare('0b24f10-metadata.json');
+  const segments = compare(`${commit}-metadata.json`);
   expect(segments).toHaveLength(8);
   expect(segments).toEqual(compare('metadata.json'));
 });
 
-test('recognizes placeholders of every size written by 0b24f10, and replaces them from a donor', () => {
-  const cwd = tempCopy(join(fixtures, 'released', '0b24f10', 'placeholders'));
-  const cluster = ['--node', 'malachi@n1=filled', ...metadata];
-  const log = (root: string) =>
-    readFileSync(join(cwd, root, 'events-r0-s0/00000000000000000000.log'));
-  expect(log('filled')).not.toEqual(log('original'));
-  expect(malachi(['diagnose', ...cluster], { cwd }).status).toBe(0);
-  const repair = ['repair', ...cluster, '--donor', 'original', '--apply', '--yes'];
-  expect(malachi(repair, { cwd }).status).toBe(0);
-  expect(log('filled')).toEqual(log('original'));
-});
+test.each(SINCE_METADATA)(
+  'replaces placeholders of every size written by %s from a donor',
+  (commit) => {
+    const cwd = tempCopy(join(fixtures, 'released', commit, 'placeholders'));
+    const cluster = ['--node', 'malachi@n1=filled', ...metadata];
+    const log = (root: string) =>
+      readFileSync(join(cwd, root, 'events-r0-s0/00000000000000000000.log'));
+    expect(log('filled')).not.toEqual(log('original'));
+    expect(malachi(['diagnose', ...cluster], { cwd }).status).toBe(0);
+    const repair = ['repair', ...cluster, '--donor', 'original', '--apply', '--yes'];
+    expect(malachi(repair, { cwd }).status).toBe(0);
+    expect(log('filled')).toEqual(log('original'));
+  },
+);
