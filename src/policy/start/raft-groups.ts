@@ -9,6 +9,7 @@ import {
   type RaftFault,
   type RaftNode,
 } from '../../control-plane/raft/node-state.js';
+import { METADATA_MACHINE } from '../../format/raft/config.js';
 import { minorityOf } from '../common/minority.js';
 
 export interface NodeFault extends RaftFault {
@@ -45,24 +46,13 @@ interface Peer extends Omit<MemberState, 'log'> {
   readonly home: RaftNode;
 }
 
-/** The server's other groups are named after Elixir modules. */
-const isServiceGroup = (name: string): boolean => name.startsWith('Elixir.');
+const USERS_GROUP = 'Elixir.Malachi.LogUsers';
 
 export function compareGroups(nodes: readonly RaftNode[]): GroupComparison {
   const peers = nodes.flatMap((home) =>
     home.members.map((member): Peer => ({ ...member, log: MemberLog.from(member.log), home })),
   );
-  // A copy that was made to share the metadata has none of the groups that store passwords.
-  const isPartialCopy = peers.length > 0 && !peers.some(({ group }) => isServiceGroup(group));
-  const isOmitted = (group: string): boolean => isPartialCopy && isServiceGroup(group);
-  const faults = nodes.flatMap(({ node, absentMembers }) =>
-    absentMembers
-      .filter(({ group }) => !isOmitted(group))
-      .map(({ group, directory }) => ({
-        node,
-        ...faultAt(directory, `names.dets lists this member of ${group}, but it is missing`),
-      })),
-  );
+  const { faults, omittedGroups } = checkAbsentMembers(nodes);
   const groups: GroupState[] = [];
   const conflicts: RaftConflict[] = [];
   for (const [name, members] of groupBy(peers, ({ group }) => group)) {
@@ -87,13 +77,36 @@ export function compareGroups(nodes: readonly RaftNode[]): GroupComparison {
     faults.push(...unrelated.faults);
     groups.push({ name, voters, lacking: lackingVoters(registered) });
   }
-  const absent = nodes.flatMap(({ absentMembers }) => absentMembers.map(({ group }) => group));
-  return {
-    groups,
-    faults,
-    conflicts,
-    omittedGroups: [...new Set(absent.filter(isOmitted))].sort(),
-  };
+  return { groups, faults, conflicts, omittedGroups };
+}
+
+/**
+ * A registered member without a directory is a fault. The exception is a copy that was made to share
+ * the metadata without the passwords: it omits the users and every other group without topics.
+ */
+function checkAbsentMembers(nodes: readonly RaftNode[]) {
+  const absentOn = ({ absentMembers }: RaftNode): string[] =>
+    absentMembers.map(({ group }) => group).sort();
+  const members = nodes.flatMap((node) => node.members);
+  const isPartialCopy =
+    members.length > 0 &&
+    members.every(({ machine }) => machine === METADATA_MACHINE) &&
+    nodes.some((node) => absentOn(node).includes(USERS_GROUP));
+  const comparable = nodes.filter((node) => node.members.length > 0 && node.faults.length === 0);
+  const outliers = minorityOf(new Map(comparable.map((node) => [node, absentOn(node).join()])));
+  // The groups without topics are named after Elixir modules.
+  const isOmitted = (group: string, node: RaftNode): boolean =>
+    isPartialCopy && group.startsWith('Elixir.') && !outliers.includes(node);
+  const faults: NodeFault[] = [];
+  const omitted = new Set<string>();
+  for (const home of nodes) {
+    for (const { group, directory } of home.absentMembers) {
+      const reason = `names.dets lists this member of ${group}, but it is missing`;
+      if (isOmitted(group, home)) omitted.add(group);
+      else faults.push({ node: home.node, ...faultAt(directory, reason) });
+    }
+  }
+  return { faults, omittedGroups: [...omitted].sort() };
 }
 
 function newest(members: readonly Peer[]): Peer {

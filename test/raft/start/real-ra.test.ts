@@ -27,8 +27,8 @@ import { randomFrom } from '../../helpers/records/random.js';
 
 const SEEDS = Number(process.env['RAFT_SEEDS'] ?? 12);
 const FIRST = Number(process.env['RAFT_FIRST'] ?? 1);
-/** A key that no longer matches its hash slot, and an atom that is not UTF-8. */
-const CORRUPT_ATOMS = [5074, 5246];
+/** Corrupt atoms in DETS tables, and the loss of a single node's only group without topics. */
+const RARE_SEEDS = [5074, 5246, 11231, 10209];
 const CLUSTERS = ['short', 'boot/three', 'short', 'boot/reflushed', 'restarted', 'snapshot'];
 
 /** A healthy cluster. */
@@ -76,7 +76,7 @@ describe.runIf(RABBITMQ_PREFIX)('the real ra', () => {
 
   const seeds = [
     ...Array.from({ length: SEEDS }, (_, n) => FIRST + n),
-    ...(process.env['RAFT_SEEDS'] ? [] : CORRUPT_ATOMS),
+    ...(process.env['RAFT_SEEDS'] ? [] : RARE_SEEDS),
   ];
   test.each(seeds)('boots the nodes that may start with all commands: seed %i', async (seed) => {
     const random = randomFrom(Math.imul(seed, 0x9e3779b1) >>> 1);
