@@ -101,4 +101,6 @@ class FilterModule:
 
     def filters(self):
         """Returns the filters by name."""
-        return {one.__name__: one for one in (led_by, restart_risks, repaired_on, in_motion, what_is_left)}
+        filters = {one.__name__: one for one in (led_by, restart_risks, repaired_on, in_motion, what_is_left)}
+        # mended_on is the earlier name of repaired_on.
+        return {**filters, "mended_on": repaired_on}
