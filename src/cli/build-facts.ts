@@ -3,7 +3,7 @@ import { isExecutable } from '../executable.js';
 import { addonCrc32, hasNativeCrc32 } from '../format/frame/crc32.js';
 import { WINDOW_BYTES } from '../format/kernel/frame-kernel.js';
 import { createWasmKernel } from '../format/kernel/wasm-kernel.js';
-import { readPackageFile, packageVersion } from './version.js';
+import { buildCommit, packageVersion } from './version.js';
 
 /** Details for bug reports: version, commit, runtime and checksum implementations. */
 export function buildFacts(disk: Disk): string {
@@ -13,19 +13,9 @@ export function buildFacts(disk: Disk): string {
   const { version, versions, platform, arch } = process;
   return [
     `malachi    ${packageVersion(disk)}`,
-    `build      ${commit(disk) ?? 'commit unknown'}, ${form}`,
+    `build      ${buildCommit(disk) ?? 'commit unknown'}, ${form}`,
     `runtime    Node ${version}, V8 ${versions.v8}, ${platform} ${arch}`,
     `checksums  ${kernel} for records, ${long} for long ones`,
     '',
   ].join('\n');
-}
-
-/** The commit recorded at build time, if any. */
-function commit(disk: Disk): string | null {
-  try {
-    return (JSON.parse(readPackageFile(disk, 'dist/build.json')) as { commit: string | null })
-      .commit;
-  } catch {
-    return null;
-  }
 }

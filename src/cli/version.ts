@@ -7,6 +7,22 @@ export function packageVersion(disk: Disk): string {
   return (JSON.parse(readPackageFile(disk, 'package.json')) as { version: string }).version;
 }
 
+/** The commit recorded at build time, if any. */
+export function buildCommit(disk: Disk): string | null {
+  try {
+    return (JSON.parse(readPackageFile(disk, 'dist/build.json')) as { commit: string | null })
+      .commit;
+  } catch {
+    return null;
+  }
+}
+
+/** The version, with the abbreviated commit as build metadata if it is known: `0.2.0+5f0c2a9e`. */
+export function buildVersion(disk: Disk): string {
+  const commit = buildCommit(disk);
+  return packageVersion(disk) + (commit === null ? '' : `+${commit.slice(0, 8)}`);
+}
+
 /** Reads a file shipped with the package. `path` is relative to the package root. */
 export function readPackageFile(disk: Disk, path: string): string {
   if (isExecutable) return embeddedText(path);

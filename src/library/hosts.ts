@@ -1,4 +1,4 @@
-import { packageVersion } from '../cli/version.js';
+import { buildVersion } from '../cli/version.js';
 import { readHosts } from '../control-plane/cluster-file.js';
 import { JsonNode } from '../control-plane/json-node.js';
 import { nodeDisk } from '../disk/node-disk.js';
@@ -43,7 +43,7 @@ export function controllerOf(options: Options): Controller {
   return {
     disk: nodeDisk,
     connect,
-    version: packageVersion(nodeDisk),
+    version: buildVersion(nodeDisk),
     jobs: requireInteger('jobs', jobs, 1),
     parallel: requireInteger('parallel', parallel, 1),
     timeoutSeconds: requireInteger('timeoutSeconds', timeoutSeconds, 1),

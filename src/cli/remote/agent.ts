@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { serve } from '../../remote/agent/serve.js';
 import type { CommandSpec } from '../command.js';
-import { packageVersion } from '../version.js';
+import { buildVersion } from '../version.js';
 import { InvalidInputError } from '../../errors.js';
 
 export const agentCommand: CommandSpec = {
@@ -19,7 +19,7 @@ export const agentCommand: CommandSpec = {
     const { stdin: input } = process;
     if (input.isTTY)
       throw new InvalidInputError('agent: expected a request from malachi, found a terminal');
-    const version = packageVersion(disk);
+    const version = buildVersion(disk);
     try {
       await serve({ disk, version, jobs: availableParallelism(), onInterrupt, input, output });
     } finally {

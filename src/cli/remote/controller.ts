@@ -3,7 +3,7 @@ import type { Controller } from '../../remote/transport/host.js';
 import type { Context } from '../context.js';
 import type { ProgressOptions } from '../options/common.js';
 import type { HostOptions } from '../options/hosts.js';
-import { packageVersion } from '../version.js';
+import { buildVersion } from '../version.js';
 
 export function controllerOf(
   context: Context,
@@ -13,7 +13,7 @@ export function controllerOf(
   return {
     disk,
     connect,
-    version: packageVersion(disk),
+    version: buildVersion(disk),
     jobs: context.threads(options.jobs ?? null),
     parallel: options.parallel,
     timeoutSeconds: options.timeoutSeconds,

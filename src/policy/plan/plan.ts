@@ -142,6 +142,8 @@ export interface ClusterPlan extends PlanContents {
   readonly id: string;
   /** UTC, as ISO 8601. */
   readonly createdAt: string;
+  /** The build of `malachi` that wrote the plan. Absent in plans of version 0.1.0. */
+  readonly writtenBy?: string;
 }
 
 /** One node's part in applying or undoing a plan. */

@@ -18,6 +18,7 @@ import {
   buildId,
   encodeBlock,
   encodeGreeting,
+  isSameBuild,
   encodeMessage,
   encodeProgress,
   protocolError,
@@ -42,7 +43,7 @@ export async function serve(host: AgentProcess): Promise<void> {
   await output.result(encodeGreeting(version));
   const reader = new FrameReader(host.input);
   const controller = await reader.greeting();
-  if (controller !== buildId(version))
+  if (!isSameBuild(controller, version))
     throw new InvalidInputError(
       `agent: expected a request from malachi ${buildId(version)}, found ${controller ?? 'none'}`,
     );

@@ -130,7 +130,10 @@ async function planIn(
       ...plannedConsumerGroups(diagnosis, staged),
       nodes: nodePlans(survey, staged, diagnosis),
     };
-    const plan = identifyPlan(request.out, contents, new Date().toISOString());
+    const plan = identifyPlan(request.out, contents, {
+      createdAt: new Date().toISOString(),
+      writtenBy: controller.version,
+    });
     const previousPlan = writePlanFile(disk, place, plan, blocks, join(scratch, 'plan'));
     disk.syncDirectory(dirname(place.path));
     const changed = plan.nodes.filter((node) => changedCopies(node).length > 0);

@@ -15,14 +15,19 @@ import { blockFileOf, type BlockWriter } from './block-file.js';
 const ID_CHARACTERS = 16;
 
 /** Validates a plan's contents and derives its ID. */
-export function identifyPlan(name: string, value: unknown, createdAt: string): ClusterPlan {
+export function identifyPlan(
+  name: string,
+  value: unknown,
+  origin: Pick<ClusterPlan, 'createdAt' | 'writtenBy'>,
+  advice = '',
+): ClusterPlan {
   const contents = validated(
     planContents,
     value,
-    (text) => new InvalidInputError(`${name}: ${text}`),
+    (text) => new InvalidInputError(`${name}: ${text}${advice}`),
   );
   const id = digestOf(Buffer.from(jsonLine(contents))).slice(0, ID_CHARACTERS);
-  return { id, createdAt, ...contents };
+  return { id, ...origin, ...contents };
 }
 
 /** @throws InvalidInputError if the file is not a plan, or was edited. */
@@ -31,14 +36,18 @@ export function readPlanFile(disk: Disk, path: string): ClusterPlan {
   const schema = root.field('schema');
   if (schema.value !== PLAN_SCHEMA)
     throw schema.error(`"${PLAN_SCHEMA}", as written by malachi diagnose --plan-out`);
-  const plan = identifyPlan(
-    path,
-    withCamelKeys(root.value),
-    root.field('created_at').text('a time'),
-  );
-  if (plan.id === root.field('id').value) return plan;
+  const [id, writtenBy] = [root.field('id').value, root.field('written_by').value];
+  const origin = {
+    createdAt: root.field('created_at').text('a time'),
+    ...(typeof writtenBy === 'string' && { writtenBy }),
+  };
+  const advice =
+    `. It was written by malachi ${origin.writtenBy ?? '0.1.0'}. Create a new plan with malachi diagnose --plan-out. ` +
+    `To undo this one, run "malachi restore QUARANTINE/${typeof id === 'string' ? id : 'PLAN_ID'}" on each host`;
+  const plan = identifyPlan(path, withCamelKeys(root.value), origin, advice);
+  if (plan.id === id) return plan;
   throw new InvalidInputError(
-    `${path}: expected contents that match the plan's ID, found an edited or corrupt plan. Create a new plan with malachi diagnose --plan-out`,
+    `${path}: expected contents that match the plan's ID, found an edited or corrupt plan${advice}`,
   );
 }
 

@@ -7,6 +7,7 @@ import { StorageError } from '../../errors.js';
 
 const GREETING = 'malachi-agent ';
 const PROTOCOL = 2;
+const COMMIT = /\+[\da-f]+/;
 const HEADER_BYTES = 5;
 const MAX_NOISE_BYTES = 1024 * 1024;
 const MAX_FRAME_BYTES = 256 * 1024 * 1024;
@@ -20,9 +21,15 @@ export type Frame =
   /** The bytes processed since the last such frame. Also serves as a heartbeat. */
   | { readonly type: 'progress'; readonly amount: number };
 
-/** Both sides must have the same build identifier. */
 export function buildId(version: string): string {
   return `${version} (protocol ${PROTOCOL})`;
+}
+
+/** Both sides must be the same build. If either does not know its commit, the version decides. */
+export function isSameBuild(greeting: string | null, version: string): boolean {
+  const own = buildId(version);
+  if (greeting === null || [own, greeting].every((id) => COMMIT.test(id))) return greeting === own;
+  return greeting.replace(COMMIT, '') === own.replace(COMMIT, '');
 }
 
 export function encodeGreeting(version: string): Buffer {

@@ -30,6 +30,7 @@ export interface Host {
 export interface Controller {
   readonly disk: Disk;
   readonly connect: typeof connect;
+  /** Includes the commit, if it is known. */
   readonly version: string;
   /** Reader threads for local files. */
   readonly jobs: number;

@@ -21,6 +21,7 @@ import {
   buildId,
   encodeBlock,
   encodeGreeting,
+  isSameBuild,
   encodeMessage,
   protocolError,
 } from './frames.js';
@@ -76,7 +77,7 @@ async function readResponse(
   const reader = new FrameReader(connection.output());
   const greeting = await reader.greeting();
   const install = `Install malachi ${version} on that host`;
-  if (greeting !== null && greeting !== buildId(version))
+  if (greeting !== null && !isSameBuild(greeting, version))
     throw hostError(
       `the host has malachi ${greeting}, but this is ${buildId(version)}. ${install}`,
     );
