@@ -3,66 +3,13 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { itemAt } from '../../src/basics/lists.js';
 import { overlay } from '../../src/disk/overlay.js';
-import { blocksToSend, changedCopies } from '../../src/policy/plan/copy-files.js';
-import { localHost } from '../../src/remote/transport/local-host.js';
-import { BlockReader, blockFileOf } from '../../src/remote/plan/block-file.js';
-import { CrashError, FaultyDisk, type Fault } from '../helpers/disk/faulty-disk.js';
+import { FaultyDisk, type Fault } from '../helpers/disk/faulty-disk.js';
 import { withoutProcesses } from '../helpers/disk/quiet-disk.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 import { readTree } from '../helpers/disk/tree.js';
+import { damagedHost } from '../helpers/remote/damaged-host.js';
 import { hostsOf, quietDisk } from '../helpers/remote/memory-hosts.js';
 import { NODES, outage } from '../helpers/remote/outage.js';
-import { isExpected } from '../../src/errors.js';
-import type { Disk } from '../../src/disk/disk.js';
-
-const [N1] = NODES;
-
-/** Drives the agent of the damaged node directly, which is much faster than a whole run. */
-async function damagedHost() {
-  const cluster = outage({ batches: true });
-  const hosts = hostsOf(cluster);
-  const { plan } = await hosts.plan();
-  if (!plan) throw new Error('no plan was written');
-  const nodePlan = itemAt(plan.nodes, 0);
-  const { root } = nodePlan;
-  const volume = join(root, '..');
-  const body = { id: plan.id, plan: nodePlan, quarantine: 'quarantine', assumeUnused: false };
-  const store = new BlockReader(quietDisk, blockFileOf(hosts.planPath));
-  const blocks = new Map(
-    changedCopies(nodePlan).map((copy) => [
-      copy.path,
-      blocksToSend(copy).map((block) => store.read(block)),
-    ]),
-  );
-  store.close();
-  const hostOn = (disk: Disk) =>
-    localHost({ ...hosts.controller, disk }, { node: N1, root, raDir: null, ignoreFormat: false });
-  const check = (goal: 'apply' | 'undo') =>
-    hostOn(quietDisk).request('check', { ...body, goal, dryRun: false, readsRaft: false });
-  const run = async (goal: 'apply' | 'undo', disk = quietDisk): Promise<void> => {
-    const { states } = await check(goal);
-    const pending = [...blocks.keys()].filter((_, index) => states[index] === 'before');
-    const send = pending.flatMap((path) => blocks.get(path) ?? []);
-    if (goal === 'undo') await hostOn(disk).request('undo', body);
-    else await hostOn(disk).request('install', { ...body, pending }, { send });
-  };
-  /** Runs until the `nth` change fails. Returns whether it got that far. */
-  const fail = async (goal: 'apply' | 'undo', fault: Fault, nth: number): Promise<boolean> => {
-    const disk = new FaultyDisk().injectAtChange(fault, nth);
-    await run(goal, withoutProcesses(disk)).catch((error: unknown) => {
-      if (!(error instanceof CrashError) && !isExpected(error)) throw error;
-    });
-    // The lock of a dead process would be taken over. This process is still alive.
-    for (const name of readdirSync(root).filter((one) => one.includes('.lock.')))
-      rmSync(join(root, name));
-    return disk.changes >= nth;
-  };
-  const original = readTree(volume);
-  await run('apply');
-  const repaired = readTree(root);
-  await run('undo');
-  return { run, fail, original, repaired, volume, root };
-}
 
 const CRASH: Fault = { kind: 'crash', when: 'before' };
 const FULL_DISK: Fault = { kind: 'fail', code: 'ENOSPC' };

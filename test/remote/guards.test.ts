@@ -232,3 +232,19 @@ test('needs --without for a host that cannot be reached', async () => {
   expect(nodes.map(({ node }) => node)).toEqual([N1, N2]);
   expect(diagnosis).toMatchObject({ without: [N3], summary: { isHealthy: true } });
 });
+
+test('refuses an install if another run has changed the files since the check', async () => {
+  const { hosts } = await planned();
+  const before = hosts.logDirectories();
+  const stale = (chunk: Buffer) =>
+    Buffer.from(
+      chunk
+        .toString('latin1')
+        .replace(/("pending":\["orders-r)\d/, (_, head: string) => `${head}9`),
+      'latin1',
+    );
+  hosts.toHost = (chunk, { kind }) => (kind === 'install' ? stale(chunk) : chunk);
+  const { errors } = await hosts.run('apply');
+  expect(errors[0]?.message).toContain('another run has changed the files');
+  expect(hosts.logDirectories()).toEqual(before);
+});

@@ -5,7 +5,7 @@ import { CrashError, FaultyDisk, type CrashMoment, type DiskCall } from './fault
 import { DiskStateCounter } from './state-counter.js';
 
 /** Loss models: which unsynced changes survive a crash. */
-const LOSSES = {
+export const LOSSES = {
   'process killed': null,
   'unsynced lost': { names: 'synced', keep: () => false },
   'unsynced bytes lost': { names: 'all', keep: () => false },

@@ -1,0 +1,79 @@
+import { readdirSync, rmSync, utimesSync } from 'node:fs';
+import { join } from 'node:path';
+import { itemAt } from '../../../src/basics/lists.js';
+import type { Disk } from '../../../src/disk/disk.js';
+import { isExpected } from '../../../src/errors.js';
+import { blocksToSend, changedCopies } from '../../../src/policy/plan/copy-files.js';
+import { BlockReader, blockFileOf } from '../../../src/remote/plan/block-file.js';
+import { localHost } from '../../../src/remote/transport/local-host.js';
+import type { PowerLoss } from '../disk/durable-image.js';
+import { CrashError, FaultyDisk, type Fault } from '../disk/faulty-disk.js';
+import { withoutProcesses } from '../disk/quiet-disk.js';
+import { readTree } from '../disk/tree.js';
+import { hostsOf, quietDisk } from './memory-hosts.js';
+import { NODES, outage } from './outage.js';
+
+const [N1] = NODES;
+
+/** A simulated power loss rewrites every file, but a plan depends on their modification times. */
+function resetTimes(directory: string): void {
+  for (const name of readdirSync(directory, { recursive: true, encoding: 'utf8' }))
+    utimesSync(join(directory, name), 1e9, 1e9);
+}
+
+/** Drives the agent of the damaged node directly, which is much faster than a whole run. */
+export async function damagedHost() {
+  const cluster = outage({ batches: true });
+  resetTimes(cluster.directory);
+  const hosts = hostsOf(cluster);
+  const { plan } = await hosts.plan();
+  if (!plan) throw new Error('no plan was written');
+  const nodePlan = itemAt(plan.nodes, 0);
+  const { root } = nodePlan;
+  const volume = join(root, '..');
+  const body = { id: plan.id, plan: nodePlan, quarantine: 'quarantine', assumeUnused: false };
+  const store = new BlockReader(quietDisk, blockFileOf(hosts.planPath));
+  const blocks = new Map(
+    changedCopies(nodePlan).map((copy) => [
+      copy.path,
+      blocksToSend(copy).map((block) => store.read(block)),
+    ]),
+  );
+  store.close();
+  const hostOn = (disk: Disk) =>
+    localHost({ ...hosts.controller, disk }, { node: N1, root, raDir: null, ignoreFormat: false });
+  const check = (goal: 'apply' | 'undo') =>
+    hostOn(quietDisk).request('check', { ...body, goal, dryRun: false, readsRaft: false });
+  const run = async (goal: 'apply' | 'undo', disk = quietDisk): Promise<void> => {
+    const { states } = await check(goal);
+    const pending = [...blocks.keys()].filter((_, index) => states[index] === 'before');
+    const send = pending.flatMap((path) => blocks.get(path) ?? []);
+    if (goal === 'undo') await hostOn(disk).request('undo', body);
+    else await hostOn(disk).request('install', { ...body, pending }, { send });
+  };
+  /** Runs until the `nth` change fails, then optionally loses power. Returns whether it got that far. */
+  const fail = async (
+    goal: 'apply' | 'undo',
+    fault: Fault,
+    nth: number,
+    loss?: PowerLoss,
+  ): Promise<boolean> => {
+    const disk = new FaultyDisk(loss && volume).injectAtChange(fault, nth);
+    await run(goal, withoutProcesses(disk)).catch((error: unknown) => {
+      if (!(error instanceof CrashError) && !isExpected(error)) throw error;
+    });
+    if (loss) {
+      disk.losePower(loss);
+      resetTimes(volume);
+    }
+    // The lock of a dead process would be taken over. This process is still alive.
+    for (const name of readdirSync(root).filter((one) => one.includes('.lock.')))
+      rmSync(join(root, name));
+    return disk.changes >= nth;
+  };
+  const original = readTree(volume);
+  await run('apply');
+  const repaired = readTree(root);
+  await run('undo');
+  return { run, fail, original, repaired, volume, root };
+}

@@ -1,0 +1,46 @@
+import { describe, expect, test } from 'vitest';
+import { LOSSES } from '../helpers/disk/crashes.js';
+import type { Fault } from '../helpers/disk/faulty-disk.js';
+import { readTree } from '../helpers/disk/tree.js';
+import { damagedHost } from '../helpers/remote/damaged-host.js';
+
+const CRASH: Fault = { kind: 'crash', when: 'before' };
+
+describe.each(['unsynced lost', 'unsynced bytes lost'] as const)('power loss: %s', (name) => {
+  const loss = LOSSES[name];
+
+  test('keeps a finished install and a finished undo', async () => {
+    const { fail, original, repaired, volume, root } = await damagedHost();
+    const logsOf = (tree: Map<string, string>) =>
+      [...tree].filter(([path]) => path.startsWith('data'));
+    await fail('apply', CRASH, Infinity, loss);
+    expect(readTree(root)).toEqual(repaired);
+    await fail('undo', CRASH, Infinity, loss);
+    expect(logsOf(readTree(volume))).toEqual(logsOf(original));
+  });
+
+  test('resumes an install from any point', async () => {
+    const { run, fail, repaired, root } = await damagedHost();
+    const before = readTree(root);
+    let nth = 1;
+    for (; await fail('apply', CRASH, nth, loss); nth++) {
+      await run('apply');
+      expect(readTree(root), `change ${nth}`).toEqual(repaired);
+      await run('undo');
+      expect(readTree(root), `change ${nth}`).toEqual(before);
+    }
+    expect(nth).toBeGreaterThan(50);
+  });
+
+  test('resumes an undo from any point', async () => {
+    const { run, fail, root } = await damagedHost();
+    const before = readTree(root);
+    let nth = 1;
+    for (await run('apply'); await fail('undo', CRASH, nth, loss); nth++) {
+      await run('undo');
+      expect(readTree(root), `change ${nth}`).toEqual(before);
+      await run('apply');
+    }
+    expect(nth).toBeGreaterThan(30);
+  });
+});
