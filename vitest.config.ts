@@ -15,6 +15,8 @@ const closingLine: Reporter = {
 };
 
 const ALL = ['test/**/*.test.ts'];
+/** Sweeps, kill loops, and tests that start many processes. `npm run test:slow` runs them. */
+const SLOW = ['test/**/*.slow.test.ts'];
 /** These tests mock modules or timers, so they must not share a process with other files. */
 const MOCKING = [
   'disk/node-disk',
@@ -34,8 +36,12 @@ export default defineConfig({
     reporters: ['default', closingLine],
     // Share processes where possible. Isolating every file costs a fifth of the run time.
     projects: [
-      { extends: true, test: { name: 'together', include: ALL, exclude: MOCKING, isolate: false } },
+      {
+        extends: true,
+        test: { name: 'together', include: ALL, exclude: [...MOCKING, ...SLOW], isolate: false },
+      },
       { extends: true, test: { name: 'alone', include: MOCKING } },
+      { extends: true, test: { name: 'slow', include: SLOW, isolate: false } },
     ],
   },
 });

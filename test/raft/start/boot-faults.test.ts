@@ -1,4 +1,4 @@
-/* What `ra` does with damaged files. real-ra.test.ts checks these predictions against the library. */
+/* What `ra` does with damaged files. real-ra.slow.test.ts checks these predictions against the library. */
 import {
   appendFileSync,
   cpSync,
