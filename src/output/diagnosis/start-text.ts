@@ -114,7 +114,7 @@ export function raftSentences({ start }: Diagnosis): string[] {
       : []),
     ...(order.kind === 'staged'
       ? [
-          `Starting ${namesOf(order.later)} before ${namesOf(order.first)} are ready can erase the metadata. The nodes would then delete every segment.`,
+          `Starting ${namesOf(order.later)} before the other nodes are ready can erase the metadata. The nodes would then delete every segment.`,
         ]
       : []),
     ...(copies.length > 0 ? [`Ignored copies of Raft directories: ${namesOf(copies)}.`] : []),

@@ -101,7 +101,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): St
   addRaftMetadataStep(steps, plan);
   // Other requests for metadata wait until the Raft state has been saved and diagnosed.
   const savesRaftState = steps.has('metadata', 'retake');
-  // The others need a running node.
+  // They need a running node, so they are pointless if no node may start.
   const requestsMetadata = !savesRaftState && !isForbidden;
   if (requestsMetadata) addUnlistedSegmentStep(steps, newerSegments, true, plan);
   // A running node can supply current metadata at once.
