@@ -1,5 +1,5 @@
 ---
-# Without a Raft directory beside the log directory, the command has no result and nothing is checked.
+# Without a Raft directory beside the log directory, the command exits 2 and nothing is checked.
 - name: Check the Raft directory
   malachi.kit.run:
     program: '{{ malachi_program }}'
@@ -18,6 +18,7 @@
     fail_msg: >-
       The Raft state is damaged: {{ malachi_raft_faults | map(attribute='message') | join('; ') }}.
       Run malachi diagnose before you stop or start this node.
+  when: malachi_raft.answer.boot_faults is defined
   vars:
     malachi_raft_faults: >-
-      {{ malachi_raft.answer.errors | default([]) + malachi_raft.answer.boot_faults | default([]) }}
+      {{ malachi_raft.answer.errors + malachi_raft.answer.boot_faults }}
