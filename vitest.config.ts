@@ -20,6 +20,7 @@ const SLOW = ['test/**/*.slow.test.ts'];
 /** These tests mock modules or timers, so they must not share a process with other files. */
 const MOCKING = [
   'disk/node-disk',
+  'format/batch/zstd',
   'format/digest/md5-refused',
   'format/kernel/fallback',
   'output/progress',
