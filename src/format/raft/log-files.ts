@@ -1,5 +1,6 @@
 /* Streams the entries of the two kinds of log file that the `ra` library writes. */
 import ADLER32 from 'adler-32';
+import CRC32 from 'crc-32';
 import { crc32 } from '../frame/crc32.js';
 import { isAllZero, type ByteSource } from '../scan/byte-source.js';
 import { writtenEnd } from '../scan/written-end.js';
@@ -18,6 +19,9 @@ const NO_BYTES = Buffer.alloc(0);
 const SMALL_TUPLE = 104;
 const DOLLAR = 36;
 
+/** Files are scanned one at a time. A new buffer for each would cost more than reading the file. */
+let sharedBuffer: Buffer | null = null;
+
 /** A sliding buffer over a file. */
 class Window {
   bytes: Buffer;
@@ -27,7 +31,7 @@ class Window {
 
   constructor(source: ByteSource) {
     this.#source = source;
-    this.bytes = Buffer.allocUnsafe(Math.min(WINDOW_BYTES, source.size));
+    this.bytes = sharedBuffer ??= Buffer.allocUnsafe(WINDOW_BYTES);
   }
 
   /** Loads a range that lies within the file, and returns its position in `bytes`. */
@@ -55,8 +59,18 @@ class Window {
   }
 }
 
+/** The caller checks the bounds. The argument checks of `readUInt32BE` cost more than the read. */
+function readU32(bytes: Buffer, at: number): number {
+  const high = ((bytes[at] as number) << 8) | (bytes[at + 1] as number);
+  const low = ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number);
+  return ((high << 16) | low) >>> 0;
+}
+
 function readIndex(bytes: Buffer, at: number): number {
-  return bytes.readUInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4);
+  const high = readU32(bytes, at);
+  const low = readU32(bytes, at + 4);
+  // Without the multiplication, the result stays a small integer and is not allocated.
+  return high === 0 ? low : high * 2 ** 32 + low;
 }
 
 /** Checks the magic, and returns the version that follows it. */
@@ -120,6 +134,11 @@ export function scanWal(
   }
 }
 
+/** Most entries are so short that a native call costs more than the checksum. */
+function entryCrc32(bytes: Buffer): number {
+  return bytes.length < 256 ? CRC32.buf(bytes) >>> 0 : crc32(bytes);
+}
+
 function adler32(bytes: Buffer, start: number, end: number): number {
   return ADLER32.buf(bytes.subarray(start, end)) >>> 0;
 }
@@ -171,10 +190,11 @@ export function scanSegment(
   let [at, dataEnd, nextIndex] = [0, dataStart, Infinity];
   for (; at < tableBytes; at += slotBytes) {
     if (at + slotBytes > tableBytes) throw new RaftFormatError('the slot table is truncated');
-    const [index, term] = [readIndex(table, at), readIndex(table, at + 8)];
-    const position = slotBytes === 28 ? table.readUInt32BE(at + 16) : readIndex(table, at + 16);
-    const length = table.readUInt32BE(at + slotBytes - 8);
-    const checksum = table.readUInt32BE(at + slotBytes - 4);
+    const index = readIndex(table, at);
+    const term = readIndex(table, at + 8);
+    const position = slotBytes === 28 ? readU32(table, at + 16) : readIndex(table, at + 16);
+    const length = readU32(table, at + slotBytes - 8);
+    const checksum = readU32(table, at + slotBytes - 4);
     if (position === 0 && isAllZero(table.subarray(at, at + slotBytes))) break;
     // ra appends after the last slot's entry, so a wrong position makes it overwrite other entries.
     if (position !== dataEnd || length === 0)
@@ -185,7 +205,7 @@ export function scanSegment(
     else if (dataEnd > size) onCorrupt(index, `entry ${index} is truncated`);
     else {
       const bytes = window.slice(position, length);
-      if (!verifies || checksum === 0 || crc32(bytes) === checksum)
+      if (!verifies || checksum === 0 || entryCrc32(bytes) === checksum)
         sink.add(index, term, bytes, false);
       else onCorrupt(index, `entry ${index} has a wrong checksum`);
     }
