@@ -3,10 +3,13 @@ import { join } from 'node:path';
 import { faultAt, type RaftFault } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
+import { isMisspelling } from '../../format/raft/config.js';
 import { allPathsIn, isAppleDouble, pathsIn } from './member-directory.js';
 
 /** `ra` creates this file at its first start, together with a WAL. */
 const START_MARKER = 'segment_name_upgrade_marker';
+/** A uid ends with 12 random characters, so two distinct uids do not share half of them. */
+const MAX_UID_ERRORS = 6;
 
 /**
  * @param idleUids the members that have no entry in the WAL.
@@ -24,19 +27,15 @@ export function walFaults(
       ? [faultAt(directory, 'the .wal file is missing, and with it the newest entries')]
       : [];
   // The checksums do not cover a writer's uid. `ra` discards the entries of an unknown writer.
-  const lost = idleUids.filter((uid) => [...otherUids].some((other) => isMisspelling(other, uid)));
+  const lost = idleUids.filter((uid) =>
+    [...otherUids].some((other) => isMisspelling(other, uid, MAX_UID_ERRORS)),
+  );
   return [
     ...wals
       .filter((path) => disk.stat(path).size === 0)
       .map((path) => faultAt(path, 'the file is empty, so the node cannot start')),
     ...lost.map((uid) => faultAt(String(wals.at(-1)), `the uid of member ${uid} is corrupt`)),
   ];
-}
-
-/** A uid ends with 12 random characters, so two distinct uids do not share half of them. */
-function isMisspelling(other: string, uid: string): boolean {
-  const differences = [...uid].filter((character, at) => character !== other[at]);
-  return other.length === uid.length && differences.length <= 6;
 }
 
 /** `ra` replaces an empty segment file only if it is the newest one. */

@@ -13,6 +13,15 @@ export interface MemberConfig {
 
 export const METADATA_MACHINE = 'Elixir.Malachi.Cluster.MetadataMachine';
 
+/** Later releases have more, so a module that is not listed here is not a fault. */
+const KNOWN_MACHINES = [
+  METADATA_MACHINE,
+  'Elixir.Malachi.Cluster.RingMachine',
+  'Elixir.Malachi.Auth.UserMachine',
+  'Elixir.Malachi.Auth.LockoutMachine',
+  'Elixir.Malachi.Auth.AclMachine',
+];
+
 const TOKEN =
   /\s*('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|#\{|<<|>>|=>|[a-z][\w@]*|-?\d+(?:\.\d+)?|\S)/gy;
 const CLOSING: Readonly<Record<string, string>> = { '#{': '}', '{': '}', '[': ']', '<<': '>>' };
@@ -38,7 +47,10 @@ export function parseConfig(
     uid: textOf(field('uid')) === uid,
     log_init_args: textOf(fieldOf(field('log_init_args'), 'uid')) === uid,
     cluster_name: field('cluster_name') !== undefined,
-    machine: pairsOf(options) !== null && rest.length === 0,
+    machine:
+      pairsOf(options) !== null &&
+      rest.length === 0 &&
+      !KNOWN_MACHINES.some((name) => isMisspelling(machine, name, 2)),
     initial_members: ids.every(([name]) => name === group),
   };
   const timers = (pairsOf(term) ?? []).flatMap(([key, value]) =>
@@ -51,6 +63,12 @@ export function parseConfig(
     config: { group, node, machine, voters: ids.map(([, voter]) => voter) },
     fault: invalid ? `${invalid[0]} is missing or invalid` : null,
   };
+}
+
+/** Whether a name differs from the correct one, but in no more than `limit` characters. */
+export function isMisspelling(name: string, correct: string, limit: number): boolean {
+  const differences = [...correct].filter((character, at) => character !== name[at]).length;
+  return name.length === correct.length && differences > 0 && differences <= limit;
 }
 
 function memberId(term: MaybeTerm): [group: string, node: string] {

@@ -27,8 +27,8 @@ import { randomFrom } from '../../helpers/records/random.js';
 
 const SEEDS = Number(process.env['RAFT_SEEDS'] ?? 12);
 const FIRST = Number(process.env['RAFT_FIRST'] ?? 1);
-/** Corrupt atoms in DETS tables, and the loss of a single node's only group without topics. */
-const RARE_SEEDS = [5074, 5246, 11231, 10209];
+/** A misspelled machine module, corrupt DETS atoms, and the loss of a node's only group without topics. */
+const RARE_SEEDS = [51, 5074, 5246, 11231, 10209];
 const CLUSTERS = ['short', 'boot/three', 'short', 'boot/reflushed', 'restarted', 'snapshot'];
 
 /** A healthy cluster. */
