@@ -2,8 +2,7 @@ import type { FileHolder, NamedProcess } from '../disk/file-holders.js';
 import { volatileQuarantine } from '../engine/quarantine/quarantine-durability.js';
 import type { RepairListener } from '../operations/repair/repair.js';
 import type { SettleListener } from '../operations/settle/settle.js';
-import { sentenceList } from '../basics/counting.js';
-import { firstOf } from '../output/words.js';
+import { shortList } from '../output/words.js';
 import type { Context } from './context.js';
 import type { RunnerOptions } from './options/common.js';
 
@@ -17,7 +16,7 @@ export function warnOfUncheckedProcesses(
 ): void {
   if (processes.length === 0) return;
   const names = processes.map(({ pid, name }) => `${pid} (${name})`);
-  const list = sentenceList(firstOf(names, MAX_LISTED_PROCESSES, (rest) => `${rest} more`));
+  const list = shortList(names, MAX_LISTED_PROCESSES);
   const noun = processes.length === 1 ? 'Process' : 'Processes';
   output.note(
     `${noun} ${list} could not be checked for open files. This matters only if a node is running.`,

@@ -1,4 +1,5 @@
 import { groupBy } from '../basics/lists.js';
+import { rangeKey } from '../format/layout/names.js';
 import type { JsonNode } from './json-node.js';
 import type { ListedSegment } from './listed-segment.js';
 
@@ -55,13 +56,12 @@ export function positionsBySegment(
   positions: readonly PlacedPosition[],
   segments: readonly ListedSegment[],
 ): Map<string, PlacedPosition[]> {
-  const keyOf = ({ topic, range }: Pick<PlacedPosition, 'topic' | 'range'>) => `${topic}/${range}`;
-  const byRange = groupBy(positions, keyOf);
+  const byRange = groupBy(positions, rangeKey);
   const result = new Map<string, PlacedPosition[]>();
   for (const [at, segment] of segments.entries()) {
     const next = segments[at + 1];
     if (next?.topic === segment.topic && next.range === segment.range) continue;
-    const byGroup = groupBy(byRange.get(keyOf(segment)) ?? [], ({ group }) => group);
+    const byGroup = groupBy(byRange.get(rangeKey(segment)) ?? [], ({ group }) => group);
     const furthest = [...byGroup.values()].map((rivals) =>
       rivals.reduce((a, b) => (b.offset > a.offset ? b : a)),
     );

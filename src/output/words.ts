@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import { number, offsetsText } from '../basics/counting.js';
+import { number, offsetsText, sentenceList } from '../basics/counting.js';
 import { safeText } from './safe-text.js';
 
 export { count, number, offsetsText, sentenceList } from '../basics/counting.js';
@@ -86,6 +86,11 @@ export function offsetsNote({
   lastOffset: last,
 }: Readonly<Record<'firstOffset' | 'lastOffset', bigint | null>>): string {
   return first === null || last === null ? '' : ` (${offsetsText({ first, last })})`;
+}
+
+/** Lists the first `most` names in a sentence: "a, b and 3 more". */
+export function shortList(names: readonly string[], most: number): string {
+  return sentenceList(firstOf(names, most, (rest) => `${rest} more`));
 }
 
 /** Returns the first `most` texts, plus a note with the number omitted. */

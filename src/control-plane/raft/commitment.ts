@@ -19,7 +19,10 @@ export interface Commitment {
 }
 
 /** Raft's election order: the most up-to-date log first. */
-export function compareLogs({ log: a }: MemberProgress, { log: b }: MemberProgress): number {
+export function compareLogs(
+  { log: a }: Pick<MemberProgress, 'log'>,
+  { log: b }: Pick<MemberProgress, 'log'>,
+): number {
   return b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex;
 }
 

@@ -6,6 +6,7 @@ import {
   isShardName,
   parseCopyFileName,
   parseSegmentName,
+  rangeKey,
 } from '../../format/layout/names.js';
 
 export const ROOT_USER = 0;
@@ -38,7 +39,7 @@ function* pathsThatNodeWrites(disk: Disk, directory: string, isShard = false): G
     else if (!isShard && isShardName(name)) yield* pathsThatNodeWrites(disk, path, true);
     const id = parseSegmentName(name);
     if (!id) continue;
-    const range = `${id.topic}/${id.range}`;
+    const range = rangeKey(id);
     const previous = newest.get(range);
     if (!previous || id.segment > previous.segment)
       newest.set(range, { segment: id.segment, path });

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { parseSegmentName, shardOf } from '../../format/layout/names.js';
+import { parseSegmentName, rangeKey, shardOf } from '../../format/layout/names.js';
 import { ruleFor, type RangeRule } from '../../policy/model/digested-range.js';
 import { prefetchListing } from '../copies/copy-files.js';
 import type { RootListing } from '../copies/root-listing.js';
@@ -112,7 +112,7 @@ function newestOfEachRange(segments: Iterable<string>): Set<string> {
   for (const name of segments) {
     const id = parseSegmentName(name);
     if (!id) continue;
-    const range = `${id.topic}/${id.range}`;
+    const range = rangeKey(id);
     const candidate = newest.get(range);
     if (!candidate || id.segment > candidate.number)
       newest.set(range, { name, number: id.segment });

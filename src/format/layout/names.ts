@@ -134,6 +134,11 @@ export function segmentName(id: SegmentId): string {
   return `${id.topic}-r${id.range}-s${id.segment}`;
 }
 
+/** Identifies a range, for use as a map key. */
+export function rangeKey({ topic, range }: Pick<SegmentId, 'topic' | 'range'>): string {
+  return `${topic}/${range}`;
+}
+
 /** Whether a topic name can be used in a directory name without encoding. */
 export function isTopicName(topic: string): boolean {
   return /^[A-Za-z0-9._-]+$/.test(topic) && topic !== '.' && topic !== '..';

@@ -1,5 +1,5 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import { firstOf, offsetsText, sentenceList } from '../words.js';
+import { firstOf, offsetsText, shortList } from '../words.js';
 
 const SHOWN_GAPS = 10;
 const SHOWN_NAMES = 3;
@@ -25,7 +25,7 @@ export function uncertaintySentences({ uncertainSegments = [], segments }: Diagn
   const unhealthy = new Set(segments.map(({ segment }) => segment));
   const healthy = uncertainSegments.filter((name) => !unhealthy.has(name));
   if (healthy.length === 0) return [];
-  const names = sentenceList(firstOf(healthy, SHOWN_NAMES, (rest) => `${rest} more`));
+  const names = shortList(healthy, SHOWN_NAMES);
   return [
     `The Raft state does not prove the metadata of ${names}. The copies agree with each other and need no change. ` +
       'Once the nodes are running, fetch the metadata with "malachi metadata --url" and diagnose again.',

@@ -2,7 +2,7 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { RaftAction, Step } from '../../policy/runbook/step.js';
 import { nodesIn } from '../../policy/start/decide-start.js';
-import { count, firstOf, sentenceList } from '../words.js';
+import { count, firstOf, sentenceList, shortList } from '../words.js';
 
 const SHOWN = 3;
 const SHOWN_FAULTS = 5;
@@ -11,8 +11,7 @@ const SWEEP = 'MALACHI_RETENTION_ORPHAN_SWEEP=report';
 const FORBIDDEN = 'the nodes must not be started';
 const TOGETHER = 'together. Do not wait for one node to become ready before starting the next.';
 
-const namesOf = (names: readonly string[]): string =>
-  sentenceList(firstOf(names, SHOWN, (rest) => `${rest} more`));
+const namesOf = (names: readonly string[]): string => shortList(names, SHOWN);
 
 /** The text of a `start` step. */
 export function startText(step: Step): string {

@@ -1,7 +1,7 @@
 import { compareSegmentIds } from '../../control-plane/copy-key.js';
 import type { ListedSegment, SealedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { parseSegmentName, type SegmentId } from '../../format/layout/names.js';
+import { parseSegmentName, rangeKey } from '../../format/layout/names.js';
 import type { Unlisted, StalenessReason } from './staleness.js';
 import { sealOf } from '../seal/seal-decision.js';
 import { checkSeal, sealContextOf, type CopyProbe } from './check-seal.js';
@@ -108,8 +108,4 @@ export class MetadataCheck {
 function isPurged(entry: ListedSegment | undefined): boolean {
   if (entry?.state !== 'sealed' || entry.uncertain || entry.legalHold) return false;
   return entry.logicalStart !== undefined && entry.logicalStart >= entry.startOffset + entry.length;
-}
-
-function rangeKey({ topic, range }: SegmentId): string {
-  return `${topic}/${range}`;
 }

@@ -2,6 +2,7 @@ import { compareBigints } from '../../basics/bigints.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
+import { rangeKey } from '../../format/layout/names.js';
 
 export type NewerSource = 'neither' | 'file' | 'raft' | 'unknown';
 
@@ -20,8 +21,7 @@ export function newerSource(
   });
   if (isSubset && (file.isExcerpt || file.segments.length === raft.segments.length))
     return 'neither';
-  const rangesOf = ({ segments }: Snapshot) =>
-    groupBy(segments, ({ topic, range }) => `${topic}/${range}`);
+  const rangesOf = ({ segments }: Snapshot) => groupBy(segments, rangeKey);
   const raftRanges = rangesOf(raft);
   const votes = new Set<NewerSource>();
   for (const [range, saved] of rangesOf(file)) {

@@ -8,7 +8,12 @@ import { groupBy } from '../../basics/lists.js';
 import { compareSegmentIds } from '../../control-plane/copy-key.js';
 import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { parseSegmentName, segmentName, type SegmentId } from '../../format/layout/names.js';
+import {
+  parseSegmentName,
+  rangeKey,
+  segmentName,
+  type SegmentId,
+} from '../../format/layout/names.js';
 import type { ComparedFacts } from '../assess/copy-state.js';
 import { endOfCopies, isFenced } from '../assess/running-copies.js';
 
@@ -127,8 +132,4 @@ interface RangeEnd {
 function startOfCopies({ copies }: ComparedFacts): bigint | null {
   const starts = [...copies.values()].flatMap(({ firstOffset }) => firstOffset ?? []);
   return starts.length > 0 ? starts.reduce(smaller) : null;
-}
-
-function rangeKey({ topic, range }: SegmentId): string {
-  return `${topic}/${range}`;
 }

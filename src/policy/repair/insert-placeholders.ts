@@ -136,26 +136,13 @@ export function insertPlaceholders(
       timestampAt(spans[hole.until], hole.end, bytesOf) ??
       NO_TIMESTAMP;
     for (const [n, span] of spans.slice(hole.from, hole.until).entries()) {
-      const { first, end } = span;
       const bytes = placeholderSliceBytes(
         hole.bytes,
         recordsOf(hole),
-        Number(first - hole.first),
+        Number(span.first - hole.first),
         recordsOf(span),
       );
-      const made = {
-        kind: 'filled',
-        firstOffset: first,
-        records: recordsOf(span),
-        bytes,
-        timestamp,
-      } as const;
-      result[hole.from + n] = {
-        kind: 'known',
-        first,
-        end,
-        version: { bytes, holders: [], made, isFilled: true },
-      };
+      result[hole.from + n] = placeholderSpan(span, bytes, timestamp);
     }
   }
   return result;
@@ -163,14 +150,21 @@ export function insertPlaceholders(
 
 /** Placeholders after the last record. In an empty segment, they get the time of its opening. */
 export function paddingSpan(
-  { first, end }: SpanBounds,
+  bounds: SpanBounds,
   previous: ChosenSpan<Version> | undefined,
   openedAt: bigint | null,
   bytesOf: FileBytes,
 ): KnownSpan<Version> {
+  const timestamp = timestampAt(previous, bounds.first - 1n, bytesOf) ?? openedAt ?? NO_TIMESTAMP;
+  return placeholderSpan(bounds, recordsOf(bounds) * STANDARD_PLACEHOLDER_BYTES, timestamp);
+}
+
+function placeholderSpan(
+  { first, end }: SpanBounds,
+  bytes: number,
+  timestamp: bigint,
+): KnownSpan<Version> {
   const records = recordsOf({ first, end });
-  const bytes = records * STANDARD_PLACEHOLDER_BYTES;
-  const timestamp = timestampAt(previous, first - 1n, bytesOf) ?? openedAt ?? NO_TIMESTAMP;
   const made = { kind: 'filled', firstOffset: first, records, bytes, timestamp } as const;
   return { kind: 'known', first, end, version: { bytes, holders: [], made, isFilled: true } };
 }

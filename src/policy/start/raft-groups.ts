@@ -2,6 +2,7 @@
 import { basename, join } from 'node:path';
 import { count } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
+import { compareLogs } from '../../control-plane/raft/commitment.js';
 import { MemberLog } from '../../control-plane/raft/member-log.js';
 import {
   faultAt,
@@ -110,9 +111,7 @@ function checkAbsentMembers(nodes: readonly RaftNode[]) {
 }
 
 function newest(members: readonly Peer[]): Peer {
-  return members.reduce((a, b) =>
-    (b.log.lastTerm - a.log.lastTerm || b.log.lastIndex - a.log.lastIndex) > 0 ? b : a,
-  );
+  return members.reduce((a, b) => (compareLogs(a, b) > 0 ? b : a));
 }
 
 function faultOf({ home, directory }: Peer, reason: string, file = ''): NodeFault {
