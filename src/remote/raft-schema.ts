@@ -29,7 +29,6 @@ const topic = v.object({
   isHeld: v.boolean(),
   releasedAt: size,
   isDisputed: v.boolean(),
-  usedEarlyRules: v.boolean(),
   isMigrating: v.boolean(),
   ranges: v.array(range),
   positions: v.array(

@@ -62,7 +62,10 @@ export interface ReplayedRange extends Pick<
 }
 
 /** A topic after a replay, as plain data. It is not yet known which changes are committed. */
-export interface ReplayedTopic extends Omit<TopicState, 'nextRangeSeq' | 'ranges'> {
+export interface ReplayedTopic extends Omit<
+  TopicState,
+  'nextRangeSeq' | 'ranges' | 'usedEarlyRules'
+> {
   readonly isMigrating: boolean;
   readonly ranges: readonly ReplayedRange[];
   readonly positions: readonly TopicPosition[];
@@ -73,13 +76,13 @@ export function replayedTopic(
   isMigrating: boolean,
   positions: readonly TopicPosition[],
 ): ReplayedTopic {
-  const { name, isHeld, releasedAt, isDisputed, usedEarlyRules } = topic;
+  const { name, isHeld, releasedAt, isDisputed } = topic;
   const ranges = [...topic.ranges.values()].map((range) => {
     const { seq, keyStart, keyEnd, isActive, purges } = range;
     const segments = [...range.segments].map(replayedSegment);
     return { seq, keyStart, keyEnd, isActive, purges, parents: range.parents.length, segments };
   });
-  return { name, isHeld, releasedAt, isDisputed, usedEarlyRules, isMigrating, ranges, positions };
+  return { name, isHeld, releasedAt, isDisputed, isMigrating, ranges, positions };
 }
 
 function replayedSegment(segment: SegmentState): ReplayedSegment {
