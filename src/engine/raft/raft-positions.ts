@@ -6,6 +6,7 @@ import { newerSource } from '../../policy/metadata/compare-age.js';
 import { isPinned, raftMetadataOf, readMetadata, snapshotOf } from '../cluster/metadata.js';
 import type { NodeRoot } from '../cluster/nodes.js';
 import { findRaftDirectories } from './raft-sources.js';
+import type { RaftState } from './read-raft.js';
 
 /** Takes the positions from the Raft state if it lists the same segments as the file. */
 export function withRaftPositions(file: Snapshot, raft: Snapshot | null): Snapshot {
@@ -13,17 +14,21 @@ export function withRaftPositions(file: Snapshot, raft: Snapshot | null): Snapsh
   return isSame && raft.positions ? { ...file, positions: raft.positions } : file;
 }
 
+export interface LocalMetadata {
+  readonly snapshot: Snapshot;
+  /** The nodes' own Raft state, if it was read to complete a metadata file. */
+  readonly ownRaft: RaftState | null;
+}
+
 /** Reads the metadata of local nodes. A file is completed with the positions in their Raft state. */
 export function readMetadataWithPositions(
   disk: Disk,
   paths: readonly string[],
   nodes: readonly NodeRoot[],
-): Snapshot {
+): LocalMetadata {
   const snapshot = readMetadata(disk, paths);
-  if (isPinned(paths) || raftMetadataOf(disk, paths)) return snapshot;
-  const readBeside = (): Snapshot | null => {
-    const raft = raftMetadataOf(disk, findRaftDirectories(disk, nodes));
-    return raft && snapshotOf(disk, [], raft);
-  };
-  return withRaftPositions(snapshot, orNull(readBeside, isExpected));
+  if (isPinned(paths) || raftMetadataOf(disk, paths)) return { snapshot, ownRaft: null };
+  const ownRaft = orNull(() => raftMetadataOf(disk, findRaftDirectories(disk, nodes)), isExpected);
+  const current = ownRaft && orNull(() => snapshotOf(disk, [], ownRaft), isExpected);
+  return { snapshot: withRaftPositions(snapshot, current), ownRaft };
 }

@@ -65,7 +65,10 @@ export async function examine(
     ({ node }) => !fixes.some((fix) => fix.node === node && !fix.exists),
   );
   const raft = raftMetadataOf(disk, metadata);
-  const snapshot = metadata.length > 0 ? readMetadataWithPositions(disk, metadata, nodes) : null;
+  const { snapshot, ownRaft } =
+    metadata.length > 0
+      ? readMetadataWithPositions(disk, metadata, nodes)
+      : { snapshot: null, ownRaft: null };
   const outside = safeWorkingDirectory(disk, nodes);
   const problems: Problem[] = raft ? faultProblems(raft.faults) : [];
   // Steps that run on a node's own host store their backups next to its log directory.
@@ -117,7 +120,9 @@ export async function examine(
     backups,
     cluster,
     review: findings,
-    start: request.segments ? null : examineStart(disk, { ...request, nodes }, raft, cluster),
+    start: request.segments
+      ? null
+      : examineStart(disk, { ...request, nodes }, { raft, ownRaft }, cluster),
     unhealthy,
     ...runningState,
     backupRecords,

@@ -11,15 +11,18 @@ import { isExpected, orNull } from '../../errors.js';
 import { decideStart, type StartDecision } from '../../policy/start/decide-start.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 
-/** Checks the Raft directory that each node would boot from, and decides how the nodes may start. */
+/**
+ * Checks the Raft directory that each node would boot from, and decides how the nodes may start.
+ * Directories in `raft`, which supplied the metadata, or in `ownRaft` are not read again.
+ */
 export function examineStart(
   disk: Disk,
   { nodes, hosts, without = [] }: DiagnoseRequest,
-  raft: RaftState | null,
+  { raft, ownRaft }: Readonly<Record<'raft' | 'ownRaft', RaftState | null>>,
   cluster: Survey,
 ): StartDecision {
   const { absent, running, seenRunning, emptyNodes } = cluster;
-  const read = raft?.nodes ?? [];
+  const read = (raft ?? ownRaft)?.nodes ?? [];
   const stateAt = (path: string, node: string): RaftNode => {
     const state = read.find(({ directory }) => resolve(directory) === resolve(path));
     const reading = running.includes(node) ? readRunningNode : readNode;
@@ -34,7 +37,7 @@ export function examineStart(
   const own = new Map([...beside, ...(hosts?.raftNodes ?? [])]);
   const ownPaths = [...own.values()].map(({ directory }) => resolve(directory));
   // A directory that was passed as metadata may be a copy, so the node's own one takes precedence.
-  const elsewhere = read.filter(
+  const elsewhere = (raft?.nodes ?? []).filter(
     ({ node, directory }) => !own.has(node) && !ownPaths.includes(resolve(directory)),
   );
   const directories = [...elsewhere, ...[...own].map(([node, state]) => ({ ...state, node }))];

@@ -115,7 +115,7 @@ export async function* repairStream(
   checkPreferred(request);
   const snapshot =
     request.metadata.length > 0
-      ? readMetadataWithPositions(disk, request.metadata, request.nodes)
+      ? readMetadataWithPositions(disk, request.metadata, request.nodes).snapshot
       : null;
   checkExcludedNodes(request, snapshot);
   if (request.remaking.fillLost === true && !snapshot)

@@ -50,7 +50,7 @@ export function loadMetadata(
   if (paths.length > 0) {
     // Replays are cached per array. A node may have run while the operator was being asked.
     const uncached = [...paths];
-    const snapshot = readMetadataWithPositions(disk, uncached, localNodes);
+    const { snapshot } = readMetadataWithPositions(disk, uncached, localNodes);
     const loaded = {
       snapshot: withRaftPositions(snapshot, current),
       raft: raftMetadataOf(disk, uncached),
