@@ -82,7 +82,7 @@ function isFenced(
   cursors: OffsetCommit['cursors'],
   generation: number | bigint,
 ): boolean {
-  // The bits above the lowest 32 count the coordinators.
+  // `open_group` increments the upper 32 bits of the generation, which fences earlier coordinators.
   return (
     generation < opens * 2 ** 32 ||
     cursors.some(({ key }) => (positions.get(key)?.generation ?? generation) > generation)

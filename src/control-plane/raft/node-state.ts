@@ -17,7 +17,7 @@ export interface MemberState extends MemberConfig {
   readonly directory: string;
   /** names.dets lists the directory, so `ra` resumes this member. */
   readonly isRegistered: boolean;
-  /** `voters` comes from the log or a snapshot, not from the configuration. */
+  /** Whether `voters` was read from the log or a snapshot instead of the `config` file. */
   readonly hasChangedVoters: boolean;
   readonly applied: number;
   readonly log: LogSummary;

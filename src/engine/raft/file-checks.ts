@@ -12,8 +12,8 @@ const START_MARKER = 'segment_name_upgrade_marker';
 const MAX_UID_ERRORS = 6;
 
 /**
- * @param idleUids the members that have no entry in the WAL.
- * @param otherUids the writers in the WAL that have no readable member directory.
+ * @param idleUids the uids of the members that have no entry in the WAL.
+ * @param otherUids the uids in the WAL that match no readable member directory.
  */
 export function walFaults(
   disk: Disk,

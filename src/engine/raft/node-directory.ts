@@ -26,7 +26,7 @@ import { siblingsOf } from './sibling-directories.js';
 
 export interface NodeReading {
   readonly state: RaftNode;
-  /** For each group that holds topics, the member that the node uses. */
+  /** The node's current member of each metadata group. */
   readonly members: readonly Member[];
   /** The faults that affect the metadata, but do not prevent a particular member's replay. */
   readonly faults: readonly RaftFault[];
@@ -127,7 +127,7 @@ class NodeReader {
       ...readConfig(this.#disk, directory),
       snapshot: findSnapshot(this.#disk, directory),
     }));
-    // Without its configuration, the directory may belong to a group that holds topics.
+    // Without its configuration, the directory may belong to a metadata group.
     this.#metadataFaults.push(...faults);
     // `ra` ignores a directory that names.dets does not list.
     if (registeredAs !== undefined) this.#bootFaults.push(...faults);

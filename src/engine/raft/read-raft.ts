@@ -1,9 +1,9 @@
 /*
  * Reads the cluster metadata from the Raft directories of stopped nodes.
  *
- * The first pass verifies the log of every member of every group, and keeps only its indexes and terms. The second pass
- * replays the most up-to-date intact member of each group. Both passes stream, so memory depends on
- * the number of segments and not on the length of the log. Files are only opened for reading.
+ * The first pass verifies every member's log and retains only its indexes and terms. The second pass
+ * replays the most up-to-date intact member of each metadata group. Both passes stream, so memory
+ * depends on the number of segments and not on the length of the log. Files are opened read-only.
  */
 import { basename, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';

@@ -1,4 +1,4 @@
-/* Tells a node's directory from the other directories in `ra/` whose names look like node names. */
+/* Distinguishes a node's directory in `ra/` from copies of it and from directories of other names. */
 import { basename, dirname, join, resolve } from 'node:path';
 import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
@@ -31,7 +31,7 @@ export function nodeDirectoriesIn(disk: Disk, ra: string): NodeDirectories {
     .flatMap((config) =>
       config?.machine === METADATA_MACHINE ? [config.node, ...config.voters] : [],
     );
-  // A member whose configuration is unreadable may hold topics.
+  // A member whose configuration is unreadable may belong to a metadata group.
   const otherNames = originals.filter(
     ({ name, configs }) => voters.length > 0 && !voters.includes(name) && !configs.includes(null),
   );

@@ -96,7 +96,7 @@ async function rereadSuspects(context: ConfirmContext, survey: Survey) {
   const nodes = [...survey.nodes.keys()];
   const rules = new SuspectRules({
     snapshot,
-    // Without agents, the Raft state on other hosts is out of reach.
+    // Without agents, the Raft state on other hosts cannot be read.
     usesRaft: usesRaft && (request.hosts === undefined || request.resurvey !== undefined),
     nodes,
     wasReread,

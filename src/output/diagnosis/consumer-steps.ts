@@ -42,5 +42,5 @@ function openRangeText(gaps: readonly ConsumerGap[]): string {
 
 function sealedRangeText(gaps: readonly ConsumerGap[]): string {
   const segments = list(gaps.map(({ segment }) => segment));
-  return `Tell the owners of ${list(gaps.map(groupName))} that their position is past the last record of ${segments}. The consumers can keep running.`;
+  return `Notify the owners of ${list(gaps.map(groupName))} that their position is past the last record of ${segments}. The consumers can keep running.`;
 }

@@ -71,7 +71,7 @@ export const RAFT_STEP_TEXT: Readonly<Record<RaftAction, (step: Step) => string>
       `Do not start or restart any node, and do not set ${ADOPT}: the cluster could lose its metadata and then delete every segment.`,
       ...(cause === 'running' ? ['Do not stop a running node either.'] : []),
       choices
-        ? 'A Raft group has more than one history.'
+        ? 'A Raft group has conflicting logs.'
         : `No majority of the nodes is known to have intact and current Raft state${withoutRaftMajority ? ` for ${groupsText(withoutRaftMajority)}` : ''}.`,
       'If a Raft directory is stored elsewhere, mount it or pass it with --ra-dir.',
       'Otherwise back up every volume and leave it as it is: malachi cannot rebuild Raft state, but malachi dump can read the records.',

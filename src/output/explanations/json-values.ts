@@ -10,7 +10,7 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
   created: 'The file is recreated.',
   damaged_end: 'The records were in a corrupt tail. Repair restores them from another replica.',
   forbidden:
-    'No node may start: no majority has intact Raft state, a group has two histories, or a Raft directory is unreadable.',
+    'No node may start: no majority has intact Raft state, a group has conflicting logs, or a Raft directory is unreadable.',
   first: 'The first record is not listed in the index.',
   interval: 'The index entries do not match any index interval.',
   grant_access: 'A Raft directory must be made readable before any node starts.',

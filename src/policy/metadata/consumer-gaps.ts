@@ -4,7 +4,7 @@ import type { RepairPreview } from '../assess/repair-preview.js';
 import { isWithinPaddingLimit, type ConsumerGap } from '../model/consumer-gap.js';
 import type { StalenessReason } from './staleness.js';
 
-/** Lists the positions beyond `end`, where the last segment of a range ends. */
+/** Lists the consumer positions beyond `end`, the end offset of a range's last segment. */
 export function gapsAfter(segment: string, end: bigint, snapshot: Snapshot): ConsumerGap[] {
   return (snapshot.positions?.get(segment) ?? []).flatMap(
     ({ group, topic, range, offset: committed, ...flags }) =>

@@ -101,7 +101,7 @@ function addCleanup(steps: StepList, plan: StepInputs): void {
   }
 }
 
-/** Lets the operator give up a history, after which the next diagnosis checks what remains. */
+/** Offers to discard each conflicting log. The next diagnosis checks the remaining state. */
 function conflictChoices(conflicts: readonly RaftConflict[], plan: StepInputs): Choice[] {
   const groups = groupBy(conflicts, ({ kind, node }) => `${kind} ${node}`).values();
   return [...groups].flatMap((group) =>

@@ -162,7 +162,7 @@ export class StepList {
   readonly all: Step[] = [];
 
   add(kind: StepKind, step: Partial<Step>): void {
-    // Steps of one kind run side by side on their hosts, but nodes start in order.
+    // Consecutive steps of one kind can run in parallel, except `start` steps, which are ordered.
     const lastOther = this.all.findLastIndex(
       (earlier) => earlier.kind !== kind || kind === 'start',
     );

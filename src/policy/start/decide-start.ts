@@ -2,9 +2,9 @@
  * Decides whether and in which order the nodes may start. Every page and step that mentions a start
  * uses this decision.
  *
- * A node without a member of a Raft group forms that group anew on every peer whose own member is
- * not running yet. The group is then empty, and the nodes delete the segments that it does not list.
- * Such a node must therefore start after an intact majority is ready.
+ * A node that has no member of a Raft group recreates that group on every peer that is still
+ * booting. The new group lists no segments, so the orphan sweep deletes them all. Such a node must
+ * therefore start after an intact majority is ready.
  */
 import { faultAt, type RaftFault, type RaftNode } from '../../control-plane/raft/node-state.js';
 import {

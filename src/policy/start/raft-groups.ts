@@ -118,11 +118,11 @@ function faultOf({ home, directory }: Peer, reason: string, file = ''): NodeFaul
   return { node: home.node, ...faultAt(join(directory, file), reason) };
 }
 
-/** A configuration has no checksum, so only its neighbours can show that it is wrong. */
+/** A configuration has no checksum, so it is verified by comparison with the peers. */
 function configFaults(members: readonly Peer[]): Map<Peer, NodeFault> {
   const differing = (trait: (member: Peer) => string): Peer[] =>
     minorityOf(new Map(members.map((member) => [member, trait(member)])));
-  // A member that joined later starts with other voters than the founders did.
+  // A member that joined later has different `initial_members` from the original members.
   const isStatic = members.every(({ hasChangedVoters }) => !hasChangedVoters);
   const reasons: [readonly Peer[], string][] = [
     [differing(({ machine }) => machine), "machine differs from the other members'"],
@@ -167,7 +167,7 @@ function unrelatedLogs(members: readonly Peer[]) {
   return { faults, conflicts };
 }
 
-/** A node that forms a group anew leaves its peers' old member directories on disk, unused. */
+/** Recreating a group leaves the peers' old member directories on disk, unused. */
 function replacedMembers(members: readonly Peer[], registered: readonly Peer[]): RaftConflict[] {
   const survivesIn = (old: Peer, { log }: Peer): boolean =>
     log.lastIndex >= old.applied &&
