@@ -1,6 +1,6 @@
 import type { CurrentRun } from '../engine/quarantine/current-run.js';
 import { RefusedError, type ExitCode } from '../errors.js';
-import { renderWords } from '../output/command-line.js';
+import { renderCommand } from '../output/command-line.js';
 import { undoText } from '../output/pages/change-lines.js';
 import { BufferedResult } from '../output/result-writer.js';
 import {
@@ -60,7 +60,7 @@ export async function confirmAndRun<End extends WithProblems>(
   const result = writes ? new BufferedResult() : undefined;
   const noteUndo = (): void => {
     const run = command.currentRun?.result().run;
-    if (run) context.output.note('To undo the changes so far:', renderWords(run.undo));
+    if (run) context.output.note('To undo the changes so far:', renderCommand(run.undo));
   };
   const release = writes ? warnOnInterrupt(context, options, noteUndo) : undefined;
   let end: End | null;

@@ -1,6 +1,7 @@
 import { nodeDisk } from '../disk/node-disk.js';
 import type * as inner from '../operations/diagnose/diagnose.js';
-import type { Step } from '../policy/runbook/step.js';
+import { commandArgv } from '../policy/common/command-call.js';
+import type { Choice, Step } from '../policy/runbook/step.js';
 import {
   clusterOf,
   listOf,
@@ -10,7 +11,14 @@ import {
   type ReadingOptions,
 } from './cluster-options.js';
 
-export interface DiagnosisStep extends Step {
+interface WithArguments {
+  /** The argument list of each command. Empty for a manual step. */
+  readonly commands: readonly (readonly string[])[];
+}
+
+export interface DiagnosisStep extends Omit<Step, 'commands' | 'choices'>, WithArguments {
+  /** Commands that require an operator's decision and must never run automatically. */
+  readonly choices?: readonly (Omit<Choice, 'commands'> & WithArguments)[];
   /** Human-readable description of the step. */
   readonly what: string;
 }
@@ -24,7 +32,7 @@ export interface DiagnoseOptions
   readonly without?: OneOrMore;
 }
 
-export interface Diagnosis extends inner.Diagnosis {
+export interface Diagnosis extends Omit<inner.Diagnosis, 'steps'> {
   readonly steps: readonly DiagnosisStep[];
 }
 
@@ -54,5 +62,19 @@ export async function diagnose(options: DiagnoseOptions): Promise<Diagnosis> {
 
 export async function withStepTexts(result: inner.Diagnosis): Promise<Diagnosis> {
   const { stepText } = await import('../output/diagnosis/step-text.js');
-  return { ...result, steps: result.steps.map((step) => ({ ...step, what: stepText(step) })) };
+  const steps = result.steps.map((step): DiagnosisStep => {
+    const { choices, ...rest } = step;
+    return {
+      ...withArguments(rest),
+      ...(choices && { choices: choices.map(withArguments) }),
+      what: stepText(step),
+    };
+  });
+  return { ...result, steps };
+}
+
+function withArguments<T extends Pick<Step, 'commands'>>(
+  step: T,
+): Omit<T, 'commands'> & WithArguments {
+  return { ...step, commands: step.commands.map(commandArgv) };
 }

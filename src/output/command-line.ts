@@ -1,28 +1,28 @@
 import {
   commandArgv,
+  hasOption,
   metadataCall,
+  valuesOf,
+  withOptions,
+  withoutOptions,
+  type Command,
   type CommandCall,
   type GivenOption,
 } from '../policy/common/command-call.js';
 import { shellWord } from './words.js';
 
-/** Formats a call as a single shell command line. */
-export function renderCall(call: CommandCall): string {
-  return renderWords(commandArgv(call));
-}
-
-/** Quotes arbitrary arguments and joins them into a single shell command line. */
-export function renderWords(words: readonly string[]): string {
-  return words.map(shellWord).join(' ');
+/** Formats a command as a single shell command line. */
+export function renderCommand(command: Command): string {
+  return commandArgv(command).map(shellWord).join(' ');
 }
 
 /** The generic command for fetching metadata, used when no node name is known. */
-export const METADATA_LINE = renderCall(metadataCall());
+export const METADATA_LINE = renderCommand(metadataCall());
 
 /** Formats the call with `options` added, replacing existing options with the same flags. */
 export function commandWithOptions(call: CommandCall, options: readonly GivenOption[]): string {
   const flags = options.map(({ flag }) => flag);
-  return renderCall({ ...call, options: [...omitOptions(call, flags), ...options] });
+  return renderCommand(withOptions(withoutOptions(call, flags), options));
 }
 
 /**
@@ -34,7 +34,7 @@ export function applyCommandLine(
   call: CommandCall,
   additions: readonly GivenOption[] = [],
 ): string {
-  return commandWithOptions({ ...call, options: omitOptions(call, ['--dry-run']) }, [
+  return commandWithOptions(withoutOptions(call, ['--dry-run']), [
     ...additions,
     { flag: '--apply' },
   ]);
@@ -48,7 +48,7 @@ export function nextBatchLine(call: CommandCall, cursor: string): string {
 /** Returns the `settle` command for a plan, or `null` if the plan includes remote copies. */
 export function settleCommandLine(call: CommandCall): string | null {
   if (hasOption(call, '--inventory')) return null;
-  return renderCall({
+  return renderCommand({
     name: 'settle',
     options: inputsOf(call, [...INPUTS, '--batch-size', '--after']),
   });
@@ -71,9 +71,9 @@ const INPUTS = [
  */
 export function verifySettleCommandLine(call: CommandCall): string {
   if (hasOption(call, '--metadata')) {
-    return renderCall({ name: 'plan-overrun', options: inputsOf(call, INPUTS) });
+    return renderCommand({ name: 'plan-overrun', options: inputsOf(call, INPUTS) });
   }
-  return renderCall({ ...call, options: omitOptions(call, ['--apply', '--yes']) });
+  return renderCommand(withoutOptions(call, ['--apply', '--yes']));
 }
 
 /** Returns a command that verifies records, not just sizes; `null` if the call has no --node. */
@@ -81,14 +81,14 @@ export function verifyRecordsCommandLine(call: CommandCall): string | null {
   const options = inputsOf(call, ['--metadata', '--node', '--ignore-format']);
   if (!hasOption(call, '--node')) return null;
   return hasOption(call, '--metadata')
-    ? renderCall({ name: 'compare', options })
+    ? renderCommand({ name: 'compare', options })
     : inspectCommandLine(call);
 }
 
 /** Returns the `inspect` command that shows corruption in the call's log directories. */
 export function inspectCommandLine(call: CommandCall): string {
   const options = [...inputsOf(call, ['--ignore-format']), { flag: '--only-findings' }];
-  return renderCall({ name: 'inspect', operands: rootsOf(call), options });
+  return renderCommand({ name: 'inspect', operands: rootsOf(call), options });
 }
 
 function rootsOf(call: CommandCall): string[] {
@@ -99,7 +99,7 @@ function rootsOf(call: CommandCall): string[] {
 export function repairCommandLine(call: CommandCall): string | null {
   const options = inputsOf(call, ['--metadata', '--node', '--donor', '--ignore-format']);
   if (options.filter(({ flag }) => flag === '--node' || flag === '--donor').length < 2) return null;
-  return renderCall({ name: 'repair', options });
+  return renderCommand({ name: 'repair', options });
 }
 
 /**
@@ -121,7 +121,7 @@ export function withDonors(call: CommandCall, nodes: readonly string[]): Command
 
 /** Returns the `diagnose` command for the same inputs, covering all segments. */
 export function diagnoseCommandLine(call: CommandCall): string {
-  return renderCall({ name: 'diagnose', options: inputsOf(call) });
+  return renderCommand({ name: 'diagnose', options: inputsOf(call) });
 }
 
 /**
@@ -142,16 +142,4 @@ export function inputsOf(
   flags: readonly string[] = ['--node', '--inventory', '--metadata', '--ignore-format'],
 ): GivenOption[] {
   return options.filter(({ flag }) => flags.includes(flag));
-}
-
-function omitOptions({ options = [] }: CommandCall, flags: readonly string[]): GivenOption[] {
-  return options.filter(({ flag }) => !flags.includes(flag));
-}
-
-export function hasOption(call: CommandCall, flag: string): boolean {
-  return inputsOf(call, [flag]).length > 0;
-}
-
-export function valuesOf(call: CommandCall, flag: string): string[] {
-  return inputsOf(call, [flag]).flatMap(({ value }) => value ?? []);
 }

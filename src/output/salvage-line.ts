@@ -1,6 +1,6 @@
 import { basename, join, resolve } from 'node:path';
 import { parseLogName } from '../format/layout/names.js';
-import { renderCall } from './command-line.js';
+import { renderCommand } from './command-line.js';
 
 /**
  * Returns the `salvage` command for a corrupt file. The output name includes the source location to
@@ -13,7 +13,7 @@ export function salvageLine(path: string, salvageDirectory: () => string): strin
   const name = basename(path);
   const place = parseLogName(name) === null ? [name] : resolve(path).split('/').slice(-3);
   const out = join(salvageDirectory(), place.filter((part) => part !== '').join('.'));
-  return renderCall({
+  return renderCommand({
     name: 'salvage',
     operands: [path],
     options: [{ flag: '--out', value: out }],

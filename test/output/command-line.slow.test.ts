@@ -5,7 +5,7 @@ import {
   applyCommandLine,
   verifySettleCommandLine,
   nextBatchLine,
-  renderCall,
+  renderCommand,
   settleCommandLine,
 } from '../../src/output/command-line.js';
 
@@ -25,7 +25,7 @@ test('quotes arbitrary arguments into one printable line that bash parses back',
   fc.assert(
     fc.property(fc.array(word, { maxLength: 4 }), word, (operands, value) => {
       const options = [{ flag: '--partial' }, { flag: '--quarantine', value }];
-      const line = renderCall({ name: 'recover', operands, options });
+      const line = renderCommand({ name: 'recover', operands, options });
       expect(line).toMatch(/^[^\p{Cc}\u2028\u202e]*$/u);
       const behind = operands.some((operand) => operand.startsWith('-'));
       const given = [
@@ -42,10 +42,10 @@ test('quotes arbitrary arguments into one printable line that bash parses back',
 });
 
 test('quotes arguments only when necessary', () => {
-  expect(renderCall({ name: 'restore', operands: ['/q/malachi@n3.events-r0-s1.1-2.T'] })).toBe(
+  expect(renderCommand({ name: 'restore', operands: ['/q/malachi@n3.events-r0-s1.1-2.T'] })).toBe(
     'malachi restore /q/malachi@n3.events-r0-s1.1-2.T',
   );
-  expect(renderCall({ name: 'restore', operands: ['=x', "a b's", 'c\nd'] })).toBe(
+  expect(renderCommand({ name: 'restore', operands: ['=x', "a b's", 'c\nd'] })).toBe(
     "malachi restore '=x' 'a b'\\''s' $'c\\012d'",
   );
 });

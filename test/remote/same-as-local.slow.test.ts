@@ -15,6 +15,7 @@ import { tempDirectory } from '../helpers/disk/temp.js';
 import { clusterAfter, type FaultScenario } from '../helpers/operations/both-ways.js';
 import { randomFrom } from '../helpers/records/random.js';
 import { hostsOf } from '../helpers/remote/memory-hosts.js';
+import { commandArgv } from '../../src/policy/common/command-call.js';
 
 const CLUSTERS = Number(process.env['PLAN_CLUSTERS'] ?? 10);
 const FIRST = Number(process.env['PLAN_FIRST'] ?? 1);
@@ -41,7 +42,9 @@ async function repairLocally({ directory }: FaultyCluster): Promise<void> {
 
 /** The words of the first choice of each step. */
 function offeredWords({ steps }: Diagnosis): string[] {
-  return steps.flatMap(({ viaPlan, choices }) => (viaPlan && choices?.[0]?.commands[0]) ?? []);
+  return steps.flatMap(
+    ({ viaPlan, choices }) => (viaPlan && choices?.[0]?.commands.map(commandArgv)[0]) ?? [],
+  );
 }
 
 /** The values of a flag in those choices. */

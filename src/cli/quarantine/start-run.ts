@@ -1,11 +1,11 @@
 import { CurrentRun } from '../../engine/quarantine/current-run.js';
 import { maskPassword, newRunRecord, type RunInputs } from '../../engine/quarantine/run-record.js';
-import { renderWords, restoreOptions } from '../../output/command-line.js';
+import { renderCommand, restoreOptions } from '../../output/command-line.js';
 import { commandArgv } from '../../policy/common/command-call.js';
 import type { Context } from '../context.js';
 
 /** Starts the record of a writing command. The environment and cluster file are not recorded. */
 export function startRun({ call, originalCall = call }: Context, inputs: RunInputs): CurrentRun {
-  const command = renderWords(commandArgv(originalCall).map(maskPassword));
+  const command = renderCommand(commandArgv(originalCall).map(maskPassword));
   return new CurrentRun(newRunRecord(command, inputs), restoreOptions(call));
 }

@@ -9,15 +9,14 @@ import {
   type CompareVerdict,
   type ComparedSegment,
 } from '../../policy/model/compare-verdict.js';
-import { metadataCall, type CommandCall } from '../../policy/common/command-call.js';
+import { metadataCall, hasOption, type CommandCall } from '../../policy/common/command-call.js';
 import { placeholderRangesIn, placeholderLines } from '../../policy/findings/placeholders.js';
 import {
   inspectCommandLine,
   repairCommandLine,
-  renderCall,
+  renderCommand,
   settleCommandLine,
   withDonors,
-  hasOption,
 } from '../command-line.js';
 import { VERDICT_TERMS } from '../explanations/comparing.js';
 import type { Page } from '../page.js';
@@ -185,7 +184,7 @@ function nextText(
   const isFound = (verdict: CompareVerdict): boolean =>
     summary.verdicts[verdict] > (verdict === 'lagging' ? notes.activeLagging : 0);
   const metadataLine =
-    summary.control === 'unavailable' ? renderCall(metadataCall([...notes.nodes])) : null;
+    summary.control === 'unavailable' ? renderCommand(metadataCall([...notes.nodes])) : null;
   const callWithDonors = withDonors(call, unknownNodes);
   const inspectLine =
     hasOption(call, '--node') && CORRUPT_VERDICTS.some(isFound) ? inspectCommandLine(call) : null;

@@ -1,5 +1,5 @@
 import type { PlacedPiece } from '../../operations/compare/compare.js';
-import { optionsOf, type CommandCall } from '../../policy/common/command-call.js';
+import { optionsOf, valuesOf, type CommandCall } from '../../policy/common/command-call.js';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import {
   filesToCopy,
@@ -8,7 +8,7 @@ import {
   salvageCommands,
   type ExportSet,
 } from '../../policy/digests/export-commands.js';
-import { renderCall, renderWords, valuesOf } from '../command-line.js';
+import { renderCommand } from '../command-line.js';
 import { indented, paragraph } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import type { Style } from '../style.js';
@@ -32,7 +32,7 @@ export function renderExportSteps(
   let text = '';
   for (const [from, group] of groupBy(shownExports, (piece) => piece.from)) {
     text += prose(`On ${from}, export the records that other replicas need:`, style);
-    text += `${indented(salvageCommands({ pieces: group, run }).map(renderWords))}\n`;
+    text += `${indented(salvageCommands({ pieces: group, run }).map(renderCommand))}\n`;
   }
   return (
     text +
@@ -59,13 +59,13 @@ function renderNode(
     `To repair ${node}, copy ${count(records, 'record')} (${count(bytes, 'byte')}) from other hosts.${more} On its host:`,
     style,
   );
-  text += indented([renderWords(['mkdir', '-p', stagingDirectoryOf(root)])]);
+  text += indented([renderCommand(['mkdir', '-p', stagingDirectoryOf(root)])]);
   text += prose('Copy these files into that directory:', style);
   for (const file of filesToCopy({ pieces: shownExports, run }, metadata))
     text += `  ${safeText(file)}\n`;
   text += prose('Stop the node, then preview the repair on its host:', style);
   for (const [segment, group] of groupBy(shownExports, (piece) => piece.segment)) {
-    text += `  ${renderCall(remoteRepairCall({ node, root, segment, pieces: group, run }, metadata))}\n`;
+    text += `  ${renderCommand(remoteRepairCall({ node, root, segment, pieces: group, run }, metadata))}\n`;
   }
   if (shownExports.some(({ reason }) => reason === 'differs')) {
     text += prose(

@@ -1,8 +1,9 @@
 import type { ShownStep } from '../../report-viewer/data/model.js';
 import { DATA_LOSS, type Step, type StepKind } from '../../policy/runbook/step.js';
 import { countOffsets, mergeRanges } from '../../policy/common/offset-ranges.js';
+import { hasOption, isCall } from '../../policy/common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
-import { renderWords } from '../command-line.js';
+import { renderCommand } from '../command-line.js';
 import { count, offsetsText, sentenceList, firstOf } from '../words.js';
 import { fetchMetadataText, refreshText, UNREPAIRABLE } from './metadata-steps.js';
 import { suspectSentence } from '../../policy/findings/segments/reused-name.js';
@@ -74,7 +75,7 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
           "Both versions may have been acknowledged. These commands list the conflicts and show each node's records. Replay the discarded records afterwards.",
   settle: ({ segments, at }, { commands }) =>
     `Settle ${segments}${at}: truncate the overrun after the sealed length.` +
-    (commands.some((words) => words.includes('--drop-rot'))
+    (commands.some((command) => isCall(command, 'settle') && hasOption(command, '--drop-rot'))
       ? ' --drop-rot also moves corrupt bytes in the overrun to the quarantine.'
       : ''),
   fill: ({ segments }, step) =>
@@ -203,9 +204,9 @@ export function excludedNodeWarnings(nodes: readonly string[]): string[] {
 export function shownStep(step: Step): ShownStep {
   const choices = (step.choices ?? []).map(({ when, host, commands }) => ({
     text: `${when}${host === null ? '' : `, on ${host}`}:`,
-    commands: commands.map(renderWords),
+    commands: commands.map(renderCommand),
   }));
-  const transfers = transferExamples(step).map(renderWords);
+  const transfers = transferExamples(step).map(renderCommand);
   if (transfers.length > 0)
     choices.push({
       text: 'Example transfer, from the host where you run diagnose:',
@@ -215,7 +216,7 @@ export function shownStep(step: Step): ShownStep {
     after: step.after,
     choices,
     text: stepText(step),
-    commands: step.commands.map(renderWords),
+    commands: step.commands.map(renderCommand),
   };
 }
 
@@ -236,14 +237,14 @@ export function withPrerequisites({ kind, after }: Step, text: string): string {
 export function stepDocument(step: Step): object {
   const choices = step.choices?.map((choice) => ({
     ...choice,
-    commands: choice.commands.map(renderWords),
+    commands: choice.commands.map(renderCommand),
   }));
   return {
     ...step,
     // Only the text reports the suspects.
     suspects: undefined,
     what: stepText(step),
-    commands: step.commands.map(renderWords),
+    commands: step.commands.map(renderCommand),
     ...(choices && { choices }),
   };
 }

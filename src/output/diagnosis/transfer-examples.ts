@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { hostOf } from '../../policy/common/command-call.js';
+import { commandArgv, hostOf } from '../../policy/common/command-call.js';
 import type { Step } from '../../policy/runbook/step.js';
 
 /**
@@ -10,7 +10,7 @@ export function transferExamples({ host, fetch, files = [], commands }: Step): s
   if (host === null) return [];
   if (fetch) return [['scp', remotePath(host, fetch.from), localPath(fetch.to)]];
   // The only command of a copy step creates the destination directory.
-  const directory = commands[0]?.at(-1);
+  const directory = commands.flatMap(commandArgv).at(-1);
   if (directory === undefined) return [];
   return files.map((file) => {
     const [, source = file, newName = '/'] = /^(.+) as ([^/]+)$/.exec(file) ?? [];

@@ -1,7 +1,7 @@
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { countBlockingProblems, type Problem } from '../../engine/runtime/problem.js';
 import { count } from '../../basics/counting.js';
-import { applyCommandLine, diagnoseCommandLine, renderWords } from '../command-line.js';
+import { applyCommandLine, diagnoseCommandLine, renderCommand } from '../command-line.js';
 import type { ChangeView, RunView } from '../page.js';
 import { breakdown, indented, suggestCommand } from '../prose.js';
 import { labelOf } from '../labels.js';
@@ -48,7 +48,7 @@ export function noBackupWarning(loss: string): string {
 
 /** The last lines of a run that has backups. */
 export function undoText({ id, undo }: UndoableRun): string {
-  return `To undo run ${id}, before any node starts:\n${indented([renderWords(undo)])}`;
+  return `To undo run ${id}, before any node starts:\n${indented([renderCommand(undo)])}`;
 }
 
 /**

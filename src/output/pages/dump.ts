@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import type { DumpEnd } from '../../operations/dump/dump.js';
 import type { DumpedRecords, FileDamage } from '../../operations/dump/dump-file.js';
 import type { FileSelection } from '../../operations/dump/select-files.js';
-import { renderCall } from '../command-line.js';
+import { renderCommand } from '../command-line.js';
 import { renderJson } from '../json.js';
 import { recordJson, type ValueForm } from '../record-json.js';
 import { recordColumns, recordLine, recordTableHead, type RecordColumns } from '../record-table.js';
@@ -150,5 +150,5 @@ export function nextAfterDamage(
   salvageDirectory: () => string,
 ): string {
   const canSalvage = beyond !== null && beyond.newFrames > 0;
-  return `  Next: ${canSalvage ? salvageLine(path, salvageDirectory) : renderCall({ name: 'inspect', operands: [path] })}`;
+  return `  Next: ${canSalvage ? salvageLine(path, salvageDirectory) : renderCommand({ name: 'inspect', operands: [path] })}`;
 }

@@ -8,7 +8,7 @@ import { findingsIn } from '../../policy/findings/kinds.js';
 import { WARNING, displayName } from '../../policy/findings/finding.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { gapText } from '../../policy/findings/logs/gap.js';
-import { renderCall } from '../command-line.js';
+import { renderCommand } from '../command-line.js';
 import { paragraph, indented } from '../prose.js';
 import { safeText } from '../safe-text.js';
 import { salvageLine } from '../salvage-line.js';
@@ -58,7 +58,7 @@ export function renderFinding(
   // Commands are not wrapped, so that they can be pasted.
   if (canSalvage) lines.push(`Next: ${salvageLine(file.path, salvageDirectory)}`);
   if (findings.some((kind) => kind.remedy(file) === 'reindex'))
-    lines.push(`Next: ${renderCall({ name: 'reindex', operands: [file.path] })}`);
+    lines.push(`Next: ${renderCommand({ name: 'reindex', operands: [file.path] })}`);
   return `${paint(heading)} ${style.chalk.bold(safeText(file.path))}\n${indented(lines)}`;
 }
 

@@ -13,7 +13,7 @@ import { isWithinPaddingLimit, type ConsumerGap } from '../../policy/model/consu
 import { writtenTimes } from '../../policy/findings/segments/lost.js';
 import { suspectSentence } from '../../policy/findings/segments/reused-name.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
-import { renderCall } from '../command-line.js';
+import { renderCommand } from '../command-line.js';
 import { count, number, offsetsText, sentenceList } from '../words.js';
 
 /** Limit for text output. JSON output lists every item. */
@@ -116,7 +116,7 @@ export function versionLines(
   return first.versions.map((version) => {
     const name = itemAt(version.in, 0);
     const directory = copies.find(({ replica }) => replica === name)?.directory ?? name;
-    return renderCall({ name: 'salvage', operands: [directory], options });
+    return renderCommand({ name: 'salvage', operands: [directory], options });
   });
 }
 

@@ -4,7 +4,13 @@ import {
   type RepairEnd,
   type RepairOutcome,
 } from '../../operations/repair/repair-result.js';
-import { optionsOf, type CommandCall, type GivenOption } from '../../policy/common/command-call.js';
+import {
+  optionsOf,
+  hasOption,
+  valuesOf,
+  type CommandCall,
+  type GivenOption,
+} from '../../policy/common/command-call.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { surplus } from '../../policy/findings/copies/surplus.js';
 import { legendOf, type Legend } from '../../policy/findings/finding.js';
@@ -12,7 +18,7 @@ import { filledRecords } from '../../policy/findings/placeholders.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import { isStagedPath } from '../../policy/digests/export-commands.js';
 import { limitThatPasses } from '../../policy/repair/repair-limit.js';
-import { applyCommandLine, hasOption, valuesOf } from '../command-line.js';
+import { applyCommandLine } from '../command-line.js';
 import { staleCopy } from '../explanations/copies.js';
 import { OUTCOME_TERMS } from '../explanations/repairing.js';
 import type { ChangeView, RunView } from '../page.js';

@@ -15,8 +15,50 @@ export interface CommandCall {
   readonly options?: readonly GivenOption[];
 }
 
-/** Builds the argument vector for a call. Handles values and operands that start with a dash. */
-export function commandArgv({ name, operands = [], options = [] }: CommandCall): string[] {
+/** Moves files or directories with `mv`. */
+export interface Move {
+  readonly sources: readonly string[];
+  readonly destination: string;
+}
+
+/** A command to suggest. An array is the argument vector of another program, and is only printed. */
+export type Command = CommandCall | Move | readonly string[];
+
+/** Whether a command is a `malachi` command with one of these names. */
+export function isCall(command: Command, ...names: readonly string[]): command is CommandCall {
+  return 'name' in command && names.includes(command.name);
+}
+
+/** Appends options to a call. */
+export function withOptions(call: CommandCall, options: readonly GivenOption[]): CommandCall {
+  return { ...call, options: [...(call.options ?? []), ...options] };
+}
+
+export function withoutOptions(call: CommandCall, flags: readonly string[]): CommandCall {
+  return { ...call, options: call.options?.filter(({ flag }) => !flags.includes(flag)) ?? [] };
+}
+
+export function hasOption({ options = [] }: CommandCall, flag: string): boolean {
+  return options.some((option) => option.flag === flag);
+}
+
+export function valuesOf({ options = [] }: CommandCall, flag: string): string[] {
+  return options.flatMap((option) => (option.flag === flag ? (option.value ?? []) : []));
+}
+
+/** Builds the argument vector of a command. Nothing parses the result again. */
+export function commandArgv(command: Command): string[] {
+  if ('name' in command) return callArgv(command);
+  if (!('sources' in command)) return [...command];
+  const paths = [...command.sources, command.destination];
+  return ['mv', ...(paths.some(looksLikeOption) ? ['--'] : []), ...paths];
+}
+
+function looksLikeOption(word: string): boolean {
+  return word.startsWith('-');
+}
+
+function callArgv({ name, operands = [], options = [] }: CommandCall): string[] {
   const files = new Set(options.flatMap(({ cluster }) => cluster ?? []));
   const ownOptions = options.filter(({ cluster }) => cluster === undefined);
   const clusterOptions = [...files].map((value) => ({ flag: '--cluster', value }));
@@ -24,10 +66,11 @@ export function commandArgv({ name, operands = [], options = [] }: CommandCall):
     const { spelling: flag = option.flag, value } = option;
     if (flag === null) return [];
     if (value === undefined) return [flag];
-    return value.startsWith('-') ? [`${flag}=${value}`] : [flag, value];
+    return looksLikeOption(value) ? [`${flag}=${value}`] : [flag, value];
   });
-  const looksLikeOption = operands.some((operand) => operand.startsWith('-'));
-  const rest = looksLikeOption ? [...words, '--', ...operands] : [...operands, ...words];
+  const rest = operands.some(looksLikeOption)
+    ? [...words, '--', ...operands]
+    : [...operands, ...words];
   return ['malachi', name, ...rest];
 }
 

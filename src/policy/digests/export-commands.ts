@@ -2,7 +2,6 @@ import { basename, join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { shardOf } from '../../format/layout/names.js';
 import {
-  commandArgv,
   isPipePath,
   optionsOf,
   type CommandCall,
@@ -60,7 +59,7 @@ function salvagedFile(piece: SegmentExport, run: string): string {
 }
 
 /** The `salvage` commands for a source host. A range that several nodes need is exported once. */
-export function salvageCommands({ pieces, run }: ExportSet): string[][] {
+export function salvageCommands({ pieces, run }: ExportSet): CommandCall[] {
   const byFile = new Map(pieces.map((piece) => [salvagedFile(piece, run), piece]));
   return [...byFile].map(([out, { directory, firstOffset, lastOffset }]) => {
     const options = [
@@ -68,7 +67,7 @@ export function salvageCommands({ pieces, run }: ExportSet): string[][] {
       { flag: '--to-offset', value: lastOffset.toString() },
       { flag: '--out', value: out },
     ];
-    return commandArgv({ name: 'salvage', operands: [directory], options });
+    return { name: 'salvage', operands: [directory], options };
   });
 }
 

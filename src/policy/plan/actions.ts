@@ -3,53 +3,28 @@
  * commands that may run: those that need no decision, and those that the operator has chosen. The
  * runbook thus remains the only place that decides how a segment is repaired.
  */
-import { parseArgs } from 'node:util';
 import { InvalidInputError } from '../../errors.js';
+import {
+  hasOption,
+  isCall,
+  valuesOf,
+  withOptions,
+  withoutOptions,
+  type Command,
+  type CommandCall,
+  type GivenOption,
+} from '../common/command-call.js';
+import { isChange, targetsOf } from '../runbook/guard-steps.js';
 import { RECONSTRUCT_OPTIONS } from '../runbook/repair-commands.js';
+import { APPLY } from '../runbook/step-inputs.js';
 import type { Step } from '../runbook/step.js';
 import type { PlanChoices } from './plan.js';
 
-type Command = readonly string[];
-
-const LIST = { type: 'string', multiple: true } as const;
-const TEXT = { type: 'string' } as const;
-const FLAG = { type: 'boolean' } as const;
-
-/** Every option that the runbook gives to `repair` and `settle`. */
-const OPTIONS = {
-  node: LIST,
-  metadata: LIST,
-  segment: LIST,
-  donor: LIST,
-  without: LIST,
-  'trust-metadata': LIST,
-  prefer: TEXT,
-  quarantine: TEXT,
-  'max-mend': TEXT,
-  'heal-bits': FLAG,
-  splice: FLAG,
-  'fill-lost': FLAG,
-  'drop-rot': FLAG,
-  'ignore-format': FLAG,
-  partial: FLAG,
-  all: FLAG,
-  apply: FLAG,
-};
-
-export type EngineOptions = ReturnType<typeof optionsOfCommand>;
-
 export type StagedAction =
-  | {
-      readonly kind: 'repair' | 'settle';
-      readonly segments: readonly string[];
-      readonly options: EngineOptions;
-    }
+  /** Runs `repair` or `settle` on these segments only. */
+  | { readonly kind: 'change'; readonly call: CommandCall; readonly segments: readonly string[] }
   /** Removes copies that belong to no replica set. */
   | { readonly kind: 'remove'; readonly directories: readonly string[] };
-
-export function optionsOfCommand(command: Command) {
-  return parseArgs({ args: command.slice(2), options: OPTIONS }).values;
-}
 
 /**
  * Lists the actions for one pass over the steps, in order.
@@ -60,7 +35,7 @@ export function stagedActions(steps: readonly Step[], choices: PlanChoices): Sta
   return steps.flatMap((step) => {
     const offered = step.choices?.flatMap(({ commands }) => commands) ?? [];
     const actionsOf = (commands: readonly Command[], allowed = step.segments) =>
-      commands.flatMap((command) => actionOf(command, step.segments, allowed));
+      commands.flatMap((command) => actionOf(command, step, allowed));
     switch (step.kind) {
       case 'repair':
       case 'settle':
@@ -79,31 +54,27 @@ export function stagedActions(steps: readonly Step[], choices: PlanChoices): Sta
 
 /** Turns the step's dry runs into repairs with the methods that the operator has chosen. */
 function reconstructionCommands({ commands }: Step, choices: PlanChoices): Command[] {
-  const flags = reconstructionFlags(choices);
-  if (flags.length === 0) return [];
-  return commands.map((command) => [
-    ...command.filter((word) => RECONSTRUCT_OPTIONS.every(({ flag }) => flag !== word)),
-    ...flags,
-    '--apply',
-  ]);
+  const options = reconstructionOptions(choices);
+  if (options.length === 0) return [];
+  const flags = RECONSTRUCT_OPTIONS.map(({ flag }) => flag);
+  return commands
+    .filter((command) => isCall(command, 'repair'))
+    .map((call) => withOptions(withoutOptions(call, flags), [...options, APPLY]));
 }
 
-export function reconstructionFlags({ healBits, splice }: Partial<PlanChoices>): string[] {
-  return [...(healBits ? ['--heal-bits'] : []), ...(splice ? ['--splice'] : [])];
+export function reconstructionOptions({ healBits, splice }: Partial<PlanChoices>): GivenOption[] {
+  return [
+    ...(healBits ? [{ flag: '--heal-bits' }] : []),
+    ...(splice ? [{ flag: '--splice' }] : []),
+  ];
 }
 
-function actionOf(
-  command: Command,
-  defaultSegments: readonly string[],
-  allowed: readonly string[],
-): StagedAction[] {
-  const [program, kind] = command;
-  if (program === 'mv') return [{ kind: 'remove', directories: command.slice(1, -1) }];
-  if (program !== 'malachi' || (kind !== 'repair' && kind !== 'settle')) return [];
-  const options = optionsOfCommand(command);
+function actionOf(command: Command, step: Step, allowed: readonly string[]): StagedAction[] {
+  if ('sources' in command) return [{ kind: 'remove', directories: command.sources }];
+  if (!isChange(command)) return [];
   const allowedNames = new Set(allowed);
-  const segments = (options.segment ?? defaultSegments).filter((name) => allowedNames.has(name));
-  return options.apply && segments.length > 0 ? [{ kind, segments, options }] : [];
+  const segments = targetsOf(command, step).filter((name) => allowedNames.has(name));
+  return segments.length > 0 ? [{ kind: 'change', call: command, segments }] : [];
 }
 
 export interface HistoryOption {
@@ -117,10 +88,11 @@ export interface HistoryOption {
 /** The nodes whose records a `decide` step offers to keep. */
 export function historyOptions({ choices = [] }: Step): HistoryOption[] {
   return choices.flatMap(({ when, commands: [command] }) => {
-    const options = command?.[1] === 'repair' ? optionsOfCommand(command) : null;
-    if (options?.prefer === undefined) return [];
+    if (!command || !isCall(command, 'repair')) return [];
+    const [node] = valuesOf(command, '--prefer');
+    if (node === undefined) return [];
     const commands = choices.flatMap((choice) => (choice.when === when ? choice.commands : []));
-    return { node: options.prefer, when, needsPlaceholders: !!options['fill-lost'], commands };
+    return { node, when, needsPlaceholders: hasOption(command, '--fill-lost'), commands };
   });
 }
 

@@ -4,7 +4,13 @@
  */
 import { count } from '../../basics/counting.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
-import { optionsOf, type GivenOption } from '../common/command-call.js';
+import {
+  isCall,
+  optionsOf,
+  withOptions,
+  type CommandCall,
+  type GivenOption,
+} from '../common/command-call.js';
 import { TRUST_CONDITION } from '../runbook/guard-steps.js';
 import { RECONSTRUCT_OPTIONS } from '../runbook/repair-commands.js';
 import { DATA_LOSS, StepList, type Step, type StepKind } from '../runbook/step.js';
@@ -13,11 +19,11 @@ import type { UnresolvedSegment } from './plan.js';
 
 export interface PlanCommands {
   /** The options that make `diagnose` write the plan, including the choices made so far. */
-  readonly planOptions: readonly string[];
+  readonly planOptions: readonly GivenOption[];
   /** The `diagnose` command that writes the plan, with more options. */
-  readonly diagnose: (options: readonly GivenOption[]) => string[];
+  readonly diagnose: (options: readonly GivenOption[]) => CommandCall;
   /** The commands that review and apply the plan. */
-  readonly apply: readonly (readonly string[])[];
+  readonly apply: readonly CommandCall[];
 }
 
 /** What planning achieved. */
@@ -120,7 +126,9 @@ function draftOf(step: Step): Draft {
 
 function withPlanOut(step: Draft, { planOptions }: PlanCommands): Draft {
   const extend = (commands: Step['commands'] = []) =>
-    commands.map((words) => (words[1] === 'diagnose' ? [...words, ...planOptions] : words));
+    commands.map((command) =>
+      isCall(command, 'diagnose') ? withOptions(command, planOptions) : command,
+    );
   const choices = step.choices?.map((one) => ({ ...one, commands: extend(one.commands) }));
   return { ...step, commands: extend(step.commands), ...(choices && { choices }) };
 }
@@ -145,7 +153,9 @@ function decisionSteps(
       );
       return { ...draftOf(step), choices, ...(choices.length > 0 && { viaPlan: 'prefer' }) };
     });
-  const untried = RECONSTRUCT_OPTIONS.filter(({ flag }) => !planOptions.includes(flag));
+  const untried = RECONSTRUCT_OPTIONS.filter(({ flag }) =>
+    planOptions.every((option) => option.flag !== flag),
+  );
   const reconstruction =
     untried.length > 0 ? [choice('To try to reconstruct the records first', untried)] : [];
   const losses = openSteps

@@ -1,6 +1,6 @@
 import { basename, dirname, join, relative } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
-import { commandArgv, optionsOf } from '../common/command-call.js';
+import { type Command, optionsOf } from '../common/command-call.js';
 import { BACKUP_DIRECTORY, copyAsideCommands, exportRecordsCommand } from './backups.js';
 import { APPLY, backupLocationOn, optionsOn, rootOf, type StepInputs } from './step-inputs.js';
 import type { StepList, TargetCopy } from './step.js';
@@ -10,7 +10,7 @@ export function backupCommands(
   targets: readonly TargetCopy[],
   host: string | null,
   plan: StepInputs,
-): string[][] {
+): Command[] {
   const place = backupLocationOn(host, plan);
   const rescues = targets.flatMap(({ segment, copy: { node, directory } }) => {
     const names = filesWithBadSectors(segment, node, plan);
@@ -57,12 +57,15 @@ export function addReplaySteps(steps: StepList, plan: StepInputs): void {
     const back = {
       when: "To restore the records that directly follow the segment's end, with the nodes stopped",
       host: null,
-      commands: [commandArgv({ name: 'repair', options })],
+      commands: [{ name: 'repair', options }],
     };
     const aside = {
       when: 'After you have replayed the records or accepted their loss',
       host: null,
-      commands: directories.map((directory) => ['mv', directory, `${directory}.done`]),
+      commands: directories.map((directory) => ({
+        sources: [directory],
+        destination: `${directory}.done`,
+      })),
     };
     const commands = segmentBackups.map(({ directory, offsets }) =>
       exportRecordsCommand(directory, offsets),

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { commandArgv, optionsOf } from '../common/command-call.js';
+import { type Command, optionsOf } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
 import { truncatesCorruption } from '../findings/segments/truncated-corruption.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
@@ -58,14 +58,14 @@ export function exportRecordsCommand(
   directory: string,
   offsets: readonly OffsetRange[],
   out = '-',
-): string[] {
+): Command {
   const options = [
     ...offsets.slice(0, 1).map(({ first }) => ({ flag: '--from-offset', value: `${first}` })),
     ...offsets.slice(-1).map(({ last }) => ({ flag: '--to-offset', value: `${last}` })),
     ...optionsOf('--format', out === '-' ? ['ndjson'] : []),
     { flag: '--out', value: out },
   ];
-  return commandArgv({ name: 'salvage', operands: [directory], options });
+  return { name: 'salvage', operands: [directory], options };
 }
 
 export interface BackupLocation {
@@ -78,12 +78,12 @@ export interface BackupLocation {
 /** -L copies the targets of symlinks. -n protects the backup if the command is rerun later. */
 const COPY_COMMAND = ['cp', '-a', '-L', '-n'];
 
-/** Builds the commands that back up copies. Pass `mv` as `program` to move them instead. */
+/** Builds the commands that copy or move copies to a backup. */
 export function copyAsideCommands(
   targets: readonly TargetCopy[],
   { outside, run }: BackupLocation,
-  program: readonly string[] = COPY_COMMAND,
-): string[][] {
+  method: 'copy' | 'move' = 'copy',
+): Command[] {
   const places = targets.flatMap(({ copy: { node, directory } }) =>
     directory === null ? [] : { node, directory },
   );
@@ -93,8 +93,11 @@ export function copyAsideCommands(
   return [
     ['mkdir', '-p', ...[...byNode.keys()].map(placeOf)],
     ...[...byNode].map(([node, copies]) => {
-      const directories = copies.map(({ directory }) => directory);
-      return [...program, ...directories, `${placeOf(node)}/`];
+      const sources = copies.map(({ directory }) => directory);
+      const destination = `${placeOf(node)}/`;
+      return method === 'move'
+        ? { sources, destination }
+        : [...COPY_COMMAND, ...sources, destination];
     }),
   ];
 }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { isDamage } from '../../format/scan/tail.js';
-import { commandArgv } from '../common/command-call.js';
+import type { Command } from '../common/command-call.js';
 import { count } from '../../basics/counting.js';
 import { mergeRanges, intersectRanges, type OffsetRange } from '../common/offset-ranges.js';
 import { stagingDirectory } from './transfer-steps.js';
@@ -117,7 +117,7 @@ export function moveStrayCopies(
   const strays = copiesWhere(segments, ({ swept }) => swept);
   return [...byHost(strays, plan)].map(([host, copies]) => {
     const location = { ...backupLocationOn(host, plan), run: `${plan.run}.stray` };
-    return { host, copies, commands: copyAsideCommands(copies, location, ['mv']) };
+    return { host, copies, commands: copyAsideCommands(copies, location, 'move') };
   });
 }
 
@@ -156,7 +156,7 @@ function showRecordsCommand(
   directory: string,
   { status }: CopyDiagnosis,
   offsets: readonly OffsetRange[],
-): string[] {
+): Command {
   const [first, last] = [offsets[0]?.first, offsets.at(-1)?.last];
   if (status !== 'ok' || first === undefined || last === undefined)
     return exportRecordsCommand(directory, offsets);
@@ -164,5 +164,5 @@ function showRecordsCommand(
     { flag: '--from-offset', value: `${first}` },
     { flag: '--limit', value: `${last - first + 1n}` },
   ];
-  return commandArgv({ name: 'dump', operands: [directory], options });
+  return { name: 'dump', operands: [directory], options };
 }

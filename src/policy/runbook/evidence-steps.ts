@@ -16,7 +16,7 @@ export function addMoves(steps: StepList, plan: StepInputs): void {
       layout: 'misplaced',
       commands: [...groupBy(copies, ({ shard }) => join(root, shard))].flatMap(([shard, group]) => [
         ['mkdir', '-p', shard],
-        ...group.map(({ segment }) => ['mv', join(root, segment), shard]),
+        ...group.map(({ segment }) => ({ sources: [join(root, segment)], destination: shard })),
       ]),
     });
   }

@@ -1,8 +1,16 @@
 import type { Snapshot } from '../../control-plane/snapshot.js';
+import {
+  hasOption,
+  isCall,
+  optionsOf,
+  valuesOf,
+  withOptions,
+  withoutOptions,
+  type Command,
+  type CommandCall,
+} from '../common/command-call.js';
 import type { Step } from './step.js';
 import { TRUST_FLAG, dependsOnUnknownRules, type StalenessReason } from '../metadata/staleness.js';
-
-type Command = readonly string[];
 
 export const TRUST_CONDITION = 'Only if refreshed metadata gives the same result';
 
@@ -10,28 +18,23 @@ export const TRUST_CONDITION = 'Only if refreshed metadata gives the same result
 export function guardStep(step: Step, staleness: ReadonlyMap<string, StalenessReason>): Step {
   const staleSegments = step.segments.filter((segment) => staleness.has(segment));
   if (staleSegments.length === 0) return step;
-  const targetsOf = (command: Command): readonly string[] => {
-    if (command[0] !== 'malachi' || (command[1] !== 'repair' && command[1] !== 'settle')) return [];
-    const named = command.filter((_, at) => command[at - 1] === '--segment');
-    return named.length > 0 ? named : step.segments;
-  };
-  const staleTargetsOf = (command: Command) =>
-    targetsOf(command).filter((name) => staleness.has(name));
-  const trusting = (command: Command): Command => [
-    ...command,
-    ...staleTargetsOf(command).flatMap((name) => [TRUST_FLAG, name]),
-  ];
+  const isStale = (segment: string): boolean => staleness.has(segment);
+  const trusting = (command: Command): Command =>
+    isCall(command, 'repair', 'settle')
+      ? withOptions(command, optionsOf(TRUST_FLAG, targetsOf(command, step).filter(isStale)))
+      : command;
 
   const commands: Command[] = [];
   const guarded: Command[] = [];
   for (const command of step.commands) {
-    if (!command.includes('--apply') || staleTargetsOf(command).length === 0) {
+    if (!isChange(command) || !targetsOf(command, step).some(isStale)) {
       commands.push(trusting(command));
       continue;
     }
-    const others = targetsOf(command).filter((name) => !staleness.has(name));
+    const targets = targetsOf(command, step);
+    const others = targets.filter((name) => !isStale(name));
     if (others.length > 0) commands.push(restrictTo(others, command));
-    guarded.push(trusting(restrictTo(staleTargetsOf(command), command)));
+    guarded.push(trusting(restrictTo(targets.filter(isStale), command)));
   }
   const choices = (step.choices ?? []).map((choice) => ({
     ...choice,
@@ -49,9 +52,17 @@ export function markUnknownRules(step: Step, snapshot: Snapshot | null): Step {
     : step;
 }
 
-function restrictTo(segments: readonly string[], command: Command): Command {
-  return [
-    ...command.filter((word, at) => word !== '--segment' && command[at - 1] !== '--segment'),
-    ...segments.flatMap((name) => ['--segment', name]),
-  ];
+/** Whether a command repairs or settles copies, as opposed to previewing that. */
+export function isChange(command: Command): command is CommandCall {
+  return isCall(command, 'repair', 'settle') && hasOption(command, '--apply');
+}
+
+/** The segments that a call of the step affects. */
+export function targetsOf(call: CommandCall, step: Step): readonly string[] {
+  const named = valuesOf(call, '--segment');
+  return named.length > 0 ? named : step.segments;
+}
+
+function restrictTo(segments: readonly string[], call: CommandCall): CommandCall {
+  return withOptions(withoutOptions(call, ['--segment']), optionsOf('--segment', segments));
 }

@@ -1,9 +1,11 @@
 import { join } from 'node:path';
 import {
-  commandArgv,
+  type Command,
   metadataCall,
   optionsOf,
   isPipePath,
+  withOptions,
+  type CommandCall,
   type GivenOption,
 } from '../common/command-call.js';
 import { sentenceList } from '../../basics/counting.js';
@@ -31,8 +33,8 @@ function metadataFile({ metadata, outside, usesRaftState }: StepInputs): string 
 }
 
 /** The command that fetches the metadata. Any running node can serve it. */
-export function fetchMetadataCommands(plan: StepInputs): string[][] {
-  return [commandArgv(metadataCall([...plan.running, ...plan.nodes.keys()], [metadataFile(plan)]))];
+export function fetchMetadataCommands(plan: StepInputs): Command[] {
+  return [metadataCall([...plan.running, ...plan.nodes.keys()], [metadataFile(plan)])];
 }
 
 /**
@@ -41,10 +43,10 @@ export function fetchMetadataCommands(plan: StepInputs): string[][] {
  */
 export function addRaftMetadataStep(steps: StepList, plan: StepInputs): void {
   if (plan.hasAgents) return;
-  const save = (directories: readonly string[]): string[][] => {
+  const save = (directories: readonly string[]): Command[] => {
     const out = { flag: '--out', value: metadataFile(plan) };
     const options = [...optionsOf('--ra-dir', directories), out];
-    return [commandArgv({ name: 'metadata', options })];
+    return [{ name: 'metadata', options }];
   };
   if (plan.newerRaftState.length > 0)
     steps.add('retake', { raftState: 'newer', commands: save(plan.newerRaftState) });
@@ -77,7 +79,7 @@ export function addUnlistedSegmentStep(
     commands: copyAsideCommands(
       group,
       { ...backupLocationOn(host, plan), run: `${plan.run}.unlisted` },
-      ['mv'],
+      'move',
     ),
   }));
   const step = { commands: fetchMetadataCommands(plan), choices };
@@ -201,7 +203,7 @@ function inventoryStep(
   return {
     host,
     nodes: [...roots.keys()],
-    commands: [commandArgv({ name: 'inventory', options })],
+    commands: [{ name: 'inventory', options }],
     fetch: { from, to },
   };
 }
@@ -248,7 +250,7 @@ export function diagnoseStep(
     return [...others, ...optionsOf('--metadata', [file])];
   };
   const absentNodes = steps.has('look') ? plan.absent : [];
-  const commandsWithout = (lostNodes: readonly string[]): string[][] => {
+  const commandsWithout = (lostNodes: readonly string[]): CommandCall[] => {
     const files = absentNodes
       .filter((node) => !lostNodes.includes(node) && !plan.hasAgents)
       .map((node) => inventoryFile(node, plan));
@@ -260,7 +262,7 @@ export function diagnoseStep(
       ...(plan.backfill ? [{ flag: '--backfill' }] : []),
       ...flags.map((flag) => ({ flag })),
     ];
-    return [commandArgv({ name: 'diagnose', options })];
+    return [{ name: 'diagnose', options }];
   };
   const choices = absentNodes.map((node) => {
     return {
@@ -271,7 +273,7 @@ export function diagnoseStep(
   });
   // A running local node does not imply that the other nodes are running.
   if (absentNodes.length > 0 && plan.running.length > 0 && !steps.has('stop')) {
-    const commands = commandsWithout([]).map((words) => [...words, '--running']);
+    const commands = commandsWithout([]).map((call) => withOptions(call, [{ flag: '--running' }]));
     choices.unshift({ when: 'Instead, if all nodes are running', host: null, commands });
   }
   return { commands: commandsWithout([]), ...(choices.length > 0 && { choices }) };

@@ -1,4 +1,4 @@
-import { commandArgv, optionsOf, type GivenOption } from '../common/command-call.js';
+import { optionsOf, type GivenOption } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
 import { remoteRepairCall, shardOptions } from '../digests/export-commands.js';
 import { ALWAYS_ALLOWED } from '../repair/repair-limit.js';
@@ -57,9 +57,10 @@ export function repairCommands(
     return {
       host,
       copies: targets,
-      commands: calls.map((options) =>
-        commandArgv({ name: 'repair', options: [...options, ...extraOptions] }),
-      ),
+      commands: calls.map((options) => ({
+        name: 'repair',
+        options: [...options, ...extraOptions],
+      })),
     };
   });
 }

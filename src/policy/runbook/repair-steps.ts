@@ -1,4 +1,4 @@
-import { commandArgv, type GivenOption } from '../common/command-call.js';
+import { type Command, type GivenOption } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
 import { truncatesCorruption } from '../findings/segments/truncated-corruption.js';
 import { countOffsets, subtractFromRange, type OffsetRange } from '../common/offset-ranges.js';
@@ -217,7 +217,7 @@ function settleCommands(
   copies: readonly TargetCopy[],
   listAll: boolean,
   plan: StepInputs,
-): string[][] {
+): Command[] {
   const isPartial = host !== null || plan.absent.length + plan.without.length > 0;
   const rottenNames = new Set(
     copies.flatMap(({ segment, copy }) => (copy.keepsRot ? segment : [])),
@@ -232,7 +232,7 @@ function settleCommands(
         ...(dropsRot ? [{ flag: '--drop-rot' }] : []),
         APPLY,
       ];
-      return commandArgv({ name: 'settle', options });
+      return { name: 'settle', options };
     },
   );
 }

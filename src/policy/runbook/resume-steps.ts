@@ -1,4 +1,4 @@
-import { commandArgv, type GivenOption } from '../common/command-call.js';
+import { type Command, type GivenOption } from '../common/command-call.js';
 import { metadataToCopy, stagingDirectoryOf } from '../digests/export-commands.js';
 import {
   byHost,
@@ -25,10 +25,10 @@ export function addResumeSteps(
     }
     const options = optionsOn(host, plan);
     const commands = group.flatMap((one) => resumeCommands(one, options, restoring));
-    const byLine = new Map(commands.map((words) => [words.join(' '), words]));
+    const distinct = new Map(commands.map((command) => [JSON.stringify(command), command]));
     const obstacles = group.flatMap(({ copy }) => obstacleTo(restoring.get(copy)));
     const blockers = obstacles.length > 0 ? { obstacles } : {};
-    steps.addFor('finish', group, { host, commands: [...byLine.values()], ...blockers });
+    steps.addFor('finish', group, { host, commands: [...distinct.values()], ...blockers });
   }
 }
 
@@ -45,21 +45,19 @@ function resumeCommands(
   { segment, copy }: TargetCopy,
   inputs: readonly GivenOption[],
   restoring: StepInputs['restoring'],
-): string[][] {
+): Command[] {
   const { unfinished, directory } = copy;
   const segmentOptions = [...inputs, { flag: '--segment', value: segment }];
   if (unfinished === 'settle') {
-    return [
-      commandArgv({ name: 'settle', options: [...segmentOptions, { flag: '--all' }, APPLY] }),
-    ];
+    return [{ name: 'settle', options: [...segmentOptions, { flag: '--all' }, APPLY] }];
   }
   if (unfinished === 'repair') {
-    return [commandArgv({ name: 'repair', options: [...segmentOptions, APPLY] })];
+    return [{ name: 'repair', options: [...segmentOptions, APPLY] }];
   }
   const restore = restoring.get(copy);
   if (restore?.kind === 'gone') return [['rm', restore.note]];
   const entry = restore?.kind === 'there' ? restore.entry : undefined;
   const operand = unfinished === 'restore' ? entry : directory;
   if (unfinished === null || operand === undefined || operand === null) return [];
-  return [commandArgv({ name: unfinished, operands: [operand], options: [APPLY] })];
+  return [{ name: unfinished, operands: [operand], options: [APPLY] }];
 }

@@ -2,7 +2,7 @@
 import { dirname, join } from 'node:path';
 import { count } from '../../basics/counting.js';
 import { groupBy, sumOf } from '../../basics/lists.js';
-import { commandArgv, optionsOf } from '../common/command-call.js';
+import { optionsOf, type Move } from '../common/command-call.js';
 import { isRaftHealthy, nodesIn } from '../start/decide-start.js';
 import type { RaftConflict } from '../start/raft-groups.js';
 import { BACKUP_DIRECTORY } from './backups.js';
@@ -26,8 +26,8 @@ function locate(node: string, location: string): HostPath {
 }
 
 /** Moves a directory to a name in `ra/` that has no "@", so that it is not mistaken for a node's. */
-function moveAside(path: string, ra: string, label: string, plan: StepInputs): string[] {
-  return ['mv', path, join(ra, `${label}.${plan.run}`)];
+function moveAside(path: string, ra: string, label: string, plan: StepInputs): Move {
+  return { sources: [path], destination: join(ra, `${label}.${plan.run}`) };
 }
 
 /** Adds the steps that must precede any start. They do nothing if the Raft state is healthy. */
@@ -77,7 +77,7 @@ function addBackups(steps: StepList, plan: StepInputs): void {
       commands: [
         ['mkdir', '-p', '-m', '700', backup],
         ['cp', '-a', '-L', '-n', ...paths, `${backup}/`],
-        ...(savesMetadata && host === null ? [commandArgv({ name: 'metadata', options })] : []),
+        ...(savesMetadata && host === null ? [{ name: 'metadata', options }] : []),
       ],
     });
   }

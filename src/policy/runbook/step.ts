@@ -1,4 +1,4 @@
-import type { GivenOption } from '../common/command-call.js';
+import type { Command, GivenOption } from '../common/command-call.js';
 import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
 import type { Need } from '../model/need.js';
@@ -87,8 +87,8 @@ export interface Step {
   readonly kind: StepKind;
   /** The node on whose host the commands run; `null` for the local host. */
   readonly host: string | null;
-  /** The argument list of each command. Empty for a manual step. */
-  readonly commands: readonly (readonly string[])[];
+  /** Empty for a manual step. */
+  readonly commands: readonly Command[];
   /** Files to copy to the host: local paths, or `NODE:PATH` for remote files. */
   readonly files?: readonly string[];
   /** A file to copy back to the local host after the commands finish. */

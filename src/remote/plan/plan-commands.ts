@@ -1,7 +1,7 @@
-import { commandArgv, optionsOf, type GivenOption } from '../../policy/common/command-call.js';
+import { optionsOf, type CommandCall, type GivenOption } from '../../policy/common/command-call.js';
 import { inputsOfRequest } from '../../operations/diagnose/diagnose.js';
 import type { PlanCommands } from '../../policy/plan/plan-steps.js';
-import { reconstructionFlags } from '../../policy/plan/actions.js';
+import { reconstructionOptions } from '../../policy/plan/actions.js';
 import type { ClusterPlan, PlanChoices } from '../../policy/plan/plan.js';
 import type { ClusterRequest } from './survey-hosts.js';
 
@@ -25,23 +25,27 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
       '--prefer',
       choices.prefer.map(({ segment, node }) => `${segment}=${node}`),
     ),
-    ...reconstructionFlags(choices).map((flag) => ({ flag })),
+    ...reconstructionOptions(choices),
     ...optionsOf('--fill-lost', choices.fillLost),
     ...optionsOf('--trust-metadata', choices.trustMetadata),
   ];
-  const diagnose = (options: readonly GivenOption[]): string[] =>
-    commandArgv({ name: 'diagnose', options });
   const cluster = [...inputs, ...optionsOf('--without', without)];
   if (backfill === true) cluster.push({ flag: '--backfill' });
   // Of the inputs, `apply` needs only the cluster file, and only if the nodes came from there.
   const clusterFile = inputs.filter(
     ({ flag, cluster }) => flag === '--node' && cluster !== undefined,
   );
-  const apply = (options: readonly GivenOption[]): string[] =>
-    commandArgv({ name: 'apply', operands: [out], options: [...clusterFile, ...options] });
+  const apply = (options: readonly GivenOption[]): CommandCall => ({
+    name: 'apply',
+    operands: [out],
+    options: [...clusterFile, ...options],
+  });
   return {
-    planOptions: diagnose(planOptions).slice(2),
-    diagnose: (options) => diagnose([...cluster, ...planOptions, ...options]),
+    planOptions,
+    diagnose: (options) => ({
+      name: 'diagnose',
+      options: [...cluster, ...planOptions, ...options],
+    }),
     apply: plan ? [apply([]), apply([...confirmations(plan), { flag: '--apply' }])] : [],
   };
 }

@@ -2,6 +2,7 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { Examination } from '../../operations/diagnose/examine.js';
 import type { RepairPreview } from '../../policy/assess/repair-preview.js';
+import { commandArgv, isCall, type Command } from '../../policy/common/command-call.js';
 import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
 import { whyUnresolved } from '../../policy/plan/plan-steps.js';
 import type { PlanContents, UnresolvedSegment } from '../../policy/plan/plan.js';
@@ -62,11 +63,12 @@ function withHostPaths(preview: RepairPreview, staging: Staging): RepairPreview 
 
 /** The decisions that remain after the staged repairs. Their commands show the records on the hosts. */
 export function openSteps({ staging, batches }: StagedCluster): Step[] {
-  const onHost = (command: readonly string[]): string[][] => {
-    const directory = command[1] === 'repair' ? undefined : command[2];
-    const owner = staging.nodes.find(({ root }) => directory?.startsWith(`${root}/`));
-    const words = command.map((word) => staging.withHostPaths(word));
-    return owner ? [owner.listing.host.commandLine(words)] : [];
+  const onHost = (command: Command): Command[] => {
+    if (!isCall(command, 'dump', 'salvage')) return [];
+    const { operands = [] } = command;
+    const owner = staging.nodes.find(({ root }) => operands[0]?.startsWith(`${root}/`));
+    const call = { ...command, operands: operands.map((path) => staging.withHostPaths(path)) };
+    return owner ? [owner.listing.host.commandLine(commandArgv(call))] : [];
   };
   return batches.flatMap(({ last: { diagnosis, examination } }) =>
     diagnosis.steps

@@ -10,6 +10,7 @@ import { examine, type Examination } from '../../operations/diagnose/examine.js'
 import type { DiagnoseRequest } from '../../operations/diagnose/survey.js';
 import { repair } from '../../operations/repair/repair.js';
 import { settle } from '../../operations/settle/settle.js';
+import { hasOption, optionsOf, valuesOf } from '../../policy/common/command-call.js';
 import { stagedActions, type StagedAction } from '../../policy/plan/actions.js';
 import type { PlanChoices } from '../../policy/plan/plan.js';
 import type { Effects, StagedDiagnosis } from './effects.js';
@@ -71,8 +72,8 @@ async function replacePlaceholders(
   const filled = new Set(first.diagnosis.filled.map(({ segment }) => segment));
   const segments = [...filled].filter((segment) => donorsBySegment?.has(segment));
   if (segments.length === 0) return false;
-  const options = { without: [...without] };
-  return (await perform(run, { kind: 'repair', segments, options }, first, effects)) > 0;
+  const call = { name: 'repair', options: optionsOf('--without', without) };
+  return (await perform(run, { kind: 'change', call, segments }, first, effects)) > 0;
 }
 
 /** Returns the number of copies that changed. */
@@ -83,32 +84,42 @@ async function perform(
   effects: Effects,
 ): Promise<number> {
   if (action.kind === 'remove') return removeStrays(staging, action.directories, effects);
-  const { segments, options } = action;
+  const { segments, call } = action;
   const { metadata, ignoreFormat, donorsBySegment } = request;
-  const nodes = options.node?.map(parseNodeRoot) ?? request.nodes;
+  const named = valuesOf(call, '--node').map(parseNodeRoot);
+  const nodes = named.length > 0 ? named : request.nodes;
   const selection = { nodes, metadata, ignoreFormat, segments };
   const common = { apply: true, quarantine: null, trustMetadata: choices.trustMetadata };
   const ignore = (): void => undefined;
   const listener = { runner, unseen: ignore, locked: ignore, onInterrupt: () => ignore };
-  if (action.kind === 'settle') {
+  if (call.name === 'settle') {
     const batch = { batchSize: 1, after: null, replicationFactor: null, failed: [] };
-    const inputs = { ...selection, ...batch, inventories: [], partial: !!options.partial };
-    const how = { plan: null, all: true, dropRot: !!options['drop-rot'], assumeUnused: true };
+    const inputs = {
+      ...selection,
+      ...batch,
+      inventories: [],
+      partial: hasOption(call, '--partial'),
+    };
+    const how = {
+      plan: null,
+      all: true,
+      dropRot: hasOption(call, '--drop-rot'),
+      assumeUnused: true,
+    };
     const { results } = await settle(staging.disk, { ...common, ...how, inputs }, listener);
     requireWorkingStaging(results);
     return effects.addSettling(results, before);
   }
-  const { donor: donors = [], without = [], prefer = null } = options;
   const remaking = {
-    healBits: !!options['heal-bits'],
-    splice: !!options.splice,
-    fillLost: !!options['fill-lost'],
+    healBits: hasOption(call, '--heal-bits'),
+    splice: hasOption(call, '--splice'),
+    fillLost: hasOption(call, '--fill-lost'),
   };
   const how = {
-    donors,
+    donors: valuesOf(call, '--donor'),
     donorsBySegment,
-    without,
-    prefer,
+    without: valuesOf(call, '--without'),
+    prefer: valuesOf(call, '--prefer')[0] ?? null,
     remaking,
     maxMend: null,
     out: null,

@@ -6,7 +6,7 @@ import type { GenericSchema } from 'valibot';
 import type { HostAccess } from '../../control-plane/cluster-file.js';
 import { InvalidInputError, RefusedError, StorageError, type MalachiError } from '../../errors.js';
 import type { Connection } from '../../network/connection.js';
-import { renderWords } from '../../output/command-line.js';
+import { renderCommand } from '../../output/command-line.js';
 import { shellWord } from '../../output/words.js';
 import {
   RESPONSES,
@@ -93,7 +93,7 @@ async function readResponse(
     else throw protocolError('an unexpected block');
   }
   const { status, signal, stderr, timedOut, startError } = await connection.close();
-  const command = `"${renderWords(argv)}"`;
+  const command = `"${renderCommand(argv)}"`;
   if (startError !== null)
     throw hostError(
       `cannot run ${command} (${startError}). Check that ${argv[0]} is installed here`,

@@ -25,6 +25,7 @@ import {
 } from '../../helpers/clusters/mishaps.js';
 import { isQuarantined } from '../../helpers/ledger/ledger.js';
 import { randomFrom } from '../../helpers/records/random.js';
+import { commandArgv } from '../../../src/policy/common/command-call.js';
 
 const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 10);
 const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
@@ -183,8 +184,9 @@ test('offers the same history from files and inventories, and heals a corrupt ta
   ]);
   for (const { steps } of await diagnoseBothWays(cluster, {}, EXACT)) {
     const choice = steps.find(({ kind }) => kind === 'decide')?.choices?.[0];
-    expect(choice?.commands.at(-1)?.join(' ')).toContain('--prefer malachi@n1');
-    expect(choice?.commands.at(-1)).toContain('--heal-bits');
+    const words = choice?.commands.map(commandArgv).at(-1);
+    expect(words?.join(' ')).toContain('--prefer malachi@n1');
+    expect(words).toContain('--heal-bits');
   }
 });
 

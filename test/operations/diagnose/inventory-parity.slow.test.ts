@@ -23,6 +23,7 @@ import { writeLog } from '../../helpers/clusters/log-files.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { randomFrom, type Random } from '../../helpers/records/random.js';
+import { commandArgv } from '../../../src/policy/common/command-call.js';
 
 const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 60);
 const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
@@ -159,7 +160,9 @@ test.each(['repair', 'backfill'])(
         segments.map(() => need),
       );
       expect(kindsOf(diagnosis)).toEqual(['volume', ...(backfill ? [] : [need]), 'start', 'check']);
-      expect(diagnosis.steps.at(-1)?.commands[0]?.includes('--backfill')).toBe(backfill);
+      expect(diagnosis.steps.at(-1)?.commands.map(commandArgv)[0]?.includes('--backfill')).toBe(
+        backfill,
+      );
       expect(remarksOf(diagnosis).join().includes('Add --backfill')).toBe(!backfill);
     }
   },
