@@ -68,7 +68,6 @@ export function listenerFor(
       heldTopics.add(topic);
     },
     onInterrupt: context.onInterrupt,
-    locked: context.onInterrupt,
     unseen: (processes) => warnOfUncheckedProcesses(context, processes),
     reading: (processes) => warnOfReaders(context, processes),
     progress: context.progress(options),

@@ -72,7 +72,8 @@ export class Context {
   readonly onInterrupt = (cleanUp: () => void): (() => void) => {
     this.#cleanUps.push(cleanUp);
     return () => {
-      this.#cleanUps.splice(this.#cleanUps.indexOf(cleanUp), 1);
+      const at = this.#cleanUps.indexOf(cleanUp);
+      if (at >= 0) this.#cleanUps.splice(at, 1);
     };
   };
 

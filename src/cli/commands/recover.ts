@@ -71,7 +71,7 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
     run: currentRun,
     rules: options.release ?? undefined,
     assumeUnused: options.yes,
-    onLock: context.onInterrupt,
+    onInterrupt: context.onInterrupt,
   };
   const { disk, runner } = await readerFor(context, options);
   await confirmAndRun(context, options, {

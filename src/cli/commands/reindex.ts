@@ -52,7 +52,12 @@ async function runReindex(context: Context, options: Options, paths: string[]): 
   const { reindex } = await import('../../operations/reindex/reindex.js');
   const { renderReindex } = await import('../../output/pages/reindex.js');
   const progress = context.progress(options);
-  const request = { ...options, assumeUnused: options.yes, onLock: context.onInterrupt, progress };
+  const request = {
+    ...options,
+    assumeUnused: options.yes,
+    onInterrupt: context.onInterrupt,
+    progress,
+  };
   await confirmAndRun(context, options, {
     run: async (apply) =>
       completeResult(await reindex(context.disk, paths, { ...request, apply }), renderReindex),

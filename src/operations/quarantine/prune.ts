@@ -12,7 +12,6 @@ import {
   mayHoldCopies,
   parseCopyFileName,
 } from '../../format/layout/names.js';
-import { WritableRoots } from '../../engine/commit/writable-roots.js';
 import { removeIfEmpty } from '../../engine/copies/copy-place.js';
 import { logRootOfCopy } from '../../engine/copies/log-root.js';
 import {
@@ -28,6 +27,7 @@ import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import { selectEntries, type Selection } from './select-entries.js';
+import { WriteSession } from '../../engine/commit/write-session.js';
 
 export interface PruneRequest extends Selection {
   readonly apply: boolean;
@@ -79,8 +79,7 @@ export async function prune(
 
   const pruned: PrunedEntry[] = [];
   const mountedRoots = new Set<string>();
-  const locks = new WritableRoots(disk);
-  const unregister = request.onInterrupt(() => locks.release());
+  const session = new WriteSession(disk, request);
   try {
     for (const stored of selectEntries(history.entries, request)) {
       await yieldToEventLoop();
@@ -94,7 +93,7 @@ export async function prune(
           throw uncheckable(entry, root);
         mountedRoots.add(root);
         // A running change has an entry before it has an intent marker.
-        if (apply) locks.lock(root);
+        if (apply) session.lock(root);
         requireNoInterruptedChange(disk, stored);
         const names = ownFiles(disk, entry);
         if (apply) {
@@ -106,8 +105,7 @@ export async function prune(
       });
     }
   } finally {
-    locks.release();
-    unregister();
+    session.close();
   }
   return { applied: apply, pruned, partlyPruned, unfinished, errors };
 }

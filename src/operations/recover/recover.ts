@@ -6,7 +6,6 @@ import { dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { clearLeftovers } from '../../engine/commit/leftovers.js';
-import { WritableRoots } from '../../engine/commit/writable-roots.js';
 import { placeOf } from '../../engine/copies/copy-targets.js';
 import {
   fileJob,
@@ -21,6 +20,8 @@ import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { AnswerStream } from '../../engine/runtime/stream.js';
 import { recoverAsPlanned, type RecoveredFileReport, type RecoverOptions } from './recover-file.js';
 import { recoverJob } from './recover-job.js';
+import { WriteSession } from '../../engine/commit/write-session.js';
+import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 
 /** Results that are available after every file has been processed. */
 export interface RecoveryEnd {
@@ -41,8 +42,7 @@ export interface RecoveryEnd {
 }
 
 export interface RecoverRequest extends RecoverOptions, TargetOptions {
-  /** Receives a function that releases the locks if the process must exit early. */
-  readonly onLock: (release: () => void) => void;
+  readonly onInterrupt: OnInterrupt;
 }
 
 /**
@@ -71,13 +71,12 @@ export async function* recoverStream(
     preserved: 0,
     refused: 0,
   };
-  const roots = new WritableRoots(disk);
-  request.onLock(() => roots.release());
+  const session = new WriteSession(disk, request);
   try {
     const last = lastOfEach(targets.files, paths);
     // Resolve and lock every log directory before making any change.
     const { files, quarantine } = apply
-      ? prepare(disk, last, request.quarantine, roots, errors)
+      ? prepare(disk, last, request.quarantine, session, errors)
       : { files: last, quarantine: null };
     const jobOf = (target: FileTarget) =>
       fileJob(disk, target, { preallocBytes, discardRecoverable, rules });
@@ -104,7 +103,7 @@ export async function* recoverStream(
       yield report;
     }
   } finally {
-    roots.release();
+    session.close();
   }
   const problems = [...targets.problems, ...errors];
   return {
@@ -144,7 +143,7 @@ function prepare(
   disk: Disk,
   files: Iterable<FileTarget>,
   quarantine: string | null,
-  roots: WritableRoots,
+  session: WriteSession,
   errors: Problem[],
 ): { readonly files: readonly FileTarget[]; readonly quarantine: string | null } {
   const rootOf = new Map<FileTarget, string>();
@@ -153,7 +152,7 @@ function prepare(
   const logRoots = [...new Set(rootOf.values())];
   const place = quarantine === null ? null : resolveQuarantine(disk, quarantine, logRoots);
   const lockedFiles = [...rootOf]
-    .filter(([{ path }, logRoot]) => orProblem(path, errors, () => roots.lock(logRoot)) !== null)
+    .filter(([{ path }, logRoot]) => orProblem(path, errors, () => session.lock(logRoot)) !== null)
     .map(([target]) => target);
   return { files: lockedFiles, quarantine: place };
 }

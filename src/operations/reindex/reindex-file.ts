@@ -28,8 +28,8 @@ import {
   endInIndex,
 } from '../../engine/reading/check-index.js';
 import { listPlace, placeOf } from '../../engine/copies/copy-targets.js';
-import type { WritableRoots } from '../../engine/commit/writable-roots.js';
 import { withLogFile } from '../../engine/reading/scan-log-file.js';
+import type { WriteSession } from '../../engine/commit/write-session.js';
 
 export interface ReindexOptions extends WriteOptions {
   /**
@@ -90,12 +90,12 @@ export interface ReindexedFile {
 export function* reindexFilesSteps(
   disk: Disk,
   targets: readonly [FileTarget, ...FileTarget[]],
-  roots: Pick<WritableRoots, 'lock'>,
+  session: Pick<WriteSession, 'lock'>,
   options: ReindexOptions,
   onFailed: (path: string, error: unknown) => void,
 ): Interruptible<ReindexedFile[]> {
   const place = placeOf(disk, targets[0]);
-  if (options.apply) roots.lock(place.logRoot);
+  if (options.apply) session.lock(place.logRoot);
   const { presentFiles } = listPlace(disk, place);
   const plans = new Map<ReindexedFile, FileChange[]>();
   let doneBytes = 0;

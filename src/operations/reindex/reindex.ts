@@ -28,7 +28,8 @@ import {
   type ReindexOptions,
 } from './reindex-file.js';
 import { clearLeftovers } from '../../engine/commit/leftovers.js';
-import { WritableRoots } from '../../engine/commit/writable-roots.js';
+import { WriteSession } from '../../engine/commit/write-session.js';
+import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 
 export interface ReindexResult {
   readonly applied: boolean;
@@ -45,8 +46,7 @@ export interface ReindexResult {
 }
 
 export interface ReindexRequest extends ReindexOptions, TargetOptions {
-  /** Receives a function that releases the locks if the process must exit early. */
-  readonly onLock: (release: () => void) => void;
+  readonly onInterrupt: OnInterrupt;
   readonly progress?: Progress | undefined;
 }
 
@@ -65,15 +65,14 @@ export async function reindex(
   );
   const groups = inGroups(disk, indexedFiles);
   const onFailed = (path: string, error: unknown) => void errors.push(toProblem(path, error));
-  const roots = new WritableRoots(disk);
-  request.onLock(() => roots.release());
+  const session = new WriteSession(disk, request);
   const { progress } = request;
   try {
     await withProgress(progress, totalBytes(groups), 'bytes', async () => {
       for (const { members, bytes } of groups) {
         const reach = forwardOnly(bytes, (more) => progress?.advance(more));
         try {
-          const steps = reindexFilesSteps(disk, members, roots, request, onFailed);
+          const steps = reindexFilesSteps(disk, members, session, request, onFailed);
           for (const file of await runCooperatively(steps, reach)) files.push(file);
         } catch (error) {
           for (const { path } of members) onFailed(path, error);
@@ -81,9 +80,9 @@ export async function reindex(
         reach(bytes);
       }
     });
-    clearAll(disk, allFiles, request, roots, errors);
+    clearAll(disk, allFiles, request, session, errors);
   } finally {
-    roots.release();
+    session.close();
   }
   const unsealedFiles = allFiles.length - indexedFiles.length;
   return { applied: request.apply, files, errors, summary: summarise(files, unsealedFiles) };
@@ -120,14 +119,14 @@ function clearAll(
   disk: Disk,
   allFiles: readonly FileTarget[],
   request: ReindexRequest,
-  roots: WritableRoots,
+  session: WriteSession,
   errors: Problem[],
 ): void {
   const copies = new Map(allFiles.map((target) => [dirname(target.path), target]));
   for (const [directory, target] of copies) {
     orProblem(directory, [], () => {
       const place = placeOf(disk, target);
-      if (request.apply) roots.lock(place.logRoot);
+      if (request.apply) session.lock(place.logRoot);
       clearLeftovers(disk, place, request, errors);
     });
   }

@@ -1,7 +1,7 @@
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { MetadataCheck } from '../../policy/metadata/check-metadata.js';
-import { refusalText } from '../../policy/metadata/staleness.js';
+import { refusalText, isTrusted } from '../../policy/metadata/staleness.js';
 import { EMPTY_SEGMENT_PLAN } from '../../engine/assess/segment-plan.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
 import { clusterFiles, metadataProblem } from '../../engine/cluster/cluster-files.js';
@@ -52,8 +52,8 @@ export function metadataGuard(
     const sizes = agree
       ? task.copies.flatMap(({ cachedListing }) => cachedListing?.bytes ?? [])
       : [];
-    const isTrusted = trusted.includes(segment) && !entry?.uncertain;
-    const doubt = isIntact || isTrusted ? null : check.stalenessOf(segment, sizes);
+    const doubt =
+      isIntact || isTrusted(segment, trusted, snapshot) ? null : check.stalenessOf(segment, sizes);
     // Naming a segment and supplying its backup is an explicit request to restore it.
     const isRestore = task.donors.length > 0 && selected.includes(segment);
     if (doubt === null || (doubt === 'expired' && isRestore)) {

@@ -6,7 +6,6 @@ import { InvalidInputError, RefusedError } from '../../errors.js';
 import { segmentTargetOf, whySkipped } from '../../policy/model/assessment-request.js';
 import { nearest } from '../../policy/common/nearest.js';
 import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
-import type { NodeAccess } from '../../engine/commit/node-access.js';
 import { prefetchListing } from '../../engine/copies/copy-files.js';
 import type { RootListing } from '../../engine/copies/root-listing.js';
 import { isUnlisted, segmentNames } from '../../engine/cluster/segment-targets.js';
@@ -14,6 +13,7 @@ import { toProblem } from '../../engine/runtime/problem.js';
 import type { Donor } from '../../engine/donors/donors.js';
 import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
 import { neighbourFormat } from './neighbour-format.js';
+import type { NodeAccess } from '../../engine/commit/write-session.js';
 
 /** A node to repair, with the listing of its log directory. */
 export interface NodeToRepair {

@@ -5,7 +5,6 @@
  */
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
 import {
   nodesPastLimit,
@@ -14,7 +13,6 @@ import {
 } from '../../policy/repair/repair-limit.js';
 import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
 import type { ChangeOptions } from '../../engine/commit/change-copy.js';
-import { acquireNodes } from '../../engine/commit/node-access.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
 import { readMetadataWithPositions } from '../../engine/raft/raft-positions.js';
@@ -45,6 +43,7 @@ import type { RepairTask } from '../../engine/assess/repair-task.js';
 import { planOf, type PlannedSegment } from './segment-result.js';
 import { taskDonors } from './task-donors.js';
 import { writeOut } from './write-out.js';
+import { WriteSession, type SessionListener } from '../../engine/commit/write-session.js';
 
 export interface RepairRequest {
   readonly nodes: readonly NodeRoot[];
@@ -79,15 +78,10 @@ export interface RepairRequest {
 }
 
 /** Callbacks and services supplied by the caller. */
-export interface RepairListener {
+export interface RepairListener extends SessionListener {
   /** Called before a topic under legal hold is changed. */
   readonly legalHold?: (topic: string) => void;
-  /** Registers cleanup to run on interruption. Returns a function that unregisters the cleanup. */
   readonly onInterrupt: OnInterrupt;
-  /** Reports processes whose open files could not be inspected. */
-  unseen(processes: readonly NamedProcess[]): void;
-  /** Reports other `malachi` commands that are reading the log directories. */
-  reading?(processes: readonly FileHolder[]): void;
   readonly progress?: Progress | undefined;
   readonly runner: JobRunner;
   /** Lets several runs share extracted archives. The caller closes it. */
@@ -130,14 +124,12 @@ export async function* repairStream(
   const quarantine =
     request.quarantine === null ? null : resolveQuarantine(disk, request.quarantine, roots);
   const changes = apply && out === null;
-  const gates = acquireNodes(disk, nodes, { apply: changes, assumeUnused: yes, ignoreFormat });
-  const release = listener.onInterrupt(() => gates.release());
+  const session = new WriteSession(disk, listener);
   const archives = listener.archives ?? new DonorArchives(disk, listener.onInterrupt);
   try {
-    listener.unseen(gates.unseen);
-    listener.reading?.(gates.reading);
+    const gates = session.acquire(nodes, { apply: changes, assumeUnused: yes, ignoreFormat });
     const listedNodes: NodeToRepair[] = [];
-    for (const gate of gates.gates.values()) {
+    for (const gate of gates.values()) {
       const listing = gate.readable
         ? await RootListing.of(disk, gate.realRoot, request, listener.progress)
         : null;
@@ -181,8 +173,7 @@ export async function* repairStream(
     };
   } finally {
     if (!listener.archives) archives.close();
-    gates.release();
-    release();
+    session.close();
   }
 }
 

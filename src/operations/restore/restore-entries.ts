@@ -6,7 +6,6 @@
 import { sumOf } from '../../basics/lists.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
-import { lockLogRoot } from '../../disk/lock.js';
 import { RefusedError } from '../../errors.js';
 import { FENCE_MARKER, isCopyName, parseLogName } from '../../format/layout/names.js';
 import type { WriteOptions } from '../../engine/commit/change-copy.js';
@@ -31,6 +30,7 @@ import {
 import { relocate, type RelocateOptions } from './relocate.js';
 import { restoreEntry, type Restoration } from './restore.js';
 import { restoredView } from './restored-view.js';
+import { WriteSession } from '../../engine/commit/write-session.js';
 
 export interface RestoreResult {
   readonly applied: boolean;
@@ -165,10 +165,11 @@ function restoreOne(
   requireCopy(disk, manifest);
   const logRoot = logRootOfCopy(directory);
   if (options.ignoreFormat !== true) checkFormat(disk, logRoot);
-  const lock = options.apply && pathExists(disk, directory) ? lockLogRoot(disk, logRoot) : null;
+  const session = new WriteSession(disk);
   try {
+    if (options.apply && pathExists(disk, directory)) session.lock(logRoot);
     return restoreEntry(disk, entry, manifest, options);
   } finally {
-    lock?.release();
+    session.close();
   }
 }

@@ -5,14 +5,15 @@ import { checkSeal } from '../../policy/metadata/check-seal.js';
 import {
   STALENESS_TEXT,
   refusalText,
+  isTrusted,
   type StalenessReason,
 } from '../../policy/metadata/staleness.js';
-import type { NodeAccess } from '../../engine/commit/node-access.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
 import { clusterFiles, metadataProblem } from '../../engine/cluster/cluster-files.js';
 import type { CopyToSeal } from './plan-copy.js';
 import type { SettleWork } from './settle-work.js';
+import type { NodeAccess } from '../../engine/commit/write-session.js';
 
 /**
  * Refuses copies whose recorded seal may be stale, and reports active segments that may have been
@@ -33,7 +34,7 @@ export async function guardWork(
   const check = work.metadata && new MetadataCheck(work.metadata, files);
   const planned = new Map(work.plannedSeals.map((context) => [context.segment, context]));
   const doubtAbout = ({ segment, seal }: CopyToSeal): StalenessReason | null => {
-    if (trusted.includes(segment) && !work.metadata?.byName.get(segment)?.uncertain) return null;
+    if (isTrusted(segment, trusted, work.metadata)) return null;
     if (check) return check.stalenessOf(segment);
     const context = planned.get(segment);
     return context ? checkSeal(seal, context, files.copiesOf) : null;
@@ -49,7 +50,9 @@ export async function guardWork(
     };
   });
   const rolled = work.activeSegments
-    .filter((name) => !trusted.includes(name) && check?.stalenessOf(name) === 'rolled')
+    .filter(
+      (name) => !isTrusted(name, trusted, work.metadata) && check?.stalenessOf(name) === 'rolled',
+    )
     .map((name) =>
       metadataProblem(
         name,

@@ -19,7 +19,6 @@ import {
 } from '../../policy/seal/seal-standing.js';
 import { sealOf } from '../../policy/seal/seal-decision.js';
 import { findUnreached } from '../../policy/seal/unreached-segments.js';
-import type { NodeAccess } from '../../engine/commit/node-access.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
 import { metadataConflict } from './outdated-plan.js';
@@ -28,13 +27,14 @@ import type { SealResult } from './seal-result.js';
 import { readSettlingMarker } from '../../engine/commit/intent-markers.js';
 import { readMetadata, readText } from '../../engine/cluster/metadata.js';
 import {
-  type OverrunPlanResult,
-  type PlanInputs,
   measureInputs,
   planMeasured,
+  type OverrunPlanResult,
+  type PlanInputs,
 } from '../../engine/assess/plan-overrun.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
+import type { NodeAccess } from '../../engine/commit/write-session.js';
 
 /** One copy to settle. If `blocker` is set, the copy is rejected without being read. */
 export interface WorkItem {

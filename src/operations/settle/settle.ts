@@ -5,12 +5,10 @@
  */
 import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
 import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/seal/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { clearLeftovers } from '../../engine/commit/leftovers.js';
-import { acquireNodes } from '../../engine/commit/node-access.js';
 import { checkNodeRoots } from '../../engine/cluster/nodes.js';
 import type { CopyToSeal } from './plan-copy.js';
 import { guardWork } from './metadata-guard.js';
@@ -31,6 +29,7 @@ import {
   type SettleWork,
   type BatchCounts,
 } from './settle-work.js';
+import { WriteSession, type SessionListener } from '../../engine/commit/write-session.js';
 
 export interface SettleRequest {
   readonly inputs: PlanInputs;
@@ -61,15 +60,9 @@ export interface SettleResult extends PlanFindings, BatchCounts {
 }
 
 /** Callbacks and services supplied by the caller. */
-export interface SettleListener {
+export interface SettleListener extends SessionListener {
   /** Called before a topic under legal hold is changed. */
   readonly legalHold?: (topic: string) => void;
-  /** Called once the locks are acquired. Call `release` before the process exits. */
-  locked(release: () => void): void;
-  /** Reports processes whose open files could not be inspected. */
-  unseen(processes: readonly NamedProcess[]): void;
-  /** Reports other `malachi` commands that are reading the log directories. */
-  reading?(processes: readonly FileHolder[]): void;
   readonly progress?: Progress | undefined;
   /** Runs the read jobs. Defaults to the calling thread. */
   readonly runner?: JobRunner;
@@ -94,22 +87,20 @@ export async function settle(
   const quarantine =
     request.quarantine === null ? null : resolveQuarantine(disk, request.quarantine, roots);
 
-  const openedGates = acquireNodes(disk, nodes, { apply, assumeUnused, ignoreFormat });
-  listener.locked(() => openedGates.release());
+  const session = new WriteSession(disk, listener);
   try {
-    listener.unseen(openedGates.unseen);
-    listener.reading?.(openedGates.reading);
+    const gates = session.acquire(nodes, { apply, assumeUnused, ignoreFormat });
     const planned =
       request.plan === null
-        ? await workFromInputs(disk, inputs, openedGates.gates, {
+        ? await workFromInputs(disk, inputs, gates, {
             ...request,
             progress: listener.progress,
           })
-        : await workFromPlan(disk, request.plan, inputs.metadata, openedGates.gates);
+        : await workFromPlan(disk, request.plan, inputs.metadata, gates);
     const work = await guardWork(
       disk,
       planned,
-      openedGates.gates.values(),
+      gates.values(),
       request.trustMetadata,
       listener.legalHold,
     );
@@ -127,7 +118,7 @@ export async function settle(
     );
     return { ...head, unreached: unreachedSegments, summary, errors, ...request.run?.result() };
   } finally {
-    openedGates.release();
+    session.close();
   }
 }
 

@@ -36,6 +36,15 @@ export function dependsOnUnknownRules(
   return listed.length > 0 ? listed.every(isAffected) : snapshot.segments.some(isAffected);
 }
 
+/** Whether `--trust-metadata` overrides the doubts about a segment. It never does if the entry is uncertain. */
+export function isTrusted(
+  segment: string,
+  trusted: readonly string[],
+  snapshot: Snapshot | null,
+): boolean {
+  return trusted.includes(segment) && !snapshot?.byName.get(segment)?.uncertain;
+}
+
 export function refusalText(
   segment: string,
   reason: StalenessReason,

@@ -6,7 +6,6 @@ import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathExists } from '../../disk/durable.js';
 import { entryInMarker } from '../../engine/commit/intent-markers.js';
-import { acquireNodes } from '../../engine/commit/node-access.js';
 import {
   listWithIntentMarkers,
   type CopyListing,
@@ -23,6 +22,7 @@ import { hashCopy } from '../copy-contents.js';
 import type { CopyProgress, Requests } from '../messages.js';
 import type { Agent } from './agent.js';
 import { RootState, readMarker, resolveRoot } from './root-state.js';
+import { WriteSession } from '../../engine/commit/write-session.js';
 
 export interface PlannedCopy {
   readonly plan: CopyPlan;
@@ -58,15 +58,14 @@ export async function withLock<T>(
   const { disk, target } = agent;
   resolveRoot(agent);
   for (let attempt = 1; ; attempt++) {
-    const access = acquireNodes(disk, [target], { ...target, apply: true, assumeUnused });
-    const unregister = agent.onInterrupt(() => access.release());
+    const session = new WriteSession(disk, agent);
     try {
-      const obstacle = access.gates.get(target.node)?.accessError;
+      const access = session.acquire([target], { ...target, apply: true, assumeUnused });
+      const obstacle = access.get(target.node)?.accessError;
       if (!obstacle) return await work();
       if (obstacle.code !== 'ELOCKED' || attempt === LOCK_ATTEMPTS) throw obstacle;
     } finally {
-      access.release();
-      unregister();
+      session.close();
     }
     await sleep(LOCK_RETRY_MS);
   }

@@ -15,6 +15,7 @@ import { stagedActions, type StagedAction } from '../../policy/plan/actions.js';
 import type { PlanChoices } from '../../policy/plan/plan.js';
 import type { Effects, StagedDiagnosis } from './effects.js';
 import type { Staging } from './staging.js';
+import { isTrusted } from '../../policy/metadata/staleness.js';
 
 /** One pass can uncover more work, such as a conflict behind an overrun. */
 const MAX_PASSES = 4;
@@ -34,9 +35,12 @@ export async function diagnoseStaged(run: StagedRun): Promise<StagedDiagnosis> {
   return { examination, diagnosis: conclude(staging.disk, request, examination) };
 }
 
-export function dropTrustedDoubts({ review }: Examination, { trustMetadata }: PlanChoices): void {
+export function dropTrustedDoubts(
+  { review, snapshot }: Examination,
+  { trustMetadata }: PlanChoices,
+): void {
   for (const segment of trustMetadata)
-    if (review.staleness.get(segment) !== 'uncertain') review.staleness.delete(segment);
+    if (isTrusted(segment, trustMetadata, snapshot)) review.staleness.delete(segment);
 }
 
 /**
@@ -91,7 +95,7 @@ async function perform(
   const selection = { nodes, metadata, ignoreFormat, segments };
   const common = { apply: true, quarantine: null, trustMetadata: choices.trustMetadata };
   const ignore = (): void => undefined;
-  const listener = { runner, unseen: ignore, locked: ignore, onInterrupt: () => ignore };
+  const listener = { runner, onInterrupt: () => ignore };
   if (call.name === 'settle') {
     const batch = { batchSize: 1, after: null, replicationFactor: null, failed: [] };
     const inputs = {

@@ -87,7 +87,7 @@ test('reindex lists a copy of many files no more often than a copy of two', asyn
       apply: true,
       assumeUnused: true,
       indexInterval: null,
-      onLock: () => undefined,
+      onInterrupt: () => () => undefined,
     };
     const { summary } = await reindex({ ...nodeDisk, readDirectory }, [copy], request);
     expect(summary.rebuilt).toBe(files);

@@ -79,7 +79,7 @@ describe('recover reports gaps before the last file', () => {
     discardRecoverable: false,
     assumeUnused: true,
     quarantine: null,
-    onLock: () => undefined,
+    onInterrupt: () => () => undefined,
   };
   const recovered = async (path: string) => {
     const outcomes: string[] = [];

@@ -59,7 +59,7 @@ const reindexing: Work = (path, progress) =>
     indexInterval: null,
     assumeUnused: false,
     progress,
-    onLock: () => undefined,
+    onInterrupt: () => () => undefined,
   });
 
 describe('progress reaches the announced total', () => {

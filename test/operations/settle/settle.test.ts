@@ -17,7 +17,6 @@ import { tempCopy } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
 
 const silent: SettleListener = {
-  locked: () => undefined,
   unseen: () => undefined,
 };
 
