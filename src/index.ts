@@ -16,7 +16,7 @@ export type { FrameKernel } from './format/kernel/frame-kernel.js';
 export { createKernel } from './format/kernel/create-kernel.js';
 export type { SegmentId } from './format/layout/names.js';
 export { fileStem, parseLogName, parseSegmentName, segmentName } from './format/layout/names.js';
-export type { FoundFrame } from './format/scan/find-frames.js';
+export type { FoundFrame, FramesBeyond as Beyond } from './format/scan/find-frames.js';
 export { findFrames } from './format/scan/find-frames.js';
 export { beyondSteps, sealAtSteps } from './library/steps.js';
 export type { SidecarEntry, SidecarVerdict } from './format/sidecar/sidecar.js';
@@ -56,17 +56,16 @@ export * as OrphanedFence from './policy/seal/orphaned-fence.js';
 export * as SealedOverrun from './policy/seal/sealed-overrun.js';
 
 export type {
+  FileReport,
   FileReport as InspectedFile,
+  Inspection,
   Inspection as InspectResult,
 } from './library/inspect.js';
 export type {
-  Beyond,
-  FileReport,
-  Inspection,
   InspectionEnd,
+  InspectOptions,
   InspectSummary,
-} from './library/compatible-types.js';
-export type { InspectOptions } from './operations/inspect/inspect.js';
+} from './operations/inspect/inspect.js';
 export { inspect, inspectStream } from './library/inspect.js';
 export type { AnswerStream } from './engine/runtime/stream.js';
 export { readAnswer } from './engine/runtime/stream.js';

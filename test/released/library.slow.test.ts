@@ -44,10 +44,17 @@ test.each(commits)('keeps the exports of %s type-compatible', (commit) => {
   expect(uses.filter(isKnown)).toHaveLength(incompatible.length);
 });
 
-/** Types whose releases contradict each other, as the closest type that still compiles. */
-const CONSTRUCTED_AS: Readonly<Record<string, string>> = {
-  // Later releases iterate over `gaps` with callbacks, which need its exact type.
-  'a24dc02 Inspection': 'released.Inspection & { gaps: [] }',
+const ADDED_TO_SUMMARY = "'gaps' | 'staleIndex' | 'unreadableFrame' | 'lostEnd' | 'badManifest'";
+const ADDED_TO_REPORT =
+  "'settled' | 'mayBeRecord' | 'format' | 'batches' | 'logicalBytes' | 'manifest' | 'unreadableBatches' | 'beyond'";
+
+/** Results that gained required properties. Code that reads them takes precedence (CHANGELOG.md). */
+const ADDED_PROPERTIES: Readonly<Record<string, string>> = {
+  Beyond: "'newFrames' | 'endPosition'",
+  InspectSummary: ADDED_TO_SUMMARY,
+  FileReport: ADDED_TO_REPORT,
+  InspectionEnd: "'summary'",
+  Inspection: "'summary' | 'files' | 'gaps'",
 };
 
 /** All exported types of a release, including the members of its namespaces. */
@@ -72,7 +79,8 @@ test.each(commits)('accepts values constructed for every exported type of %s', (
     "import * as released from 'released/index';",
     "import * as today from 'today/index';",
     ...names.map((name) => {
-      const type = CONSTRUCTED_AS[`${commit} ${name}`] ?? `released.${name}`;
+      const added = ADDED_PROPERTIES[name];
+      const type = `released.${name}${added ? ` & Pick<today.${name}, ${added}>` : ''}`;
       return `(value: ${type}): today.${name} => value;`;
     }),
   ];
