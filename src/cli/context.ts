@@ -28,6 +28,8 @@ export class Context {
   call: CommandCall = { name: 'help' };
   /** The command line before its piped inputs were given file names. */
   originalCall: CommandCall | undefined;
+  /** The metadata comes from Raft directories that no option named. */
+  isMetadataImplicit = false;
   /** How to reach the remote nodes of the cluster file. Empty if every node is local. */
   hosts: ReadonlyMap<string, HostAccess> = new Map();
   /** The cluster file's quarantine as it is written, unless the command line overrides it. */

@@ -61,7 +61,7 @@ export const metadataCommand: CommandSpec<typeof OPTIONS> = {
   options: OPTIONS,
   notes: [
     'Give --ra-dir once for each node. Segments that depend on an entry that is not known to be ' +
-      'committed are marked uncertain in the file, and no command changes them.',
+      'committed are marked uncertain in the file, and no command truncates them.',
     'Use the dashboard URL of any running node; all nodes have the same metadata. Proxy URLs ' +
       'with https:// or a path also work. If the node requires a login and none is given, ' +
       'malachi prompts for one on a terminal. The viewer role is sufficient.',

@@ -135,7 +135,12 @@ async function repairWith(
   const { RepairPage } = await import('../../output/repair/repair-page.js');
   const { healBits, splice, fillLost } = options;
   const currentRun = startRun(context, options);
-  const request = { ...options, run: currentRun, remaking: { healBits, splice, fillLost } };
+  const request = {
+    ...options,
+    run: currentRun,
+    remaking: { healBits, splice, fillLost },
+    isMetadataImplicit: context.isMetadataImplicit,
+  };
   const listener = listenerFor(context, options);
   const writes = (apply: boolean): boolean => apply || options.out !== null;
   async function* repair(apply: boolean): ReturnType<typeof repairStream> {

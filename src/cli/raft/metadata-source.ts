@@ -93,6 +93,7 @@ export function chooseMetadataSource(context: Context, command: Command, directo
   for (const line of raftWarnings(raft)) output.note(line);
   for (const { message } of faults) output.note(`Warning: ${message}`);
   command.setOptionValue('metadata', paths);
+  context.isMetadataImplicit = !isExplicit;
   const { options = [] } = context.call;
   const sources: readonly GivenOption[] = isExplicit
     ? options.filter(({ flag }) => flag === '--ra-dir')

@@ -7,6 +7,9 @@ import type { RepairTask } from '../../engine/assess/repair-task.js';
 import { clusterFiles, metadataProblem } from '../../engine/cluster/cluster-files.js';
 import type { NodeToRepair } from './plan-tasks.js';
 import { planOf, type PlannedSegment } from './segment-result.js';
+import { jobFor, repairJob } from './repair-job.js';
+import { runEachInProcess } from '../../engine/runtime/jobs.js';
+import { segmentTargetOf } from '../../policy/model/assessment-request.js';
 
 export type MetadataGuard = (task: RepairTask, plan: PlannedSegment) => PlannedSegment;
 
@@ -34,7 +37,7 @@ export function metadataGuard(
   return (task, plan) => {
     const { segment } = task;
     if (check.whyUnlisted(segment) !== null && !check.isLeftover(segment)) {
-      return withProblem(
+      return withheld(
         plan,
         `${segment} is not in the metadata and was not checked. Refresh the metadata with "malachi metadata"`,
       );
@@ -62,7 +65,7 @@ export function metadataGuard(
     }
     const skipped = skip('the metadata may be stale');
     const problems = [...plan.problems, ...plan.segment.copies.flatMap(({ error }) => error ?? [])];
-    return withProblem({ ...skipped, problems }, refusalText(segment, doubt, snapshot));
+    return withheld({ ...skipped, problems }, refusalText(segment, doubt, snapshot));
   };
 }
 
@@ -80,6 +83,48 @@ function reportOutOfSync(plan: PlannedSegment): PlannedSegment {
     plan,
     `${segment}: the copies have different lengths (${counts.join(', ')} records). Add --metadata to resync them`,
   );
+}
+
+/** The task as it would be without metadata, and without the options that discard records. */
+export function withoutMetadata(task: RepairTask): RepairTask {
+  const { segment, donors, remaking, out } = task;
+  return {
+    segment,
+    ...segmentTargetOf(null, [], []),
+    copies: task.copies.filter(({ exists }) => exists).map((copy) => ({ ...copy, skipped: null })),
+    donors,
+    prefer: null,
+    remaking: { ...remaking, fillLost: false },
+    out,
+  };
+}
+
+/**
+ * Plans a withheld segment again without metadata. The new plan is used if it discards nothing and
+ * leaves every copy intact and of the same length, so that the metadata could not change it.
+ */
+export async function additiveRepair(
+  disk: Disk,
+  tasks: Iterable<RepairTask>,
+  fallback: PlannedSegment,
+): Promise<PlannedSegment> {
+  const jobOf = (task: RepairTask) => jobFor(disk, task);
+  for await (const [task, outcome] of runEachInProcess(disk, repairJob, tasks, jobOf)) {
+    const plan = planOf(task, null, outcome);
+    const { copies } = plan.segment;
+    const isAdditive =
+      copies.length === fallback.segment.copies.length &&
+      copies.every(({ outcome, reason }) => ['whole', 'mended'].includes(outcome) && !reason) &&
+      new Set(copies.map(({ records }) => records)).size === 1;
+    // A doubt about a listed segment remains a finding if there is nothing to add.
+    const isUseful = fallback.segment.control === null || plan.copyPlans.some(Boolean);
+    if (isAdditive && isUseful) return plan;
+  }
+  return fallback;
+}
+
+function withheld(plan: PlannedSegment, message: string): PlannedSegment {
+  return { ...withProblem(plan, message), isWithheld: true };
 }
 
 function withProblem(plan: PlannedSegment, message: string): PlannedSegment {

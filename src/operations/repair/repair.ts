@@ -30,7 +30,7 @@ import { DonorArchives } from '../../engine/donors/donor-archives.js';
 import { checkDonorFormat, isPartOfDonor } from '../../engine/donors/load-donors.js';
 import { resumeInterruptedRepairs, applyRepairs } from './apply-repairs.js';
 import { withConsumerGaps } from './consumer-gaps.js';
-import { metadataGuard, type MetadataGuard } from './metadata-guard.js';
+import { metadataGuard, additiveRepair, withoutMetadata } from './metadata-guard.js';
 import { planTasks, type DonorsBySegment, type NodeToRepair } from './plan-tasks.js';
 import {
   emptySummary,
@@ -49,6 +49,8 @@ export interface RepairRequest {
   readonly nodes: readonly NodeRoot[];
   /** Paths of metadata files. */
   readonly metadata: readonly string[];
+  /** The operator did not ask for this metadata, so it must not prevent adding records. */
+  readonly isMetadataImplicit?: boolean;
   /** Segment names; empty selects all segments. */
   readonly segments: readonly string[];
   /** Segments to change even if their metadata looks stale. */
@@ -137,21 +139,22 @@ export async function* repairStream(
     }
     const inputs = { ...request, nodes: listedNodes, snapshot };
     const bySegment = await taskDonors(disk, inputs, { ...listener, archives });
-    const freshTasks = planTasks(disk, inputs, bySegment);
     const changeOptions = { quarantine, assumeUnused: yes, run: request.run };
     const leftOvers: Problem[] = [];
-    const tasks =
+    const resumed = (tasks: Iterable<RepairTask>) =>
       out === null
-        ? resumeInterruptedRepairs(
-            disk,
-            freshTasks,
-            { ...changeOptions, apply: changes },
-            leftOvers,
-          )
-        : freshTasks;
+        ? resumeInterruptedRepairs(disk, tasks, { ...changeOptions, apply: changes }, leftOvers)
+        : tasks;
     const needs = new RepairCounter(emptyRoots(disk, nodes));
     const guard = metadataGuard(disk, snapshot, listedNodes, request, listener.legalHold);
-    const planStream = planSegments(disk, tasks, snapshot, guard, needs, listener.runner);
+    const review: Review = async (task, plan) => {
+      const guarded = guard(task, plan);
+      return guarded.isWithheld && request.isMetadataImplicit
+        ? additiveRepair(disk, resumed([withoutMetadata(task)]), guarded)
+        : guarded;
+    };
+    const tasks = resumed(planTasks(disk, inputs, bySegment));
+    const planStream = planSegments(disk, tasks, snapshot, review, needs, listener.runner);
     const isWritten = changes || out !== null;
     const results = isWritten
       ? executePlans(disk, request, planStream, needs, changeOptions, listener)
@@ -187,18 +190,21 @@ export async function repair(
   return { segments, ...end };
 }
 
+/** Replaces a plan that the metadata does not justify. */
+type Review = (task: RepairTask, plan: PlannedSegment) => Promise<PlannedSegment>;
+
 async function* planSegments(
   disk: Disk,
   tasks: Iterable<RepairTask>,
   snapshot: Snapshot | null,
-  guard: MetadataGuard,
+  review: Review,
   needs: RepairCounter,
   runner: JobRunner,
 ): AsyncGenerator<PlannedSegment, void> {
   const jobOf = (task: RepairTask) => jobFor(disk, task);
   for await (const [task, outcome] of runEach(runner, repairJob, tasks, jobOf)) {
     const entry = snapshot?.byName.get(task.segment) ?? null;
-    const plan = withConsumerGaps(guard(task, planOf(task, entry, outcome)), task, snapshot);
+    const plan = withConsumerGaps(await review(task, planOf(task, entry, outcome)), task, snapshot);
     for (const [at, { replica, outcome }] of plan.segment.copies.entries()) {
       if (replica === null || outcome === 'skipped') continue;
       needs.add(replica, countsAgainstLimit(plan.copyPlans[at], task.activeFrom !== null));

@@ -16,6 +16,8 @@ export interface PlannedSegment {
   /** Parallel to `segment.copies`; `null` for a copy that is left unchanged. */
   readonly copyPlans: readonly (CopyRepairPlan | null)[];
   readonly problems: readonly Problem[];
+  /** The segment is skipped because its metadata is missing or may be stale. */
+  readonly isWithheld?: true;
   /** See `Assessment.endBeforeCommit`. */
   readonly endBeforeCommit?: bigint | undefined;
 }

@@ -9,11 +9,13 @@ import { chooseNames, planTasks, type DonorsBySegment, type TaskInputs } from '.
 import { jobFor, repairJob } from './repair-job.js';
 import type { RepairedSegment } from './repair-result.js';
 import { planOf } from './segment-result.js';
+import { isUnlisted } from '../../engine/cluster/segment-targets.js';
 
 interface DonorInputs extends TaskInputs {
   readonly donors: readonly string[];
   readonly donorsBySegment?: DonorsBySegment | undefined;
   readonly ignoreFormat: boolean;
+  readonly isMetadataImplicit?: boolean;
 }
 
 interface DonorServices {
@@ -56,13 +58,14 @@ export async function taskDonors(
 /** Assesses the segments without donors. A donor can always extend an active segment. */
 async function segmentsInNeed(
   disk: Disk,
-  inputs: TaskInputs,
+  inputs: DonorInputs,
   runner: JobRunner,
 ): Promise<Set<string>> {
   const needed = new Set<string>();
   function* tasks(): Generator<RepairTask, void> {
     for (const task of planTasks(disk, { ...inputs, remaking: NO_RECONSTRUCTION }, new Map())) {
-      if (task.activeFrom === null) yield task;
+      const isWithheld = inputs.isMetadataImplicit && isUnlisted(task.segment, inputs.snapshot);
+      if (task.activeFrom === null && !isWithheld) yield task;
       else needed.add(task.segment);
     }
   }
