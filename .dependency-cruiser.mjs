@@ -32,8 +32,10 @@ const LAYERS = [
   ['control-plane', ['errors.ts', 'format']],
   ['policy', ['errors.ts', 'format', 'control-plane']],
   ['engine', BELOW_ENGINE],
-  ['operations', [...BELOW_ENGINE, 'engine']],
-  ['remote', [...BELOW_ENGINE, 'engine', 'operations', 'jobs', 'output']],
+  // Only the entry point of the worker threads knows the commands.
+  ['jobs/(?!worker|job-table)', [...BELOW_ENGINE, 'engine', 'executable.ts']],
+  ['remote', [...BELOW_ENGINE, 'engine', 'jobs/auto-runner']],
+  ['operations', [...BELOW_ENGINE, 'engine', 'jobs/auto-runner', 'remote']],
 ];
 
 export default {
@@ -42,9 +44,9 @@ export default {
     {
       name: 'commands-are-independent',
       comment:
-        'Shared code belongs in src/engine. Only diagnose and report build on other commands.',
+        'Shared code belongs in src/engine. Only the cluster workflows build on other commands.',
       severity: 'error',
-      from: { path: '^src/operations/(?!diagnose/|report/)([^/]+)/' },
+      from: { path: '^src/operations/(?!diagnose/|report/|plan/|apply/)([^/]+)/' },
       to: { path: '^src/operations/', pathNot: '^src/operations/$1/' },
     },
     ...POLICY_LAYERS.map((folder, at) => ({
@@ -57,7 +59,7 @@ export default {
       },
     })),
     ...LAYERS.map(([layer, below]) => ({
-      name: `${layer}-imports-downwards`,
+      name: `${/^[\w.-]+/.exec(layer)}-imports-downwards`,
       severity: 'error',
       from: { path: `^src/${layer}` },
       to: { path: '^src/', pathNot: `^src/(${[layer, 'basics', ...below].join('|')})` },
@@ -66,7 +68,7 @@ export default {
       name: 'output-only-renders',
       severity: 'error',
       from: { path: '^src/output' },
-      to: { path: '^src/(cli|jobs)/' },
+      to: { path: '^src/(cli|jobs|remote)/' },
     },
     {
       name: 'report-viewer-is-bundled-separately',

@@ -1,6 +1,5 @@
 import type { CurrentRun } from '../engine/quarantine/current-run.js';
 import { RefusedError, type ExitCode } from '../errors.js';
-import { renderCommand } from '../output/command-line.js';
 import { undoText } from '../output/pages/change-lines.js';
 import { BufferedResult } from '../output/result-writer.js';
 import {
@@ -16,6 +15,7 @@ import type { Context } from './context.js';
 import type { ApplyOptions, QuarantineOptions } from './options/changing.js';
 import type { OutputOptions } from './options/common.js';
 import type { ClusterOptions } from './options/nodes.js';
+import { renderCommand } from '../policy/common/command-call.js';
 
 type ConfirmOptions = OutputOptions &
   ApplyOptions &

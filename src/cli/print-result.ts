@@ -1,6 +1,6 @@
 import type { ExitCode } from '../errors.js';
 import type { AnswerStream } from '../engine/runtime/stream.js';
-import { JsonPage, renderJson } from '../output/json.js';
+import { JsonPage, renderJson } from '../basics/json-output.js';
 import type { Page, RunView } from '../output/page.js';
 import { ResultWriter, type ResultSink } from '../output/result-writer.js';
 import type { Context } from './context.js';

@@ -3,7 +3,7 @@ import { Command, CommanderError } from 'commander';
 import { sumOf } from '../basics/lists.js';
 import { InvalidInputError } from '../errors.js';
 import { nearest } from '../policy/common/nearest.js';
-import { safeText } from '../output/safe-text.js';
+import { safeText } from '../basics/safe-text.js';
 import { applyCluster, directoryOperand } from './cluster.js';
 import { commandGroups, commandTable, HELP_GROUP } from './command-table.js';
 import { MalachiCommand } from './command.js';

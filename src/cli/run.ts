@@ -38,7 +38,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     await program.parseAsync(words, { from: 'user' });
   });
   if (failure && argv.includes('--json') && output.isEmpty) {
-    const { renderJson } = await import('../output/json.js');
+    const { renderJson } = await import('../basics/json-output.js');
     const { code, message } = failure;
     await output.result(renderJson('error', { errors: [{ code, message }] }));
   }

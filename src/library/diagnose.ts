@@ -49,7 +49,7 @@ export async function diagnose(options: DiagnoseOptions): Promise<Diagnosis> {
   const request = { ...clusterOf(options), running, without, wholeCopies, backfill };
   if (options.hosts && Object.keys(options.hosts).length > 0) {
     const { controllerOf, hostsOf } = await import('./hosts.js');
-    const { diagnoseHosts } = await import('../remote/plan/diagnose-hosts.js');
+    const { diagnoseHosts } = await import('../operations/plan/diagnose-hosts.js');
     return withStepTexts(
       await diagnoseHosts(controllerOf(options), { ...request, ...hostsOf(options) }),
     );

@@ -7,7 +7,7 @@ import {
   DEFAULT_HOST_TIMEOUT_SECONDS,
   DEFAULT_PARALLEL_HOSTS,
 } from '../policy/common/plan-defaults.js';
-import type { ClusterRequest } from '../remote/plan/survey-hosts.js';
+import type { ClusterRequest } from '../operations/plan/survey-hosts.js';
 import type { Controller } from '../remote/transport/host.js';
 import {
   atExit,

@@ -105,7 +105,7 @@ const RUN_OPTIONS = [
 export async function createPlan(options: CreatePlanOptions): Promise<CreatedPlan> {
   requireKnownOptions(options, CREATE_OPTIONS);
   const { controllerOf, hostsOf } = await import('./hosts.js');
-  const operation = await import('../remote/plan/create-plan.js');
+  const operation = await import('../operations/plan/create-plan.js');
   const { prefer = {}, stagingBytes = DEFAULT_STAGING_GIB * 2 ** 30 } = options;
   const result = await operation.createPlan(controllerOf(options), {
     ...clusterOf(options),
@@ -129,7 +129,7 @@ export async function createPlan(options: CreatePlanOptions): Promise<CreatedPla
 
 /** @throws InvalidInputError if the file is not a plan, or was edited. */
 export async function readPlan(path: string): Promise<ClusterPlan> {
-  const { readPlanFile } = await import('../remote/plan/plan-file.js');
+  const { readPlanFile } = await import('../operations/plan/plan-file.js');
   return readPlanFile(nodeDisk, textOf('path', path));
 }
 
@@ -159,7 +159,7 @@ async function run(
 ): Promise<PlanRun> {
   requireKnownOptions(options, RUN_OPTIONS);
   const { controllerOf, hostsOf } = await import('./hosts.js');
-  const { planRunInputs, runPlan } = await import('../remote/plan/run-plan.js');
+  const { planRunInputs, runPlan } = await import('../operations/apply/run-plan.js');
   const plan = await readPlan(path);
   const quarantine = textOf('quarantine', options.quarantine ?? 'malachi-quarantine');
   const yes = options.yes === true;

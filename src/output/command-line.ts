@@ -1,20 +1,13 @@
 import {
-  commandArgv,
   hasOption,
   metadataCall,
   valuesOf,
   withOptions,
   withoutOptions,
-  type Command,
+  renderCommand,
   type CommandCall,
   type GivenOption,
 } from '../policy/common/command-call.js';
-import { shellWord } from './words.js';
-
-/** Formats a command as a single shell command line. */
-export function renderCommand(command: Command): string {
-  return commandArgv(command).map(shellWord).join(' ');
-}
 
 /** The generic command for fetching metadata, used when no node name is known. */
 export const METADATA_LINE = renderCommand(metadataCall());

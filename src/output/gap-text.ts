@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import type { SegmentGap } from '../policy/model/copy-holding.js';
 import { gapText } from '../policy/findings/logs/gap.js';
-import { safeText } from './safe-text.js';
+import { safeText } from '../basics/safe-text.js';
 
 /** Describes a gap between log files on one line, prefixed with the segment directory. */
 export function gapLine(gap: SegmentGap): string {

@@ -1,6 +1,6 @@
 import { StorageError } from '../errors.js';
 import { nextEventLoopTurn } from '../engine/runtime/event-loop.js';
-import { safeText } from './safe-text.js';
+import { safeText } from '../basics/safe-text.js';
 import { proseColumns } from './style.js';
 import { wrap } from './words.js';
 

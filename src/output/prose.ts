@@ -1,5 +1,5 @@
 import { number, sentenceList } from '../basics/counting.js';
-import { safeText } from './safe-text.js';
+import { safeText } from '../basics/safe-text.js';
 import { proseColumns, type Style } from './style.js';
 import { wrap } from './words.js';
 import { labelOf } from './labels.js';

@@ -9,7 +9,7 @@ import {
   type StoredField,
   type StoredRecord,
 } from '../format/frame/stored-record.js';
-import { isPlain, quoted } from './safe-text.js';
+import { isPlain, quoted } from '../basics/safe-text.js';
 import { rfc3339 } from '../basics/timestamp.js';
 
 /** Output encodings for record values. `auto` prints valid UTF-8 as text. */

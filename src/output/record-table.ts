@@ -7,7 +7,7 @@ import {
   type StoredRecord,
 } from '../format/frame/stored-record.js';
 import type { ValueForm } from './record-json.js';
-import { safeText } from './safe-text.js';
+import { safeText } from '../basics/safe-text.js';
 import type { Style } from './style.js';
 import { rfc3339 } from '../basics/timestamp.js';
 import { count } from './words.js';

@@ -1,6 +1,6 @@
 import { basename, join, resolve } from 'node:path';
 import { parseLogName } from '../format/layout/names.js';
-import { renderCommand } from './command-line.js';
+import { renderCommand } from '../policy/common/command-call.js';
 
 /**
  * Returns the `salvage` command for a corrupt file. The output name includes the source location to

@@ -6,7 +6,7 @@
 import { createRequire } from 'node:module';
 import type CliTable from 'cli-table3';
 import { itemAt } from '../basics/lists.js';
-import { safeText } from './safe-text.js';
+import { safeText } from '../basics/safe-text.js';
 import type { Style } from './style.js';
 import {
   displayWidth,

@@ -1,6 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
 import { number, offsetsText, sentenceList } from '../basics/counting.js';
-import { safeText } from './safe-text.js';
 
 export { count, number, offsetsText, sentenceList } from '../basics/counting.js';
 
@@ -18,24 +17,6 @@ export function abbreviateDistinct(texts: Iterable<string>, width: number): Map<
   const abbreviations = new Map([...originals].map((text) => [text, shorten(text, width)]));
   if (new Set(abbreviations.values()).size === originals.size) return abbreviations;
   return new Map([...originals].map((text) => [text, text]));
-}
-
-/**
- * Quotes a shell argument on one line. Unsafe characters become octal escapes inside `$'…'`, which
- * bash, zsh and ksh support.
- */
-export function shellWord(text: string): string {
-  if (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(text)) return text;
-  if (safeText(text) === text) return `'${text.replaceAll("'", `'\\''`)}'`;
-  const characters = [...text].map((char) => {
-    if (char === "'" || char === '\\') return `\\${char}`;
-    return safeText(char) === char ? char : [...Buffer.from(char)].map(octalEscape).join('');
-  });
-  return `$'${characters.join('')}'`;
-}
-
-function octalEscape(byte: number): string {
-  return `\\${byte.toString(8).padStart(3, '0')}`;
 }
 
 /** Wraps text at spaces to `width` columns, ignoring colour codes. Long words are not split. */

@@ -5,9 +5,9 @@ import {
   applyCommandLine,
   verifySettleCommandLine,
   nextBatchLine,
-  renderCommand,
   settleCommandLine,
 } from '../../src/output/command-line.js';
+import { renderCommand } from '../../src/policy/common/command-call.js';
 
 /** Returns the arguments that bash parses from a command line. */
 function shellWords(line: string): string[] {

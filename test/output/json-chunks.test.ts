@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { jsonChunks, renderJson } from '../../src/output/json.js';
+import { jsonChunks, renderJson } from '../../src/basics/json-output.js';
 
 test('chunked JSON output matches renderJson', () => {
   const property = fc.property(fc.array(fc.jsonValue()), (someItems) => {

@@ -16,7 +16,7 @@ import { itemAt } from '../../src/basics/lists.js';
 import { overlay } from '../../src/disk/overlay.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import type { ClusterPlan, CopyPlan } from '../../src/policy/plan/plan.js';
-import { readPlanFile } from '../../src/remote/plan/plan-file.js';
+import { readPlanFile } from '../../src/operations/plan/plan-file.js';
 import { encodeMessage } from '../../src/remote/transport/frames.js';
 import { writeMetadata } from '../helpers/clusters/faulty-cluster.js';
 import { logName, writeLog, framesOf } from '../helpers/clusters/log-files.js';

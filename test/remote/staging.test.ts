@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { connect } from '../../src/network/connection.js';
 import { RootListing } from '../../src/engine/copies/root-listing.js';
-import { Staging } from '../../src/remote/plan/staging.js';
+import { Staging } from '../../src/operations/plan/staging.js';
 import type { Controller } from '../../src/remote/transport/host.js';
 import { localHost } from '../../src/remote/transport/local-host.js';
 import { SmallCluster } from '../helpers/cli/small-cluster.js';

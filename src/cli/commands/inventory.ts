@@ -7,7 +7,7 @@ import { compareClusters } from '../../engine/cluster/one-cluster.js';
 import type { OutputPlace } from '../../engine/output-files/output-place.js';
 import { orProblem } from '../../engine/runtime/problem.js';
 import { DEFAULT_RANGE_RULE, MAX_RANGE_RECORDS } from '../../policy/model/digested-range.js';
-import { jsonChunks } from '../../output/json.js';
+import { jsonChunks } from '../../basics/json-output.js';
 import { ResultWriter, writeChunks, type ResultSink } from '../../output/result-writer.js';
 import { reportProblems } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
@@ -120,7 +120,7 @@ async function writeSizes(context: Context, options: Options, sink: ResultSink):
 
 async function writeRecords(context: Context, options: Options, sink: ResultSink): Promise<void> {
   const { takeRecords } = await import('../../engine/inventory/take-records.js');
-  const { InventoryPage } = await import('../../output/pages/inventory.js');
+  const { InventoryPage } = await import('../../engine/inventory/inventory-page.js');
   const { gapLine } = await import('../../output/gap-text.js');
   const { output } = context;
   const takenAt = Date.now();

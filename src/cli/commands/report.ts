@@ -5,7 +5,7 @@ import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { OutputPlace } from '../../engine/output-files/output-place.js';
 import type { DiagnoseRequest } from '../../operations/diagnose/diagnose.js';
 import { writeChunks } from '../../output/result-writer.js';
-import { safeText } from '../../output/safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import { reportProblems } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';

@@ -1,4 +1,4 @@
-import { safeText } from '../../output/safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import { defaultOption, flagOption, textOption, type TypedOption, type ValuesOf } from './kinds.js';
 
 /** Options for commands that default to a dry run. */

@@ -1,6 +1,6 @@
 import { Argument } from 'commander';
 import { InvalidInputError } from '../../errors.js';
-import { schemaOf } from '../../output/json.js';
+import { schemaOf } from '../../basics/json-output.js';
 import { count } from '../../output/words.js';
 import type { CommandSpec } from '../command.js';
 import { confirmAndRun } from '../confirm-and-run.js';

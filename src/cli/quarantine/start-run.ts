@@ -1,7 +1,7 @@
 import { CurrentRun } from '../../engine/quarantine/current-run.js';
 import { maskPassword, newRunRecord, type RunInputs } from '../../engine/quarantine/run-record.js';
-import { renderCommand, restoreOptions } from '../../output/command-line.js';
-import { commandArgv } from '../../policy/common/command-call.js';
+import { restoreOptions } from '../../output/command-line.js';
+import { renderCommand, commandArgv } from '../../policy/common/command-call.js';
 import type { Context } from '../context.js';
 
 /** Starts the record of a writing command. The environment and cluster file are not recorded. */

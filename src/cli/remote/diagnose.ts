@@ -10,10 +10,10 @@ import {
 import { planDocument } from '../../output/plan/plan-run-page.js';
 import { paragraphs } from '../../output/prose.js';
 import type { Style } from '../../output/style.js';
-import { createPlan, type PlannedDiagnosis } from '../../remote/plan/create-plan.js';
-import { diagnoseHosts, withInventories } from '../../remote/plan/diagnose-hosts.js';
+import { createPlan, type PlannedDiagnosis } from '../../operations/plan/create-plan.js';
+import { diagnoseHosts, withInventories } from '../../operations/plan/diagnose-hosts.js';
 import type { PlanChoices } from '../../policy/plan/plan.js';
-import type { ClusterRequest } from '../../remote/plan/survey-hosts.js';
+import type { ClusterRequest } from '../../operations/plan/survey-hosts.js';
 import type { Context } from '../context.js';
 import type { RunnerOptions } from '../options/common.js';
 import type { HostOptions } from '../options/hosts.js';

@@ -1,7 +1,5 @@
 import { basename } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
-import type { Disk } from '../../disk/disk.js';
-import { isNodeRunning } from '../../disk/in-use.js';
 import type { ComparedFacts } from '../../policy/assess/copy-state.js';
 import type { BackupRecords } from '../../policy/runbook/backups.js';
 import { readableRangesOf, inSequenceRangesOf } from '../../policy/model/copy-holding.js';
@@ -11,16 +9,8 @@ import type { CopiesCompared } from '../compare/compare-copies.js';
 import { compareJob } from '../compare/compare-job.js';
 import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
 import { isOrphanedSidecar } from '../../engine/copies/copy-files.js';
-import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
-import { orProblem, type Problem } from '../../engine/runtime/problem.js';
-
-/** Lists the nodes that have their Raft WAL or a file of their log directory open. */
-export function runningNodes(disk: Disk, nodes: readonly NodeRoot[]): string[] {
-  return nodes
-    .filter(({ root }) => orProblem(root, [], () => isNodeRunning(disk, root)))
-    .map(({ node }) => node);
-}
+import type { Problem } from '../../engine/runtime/problem.js';
 
 /** A compared segment with the locations of its copies, so that they can be reread. */
 export interface LocatedSegment extends ComparedFacts {

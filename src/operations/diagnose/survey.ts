@@ -22,9 +22,10 @@ import type { JobRunner } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { readAnswer } from '../../engine/runtime/stream.js';
-import { runningNodes, type LocatedSegment } from './recheck.js';
+import type { LocatedSegment } from './recheck.js';
 import { Placement, factsOf, writingNodes } from './observations.js';
 import { RangeGaps, type RangeGap } from '../../policy/metadata/range-gaps.js';
+import { runningNodes } from '../../engine/cluster/running-nodes.js';
 
 /** What agents found on their hosts, in addition to the inventories. */
 export interface HostFacts {

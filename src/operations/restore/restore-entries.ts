@@ -28,7 +28,7 @@ import {
   type Manifest,
 } from '../../engine/quarantine/quarantine-manifest.js';
 import { relocate, type RelocateOptions } from './relocate.js';
-import { restoreEntry, type Restoration } from './restore.js';
+import { restoreEntry, type Restoration } from '../../engine/quarantine/restore-entry.js';
 import { restoredView } from './restored-view.js';
 import { WriteSession } from '../../engine/commit/write-session.js';
 

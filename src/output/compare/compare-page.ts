@@ -9,12 +9,16 @@ import {
   type CompareVerdict,
   type ComparedSegment,
 } from '../../policy/model/compare-verdict.js';
-import { metadataCall, hasOption, type CommandCall } from '../../policy/common/command-call.js';
+import {
+  metadataCall,
+  hasOption,
+  renderCommand,
+  type CommandCall,
+} from '../../policy/common/command-call.js';
 import { placeholderRangesIn, placeholderLines } from '../../policy/findings/placeholders.js';
 import {
   inspectCommandLine,
   repairCommandLine,
-  renderCommand,
   settleCommandLine,
   withDonors,
 } from '../command-line.js';
@@ -22,7 +26,7 @@ import { VERDICT_TERMS } from '../explanations/comparing.js';
 import type { Page } from '../page.js';
 import { unreachedText } from '../pages/seal-lines.js';
 import { listEntry, suggestCommand } from '../prose.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import { BufferedTable, Table, type Column } from '../table.js';
 import { NeedsTable } from './needs-table.js';
 import { renderExportSteps } from './export-steps.js';

@@ -9,7 +9,7 @@ import {
 } from '../../policy/model/compare-verdict.js';
 import { gapText } from '../../policy/findings/logs/gap.js';
 import { breakdown, paragraph } from '../prose.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import { count, number, offsetsText, sentenceList, firstOf } from '../words.js';
 import { labelOf } from '../labels.js';

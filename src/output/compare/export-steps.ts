@@ -1,5 +1,10 @@
 import type { PlacedPiece } from '../../operations/compare/compare.js';
-import { optionsOf, valuesOf, type CommandCall } from '../../policy/common/command-call.js';
+import {
+  optionsOf,
+  valuesOf,
+  renderCommand,
+  type CommandCall,
+} from '../../policy/common/command-call.js';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import {
   filesToCopy,
@@ -8,9 +13,8 @@ import {
   salvageCommands,
   type ExportSet,
 } from '../../policy/digests/export-commands.js';
-import { renderCommand } from '../command-line.js';
 import { indented, paragraph } from '../prose.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import { count } from '../words.js';
 

@@ -1,9 +1,9 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import type { Step } from '../../policy/runbook/step.js';
-import { schemaOf } from '../json.js';
+import { schemaOf } from '../../basics/json-output.js';
 import { indented, listEntry, paragraph, paragraphs } from '../prose.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import { renderCopies } from './copy-table.js';
 import { headlineOf } from './headline.js';

@@ -8,7 +8,7 @@ import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
 import { findExplanation } from '../explanations/index.js';
 import type { RunView } from '../page.js';
 import { listEntry } from '../prose.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import { count, number, sentenceList } from '../words.js';
 import { renderLosses, renderSteps } from './diagnosis-page.js';

@@ -1,9 +1,8 @@
 import type { ShownStep } from '../../report-viewer/data/model.js';
 import { DATA_LOSS, type Step, type StepKind } from '../../policy/runbook/step.js';
 import { countOffsets, mergeRanges } from '../../policy/common/offset-ranges.js';
-import { hasOption, isCall } from '../../policy/common/command-call.js';
+import { hasOption, isCall, renderCommand } from '../../policy/common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
-import { renderCommand } from '../command-line.js';
 import { count, offsetsText, sentenceList, firstOf } from '../words.js';
 import { fetchMetadataText, refreshText, UNREPAIRABLE } from './metadata-steps.js';
 import { suspectSentence } from '../../policy/findings/segments/reused-name.js';

@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib';
 import type { SegmentDetails, SegmentRow } from '../../report-viewer/data/model.js';
 import { ColumnWriter } from '../../report-viewer/data/write-columns.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 
 const ROWS_PER_BLOCK = 4096;
 /** A details block is flushed once its JSON exceeds this many characters. */

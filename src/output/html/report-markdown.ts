@@ -5,7 +5,7 @@ import { headlineOf, headlineText } from '../diagnosis/headline.js';
 import { NEED_TEXT } from '../diagnosis/needs.js';
 import { readErrors, remarksOf, ageSentence, lossSentences } from '../diagnosis/remarks.js';
 import { shownStep, stepsTitle, withPrerequisites } from '../diagnosis/step-text.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import { count } from '../words.js';
 import { originFacts } from './origin-text.js';
 import { workingDirectoryNotes } from './overview.js';

@@ -1,10 +1,11 @@
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { countBlockingProblems, type Problem } from '../../engine/runtime/problem.js';
 import { count } from '../../basics/counting.js';
-import { applyCommandLine, diagnoseCommandLine, renderCommand } from '../command-line.js';
+import { applyCommandLine, diagnoseCommandLine } from '../command-line.js';
 import type { ChangeView, RunView } from '../page.js';
 import { breakdown, indented, suggestCommand } from '../prose.js';
 import { labelOf } from '../labels.js';
+import { renderCommand } from '../../policy/common/command-call.js';
 
 /* Text shared by all commands that modify files. */
 

@@ -3,7 +3,7 @@ import type { CaseReport, CheckResult } from '../../operations/check/check.js';
 import type { Difference } from '../../policy/common/json-containment.js';
 import type { RunView } from '../page.js';
 import { breakdown } from '../prose.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import { count, number } from '../words.js';
 
 /** Text output of `check`: the failed cases, then totals. */

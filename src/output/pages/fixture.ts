@@ -1,7 +1,7 @@
 import { sumOf } from '../../basics/lists.js';
 import type { MadeFile } from '../../operations/fixture/fixture.js';
 import type { RunView } from '../page.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import { renderTable } from '../table.js';
 import { count, number } from '../words.js';
 

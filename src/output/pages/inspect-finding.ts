@@ -8,12 +8,12 @@ import { findingsIn } from '../../policy/findings/kinds.js';
 import { WARNING, displayName } from '../../policy/findings/finding.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { gapText } from '../../policy/findings/logs/gap.js';
-import { renderCommand } from '../command-line.js';
 import { paragraph, indented } from '../prose.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import { salvageLine } from '../salvage-line.js';
 import { proseColumns, type Style } from '../style.js';
 import { wrap } from '../words.js';
+import { renderCommand } from '../../policy/common/command-call.js';
 
 /** Returns the colour for a tail class. Callers also print the class name. */
 export function paintState(

@@ -17,7 +17,7 @@ import {
   needsIntactCopy,
 } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import { count, number, sentenceList, abbreviateDistinct } from '../words.js';
 

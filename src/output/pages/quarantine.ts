@@ -3,7 +3,7 @@ import type { ListedRun, RunList } from '../../operations/quarantine/list-runs.j
 import type { PruneResult } from '../../operations/quarantine/prune.js';
 import type { RunView } from '../page.js';
 import { indented, joinSections, paragraphs } from '../prose.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import { renderTable, type Column } from '../table.js';
 import { bytesInUnits, count, firstOf, number } from '../words.js';
 import { applyText, dryRunBanner } from './change-lines.js';

@@ -12,7 +12,7 @@ import { applyText, dryRunBanner, noBackupWarning, failedPathsText } from './cha
 import { paintState, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
 import { salvageLine } from '../salvage-line.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import { count, number, offsetsNote } from '../words.js';
 import { outcomeLabel } from '../labels.js';
 

@@ -1,8 +1,8 @@
 import { sumOf } from '../../basics/lists.js';
 import type { RestoreResult } from '../../operations/restore/restore-entries.js';
-import type { Restoration } from '../../operations/restore/restore.js';
+import type { Restoration } from '../../engine/quarantine/restore-entry.js';
 import type { RunView, ChangeView } from '../page.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import { renderTable, type Column } from '../table.js';
 import { count, numberOr } from '../words.js';
 import { applyText, dryRunBanner } from './change-lines.js';

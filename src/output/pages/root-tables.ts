@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import { Table, type Column, type Row } from '../table.js';
 

@@ -12,9 +12,9 @@ import type { RunView, ChangeView } from '../page.js';
 import { paragraph, suggestCommand } from '../prose.js';
 import { applyText, beforeStartText, noBackupWarning, outcomesText } from './change-lines.js';
 import { unreachedText } from './seal-lines.js';
-import { safeText } from '../safe-text.js';
-import { type Style } from '../style.js';
-import { count, number, sentenceList, shellWord } from '../words.js';
+import { safeText, shellWord } from '../../basics/safe-text.js';
+import type { Style } from '../style.js';
+import { count, number, sentenceList } from '../words.js';
 
 /** Renders the totals of `settle`, unresolved problems, and commands to apply or verify. */
 export function renderSettleSummary(result: SettleResult, view: ChangeView): string {

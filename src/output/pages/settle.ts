@@ -5,7 +5,7 @@ import type { SealOutcome } from '../../policy/seal/seal-decision.js';
 import type { ChangeView, RunView } from '../page.js';
 import { joinSections, paragraphs } from '../prose.js';
 import { renderSettleSummary, SETTLED_OUTCOMES } from './settle-summary.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import { type Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
 import { count, number, numberOr } from '../words.js';

@@ -19,7 +19,7 @@ import type {
 } from '../../policy/plan/plan.js';
 import { DATA_LOSS } from '../../policy/runbook/step.js';
 import { joinSections, paragraph, paragraphs } from '../prose.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import { renderTable, type Column } from '../table.js';
 import { bytesInUnits, firstOf } from '../words.js';

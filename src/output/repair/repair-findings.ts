@@ -13,8 +13,8 @@ import { isWithinPaddingLimit, type ConsumerGap } from '../../policy/model/consu
 import { writtenTimes } from '../../policy/findings/segments/lost.js';
 import { suspectSentence } from '../../policy/findings/segments/reused-name.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
-import { renderCommand } from '../command-line.js';
 import { count, number, offsetsText, sentenceList } from '../words.js';
+import { renderCommand } from '../../policy/common/command-call.js';
 
 /** Limit for text output. JSON output lists every item. */
 const SHOWN = 10;

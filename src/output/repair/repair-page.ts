@@ -13,7 +13,7 @@ import { DATA_LOSS } from '../../policy/runbook/step.js';
 import { REPLACED_BAD_SECTORS, nodeToPrefer } from '../../policy/assess/copy-reason.js';
 import type { ChangeView } from '../page.js';
 import { indented, joinSections, paragraphs } from '../prose.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import { type Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
 import { number, numberOr } from '../words.js';

@@ -1,7 +1,7 @@
 import { sumOf } from '../../basics/lists.js';
 import type { ScrubResult, ScrubFindingResult } from '../../operations/scrub/scrub-result.js';
 import { paragraph, paragraphs } from '../prose.js';
-import { safeText } from '../safe-text.js';
+import { safeText } from '../../basics/safe-text.js';
 import { type Style } from '../style.js';
 import { bytesInUnits, count, number, sentenceList, wrap } from '../words.js';
 

@@ -1,3 +1,5 @@
+import { shellWord } from '../../basics/safe-text.js';
+
 /** A command-line option: its long name and, if it takes one, its unparsed value. */
 export interface GivenOption {
   readonly flag: string;
@@ -117,4 +119,9 @@ export function optionsOf(flag: string, values: Iterable<string>): GivenOption[]
 /** Whether a path refers to standard input or a shell process substitution. */
 export function isPipePath(path: string): boolean {
   return /^\/(?:dev\/stdin$|dev\/fd\/|proc\/self\/fd\/)/.test(path);
+}
+
+/** Formats a command as a single shell command line. */
+export function renderCommand(command: Command): string {
+  return commandArgv(command).map(shellWord).join(' ');
 }

@@ -17,13 +17,13 @@ import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { raftNodeDirectories } from '../../engine/raft/read-raft.js';
 import { InvalidInputError } from '../../errors.js';
 import { CLUSTER_MARKER, INCARNATION_MARKER } from '../../format/layout/names.js';
-import { runningNodes } from '../../operations/diagnose/recheck.js';
-import { InventoryPage } from '../../output/pages/inventory.js';
+import { InventoryPage } from '../../engine/inventory/inventory-page.js';
 import { DEFAULT_RANGE_RULE } from '../../policy/model/digested-range.js';
 import { BLOCK_BYTES } from '../../policy/plan/plan.js';
 import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
 import { RootState, resolveRoot } from './root-state.js';
+import { runningNodes } from '../../engine/cluster/running-nodes.js';
 
 const ROOT_USER = 0;
 

@@ -18,7 +18,7 @@ import { isEntryOf } from '../../engine/quarantine/quarantine-name.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { RefusedError, StorageError, unlessMissing } from '../../errors.js';
 import { FORMAT_MARKER } from '../../format/layout/names.js';
-import { restoreEntry } from '../../operations/restore/restore.js';
+import { restoreEntry } from '../../engine/quarantine/restore-entry.js';
 import { areSameFiles } from '../../policy/plan/copy-files.js';
 import type { NodePlan } from '../../policy/plan/plan.js';
 import { hashCopy } from '../copy-contents.js';

@@ -6,8 +6,6 @@ import type { GenericSchema } from 'valibot';
 import type { HostAccess } from '../../control-plane/cluster-file.js';
 import { InvalidInputError, RefusedError, StorageError, type MalachiError } from '../../errors.js';
 import type { Connection } from '../../network/connection.js';
-import { renderCommand } from '../../output/command-line.js';
-import { shellWord } from '../../output/words.js';
 import {
   RESPONSES,
   responseHead,
@@ -26,6 +24,8 @@ import {
   protocolError,
 } from './frames.js';
 import type { Controller, Host, Transfer } from './host.js';
+import { renderCommand } from '../../policy/common/command-call.js';
+import { shellWord } from '../../basics/safe-text.js';
 
 const SCHEMAS: { [Kind in RequestKind]: GenericSchema<unknown, Responses[Kind]> } = RESPONSES;
 /** Exit statuses of a shell or container runtime that cannot find or run the program. */

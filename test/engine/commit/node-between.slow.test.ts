@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { latestFirst, readManifest } from '../../../src/engine/quarantine/quarantine-manifest.js';
-import { restoreEntry } from '../../../src/operations/restore/restore.js';
+import { restoreEntry } from '../../../src/engine/quarantine/restore-entry.js';
 import { makeCopy, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { forEachCrash } from '../../helpers/disk/crashes.js';
 import { goldenCases } from '../../helpers/clusters/golden.js';

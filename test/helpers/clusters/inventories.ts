@@ -3,7 +3,7 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { takeRecords } from '../../../src/engine/inventory/take-records.js';
 import { inProcessRunner } from '../../../src/engine/runtime/jobs.js';
 import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/digested-range.js';
-import { InventoryPage } from '../../../src/output/pages/inventory.js';
+import { InventoryPage } from '../../../src/engine/inventory/inventory-page.js';
 
 /** Writes the output of `malachi inventory --records` for [node, log directory] pairs. */
 export async function writeRecordInventory(

@@ -11,7 +11,7 @@ import {
   type RecoveredFileReport,
   type RecoverOptions,
 } from '../../../src/operations/recover/recover-file.js';
-import { restoreEntry } from '../../../src/operations/restore/restore.js';
+import { restoreEntry } from '../../../src/engine/quarantine/restore-entry.js';
 import type { GoldenCase } from '../clusters/golden.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 

@@ -9,7 +9,7 @@ import { parseLogName } from '../../../src/format/layout/names.js';
 import { verifySidecar } from '../../../src/format/sidecar/sidecar.js';
 import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';
 import { latestFirst, readManifest } from '../../../src/engine/quarantine/quarantine-manifest.js';
-import { restoreEntry } from '../../../src/operations/restore/restore.js';
+import { restoreEntry } from '../../../src/engine/quarantine/restore-entry.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
 import type { SealResult } from '../../../src/operations/settle/seal-result.js';
 import { frames, rotAt, tornAt, type CopySpec, type MadeCopy } from '../clusters/copies.js';

@@ -4,7 +4,7 @@ import { itemAt } from '../../../src/basics/lists.js';
 import type { Disk } from '../../../src/disk/disk.js';
 import { isExpected } from '../../../src/errors.js';
 import { blocksToSend, changedCopies } from '../../../src/policy/plan/copy-files.js';
-import { BlockReader, blockFileOf } from '../../../src/remote/plan/block-file.js';
+import { BlockReader, blockFileOf } from '../../../src/operations/plan/block-file.js';
 import { localHost } from '../../../src/remote/transport/local-host.js';
 import type { PowerLoss } from '../disk/durable-image.js';
 import { CrashError, FaultyDisk, type Fault } from '../disk/faulty-disk.js';

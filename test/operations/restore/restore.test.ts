@@ -13,7 +13,7 @@ import { lockLogRoot } from '../../../src/disk/lock.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { readManifest } from '../../../src/engine/quarantine/quarantine-manifest.js';
-import { restoreEntry } from '../../../src/operations/restore/restore.js';
+import { restoreEntry } from '../../../src/engine/quarantine/restore-entry.js';
 import { restoreEntries } from '../../../src/operations/restore/restore-entries.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
 import { frames, makeCopy, rotAt, tornAt, type MadeCopy } from '../../helpers/clusters/copies.js';

@@ -1,9 +1,9 @@
 /* Diagnoses a cluster whose nodes may be on other hosts, without writing a plan. */
 import { autoRunner } from '../../jobs/auto-runner.js';
-import { diagnose, type Diagnosis } from '../../operations/diagnose/diagnose.js';
-import type { DiagnoseRequest } from '../../operations/diagnose/survey.js';
+import { diagnose, type Diagnosis } from '../diagnose/diagnose.js';
+import type { DiagnoseRequest } from '../diagnose/survey.js';
 import { stepsWithPlan } from '../../policy/plan/plan-steps.js';
-import type { Controller } from '../transport/host.js';
+import type { Controller } from '../../remote/transport/host.js';
 import { planCommands } from './plan-commands.js';
 import { withScratch } from './scratch.js';
 import { surveyHosts, type ClusterRequest } from './survey-hosts.js';

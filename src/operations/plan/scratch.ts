@@ -1,7 +1,7 @@
 import { bestEffort } from '../../disk/durable.js';
 import { makeTemporaryDirectory, removeTree } from '../../disk/tree.js';
 import { unlessMissing } from '../../errors.js';
-import type { Controller } from '../transport/host.js';
+import type { Controller } from '../../remote/transport/host.js';
 
 /**
  * Runs `work` with a private directory, and removes the directory afterwards.

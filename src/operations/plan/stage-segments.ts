@@ -10,8 +10,8 @@ import type { Donor } from '../../engine/donors/donors.js';
 import { RefusedError } from '../../errors.js';
 import { isCopyName } from '../../format/layout/names.js';
 import { autoRunner } from '../../jobs/auto-runner.js';
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import type { Examination } from '../../operations/diagnose/examine.js';
+import type { Diagnosis } from '../diagnose/diagnose.js';
+import type { Examination } from '../diagnose/examine.js';
 import { batchesOf, stagingBytes } from '../../policy/plan/batches.js';
 import {
   areSameFiles,
@@ -22,9 +22,9 @@ import {
 } from '../../policy/plan/copy-files.js';
 import { needsStaging } from '../../policy/plan/plan-steps.js';
 import type { CopyPlan, FileContents, PlanChoices } from '../../policy/plan/plan.js';
-import { hashCopy, readBlock } from '../copy-contents.js';
-import type { Controller } from '../transport/host.js';
-import { onEveryHost } from '../transport/hosts.js';
+import { hashCopy, readBlock } from '../../remote/copy-contents.js';
+import type { Controller } from '../../remote/transport/host.js';
+import { onEveryHost } from '../../remote/transport/hosts.js';
 import type { BlockWriter } from './block-file.js';
 import { Effects, NO_EFFECT, type StagedDiagnosis } from './effects.js';
 import { diagnoseStaged, repairStaged } from './staged-repair.js';

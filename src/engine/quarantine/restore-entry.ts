@@ -5,23 +5,18 @@ import { pathExists, requireFreeSpace } from '../../disk/durable.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
 import { parseLogName } from '../../format/layout/names.js';
 import { orderUndoing, type FileUndo } from '../../policy/changes/copy-change.js';
-import { undoChange, type WriteOptions } from '../../engine/commit/change-copy.js';
-import { listForChange, type PresentFile } from '../../engine/copies/copy-directory.js';
-import { removeIfEmpty } from '../../engine/copies/copy-place.js';
-import {
-  fileStates,
-  requireIntactEntry,
-  type FileStates,
-  type FileState,
-} from '../../engine/quarantine/file-states.js';
+import { undoChange, type WriteOptions } from '../commit/change-copy.js';
+import { listForChange, type PresentFile } from '../copies/copy-directory.js';
+import { removeIfEmpty } from '../copies/copy-place.js';
+import { fileStates, requireIntactEntry, type FileStates, type FileState } from './file-states.js';
 import {
   isUntouched,
   logsBefore,
   wasEmpty,
   type Manifest,
   type ManifestFile,
-} from '../../engine/quarantine/quarantine-manifest.js';
-import { removeIntentMarkers, interruptedOperations } from '../../engine/commit/intent-markers.js';
+} from './quarantine-manifest.js';
+import { removeIntentMarkers, interruptedOperations } from '../commit/intent-markers.js';
 
 /** A file that is restored, or removed because it did not exist before the change. */
 export interface RestoredFile {

@@ -2,10 +2,10 @@
 import { DonorArchives } from '../../engine/donors/donor-archives.js';
 import type { Donor } from '../../engine/donors/donors.js';
 import { loadDonors } from '../../engine/donors/load-donors.js';
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import type { Examination } from '../../operations/diagnose/examine.js';
+import type { Diagnosis } from '../diagnose/diagnose.js';
+import type { Examination } from '../diagnose/examine.js';
 import { mayNeedDonor } from '../../policy/plan/plan-steps.js';
-import type { Controller } from '../transport/host.js';
+import type { Controller } from '../../remote/transport/host.js';
 import type { PlanInvocation } from './plan-commands.js';
 
 /**

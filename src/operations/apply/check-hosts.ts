@@ -7,17 +7,17 @@ import { InvalidInputError } from '../../errors.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
 import { changedCopies, segmentOf } from '../../policy/plan/copy-files.js';
 import type { ClusterPlan, CopyPlan } from '../../policy/plan/plan.js';
-import type { Requests, Responses } from '../messages.js';
-import { protocolError } from '../transport/frames.js';
-import type { Controller, Host } from '../transport/host.js';
+import type { Requests, Responses } from '../../remote/messages.js';
+import { protocolError } from '../../remote/transport/frames.js';
+import type { Controller, Host } from '../../remote/transport/host.js';
 import {
   onEachHost,
   openHosts,
   problemsAmong,
   type ClusterHosts,
   type HostOutcome,
-} from '../transport/hosts.js';
-import { loadMetadata, metadataDigest, type ClusterMetadata } from './cluster-metadata.js';
+} from '../../remote/transport/hosts.js';
+import { loadMetadata, metadataDigest, type ClusterMetadata } from '../plan/cluster-metadata.js';
 
 export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
   readonly goal: 'apply' | 'undo';

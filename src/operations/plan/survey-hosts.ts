@@ -4,11 +4,11 @@ import { groupBy } from '../../basics/lists.js';
 import { writeFully } from '../../disk/durable.js';
 import { InvalidInputError } from '../../errors.js';
 import { newHashKey } from '../../format/digest/keyed-hash.js';
-import type { DiagnoseRequest, HostFacts } from '../../operations/diagnose/survey.js';
+import type { DiagnoseRequest, HostFacts } from '../diagnose/survey.js';
 import { algorithmOf } from '../../policy/digests/range-hash.js';
-import type { Responses } from '../messages.js';
-import type { Controller, Host } from '../transport/host.js';
-import { onEveryHost, openHosts, type ClusterHosts } from '../transport/hosts.js';
+import type { Responses } from '../../remote/messages.js';
+import type { Controller, Host } from '../../remote/transport/host.js';
+import { onEveryHost, openHosts, type ClusterHosts } from '../../remote/transport/hosts.js';
 import { loadMetadata, type ClusterMetadata } from './cluster-metadata.js';
 
 /** Like a request to `diagnose`, but the nodes in `hosts` are on other machines. */

@@ -35,3 +35,21 @@ export function quoted(text: string): string {
 function unicodeEscape(char: string): string {
   return `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
 }
+
+/**
+ * Quotes a shell argument on one line. Unsafe characters become octal escapes inside `$'…'`, which
+ * bash, zsh and ksh support.
+ */
+export function shellWord(text: string): string {
+  if (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(text)) return text;
+  if (safeText(text) === text) return `'${text.replaceAll("'", `'\\''`)}'`;
+  const characters = [...text].map((char) => {
+    if (char === "'" || char === '\\') return `\\${char}`;
+    return safeText(char) === char ? char : [...Buffer.from(char)].map(octalEscape).join('');
+  });
+  return `$'${characters.join('')}'`;
+}
+
+function octalEscape(byte: number): string {
+  return `\\${byte.toString(8).padStart(3, '0')}`;
+}

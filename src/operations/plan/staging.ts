@@ -15,10 +15,10 @@ import { RefusedError, unlessMissing } from '../../errors.js';
 import { FORMAT_MARKER, isShardName } from '../../format/layout/names.js';
 import { blocksOf, segmentOf } from '../../policy/plan/copy-files.js';
 import { BLOCK_BYTES } from '../../policy/plan/plan.js';
-import type { ListedCopy, Responses } from '../messages.js';
-import { protocolError } from '../transport/frames.js';
-import type { Controller, Host } from '../transport/host.js';
-import { onEveryHost } from '../transport/hosts.js';
+import type { ListedCopy, Responses } from '../../remote/messages.js';
+import { protocolError } from '../../remote/transport/frames.js';
+import type { Controller, Host } from '../../remote/transport/host.js';
+import { onEveryHost } from '../../remote/transport/hosts.js';
 import { EmptyDirectories } from './empty-directories.js';
 
 export type ListedHost = Responses['list'] & { readonly host: Host };

@@ -9,8 +9,8 @@ import { compareWithRaft } from '../../engine/raft/compare-file.js';
 import { combineRaftReports, type NodeRaft } from '../../engine/raft/node-report.js';
 import { readMetadataWithPositions, withRaftPositions } from '../../engine/raft/raft-positions.js';
 import { raftWarnings } from '../../engine/raft/raft-sources.js';
-import { jsonLine } from '../../output/json.js';
-import type { Controller, Host } from '../transport/host.js';
+import { jsonLine } from '../../basics/json-output.js';
+import type { Controller, Host } from '../../remote/transport/host.js';
 
 export interface HostRaft {
   readonly host: Host;

@@ -1,6 +1,6 @@
 /* Translates the findings about staged copies back to the cluster. */
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import type { Examination } from '../../operations/diagnose/examine.js';
+import type { Diagnosis } from '../diagnose/diagnose.js';
+import type { Examination } from '../diagnose/examine.js';
 import type { RepairPreview } from '../../policy/assess/repair-preview.js';
 import { commandArgv, isCall, type Command } from '../../policy/common/command-call.js';
 import type { ConsumerGap } from '../../policy/model/consumer-gap.js';

@@ -6,10 +6,10 @@ import { readText } from '../../engine/cluster/metadata.js';
 import { checkOutputPlace, type OutputPlace } from '../../engine/output-files/output-place.js';
 import { digestOf } from '../../engine/quarantine/file-pieces.js';
 import { InvalidInputError, RefusedError, isInvalidInput, orNull } from '../../errors.js';
-import { jsonLine, renderJson } from '../../output/json.js';
+import { jsonLine, renderJson } from '../../basics/json-output.js';
 import { isUnapplied } from '../../policy/plan/copy-files.js';
 import { PLAN_SCHEMA, type ClusterPlan } from '../../policy/plan/plan.js';
-import { planContents, validated } from '../plan-schema.js';
+import { planContents, validated } from '../../remote/plan-schema.js';
 import { blockFileOf, type BlockWriter } from './block-file.js';
 
 const ID_CHARACTERS = 16;

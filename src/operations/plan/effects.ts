@@ -1,10 +1,10 @@
 import { MAX_U64 } from '../../basics/bigints.js';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import type { Examination } from '../../operations/diagnose/examine.js';
-import type { RepairResult, RepairedSegment } from '../../operations/repair/repair-result.js';
-import type { SealResult } from '../../operations/settle/seal-result.js';
+import type { Diagnosis } from '../diagnose/diagnose.js';
+import type { Examination } from '../diagnose/examine.js';
+import type { RepairResult, RepairedSegment } from '../repair/repair-result.js';
+import type { SealResult } from '../settle/seal-result.js';
 import { EMPTY_REPAIR_PREVIEW } from '../../policy/assess/repair-preview.js';
 import {
   countOffsets,

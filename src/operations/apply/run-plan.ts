@@ -7,20 +7,20 @@ import { itemAt, sumOf } from '../../basics/lists.js';
 import type { RunInputs } from '../../engine/quarantine/run-record.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { isExpected } from '../../errors.js';
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { Diagnosis } from '../diagnose/diagnose.js';
 import { optionsOf, type GivenOption } from '../../policy/common/command-call.js';
 import { blocksToSend, bytesToSend, changedCopies } from '../../policy/plan/copy-files.js';
 import type { ClusterPlan, CopyPlan, NodeRun } from '../../policy/plan/plan.js';
-import type { Controller } from '../transport/host.js';
-import { onEachHost, problemsAmong, type HostOutcome } from '../transport/hosts.js';
-import { BlockReader, blockFileOf } from './block-file.js';
+import type { Controller } from '../../remote/transport/host.js';
+import { onEachHost, problemsAmong, type HostOutcome } from '../../remote/transport/hosts.js';
+import { BlockReader, blockFileOf } from '../plan/block-file.js';
 import {
   checkHosts,
   type CheckedCluster,
   type CheckedHost,
   type PlanRunRequest,
 } from './check-hosts.js';
-import { diagnoseHosts } from './diagnose-hosts.js';
+import { diagnoseHosts } from '../plan/diagnose-hosts.js';
 
 export interface PlanRun {
   readonly plan: ClusterPlan;
