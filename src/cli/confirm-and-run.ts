@@ -22,7 +22,7 @@ type ConfirmOptions = OutputOptions &
   Partial<QuarantineOptions & Pick<ClusterOptions, 'nodes' | 'metadata'>>;
 
 /** A command that modifies files and can preview its changes. */
-interface PlannedRun<End> {
+interface PreviewableRun<End> {
   /** Whether this run writes files. Defaults to the value of `--apply`. */
   readonly writes?: boolean;
   /** The logs to change, if the command does not take them from `--node`. */
@@ -31,8 +31,8 @@ interface PlannedRun<End> {
   readonly currentRun?: CurrentRun;
   readonly run: (apply: boolean) => Printable<End> | Promise<Printable<End>>;
   /** Counts the planned changes. */
-  readonly changes: (plan: End) => number;
-  readonly question: (changes: number, plan: End) => string;
+  readonly changes: (preview: End) => number;
+  readonly question: (changes: number, preview: End) => string;
   /** Exit codes in addition to those for errors and for a dry run with pending changes. */
   readonly exitCodes?: (result: End) => readonly ExitCode[];
 }
@@ -48,7 +48,7 @@ interface PlannedRun<End> {
 export async function confirmAndRun<End extends WithProblems>(
   context: Context,
   options: ConfirmOptions,
-  command: PlannedRun<End>,
+  command: PreviewableRun<End>,
 ): Promise<End | null> {
   const { quarantine, nodes = [] } = options;
   const { writes = options.apply, logPaths = nodes.map(({ root }) => root) } = command;
@@ -85,7 +85,7 @@ export async function confirmAndRun<End extends WithProblems>(
 async function confirm<End>(
   context: Context,
   options: ConfirmOptions,
-  command: PlannedRun<End>,
+  command: PreviewableRun<End>,
 ): Promise<void> {
   if (!canPrompt()) {
     if (options.hasQuarantine !== false) return;
@@ -97,11 +97,11 @@ async function confirm<End>(
   const sink = new BufferedResult();
   const form = { ...(await viewOf(context, options, process.stderr)), willPrompt: true };
   const print = await command.run(false);
-  const plan = await print({ sink, form, raise: () => undefined });
-  if (plan === null || command.changes(plan) === 0) return;
+  const preview = await print({ sink, form, raise: () => undefined });
+  if (preview === null || command.changes(preview) === 0) return;
   await sink.writeTo({ result: (text) => Promise.resolve(void process.stderr.write(text)) });
   process.stderr.write('\n');
-  if (!(await ask(command.question(command.changes(plan), plan))))
+  if (!(await ask(command.question(command.changes(preview), preview))))
     throw new RefusedError('EDECLINED', 'nothing was changed');
   const { forgetRaftMetadata } = await import('../engine/cluster/metadata.js');
   if (options.metadata) forgetRaftMetadata(options.metadata);

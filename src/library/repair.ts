@@ -135,7 +135,7 @@ function requestOf(options: RepairOptions): RepairRequest {
     without: listOf('without', options.without),
     trustMetadata: listOf('trustMetadata', options.trustMetadata),
     prefer: prefer ?? null,
-    remaking: {
+    reconstruction: {
       healBits: options.healBits === true,
       splice: options.splice === true,
       fillLost: options.fillLost === true,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parsePlan } from '../../src/control-plane/plan-document.js';
+import { parseOverrunPlan } from '../../src/control-plane/overrun-plan-document.js';
 import { InvalidInputError } from '../../src/errors.js';
 import { jsonText } from '../helpers/clusters/snapshots.js';
 
@@ -30,7 +30,7 @@ function plan(changes: Json = {}): string {
 }
 
 test('parses a saved plan without losing integer precision', () => {
-  expect(parsePlan({ name: 'plan.json', text: plan() })).toEqual({
+  expect(parseOverrunPlan({ name: 'plan.json', text: plan() })).toEqual({
     batchSize: 64n,
     after: null,
     actions: [
@@ -52,7 +52,7 @@ test('parses a saved plan without losing integer precision', () => {
 
 test('accepts an action that ends before its start, leaving settle to refuse it', () => {
   const text = plan({ actions: [{ ...action, start_offset: 9, end_offset: 8 }] });
-  const [read] = parsePlan({ name: 'plan.json', text }).actions;
+  const [read] = parseOverrunPlan({ name: 'plan.json', text }).actions;
   expect(read).toMatchObject({ startOffset: 9n, endOffset: 8n });
 });
 
@@ -108,7 +108,7 @@ test.each<[string, Json, string]>([
     '/actions/0/end_offset: expected a whole number of 0 or more, found 1.5',
   ],
 ])('rejects a plan with %s', (_, changes, message) => {
-  expect(() => parsePlan({ name: 'plan.json', text: plan(changes) })).toThrow(
+  expect(() => parseOverrunPlan({ name: 'plan.json', text: plan(changes) })).toThrow(
     new InvalidInputError(`plan.json: ${message}`),
   );
 });

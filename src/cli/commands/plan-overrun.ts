@@ -6,10 +6,10 @@ import type { Context } from '../context.js';
 import { warnOfEmptyLogDirs } from '../warnings.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
 import { listOption, type ValuesOf } from '../options/kinds.js';
-import { PLAN_OPTIONS } from '../options/planning.js';
+import { OVERRUN_OPTIONS } from '../options/overrun.js';
 
 const OPTIONS = {
-  ...PLAN_OPTIONS,
+  ...OVERRUN_OPTIONS,
   ...PROGRESS_OPTIONS,
   down: listOption(
     '--down <node>',
@@ -44,15 +44,19 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
 };
 
 async function runPlanOverrun(context: Context, options: Options): Promise<void> {
-  const { needsAttention, planFromInputs, unknownCopies } =
+  const { needsAttention, overrunPlanFromInputs, unknownCopies } =
     await import('../../engine/assess/plan-overrun.js');
-  const { renderPlan } = await import('../../output/pages/plan-overrun.js');
+  const { renderOverrunPlan } = await import('../../output/pages/plan-overrun.js');
   const { disk, output } = context;
-  const { snapshot, answer } = await planFromInputs(disk, options, context.progress(options));
+  const { snapshot, answer } = await overrunPlanFromInputs(
+    disk,
+    options,
+    context.progress(options),
+  );
   const keepUp = options.down.length > 0 ? await requiredNodes(snapshot, options.down) : undefined;
   warnOfEmptyLogDirs(context, options.nodes);
   if (needsAttention(answer)) context.raise(1);
-  await printResult(context, options, completeResult({ ...answer, keepUp }, renderPlan));
+  await printResult(context, options, completeResult({ ...answer, keepUp }, renderOverrunPlan));
   reportProblems(context, answer.errors);
   if (keepUp && !options.json) output.note(keepUpText(keepUp));
   for (const key of unknownCopies(snapshot, options.failed)) {

@@ -138,7 +138,7 @@ async function repairWith(
   const request = {
     ...options,
     run: currentRun,
-    remaking: { healBits, splice, fillLost },
+    reconstruction: { healBits, splice, fillLost },
     isMetadataImplicit: context.isMetadataImplicit,
   };
   const listener = listenerFor(context, options);

@@ -11,7 +11,7 @@ import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/cha
 import { RUNNER_OPTIONS } from '../options/common.js';
 import { flagOption, textOption, type ValuesOf } from '../options/kinds.js';
 import { TRUST_METADATA, requireNodes } from '../options/nodes.js';
-import { PLAN_OPTIONS } from '../options/planning.js';
+import { OVERRUN_OPTIONS } from '../options/overrun.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { startRun } from '../quarantine/start-run.js';
 
@@ -27,7 +27,7 @@ const PLANNING = [
 ];
 
 const OPTIONS = {
-  ...PLAN_OPTIONS,
+  ...OVERRUN_OPTIONS,
   ...applyOptions('change the copies'),
   ...QUARANTINE_OPTIONS,
   ...RUNNER_OPTIONS,

@@ -19,7 +19,7 @@ import { supportsBatches } from '../copies/root-release.js';
 import { readCopiesSteps, type CopiesRead } from '../reading/read-copies.js';
 import type { Problem } from '../runtime/problem.js';
 import { findingsOf } from '../../policy/repair/span-findings.js';
-import { EMPTY_SEGMENT_PLAN, type SegmentRepairPlan } from './segment-plan.js';
+import { NOTHING_TO_REBUILD, type SegmentRebuild } from './segment-rebuild.js';
 import { OpenFiles } from '../reading/open-files.js';
 import { gatherSourcesSteps, readablePaths } from './gather-sources.js';
 import type { RepairTask } from './repair-task.js';
@@ -27,11 +27,8 @@ import type { RepairTask } from './repair-task.js';
 /**
  * Reads a segment's copies and donors and plans each copy's repair. Yields the total bytes read.
  */
-export function* readAndAssessSteps(
-  disk: Disk,
-  task: RepairTask,
-): Interruptible<SegmentRepairPlan> {
-  if (task.copies.every(({ skipped }) => skipped !== null)) return EMPTY_SEGMENT_PLAN;
+export function* readAndAssessSteps(disk: Disk, task: RepairTask): Interruptible<SegmentRebuild> {
+  if (task.copies.every(({ skipped }) => skipped !== null)) return NOTHING_TO_REBUILD;
   const segmentRead = yield* readCopiesSteps(disk, {
     paths: readablePaths(task),
     cachedListings: task.copies.map(({ cachedListing }) => cachedListing),
@@ -42,9 +39,9 @@ export function* readAndAssessSteps(
   const files = new OpenFiles(disk);
   try {
     refuseChanged(segmentRead.copies.flatMap(({ failures }) => failures));
-    const { plan } = yield* assessReadCopiesSteps(disk, task, segmentRead, files);
-    refuseChanged(plan.problems);
-    return plan;
+    const { result } = yield* assessReadCopiesSteps(disk, task, segmentRead, files);
+    refuseChanged(result.problems);
+    return result;
   } finally {
     files.close();
   }
@@ -58,8 +55,8 @@ function refuseChanged(problems: readonly Problem[]): void {
 
 export interface AssessedFiles {
   readonly outline: Outline;
-  readonly judgement: Assessment<Version, CopyToRepair>;
-  readonly plan: SegmentRepairPlan;
+  readonly assessment: Assessment<Version, CopyToRepair>;
+  readonly result: SegmentRebuild;
 }
 
 /** Assesses copies that have already been read, and plans their repair. */
@@ -84,12 +81,12 @@ export function* assessReadCopiesSteps(
     targets.filter(({ problem }) => !problem),
     { ...task, unread },
   );
-  const judgement = yield* mapPositions(steps, () => bytesRead);
+  const assessment = yield* mapPositions(steps, () => bytesRead);
   const { bytesOf } = evidence;
-  const { sources } = judgement.outline;
+  const { sources } = assessment.outline;
   const outline = { ...evidence.outline, sources, defaultFormat: task.defaultFormat };
-  const { bounds, absent, spans, endBeforeCommit } = judgement;
-  const plan = {
+  const { bounds, absent, spans, endBeforeCommit } = assessment;
+  const result = {
     startOffset: bounds && bounds.first,
     endOffset: bounds && bounds.end,
     endBeforeCommit,
@@ -97,7 +94,7 @@ export function* assessReadCopiesSteps(
     ...findingsOf(outline, spans, bytesOf),
     copies: targets.map((target) => {
       const { node, directory, problem } = target;
-      const verdict = judgement.copies.find(({ copy }) => copy === target);
+      const verdict = assessment.copies.find(({ copy }) => copy === target);
       const isRewritten = verdict?.outcome === 'mended' && target.source !== null;
       const root = {
         supportsBatches: isRewritten && supportsBatches(disk, logRootOfCopy(directory)),
@@ -105,11 +102,11 @@ export function* assessReadCopiesSteps(
       return {
         replica: out ? null : node,
         directory,
-        judgement: verdict ? planRepair({ ...outline, ...root }, verdict, seal, bytesOf) : null,
+        assessment: verdict ? planRepair({ ...outline, ...root }, verdict, seal, bytesOf) : null,
         problem,
       };
     }),
     problems,
   };
-  return { outline, judgement, plan };
+  return { outline, assessment, result };
 }

@@ -4,7 +4,7 @@ import {
   type NodeCopies,
   type MeasuredCopy,
 } from '../../control-plane/inventory.js';
-import type { SealContext } from '../../control-plane/plan-document.js';
+import type { SealContext } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
@@ -26,7 +26,7 @@ import { blockedByUncertainty } from '../../policy/seal/skipped-copies.js';
 import { refusalText } from '../../policy/metadata/staleness.js';
 import { metadataProblem } from '../cluster/cluster-files.js';
 
-export interface PlanInputs extends RootOptions {
+export interface OverrunInputs extends RootOptions {
   /** Paths of metadata snapshots. */
   readonly metadata: readonly string[];
   readonly nodes: readonly NodeRoot[];
@@ -65,9 +65,9 @@ export interface PlannedFrom extends Measured {
  * @throws {InvalidInputError} for a malformed document, a duplicate node, a node in no replica set,
  *   or a segment that is not in the metadata.
  */
-export async function planFromInputs(
+export async function overrunPlanFromInputs(
   disk: Disk,
-  inputs: PlanInputs,
+  inputs: OverrunInputs,
   progress?: Progress,
 ): Promise<PlannedFrom> {
   const measures = await measureInputs(disk, inputs, progress);
@@ -81,20 +81,20 @@ export async function planFromInputs(
 
 export function planMeasured(
   { snapshot, supplied, errors }: Measured,
-  inputs: PlanInputs,
+  inputs: OverrunInputs,
 ): OverrunPlanResult {
   const failedCopies = new Set(inputs.failed.map(renderCopyKey));
-  const plan = planOverrun(snapshot, supplied, { ...inputs, failed: failedCopies });
+  const batch = planOverrun(snapshot, supplied, { ...inputs, failed: failedCopies });
   const refusals = blockedByUncertainty(snapshot, supplied, failedCopies).map((segment) =>
     metadataProblem(segment, refusalText(segment, 'uncertain', snapshot)),
   );
-  return { ...plan, errors: [...errors, ...refusals] };
+  return { ...batch, errors: [...errors, ...refusals] };
 }
 
-/** Loads the metadata and measures every copy. Throws the same errors as `planFromInputs`. */
+/** Loads the metadata and measures every copy. Throws the same errors as `overrunPlanFromInputs`. */
 export async function measureInputs(
   disk: Disk,
-  inputs: PlanInputs,
+  inputs: OverrunInputs,
   progress?: Progress,
 ): Promise<Measured> {
   if (inputs.metadata.length === 0) {
@@ -163,13 +163,13 @@ function listedCopies({ copies }: NodeCopies, { byName }: Snapshot): NodeCopies[
 }
 
 /** Whether the plan found a problem. Being unable to measure any copy counts as a problem. */
-export function needsAttention(plan: OverrunPlan): boolean {
+export function needsAttention(batch: OverrunPlan): boolean {
   return (
-    plan.unsettled > 0 ||
-    plan.short.length > 0 ||
-    plan.orphanedFences.length > 0 ||
-    plan.unreached.length > 0 ||
-    measuredNothing(plan)
+    batch.unsettled > 0 ||
+    batch.short.length > 0 ||
+    batch.orphanedFences.length > 0 ||
+    batch.unreached.length > 0 ||
+    measuredNothing(batch)
   );
 }
 

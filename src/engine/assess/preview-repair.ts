@@ -11,7 +11,7 @@ import type { CopiesRead } from '../reading/read-copies.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import { resolveDonors, type Donor } from '../donors/donors.js';
 import { assessReadCopiesSteps } from './assess-segment.js';
-import type { SegmentRepairPlan } from './segment-plan.js';
+import type { SegmentRebuild } from './segment-rebuild.js';
 import type { RepairTask, TaskCopy } from './repair-task.js';
 
 /** The inputs of a repair preview, other than the contents of the copies. */
@@ -47,41 +47,42 @@ export function* previewRepairSteps(
     copies,
     donors: input.donors ?? [],
     prefer: null,
-    remaking: NO_RECONSTRUCTION,
+    reconstruction: NO_RECONSTRUCTION,
     out: null,
   };
   let best = {
     ...(yield* assessReadCopiesSteps(disk, task, segmentRead, files)),
     options: [] as GivenOption[],
   };
-  for (const [extras, options] of alternativeOptions(disk, best.plan, input)) {
+  for (const [extras, options] of alternativeOptions(disk, best.result, input)) {
     const attempt = yield* assessReadCopiesSteps(disk, { ...task, ...extras }, segmentRead, files);
     // Reject attempts that add conflicts: a backup diverges if a restarted node reused its offsets.
-    if (attempt.plan.conflictRecords <= best.plan.conflictRecords) best = { ...attempt, options };
+    if (attempt.result.conflictRecords <= best.result.conflictRecords)
+      best = { ...attempt, options };
   }
-  const { outline, judgement, plan, options } = best;
+  const { outline, assessment, result, options } = best;
   const givenCopies = copies.map(({ node, place, skipped }) => {
-    const { judgement: repair, problem } =
-      plan.copies.find(({ replica }) => replica === node) ?? {};
+    const { assessment: repair, problem } =
+      result.copies.find(({ replica }) => replica === node) ?? {};
     const from = repair ? repair.taken.map((part) => part.from) : [];
     return { node, directory: place, from, skipped, refusal: problem ? problem.message : null };
   });
   // Unlike the outline, the plan has the timestamps of the records around each loss.
   const repairPreview = {
-    ...repairPreviewOf(outline, judgement, givenCopies),
-    lost: plan.missing,
+    ...repairPreviewOf(outline, assessment, givenCopies),
+    lost: result.missing,
     options,
   };
-  return { repairPreview, problems: plan.problems };
+  return { repairPreview, problems: result.problems };
 }
 
 function* alternativeOptions(
   disk: Disk,
-  { copies, conflictRecords, missing }: SegmentRepairPlan,
+  { copies, conflictRecords, missing }: SegmentRebuild,
   { segment, kept, donors = [] }: RepairPreviewInput,
 ): Generator<[Partial<RepairTask>, GivenOption[]]> {
   const prefer = nodeToPrefer({
-    copies: copies.flatMap(({ judgement }) => judgement ?? []),
+    copies: copies.flatMap(({ assessment }) => assessment ?? []),
     conflictRecords,
   });
   if (prefer !== null) yield [{ prefer }, [{ flag: '--prefer', value: prefer }]];

@@ -43,7 +43,7 @@ export interface RepairTask extends SegmentTarget {
   readonly copies: readonly TaskCopy[];
   readonly donors: readonly Donor[];
   readonly prefer: string | null;
-  readonly remaking: ReconstructionOptions;
+  readonly reconstruction: ReconstructionOptions;
   /** The format of placeholders if no file of the segment shows one. */
   readonly defaultFormat?: FormatName | undefined;
   /** Where to write a new copy instead of changing the existing copies. */

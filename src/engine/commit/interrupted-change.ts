@@ -68,14 +68,14 @@ export function checkInterruptedChange(disk: Disk, copy: CopyChange): Interrupte
   return checkResumable(disk, copy, isExpected, (entry, states) => {
     requireSidecarSizes(copy);
     const files = new Map([...states.keys()].map((file) => [file.name, file]));
-    for (const plan of planFiles(disk, copy)) {
-      const file = files.get(plan.name);
+    for (const backup of planFiles(disk, copy)) {
+      const file = files.get(backup.name);
       const isCovered =
         file !== undefined &&
-        isDeepStrictEqual(stateAfter(disk, plan), file.after) &&
-        (plan.keepTo === plan.leftBytes ||
+        isDeepStrictEqual(stateAfter(disk, backup), file.after) &&
+        (backup.keepTo === backup.leftBytes ||
           (states.get(file) === 'as_it_was' && hasIndependentBackup(disk, entry, file)));
-      if (!isCovered) throw cannotResume(`its quarantine entry does not cover ${plan.name}`);
+      if (!isCovered) throw cannotResume(`its quarantine entry does not cover ${backup.name}`);
     }
     return copy.changes;
   });

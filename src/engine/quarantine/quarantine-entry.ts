@@ -67,9 +67,9 @@ export function quarantineCopy(
   run: RunRecord | null = null,
 ): string {
   requireSidecarSizes(copy);
-  const plans = planFiles(disk, copy);
-  const backupBytes = sumOf(plans, (plan) => plan.keepTo - plan.leftBytes);
-  const manifestBytes = MANIFEST_BYTES + MANIFEST_BYTES_PER_FILE * plans.length;
+  const backups = planFiles(disk, copy);
+  const backupBytes = sumOf(backups, (backup) => backup.keepTo - backup.leftBytes);
+  const manifestBytes = MANIFEST_BYTES + MANIFEST_BYTES_PER_FILE * backups.length;
   const neededBytes = backupBytes + manifestBytes + (run ? JSON.stringify(run).length : 0);
   makeQuarantine(disk, quarantine);
   requireFreeSpace(
@@ -80,11 +80,11 @@ export function quarantineCopy(
     `nothing was changed: ${QUARANTINE_ADVICE}`,
   );
 
-  const { fromByte, toByte } = removedRange(plans);
+  const { fromByte, toByte } = removedRange(backups);
   const { operation, node, segment, logRoot, directory } = copy;
   const entry = makeEntry(disk, quarantine, entryName({ node, segment, fromByte, toByte, now }));
   try {
-    const files = plans.map((plan) => backUpFile(disk, entry, plan));
+    const files = backups.map((backup) => backUpFile(disk, entry, backup));
     const head = { operation, createdAt: now.toISOString(), node, segment, logRoot, directory };
     const { directoryMade = false } = copy;
     const manifest: Manifest = { ...head, fromByte, toByte, directoryMade, run, files };
@@ -118,7 +118,7 @@ export function requireSidecarSizes({ directory, presentFiles }: CopyToBackUp): 
 /**
  * The first `leftBytes` of the file stay in place. The rest is backed up, except trailing zeros.
  */
-interface FilePlan {
+interface FileBackup {
   readonly name: string;
   readonly path: string;
   readonly file: PresentFile | null;
@@ -130,7 +130,7 @@ interface FilePlan {
 export function planFiles(
   disk: Disk,
   { directory, presentFiles, changes }: CopyToBackUp,
-): FilePlan[] {
+): FileBackup[] {
   const changeOf = new Map(changes.map((change) => [change.name, change]));
   const fileOf = new Map(presentFiles.map((file) => [file.name, file]));
   const names = [...new Set([...fileOf.keys(), ...changeOf.keys()])].sort();
@@ -153,21 +153,21 @@ function leftInPlace(file: PresentFile, change: FileChange | null): number {
   return change.kind === 'cut' ? change.keepBytes : 0;
 }
 
-function backUpFile(disk: Disk, entry: string, plan: FilePlan): ManifestFile {
-  const { name, file, leftBytes, keepTo } = plan;
-  const piece = keepTo > leftBytes ? backUpRange(disk, entry, plan) : null;
+function backUpFile(disk: Disk, entry: string, backup: FileBackup): ManifestFile {
+  const { name, file, leftBytes, keepTo } = backup;
+  const piece = keepTo > leftBytes ? backUpRange(disk, entry, backup) : null;
   const before = file && {
     bytes: file.sizeBytes,
     leftBytes,
     piece,
     blankBytes: file.sizeBytes - keepTo,
   };
-  return { name, before, after: stateAfter(disk, plan) };
+  return { name, before, after: stateAfter(disk, backup) };
 }
 
 /** Bad sectors are stored as filler, and listed with the piece. */
-function backUpRange(disk: Disk, entry: string, plan: FilePlan): BackupPiece {
-  const { name, path, leftBytes, keepTo } = plan;
+function backUpRange(disk: Disk, entry: string, backup: FileBackup): BackupPiece {
+  const { name, path, leftBytes, keepTo } = backup;
   const file = pieceName(name, leftBytes, keepTo);
   return withFile(disk, path, (opened) => {
     const source = new TolerantSource(opened);
@@ -180,7 +180,7 @@ function backUpRange(disk: Disk, entry: string, plan: FilePlan): BackupPiece {
 }
 
 /** Returns a file's size and digest after the change; `null` if the file is removed. */
-export function stateAfter(disk: Disk, { path, change, leftBytes }: FilePlan): Digested | null {
+export function stateAfter(disk: Disk, { path, change, leftBytes }: FileBackup): Digested | null {
   switch (change?.kind) {
     case 'remove':
       return null;
@@ -198,10 +198,10 @@ export function stateAfter(disk: Disk, { path, change, leftBytes }: FilePlan): D
 }
 
 /** The range from the first removed byte to the end, with the copy's log files concatenated. */
-function removedRange(plans: readonly FilePlan[]): { fromByte: number; toByte: number } {
+function removedRange(backups: readonly FileBackup[]): { fromByte: number; toByte: number } {
   let at = 0;
   let fromByte: number | null = null;
-  for (const { file, leftBytes } of plans) {
+  for (const { file, leftBytes } of backups) {
     if (file?.kind !== 'log') continue;
     if (leftBytes < file.sizeBytes) fromByte ??= at + leftBytes;
     at += file.sizeBytes;

@@ -13,7 +13,7 @@ import { unfinishedWrite, type UnfinishedWrite } from '../../policy/model/outlin
 import type { CatalogueFile, Run } from '../../policy/runs/catalogue.js';
 import { scanRuns, type ScannedRuns } from '../../policy/runs/scan-runs.js';
 import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
-import type { SeenFile } from '../../policy/model/repair-plan.js';
+import type { SeenFile } from '../../policy/model/rebuild.js';
 import { builderLike, endInIndex, validateIndex, type FoundIndex } from './check-index.js';
 import { drawDamage, type DamagedFile } from './damaged-file.js';
 import { Digester, type FileDigests, type Hashing, type RunningDigest } from './digester.js';

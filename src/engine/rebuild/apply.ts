@@ -2,7 +2,7 @@ import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { bestEffort } from '../../disk/durable.js';
 import { StorageError, isExpected } from '../../errors.js';
-import { hasBatches } from '../../policy/model/repair-plan.js';
+import { hasBatches } from '../../policy/model/rebuild.js';
 import { changeCopy, type ChangeOptions } from '../commit/change-copy.js';
 import { listForChange } from '../copies/copy-directory.js';
 import { removeIfMade, type PreparedRepair } from './prepare.js';
@@ -20,25 +20,25 @@ export function applyRepair(
   prepared: PreparedRepair,
   options: ChangeOptions,
 ): string | null {
-  const { plan, changes } = prepared;
+  const { rebuild, changes } = prepared;
   if (changes.length === 0) return null;
   const change = {
-    ...plan,
+    ...rebuild,
     ...prepared,
     operation: 'repair',
-    bringsBatches: hasBatches(plan),
+    bringsBatches: hasBatches(rebuild),
   } as const;
   try {
     return changeCopy(disk, change, options, () => requireRepaired(disk, prepared));
   } catch (error) {
-    if (isExpected(error)) bestEffort(() => removeIfMade(disk, plan));
+    if (isExpected(error)) bestEffort(() => removeIfMade(disk, rebuild));
     throw error;
   }
 }
 
 /** @throws StorageError if the names or sizes of the log files differ from the plan. */
-function requireRepaired(disk: Disk, { plan, presentFiles, changes }: PreparedRepair): void {
-  const { directory, logRoot, files, byteSize } = plan;
+function requireRepaired(disk: Disk, { rebuild, presentFiles, changes }: PreparedRepair): void {
+  const { directory, logRoot, files, byteSize } = rebuild;
   const sizes = new Map(presentFiles.map(({ name, sizeBytes }) => [name, sizeBytes]));
   for (const change of changes) if (change.kind === 'replace') sizes.set(change.name, change.bytes);
   const logs = listForChange(disk, logRoot, directory).filter(({ kind }) => kind === 'log');

@@ -8,7 +8,7 @@ import {
   SIDECAR_SUFFIX,
   fileStem,
 } from '../../format/layout/names.js';
-import type { CopyRepairPlan } from '../../policy/model/repair-plan.js';
+import type { CopyRebuild } from '../../policy/model/rebuild.js';
 import { writeLogFileSteps } from './new-log-file.js';
 
 /**
@@ -20,7 +20,7 @@ import { writeLogFileSteps } from './new-log-file.js';
  */
 export function* writeFreshCopySteps(
   disk: Disk,
-  { directory, files, fence }: CopyRepairPlan,
+  { directory, files, fence }: CopyRebuild,
   permissionsFrom: string,
 ): Interruptible<void> {
   const create = (name: string, bytes: Uint8Array): void =>

@@ -18,7 +18,7 @@ import { readLogFile } from '../../format/scan/read-log-file.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
-import type { RepairFilePlan, RepairFilePart } from '../../policy/model/repair-plan.js';
+import type { FileRebuild, RepairFilePart } from '../../policy/model/rebuild.js';
 import type { Digested } from '../quarantine/file-pieces.js';
 import { withPaddedBackups } from '../quarantine/padded-backups.js';
 import { withLogFile } from '../reading/scan-log-file.js';
@@ -43,7 +43,7 @@ export function* writeLogFileSteps(
   disk: Disk,
   path: string,
   finalPath: string,
-  file: RepairFilePlan,
+  file: FileRebuild,
 ): Interruptible<VerifiedFile> {
   const fileHash = createHash('sha256');
   const fd = createForOwner(disk, path, finalPath);
@@ -74,7 +74,7 @@ export function* writeLogFileSteps(
 function bytesOf(
   disk: Disk,
   piece: RepairFilePart,
-  { format, encoding }: RepairFilePlan,
+  { format, encoding }: FileRebuild,
 ): Iterable<Uint8Array> {
   const codec = encoding?.codec;
   if (piece.kind === 'filled') return FORMATS[format].pack(encodePlaceholders(piece), codec);
@@ -99,7 +99,7 @@ function bytesOf(
 export function* verifyLogFileSteps(
   disk: Disk,
   path: string,
-  { baseOffset, bytes, records }: Pick<RepairFilePlan, 'baseOffset' | 'bytes' | 'records'>,
+  { baseOffset, bytes, records }: Pick<FileRebuild, 'baseOffset' | 'bytes' | 'records'>,
 ): Interruptible<VerifiedFile> {
   const hash = createHash('sha256');
   const sidecar = new SidecarBuilder(DEFAULT_INDEX_INTERVAL);

@@ -15,7 +15,7 @@ import {
 } from '../../format/layout/names.js';
 import { DEFAULT_INDEX_INTERVAL, SIDECAR_ENTRY_BYTES } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
-import type { CopyRepairPlan, RepairFilePlan, SeenFile } from '../../policy/model/repair-plan.js';
+import type { CopyRebuild, FileRebuild, SeenFile } from '../../policy/model/rebuild.js';
 import { PREPARED_SUFFIX, removeLeftovers } from '../commit/apply-file-changes.js';
 import { listForChange, type PresentFile } from '../copies/copy-directory.js';
 import { makeIfMissing } from '../copies/copy-place.js';
@@ -25,7 +25,7 @@ import { verifyLogFileSteps, writeLogFileSteps, type VerifiedFile } from './new-
 
 /** A copy whose replacement files are verified and fsynced, under names that nodes ignore. */
 export interface PreparedRepair {
-  readonly plan: CopyRepairPlan;
+  readonly rebuild: CopyRebuild;
   /** The copy's current files. */
   readonly presentFiles: readonly PresentFile[];
   readonly changes: readonly FileChange[];
@@ -46,41 +46,41 @@ const BLOCK_BYTES = 4096;
  */
 export function* prepareRepairSteps(
   disk: Disk,
-  plan: CopyRepairPlan,
+  rebuild: CopyRebuild,
 ): Interruptible<PreparedRepair> {
-  requireSourcesUnchanged(disk, plan.seen);
-  const { directory } = plan;
+  requireSourcesUnchanged(disk, rebuild.seen);
+  const { directory } = rebuild;
   try {
     if (shardOf(directory) !== null) makeIfMissing(disk, dirname(directory));
     const directoryMade = makeIfMissing(disk, directory);
     removeLeftovers(disk, directory);
-    const presentFiles = listForChange(disk, plan.logRoot, directory);
+    const presentFiles = listForChange(disk, rebuild.logRoot, directory);
     requireFreeSpace(
       disk,
       directory,
-      sumOf(plan.files, spaceNeeded) + 2 * BLOCK_BYTES,
+      sumOf(rebuild.files, spaceNeeded) + 2 * BLOCK_BYTES,
       'for the new files',
     );
-    const changes = yield* prepareFiles(disk, plan, presentFiles);
+    const changes = yield* prepareFiles(disk, rebuild, presentFiles);
     disk.syncDirectory(directory);
-    requireSourcesUnchanged(disk, plan.seen);
-    return { plan, presentFiles, changes, directoryMade };
+    requireSourcesUnchanged(disk, rebuild.seen);
+    return { rebuild, presentFiles, changes, directoryMade };
   } catch (error) {
-    discardPrepared(disk, plan);
+    discardPrepared(disk, rebuild);
     throw error;
   }
 }
 
 /** Removes any prepared files, on a best-effort basis. */
-export function discardPrepared(disk: Disk, plan: CopyRepairPlan): void {
+export function discardPrepared(disk: Disk, rebuild: CopyRebuild): void {
   bestEffort(() => {
-    removeLeftovers(disk, plan.directory);
-    removeIfMade(disk, plan);
+    removeLeftovers(disk, rebuild.directory);
+    removeIfMade(disk, rebuild);
   });
 }
 
 /** Removes the directory created for a missing copy if it is still empty. */
-export function removeIfMade(disk: Disk, { directory, exists }: CopyRepairPlan): void {
+export function removeIfMade(disk: Disk, { directory, exists }: CopyRebuild): void {
   if (!exists && disk.readDirectory(directory).length === 0) disk.removeDirectory(directory);
 }
 
@@ -90,7 +90,7 @@ function spaceNeeded({
   bytes: logicalBytes,
   storedBytes: bytes = logicalBytes,
   sealed,
-}: RepairFilePlan): number {
+}: FileRebuild): number {
   const blocks = (size: number): number => Math.ceil(size / BLOCK_BYTES) * BLOCK_BYTES;
   const indexBytes = SIDECAR_ENTRY_BYTES * (1 + Math.floor(bytes / DEFAULT_INDEX_INTERVAL));
   return (kept ? 0 : blocks(bytes)) + (sealed ? blocks(indexBytes) + BLOCK_BYTES : 0);
@@ -98,7 +98,7 @@ function spaceNeeded({
 
 function* prepareFiles(
   disk: Disk,
-  { directory, files, removes, fence }: CopyRepairPlan,
+  { directory, files, removes, fence }: CopyRebuild,
   presentFiles: readonly PresentFile[],
 ): Interruptible<FileChange[]> {
   const byName = new Map(presentFiles.map((file) => [file.name, file]));
@@ -148,7 +148,7 @@ function* prepareFiles(
 function prepareLogFile(
   disk: Disk,
   directory: string,
-  file: RepairFilePlan,
+  file: FileRebuild,
 ): Interruptible<VerifiedFile> {
   const path = join(directory, file.name);
   return file.kept

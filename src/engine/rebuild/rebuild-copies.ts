@@ -4,7 +4,7 @@
  * changed, because the copies take records from each other.
  */
 import type { Disk } from '../../disk/disk.js';
-import type { CopyRepairPlan } from '../../policy/model/repair-plan.js';
+import type { CopyRebuild } from '../../policy/model/rebuild.js';
 import { failureOf, type ChangeOptions } from '../commit/change-copy.js';
 import { runCooperatively } from '../runtime/event-loop.js';
 import type { OnInterrupt } from '../runtime/interrupt.js';
@@ -32,20 +32,20 @@ export type RebuildOutcome =
  */
 export async function rebuildCopies(
   disk: Disk,
-  plans: readonly CopyRepairPlan[],
+  rebuilds: readonly CopyRebuild[],
   options: RebuildOptions,
 ): Promise<RebuildOutcome[]> {
-  const startedPlans: CopyRepairPlan[] = [];
+  const startedRebuilds: CopyRebuild[] = [];
   const preparations: (PreparedRepair | RebuildOutcome)[] = [];
   const release = options.onInterrupt(() => {
-    for (const plan of startedPlans) discardPrepared(disk, plan);
+    for (const rebuild of startedRebuilds) discardPrepared(disk, rebuild);
   });
-  for (const plan of plans) {
-    startedPlans.push(plan);
+  for (const rebuild of rebuilds) {
+    startedRebuilds.push(rebuild);
     try {
-      preparations.push(await runCooperatively(prepareRepairSteps(disk, plan), options.onBytes));
+      preparations.push(await runCooperatively(prepareRepairSteps(disk, rebuild), options.onBytes));
     } catch (error) {
-      preparations.push(outcomeOf(plan, error));
+      preparations.push(outcomeOf(rebuild, error));
     }
   }
   release();
@@ -54,13 +54,13 @@ export async function rebuildCopies(
     try {
       return { kind: 'mended', quarantine: applyRepair(disk, prepared, options) };
     } catch (error) {
-      return outcomeOf(prepared.plan, error);
+      return outcomeOf(prepared.rebuild, error);
     }
   });
 }
 
 /** Rethrows unexpected errors. */
-function outcomeOf({ directory }: CopyRepairPlan, error: unknown): RebuildOutcome {
+function outcomeOf({ directory }: CopyRebuild, error: unknown): RebuildOutcome {
   const problem = toProblem(directory, error);
   return { kind: failureOf(problem), problem };
 }

@@ -54,7 +54,7 @@ export function* chooseSegments(
       skip({ segment, reason: 'replica_not_supplied', stray });
       continue;
     }
-    const aim = segmentTargetOf(
+    const target = segmentTargetOf(
       entry,
       replicas.map(({ node }) => node),
       previewOptions ? previewOptions.without : [],
@@ -68,7 +68,7 @@ export function* chooseSegments(
       md5,
       rule: nodes.rule && ruleFor(nodes.rule, segment, entry?.state !== 'sealed'),
       // A plain comparison does not plan to resync active segments: the nodes may be running.
-      aim: previewOptions ? aim : { ...aim, activeFrom: null },
+      target: previewOptions ? target : { ...target, activeFrom: null },
       ...(previewOptions && {
         previewOptions: {
           kept: previewOptions.kept.get(segment) ?? [],

@@ -45,7 +45,7 @@ import { labelCopies, mayBeIdentical } from './label-copies.js';
 export interface CopiesToCompare extends Pick<CopiesToRead, 'cachedListings' | 'live' | 'drawn'> {
   readonly segment: string;
   readonly copies: readonly CopyToCompare[];
-  readonly aim: SegmentTarget;
+  readonly target: SegmentTarget;
   /** How the inventories split records into digest ranges; `null` without inventories. */
   readonly rule: RangeRule | null;
   /** See `ListOptions.md5`. */
@@ -84,11 +84,11 @@ export function* compareCopiesSteps(
   request: CopiesToCompare,
   texts: EntryTexts,
 ): Interruptible<CopiesCompared> {
-  const { segment, aim, rule, previewOptions } = request;
+  const { segment, target, rule, previewOptions } = request;
   const places = request.copies.map(({ place }) =>
     place.kind === 'inventory' ? place.entry : null,
   );
-  const entries = readEntries(disk, texts, places, aim.seal);
+  const entries = readEntries(disk, texts, places, target.seal);
   // A local copy needs MD5 to be compared with an inventory entry.
   const needsMd5 = request.md5 || entries.some((entry) => entry !== null);
   const { segmentRead, labels } = yield* readLocalCopies(disk, request, needsMd5);
@@ -112,10 +112,10 @@ export function* compareCopiesSteps(
   });
   const readings = copies.map(({ reading }) => reading);
   const isSame = areEqual(readings);
-  if (isSame && (!previewOptions || areClearlyHealthy(copies, aim)))
+  if (isSame && (!previewOptions || areClearlyHealthy(copies, target)))
     return { readings, differs: [] };
   // Without metadata, it is unknown which nodes should have a copy.
-  const isListed = aim.seal !== null || aim.activeFrom !== null;
+  const isListed = target.seal !== null || target.activeFrom !== null;
   const participants = copies.filter(({ place }) => isListed || place.kind !== 'missing');
   // A donor can be a quarantine entry.
   const sourceDisk = previewOptions?.donors ? withPaddedBackups(disk) : disk;
@@ -129,7 +129,7 @@ export function* compareCopiesSteps(
         const { ranges, doubtful } = twin ?? (yield* digestRuns(runsOf(files), bytesOf, rule));
         return { ranges, doubtful, ...flawsOf(files, openFiles) };
       };
-      const digestAim = { ...aim, crossChecks: previewOptions !== undefined };
+      const digestAim = { ...target, crossChecks: previewOptions !== undefined };
       return { readings, ...(yield* compareByDigests(disk, participants, digestAim, digest)) };
     }
     const replicas = copies.flatMap(({ node, isStray, files, reading }) =>
@@ -140,7 +140,7 @@ export function* compareCopiesSteps(
       : yield* differByRecords(replicas, bytesOf);
     if (!previewOptions) return { readings, differs };
     const previewRequest = {
-      ...aim,
+      ...target,
       segment,
       kept: previewOptions.kept,
       donors: previewOptions.donors,
@@ -162,12 +162,12 @@ function* readLocalCopies(
   request: CopiesToCompare,
   needsMd5: boolean,
 ): Interruptible<{ segmentRead: CopiesRead; labels: readonly string[] | null }> {
-  const { copies, aim, previewOptions, cachedListings } = request;
+  const { copies, target, previewOptions, cachedListings } = request;
   const toRead = {
     ...request,
     paths: directoriesOf(copies),
     tolerant: previewOptions !== undefined,
-    endOffset: aim.seal && aim.seal.endOffset,
+    endOffset: target.seal && target.seal.endOffset,
   };
   if (!needsMd5 && cachedListings && mayBeIdentical(cachedListings)) {
     const segmentRead = yield* readCopiesSteps(disk, {
@@ -185,7 +185,7 @@ function* readLocalCopies(
 function* compareByDigests(
   disk: Disk,
   copies: readonly LoadedCopy[],
-  aim: ExportTarget,
+  target: ExportTarget,
   digest: (files: ReadCopy) => Interruptible<Digests>,
 ): Interruptible<Pick<CopiesCompared, 'differs' | 'repairPreview'>> {
   const remoteCopies: RemoteCopy[] = [];
@@ -204,7 +204,7 @@ function* compareByDigests(
   );
   return {
     differs: differByRanges(replicas),
-    repairPreview: previewRepairFromDigests(remoteCopies, aim),
+    repairPreview: previewRepairFromDigests(remoteCopies, target),
   };
 }
 
@@ -260,8 +260,8 @@ function areEqual(readings: readonly CopyReading[]): boolean {
  * Whether identical copies can skip the assessment: every replica is present, matches the metadata
  * exactly and has no unexpected marker.
  */
-function areClearlyHealthy(copies: readonly LoadedCopy[], aim: SegmentTarget): boolean {
-  const { absent, seal, activeFrom } = aim;
+function areClearlyHealthy(copies: readonly LoadedCopy[], target: SegmentTarget): boolean {
+  const { absent, seal, activeFrom } = target;
   const isClearlyHealthy = ({
     holding,
     unfinished,
@@ -269,7 +269,7 @@ function areClearlyHealthy(copies: readonly LoadedCopy[], aim: SegmentTarget): b
     settledByNode = false,
   }: CopyReading): boolean =>
     holding.status === 'ok' &&
-    !isCommittedBeyond(aim, holding.nextOffset) &&
+    !isCommittedBeyond(target, holding.nextOffset) &&
     unfinished === undefined &&
     holding.gaps.length === 0 &&
     holding.files.every(

@@ -117,7 +117,7 @@ export async function* examineStream(
       ? runEach(runner, compareJob, selection, jobOf)
       : runEachInProcess(disk, compareJob, selection, jobOf);
   for await (const [{ entry, stray, input }, outcome] of outcomes) {
-    const { segment: name, copies, aim } = input;
+    const { segment: name, copies, target } = input;
     const result: CopiesCompared = outcome.ok
       ? outcome.value
       : { readings: copies.map(({ place }) => unreadAt(place, [outcome.problem])), differs: [] };
@@ -134,12 +134,13 @@ export async function* examineStream(
       segment: name,
       entry,
       unlisted: isUnlisted(name, snapshot),
-      notSupplied: aim.absent,
+      notSupplied: target.absent,
       readings,
       stray,
       differs,
     });
-    const shortfall = aim.seal && segment.seal && unreachedSegment(name, aim.seal, segment.seal);
+    const shortfall =
+      target.seal && segment.seal && unreachedSegment(name, target.seal, segment.seal);
     if (shortfall) unreached.push(shortfall);
     if (entry && !isSound(segment)) unsoundEntries.push(entry);
     tally.add(segment);

@@ -15,7 +15,7 @@ import {
 import type { BackupRecords } from '../../policy/runbook/backups.js';
 import type { Step } from '../../policy/runbook/step.js';
 import { mayBeScannedEarlier } from '../../policy/runbook/inventory-timing.js';
-import { planSteps } from '../../policy/runbook/steps.js';
+import { recoverySteps } from '../../policy/runbook/steps.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
 import { EMPTY_REPAIR_PREVIEW } from '../../policy/assess/repair-preview.js';
 import {
@@ -125,10 +125,10 @@ export function conclude(
   const diagnoses = unhealthy.map((facts) => {
     const preview = repairPreviews.get(facts.segment) ?? EMPTY_REPAIR_PREVIEW;
     for (const [node, { outcome }] of preview.copies) {
-      const repairPlan =
+      const rebuild =
         outcome === 'mended' ? { exists: facts.copies.get(node)?.status !== 'missing' } : null;
       if (outcome !== 'skipped')
-        needs.add(node, countsAgainstLimit(repairPlan, facts.control?.state === 'active'));
+        needs.add(node, countsAgainstLimit(rebuild, facts.control?.state === 'active'));
     }
     return diagnoseSegment(facts, preview);
   });
@@ -161,7 +161,7 @@ export function conclude(
     findings.staleness,
     request.segments,
   );
-  const steps = planSteps(segments, {
+  const steps = recoverySteps(segments, {
     ...cluster,
     newerRaftState:
       isQuestioned && snapshot && !raft && running.length === 0 && !(isRemote && !hosts)
@@ -178,7 +178,7 @@ export function conclude(
     consumerGroups,
     usesRaftState: raft !== null,
     volumeFixes: fixes.filter(({ node }) => !running.includes(node) && !without.includes(node)),
-    inputs: request.inputs ?? inputsOfRequest(request),
+    inputOptions: request.inputs ?? inputsOfRequest(request),
     metadata,
     without,
     backfill,

@@ -71,7 +71,7 @@ async function readAgain(
   const input = {
     segment: basename(itemAt(directories, 0)),
     copies,
-    aim: segmentTargetOf(null, [], []),
+    target: segmentTargetOf(null, [], []),
     live: true,
     rule: null,
     md5: false,

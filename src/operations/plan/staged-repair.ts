@@ -114,7 +114,7 @@ async function perform(
     requireWorkingStaging(results);
     return effects.addSettling(results, before);
   }
-  const remaking = {
+  const reconstruction = {
     healBits: hasOption(call, '--heal-bits'),
     splice: hasOption(call, '--splice'),
     fillLost: hasOption(call, '--fill-lost'),
@@ -124,7 +124,7 @@ async function perform(
     donorsBySegment,
     without: valuesOf(call, '--without'),
     prefer: valuesOf(call, '--prefer')[0] ?? null,
-    remaking,
+    reconstruction,
     maxMend: null,
     out: null,
     yes: true,

@@ -40,9 +40,9 @@ import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { findExtentSteps } from '../../engine/reading/find-extent.js';
 import type { FileTarget } from '../../engine/copies/file-targets.js';
 
-export type RecoverPlanOptions = RecoveryOptions & Pick<InspectFileOptions, 'rules'>;
+export type RecoveryRuleOptions = RecoveryOptions & Pick<InspectFileOptions, 'rules'>;
 
-export type RecoverOptions = RecoverPlanOptions & ChangeOptions & WriteOptions;
+export type RecoverOptions = RecoveryRuleOptions & ChangeOptions & WriteOptions;
 
 export type InterruptedRecovery = Pick<InterruptedChange, 'entry' | 'outcome'>;
 
@@ -71,7 +71,7 @@ export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherR
   readonly begun: InterruptedRecovery | null;
 }
 
-export interface RecoveryPlan {
+export interface PendingRecovery {
   readonly report: RecoveredFileReport;
   /** The changes that a restart would make, limited to what the options allow. */
   readonly change: CopyChange;
@@ -89,8 +89,8 @@ export interface RecoveryPlan {
 export function* planRecoverySteps(
   disk: Disk,
   target: FileTarget,
-  options: RecoverPlanOptions,
-): Interruptible<RecoveryPlan> {
+  options: RecoveryRuleOptions,
+): Interruptible<PendingRecovery> {
   const place = placeOf(disk, target);
   const { presentFiles, intentMarkers } = listPlace(disk, place);
   requireLast(target, presentFiles);
@@ -162,7 +162,7 @@ function* gapsBefore(
  */
 export function recoverAsPlanned(
   disk: Disk,
-  { report, change }: RecoveryPlan,
+  { report, change }: PendingRecovery,
   options: ChangeOptions,
 ): RecoveredFileReport {
   const { begun } = report;

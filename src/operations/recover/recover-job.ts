@@ -1,14 +1,14 @@
 import type { FileTarget } from '../../engine/copies/file-targets.js';
 import type { JobKind } from '../../engine/runtime/jobs.js';
-import type { RecoveryPlan, RecoverPlanOptions } from './recover-file.js';
+import type { PendingRecovery, RecoveryRuleOptions } from './recover-file.js';
 
 export interface RecoverInput {
   readonly target: FileTarget;
-  readonly options: RecoverPlanOptions;
+  readonly options: RecoveryRuleOptions;
 }
 
 /** Plans the recovery of a log's last file. */
-export const recoverJob: JobKind<RecoverInput, RecoveryPlan> = {
+export const recoverJob: JobKind<RecoverInput, PendingRecovery> = {
   name: 'recover',
   load: async () => {
     const { planRecoverySteps } = await import('./recover-file.js');

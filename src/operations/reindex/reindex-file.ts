@@ -97,22 +97,22 @@ export function* reindexFilesSteps(
   const place = placeOf(disk, targets[0]);
   if (options.apply) session.lock(place.logRoot);
   const { presentFiles } = listPlace(disk, place);
-  const plans = new Map<ReindexedFile, FileChange[]>();
+  const changesByFile = new Map<ReindexedFile, FileChange[]>();
   let doneBytes = 0;
   for (const target of targets) {
     try {
       const steps = withLogFile(disk, target.path, (source, kernel) =>
         planSteps(disk, target, source, kernel, options),
       );
-      plans.set(...(yield* mapPositions(steps, (at) => doneBytes + at)));
+      changesByFile.set(...(yield* mapPositions(steps, (at) => doneBytes + at)));
     } catch (error) {
       onFailed(target.path, error);
     }
     doneBytes += sizeOf(disk, target);
   }
-  const rebuilds = [...plans].filter(([file]) => options.apply && file.rebuilt);
+  const rebuilds = [...changesByFile].filter(([file]) => options.apply && file.rebuilt);
   const fail = (file: ReindexedFile, error: unknown): void => {
-    if (plans.delete(file)) onFailed(file.path, error);
+    if (changesByFile.delete(file)) onFailed(file.path, error);
   };
   try {
     if (rebuilds.length > 0) requireUntouched(disk, { ...place, presentFiles }, options);
@@ -128,7 +128,7 @@ export function* reindexFilesSteps(
       fail(file, error);
     }
   }
-  return [...plans.keys()];
+  return [...changesByFile.keys()];
 }
 
 function* planSteps(

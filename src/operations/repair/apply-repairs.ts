@@ -3,7 +3,7 @@ import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { NO_ENTRY } from '../../format/layout/markers.js';
 import { REPLACED_BAD_SECTORS } from '../../policy/assess/copy-reason.js';
-import type { CopyRepairPlan } from '../../policy/model/repair-plan.js';
+import type { CopyRebuild } from '../../policy/model/rebuild.js';
 import {
   resumeInterruptedRepair,
   type InterruptedChange,
@@ -21,7 +21,7 @@ import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import type { RepairedCopy } from './repair-result.js';
 import type { InterruptedRepair, RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
-import type { PlannedSegment } from './segment-result.js';
+import type { PendingSegment } from './segment-result.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 
 /**
@@ -81,16 +81,16 @@ function describeInterruptedRepair(work: InterruptedChange): InterruptedRepair {
 /** Applies every repair plan. A failure on one copy does not stop the others. */
 export async function* applyRepairs(
   disk: Disk,
-  plans: readonly PlannedSegment[],
+  pendingSegments: readonly PendingSegment[],
   options: ChangeOptions,
   { progress, onInterrupt }: ApplyListener,
-): AsyncGenerator<PlannedSegment, void> {
-  const bytes = sumOf(plans, ({ copyPlans }) => totalBytes(copyPlans));
+): AsyncGenerator<PendingSegment, void> {
+  const bytes = sumOf(pendingSegments, ({ rebuilds }) => totalBytes(rebuilds));
   const onBytes = (doneBytes: number): void => progress?.advance(doneBytes);
   progress?.begin(bytes, 'bytes');
   try {
-    for (const plan of plans) {
-      yield await applySegmentRepairs(disk, plan, { ...options, onInterrupt, onBytes });
+    for (const pending of pendingSegments) {
+      yield await applySegmentRepairs(disk, pending, { ...options, onInterrupt, onBytes });
     }
   } finally {
     progress?.end();
@@ -102,23 +102,23 @@ export interface ApplyListener {
   readonly progress?: Progress | undefined;
 }
 
-function totalBytes(copyPlans: readonly (CopyRepairPlan | null)[]): number {
-  const files = copyPlans.flatMap((copyPlan) => copyPlan?.files ?? []);
+function totalBytes(rebuilds: readonly (CopyRebuild | null)[]): number {
+  const files = rebuilds.flatMap((rebuild) => rebuild?.files ?? []);
   return sumOf(files, ({ bytes }) => bytes);
 }
 
 /** Repairs the copies of a segment together, because they may supply records to each other. */
 async function applySegmentRepairs(
   disk: Disk,
-  plan: PlannedSegment,
+  pending: PendingSegment,
   options: RebuildOptions,
-): Promise<PlannedSegment> {
-  const { segment, copyPlans } = plan;
-  const pendingPlans = copyPlans.flatMap((copyPlan) => copyPlan ?? []);
-  const outcomes = (await rebuildCopies(disk, pendingPlans, options)).values();
-  let { problems } = plan;
+): Promise<PendingSegment> {
+  const { segment, rebuilds } = pending;
+  const pendingRebuilds = rebuilds.flatMap((rebuild) => rebuild ?? []);
+  const outcomes = (await rebuildCopies(disk, pendingRebuilds, options)).values();
+  let { problems } = pending;
   const copies = segment.copies.map((copy, at) => {
-    const outcome = copyPlans[at] ? outcomes.next().value : undefined;
+    const outcome = rebuilds[at] ? outcomes.next().value : undefined;
     if (outcome?.kind !== 'mended') return outcome ? withOutcome(copy, outcome) : copy;
     // The files with bad sectors were replaced, so those errors become a note on the copy.
     const resolved = problems.filter(
@@ -131,7 +131,7 @@ async function applySegmentRepairs(
         : copy.reason;
     return withOutcome({ ...copy, reason }, outcome);
   });
-  return { ...plan, problems, segment: { ...segment, copies } };
+  return { ...pending, problems, segment: { ...segment, copies } };
 }
 
 function withOutcome(copy: RepairedCopy, outcome: RebuildOutcome): RepairedCopy {

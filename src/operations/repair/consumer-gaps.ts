@@ -10,24 +10,24 @@ import {
   type ConsumerGap,
 } from '../../policy/model/consumer-gap.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
-import type { PlannedSegment } from './segment-result.js';
+import type { PendingSegment } from './segment-result.js';
 
 /** Reports the groups that are still beyond the end of an active segment after its repair. */
 export function withConsumerGaps(
-  plan: PlannedSegment,
-  { segment, remaking }: RepairTask,
+  pending: PendingSegment,
+  { segment, reconstruction }: RepairTask,
   snapshot: Snapshot | null,
-): PlannedSegment {
-  const { endBeforeCommit: end } = plan;
-  if (end === undefined || !snapshot) return plan;
+): PendingSegment {
+  const { endBeforeCommit: end } = pending;
+  if (end === undefined || !snapshot) return pending;
   const consumerGroups = gapsAfter(segment, end, snapshot);
   const refusals = consumerGroups
-    .filter((gap) => remaking.fillLost === true && !isWithinPaddingLimit(gap))
+    .filter((gap) => reconstruction.fillLost === true && !isWithinPaddingLimit(gap))
     .map((gap) => toProblem(segment, paddingRefusal(gap)));
   return {
-    ...plan,
-    segment: { ...plan.segment, consumerGroups },
-    problems: [...plan.problems, ...refusals],
+    ...pending,
+    segment: { ...pending.segment, consumerGroups },
+    problems: [...pending.problems, ...refusals],
   };
 }
 

@@ -2,16 +2,16 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { MetadataCheck } from '../../policy/metadata/check-metadata.js';
 import { refusalText, isTrusted } from '../../policy/metadata/staleness.js';
-import { EMPTY_SEGMENT_PLAN } from '../../engine/assess/segment-plan.js';
+import { NOTHING_TO_REBUILD } from '../../engine/assess/segment-rebuild.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
 import { clusterFiles, metadataProblem } from '../../engine/cluster/cluster-files.js';
 import type { NodeToRepair } from './plan-tasks.js';
-import { planOf, type PlannedSegment } from './segment-result.js';
+import { pendingSegmentOf, type PendingSegment } from './segment-result.js';
 import { jobFor, repairJob } from './repair-job.js';
 import { runEachInProcess } from '../../engine/runtime/jobs.js';
 import { segmentTargetOf } from '../../policy/model/assessment-request.js';
 
-export type MetadataGuard = (task: RepairTask, plan: PlannedSegment) => PlannedSegment;
+export type MetadataGuard = (task: RepairTask, pending: PendingSegment) => PendingSegment;
 
 interface GuardOptions {
   readonly segments: readonly string[];
@@ -29,29 +29,29 @@ export function metadataGuard(
   { segments: selected, trustMetadata: trusted = [] }: GuardOptions,
   onLegalHold?: (topic: string) => void,
 ): MetadataGuard {
-  if (!snapshot) return (_, plan) => reportOutOfSync(plan);
+  if (!snapshot) return (_, pending) => reportOutOfSync(pending);
   const listings = new Map(
-    nodes.flatMap(({ gate, listing }) => (listing ? [[gate.node, listing]] : [])),
+    nodes.flatMap(({ access, listing }) => (listing ? [[access.node, listing]] : [])),
   );
   const check = new MetadataCheck(snapshot, clusterFiles(disk, listings));
-  return (task, plan) => {
+  return (task, pending) => {
     const { segment } = task;
     if (check.whyUnlisted(segment) !== null && !check.isLeftover(segment)) {
       return withheld(
-        plan,
+        pending,
         `${segment} is not in the metadata and was not checked. Refresh the metadata with "malachi metadata"`,
       );
     }
     const entry = snapshot.byName.get(segment) ?? null;
-    const skip = (reason: string): PlannedSegment => {
+    const skip = (reason: string): PendingSegment => {
       const copies = task.copies.map((copy) => ({ ...copy, skipped: reason }));
-      return planOf({ ...task, copies }, entry, { ok: true, value: EMPTY_SEGMENT_PLAN });
+      return pendingSegmentOf({ ...task, copies }, entry, { ok: true, value: NOTHING_TO_REBUILD });
     };
     if (entry && check.isLeftover(segment)) return skip('all of its records were purged');
     const isIntact =
-      plan.copyPlans.every((copyPlan) => copyPlan === null) &&
-      plan.segment.copies.every(({ outcome }) => outcome === 'whole' || outcome === 'skipped');
-    const agree = plan.segment.conflictRecords === 0n && task.prefer === null;
+      pending.rebuilds.every((rebuild) => rebuild === null) &&
+      pending.segment.copies.every(({ outcome }) => outcome === 'whole' || outcome === 'skipped');
+    const agree = pending.segment.conflictRecords === 0n && task.prefer === null;
     const sizes = agree
       ? task.copies.flatMap(({ cachedListing }) => cachedListing?.bytes ?? [])
       : [];
@@ -60,41 +60,44 @@ export function metadataGuard(
     // Naming a segment and supplying its backup is an explicit request to restore it.
     const isRestore = task.donors.length > 0 && selected.includes(segment);
     if (doubt === null || (doubt === 'expired' && isRestore)) {
-      if (entry?.legalHold && plan.copyPlans.some(Boolean)) onLegalHold?.(entry.topic);
-      return plan;
+      if (entry?.legalHold && pending.rebuilds.some(Boolean)) onLegalHold?.(entry.topic);
+      return pending;
     }
     const skipped = skip('the metadata may be stale');
-    const problems = [...plan.problems, ...plan.segment.copies.flatMap(({ error }) => error ?? [])];
+    const problems = [
+      ...pending.problems,
+      ...pending.segment.copies.flatMap(({ error }) => error ?? []),
+    ];
     return withheld({ ...skipped, problems }, refusalText(segment, doubt, snapshot));
   };
 }
 
 /** Without metadata, a truncated copy looks the same as an overrun on the other replicas. */
-function reportOutOfSync(plan: PlannedSegment): PlannedSegment {
-  const { segment, copies } = plan.segment;
+function reportOutOfSync(pending: PendingSegment): PendingSegment {
+  const { segment, copies } = pending.segment;
   const counts = copies.flatMap(({ outcome, records }) =>
     outcome === 'skipped' ? 0n : (records ?? []),
   );
   const isReported = copies.some(
     ({ outcome }) => outcome === 'incomplete' || outcome === 'conflict',
   );
-  if (isReported || new Set(counts).size < 2) return plan;
+  if (isReported || new Set(counts).size < 2) return pending;
   return withProblem(
-    plan,
+    pending,
     `${segment}: the copies have different lengths (${counts.join(', ')} records). Add --metadata to resync them`,
   );
 }
 
 /** The task as it would be without metadata, and without the options that discard records. */
 export function withoutMetadata(task: RepairTask): RepairTask {
-  const { segment, donors, remaking, out } = task;
+  const { segment, donors, reconstruction, out } = task;
   return {
     segment,
     ...segmentTargetOf(null, [], []),
     copies: task.copies.filter(({ exists }) => exists).map((copy) => ({ ...copy, skipped: null })),
     donors,
     prefer: null,
-    remaking: { ...remaking, fillLost: false },
+    reconstruction: { ...reconstruction, fillLost: false },
     out,
   };
 }
@@ -106,27 +109,30 @@ export function withoutMetadata(task: RepairTask): RepairTask {
 export async function additiveRepair(
   disk: Disk,
   tasks: Iterable<RepairTask>,
-  fallback: PlannedSegment,
-): Promise<PlannedSegment> {
+  fallback: PendingSegment,
+): Promise<PendingSegment> {
   const jobOf = (task: RepairTask) => jobFor(disk, task);
   for await (const [task, outcome] of runEachInProcess(disk, repairJob, tasks, jobOf)) {
-    const plan = planOf(task, null, outcome);
-    const { copies } = plan.segment;
+    const pending = pendingSegmentOf(task, null, outcome);
+    const { copies } = pending.segment;
     const isAdditive =
       copies.length === fallback.segment.copies.length &&
       copies.every(({ outcome, reason }) => ['whole', 'mended'].includes(outcome) && !reason) &&
       new Set(copies.map(({ records }) => records)).size === 1;
     // A doubt about a listed segment remains a finding if there is nothing to add.
-    const isUseful = fallback.segment.control === null || plan.copyPlans.some(Boolean);
-    if (isAdditive && isUseful) return plan;
+    const isUseful = fallback.segment.control === null || pending.rebuilds.some(Boolean);
+    if (isAdditive && isUseful) return pending;
   }
   return fallback;
 }
 
-function withheld(plan: PlannedSegment, message: string): PlannedSegment {
-  return { ...withProblem(plan, message), isWithheld: true };
+function withheld(pending: PendingSegment, message: string): PendingSegment {
+  return { ...withProblem(pending, message), isWithheld: true };
 }
 
-function withProblem(plan: PlannedSegment, message: string): PlannedSegment {
-  return { ...plan, problems: [...plan.problems, metadataProblem(plan.segment.segment, message)] };
+function withProblem(pending: PendingSegment, message: string): PendingSegment {
+  return {
+    ...pending,
+    problems: [...pending.problems, metadataProblem(pending.segment.segment, message)],
+  };
 }

@@ -17,7 +17,7 @@ import type { NodeAccess } from '../../engine/commit/write-session.js';
 
 /** A node to repair, with the listing of its log directory. */
 export interface NodeToRepair {
-  readonly gate: NodeAccess;
+  readonly access: NodeAccess;
   /** `null` if the log directory is unreadable. */
   readonly listing: RootListing | null;
 }
@@ -34,7 +34,7 @@ export interface TaskInputs {
   /** Shard in which to create a missing copy if the node has no other segment of the topic. */
   readonly shard?: bigint | null;
   readonly prefer: string | null;
-  readonly remaking: ReconstructionOptions;
+  readonly reconstruction: ReconstructionOptions;
   /** New log directory for the repaired copies; `null` repairs in place. */
   readonly out: string | null;
 }
@@ -66,7 +66,7 @@ function* tasksOf(
 /** Lists the segments to repair. */
 export function chooseNames({ nodes, snapshot, segments }: TaskInputs): string[] {
   const listings = nodes.flatMap(({ listing }) => listing ?? []);
-  const nodeNames = new Set(nodes.map(({ gate }) => gate.node));
+  const nodeNames = new Set(nodes.map(({ access }) => access.node));
   const copyNames = listings.flatMap((listing) => [...listing.segments()]);
   const names = [...segmentNames(copyNames, snapshot)].filter((name) => {
     const replicaSet = snapshot?.byName.get(name)?.replicaSet ?? [];
@@ -90,12 +90,12 @@ export function chooseNames({ nodes, snapshot, segments }: TaskInputs): string[]
 function taskOf(
   disk: Disk,
   segment: string,
-  { nodes, snapshot, without, prefer, remaking, out, shard }: TaskInputs,
+  { nodes, snapshot, without, prefer, reconstruction, out, shard }: TaskInputs,
   donors: readonly Donor[],
 ): RepairTask {
   const entry = snapshot?.byName.get(segment) ?? null;
   const isLeftOut = isUnlisted(segment, snapshot);
-  const nodeNames = nodes.map(({ gate }) => gate.node);
+  const nodeNames = nodes.map(({ access }) => access.node);
   const listings = nodes.flatMap((node) => node.listing ?? []);
   const placeIn = (listing: RootListing) => listing.placeFor(segment, listings, shard);
   return {
@@ -104,9 +104,9 @@ function taskOf(
     copies: nodes.flatMap((node) => copyOf(disk, segment, node, entry, isLeftOut, placeIn) ?? []),
     donors,
     prefer,
-    remaking,
+    reconstruction,
     ...(entry &&
-      remaking.fillLost && {
+      reconstruction.fillLost && {
         defaultFormat: entry.format ?? neighbourFormat(disk, entry, listings),
       }),
     out: out === null ? null : { logRoot: out, directory: join(out, segment) },
@@ -117,12 +117,12 @@ function taskOf(
 function copyOf(
   disk: Disk,
   segment: string,
-  { gate, listing }: NodeToRepair,
+  { access, listing }: NodeToRepair,
   entry: ListedSegment | null,
   isLeftOut: boolean,
   placeIn: (listing: RootListing) => string | null,
 ): TaskCopy | null {
-  const { node, realRoot } = gate;
+  const { node, realRoot } = access;
   // Without metadata, a log directory that cannot be listed may contain any segment.
   const isReplica = entry ? entry.replicaSet.includes(node) : listing?.complete !== true;
   const exists = listing?.has(segment) === true;
@@ -131,11 +131,11 @@ function copyOf(
   const directory = place ?? join(realRoot, segment);
   const readError = listing
     ? listing.obstacleOf(segment)
-    : gate.accessError && toProblem(directory, gate.accessError);
+    : access.accessError && toProblem(directory, access.accessError);
   const cachedListing = exists && !readError ? prefetchListing(disk, directory) : null;
   const skipped = whySkipped(isLeftOut, entry !== null && !isReplica);
   const refusal =
-    (gate.readable ? gate.accessError : null) ??
+    (access.readable ? access.accessError : null) ??
     (listing && place === null ? unknownShardError(directory) : null);
   const writeError = refusal && toProblem(directory, refusal);
   return {

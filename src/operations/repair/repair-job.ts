@@ -4,11 +4,11 @@ import type { Job } from '../../engine/runtime/job-queue.js';
 import { totalBytes } from '../../engine/runtime/progress.js';
 import { withPaddedBackups } from '../../engine/quarantine/padded-backups.js';
 import type { JobKind } from '../../engine/runtime/jobs.js';
-import type { SegmentRepairPlan } from '../../engine/assess/segment-plan.js';
+import type { SegmentRebuild } from '../../engine/assess/segment-rebuild.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
 
 /** Reads the copies and donors of one segment and assesses the repair that each copy needs. */
-export const repairJob: JobKind<RepairTask, SegmentRepairPlan> = {
+export const repairJob: JobKind<RepairTask, SegmentRebuild> = {
   name: 'repair',
   load: async () => {
     const { readAndAssessSteps } = await import('../../engine/assess/assess-segment.js');

@@ -5,7 +5,7 @@ import type { CopyReason } from '../../policy/assess/copy-reason.js';
 import type { Taken } from '../../policy/repair/layout.js';
 import type { NodeRepairCount } from '../../policy/repair/repair-limit.js';
 import type { CopyRepair } from '../../policy/repair/plan-repair.js';
-import type { SegmentRepairPlan } from '../../engine/assess/segment-plan.js';
+import type { SegmentRebuild } from '../../engine/assess/segment-rebuild.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { InterruptedRepair } from '../../engine/assess/repair-task.js';
@@ -46,7 +46,7 @@ export interface RepairedCopy extends CopyReason {
 }
 
 export interface RepairedSegment extends Omit<
-  SegmentRepairPlan,
+  SegmentRebuild,
   'copies' | 'problems' | 'endBeforeCommit'
 > {
   readonly segment: string;

@@ -40,7 +40,7 @@ import {
 } from './repair-result.js';
 import { jobFor, repairJob } from './repair-job.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
-import { planOf, type PlannedSegment } from './segment-result.js';
+import { pendingSegmentOf, type PendingSegment } from './segment-result.js';
 import { taskDonors } from './task-donors.js';
 import { writeOut } from './write-out.js';
 import { WriteSession, type SessionListener } from '../../engine/commit/write-session.js';
@@ -64,7 +64,7 @@ export interface RepairRequest {
   /** Shard in which to create a missing copy if the node has no other segment of the topic. */
   readonly shard?: bigint | null;
   /** Reconstruction methods allowed for records that are corrupt on every replica. */
-  readonly remaking: ReconstructionOptions;
+  readonly reconstruction: ReconstructionOptions;
   /** Maximum number of copies to repair per node; `null` for the default. */
   readonly maxMend: number | null;
   readonly apply: boolean;
@@ -114,7 +114,7 @@ export async function* repairStream(
       ? readMetadataWithPositions(disk, request.metadata, request.nodes).snapshot
       : null;
   checkExcludedNodes(request, snapshot);
-  if (request.remaking.fillLost === true && !snapshot)
+  if (request.reconstruction.fillLost === true && !snapshot)
     throw new InvalidInputError(
       '--fill-lost: expected --metadata, which is needed to verify that every replica was checked',
     );
@@ -129,13 +129,17 @@ export async function* repairStream(
   const session = new WriteSession(disk, listener);
   const archives = listener.archives ?? new DonorArchives(disk, listener.onInterrupt);
   try {
-    const gates = session.acquire(nodes, { apply: changes, assumeUnused: yes, ignoreFormat });
+    const accessByNode = session.acquire(nodes, {
+      apply: changes,
+      assumeUnused: yes,
+      ignoreFormat,
+    });
     const listedNodes: NodeToRepair[] = [];
-    for (const gate of gates.values()) {
-      const listing = gate.readable
-        ? await RootListing.of(disk, gate.realRoot, request, listener.progress)
+    for (const access of accessByNode.values()) {
+      const listing = access.readable
+        ? await RootListing.of(disk, access.realRoot, request, listener.progress)
         : null;
-      listedNodes.push({ gate, listing });
+      listedNodes.push({ access, listing });
     }
     const inputs = { ...request, nodes: listedNodes, snapshot };
     const bySegment = await taskDonors(disk, inputs, { ...listener, archives });
@@ -147,18 +151,18 @@ export async function* repairStream(
         : tasks;
     const needs = new RepairCounter(emptyRoots(disk, nodes));
     const guard = metadataGuard(disk, snapshot, listedNodes, request, listener.legalHold);
-    const review: Review = async (task, plan) => {
-      const guarded = guard(task, plan);
+    const review: Review = async (task, pending) => {
+      const guarded = guard(task, pending);
       return guarded.isWithheld && request.isMetadataImplicit
         ? additiveRepair(disk, resumed([withoutMetadata(task)]), guarded)
         : guarded;
     };
     const tasks = resumed(planTasks(disk, inputs, bySegment));
-    const planStream = planSegments(disk, tasks, snapshot, review, needs, listener.runner);
+    const pendingStream = planSegments(disk, tasks, snapshot, review, needs, listener.runner);
     const isWritten = changes || out !== null;
     const results = isWritten
-      ? executePlans(disk, request, planStream, needs, changeOptions, listener)
-      : planStream;
+      ? executeRepairs(disk, request, pendingStream, needs, changeOptions, listener)
+      : pendingStream;
     const summary = emptySummary();
     const errors = listedNodes.flatMap((node) => node.listing?.problems ?? []);
     for await (const { segment, problems } of results) {
@@ -191,7 +195,7 @@ export async function repair(
 }
 
 /** Replaces a plan that the metadata does not justify. */
-type Review = (task: RepairTask, plan: PlannedSegment) => Promise<PlannedSegment>;
+type Review = (task: RepairTask, pending: PendingSegment) => Promise<PendingSegment>;
 
 async function* planSegments(
   disk: Disk,
@@ -200,38 +204,42 @@ async function* planSegments(
   review: Review,
   needs: RepairCounter,
   runner: JobRunner,
-): AsyncGenerator<PlannedSegment, void> {
+): AsyncGenerator<PendingSegment, void> {
   const jobOf = (task: RepairTask) => jobFor(disk, task);
   for await (const [task, outcome] of runEach(runner, repairJob, tasks, jobOf)) {
     const entry = snapshot?.byName.get(task.segment) ?? null;
-    const plan = withConsumerGaps(await review(task, planOf(task, entry, outcome)), task, snapshot);
-    for (const [at, { replica, outcome }] of plan.segment.copies.entries()) {
+    const pending = withConsumerGaps(
+      await review(task, pendingSegmentOf(task, entry, outcome)),
+      task,
+      snapshot,
+    );
+    for (const [at, { replica, outcome }] of pending.segment.copies.entries()) {
       if (replica === null || outcome === 'skipped') continue;
-      needs.add(replica, countsAgainstLimit(plan.copyPlans[at], task.activeFrom !== null));
+      needs.add(replica, countsAgainstLimit(pending.rebuilds[at], task.activeFrom !== null));
     }
-    yield plan;
+    yield pending;
   }
 }
 
 /** Waits for all plans, then applies them in place or writes them to `out`. */
-async function* executePlans(
+async function* executeRepairs(
   disk: Disk,
   { nodes, out, yes, maxMend }: RepairRequest,
-  planStream: AsyncIterable<PlannedSegment>,
+  pendingStream: AsyncIterable<PendingSegment>,
   needs: RepairCounter,
   changeOptions: ChangeOptions,
   listener: RepairListener,
-): AsyncGenerator<PlannedSegment, void> {
-  const plans: PlannedSegment[] = [];
-  for await (const plan of planStream) plans.push(plan);
+): AsyncGenerator<PendingSegment, void> {
+  const pendingSegments: PendingSegment[] = [];
+  for await (const pending of pendingStream) pendingSegments.push(pending);
   if (out === null) {
     if (!yes) refuseTooMany(nodesPastLimit(needs.nodes, maxMend));
-    yield* applyRepairs(disk, plans, changeOptions, listener);
+    yield* applyRepairs(disk, pendingSegments, changeOptions, listener);
     return;
   }
   const roots = nodes.map(({ root }) => root);
-  await writeOut(disk, out, roots, plans, listener);
-  yield* plans;
+  await writeOut(disk, out, roots, pendingSegments, listener);
+  yield* pendingSegments;
 }
 
 function checkPreferred({ nodes, donors, without, prefer }: RepairRequest): void {

@@ -1,20 +1,20 @@
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
-import type { CopyRepairPlan } from '../../policy/model/repair-plan.js';
+import type { CopyRebuild } from '../../policy/model/rebuild.js';
 import type { Outcome } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import {
-  EMPTY_SEGMENT_PLAN,
-  type CopyWithPlan,
-  type SegmentRepairPlan,
-} from '../../engine/assess/segment-plan.js';
+  NOTHING_TO_REBUILD,
+  type AssessedCopy,
+  type SegmentRebuild,
+} from '../../engine/assess/segment-rebuild.js';
 import type { RepairedCopy, RepairedSegment } from './repair-result.js';
 import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
 
 /** A segment's provisional result and the repair plans for its copies. */
-export interface PlannedSegment {
+export interface PendingSegment {
   readonly segment: RepairedSegment;
   /** Parallel to `segment.copies`; `null` for a copy that is left unchanged. */
-  readonly copyPlans: readonly (CopyRepairPlan | null)[];
+  readonly rebuilds: readonly (CopyRebuild | null)[];
   readonly problems: readonly Problem[];
   /** The segment is skipped because its metadata is missing or may be stale. */
   readonly isWithheld?: true;
@@ -22,14 +22,14 @@ export interface PlannedSegment {
   readonly endBeforeCommit?: bigint | undefined;
 }
 
-export function planOf(
+export function pendingSegmentOf(
   { segment, copies }: RepairTask,
   entry: ListedSegment | null,
-  outcome: Outcome<SegmentRepairPlan>,
-): PlannedSegment {
-  const result = outcome.ok ? outcome.value : EMPTY_SEGMENT_PLAN;
+  outcome: Outcome<SegmentRebuild>,
+): PendingSegment {
+  const result = outcome.ok ? outcome.value : NOTHING_TO_REBUILD;
   const failure = outcome.ok ? null : outcome.problem;
-  const plannedCopies = [
+  const pendingCopies = [
     ...result.copies.map((copy) =>
       assessedCopy(
         copy,
@@ -47,16 +47,16 @@ export function planOf(
     length: entry.state === 'sealed' ? entry.length : null,
   };
   return {
-    segment: { segment, control, ...findings, copies: plannedCopies.map(({ copy }) => copy) },
-    copyPlans: plannedCopies.map(({ plan }) => plan),
+    segment: { segment, control, ...findings, copies: pendingCopies.map(({ copy }) => copy) },
+    rebuilds: pendingCopies.map(({ rebuild }) => rebuild),
     problems,
     endBeforeCommit,
   };
 }
 
-interface PlannedCopy {
+interface PendingCopy {
   readonly copy: RepairedCopy;
-  readonly plan: CopyRepairPlan | null;
+  readonly rebuild: CopyRebuild | null;
 }
 
 const UNREAD = {
@@ -69,16 +69,17 @@ const UNREAD = {
 };
 
 function assessedCopy(
-  { replica, directory, judgement, problem }: CopyWithPlan,
+  { replica, directory, assessment, problem }: AssessedCopy,
   task: TaskCopy | undefined,
-): PlannedCopy {
-  if (!judgement) return failedCopy(replica, directory, problem);
-  const { plan, ...assessed } = judgement;
+): PendingCopy {
+  if (!assessment) return failedCopy(replica, directory, problem);
+  const { rebuild, ...assessed } = assessment;
   const begun = task?.begun ?? null;
   // A write restriction, such as a running node, only matters if the copy needs a change.
-  if (task?.writeError && (plan || begun)) return failedCopy(replica, directory, task.writeError);
-  const changedFiles = plan
-    ? plan.files.filter(({ kept }) => !kept).length + plan.removes.length
+  if (task?.writeError && (rebuild || begun))
+    return failedCopy(replica, directory, task.writeError);
+  const changedFiles = rebuild
+    ? rebuild.files.filter(({ kept }) => !kept).length + rebuild.removes.length
     : 0;
   const basis = { replica, directory, ...assessed, changedFiles, begun, error: null };
   // Report a resumed repair as if this run had performed all of it.
@@ -86,22 +87,22 @@ function assessedCopy(
   const copy: RepairedCopy = isFinished
     ? { ...basis, outcome: 'mended', quarantine: begun.entry }
     : { ...basis, quarantine: null };
-  return { copy, plan };
+  return { copy, rebuild };
 }
 
 function failedCopy(
   replica: string | null,
   directory: string,
   problem: Problem | null,
-): PlannedCopy {
+): PendingCopy {
   const outcome = problem?.exitCode === 4 ? 'refused' : 'failed';
   const reason = problem?.message ?? null;
   const copy: RepairedCopy = { replica, directory, outcome, ...UNREAD, reason, error: problem };
-  return { copy, plan: null };
+  return { copy, rebuild: null };
 }
 
-function skippedCopy({ node, directory, skipped }: TaskCopy): PlannedCopy | null {
+function skippedCopy({ node, directory, skipped }: TaskCopy): PendingCopy | null {
   if (skipped === null) return null;
   const head = { replica: node, directory, outcome: 'skipped' } as const;
-  return { copy: { ...head, ...UNREAD, reason: skipped, error: null }, plan: null };
+  return { copy: { ...head, ...UNREAD, reason: skipped, error: null }, rebuild: null };
 }

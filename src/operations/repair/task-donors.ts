@@ -8,7 +8,7 @@ import { NO_RECONSTRUCTION } from '../../policy/model/reconstructed-record.js';
 import { chooseNames, planTasks, type DonorsBySegment, type TaskInputs } from './plan-tasks.js';
 import { jobFor, repairJob } from './repair-job.js';
 import type { RepairedSegment } from './repair-result.js';
-import { planOf } from './segment-result.js';
+import { pendingSegmentOf } from './segment-result.js';
 import { isUnlisted } from '../../engine/cluster/segment-targets.js';
 
 interface DonorInputs extends TaskInputs {
@@ -44,7 +44,7 @@ export async function taskDonors(
     names,
     segments,
     needed: async () => (needsAll ? segments : await segmentsInNeed(disk, inputs, runner)),
-    roots: inputs.nodes.map(({ gate }) => ({ root: gate.realRoot })),
+    roots: inputs.nodes.map(({ access }) => ({ root: access.realRoot })),
     prefer,
     ignoreFormat,
     archives,
@@ -63,7 +63,11 @@ async function segmentsInNeed(
 ): Promise<Set<string>> {
   const needed = new Set<string>();
   function* tasks(): Generator<RepairTask, void> {
-    for (const task of planTasks(disk, { ...inputs, remaking: NO_RECONSTRUCTION }, new Map())) {
+    for (const task of planTasks(
+      disk,
+      { ...inputs, reconstruction: NO_RECONSTRUCTION },
+      new Map(),
+    )) {
       const isWithheld = inputs.isMetadataImplicit && isUnlisted(task.segment, inputs.snapshot);
       if (task.activeFrom === null && !isWithheld) yield task;
       else needed.add(task.segment);
@@ -72,7 +76,7 @@ async function segmentsInNeed(
   const jobOf = (task: RepairTask) => jobFor(disk, task);
   for await (const [task, outcome] of runEach(runner, repairJob, tasks(), jobOf)) {
     const entry = inputs.snapshot?.byName.get(task.segment) ?? null;
-    if (!hasEveryRecord(planOf(task, entry, outcome).segment)) needed.add(task.segment);
+    if (!hasEveryRecord(pendingSegmentOf(task, entry, outcome).segment)) needed.add(task.segment);
   }
   return needed;
 }

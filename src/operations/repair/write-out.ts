@@ -3,13 +3,13 @@ import type { Disk } from '../../disk/disk.js';
 import { createFile, pathExists } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { CLUSTER_MARKER, FORMAT_MARKER } from '../../format/layout/names.js';
-import { hasBatches } from '../../policy/model/repair-plan.js';
+import { hasBatches } from '../../policy/model/rebuild.js';
 import { makeNewDirectory } from '../../engine/commit/new-directory.js';
 import { allowBatches } from '../../engine/copies/root-release.js';
 import { writeFreshCopySteps } from '../../engine/rebuild/fresh-copy.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import type { ApplyListener } from './apply-repairs.js';
-import type { PlannedSegment } from './segment-result.js';
+import type { PendingSegment } from './segment-result.js';
 
 /** Markers to copy. The incarnation marker identifies one node and is never copied. */
 const ROOT_MARKERS = [FORMAT_MARKER, CLUSTER_MARKER];
@@ -27,11 +27,13 @@ export async function writeOut(
   disk: Disk,
   out: string,
   roots: readonly string[],
-  plans: readonly PlannedSegment[],
+  pendingSegments: readonly PendingSegment[],
   { onInterrupt, progress }: ApplyListener,
 ): Promise<void> {
-  const copyPlans = plans.flatMap((plan) => plan.copyPlans.flatMap((copyPlan) => copyPlan ?? []));
-  if (copyPlans.length === 0) return;
+  const rebuilds = pendingSegments.flatMap((pending) =>
+    pending.rebuilds.flatMap((rebuild) => rebuild ?? []),
+  );
+  if (rebuilds.length === 0) return;
   const [root = out] = roots;
   const build = async (directory: string): Promise<void> => {
     for (const name of ROOT_MARKERS) {
@@ -41,10 +43,10 @@ export async function writeOut(
       const bytes = readSmallFile(disk, marker, MARKER_LIMIT_BYTES);
       createFile(disk, join(directory, name), bytes, marker);
     }
-    if (copyPlans.some(hasBatches)) allowBatches(disk, directory);
-    for (const copyPlan of copyPlans) {
-      const copy = { ...copyPlan, directory: join(directory, copyPlan.segment) };
-      for (const bytes of writeFreshCopySteps(disk, copy, join(root, copyPlan.segment))) {
+    if (rebuilds.some(hasBatches)) allowBatches(disk, directory);
+    for (const rebuild of rebuilds) {
+      const copy = { ...rebuild, directory: join(directory, rebuild.segment) };
+      for (const bytes of writeFreshCopySteps(disk, copy, join(root, rebuild.segment))) {
         progress?.advance(bytes);
         await yieldToEventLoop();
       }

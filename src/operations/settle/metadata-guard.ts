@@ -22,12 +22,12 @@ import type { NodeAccess } from '../../engine/commit/write-session.js';
 export async function guardWork(
   disk: Disk,
   work: SettleWork,
-  gates: Iterable<NodeAccess>,
+  nodes: Iterable<NodeAccess>,
   trusted: readonly string[] = [],
   onLegalHold?: (topic: string) => void,
 ): Promise<SettleWork> {
   const listings = new Map<string, RootListing>();
-  for (const { node, realRoot, readable } of gates) {
+  for (const { node, realRoot, readable } of nodes) {
     if (readable) listings.set(node, await RootListing.of(disk, realRoot, ANY_FORMAT));
   }
   const files = clusterFiles(disk, listings);

@@ -57,7 +57,7 @@ export interface CopyToSeal {
 const SMALL_FILE_BYTES = 65536;
 
 /** The state of a copy and the changes needed to settle it. */
-export interface SealPlan {
+export interface PendingSeal {
   readonly presentFiles: readonly PresentFile[];
   readonly storedBytes: number;
   readonly decision: SealDecision;
@@ -78,7 +78,7 @@ export function* planSealSteps(
   disk: Disk,
   copy: CopyToSeal,
   dropRot: boolean,
-): Interruptible<SealPlan> {
+): Interruptible<PendingSeal> {
   const { logRoot, directory, segment, seal } = copy;
   const listing = unlessMissing(() => listWithIntentMarkers(disk, logRoot, directory));
   if (!listing) throw new RefusedError('EOUTDATED', `${segment}: the copy no longer exists`);

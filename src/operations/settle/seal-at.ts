@@ -11,7 +11,7 @@ import {
   type WriteOptions,
 } from '../../engine/commit/change-copy.js';
 import { removeLeftovers } from '../../engine/commit/apply-file-changes.js';
-import { planSealSteps, type CopyToSeal, type SealPlan } from './plan-copy.js';
+import { planSealSteps, type CopyToSeal, type PendingSeal } from './plan-copy.js';
 import { prepareRewrite } from './rewrite.js';
 import { failedResult, resultOf, type SealResult } from './seal-result.js';
 
@@ -42,12 +42,12 @@ export function* sealAtSteps(
 export function sealAsPlanned(
   disk: Disk,
   copy: CopyToSeal,
-  plan: SealPlan,
+  pending: PendingSeal,
   options: SealOptions,
 ): SealResult {
   try {
-    const quarantine = options.apply ? apply(disk, copy, plan, options) : null;
-    return resultOf(copy, plan, quarantine);
+    const quarantine = options.apply ? apply(disk, copy, pending, options) : null;
+    return resultOf(copy, pending, quarantine);
   } catch (error) {
     if (!(error instanceof MalachiError)) throw error;
     return failedResult(disk, copy, error);
@@ -57,7 +57,7 @@ export function sealAsPlanned(
 function apply(
   disk: Disk,
   copy: CopyToSeal,
-  { presentFiles, changes, rewrite, noted }: SealPlan,
+  { presentFiles, changes, rewrite, noted }: PendingSeal,
   options: SealOptions,
 ): string | null {
   if (changes.length === 0 && !noted) return null;

@@ -6,7 +6,7 @@ import { isExpected, orNull } from '../../errors.js';
 import { FENCE_MARKER } from '../../format/layout/names.js';
 import type { SealOutcome } from '../../policy/seal/seal-decision.js';
 import { failureOf } from '../../engine/commit/change-copy.js';
-import type { CopyToSeal, SealPlan } from './plan-copy.js';
+import type { CopyToSeal, PendingSeal } from './plan-copy.js';
 import { readSettlingMarker } from '../../engine/commit/intent-markers.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 
@@ -41,20 +41,24 @@ export interface SealResult {
   readonly error: { readonly code: string; readonly message: string } | null;
 }
 
-export function resultOf(copy: CopyToSeal, plan: SealPlan, quarantine: string | null): SealResult {
-  const { decision, presentFiles } = plan;
+export function resultOf(
+  copy: CopyToSeal,
+  pending: PendingSeal,
+  quarantine: string | null,
+): SealResult {
+  const { decision, presentFiles } = pending;
   const keptBytes = sumOf(decision.keep, ({ sizeBytes }) => sizeBytes);
   return {
     ...headOf(copy),
     outcome: decision.outcome,
     heldRecords: decision.heldRecords,
     droppedRecords: decision.droppedRecords,
-    droppedBytes: Math.max(0, plan.storedBytes - keptBytes),
+    droppedBytes: Math.max(0, pending.storedBytes - keptBytes),
     byteSize: decision.keptBytes,
-    changedFiles: plan.changes.length,
+    changedFiles: pending.changes.length,
     fenced: decision.fence || presentFiles.some(({ kind }) => kind === 'fence'),
     quarantine,
-    cut: truncatedRange(plan),
+    cut: truncatedRange(pending),
     reason: decision.reason,
     error: null,
   };
@@ -94,7 +98,7 @@ function headOf(
   return { replica, segment, startOffset: seal.startOffset, endOffset: seal.endOffset };
 }
 
-function truncatedRange({ decision, rewrite }: SealPlan): TruncatedRange | null {
+function truncatedRange({ decision, rewrite }: PendingSeal): TruncatedRange | null {
   if (rewrite)
     return {
       firstFile: rewrite.name,

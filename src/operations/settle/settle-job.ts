@@ -1,5 +1,5 @@
 import type { JobKind } from '../../engine/runtime/jobs.js';
-import type { CopyToSeal, SealPlan } from './plan-copy.js';
+import type { CopyToSeal, PendingSeal } from './plan-copy.js';
 
 export interface SettleInput {
   readonly copy: CopyToSeal;
@@ -7,7 +7,7 @@ export interface SettleInput {
 }
 
 /** Reads one copy and plans how to settle it. */
-export const settleJob: JobKind<SettleInput, SealPlan> = {
+export const settleJob: JobKind<SettleInput, PendingSeal> = {
   name: 'settle',
   load: async () => {
     const { planSealSteps } = await import('./plan-copy.js');

@@ -2,10 +2,10 @@ import { groupBy } from '../../basics/lists.js';
 import { renderCopyKey, copyName } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
 import {
-  parsePlan,
+  parseOverrunPlan,
   type PlannedAction,
   type SealContext,
-} from '../../control-plane/plan-document.js';
+} from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
@@ -30,7 +30,7 @@ import {
   measureInputs,
   planMeasured,
   type OverrunPlanResult,
-  type PlanInputs,
+  type OverrunInputs,
 } from '../../engine/assess/plan-overrun.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
@@ -43,7 +43,7 @@ export interface WorkItem {
 }
 
 /** Findings about copies that this run does not change. */
-export interface PlanFindings {
+export interface OverrunFindings {
   /** Counts of short copies and of fences without a recorded seal; `null` with a saved plan. */
   readonly shortCopies: number | null;
   readonly orphanedFences: number | null;
@@ -76,14 +76,14 @@ export interface SettleWork {
   /** Selected segments that were skipped because the metadata lists them as active. */
   readonly activeSegments: readonly string[];
   readonly counts: BatchCounts;
-  readonly findings: PlanFindings;
+  readonly findings: OverrunFindings;
   /** Lists the segments in which no copy reaches the sealed length; `null` with a saved plan. */
   readonly unreached: ((results: readonly SealResult[]) => UnreachedSegment[]) | null;
   /** Errors that prevented copies from being planned. */
   readonly errors: readonly Problem[];
 }
 
-type Gates = ReadonlyMap<string, NodeAccess>;
+type AccessByNode = ReadonlyMap<string, NodeAccess>;
 
 /** A copy to settle whose directory has not been located yet. */
 type PendingCopy = Omit<CopyToSeal, 'logRoot' | 'directory'>;
@@ -93,33 +93,33 @@ type PendingCopy = Omit<CopyToSeal, 'logRoot' | 'directory'>;
  *
  * @throws InvalidInputError if the plan is invalid or only covers other nodes.
  */
-export async function workFromPlan(
+export async function workFromOverrunPlan(
   disk: Disk,
   planPath: string,
   metadata: readonly string[],
-  gates: Gates,
+  accessByNode: AccessByNode,
 ): Promise<SettleWork> {
-  const plan = parsePlan({ name: planPath, text: readText(disk, planPath) });
-  const elsewhere = copiesElsewhere(plan.actions, gates);
-  if (plan.actions.length > 0 && !plan.actions.some(({ replica }) => gates.has(replica))) {
+  const batch = parseOverrunPlan({ name: planPath, text: readText(disk, planPath) });
+  const elsewhere = copiesElsewhere(batch.actions, accessByNode);
+  if (batch.actions.length > 0 && !batch.actions.some(({ replica }) => accessByNode.has(replica))) {
     const planNodes = elsewhere.map(({ replica }) => replica).join(', ');
-    const ownNodes = [...gates.keys()].map((node) => JSON.stringify(node)).join(', ');
+    const ownNodes = [...accessByNode.keys()].map((node) => JSON.stringify(node)).join(', ');
     throw new InvalidInputError(
       `${planPath}: expected a --node that the plan is for (${planNodes}), found ${ownNodes}`,
     );
   }
   const snapshot = metadata.length > 0 ? readMetadata(disk, metadata) : null;
-  const ownActions = plan.actions.filter(({ replica }) => gates.has(replica));
-  const items = (await locate(disk, gates, ownActions.map(plannedCopy))).map(
+  const ownActions = batch.actions.filter(({ replica }) => accessByNode.has(replica));
+  const items = (await locate(disk, accessByNode, ownActions.map(plannedCopy))).map(
     ({ copy, blocker }) => {
       return { copy, blocker: (snapshot && metadataConflict(copy, snapshot)) ?? blocker };
     },
   );
-  const { nextAfter, remaining } = plan;
+  const { nextAfter, remaining } = batch;
   return {
     items,
     metadata: snapshot,
-    plannedSeals: plan.seals ?? [],
+    plannedSeals: batch.seals ?? [],
     activeSegments: [],
     counts: { nextAfter, remaining: Number(remaining), measured: null, waiting: 0 },
     findings: { shortCopies: null, orphanedFences: null, unowned: unownedIn(snapshot), elsewhere },
@@ -128,14 +128,17 @@ export async function workFromPlan(
   };
 }
 
-function unownedIn(snapshot: Snapshot | null): PlanFindings['unowned'] {
+function unownedIn(snapshot: Snapshot | null): OverrunFindings['unowned'] {
   if (!snapshot?.unowned) return [];
   return [...snapshot.unowned].map(([segment, offsets]) => ({ segment, ...offsets }));
 }
 
-function copiesElsewhere(actions: readonly PlannedAction[], gates: Gates): CopiesOfNode[] {
+function copiesElsewhere(
+  actions: readonly PlannedAction[],
+  accessByNode: AccessByNode,
+): CopiesOfNode[] {
   return [...groupBy(actions, ({ replica }) => replica)]
-    .filter(([replica]) => !gates.has(replica))
+    .filter(([replica]) => !accessByNode.has(replica))
     .map(([replica, { length }]) => ({ replica, copies: length }))
     .sort((a, b) => compareUtf8(a.replica, b.replica));
 }
@@ -151,33 +154,33 @@ export interface BatchOptions {
 /** Plans from metadata and log directories: interrupted settles first, then one batch. */
 export async function workFromInputs(
   disk: Disk,
-  inputs: PlanInputs,
-  gates: Gates,
+  inputs: OverrunInputs,
+  accessByNode: AccessByNode,
   { all, dropRot, progress }: BatchOptions,
 ): Promise<SettleWork> {
   const measurement = await measureInputs(disk, inputs, progress);
   const { snapshot, supplied } = measurement;
   const failedKeys = new Set(inputs.failed.map(renderCopyKey));
-  const marked = interruptedCopies(snapshot, supplied, gates).filter(
+  const marked = interruptedCopies(snapshot, supplied, accessByNode).filter(
     (copy) => !failedKeys.has(copyName(copy)),
   );
-  const unfinishedItems = (await locate(disk, gates, marked)).filter(({ copy }) =>
+  const unfinishedItems = (await locate(disk, accessByNode, marked)).filter(({ copy }) =>
     isUnfinished(disk, copy),
   );
   const unfinishedKeys = new Set(unfinishedItems.map(({ copy }) => copyName(copy)));
   // If some actions will be filtered out, plan all of them and apply the batch size afterwards.
-  const plansAll = all || unfinishedKeys.size > 0 || supplied.length > gates.size;
+  const plansAll = all || unfinishedKeys.size > 0 || supplied.length > accessByNode.size;
   const batchSize = plansAll ? Number.MAX_SAFE_INTEGER : inputs.batchSize;
   const result = planMeasured(measurement, { ...inputs, batchSize });
   const ownCopies = [
     ...result.actions.filter((action) => !unfinishedKeys.has(copyName(action))),
     ...(dropRot ? result.confirmed : []),
-  ].filter(({ replica }) => gates.has(replica));
+  ].filter(({ replica }) => accessByNode.has(replica));
   const batchCopies = (all ? ownCopies : ownCopies.slice(0, inputs.batchSize)).flatMap(
     (copy: PlannedAction | CopyName) =>
       'storedBytes' in copy ? plannedCopy(copy) : sealedCopy(snapshot, copy),
   );
-  const batch = await locate(disk, gates, batchCopies);
+  const batch = await locate(disk, accessByNode, batchCopies);
   const last = batch.at(-1);
   return {
     items: [...unfinishedItems, ...batch],
@@ -244,11 +247,11 @@ function sealedCopy(snapshot: Snapshot, { replica, segment }: CopyName): Pending
 function interruptedCopies(
   snapshot: Snapshot,
   nodes: readonly NodeCopies[],
-  gates: Gates,
+  accessByNode: AccessByNode,
 ): PendingCopy[] {
   const marked: PendingCopy[] = [];
   for (const { node: replica, copies } of nodes) {
-    if (gates.get(replica)?.accessError !== null) continue;
+    if (accessByNode.get(replica)?.accessError !== null) continue;
     for (const [segment, copy] of copies) {
       if (copy?.unfinished === 'settle') marked.push(...sealedCopy(snapshot, { replica, segment }));
     }
@@ -259,11 +262,11 @@ function interruptedCopies(
 /** Finds each copy's directory and any error that prevents settling the copy. */
 async function locate(
   disk: Disk,
-  gates: Gates,
+  accessByNode: AccessByNode,
   copies: readonly PendingCopy[],
 ): Promise<WorkItem[]> {
   const items = new Map<PendingCopy, WorkItem>();
-  for (const { node, realRoot: logRoot, accessError } of gates.values()) {
+  for (const { node, realRoot: logRoot, accessError } of accessByNode.values()) {
     const ownCopies = copies.filter(({ replica }) => replica === node);
     if (ownCopies.length === 0) continue;
     const listing = await RootListing.of(disk, logRoot, ANY_FORMAT);

@@ -15,7 +15,7 @@ import { guardWork } from './metadata-guard.js';
 import { settleJob, type SettleInput } from './settle-job.js';
 import type { Job } from '../../engine/runtime/job-queue.js';
 import { inProcessRunner, type JobRunner } from '../../engine/runtime/jobs.js';
-import type { PlanInputs } from '../../engine/assess/plan-overrun.js';
+import type { OverrunInputs } from '../../engine/assess/plan-overrun.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { totalBytes, withProgress, type Progress } from '../../engine/runtime/progress.js';
 import type { CurrentRun, UndoableRun } from '../../engine/quarantine/current-run.js';
@@ -24,15 +24,15 @@ import { sealAsPlanned } from './seal-at.js';
 import { failedResult, type SealResult } from './seal-result.js';
 import {
   workFromInputs,
-  workFromPlan,
-  type PlanFindings,
+  workFromOverrunPlan,
+  type OverrunFindings,
   type SettleWork,
   type BatchCounts,
 } from './settle-work.js';
 import { WriteSession, type SessionListener } from '../../engine/commit/write-session.js';
 
 export interface SettleRequest {
-  readonly inputs: PlanInputs;
+  readonly inputs: OverrunInputs;
   /** Path of a saved plan to follow, instead of planning now. */
   readonly plan: string | null;
   /** Segments to change even if their metadata looks stale. */
@@ -47,7 +47,7 @@ export interface SettleRequest {
   readonly assumeUnused: boolean;
 }
 
-export interface SettleResult extends PlanFindings, BatchCounts {
+export interface SettleResult extends OverrunFindings, BatchCounts {
   readonly applied: boolean;
   readonly results: readonly SealResult[];
 
@@ -89,18 +89,18 @@ export async function settle(
 
   const session = new WriteSession(disk, listener);
   try {
-    const gates = session.acquire(nodes, { apply, assumeUnused, ignoreFormat });
+    const accessByNode = session.acquire(nodes, { apply, assumeUnused, ignoreFormat });
     const planned =
       request.plan === null
-        ? await workFromInputs(disk, inputs, gates, {
+        ? await workFromInputs(disk, inputs, accessByNode, {
             ...request,
             progress: listener.progress,
           })
-        : await workFromPlan(disk, request.plan, inputs.metadata, gates);
+        : await workFromOverrunPlan(disk, request.plan, inputs.metadata, accessByNode);
     const work = await guardWork(
       disk,
       planned,
-      gates.values(),
+      accessByNode.values(),
       request.trustMetadata,
       listener.legalHold,
     );

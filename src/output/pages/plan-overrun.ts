@@ -43,21 +43,21 @@ const REASONS: Readonly<Record<SkipReason, Legend>> = {
 };
 
 /** Text output of `plan-overrun`: the batch and its cursor, then the excluded copies. */
-export function renderPlan(plan: OverrunPlanResult, { call, style }: RunView): string {
+export function renderOverrunPlan(batch: OverrunPlanResult, { call, style }: RunView): string {
   const sections = [
-    unreachedText(plan.unreached, style),
-    renderBatch(plan, call, style),
-    renderShort(plan, style),
-    renderFences(plan.orphanedFences, style),
-    renderConfirmed(plan.confirmed, style),
-    renderSkipped(plan, style),
-    renderSummary(plan, style) + sizesText(plan, call, style),
+    unreachedText(batch.unreached, style),
+    renderBatch(batch, call, style),
+    renderShort(batch, style),
+    renderFences(batch.orphanedFences, style),
+    renderConfirmed(batch.confirmed, style),
+    renderSkipped(batch, style),
+    renderSummary(batch, style) + sizesText(batch, call, style),
   ];
   return joinSections(sections);
 }
 
-function renderBatch(plan: OverrunPlanResult, call: CommandCall, style: Style): string {
-  const { actions, unsettled, remaining, nextAfter } = plan;
+function renderBatch(batch: OverrunPlanResult, call: CommandCall, style: Style): string {
+  const { actions, unsettled, remaining, nextAfter } = batch;
   if (nextAfter === null) return '';
   const title = `Overrun: ${count(unsettled, 'copy', 'copies')} above the sealed size`;
   const rows = actions.map((action) => [
@@ -78,7 +78,7 @@ function renderBatch(plan: OverrunPlanResult, call: CommandCall, style: Style): 
       ? suggestCommand(`${sum}. Next batch`, nextBatchLine(call, nextAfter), style)
       : '';
   const table = section(style.chalk.yellow(title), ACTION_COLUMNS, rows, style);
-  return table + legend + wrapAroundText(plan, style) + rest + settlingText(call, style);
+  return table + legend + wrapAroundText(batch, style) + rest + settlingText(call, style);
 }
 
 /** The cursor is circular, so without this notice paging with --after would seem endless. */
@@ -162,19 +162,19 @@ function sizesText({ measured }: OverrunPlanResult, call: CommandCall, style: St
   return suggestCommand(`${text} To verify the records`, line, style);
 }
 
-function renderSummary(plan: OverrunPlanResult, style: Style): string {
+function renderSummary(batch: OverrunPlanResult, style: Style): string {
   const { yellow, red, green } = style.chalk;
   const parts: string[] = [];
-  if (plan.unsettled > 0) parts.push(yellow(`${number(plan.unsettled)} overrun`));
-  if (plan.short.length > 0) parts.push(red(`${number(plan.short.length)} short`));
-  if (plan.confirmed.length > 0) parts.push(green(`${number(plan.confirmed.length)} confirmed`));
-  if (plan.orphanedFences.length > 0) {
-    parts.push(red(count(plan.orphanedFences.length, 'orphaned fence')));
+  if (batch.unsettled > 0) parts.push(yellow(`${number(batch.unsettled)} overrun`));
+  if (batch.short.length > 0) parts.push(red(`${number(batch.short.length)} short`));
+  if (batch.confirmed.length > 0) parts.push(green(`${number(batch.confirmed.length)} confirmed`));
+  if (batch.orphanedFences.length > 0) {
+    parts.push(red(count(batch.orphanedFences.length, 'orphaned fence')));
   }
-  const total = `${count(plan.measured, 'copy', 'copies')} compared with the sealed size`;
-  const paths = plan.errors.filter(({ exitCode }) => exitCode > 1).length;
+  const total = `${count(batch.measured, 'copy', 'copies')} compared with the sealed size`;
+  const paths = batch.errors.filter(({ exitCode }) => exitCode > 1).length;
   const failures = paths > 0 ? `; ${count(paths, 'path')} could not be measured` : '';
-  const nothing = measuredNothing(plan)
+  const nothing = measuredNothing(batch)
     ? 'Nothing was measured. Add the other nodes or their inventories, or use --partial. Check that the metadata belongs to this cluster.'
     : '';
   const findings = parts.length > 0 ? `: ${sentenceList(parts)}` : '';

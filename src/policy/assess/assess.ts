@@ -96,10 +96,10 @@ export function* assess<
   const { outline, ranges, spans: chosenSpans } = choose(question.prefer);
   const bounds = boundsOf(ranges);
   let spans: readonly ChosenSpan<V>[] = chosenSpans;
-  if (bounds && evidence.remake) {
+  if (bounds && evidence.reconstruct) {
     const isOpen = ranges.some((range) => range?.damage && range.end === bounds.end);
     const openEnd = isOpen ? bounds.end : null;
-    spans = yield* evidence.remake(
+    spans = yield* evidence.reconstruct(
       spans,
       allowedReconstruction(question),
       openEnd,
@@ -208,7 +208,7 @@ function* findAllVersions<V extends VersionOutline>(
 
 /** Restricts reconstruction and placeholders while an unavailable copy may have the real record. */
 function allowedReconstruction({
-  remaking,
+  reconstruction,
   unread,
   absent,
   seal,
@@ -216,7 +216,7 @@ function allowedReconstruction({
 }: AssessmentRequest): ReconstructionOptions {
   if (unread.some(({ role }) => role !== 'donor')) return NO_RECONSTRUCTION;
   const areAllHere = (seal !== null || activeFrom !== null) && absent.length + unread.length === 0;
-  return areAllHere ? remaking : { ...remaking, fillLost: false };
+  return areAllHere ? reconstruction : { ...reconstruction, fillLost: false };
 }
 
 /** Extends an active or corrupt-tailed copy over the records reconstructed from the tail. */

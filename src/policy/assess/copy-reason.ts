@@ -39,7 +39,7 @@ export function reasonOf(
 ): CopyReason {
   if (isSuspect && copy.outcome === 'conflict') return { reason: REUSED_NAME_REASON };
   if (copy.outcome === 'mended') {
-    const cut = describeTruncation(outline, copy.range, question.remaking);
+    const cut = describeTruncation(outline, copy.range, question.reconstruction);
     const reasons = [
       describeRejection(outline, copy.range) ?? describeOutOfRange(outline, copy.range),
       describeUnverified(outline, copy.range),
@@ -51,12 +51,12 @@ export function reasonOf(
   return { reason: copy.outcome === 'incomplete' ? whyIncomplete(question) : copy.reason };
 }
 
-function whyIncomplete({ unread, absent, remaking }: AssessmentRequest): string | null {
+function whyIncomplete({ unread, absent, reconstruction }: AssessmentRequest): string | null {
   const donor = unread.find(({ role }) => role === 'donor');
   if (donor)
     return `--donor ${donor.name} could not be read and may have the missing records. Fix or omit it`;
   if (unread.length > 0) return 'an unreadable copy may have the missing records';
-  if (remaking.fillLost !== true) return null;
+  if (reconstruction.fillLost !== true) return null;
   if (absent.length === 0)
     return 'no placeholders inserted: they do not fit the sealed size. Refresh the metadata';
   const options = absent.map((node) => `--without ${node}`).join(' ');

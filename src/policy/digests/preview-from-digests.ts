@@ -24,10 +24,10 @@ export interface RemoteCopy extends CopyMarkers {
 /** Assesses copies from their digests and plans the ranges to transfer between hosts. */
 export function previewRepairFromDigests(
   copies: readonly RemoteCopy[],
-  aim: ExportTarget,
+  target: ExportTarget,
 ): RepairPreview {
   const suppliers = copies.flatMap(({ content }) => (typeof content === 'string' ? [] : content));
-  const evidence = digestEvidence(suppliers, aim.seal);
+  const evidence = digestEvidence(suppliers, target.seal);
   const targets = copies.flatMap(({ content, ...copy }) => {
     if (copy.skipped !== null || copy.refusal !== null || content === 'unreadable') return [];
     const source = content === 'missing' ? null : suppliers.indexOf(content);
@@ -35,9 +35,16 @@ export function previewRepairFromDigests(
   });
   const unread = copies.filter(({ content }) => content === 'unreadable').map(sourceFor);
   const assessment = runToEnd(
-    assess(evidence, targets, { ...aim, unread, prefer: null, remaking: NO_RECONSTRUCTION }),
+    assess(evidence, targets, {
+      ...target,
+      unread,
+      prefer: null,
+      reconstruction: NO_RECONSTRUCTION,
+    }),
   );
-  const pieces = assessment.copies.flatMap((copy) => planExports(evidence, suppliers, copy, aim));
+  const pieces = assessment.copies.flatMap((copy) =>
+    planExports(evidence, suppliers, copy, target),
+  );
   const givenCopies = copies.map(({ node, skipped, refusal, content }) => ({
     node,
     skipped,
@@ -55,7 +62,7 @@ export function previewRepairFromDigests(
   // A much older copy may be an earlier segment of this name, and must not be exported unchecked.
   const ages = new Set(
     suppliers.flatMap(({ firstTimestamp }) =>
-      firstTimestamp === undefined ? [] : predates(firstTimestamp, aim.openedAt),
+      firstTimestamp === undefined ? [] : predates(firstTimestamp, target.openedAt),
     ),
   );
   const guesses = mergeRanges(ends).map((range): NotKnown => ({ what: 'damaged_end', ...range }));
@@ -69,6 +76,6 @@ export function previewRepairFromDigests(
       ages.size > 1 ||
       uncertainties.some(({ what }) => what === 'true_record') ||
       pieces.some(({ reason }) => reason === 'differs') ||
-      (!aim.seal && suppliers.some(({ holding }) => holding.files.some(hasInvalidFrames))),
+      (!target.seal && suppliers.some(({ holding }) => holding.files.some(hasInvalidFrames))),
   };
 }

@@ -1,5 +1,5 @@
 import type { SealedSegment } from '../../control-plane/listed-segment.js';
-import type { SealContext } from '../../control-plane/plan-document.js';
+import type { SealContext } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, segmentName } from '../../format/layout/names.js';
 import type { Seal } from '../seal/seal-decision.js';

@@ -48,7 +48,7 @@ export interface AssessmentRequest extends SegmentTarget {
   readonly unread: readonly Source[];
   /** The source that wins conflicts; `null` for none. */
   readonly prefer: string | null;
-  readonly remaking: ReconstructionOptions;
+  readonly reconstruction: ReconstructionOptions;
 }
 
 /** The markers in a copy's directory. */

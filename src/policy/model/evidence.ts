@@ -25,9 +25,9 @@ export interface Evidence<V extends VersionOutline> {
    *
    * @param openEnd the end of the last span, if a corrupt tail there may contain more records.
    */
-  remake?(
+  reconstruct?(
     spans: readonly ChosenSpan<V>[],
-    remaking: ReconstructionOptions,
+    reconstruction: ReconstructionOptions,
     openEnd: bigint | null,
     sources: Outline['sources'],
   ): Interruptible<readonly ChosenSpan<V>[]>;

@@ -2,7 +2,7 @@
 import { itemAt, sumOf } from '../../basics/lists.js';
 import { tombstonesOfBatch, type BatchEncoding } from '../../format/batch/pack.js';
 import type { KnownSpan } from '../model/choice.js';
-import type { RepairFilePart, RepairFilePlan } from '../model/repair-plan.js';
+import type { RepairFilePart, FileRebuild } from '../model/rebuild.js';
 import type { Catalogue, CatalogueFile } from '../runs/catalogue.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import type { Holder, Version } from '../runs/span.js';
@@ -54,7 +54,7 @@ export class BatchLayout {
    *
    * @param source the copy that is repaired; `null` if it is missing.
    */
-  encode(file: RepairFilePlan, spans: readonly Span[], source: number | null): RepairFilePlan {
+  encode(file: FileRebuild, spans: readonly Span[], source: number | null): FileRebuild {
     const ownFiles = this.#catalogue.files.filter((one) => one.source === source);
     const ownFile = ownFiles.find(({ baseOffset }) => baseOffset === file.baseOffset);
     const totals = (ownFile ? [ownFile] : ownFiles).flatMap((one) => this.#view(one)?.totals ?? []);

@@ -88,26 +88,26 @@ export function byteEvidence(
 
     pad: (bounds, previous) => paddingSpan(bounds, previous, question.openedAt ?? null, bytesOf),
 
-    *remake(spans, remaking, openEnd, owners) {
+    *reconstruct(spans, reconstruction, openEnd, owners) {
       const history = { ...catalogue, sources: owners };
-      if (remaking.healBits || remaking.splice) {
+      if (reconstruction.healBits || reconstruction.splice) {
         const tailSpan =
           openEnd === null
             ? null
             : ({ kind: 'missing', first: openEnd, end: openEnd + MAX_TAIL_RECORDS } as const);
         if (tailSpan) spans = [...spans, tailSpan];
-        spans = yield* reconstructBatches(spans, history, remaking, damagedBytesOf);
-        spans = yield* reconstructMissing(spans, history, remaking, damagedBytesOf);
+        spans = yield* reconstructBatches(spans, history, reconstruction, damagedBytesOf);
+        spans = yield* reconstructMissing(spans, history, reconstruction, damagedBytesOf);
         // Drop the rest of the speculative span: there is no evidence that those records existed.
         // Records after a gap in the tail are only usable if the gap gets placeholders.
         if (tailSpan) {
-          const gap = remaking.fillLost
+          const gap = reconstruction.fillLost
             ? spans.length - 1
             : spans.findIndex(({ kind, first }) => kind === 'missing' && first >= tailSpan.first);
           spans = spans.slice(0, gap);
         }
       }
-      return remaking.fillLost === true || replacesPlaceholders(spans, catalogue)
+      return reconstruction.fillLost === true || replacesPlaceholders(spans, catalogue)
         ? insertPlaceholders(spans, {
             catalogue: history,
             byteSize: seal && seal.byteSize,

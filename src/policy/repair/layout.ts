@@ -6,7 +6,7 @@ import { filesInRange, type CopyRange } from '../assess/copy-range.js';
 import { filesOf, ownerOf, sourceOf, segmentFormat, type NamedFile } from '../model/outline.js';
 import type { Catalogue, CatalogueFile } from '../runs/catalogue.js';
 import type { KnownSpan } from '../model/choice.js';
-import type { RepairFilePlan, RepairFilePart } from '../model/repair-plan.js';
+import type { FileRebuild, RepairFilePart } from '../model/rebuild.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import { BatchLayout } from './batch-layout.js';
 import type { Holder, Version } from '../runs/span.js';
@@ -20,7 +20,7 @@ export interface Taken {
 }
 
 export interface CopyLayout {
-  readonly files: readonly RepairFilePlan[];
+  readonly files: readonly FileRebuild[];
   readonly taken: readonly Taken[];
 }
 
@@ -49,7 +49,7 @@ export function layOutCopy(
   const ownFiles = new Map(
     filesOf(catalogue.files, copy.source).map((file) => [file.baseOffset, file]),
   );
-  const files: RepairFilePlan[] = [];
+  const files: FileRebuild[] = [];
   const taken: Taken[] = [];
   let at = 0;
   for (const [n, base] of bases.entries()) {
@@ -167,7 +167,7 @@ function planFile(
   parts: readonly Part[],
   isLast: boolean,
   ownFile: CatalogueFile | undefined,
-): Omit<RepairFilePlan, 'format'> {
+): Omit<FileRebuild, 'format'> {
   const pieces: RepairFilePart[] = [];
   let bytes = 0;
   let records = 0;
@@ -177,7 +177,7 @@ function planFile(
     records += Number(span.end - span.first);
   }
   const name = fileStem(base) + LOG_SUFFIX;
-  const plan = { name, baseOffset: base, bytes, records, pieces };
+  const file = { name, baseOffset: base, bytes, records, pieces };
   // A single range from the start of the existing file is that file's valid prefix.
   const [piece] = pieces;
   const isOwn =
@@ -192,7 +192,7 @@ function planFile(
   // A node appends to the last file of an unfenced log, unless the file was already sealed.
   const isSealed = ownFile?.sealed === true && (kept || !copy.isActive);
   const sealed = !isLast || copy.fence || isSealed;
-  return { ...plan, sealed, badIndex, kept };
+  return { ...file, sealed, badIndex, kept };
 }
 
 /** Takes all parts from a single run; `null` if the last part's run does not cover them. */

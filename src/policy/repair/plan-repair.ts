@@ -10,7 +10,7 @@ import type { CopyToAssess } from '../model/assessment-request.js';
 import type { Seal } from '../seal/seal-decision.js';
 import type { Catalogue } from '../runs/catalogue.js';
 import { layOutCopy, type CopyLayout, type Taken } from './layout.js';
-import type { CopyRepairPlan, SeenFile } from '../model/repair-plan.js';
+import type { CopyRebuild, SeenFile } from '../model/rebuild.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import type { Version } from '../runs/span.js';
 
@@ -39,7 +39,7 @@ export interface CopyRepair extends CopyReason {
   readonly records: bigint;
   readonly bytes: bigint;
   readonly taken: readonly Taken[];
-  readonly plan: CopyRepairPlan | null;
+  readonly rebuild: CopyRebuild | null;
 }
 
 /** Turns a copy's assessment into a plan of the files to write and remove. Writes nothing. */
@@ -61,7 +61,7 @@ export function planRepair(
     records += span.end - span.first;
     bytes += BigInt(version.bytes);
   }
-  if (outcome !== 'mended') return { records, bytes, taken: [], reason, plan: null, outcome };
+  if (outcome !== 'mended') return { records, bytes, taken: [], reason, rebuild: null, outcome };
   const { range, spans } = assessment;
   const layout = layOutCopy(catalogue, range, spans, bytesOf);
   const kinds = new Set(
@@ -74,19 +74,19 @@ export function planRepair(
     bytes,
     taken: layout.taken,
     reason,
-    plan: buildPlan(catalogue, copy, range, seal, layout),
+    rebuild: rebuildOf(catalogue, copy, range, seal, layout),
     outcome: (['filled', 'spliced', 'healed'] as const).find((kind) => kinds.has(kind)) ?? 'mended',
     ...(prefer !== undefined && { prefer }),
   };
 }
 
-function buildPlan(
+function rebuildOf(
   { files, sources }: Catalogue,
   { node, segment, logRoot, directory, exists, fenced, settled, source }: CopyToRepair,
   { start, end, fence, isActive }: CopyRange,
   seal: Seal | null,
   layout: CopyLayout,
-): CopyRepairPlan {
+): CopyRebuild {
   const ownFiles = files.filter((file) => file.source === source);
   const names = new Set(layout.files.map(({ name }) => name));
   const paths = new Set(

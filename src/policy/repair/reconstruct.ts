@@ -25,7 +25,7 @@ const MAX_SPLICED_BYTES = 1024 * 1024;
 export function* reconstructMissing(
   spans: readonly ChosenSpan<Version>[],
   catalogue: Catalogue,
-  remaking: ReconstructionOptions,
+  reconstruction: ReconstructionOptions,
   bytesOf: FileBytes,
 ): Interruptible<ChosenSpan<Version>[]> {
   const places = new LostRecordLocator(catalogue);
@@ -41,8 +41,8 @@ export function* reconstructMissing(
     for (; offset < span.end && allowance > 0; offset++, allowance--) {
       yield 0;
       const record =
-        (remaking.healBits ? heal(candidates, bytesOf) : null) ??
-        (remaking.splice ? splice(candidates, bytesOf) : null);
+        (reconstruction.healBits ? heal(candidates, bytesOf) : null) ??
+        (reconstruction.splice ? splice(candidates, bytesOf) : null);
       if (!record) break;
       const bytes = record.frame.length;
       const version = { bytes, holders: [], made: record };

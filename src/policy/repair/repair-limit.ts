@@ -1,5 +1,5 @@
 import type { GivenOption } from '../common/command-call.js';
-import type { CopyRepairPlan } from '../model/repair-plan.js';
+import type { CopyRebuild } from '../model/rebuild.js';
 
 /** The number of repairs planned for one node. */
 export interface NodeRepairCount {
@@ -13,10 +13,10 @@ export interface NodeRepairCount {
 
 /** Existing copies of active segments do not count: most lack a few records after any crash. */
 export function countsAgainstLimit(
-  plan: Pick<CopyRepairPlan, 'exists'> | null | undefined,
+  rebuild: Pick<CopyRebuild, 'exists'> | null | undefined,
   isActive: boolean,
 ): boolean {
-  return plan ? !(isActive && plan.exists) : false;
+  return rebuild ? !(isActive && rebuild.exists) : false;
 }
 
 /** Counts the planned repairs per node. */

@@ -9,11 +9,11 @@ import type { StepList, TargetCopy } from './step.js';
 export function backupCommands(
   targets: readonly TargetCopy[],
   host: string | null,
-  plan: StepInputs,
+  inputs: StepInputs,
 ): Command[] {
-  const place = backupLocationOn(host, plan);
+  const place = backupLocationOn(host, inputs);
   const rescues = targets.flatMap(({ segment, copy: { node, directory } }) => {
-    const names = filesWithBadSectors(segment, node, plan);
+    const names = filesWithBadSectors(segment, node, inputs);
     if (directory === null || names.length === 0) return [];
     const backup = join(place.outside, BACKUP_DIRECTORY, place.run, node, segment);
     return [
@@ -30,28 +30,28 @@ export function backupCommands(
   return [...rescues, ...copyAsideCommands(targets, place)];
 }
 
-function filesWithBadSectors(segment: string, node: string, plan: StepInputs): string[] {
-  const root = rootOf(node, plan);
+function filesWithBadSectors(segment: string, node: string, inputs: StepInputs): string[] {
+  const root = rootOf(node, inputs);
   if (root === null) return [];
-  const paths = (plan.badSectorFiles ?? []).filter(
+  const paths = (inputs.badSectorFiles ?? []).filter(
     (path) => basename(dirname(path)) === segment && !relative(root, path).startsWith('..'),
   );
   return [...new Set(paths.map((path) => basename(path)))];
 }
 
 /** Offers to restore or replay records that a restart truncated and a backup still contains. */
-export function addReplaySteps(steps: StepList, plan: StepInputs): void {
+export function addReplaySteps(steps: StepList, inputs: StepInputs): void {
   for (const [segment, segmentBackups] of groupBy(
-    plan.kept.filter(({ isCut }) => isCut),
+    inputs.kept.filter(({ isCut }) => isCut),
     (one) => one.segment,
   )) {
     const directories = segmentBackups.map(({ directory }) => directory);
     const donor = segmentBackups.find(({ followsEnd }) => followsEnd)?.directory;
     const options = [
-      ...optionsOn(null, plan),
+      ...optionsOn(null, inputs),
       ...optionsOf('--segment', [segment]),
       ...optionsOf('--donor', donor === undefined ? [] : [donor]),
-      ...optionsOf('--without', plan.without),
+      ...optionsOf('--without', inputs.without),
       APPLY,
     ];
     const back = {
@@ -73,7 +73,7 @@ export function addReplaySteps(steps: StepList, plan: StepInputs): void {
     steps.add('rescue', {
       segments: [segment],
       commands,
-      choices: plan.isRemote || donor === undefined ? [aside] : [back, aside],
+      choices: inputs.isRemote || donor === undefined ? [aside] : [back, aside],
     });
   }
 }

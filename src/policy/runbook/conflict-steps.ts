@@ -34,35 +34,35 @@ export function addConflictStep(
   steps: StepList,
   diagnosis: SegmentDiagnosis,
   mayNeedPlaceholders: boolean,
-  plan: StepInputs,
+  inputs: StepInputs,
 ): void {
   const { segment, copies, differing, notKnown } = diagnosis;
   const replicas = replicasOf([diagnosis]);
-  const hosts = repairCommands(replicas, [diagnosis], [], plan);
+  const hosts = repairCommands(replicas, [diagnosis], [], inputs);
   const [first] = hosts;
   if (!first) return;
   // Use each copy's current records, because the conflict blocks the previewed repair.
   const holders = copies.filter(hasLogFile).map((copy) => {
-    const copyPlan = repairPreviewFor(segment, plan).copies.get(copy.node);
-    return copyPlan ? { ...copy, readable: copyPlan.intact } : copy;
+    const preview = repairPreviewFor(segment, inputs).copies.get(copy.node);
+    return preview ? { ...copy, readable: preview.intact } : copy;
   });
   const parties = holders.filter((copy) => partsIn(copy, differing).length > 0);
   const candidates = parties.length > 0 ? parties : holders;
   const directoryOn = (host: string | null, { node, directory }: CopyDiagnosis): string =>
     host === null || host === node
       ? (directory ?? segment)
-      : join(stagingDirectory(host, node, plan), segment);
+      : join(stagingDirectory(host, node, inputs), segment);
 
   // Without a known conflict, a later step moves the stray copies whatever the choice.
-  const strays = diagnosis.conflictRecords > 0n ? moveStrayCopies([diagnosis], plan) : [];
+  const strays = diagnosis.conflictRecords > 0n ? moveStrayCopies([diagnosis], inputs) : [];
 
   // Try to reconstruct a corrupt tail before truncating it.
   const isEndDamaged =
     diagnosis.control?.state === 'active' && copies.some(({ status }) => isDamage(status));
   const healing = isEndDamaged ? RECONSTRUCT_OPTIONS : [];
   // Digests cannot show what a choice loses, so with inventories every candidate is offered.
-  const { resolutions, suspects } = repairPreviewFor(segment, plan);
-  const options = plan.isRemote
+  const { resolutions, suspects } = repairPreviewFor(segment, inputs);
+  const options = inputs.isRemote
     ? eligible(copies).flatMap(({ node }) =>
         [...candidates, ...resolutions].some((one) => one.node === node)
           ? { node, lostRecords: null }
@@ -77,19 +77,19 @@ export function addConflictStep(
         ? 'any unrecoverable records'
         : count(lostRecords, 'unrecoverable record');
     const fill = needsFill ? `replace ${lost} with placeholders` : null;
-    const records = conflictText(diagnosis, plan);
+    const records = conflictText(diagnosis, inputs);
     const when =
       suspects.length > 0
         ? suspectChoiceText(node, suspects, records, fill)
         : `${DATA_LOSS}to keep the records of ${node}${fill === null ? '' : `, ${fill}`} and discard the other versions of ${records}`;
     const repairs = hosts.map(({ host, copies: targets }): Choice => {
-      const isDonor = host !== null && plan.nonReplicaNodes.includes(node);
+      const isDonor = host !== null && inputs.nonReplicaNodes.includes(node);
       const how = [
-        { flag: '--prefer', value: isDonor ? stagingDirectory(host, node, plan) : node },
+        { flag: '--prefer', value: isDonor ? stagingDirectory(host, node, inputs) : node },
         ...(needsFill ? PLACEHOLDER_OPTIONS : healing),
         APPLY,
       ];
-      const commands = repairCommands(targets, [diagnosis], how, plan).flatMap(
+      const commands = repairCommands(targets, [diagnosis], how, inputs).flatMap(
         (one) => one.commands,
       );
       return { when, host, commands };
@@ -112,11 +112,11 @@ export function addConflictStep(
 /** Repair never changes a stray copy, so frames that it rejects are reported until the copy moves. */
 export function moveStrayCopies(
   segments: readonly SegmentDiagnosis[],
-  plan: StepInputs,
+  inputs: StepInputs,
 ): HostCommands[] {
   const strays = copiesWhere(segments, ({ swept }) => swept);
-  return [...byHost(strays, plan)].map(([host, copies]) => {
-    const location = { ...backupLocationOn(host, plan), run: `${plan.run}.stray` };
+  return [...byHost(strays, inputs)].map(([host, copies]) => {
+    const location = { ...backupLocationOn(host, inputs), run: `${inputs.run}.stray` };
     return { host, copies, commands: copyAsideCommands(copies, location, 'move') };
   });
 }

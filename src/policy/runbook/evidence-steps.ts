@@ -6,11 +6,11 @@ import { rootOf, type StepInputs } from './step-inputs.js';
 import type { StepList } from './step.js';
 
 /** Adds the steps that move copies into their shards. Paths change, so a new diagnosis must follow. */
-export function addMoves(steps: StepList, plan: StepInputs): void {
-  for (const [node, copies] of groupBy(plan.misplaced, (copy) => copy.node)) {
-    const root = rootOf(node, plan) ?? UNKNOWN_ROOT;
+export function addMoves(steps: StepList, inputs: StepInputs): void {
+  for (const [node, copies] of groupBy(inputs.misplaced, (copy) => copy.node)) {
+    const root = rootOf(node, inputs) ?? UNKNOWN_ROOT;
     steps.add('look', {
-      host: plan.isRemote ? node : null,
+      host: inputs.isRemote ? node : null,
       nodes: [node],
       segments: copies.map(({ segment }) => segment),
       layout: 'misplaced',
@@ -30,11 +30,11 @@ const LAST_OFFSET = 2n ** 64n - 1n;
  * Returns the plan with inventories that compare the unverified ends of active copies. The copies keep growing, so the exact
  * range extends to the end of the segment: a range that stopped at the current end would leave a new end unverified.
  */
-export function withExactEnds(plan: StepInputs): StepInputs {
-  const ends = plan.unverifiedEnds.map(({ segment, first }) => ({
+export function withExactEnds(inputs: StepInputs): StepInputs {
+  const ends = inputs.unverifiedEnds.map(({ segment, first }) => ({
     segment,
     first,
     last: smaller(first + REST_OF_SEGMENT, LAST_OFFSET),
   }));
-  return { ...plan, rule: { ...plan.rule, exact: [...(plan.rule.exact ?? []), ...ends] } };
+  return { ...inputs, rule: { ...inputs.rule, exact: [...(inputs.rule.exact ?? []), ...ends] } };
 }

@@ -33,28 +33,28 @@ function metadataFile({ metadata, outside, usesRaftState }: StepInputs): string 
 }
 
 /** The command that fetches the metadata. Any running node can serve it. */
-export function fetchMetadataCommands(plan: StepInputs): Command[] {
-  return [metadataCall([...plan.running, ...plan.nodes.keys()], [metadataFile(plan)])];
+export function fetchMetadataCommands(inputs: StepInputs): Command[] {
+  return [metadataCall([...inputs.running, ...inputs.nodes.keys()], [metadataFile(inputs)])];
 }
 
 /**
  * Saves the Raft state as a file if it is newer than the supplied file, or if inventories are
  * requested: with inventories, every host needs the metadata as a file.
  */
-export function addRaftMetadataStep(steps: StepList, plan: StepInputs): void {
-  if (plan.hasAgents) return;
+export function addRaftMetadataStep(steps: StepList, inputs: StepInputs): void {
+  if (inputs.hasAgents) return;
   const save = (directories: readonly string[]): Command[] => {
-    const out = { flag: '--out', value: metadataFile(plan) };
+    const out = { flag: '--out', value: metadataFile(inputs) };
     const options = [...optionsOf('--ra-dir', directories), out];
     return [{ name: 'metadata', options }];
   };
-  if (plan.newerRaftState.length > 0)
-    steps.add('retake', { raftState: 'newer', commands: save(plan.newerRaftState) });
-  else if (plan.usesRaftState && plan.absent.length > 0 && plan.running.length === 0)
+  if (inputs.newerRaftState.length > 0)
+    steps.add('retake', { raftState: 'newer', commands: save(inputs.newerRaftState) });
+  else if (inputs.usesRaftState && inputs.absent.length > 0 && inputs.running.length === 0)
     steps.add('metadata', {
       raftState: 'saved',
-      nodes: plan.absent,
-      commands: save(plan.metadata),
+      nodes: inputs.absent,
+      commands: save(inputs.metadata),
     });
 }
 
@@ -63,26 +63,26 @@ export function addUnlistedSegmentStep(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
   isOutdated: boolean,
-  plan: StepInputs,
+  inputs: StepInputs,
 ): void {
   const copies = copiesWhere(segments, ({ status }) => status !== 'missing');
   // An expired segment does not block recovery: it is backed up, and its node deletes it.
-  const blockers = copies.filter(({ segment }) => plan.unlisted.get(segment) !== 'older');
+  const blockers = copies.filter(({ segment }) => inputs.unlisted.get(segment) !== 'older');
   // Incomplete Raft state is no evidence of a deletion, even after it was saved to a file. A file
   // without topics cannot record that it is incomplete.
-  const { snapshot } = plan;
+  const { snapshot } = inputs;
   const isIncomplete = snapshot && !(snapshot.isCurrent ?? snapshot.segments.length > 0);
-  const movable = isIncomplete ? [] : blockers.filter(({ segment }) => !plan.opened.has(segment));
-  const choices = [...byHost(movable, plan)].map(([host, group]) => ({
+  const movable = isIncomplete ? [] : blockers.filter(({ segment }) => !inputs.opened.has(segment));
+  const choices = [...byHost(movable, inputs)].map(([host, group]) => ({
     when: 'Only if the segments were deleted on purpose and refreshed metadata still does not list them',
     host,
     commands: copyAsideCommands(
       group,
-      { ...backupLocationOn(host, plan), run: `${plan.run}.unlisted` },
+      { ...backupLocationOn(host, inputs), run: `${inputs.run}.unlisted` },
       'move',
     ),
   }));
-  const step = { commands: fetchMetadataCommands(plan), choices };
+  const step = { commands: fetchMetadataCommands(inputs), choices };
   if (isOutdated) steps.addFor('retake', copies, { ...step, cause: 'outdated' });
   else steps.addFor('metadata', copies, step);
 }
@@ -93,33 +93,33 @@ export function addUnlistedSegmentStep(
  */
 export function startForMetadataChoices(
   segments: readonly SegmentDiagnosis[],
-  plan: StepInputs,
+  inputs: StepInputs,
 ): Choice[] {
   const condition = 'If you cannot get current metadata while the nodes are stopped';
-  const backups = [...byHost(copiesWhere(segments, hasLogFile), plan)].map(([host, copies]) => ({
+  const backups = [...byHost(copiesWhere(segments, hasLogFile), inputs)].map(([host, copies]) => ({
     when: `${condition}, first back up the unverified copies`,
     host,
-    commands: backupCommands(copies, host, plan),
+    commands: backupCommands(copies, host, inputs),
   }));
-  const { order } = plan.start;
+  const { order } = inputs.start;
   const nodes = order.kind === 'staged' ? `only ${sentenceList(order.first)}` : 'all nodes';
   const when =
     `${backups.length > 0 ? 'Then' : `${condition},`} block all producers, start ${nodes} together with MALACHI_RETENTION_ORPHAN_SWEEP=report and fetch the metadata. ` +
     'Stop the nodes again and run the diagnosis above before you allow producers' +
-    (nodesIn(plan.start, 'unchecked').length > 0
+    (nodesIn(inputs.start, 'unchecked').length > 0
       ? '. This assumes that the nodes have their Raft state, which was not checked. If in doubt, back up all log directories first: without that state, a start can delete every segment'
       : '');
-  return [...backups, { when, host: null, commands: fetchMetadataCommands(plan) }];
+  return [...backups, { when, host: null, commands: fetchMetadataCommands(inputs) }];
 }
 
 /** Requests an inventory from each node that was not supplied. */
 export function addAbsentNodeSteps(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
-  plan: StepInputs,
+  inputs: StepInputs,
 ): void {
-  if (plan.hasAgents) {
-    if (plan.absent.length > 0) steps.add('look', { viaPlan: 'add_nodes', nodes: plan.absent });
+  if (inputs.hasAgents) {
+    if (inputs.absent.length > 0) steps.add('look', { viaPlan: 'add_nodes', nodes: inputs.absent });
     return;
   }
   const byNode = groupBy(
@@ -127,13 +127,13 @@ export function addAbsentNodeSteps(
     ({ copy }) => copy.node,
   );
   // Inventories cannot be combined with the Raft state.
-  if (plan.usesRaftState && plan.absent.length > 0 && !steps.has('metadata', 'retake'))
-    steps.add('metadata', { commands: fetchMetadataCommands(plan) });
-  for (const node of plan.absent) {
-    const roots = new Map([[node, likelyRoot(node, plan)]]);
+  if (inputs.usesRaftState && inputs.absent.length > 0 && !steps.has('metadata', 'retake'))
+    steps.add('metadata', { commands: fetchMetadataCommands(inputs) });
+  for (const node of inputs.absent) {
+    const roots = new Map([[node, likelyRoot(node, inputs)]]);
     const names = byNode.get(node)?.map(({ segment }) => segment) ?? [];
     steps.add('look', {
-      ...inventoryStep(roots, inventoryFile(node, plan), plan),
+      ...inventoryStep(roots, inventoryFile(node, inputs), inputs),
       segments: names,
     });
   }
@@ -148,12 +148,12 @@ const MAX_EXACT_RANGES = 100;
  */
 export function withFinerRule(
   segments: readonly SegmentDiagnosis[],
-  plan: StepInputs,
+  inputs: StepInputs,
 ): StepInputs | null {
-  const { rangeRecords, exact = [] } = plan.rule;
+  const { rangeRecords, exact = [] } = inputs.rule;
   // Repair never changes a stray copy, and --whole-copies means that repair was already tried.
   const unverified = segments
-    .filter(({ copies }) => plan.wholeCopies || copies.some(({ state }) => state === 'stray'))
+    .filter(({ copies }) => inputs.wholeCopies || copies.some(({ state }) => state === 'stray'))
     .flatMap((diagnosis) => notKnownOf(diagnosis.segment, diagnosis));
   const questions = offsetsToDigest(unverified).filter(
     (range) =>
@@ -164,27 +164,27 @@ export function withFinerRule(
   );
   if (rangeRecords === 1 || questions.length === 0) return null;
   return {
-    ...plan,
-    rule: { ...plan.rule, exact: [...exact, ...questions.slice(0, MAX_EXACT_RANGES)] },
+    ...inputs,
+    rule: { ...inputs.rule, exact: [...exact, ...questions.slice(0, MAX_EXACT_RANGES)] },
   };
 }
 
 /** Adds a step to refresh each supplied inventory. */
-export function addInventories(steps: StepList, plan: StepInputs): void {
-  for (const [file, nodes] of groupBy([...plan.nodes], ([, { inventory }]) => inventory)) {
-    if (file === null || plan.hasAgents) continue;
+export function addInventories(steps: StepList, inputs: StepInputs): void {
+  for (const [file, nodes] of groupBy([...inputs.nodes], ([, { inventory }]) => inventory)) {
+    if (file === null || inputs.hasAgents) continue;
     const roots = new Map(nodes.map(([node, { root }]) => [node, root ?? UNKNOWN_ROOT]));
-    steps.add('inventory', inventoryStep(roots, file, plan));
+    steps.add('inventory', inventoryStep(roots, file, inputs));
   }
 }
 
 function inventoryStep(
   roots: ReadonlyMap<string, string>,
   to: string,
-  plan: StepInputs,
+  inputs: StepInputs,
 ): Partial<Step> {
   const [[host, root] = ['', null]] = roots;
-  const { rangeRecords, exact } = plan.rule;
+  const { rangeRecords, exact } = inputs.rule;
   const from = join(stagingDirectoryOf(root), `${safeNodeName(host)}.json`);
   const options = [
     { flag: '--records' },
@@ -197,7 +197,7 @@ function inventoryStep(
       rangeRecords === DEFAULT_RANGE_RULE.rangeRecords ? [] : [`${rangeRecords}`],
     ),
     ...optionsOf('--exact', exactArguments(exact)),
-    ...plan.inputs.filter(({ flag }) => flag === '--ignore-format'),
+    ...inputs.inputOptions.filter(({ flag }) => flag === '--ignore-format'),
     { flag: '--out', value: from },
   ];
   return {
@@ -237,29 +237,29 @@ function directoryNames(node: string): string[] {
 export function diagnoseStep(
   steps: StepList,
   flags: readonly string[],
-  plan: StepInputs,
+  inputs: StepInputs,
 ): Partial<Step> {
-  const file = metadataFile(plan);
+  const file = metadataFile(inputs);
   // Old and new metadata together would contradict each other.
   const inputsWith = (inventories: readonly string[]): readonly GivenOption[] => {
     const isFetched = steps.all.some(({ kind, raftState }) =>
       raftState === 'saved' ? inventories.length > 0 : kind === 'metadata' || kind === 'retake',
     );
-    if (!isFetched || plan.metadata.join() === file) return plan.inputs;
-    const others = plan.inputs.filter(({ flag }) => flag !== '--metadata');
+    if (!isFetched || inputs.metadata.join() === file) return inputs.inputOptions;
+    const others = inputs.inputOptions.filter(({ flag }) => flag !== '--metadata');
     return [...others, ...optionsOf('--metadata', [file])];
   };
-  const absentNodes = steps.has('look') ? plan.absent : [];
+  const absentNodes = steps.has('look') ? inputs.absent : [];
   const commandsWithout = (lostNodes: readonly string[]): CommandCall[] => {
     const files = absentNodes
-      .filter((node) => !lostNodes.includes(node) && !plan.hasAgents)
-      .map((node) => inventoryFile(node, plan));
-    const inputs = inputsWith(files);
+      .filter((node) => !lostNodes.includes(node) && !inputs.hasAgents)
+      .map((node) => inventoryFile(node, inputs));
+    const inputOptions = inputsWith(files);
     const options = [
-      ...(files.length > 0 ? withExplicitNodes(inputs) : inputs),
+      ...(files.length > 0 ? withExplicitNodes(inputOptions) : inputOptions),
       ...optionsOf('--inventory', files),
-      ...optionsOf('--without', [...plan.without, ...lostNodes]),
-      ...(plan.backfill ? [{ flag: '--backfill' }] : []),
+      ...optionsOf('--without', [...inputs.without, ...lostNodes]),
+      ...(inputs.backfill ? [{ flag: '--backfill' }] : []),
       ...flags.map((flag) => ({ flag })),
     ];
     return [{ name: 'diagnose', options }];
@@ -272,7 +272,7 @@ export function diagnoseStep(
     };
   });
   // A running local node does not imply that the other nodes are running.
-  if (absentNodes.length > 0 && plan.running.length > 0 && !steps.has('stop')) {
+  if (absentNodes.length > 0 && inputs.running.length > 0 && !steps.has('stop')) {
     const commands = commandsWithout([]).map((call) => withOptions(call, [{ flag: '--running' }]));
     choices.unshift({ when: 'Instead, if all nodes are running', host: null, commands });
   }

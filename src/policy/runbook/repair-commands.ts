@@ -39,20 +39,20 @@ export function repairCommands(
   copies: readonly TargetCopy[],
   segments: readonly SegmentDiagnosis[],
   extraOptions: readonly GivenOption[],
-  plan: StepInputs,
+  inputs: StepInputs,
 ): HostCommands[] {
   const byName = new Map(segments.map((segment) => [segment.segment, segment]));
-  return [...byHost(copies, plan)].map(([host, targets]) => {
+  return [...byHost(copies, inputs)].map(([host, targets]) => {
     const calls =
       host === null
         ? localRepairOptions(
             targets,
             extraOptions.some((option) => option !== APPLY),
-            plan,
+            inputs,
           )
         : targets.flatMap((one) => {
             const segment = byName.get(one.segment);
-            return segment ? [remoteRepairOptions(one, segment, plan)] : [];
+            return segment ? [remoteRepairOptions(one, segment, inputs)] : [];
           });
     return {
       host,
@@ -69,21 +69,21 @@ export function repairCommands(
 function localRepairOptions(
   copies: readonly TargetCopy[],
   hasExtraOptions: boolean,
-  plan: StepInputs,
+  inputs: StepInputs,
 ): GivenOption[][] {
-  const ownOptions = ({ segment }: TargetCopy) => repairPreviewFor(segment, plan).options;
+  const ownOptions = ({ segment }: TargetCopy) => repairPreviewFor(segment, inputs).options;
   const groups = [...groupBy(copies, (target) => JSON.stringify(ownOptions(target))).values()];
   return groups.map((targets) => {
     const extras = targets.slice(0, 1).flatMap(ownOptions);
     return [
-      ...optionsOn(null, plan),
+      ...optionsOn(null, inputs),
       ...namedSegments(
         targets,
-        hasExtraOptions || plan.backfill || groups.length > 1 || extras.length > 0,
+        hasExtraOptions || inputs.backfill || groups.length > 1 || extras.length > 0,
       ),
       ...extras,
-      ...optionsOf('--without', plan.without),
-      ...limitFor(targets, plan),
+      ...optionsOf('--without', inputs.without),
+      ...limitFor(targets, inputs),
     ];
   });
 }
@@ -106,7 +106,7 @@ function limitFor(
 function remoteRepairOptions(
   target: TargetCopy,
   diagnosis: SegmentDiagnosis,
-  plan: StepInputs,
+  inputs: StepInputs,
 ): GivenOption[] {
   const { segment, copies, control } = diagnosis;
   const { node: host } = target.copy;
@@ -114,19 +114,19 @@ function remoteRepairOptions(
   const doWithout = (absent: readonly CopyDiagnosis[]): GivenOption[] =>
     optionsOf('--without', [
       ...absent.flatMap(({ node, swept }) => (swept ? [] : node)),
-      ...plan.without,
+      ...inputs.without,
     ]);
-  const limit = limitFor([target], plan);
-  if (needsFullCopies(diagnosis, plan)) {
+  const limit = limitFor([target], inputs);
+  if (needsFullCopies(diagnosis, inputs)) {
     const guests = others.filter(hasLogFile).map(({ node }) => {
-      const root = stagingDirectory(host, node, plan);
+      const root = stagingDirectory(host, node, inputs);
       // Repair rejects a --node that is in no replica set as a likely typo.
-      return plan.nonReplicaNodes.includes(node)
+      return inputs.nonReplicaNodes.includes(node)
         ? { flag: '--donor', value: root }
         : { flag: '--node', value: `${node}=${root}` };
     });
     return [
-      ...optionsOn(host, plan),
+      ...optionsOn(host, inputs),
       ...guests,
       ...shardOptions(others),
       ...namedSegments([target]),
@@ -136,11 +136,11 @@ function remoteRepairOptions(
   }
   const copy = {
     node: host,
-    root: rootOf(host, plan),
+    root: rootOf(host, inputs),
     segment,
-    pieces: exportedRangesFor(target, plan),
-    run: plan.run,
+    pieces: exportedRangesFor(target, inputs),
+    run: inputs.run,
   };
-  const { options = [] } = remoteRepairCall(copy, sharedOptions(plan));
+  const { options = [] } = remoteRepairCall(copy, sharedOptions(inputs));
   return [...options, ...(control?.state === 'active' ? doWithout(others) : []), ...limit];
 }

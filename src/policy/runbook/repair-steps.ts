@@ -32,57 +32,58 @@ import { withoutPurged } from '../metadata/purges.js';
 /** Segments whose replicas converge only after resolving a conflict or inserting placeholders. */
 export function convergingSegments(
   segments: readonly SegmentDiagnosis[],
-  plan: StepInputs,
+  inputs: StepInputs,
 ): SegmentDiagnosis[] {
   return fullyKnown(segments).filter(
     (segment) =>
       segment.control !== null &&
-      (segment.conflictRecords > 0n || mayHaveLostRecords(segment, plan)),
+      (segment.conflictRecords > 0n || mayHaveLostRecords(segment, inputs)),
   );
 }
 
 /** Exported ranges did not repair the segment. Only a repair with full copies can show why. */
-function isUnexplained(segment: SegmentDiagnosis, plan: StepInputs): boolean {
-  return plan.wholeCopies && needsFullCopies(segment, plan);
+function isUnexplained(segment: SegmentDiagnosis, inputs: StepInputs): boolean {
+  return inputs.wholeCopies && needsFullCopies(segment, inputs);
 }
 
-function mayHaveLostRecords(segment: SegmentDiagnosis, plan: StepInputs): boolean {
-  return segment.lost.length + segment.unsure.length > 0 || isUnexplained(segment, plan);
+function mayHaveLostRecords(segment: SegmentDiagnosis, inputs: StepInputs): boolean {
+  return segment.lost.length + segment.unsure.length > 0 || isUnexplained(segment, inputs);
 }
 
 /** Adds the heal, repair, decide, settle and fill steps that bring the replicas in sync. */
 export function addRepairSteps(
   steps: StepList,
   diagnoses: readonly SegmentDiagnosis[],
-  plan: StepInputs,
+  inputs: StepInputs,
 ): void {
   const knownSegments = new Set(fullyKnown(diagnoses));
   // Do not resync an active segment while a copy is unavailable: that copy may be the longest.
   const segments = diagnoses.filter(
     (segment) => segment.control?.state !== 'active' || knownSegments.has(segment),
   );
-  if (plan.isRemote) addTransferSteps(steps, segments, plan);
+  if (inputs.isRemote) addTransferSteps(steps, segments, inputs);
 
   const damagedSegments = [...knownSegments].filter(
     ({ control, lost, copies }) =>
       (control !== null && lost.length > 0) || copies.some(truncatesCorruption),
   );
   // One dry run is enough, because every host would report the same result.
-  const samples = plan.isRemote
+  const samples = inputs.isRemote
     ? damagedSegments.flatMap((segment) => replicasOf([segment]).slice(0, 1))
     : replicasOf(damagedSegments);
   for (const { copies: group, ...step } of repairCommands(
     samples,
     damagedSegments,
     RECONSTRUCT_OPTIONS,
-    plan,
+    inputs,
   ))
     steps.addFor('heal', group, step);
 
   const targets = segments.flatMap((segment) => {
     const copiesToRepair = copiesThatNeed([segment], 'repair');
     const isForAll =
-      isUnexplained(segment, plan) || (copiesToRepair.length > 0 && needsFullCopies(segment, plan));
+      isUnexplained(segment, inputs) ||
+      (copiesToRepair.length > 0 && needsFullCopies(segment, inputs));
     return isForAll ? replicasOf([segment]) : copiesToRepair;
   });
   // Try to reconstruct a corrupt tail before truncating it.
@@ -90,7 +91,7 @@ export function addRepairSteps(
   for (const heals of [true, false]) {
     const copies = targets.filter(({ segment }) => healableNames.has(segment) === heals);
     const how = heals ? [...RECONSTRUCT_OPTIONS, APPLY] : [APPLY];
-    for (const { copies: group, ...step } of repairCommands(copies, segments, how, plan)) {
+    for (const { copies: group, ...step } of repairCommands(copies, segments, how, inputs)) {
       const lostRecords = countOffsets(
         segmentsOfCopies(segments, group).flatMap(({ truncated = [] }) => truncated),
       );
@@ -101,16 +102,16 @@ export function addRepairSteps(
       });
     }
   }
-  const unions = convergingSegments(segments, plan);
+  const unions = convergingSegments(segments, inputs);
   for (const segment of unions) {
-    if (segment.conflictRecords > 0n || isUnexplained(segment, plan))
-      addConflictStep(steps, segment, mayHaveLostRecords(segment, plan), plan);
+    if (segment.conflictRecords > 0n || isUnexplained(segment, inputs))
+      addConflictStep(steps, segment, mayHaveLostRecords(segment, inputs), inputs);
   }
-  addSettleSteps(steps, segments, plan);
+  addSettleSteps(steps, segments, inputs);
   const undisputed = unions.filter(({ conflictRecords }) => conflictRecords === 0n);
-  addPlaceholderSteps(steps, undisputed, plan);
-  const unexplained = undisputed.filter((segment) => isUnexplained(segment, plan));
-  for (const { copies, ...step } of moveStrayCopies(unexplained, plan))
+  addPlaceholderSteps(steps, undisputed, inputs);
+  const unexplained = undisputed.filter((segment) => isUnexplained(segment, inputs));
+  for (const { copies, ...step } of moveStrayCopies(unexplained, inputs))
     steps.addFor('keep', copies, { ...step, cause: 'not_known' });
 }
 
@@ -137,7 +138,7 @@ function choiceOf(when: string, { host, commands }: HostCommands): Choice {
 function addPlaceholderSteps(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
-  plan: StepInputs,
+  inputs: StepInputs,
 ): void {
   // A segment with no files may be on unmounted volumes, so the operator must confirm the loss.
   for (const [isGone, group] of groupBy(segments, ({ copies }) => !copies.some(hasLogFile))) {
@@ -145,11 +146,11 @@ function addPlaceholderSteps(
       replicasOf(group),
       group,
       [...PLACEHOLDER_OPTIONS, APPLY],
-      plan,
+      inputs,
     )) {
       const ownSegments = segmentsOfCopies(group, step.copies);
       const lostRecords = countOffsets(
-        ownSegments.flatMap(({ segment, lost }) => withoutPurged(lost, segment, plan.snapshot)),
+        ownSegments.flatMap(({ segment, lost }) => withoutPurged(lost, segment, inputs.snapshot)),
       );
       const purgedRecords = countOffsets(ownSegments.flatMap(({ lost }) => lost)) - lostRecords;
       const when = `${DATA_LOSS}only if every copy is permanently lost, to accept the loss of ${count(lostRecords, 'record')}`;
@@ -183,30 +184,30 @@ function recordsAfterLoss({ control, copies, lost }: SegmentDiagnosis): OffsetRa
 function addSettleSteps(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
-  plan: StepInputs,
+  inputs: StepInputs,
 ): void {
   // Without --segment, settle could truncate records needed by a divergent or incomplete segment.
   const listAll =
     copiesWhere(segments, ({ need }) => ['keep', 'decide', 'retake', 'look'].includes(need))
       .length > 0;
-  for (const [host, targets] of byHost(copiesThatNeed(segments, 'settle'), plan)) {
+  for (const [host, targets] of byHost(copiesThatNeed(segments, 'settle'), inputs)) {
     steps.addFor('settle', targets, {
       host,
-      commands: settleCommands(host, targets, listAll, plan),
+      commands: settleCommands(host, targets, listAll, inputs),
     });
   }
   const overruns = copiesThatNeed(
     segments.filter((segment) => segment.unowned.length > 0),
     'retake',
   );
-  for (const [host, targets] of byHost(overruns, plan)) {
+  for (const [host, targets] of byHost(overruns, inputs)) {
     const records = countOffsets(
       segmentsOfCopies(segments, targets).flatMap(({ unowned }) => unowned),
     );
     const choice = {
       when: `${DATA_LOSS}only if the refreshed metadata is unchanged, to discard up to ${count(records, 'record')} that it assigns to no segment`,
       host,
-      commands: settleCommands(host, targets, true, plan),
+      commands: settleCommands(host, targets, true, inputs),
     };
     steps.addFor('settle', targets, { host, cause: 'unowned', choices: [choice] });
   }
@@ -216,16 +217,16 @@ function settleCommands(
   host: string | null,
   copies: readonly TargetCopy[],
   listAll: boolean,
-  plan: StepInputs,
+  inputs: StepInputs,
 ): Command[] {
-  const isPartial = host !== null || plan.absent.length + plan.without.length > 0;
+  const isPartial = host !== null || inputs.absent.length + inputs.without.length > 0;
   const rottenNames = new Set(
     copies.flatMap(({ segment, copy }) => (copy.keepsRot ? segment : [])),
   );
   return [...groupBy(copies, ({ segment }) => rottenNames.has(segment))].map(
     ([dropsRot, targets]) => {
       const options = [
-        ...withoutNodes(optionsOn(host, plan), plan.nonReplicaNodes),
+        ...withoutNodes(optionsOn(host, inputs), inputs.nonReplicaNodes),
         ...namedSegments(targets, listAll || dropsRot),
         { flag: '--all' },
         ...(isPartial ? [{ flag: '--partial' }] : []),

@@ -15,15 +15,15 @@ import type { TargetCopy, StepList } from './step.js';
 export function addResumeSteps(
   steps: StepList,
   copies: readonly TargetCopy[],
-  plan: StepInputs,
+  inputs: StepInputs,
 ): void {
-  const { restoring } = plan;
-  for (const [host, group] of byHost(copies, plan)) {
+  const { restoring } = inputs;
+  for (const [host, group] of byHost(copies, inputs)) {
     if (host !== null) {
-      const commands = [['mkdir', '-p', stagingDirectoryOf(rootOf(host, plan))]];
-      steps.addFor('copy', group, { host, commands, files: metadataToCopy(sharedOptions(plan)) });
+      const commands = [['mkdir', '-p', stagingDirectoryOf(rootOf(host, inputs))]];
+      steps.addFor('copy', group, { host, commands, files: metadataToCopy(sharedOptions(inputs)) });
     }
-    const options = optionsOn(host, plan);
+    const options = optionsOn(host, inputs);
     const commands = group.flatMap((one) => resumeCommands(one, options, restoring));
     const distinct = new Map(commands.map((command) => [JSON.stringify(command), command]));
     const obstacles = group.flatMap(({ copy }) => obstacleTo(restoring.get(copy)));
@@ -43,11 +43,11 @@ function obstacleTo(restore: InterruptedRestore | undefined): string[] {
 
 function resumeCommands(
   { segment, copy }: TargetCopy,
-  inputs: readonly GivenOption[],
+  inputOptions: readonly GivenOption[],
   restoring: StepInputs['restoring'],
 ): Command[] {
   const { unfinished, directory } = copy;
-  const segmentOptions = [...inputs, { flag: '--segment', value: segment }];
+  const segmentOptions = [...inputOptions, { flag: '--segment', value: segment }];
   if (unfinished === 'settle') {
     return [{ name: 'settle', options: [...segmentOptions, { flag: '--all' }, APPLY] }];
   }

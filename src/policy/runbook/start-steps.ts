@@ -26,28 +26,28 @@ function locate(node: string, location: string): HostPath {
 }
 
 /** Moves a directory to a name in `ra/` that has no "@", so that it is not mistaken for a node's. */
-function moveAside(path: string, ra: string, label: string, plan: StepInputs): Move {
-  return { sources: [path], destination: join(ra, `${label}.${plan.run}`) };
+function moveAside(path: string, ra: string, label: string, inputs: StepInputs): Move {
+  return { sources: [path], destination: join(ra, `${label}.${inputs.run}`) };
 }
 
 /** Adds the steps that must precede any start. They do nothing if the Raft state is healthy. */
-export function addRaftSteps(steps: StepList, plan: StepInputs): void {
-  if (isRaftHealthy(plan.start) || steps.all.some(({ raftAction }) => raftAction)) return;
-  const { order, nodes, findings } = plan.start;
+export function addRaftSteps(steps: StepList, inputs: StepInputs): void {
+  if (isRaftHealthy(inputs.start) || steps.all.some(({ raftAction }) => raftAction)) return;
+  const { order, nodes, findings } = inputs.start;
   if (order.kind === 'forbidden' && order.unreadable.length > 0) {
     steps.add('look', { raftAction: 'grant_access', nodes: order.unreadable });
     return;
   }
-  addBackups(steps, plan);
-  addCleanup(steps, plan);
+  addBackups(steps, inputs);
+  addCleanup(steps, inputs);
   if (order.kind !== 'forbidden') return;
   const { withoutMajority, conflicts } = order;
-  const missing = nodesIn(plan.start, 'missing');
-  const choices = conflictChoices(conflicts, plan);
+  const missing = nodesIn(inputs.start, 'missing');
+  const choices = conflictChoices(conflicts, inputs);
   steps.add('look', {
     raftAction: 'keep_stopped',
     nodes: nodes.map(({ node }) => node),
-    ...(plan.running.length > 0 && { cause: 'running' }),
+    ...(inputs.running.length > 0 && { cause: 'running' }),
     obstacles: findings.map(({ message }) => message),
     ...(missing.length > 0 && { withoutRaftState: missing }),
     ...(withoutMajority.length > 0 && { withoutRaftMajority: withoutMajority }),
@@ -55,16 +55,21 @@ export function addRaftSteps(steps: StepList, plan: StepInputs): void {
   });
 }
 
-function addBackups(steps: StepList, plan: StepInputs): void {
-  const { nodes, order } = plan.start;
+function addBackups(steps: StepList, inputs: StepInputs): void {
+  const { nodes, order } = inputs.start;
   const places = nodes.flatMap(({ node, state, directory }) =>
     directory === null || state === 'unchecked' ? [] : locate(node, directory),
   );
   // A saved file outlives a start that deletes the WAL. Replaced members would save an empty one.
   const savesMetadata =
-    plan.usesRaftState && order.kind === 'forbidden' && order.conflicts.length === 0;
+    inputs.usesRaftState && order.kind === 'forbidden' && order.conflicts.length === 0;
   for (const [host, group] of groupBy(places, (place) => place.host)) {
-    const backup = join(backupLocationOn(host, plan).outside, BACKUP_DIRECTORY, plan.run, 'raft');
+    const backup = join(
+      backupLocationOn(host, inputs).outside,
+      BACKUP_DIRECTORY,
+      inputs.run,
+      'raft',
+    );
     const paths = group.map(({ path }) => path);
     const options = [
       ...optionsOf('--ra-dir', paths),
@@ -83,8 +88,8 @@ function addBackups(steps: StepList, plan: StepInputs): void {
   }
 }
 
-function addCleanup(steps: StepList, plan: StepInputs): void {
-  for (const { node, directory, strayFiles, otherNames } of plan.start.leftovers) {
+function addCleanup(steps: StepList, inputs: StepInputs): void {
+  for (const { node, directory, strayFiles, otherNames } of inputs.start.leftovers) {
     const { host } = locate(node, directory);
     const pathsOf = (list: readonly string[]) => list.map((one) => locate(node, one).path);
     const step = { host, nodes: [node] };
@@ -94,7 +99,7 @@ function addCleanup(steps: StepList, plan: StepInputs): void {
     }
     if (otherNames.length > 0) {
       const commands = pathsOf(otherNames).map((path, at) =>
-        moveAside(path, dirname(path), `renamed-${at + 1}`, plan),
+        moveAside(path, dirname(path), `renamed-${at + 1}`, inputs),
       );
       steps.add('volume', { ...step, raftAction: 'restore_name', commands });
     }
@@ -102,7 +107,7 @@ function addCleanup(steps: StepList, plan: StepInputs): void {
 }
 
 /** Offers to discard each conflicting log. The next diagnosis checks the remaining state. */
-function conflictChoices(conflicts: readonly RaftConflict[], plan: StepInputs): Choice[] {
+function conflictChoices(conflicts: readonly RaftConflict[], inputs: StepInputs): Choice[] {
   const groups = groupBy(conflicts, ({ kind, node }) => `${kind} ${node}`).values();
   return [...groups].flatMap((group) =>
     group.slice(0, 1).map(({ kind, node, path: location }) => {
@@ -110,7 +115,7 @@ function conflictChoices(conflicts: readonly RaftConflict[], plan: StepInputs): 
       const ra = dirname(dirname(path));
       if (kind === 'unrelated') {
         const when = `${DATA_LOSS}only if the Raft state of ${node} belongs to another cluster or is obsolete`;
-        return { when, host, commands: [moveAside(dirname(path), ra, 'unrelated', plan)] };
+        return { when, host, commands: [moveAside(dirname(path), ra, 'unrelated', inputs)] };
       }
       const segments = sumOf(group, (member) => member.segments);
       const loss =
@@ -119,7 +124,7 @@ function conflictChoices(conflicts: readonly RaftConflict[], plan: StepInputs): 
           : '';
       const when = `${DATA_LOSS}only if the replacement on ${node} was intended${loss}`;
       const commands = group.map((member, at) =>
-        moveAside(locate(node, member.path).path, ra, `replaced-${at + 1}`, plan),
+        moveAside(locate(node, member.path).path, ra, `replaced-${at + 1}`, inputs),
       );
       return { when, host, commands };
     }),
@@ -137,19 +142,19 @@ export function firstStart({ start }: StepInputs): Partial<Step> {
 }
 
 /** Adds the `start` steps. The decision must not forbid a start. */
-export function addStartSteps(steps: StepList, plan: StepInputs, details: Partial<Step>): void {
-  const { order, nodes } = plan.start;
+export function addStartSteps(steps: StepList, inputs: StepInputs, details: Partial<Step>): void {
+  const { order, nodes } = inputs.start;
   const later = order.kind === 'staged' ? order.later : [];
-  const first = [...plan.nodes.keys()].filter((node) => !later.includes(node));
-  const stopped = first.filter((node) => !plan.running.includes(node));
-  addRaftSteps(steps, plan);
+  const first = [...inputs.nodes.keys()].filter((node) => !later.includes(node));
+  const stopped = first.filter((node) => !inputs.running.includes(node));
+  addRaftSteps(steps, inputs);
   for (const { node, directory } of nodes.filter((one) => later.includes(one.node))) {
     if (directory === null) continue;
     const { host, path } = locate(node, directory);
-    const commands = [moveAside(path, dirname(path), 'corrupt', plan)];
+    const commands = [moveAside(path, dirname(path), 'corrupt', inputs)];
     steps.add('volume', { raftAction: 'move_aside', host, nodes: [node], commands });
   }
-  if (stopped.length > 0) steps.add('start', { nodes: stopped, ...details, ...firstStart(plan) });
+  if (stopped.length > 0) steps.add('start', { nodes: stopped, ...details, ...firstStart(inputs) });
   for (const node of later) {
     steps.add('start', {
       ...(!steps.has('start') && details),

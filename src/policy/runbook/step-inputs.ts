@@ -33,7 +33,7 @@ export interface SuppliedNode {
 /** Everything the planner needs besides the segment diagnoses. */
 export interface StepInputs extends BackupLocation {
   /** The command-line options that specify the nodes and the metadata. */
-  readonly inputs: readonly GivenOption[];
+  readonly inputOptions: readonly GivenOption[];
   /** Paths of the metadata files, if any. */
   readonly metadata: readonly string[];
   /** `metadata` lists Raft directories. */
@@ -111,27 +111,29 @@ export function rootOf(node: string, { nodes }: StepInputs): string | null {
 }
 
 /** Options that commands take on every host. */
-export function sharedOptions({ inputs, metadata, hasAgents }: StepInputs): GivenOption[] {
+export function sharedOptions({ inputOptions, metadata, hasAgents }: StepInputs): GivenOption[] {
   return [
     // With agents, the metadata is on the controller or spread over the hosts.
     ...optionsOf('--metadata', hasAgents ? [] : metadata),
-    ...inputs.filter(({ flag }) => flag === '--ignore-format'),
+    ...inputOptions.filter(({ flag }) => flag === '--ignore-format'),
   ];
 }
 
 /** The input options for a writing command on `host`. */
-export function optionsOn(host: string | null, plan: StepInputs): GivenOption[] {
-  if (host !== null) return remoteOptions(host, rootOf(host, plan), sharedOptions(plan));
-  const { inputs, outside } = plan;
-  const isNamed = inputs.some(({ cluster }) => cluster !== undefined);
+export function optionsOn(host: string | null, inputs: StepInputs): GivenOption[] {
+  if (host !== null) return remoteOptions(host, rootOf(host, inputs), sharedOptions(inputs));
+  const { inputOptions, outside } = inputs;
+  const isNamed = inputOptions.some(({ cluster }) => cluster !== undefined);
   // A quarantine inside a log directory is refused.
   const places = outside === '.' || isNamed ? [] : [join(outside, 'malachi-quarantine')];
-  return [...inputs, ...optionsOf('--quarantine', places)];
+  return [...inputOptions, ...optionsOf('--quarantine', places)];
 }
 
 /** The backup location on a host. */
-export function backupLocationOn(host: string | null, plan: StepInputs): BackupLocation {
-  return host === null ? plan : { outside: join(rootOf(host, plan) ?? '.', '..'), run: plan.run };
+export function backupLocationOn(host: string | null, inputs: StepInputs): BackupLocation {
+  return host === null
+    ? inputs
+    : { outside: join(rootOf(host, inputs) ?? '.', '..'), run: inputs.run };
 }
 
 /**

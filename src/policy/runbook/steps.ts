@@ -38,154 +38,158 @@ import { addMountCheck, addVolumeFixes } from './volume-steps.js';
  * start the nodes and verify. If later steps depend on an unknown result, the plan ends with
  * another diagnosis. Returns no steps for a healthy cluster.
  */
-export function planSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
+export function recoverySteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): Step[] {
   const usesRaftState = ({ kind }: Step): boolean =>
-    plan.usesRaftState && (kind === 'retake' || kind === 'metadata');
-  return listSteps(diagnoses, plan)
-    .map((step) => markUnknownRules(step, plan.snapshot))
+    inputs.usesRaftState && (kind === 'retake' || kind === 'metadata');
+  return listSteps(diagnoses, inputs)
+    .map((step) => markUnknownRules(step, inputs.snapshot))
     .map((step) =>
-      guardStep(usesRaftState(step) ? { raftState: 'used', ...step } : step, plan.staleness),
+      guardStep(usesRaftState(step) ? { raftState: 'used', ...step } : step, inputs.staleness),
     );
 }
 
-function listSteps(diagnoses: readonly SegmentDiagnosis[], plan: StepInputs): Step[] {
+function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): Step[] {
   const steps = new StepList();
-  const isForbidden = plan.start.order.kind === 'forbidden';
-  const newerSegments = diagnoses.filter(({ segment }) => plan.unlisted.get(segment) === 'newer');
+  const isForbidden = inputs.start.order.kind === 'forbidden';
+  const newerSegments = diagnoses.filter(({ segment }) => inputs.unlisted.get(segment) === 'newer');
   // These segments wait for better metadata. All others can be repaired now.
   const isDeferred = ({ segment }: SegmentDiagnosis): boolean => {
-    const [unlisted, doubt] = [plan.unlisted.get(segment), plan.staleness.get(segment)];
+    const [unlisted, doubt] = [inputs.unlisted.get(segment), inputs.staleness.get(segment)];
     return (
       unlisted === 'newer' ||
       unlisted === 'topic' ||
       requiresNewerMetadata(doubt, newerSegments.length > 0)
     );
   };
-  const addDiagnosis = (kind: StepKind, flags: readonly string[] = [], nextPlan = plan): Step[] => {
+  const addDiagnosis = (
+    kind: StepKind,
+    flags: readonly string[] = [],
+    nextInputs = inputs,
+  ): Step[] => {
     const hasChanges = steps.all.some((step) => step.kind !== 'look' || step.layout);
-    if (hasChanges || plan.unverifiedEnds.length > 0)
-      addInventories(steps, withExactEnds(nextPlan));
-    const step = diagnoseStep(steps, flags, plan);
-    const unverified = plan.metadata.length === 0 ? diagnoses : diagnoses.filter(isDeferred);
-    const lacksMetadata = plan.metadata.length === 0 || unverified.length > 0;
+    if (hasChanges || inputs.unverifiedEnds.length > 0)
+      addInventories(steps, withExactEnds(nextInputs));
+    const step = diagnoseStep(steps, flags, inputs);
+    const unverified = inputs.metadata.length === 0 ? diagnoses : diagnoses.filter(isDeferred);
+    const lacksMetadata = inputs.metadata.length === 0 || unverified.length > 0;
     const isLastResort =
       lacksMetadata &&
-      plan.newerRaftState.length === 0 &&
+      inputs.newerRaftState.length === 0 &&
       steps.has('metadata', 'retake') &&
       !steps.has('look', 'finish') &&
-      !plan.isPartial &&
-      plan.running.length === 0;
-    if (isLastResort) addRaftSteps(steps, plan);
-    const choices = isLastResort && startForMetadataChoices(unverified, plan);
+      !inputs.isPartial &&
+      inputs.running.length === 0;
+    if (isLastResort) addRaftSteps(steps, inputs);
+    const choices = isLastResort && startForMetadataChoices(unverified, inputs);
     steps.add(kind, {
       ...step,
-      ...(choices && { ...firstStart(plan), choices }),
-      ...(isForbidden && { keepStopped: [...plan.nodes.keys()] }),
+      ...(choices && { ...firstStart(inputs), choices }),
+      ...(isForbidden && { keepStopped: [...inputs.nodes.keys()] }),
     });
     return steps.all;
   };
   const runningFlags =
-    plan.running.length === plan.nodes.size + plan.absent.length ? ['--running'] : [];
-  const { swapped, badMarkers } = plan;
+    inputs.running.length === inputs.nodes.size + inputs.absent.length ? ['--running'] : [];
+  const { swapped, badMarkers } = inputs;
   if (swapped.length > 0) steps.add('volume', { nodes: swapped.map(({ node }) => node), swapped });
   if (badMarkers.length > 0) steps.add('look', { layout: 'markers', obstacles: badMarkers });
-  addVolumeFixes(steps, plan.volumeFixes, plan.hasAgents);
-  if (plan.volumeFixes.some(({ exists }) => !exists)) return addDiagnosis('diagnose');
+  addVolumeFixes(steps, inputs.volumeFixes, inputs.hasAgents);
+  if (inputs.volumeFixes.some(({ exists }) => !exists)) return addDiagnosis('diagnose');
   if (isForbidden) {
     // The wrong volume also explains missing Raft state.
-    addMountCheck(steps, plan);
-    addRaftSteps(steps, plan);
+    addMountCheck(steps, inputs);
+    addRaftSteps(steps, inputs);
     // A repair would need the nodes stopped, and they could not start again.
-    if (plan.running.length > 0) return addDiagnosis('diagnose', runningFlags);
+    if (inputs.running.length > 0) return addDiagnosis('diagnose', runningFlags);
   }
-  addRaftMetadataStep(steps, plan);
+  addRaftMetadataStep(steps, inputs);
   // Other requests for metadata wait until the Raft state has been saved and diagnosed.
   const savesRaftState = steps.has('metadata', 'retake');
   // They need a running node, so they are pointless if no node may start.
   const requestsMetadata = !savesRaftState && !isForbidden;
-  if (requestsMetadata) addUnlistedSegmentStep(steps, newerSegments, true, plan);
+  if (requestsMetadata) addUnlistedSegmentStep(steps, newerSegments, true, inputs);
   // A running node can supply current metadata at once.
-  if (newerSegments.length > 0 && plan.running.length > 0)
+  if (newerSegments.length > 0 && inputs.running.length > 0)
     return addDiagnosis('diagnose', runningFlags);
   let segments = diagnoses.filter((diagnosis) => !isDeferred(diagnosis));
   if (
-    requiresStop(segments, plan) ||
-    plan.misplaced.some(({ node }) => plan.running.includes(node))
+    requiresStop(segments, inputs) ||
+    inputs.misplaced.some(({ node }) => inputs.running.includes(node))
   ) {
-    steps.add('retake', { cause: 'running', commands: fetchMetadataCommands(plan) });
-    steps.add('stop', { nodes: plan.running });
-    addAbsentNodeSteps(steps, segments, plan);
+    steps.add('retake', { cause: 'running', commands: fetchMetadataCommands(inputs) });
+    steps.add('stop', { nodes: inputs.running });
+    addAbsentNodeSteps(steps, segments, inputs);
     return addDiagnosis('diagnose');
   }
-  if (plan.misplaced.length > 0) {
-    addMoves(steps, plan);
+  if (inputs.misplaced.length > 0) {
+    addMoves(steps, inputs);
     return addDiagnosis('diagnose');
   }
   const questioned = newerSegments.length > 0 ? segments : diagnoses;
-  if (requestsMetadata) addMetadataSteps(steps, questioned, plan);
-  addAbsentNodeSteps(steps, questioned, plan);
+  if (requestsMetadata) addMetadataSteps(steps, questioned, inputs);
+  addAbsentNodeSteps(steps, questioned, inputs);
   const unreadCopies = copiesWhere(questioned, isUnread);
   steps.addFor('look', unreadCopies, { obstacles: obstaclesTo(unreadCopies) });
 
   const unfinishedCopies = copiesThatNeed(segments, 'finish');
   if (unfinishedCopies.length > 0) {
-    addResumeSteps(steps, unfinishedCopies, plan);
-    if (!unfinishedCopies.some(({ copy }) => isStuck(copy, plan))) return addDiagnosis('check');
+    addResumeSteps(steps, unfinishedCopies, inputs);
+    if (!unfinishedCopies.some(({ copy }) => isStuck(copy, inputs))) return addDiagnosis('check');
     // A command that cannot be resumed must not block the recovery of other segments.
     segments = segments.filter((segment) => copiesThatNeed([segment], 'finish').length === 0);
   }
-  if (!isForbidden) addMountCheck(steps, plan);
-  addReplaySteps(steps, plan);
-  addRewindStep(steps, plan);
-  if (diagnoses.length + steps.all.length === 0 && isRaftHealthy(plan.start)) {
-    if (plan.unverifiedEnds.length > 0) return addDiagnosis('check', ['--running']);
-    if (plan.otherFindings.length === 0) return [];
-    steps.add('look', { obstacles: plan.otherFindings });
+  if (!isForbidden) addMountCheck(steps, inputs);
+  addReplaySteps(steps, inputs);
+  addRewindStep(steps, inputs);
+  if (diagnoses.length + steps.all.length === 0 && isRaftHealthy(inputs.start)) {
+    if (inputs.unverifiedEnds.length > 0) return addDiagnosis('check', ['--running']);
+    if (inputs.otherFindings.length === 0) return [];
+    steps.add('look', { obstacles: inputs.otherFindings });
     return addDiagnosis('diagnose', runningFlags);
   }
 
-  const unions = new Set(convergingSegments(segments, plan));
+  const unions = new Set(convergingSegments(segments, inputs));
   const loses = startLosses(segments, unions);
   const endangeredCopies = copiesToBackUp(segments, loses, unions).filter(
-    ({ copy }) => copy.directory === null || !plan.alreadyBackedUp.has(copy.directory),
+    ({ copy }) => copy.directory === null || !inputs.alreadyBackedUp.has(copy.directory),
   );
-  for (const [host, targets] of byHost(endangeredCopies, plan)) {
-    steps.addFor('keep', targets, { host, commands: backupCommands(targets, host, plan) });
+  for (const [host, targets] of byHost(endangeredCopies, inputs)) {
+    steps.addFor('keep', targets, { host, commands: backupCommands(targets, host, inputs) });
   }
-  addRepairSteps(steps, segments, plan);
+  addRepairSteps(steps, segments, inputs);
 
   // Starting is only known to be safe once every segment and copy has been checked.
   const isAllSeen =
-    !plan.isPartial &&
-    plan.metadata.length > 0 &&
+    !inputs.isPartial &&
+    inputs.metadata.length > 0 &&
     !savesRaftState &&
     !steps.has('look') &&
     segments.length === diagnoses.length;
   if (!isAllSeen) {
     addDiagnosis('diagnose', runningFlags);
-    addSealing(steps, plan.isPartial ? segments : [], plan);
+    addSealing(steps, inputs.isPartial ? segments : [], inputs);
     return steps.all;
   }
   // Verify the results of operator choices, placeholders and remote repairs before starting.
-  const finerPlan = plan.running.length > 0 ? null : withFinerRule(segments, plan);
+  const finerInputs = inputs.running.length > 0 ? null : withFinerRule(segments, inputs);
   const needsVerification =
-    finerPlan !== null ||
+    finerInputs !== null ||
     steps.has('fill') ||
     steps.all.some(({ kind, consumerGroups }) => kind === 'rescue' && !consumerGroups) ||
     steps.all.some(({ kind, choices = [] }) => kind === 'decide' && choices.length > 0) ||
-    (plan.isRemote && steps.has('repair', 'settle'));
+    (inputs.isRemote && steps.has('repair', 'settle'));
   if (needsVerification)
     addDiagnosis(
       'diagnose',
-      plan.isRemote && !plan.hasAgents ? ['--whole-copies'] : [],
-      finerPlan ?? plan,
+      inputs.isRemote && !inputs.hasAgents ? ['--whole-copies'] : [],
+      finerInputs ?? inputs,
     );
-  addStartSteps(steps, plan, {
+  addStartSteps(steps, inputs, {
     loses,
-    unseen: plan.without,
+    unseen: inputs.without,
     ...(needsVerification && { cause: 'not_known' }),
   });
-  addSealing(steps, segments, plan);
+  addSealing(steps, segments, inputs);
   return addDiagnosis('check', ['--running']);
 }
 
@@ -206,10 +210,10 @@ function requiresStop(segments: readonly SegmentDiagnosis[], { running }: StepIn
 function addMetadataSteps(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
-  plan: StepInputs,
+  inputs: StepInputs,
 ): void {
-  const commands = fetchMetadataCommands(plan);
-  if (plan.metadata.length === 0) steps.add('metadata', { commands });
+  const commands = fetchMetadataCommands(inputs);
+  if (inputs.metadata.length === 0) steps.add('metadata', { commands });
   for (const [isUnowned, group] of groupBy(segments, ({ unowned }) => unowned.length > 0)) {
     steps.addFor('retake', copiesThatNeed(group, 'retake'), {
       commands,
@@ -232,15 +236,15 @@ function addMetadataSteps(
   );
   addUnlistedSegmentStep(
     steps,
-    segments.filter(({ segment }) => plan.unlisted.has(segment)),
+    segments.filter(({ segment }) => inputs.unlisted.has(segment)),
     false,
-    plan,
+    inputs,
   );
   const unquestioned = segments.filter(({ copies }) =>
     copies.every(({ need }) => need !== 'retake'),
   );
   for (const [doubt, group] of groupBy(unquestioned, ({ segment }) =>
-    plan.staleness.get(segment),
+    inputs.staleness.get(segment),
   )) {
     if (doubt) steps.addFor('retake', replicasOf(group), { commands, doubt });
   }
@@ -249,13 +253,13 @@ function addMetadataSteps(
 function addSealing(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
-  plan: StepInputs,
+  inputs: StepInputs,
 ): void {
   const choices = [
     {
       when: 'To verify the seal once the nodes are running',
       host: null,
-      commands: fetchMetadataCommands(plan),
+      commands: fetchMetadataCommands(inputs),
     },
   ];
   steps.addFor(

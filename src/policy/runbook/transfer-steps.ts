@@ -27,29 +27,29 @@ import {
  */
 
 /** Whether the hosts must exchange full copies of a segment. */
-export function needsFullCopies(diagnosis: SegmentDiagnosis, plan: StepInputs): boolean {
+export function needsFullCopies(diagnosis: SegmentDiagnosis, inputs: StepInputs): boolean {
   const { control, copies, lost, unsure, conflictRecords } = diagnosis;
-  if (!plan.isRemote || !control || fullyKnown([diagnosis]).length === 0) return false;
+  if (!inputs.isRemote || !control || fullyKnown([diagnosis]).length === 0) return false;
   if (lost.length + unsure.length > 0 || conflictRecords > 0n || copies.some(truncatesCorruption))
     return true;
-  if (repairPreviewFor(diagnosis.segment, plan).needsAllCopies) return true;
-  return plan.wholeCopies && copies.some(({ need }) => need === 'repair' || need === 'settle');
+  if (repairPreviewFor(diagnosis.segment, inputs).needsAllCopies) return true;
+  return inputs.wholeCopies && copies.some(({ need }) => need === 'repair' || need === 'settle');
 }
 
 /** The exported ranges needed to repair a copy. */
 export function exportedRangesFor(
   { segment, copy }: TargetCopy,
-  plan: StepInputs,
+  inputs: StepInputs,
 ): SegmentExport[] {
-  const { pieces } = repairPreviewFor(segment, plan);
+  const { pieces } = repairPreviewFor(segment, inputs);
   return pieces.flatMap((piece) => (piece.for === copy.node ? { ...piece, segment } : []));
 }
 
 /** The staging log directory on `host` into which the copies from `node` are unpacked. */
-export function stagingDirectory(host: string, node: string, plan: StepInputs): string {
+export function stagingDirectory(host: string, node: string, inputs: StepInputs): string {
   return join(
-    stagingDirectoryOf(rootOf(host, plan)),
-    `${safeNodeName(host)}.${plan.run}`,
+    stagingDirectoryOf(rootOf(host, inputs)),
+    `${safeNodeName(host)}.${inputs.run}`,
     safeNodeName(node),
   );
 }
@@ -72,16 +72,16 @@ function archivesOf({ segment, copies }: SegmentDiagnosis, { run }: StepInputs):
 export function addTransferSteps(
   steps: StepList,
   segments: readonly SegmentDiagnosis[],
-  plan: StepInputs,
+  inputs: StepInputs,
 ): void {
-  const { run } = plan;
-  const fullCopySegments = segments.filter((segment) => needsFullCopies(segment, plan));
-  const others = segments.filter((segment) => !needsFullCopies(segment, plan));
+  const { run } = inputs;
+  const fullCopySegments = segments.filter((segment) => needsFullCopies(segment, inputs));
+  const others = segments.filter((segment) => !needsFullCopies(segment, inputs));
   const recipients = copiesThatNeed(others, 'repair');
-  const pieces = recipients.flatMap((recipient) => exportedRangesFor(recipient, plan));
-  const archives = fullCopySegments.flatMap((segment) => archivesOf(segment, plan));
+  const pieces = recipients.flatMap((recipient) => exportedRangesFor(recipient, inputs));
+  const archives = fullCopySegments.flatMap((segment) => archivesOf(segment, inputs));
   const placeOn = (host: string, name = ''): string =>
-    join(stagingDirectoryOf(rootOf(host, plan)), name);
+    join(stagingDirectoryOf(rootOf(host, inputs)), name);
 
   for (const [host, transfers] of groupBy([...pieces, ...archives], ({ from }) => from)) {
     const directories = new Map(
@@ -116,7 +116,7 @@ export function addTransferSteps(
     const files = [
       ...filesToCopy(
         { pieces: pieces.filter((piece) => piece.for === host), run },
-        sharedOptions(plan),
+        sharedOptions(inputs),
       ),
       ...archives
         .filter((archive) => archive.for === host)
@@ -132,13 +132,13 @@ export function addTransferSteps(
       nodes,
       segments: [...new Set(arrivals.map(({ segment }) => segment))],
       commands: [
-        ['mkdir', '-p', ...nodes.map((node) => stagingDirectory(host, node, plan))],
+        ['mkdir', '-p', ...nodes.map((node) => stagingDirectory(host, node, inputs))],
         ...arrivals.map(({ from, name }) => [
           'tar',
           '-xzf',
           placeOn(host, name),
           '-C',
-          stagingDirectory(host, from, plan),
+          stagingDirectory(host, from, inputs),
         ]),
       ],
     });

@@ -5,7 +5,7 @@ import type { OffsetRange } from '../common/offset-ranges.js';
 import { endOf, type FileOutline, type Outline, type RunOutline } from '../model/outline.js';
 import type { GapEvidence } from './gap-evidence.js';
 import type { FileDiff } from './file-diff.js';
-import type { SeenFile } from '../model/repair-plan.js';
+import type { SeenFile } from '../model/rebuild.js';
 
 /** A seek point: the file position of one record in a run. */
 export interface Mark {

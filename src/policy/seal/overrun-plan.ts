@@ -1,6 +1,6 @@
 import { renderCopyKey, type CopyKey } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
-import type { PlannedAction } from '../../control-plane/plan-document.js';
+import type { PlannedAction } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { InvalidInputError } from '../../errors.js';

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { parsePlan } from '../../../src/control-plane/plan-document.js';
+import { parseOverrunPlan } from '../../../src/control-plane/overrun-plan-document.js';
 import { malachi } from '../../helpers/cli/cli.js';
 import { clusterRoot, expectedCluster } from '../../helpers/clusters/cluster.js';
 import { expectGolden, metadata, nodesOf, plan } from '../../helpers/cli/plan.js';
@@ -47,7 +47,7 @@ describe('the golden cluster', () => {
         ...['--batch-size', '30'],
         ...after,
       );
-      const saved = parsePlan({ name: 'plan.json', text: stdout });
+      const saved = parseOverrunPlan({ name: 'plan.json', text: stdout });
       expect(saved.nextAfter).toBe(answer.next_after);
       seen.push(...saved.actions.map(({ segment, replica }) => `${segment}/${replica}`));
       after = ['--after', saved.nextAfter ?? ''];

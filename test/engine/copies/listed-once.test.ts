@@ -37,7 +37,7 @@ function dryRepair(disk: Disk) {
     without: [],
     prefer: null,
     maxMend: null,
-    remaking: reconstructing,
+    reconstruction: reconstructing,
   };
   return repair(
     disk,

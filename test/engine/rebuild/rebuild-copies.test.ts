@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { rebuildCopies, type RebuildOutcome } from '../../../src/engine/rebuild/rebuild-copies.js';
-import type { CopyRepairPlan, RepairFilePart } from '../../../src/policy/model/repair-plan.js';
+import type { CopyRebuild, RepairFilePart } from '../../../src/policy/model/rebuild.js';
 import { frames, rotAt, type MadeCopy } from '../../helpers/clusters/copies.js';
 import {
   REPAIR_SCENARIOS,
@@ -21,7 +21,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 const LOG = '00000000000000000000.log';
 
 /** Two copies, each corrupt where the other is intact. */
-function twoCopies(): { copies: MadeCopy[]; plans: CopyRepairPlan[] } {
+function twoCopies(): { copies: MadeCopy[]; plans: CopyRebuild[] } {
   const scenarios = [
     { base: 0, records: 4, tail: rotAt(4) },
     { base: 0, records: 2, tail: Buffer.concat([rotAt(2).subarray(0, -50), frames(4, 6)]) },
@@ -54,7 +54,7 @@ function range(
   return { kind: 'range', path: path ?? '', position, bytes, firstOffset, records };
 }
 
-function run(plans: readonly CopyRepairPlan[], onBytes?: () => void): Promise<RebuildOutcome[]> {
+function run(plans: readonly CopyRebuild[], onBytes?: () => void): Promise<RebuildOutcome[]> {
   return rebuildCopies(withoutProcesses(nodeDisk), plans, {
     quarantine: join(tempDirectory(), 'quarantine'),
     assumeUnused: false,
@@ -78,7 +78,7 @@ test('repairs copies that need records from each other', async () => {
 test('marks a copy stale if its source changed, and repairs the other', async () => {
   const { copies, plans } = twoCopies();
   const before = logsOf(copies[0] as MadeCopy);
-  const [first, second] = plans as [CopyRepairPlan, CopyRepairPlan];
+  const [first, second] = plans as [CopyRebuild, CopyRebuild];
   const seen = first.seen.map((file) => ({ ...file, mtimeNs: 7n }));
   const outcomes = await run([{ ...first, seen }, second]);
   expect(outcomes.map(({ kind }) => kind)).toEqual(['stale', 'mended']);
@@ -103,7 +103,7 @@ test('detects source data that differs from the plan before changing anything', 
 test('changes no copy if interrupted while preparing files', async () => {
   const { copies, plans } = twoCopies();
   const before = copies.map(({ logRoot }) => readTree(logRoot));
-  const [first, second] = plans as [CopyRepairPlan, CopyRepairPlan];
+  const [first, second] = plans as [CopyRebuild, CopyRebuild];
   let looks = 0;
   await run([first, { ...second, seen: [] }], () => {
     if (looks++ > 3) return;

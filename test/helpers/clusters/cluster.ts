@@ -2,7 +2,7 @@ import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'lossless-json';
 import type { MeasuredCopy, NodeCopies } from '../../../src/control-plane/inventory.js';
-import type { PlanInputs } from '../../../src/engine/assess/plan-overrun.js';
+import type { OverrunInputs } from '../../../src/engine/assess/plan-overrun.js';
 import { fixtures } from './golden.js';
 
 export const clusterRoot = join(fixtures, 'golden-cluster');
@@ -64,7 +64,7 @@ function measure(directory: string): MeasuredCopy {
 }
 
 /** Plan inputs for the golden cluster, or a copy of it, at `root`. */
-export function clusterInputs(root: string): PlanInputs {
+export function clusterInputs(root: string): OverrunInputs {
   return {
     metadata: [metadataPath],
     nodes: Object.entries(expectedCluster.nodes).map(([node, directory]) => ({

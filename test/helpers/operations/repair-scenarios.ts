@@ -11,11 +11,11 @@ import {
 import { applyRepair } from '../../../src/engine/rebuild/apply.js';
 import { prepareRepairSteps } from '../../../src/engine/rebuild/prepare.js';
 import type {
-  CopyRepairPlan,
-  RepairFilePlan,
+  CopyRebuild,
+  FileRebuild,
   RepairFilePart,
   SeenFile,
-} from '../../../src/policy/model/repair-plan.js';
+} from '../../../src/policy/model/rebuild.js';
 import {
   SEGMENT,
   frameOf,
@@ -135,10 +135,10 @@ export function repairScenarioCopy(
 }
 
 /** Plans a repair for the current state of the copy. */
-export function planNow(copy: MadeCopy, scenario: RepairScenario): CopyRepairPlan {
+export function planNow(copy: MadeCopy, scenario: RepairScenario): CopyRebuild {
   const { directory, logRoot, segment, root } = copy;
   const { bases, end, active = false } = scenario;
-  const files = bases.map((base, at): RepairFilePlan => {
+  const files = bases.map((base, at): FileRebuild => {
     const to = bases[at + 1] ?? end;
     const name = `${fileStem(BigInt(base))}.log`;
     const bytes = frames(base, to);

@@ -5,9 +5,9 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { encodePlaceholders } from '../../../src/format/healing/placeholder.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { resolveDonors } from '../../../src/engine/donors/donors.js';
-import type { SegmentRepairPlan } from '../../../src/engine/assess/segment-plan.js';
+import type { SegmentRebuild } from '../../../src/engine/assess/segment-rebuild.js';
 import { readAndAssessSteps } from '../../../src/engine/assess/assess-segment.js';
-import type { CopyRepairPlan } from '../../../src/policy/model/repair-plan.js';
+import type { CopyRebuild } from '../../../src/policy/model/rebuild.js';
 import { NO_RECONSTRUCTION } from '../../../src/policy/model/reconstructed-record.js';
 import type { Seal } from '../../../src/policy/seal/seal-decision.js';
 import type { DamagedCluster } from '../clusters/damaged-cluster.js';
@@ -19,8 +19,8 @@ export function assessCluster(
   seal: Seal | null,
   prefer: string | null = null,
   disk: Disk = nodeDisk,
-  remaking = NO_RECONSTRUCTION,
-): SegmentRepairPlan {
+  reconstruction = NO_RECONSTRUCTION,
+): SegmentRebuild {
   const { segment, roots, donors } = cluster;
   const copies = [...roots]
     .map(([node, logRoot]) => {
@@ -39,14 +39,14 @@ export function assessCluster(
     absent: [],
     without: [],
     prefer,
-    remaking,
+    reconstruction,
     out: null,
   };
   return runToEnd(readAndAssessSteps(disk, task));
 }
 
 /** Applies repair plans naively, reading all source bytes before changing any copy. */
-export function applyPlans(mends: readonly CopyRepairPlan[]): void {
+export function applyPlans(mends: readonly CopyRebuild[]): void {
   const files = mends.flatMap(({ directory, files }) =>
     files.map(({ name, pieces }) => {
       const bytes = pieces.map((piece) =>

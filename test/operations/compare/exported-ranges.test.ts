@@ -36,7 +36,7 @@ test('exported ranges let a single host repair as much as access to all log dire
       inProcessRunner(nodeDisk),
     );
     const together = assessCluster(cluster, seal);
-    for (const { replica, judgement } of together.copies) {
+    for (const { replica, assessment } of together.copies) {
       if (replica === null) throw new Error('a copy of no node');
       const pieces = result.pieces.filter((piece) => piece.for === replica);
       const donors = pieces.map(({ from, firstOffset, lastOffset, records }, n) => {
@@ -53,10 +53,10 @@ test('exported ranges let a single host repair as much as access to all log dire
         return path;
       });
       const own = new Map([[replica, roots.get(replica) ?? '']]);
-      const alone = assessCluster({ ...cluster, roots: own, donors }, seal).copies[0]?.judgement;
-      if (!COMPLETE_OUTCOMES.includes(judgement?.outcome ?? '')) continue;
+      const alone = assessCluster({ ...cluster, roots: own, donors }, seal).copies[0]?.assessment;
+      if (!COMPLETE_OUTCOMES.includes(assessment?.outcome ?? '')) continue;
       expect(COMPLETE_OUTCOMES, `seed ${seed}, ${replica}`).toContain(alone?.outcome);
-      if (judgement?.outcome === 'mended' && pieces.length > 0) repaired++;
+      if (assessment?.outcome === 'mended' && pieces.length > 0) repaired++;
     }
   }
   expect(repaired).toBeGreaterThan(CLUSTERS / 5);

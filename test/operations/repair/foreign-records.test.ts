@@ -43,14 +43,14 @@ function clusterOf(copies: readonly Partial<LogSpec>[], donor?: Buffer) {
 }
 
 const outcomes = ({ copies }: ReturnType<typeof assessCluster>) =>
-  copies.map(({ judgement, problem }) => judgement?.outcome ?? problem?.code);
+  copies.map(({ assessment, problem }) => assessment?.outcome ?? problem?.code);
 
 /** Applies the assessment and returns the resulting contents of each copy. */
 function applyAndRead(
   cluster: ReturnType<typeof clusterOf>,
   assessment: ReturnType<typeof assessCluster>,
 ) {
-  applyPlans(assessment.copies.flatMap(({ judgement }) => judgement?.plan ?? []));
+  applyPlans(assessment.copies.flatMap(({ assessment }) => assessment?.rebuild ?? []));
   return [...cluster.roots.values()].map((root) => storedBytes(join(root, SEGMENT)));
 }
 
@@ -97,7 +97,7 @@ describe('records whose position does not match their offset', () => {
     const cluster = clusterOf([{}, { damage: () => frames(20, 60) }]);
     const assessment = assessCluster(cluster, null);
     expect(assessment.missing).toEqual([]);
-    expect(assessment.copies[1]?.judgement?.reason).toContain('the repair removes 40 records');
+    expect(assessment.copies[1]?.assessment?.reason).toContain('the repair removes 40 records');
     expect(applyAndRead(cluster, assessment)).toEqual([truth, Buffer.alloc(0)]);
   });
 });
@@ -144,15 +144,15 @@ describe('a corrupt last record of an active segment', () => {
       { to: 140 },
     ]);
     const assessment = assessCluster(cluster, null);
-    const reasons = assessment.copies.map(({ judgement }) => judgement?.reason);
+    const reasons = assessment.copies.map(({ assessment }) => assessment?.reason);
     expect(reasons[0]).toContain('--prefer malachi@n2');
     expect(reasons[2]).toContain('--prefer malachi@n2');
     // Trailing zeros are not corruption.
     const blank = (bytes: Buffer) => Buffer.concat([rotIn(START, 144)(bytes), Buffer.alloc(4096)]);
     const allocated = assessCluster(clusterOf([{ damage: blank }, {}]), null, 'malachi@n2');
-    expect(allocated.copies[0]?.judgement).toMatchObject({ outcome: 'mended', reason: null });
+    expect(allocated.copies[0]?.assessment).toMatchObject({ outcome: 'mended', reason: null });
     const preferred = assessCluster(cluster, null, 'malachi@n2');
-    expect(preferred.copies.map(({ judgement }) => judgement?.reason)).toEqual([
+    expect(preferred.copies.map(({ assessment }) => assessment?.reason)).toEqual([
       null,
       null,
       null,
@@ -173,7 +173,7 @@ describe('an unreadable copy', () => {
     const reconstructing = { healBits: true, splice: true };
     const assessment = assessCluster(cluster, seal, null, disk, reconstructing);
     expect(outcomes(assessment)).toEqual(['incomplete', 'EACCES', 'incomplete']);
-    expect(assessment.copies[0]?.judgement?.reason).toContain('an unreadable copy');
+    expect(assessment.copies[0]?.assessment?.reason).toContain('an unreadable copy');
     expect(assessment.healed).toEqual([]);
     // If the entire log directory is unreadable, the location of the copy is unknown too.
     const nothing = new FaultyDisk().inject({ kind: 'fail', code: 'EACCES' }, ({ path }) =>

@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { SegmentRepairPlan } from '../../../src/engine/assess/segment-plan.js';
-import type { CopyRepairPlan } from '../../../src/policy/model/repair-plan.js';
+import type { SegmentRebuild } from '../../../src/engine/assess/segment-rebuild.js';
+import type { CopyRebuild } from '../../../src/policy/model/rebuild.js';
 import { makeDamagedCluster, type DamagedCluster } from '../../helpers/clusters/damaged-cluster.js';
 import { faultStream, misdirectWrite } from '../../helpers/ledger/faults.js';
 import { checkSeed, isUnverified, offsetsInPlace } from '../../helpers/ledger/ledger.js';
@@ -52,7 +52,7 @@ async function eachCluster(
 /** A displaced record may be reported as unverified. A record at its original position may not. */
 function excusedOffsets(
   cluster: DamagedCluster,
-  result: SegmentRepairPlan,
+  result: SegmentRebuild,
 ): (offset: bigint) => boolean {
   const inPlace = offsetsInPlace(cluster, allFiles(cluster));
   return (offset) => !inPlace.has(offset) && isUnverified(result, offset);
@@ -71,8 +71,8 @@ function versionsByOffset(cluster: DamagedCluster): Map<bigint, Set<string>> {
   return versions;
 }
 
-function repairPlansOf({ copies }: SegmentRepairPlan): CopyRepairPlan[] {
-  return copies.flatMap(({ judgement }) => judgement?.plan ?? []);
+function repairPlansOf({ copies }: SegmentRebuild): CopyRebuild[] {
+  return copies.flatMap(({ assessment }) => assessment?.rebuild ?? []);
 }
 
 describe.each(VARIANTS)('random clusters of a sealed segment, with $title', (variant) => {
@@ -90,8 +90,8 @@ describe.each(VARIANTS)('random clusters of a sealed segment, with $title', (var
         versions.get(offset)?.has(frame.toString('hex')) === true;
       const known = truth.every((frame, n) => isSpared(start + BigInt(n), frame));
       const isVerified = truth.every((_, n) => !isExcused(start + BigInt(n)));
-      for (const { judgement, replica } of answer.copies) {
-        const outcome = judgement?.outcome ?? 'none';
+      for (const { assessment, replica } of answer.copies) {
+        const outcome = assessment?.outcome ?? 'none';
         const what = `seed ${seed}, ${replica}`;
         seen.set(outcome, (seen.get(outcome) ?? 0) + 1);
         if (known && isVerified) expect(['whole', 'mended'], what).toContain(outcome);
@@ -137,11 +137,11 @@ describe.each(VARIANTS)('random clusters of an active segment, with $title', (va
         answer.conflicts.map(({ offset }) => offset),
         'conflicts in a single history',
       ).toEqual([]);
-      for (const { replica, judgement } of answer.copies) {
-        const outcome = judgement?.outcome ?? 'none';
+      for (const { replica, assessment } of answer.copies) {
+        const outcome = assessment?.outcome ?? 'none';
         seen.set(outcome, (seen.get(outcome) ?? 0) + 1);
         const own = before.get(replica ?? '') ?? [];
-        const plan = judgement?.plan;
+        const plan = assessment?.rebuild;
         if (!plan) continue;
         const what = `seed ${seed}, ${replica}`;
         const wanted = truth.slice(

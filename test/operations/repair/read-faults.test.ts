@@ -63,7 +63,7 @@ describe('an unreadable block', () => {
       expect(missing.map(({ first, last }) => [first, last])).toEqual([
         [BigInt(lost[0] ?? -1), BigInt(lost.at(-1) ?? -1)],
       ]);
-      expect(copies[0]?.judgement?.outcome).toBe('incomplete');
+      expect(copies[0]?.assessment?.outcome).toBe('incomplete');
       expect(problems.map(({ code }) => code)).toEqual(['EIO']);
     }
   });
@@ -77,9 +77,9 @@ describe('an unreadable block', () => {
     );
     const { copies, missing } = assessCluster(made, seal, null, disk);
     expect(missing).toEqual([]);
-    expect(copies.map(({ judgement }) => judgement?.outcome)).toEqual(['mended', 'whole']);
+    expect(copies.map(({ assessment }) => assessment?.outcome)).toEqual(['mended', 'whole']);
     const lost = recordsIn(1);
-    expect(copies[0]?.judgement?.taken).toEqual([
+    expect(copies[0]?.assessment?.taken).toEqual([
       {
         from: 'n2',
         first: BigInt(lost[0] ?? -1),
@@ -98,7 +98,7 @@ describe('a donor', () => {
     linkSync(path, linked);
     symlinkSync(path, symbolic);
     const { copies } = assessCluster({ ...made, donors: [linked, symbolic] }, seal);
-    expect(copies[0]?.judgement?.outcome).toBe('whole');
+    expect(copies[0]?.assessment?.outcome).toBe('whole');
     expect(statSync(linked).ino).toBe(statSync(path).ino);
   });
 
@@ -112,8 +112,8 @@ describe('a donor', () => {
     writeFileSync(join(entry, 'manifest.json'), '{"schema":"malachi.quarantine/1","segment":"x"}');
     writeFileSync(join(entry, `${fileStem(7n)}.log.123-456`), Buffer.concat(frames.slice(0, 2)));
     const { copies } = assessCluster({ ...made, donors: [entry] }, seal, null, nodeDisk);
-    expect(copies[0]?.judgement?.outcome).toBe('mended');
-    expect(copies[0]?.judgement?.taken).toEqual([
+    expect(copies[0]?.assessment?.outcome).toBe('mended');
+    expect(copies[0]?.assessment?.taken).toEqual([
       { from: entry, first: 0n, last: 1n, records: 2n },
     ]);
   });

@@ -38,7 +38,7 @@ function run(
     donors: [],
     prefer: null,
     without: [],
-    remaking: NO_RECONSTRUCTION,
+    reconstruction: NO_RECONSTRUCTION,
     maxMend: null,
     apply,
     quarantine: quarantine === null ? null : join(place, quarantine),

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { readSnapshot } from '../../../src/control-plane/snapshot.js';
 import { planOverrun } from '../../../src/policy/seal/overrun-plan.js';
-import { renderPlan } from '../../../src/output/pages/plan-overrun.js';
+import { renderOverrunPlan } from '../../../src/output/pages/plan-overrun.js';
 import type { OverrunPlanResult } from '../../../src/engine/assess/plan-overrun.js';
 import { clusterCopies, metadataPath } from '../../helpers/clusters/cluster.js';
 
@@ -35,7 +35,7 @@ test('fits the golden cluster in 80 columns, including offsets above 2^53', () =
     batchSize: 64,
     after: null,
   });
-  const lines = renderPlan({ ...plan, errors: [] }, { call, style }).split('\n');
+  const lines = renderOverrunPlan({ ...plan, errors: [] }, { call, style }).split('\n');
   const prose = lines.filter((line) => !line.startsWith('  malachi '));
   expect(Math.max(...prose.map((line) => line.length))).toBeLessThanOrEqual(80);
   expect(lines).toContain('Overrun: 68 copies above the sealed size');
@@ -66,19 +66,19 @@ test('shell-quotes the next cursor', () => {
     actions: [action],
     nextAfter,
   };
-  expect(renderPlan(plan, { call, style })).toContain(
+  expect(renderOverrunPlan(plan, { call, style })).toContain(
     "This batch covers 1 of 2 copies. Next batch:\n  malachi plan-overrun --node 'o'\\''neil@n1=/x' --after 'events-r0-s1/o'\\''neil@n1'\n" +
       "To settle them, first as a dry run:\n  malachi settle --node 'o'\\''neil@n1=/x'\n",
   );
 });
 
 test('summarizes an empty plan, including paths that could not be measured', () => {
-  expect(renderPlan({ ...nothing, measured: 3 }, { call, style })).toBe(
+  expect(renderOverrunPlan({ ...nothing, measured: 3 }, { call, style })).toBe(
     '3 copies compared with the sealed size.\nOnly sizes were checked: a copy of the correct size can still be corrupt. To\nverify ' +
       'the records:\n  malachi inspect /x --only-findings\n',
   );
   const problem = { path: '/x', code: 'EACCES', message: 'no', exitCode: 3 } as const;
-  expect(renderPlan({ ...nothing, errors: [problem] }, { call, style })).toBe(
+  expect(renderOverrunPlan({ ...nothing, errors: [problem] }, { call, style })).toBe(
     '0 copies compared with the sealed size; 1 path could not be measured.\n',
   );
 });
@@ -89,7 +89,7 @@ test('explains each skip reason once', () => {
     replica: reason === 'failed' ? 'n1' : null,
     reason,
   }));
-  const text = renderPlan({ ...nothing, skipped }, { call, style });
+  const text = renderOverrunPlan({ ...nothing, skipped }, { call, style });
   expect(text).toContain('a-r0-s1/n1  failed\n');
   expect(text.match(/^active: /gm)).toHaveLength(1);
   expect(text.match(/^failed: /gm)).toHaveLength(1);
@@ -101,7 +101,7 @@ test('prints the first 1,000 rows and counts the rest', () => {
     replica: null,
     reason: 'active' as const,
   }));
-  const text = renderPlan({ ...nothing, skipped }, { call, style });
+  const text = renderOverrunPlan({ ...nothing, skipped }, { call, style });
   expect(text).toContain('a-r0-s999 ');
   expect(text).not.toContain('a-r0-s1000 ');
   expect(text).toContain('… and 199,001 more: see --json\n');

@@ -29,7 +29,7 @@ export type RepairFilePart =
   | ({ readonly kind: 'filled' } & PlaceholderSequence);
 
 /** One log file of the repaired copy. Its parts are contiguous from the base offset. */
-export interface RepairFilePlan {
+export interface FileRebuild {
   readonly name: string;
   readonly baseOffset: bigint;
   readonly format: FormatName;
@@ -56,7 +56,7 @@ export interface SeenFile {
   readonly identity: string;
 }
 
-export interface CopyRepairPlan {
+export interface CopyRebuild {
   readonly node: string;
   readonly segment: string;
   /** Absolute path of the node's log directory, or of its counterpart under `--out`. */
@@ -72,7 +72,7 @@ export interface CopyRepairPlan {
   /** Write a `SEALED` marker as the last step. */
   readonly fence: boolean;
   /** Ascending by base offset. */
-  readonly files: readonly RepairFilePlan[];
+  readonly files: readonly FileRebuild[];
   /** Names of the log files (with their indexes and markers) and copy markers to remove. */
   readonly removes: readonly string[];
   /** Every file that supplies bytes, and every log file of the copy itself. */
@@ -80,6 +80,6 @@ export interface CopyRepairPlan {
 }
 
 /** Whether the log directory must be marked as containing batch files. */
-export function hasBatches({ files }: CopyRepairPlan): boolean {
+export function hasBatches({ files }: CopyRebuild): boolean {
   return files.some(({ format }) => format === 'batch');
 }

@@ -2,15 +2,15 @@ import type { CopyRepair } from '../../policy/repair/plan-repair.js';
 import type { Problem } from '../runtime/problem.js';
 import type { SpanFindings } from '../../policy/repair/span-findings.js';
 
-export interface CopyWithPlan {
+export interface AssessedCopy {
   readonly replica: string | null;
   readonly directory: string;
-  readonly judgement: CopyRepair | null;
+  readonly assessment: CopyRepair | null;
   /** Why the copy was not assessed. */
   readonly problem: Problem | null;
 }
 
-export interface SegmentRepairPlan extends SpanFindings {
+export interface SegmentRebuild extends SpanFindings {
   /** Replicas whose copies are unavailable. They may have records that exist nowhere else. */
   readonly absent: readonly string[];
   /** The offset range that the copies should cover; `null` if unknown. */
@@ -18,12 +18,12 @@ export interface SegmentRepairPlan extends SpanFindings {
   readonly endOffset: bigint | null;
   /** See `Assessment.endBeforeCommit`. */
   readonly endBeforeCommit?: bigint | undefined;
-  readonly copies: readonly CopyWithPlan[];
+  readonly copies: readonly AssessedCopy[];
   readonly problems: readonly Problem[];
 }
 
 /** The result when every copy of the segment is skipped. */
-export const EMPTY_SEGMENT_PLAN: SegmentRepairPlan = {
+export const NOTHING_TO_REBUILD: SegmentRebuild = {
   absent: [],
   startOffset: null,
   endOffset: null,

@@ -3,7 +3,7 @@ import { isNodeName, parseCopyKey, copyName } from './copy-key.js';
 import { parseJson, type JsonNode } from './json-node.js';
 import type { SourceText } from './snapshot.js';
 
-export const PLAN_SCHEMA = 'malachi.plan-overrun/1';
+export const OVERRUN_PLAN_SCHEMA = 'malachi.plan-overrun/1';
 
 /** One copy to settle, with its sizes at planning time. */
 export interface PlannedAction {
@@ -29,7 +29,7 @@ export interface SealContext {
 }
 
 /** The parts of a saved plan that `settle` needs. */
-export interface SavedPlan {
+export interface SavedOverrunPlan {
   readonly batchSize: bigint;
   /** The `SEGMENT/NODE` cursor after which this batch starts. */
   readonly after: string | null;
@@ -49,10 +49,10 @@ export interface SavedPlan {
  *
  * @throws {InvalidInputError} naming the JSON pointer, what was expected and what was found.
  */
-export function parsePlan({ name, text }: SourceText): SavedPlan {
+export function parseOverrunPlan({ name, text }: SourceText): SavedOverrunPlan {
   const root = parseJson(name, text).object('a plan, an object');
   const schema = root.field('schema');
-  if (schema.value !== PLAN_SCHEMA) throw schema.error(`"${PLAN_SCHEMA}"`);
+  if (schema.value !== OVERRUN_PLAN_SCHEMA) throw schema.error(`"${OVERRUN_PLAN_SCHEMA}"`);
   const batchSize = root.field('batch_size');
   if (batchSize.u64() === 0n) throw batchSize.error('a whole number of 1 or more');
   return {

@@ -5,7 +5,7 @@ import { CLUSTER_OPTIONS } from './nodes.js';
 import { integerParser } from './parsers.js';
 
 /** Options that select the batch of copies for `plan-overrun` and `settle`. */
-export const PLAN_OPTIONS = {
+export const OVERRUN_OPTIONS = {
   ...CLUSTER_OPTIONS,
   segments: listOption('--segment <name>', 'only this segment', String),
   batchSize: defaultOption('--batch-size <n>', 'maximum copies per batch', integerParser(1), '64'),
