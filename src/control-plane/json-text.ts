@@ -1,6 +1,5 @@
 import { LosslessNumber, parse } from 'lossless-json';
 import { InvalidInputError } from '../errors.js';
-import { describeFault } from './json-fault.js';
 
 /** Numbers parsed as integers. Negative zero, fractions and exponents are preserved as text. */
 const WHOLE_NUMBER = /^(0|-?[1-9]\d{0,19})$/;
@@ -74,4 +73,79 @@ function parseExactly(
 
 function parseNumber(digits: string): bigint | LosslessNumber {
   return WHOLE_NUMBER.test(digits) ? BigInt(digits) : new LosslessNumber(digits);
+}
+
+/* Explains syntax errors in hand-written JSON, with a line number and a suggested fix. */
+
+const SHOWN_CHARACTERS = 24;
+/** Literals from other languages and their JSON equivalents. */
+const OTHER_WORDS: Readonly<Record<string, string>> = {
+  True: 'true',
+  False: 'false',
+  None: 'null',
+  nil: 'null',
+  undefined: 'null',
+  NaN: 'null',
+};
+
+/** The context of a syntax error. */
+interface Fault {
+  /** Text before the error. */
+  readonly before: string;
+  /** Excerpt that starts at the error. */
+  readonly found: string;
+  /** The parser's message. */
+  readonly reason: string;
+}
+
+const ADVICE: readonly ((fault: Fault) => string | null)[] = [
+  ({ found }) => (/^["']?[“”„‟‘’']/.test(found) ? 'use straight double quotes (")' : null),
+  ({ found }) =>
+    /^(\/\/|\/\*|#)/.test(found) ? 'remove the comment (JSON does not allow comments)' : null,
+  ({ found, before }) =>
+    /^[\]}]/.test(found) && /,\s*$/.test(before) ? 'remove the trailing comma' : null,
+  ({ found }) => {
+    const word = found.replace(/\W.*/s, '');
+    return Object.hasOwn(OTHER_WORDS, word) ? `write ${OTHER_WORDS[word]}` : null;
+  },
+  ({ found, reason }) =>
+    reason.startsWith('Quoted object key') && /^\w/.test(found)
+      ? 'put the key in double quotes'
+      : null,
+  ({ reason }) => (reason.startsWith('Comma') ? 'add a comma before it' : null),
+  ({ reason }) => (reason.startsWith('Colon') ? 'add a colon before it' : null),
+  ({ reason }) => (reason.startsWith('Invalid escape') ? 'write \\\\ for one backslash' : null),
+  ({ found, reason }) =>
+    reason.startsWith('Invalid character') && /^[\r\n]/.test(found)
+      ? 'close the string with " before the end of the line'
+      : null,
+  ({ found, before }) =>
+    found.startsWith('<') && before.trim() === '' ? 'this is a web page or XML' : null,
+  ({ found, before }) =>
+    found.startsWith('HTTP/') && before.trim() === ''
+      ? 'remove the HTTP response headers (run curl without -i)'
+      : null,
+];
+
+/**
+ * Describes what was found, on which line, and how to fix it.
+ * @param message the parser's message, including the error position.
+ * @param linesBefore number of lines that precede `text` in the document.
+ */
+function describeFault(text: string, message: string, linesBefore = 0): string {
+  if (text.trim() === '') return 'found empty input';
+  const position = Number(/ at position (\d+)$/.exec(message)?.[1] ?? text.length);
+  const front = text.slice(0, position);
+  const line = linesBefore + front.split('\n').length;
+  if (position >= text.length) {
+    return `found the end of the input on line ${line}: check whether it is truncated`;
+  }
+  const excerpt = text.slice(position, position + SHOWN_CHARACTERS);
+  const fault = { before: front.slice(-SHOWN_CHARACTERS), found: excerpt, reason: message };
+  const advice = ADVICE.map((advise) => advise(fault)).find((one) => one !== null);
+  const quotation = JSON.stringify(/^[^\r\n]+/.exec(excerpt)?.[0] ?? excerpt.slice(0, 1)).slice(
+    1,
+    -1,
+  );
+  return `found '${quotation.replaceAll('\\"', '"')}' on line ${line}${advice === undefined ? '' : `: ${advice}`}`;
 }

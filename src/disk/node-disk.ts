@@ -1,10 +1,17 @@
 import * as fs from 'node:fs';
-import { resolve } from 'node:path';
+import { resolve, dirname } from 'node:path';
 import { getSystemErrorMap, getSystemErrorName } from 'node:util';
 import { StorageError } from '../errors.js';
-import type { DirectoryEntry, Disk, FileKind, FileStat, OpenMode } from './disk.js';
+import type {
+  DirectoryEntry,
+  Disk,
+  FileKind,
+  FileStat,
+  OpenMode,
+  OpenFileCheck,
+  HeldBy,
+} from './disk.js';
 import { isLocalFileSystem, storageKind } from './file-systems.js';
-import { checkLeases } from './file-leases.js';
 import { askInterpreter, childProcess } from './interpreter.js';
 
 const { O_RDONLY, O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
@@ -216,4 +223,43 @@ function toStat(stats: fs.BigIntStats): FileStat {
 function toEntry({ name: bytes, kinded }: ListedEntry): DirectoryEntry {
   const name = bytes.toString('utf8');
   return { name, kind: kindOf(kinded), utf8: Buffer.from(name, 'utf8').equals(bytes) };
+}
+
+/*
+ * Detects open files across containers and users. The kernel grants a lease (fcntl F_SETLEASE) only
+ * if no other process has the file open in a conflicting mode.
+ *
+ * The lease is released immediately. If it were kept during a change, a process opening the file
+ * would block and then receive the old, replaced inode.
+ */
+
+/** Checks the files in order and reports the first that is open. */
+function checkLeases(paths: readonly string[], by: HeldBy): OpenFileCheck {
+  if (process.platform !== 'linux') {
+    return { kind: 'unknown', reason: 'the check for open files requires Linux' };
+  }
+  const directories = new Set(paths.map((path) => dirname(path)));
+  if (![...directories].every(isLocalFileSystem)) {
+    return { kind: 'unknown', reason: 'the file system may be shared with other machines' };
+  }
+  const result = askInterpreter(by, paths);
+  if (result.kind === 'unavailable') return checkFailed(result.reason);
+  return parseResponse(paths, result.line) ?? checkFailed('the helper sent an invalid response');
+}
+
+function checkFailed(cause: string): OpenFileCheck {
+  return { kind: 'unknown', reason: `the check for open files failed because ${cause}` };
+}
+
+function parseResponse(paths: readonly string[], text: string): OpenFileCheck | null {
+  const [heldAt, unknownAt, errno] = text.split(' ').map(Number);
+  if (heldAt === undefined || unknownAt === undefined || errno === undefined) return null;
+  const path = paths[heldAt];
+  if (path !== undefined) return { kind: 'held', path };
+  const at = paths[unknownAt];
+  if (at === undefined) return { kind: 'free' };
+  return {
+    kind: 'unknown',
+    reason: `the kernel could not check whether ${at} is open (errno ${errno})`,
+  };
 }

@@ -1,10 +1,15 @@
 import { parentPort } from 'node:worker_threads';
 import pLimit from 'p-limit';
 import { nodeDisk } from '../disk/node-disk.js';
-import { runToOutcome } from '../engine/runtime/jobs.js';
+import { runToOutcome, type JobKind } from '../engine/runtime/jobs.js';
 import { monotonicMs } from '../engine/runtime/monotonic.js';
-import { jobKindNamed } from './job-table.js';
 import type { WorkerMessage, WorkerRequest } from './threads.js';
+import { compareJob } from '../operations/compare/compare-job.js';
+import { inspectJob } from '../operations/inspect/inspect-job.js';
+import { inventoryJob } from '../engine/inventory/inventory-job.js';
+import { recoverJob } from '../operations/recover/recover-job.js';
+import { repairJob } from '../operations/repair/repair-job.js';
+import { settleJob } from '../operations/settle/settle-job.js';
 
 const PROGRESS_INTERVAL_MS = 100;
 
@@ -36,3 +41,23 @@ async function execute({ number, kind: name, jobs }: WorkerRequest): Promise<voi
 
 // An unhandled rejection terminates the worker and raises an error event in the main thread.
 parentPort?.on('message', (request: WorkerRequest) => void execute(request));
+
+/** A job kind with its input and output types erased. */
+type AnyJobKind = JobKind<unknown, unknown>;
+
+/** The job kinds that a worker thread can run. */
+const kinds = [
+  inspectJob,
+  compareJob,
+  inventoryJob,
+  settleJob,
+  recoverJob,
+  repairJob,
+] as readonly AnyJobKind[];
+
+/** @throws RangeError if the name is unknown. */
+function jobKindNamed(name: string): AnyJobKind {
+  const match = kinds.find((kind) => kind.name === name);
+  if (!match) throw new RangeError(`unknown job kind: ${name}`);
+  return match;
+}

@@ -1,20 +1,21 @@
 import type { Interruptible } from '../basics/interruptible.js';
 import { DescriptorSource } from '../disk/descriptor-source.js';
 import type { Disk } from '../disk/disk.js';
-import { writeFully } from '../disk/durable.js';
+import { writeFully, createFile, pathExists } from '../disk/durable.js';
 import { memorySource } from '../format/scan/byte-source.js';
 import { encodeFrame, FRAME_HEADER_BYTES, type SegmentRecord } from '../format/frame/frame.js';
 import { runToEnd } from '../format/scan/walk.js';
 import { FailureLatch } from './failure-latch.js';
 import { readPage, type ReadLimits, type RecordPage } from './page.js';
-import type { RecoveryReport } from './recovery.js';
+import { discardTail, recoveryScanSteps, requireRecords, type RecoveryReport } from './recovery.js';
 import type { SegmentFiles } from './segment-files.js';
-import { createSegment, recoverSegmentSteps, type OpenSegment } from './segment-opening.js';
 import { SegmentReader } from './segment-reader.js';
-import { writeSeal } from './sealing.js';
+import { writeSeal, isSealed, removeCompanions } from './sealing.js';
 import { storeSettings, type SegmentStoreOptions, type StoreSettings } from './settings.js';
 import { rebuildIndexSteps, verifySteps, type VerifyResult } from './verification.js';
-import { WriteBuffer } from './write-buffer.js';
+import { statRegularFile } from '../disk/file-source.js';
+import { SidecarBuilder } from '../format/sidecar/sidecar.js';
+import { extendOrRestore } from './preallocation.js';
 
 /** A record to append. The store assigns the offset. */
 export type NewRecord = Omit<SegmentRecord, 'offset'>;
@@ -231,5 +232,135 @@ export class SegmentStore {
     this.#disk.truncate(this.#segment.fd, this.#segment.writePosition);
     this.#disk.sync(this.#segment.fd);
     this.#segment.ownsBlankTail = false;
+  }
+}
+
+/** The in-memory state of an open log file. */
+interface OpenSegment {
+  readonly fd: number;
+  /** End of the last durable record, where the next frame will be written. */
+  writePosition: number;
+  /** Offset after the last durable record. */
+  safeEnd: bigint;
+  /** Index of the durable records. */
+  readonly index: SidecarBuilder;
+  /** Offsets are consecutive from the base offset, so the index can be searched. */
+  readonly inSequence: boolean;
+  /** The file has a preallocated tail, which `close` truncates. */
+  ownsBlankTail: boolean;
+  sealed: boolean;
+  /** Recovery preserved corrupt bytes that an append would overwrite. */
+  readonly holdsDamage: boolean;
+}
+
+/** Creates a segment's file and opens it. @throws StorageError */
+function createSegment(files: SegmentFiles, settings: StoreSettings): OpenSegment {
+  const { disk, preallocBytes, indexInterval } = settings;
+  if (!pathExists(disk, files.logPath)) removeCompanions(disk, files);
+  createFile(disk, files.logPath, new Uint8Array(0));
+  disk.syncDirectory(files.directory);
+  const fd = disk.open(files.logPath, 'write');
+  try {
+    return {
+      fd,
+      writePosition: 0,
+      safeEnd: files.baseOffset,
+      index: new SidecarBuilder(indexInterval),
+      inSequence: true,
+      ownsBlankTail: preallocBytes > 0 && extendOrRestore(disk, fd, 0, preallocBytes),
+      sealed: false,
+      holdsDamage: false,
+    };
+  } catch (error) {
+    disk.close(fd);
+    throw error;
+  }
+}
+
+interface RecoveredFile {
+  readonly segment: OpenSegment;
+  readonly report: RecoveryReport;
+}
+
+/** Scans a log file, applies the recovery action and leaves the file open. @throws StorageError */
+function* recoverSegmentSteps(
+  files: SegmentFiles,
+  settings: StoreSettings,
+): Interruptible<RecoveredFile> {
+  const { disk, preallocBytes, indexInterval } = settings;
+  const hasSeal = isSealed(disk, files);
+  const fd = disk.open(files.logPath, hasSeal ? 'read' : 'write');
+  let isHandedOver = false;
+  try {
+    const { size } = statRegularFile(disk, fd, files.logPath);
+    const sidecar = new SidecarBuilder(indexInterval);
+    const source = new DescriptorSource(disk, fd, files.logPath, size);
+    requireRecords(source, files.logPath);
+    const report = yield* recoveryScanSteps(source, {
+      kernel: settings.kernel(),
+      baseOffset: files.baseOffset,
+      sealed: hasSeal,
+      preallocates: preallocBytes > 0,
+      sidecar,
+    });
+    const segment = applyRecovery(fd, report, sidecar, settings);
+    isHandedOver = true;
+    return { report, segment };
+  } finally {
+    if (!isHandedOver) disk.close(fd);
+  }
+}
+
+function applyRecovery(
+  fd: number,
+  report: RecoveryReport,
+  index: SidecarBuilder,
+  settings: StoreSettings,
+): OpenSegment {
+  const { disk, preallocBytes } = settings;
+  const { action, sealed, validBytes, fileBytes, state } = report;
+  const preallocates = preallocBytes > 0;
+  const preserves = action === 'preserve';
+  if (action === 'discard_tail') discardTail(disk, fd, report, preallocates);
+  const isExtended =
+    preallocates && !sealed && !preserves && extendOrRestore(disk, fd, fileBytes, preallocBytes);
+  const holdsDamage = preserves || report.discardLeavesData;
+  return {
+    fd,
+    writePosition: validBytes,
+    safeEnd: state.nextOffset,
+    index,
+    inSequence: state.outOfSequence === 0,
+    ownsBlankTail: isExtended && !holdsDamage,
+    sealed,
+    holdsDamage,
+  };
+}
+
+/** Frames that were appended and not yet written. */
+class WriteBuffer {
+  #frames: Uint8Array[] = [];
+  #bytes = 0;
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get count(): number {
+    return this.#frames.length;
+  }
+
+  push(frame: Uint8Array): void {
+    this.#frames.push(frame);
+    this.#bytes += frame.length;
+  }
+
+  frames(): readonly Uint8Array[] {
+    return this.#frames;
+  }
+
+  clear(): void {
+    this.#frames = [];
+    this.#bytes = 0;
   }
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { progressText } from '../../src/output/progress-text.js';
+import { progressText } from '../../src/output/progress.js';
 
 const MIB = 1024 * 1024;
 const some = { done: 25 * MIB, total: 100 * MIB, unit: 'bytes', elapsedMs: 1000 } as const;

@@ -6,7 +6,7 @@ import { connect } from '../../src/network/connection.js';
 import { RootListing } from '../../src/engine/copies/root-listing.js';
 import { Staging } from '../../src/operations/plan/staging.js';
 import type { Controller } from '../../src/remote/transport/host.js';
-import { localHost } from '../../src/remote/transport/local-host.js';
+import { localHost } from '../../src/remote/transport/hosts.js';
 import { SmallCluster } from '../helpers/cli/small-cluster.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 

@@ -23,9 +23,10 @@ import { listCopyFiles, type CopyFiles, type LogFile } from './copy-files.js';
 import { checkFormat, hasFormatMarker, isCopyDirectory, logRootOfCopy } from './log-root.js';
 import type { Job } from '../runtime/job-queue.js';
 import { orProblem, toProblem, type Problem } from '../runtime/problem.js';
-import { uniqueByPath, inPathOrder, overlap, type OrderedSource } from './target-order.js';
 import { logRootsBelow } from './roots-below.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import { itemAt } from '../../basics/lists.js';
+import { compareUtf8 } from '../../control-plane/utf8-order.js';
 
 /** A log file without sidecars and markers. */
 export const NO_SIDECARS = { sealed: false, indexed: false, manifested: false };
@@ -243,4 +244,55 @@ function firstOffset(source: ByteSource): bigint {
   const head = readBytes(source, 0, Math.min(source.size, MIN_FRAME_BYTES));
   if (classifyFrameStart(head, source.size) !== 'frame') return 0n;
   return Buffer.from(head.buffer, head.byteOffset, head.length).readBigUInt64BE(FRAME_HEADER_BYTES);
+}
+
+interface Located {
+  readonly path: string;
+}
+
+/** A sequence of files sorted by path. */
+interface OrderedSource<T extends Located> {
+  /** A lower bound on the paths in `files`. */
+  readonly lowerBound: string;
+  readonly files: Iterator<T, unknown>;
+}
+
+/** Merges sorted sources lazily. A source is not started until its lower bound is reached. */
+export function* inPathOrder<T extends Located>(
+  sources: readonly OrderedSource<T>[],
+): Generator<T> {
+  const queue = sources.toSorted((a, b) => compareUtf8(a.lowerBound, b.lowerBound)).values();
+  const cursors: { file: T; readonly rest: Iterator<T, unknown> }[] = [];
+  let next = queue.next();
+  for (;;) {
+    const [first] = cursors.sort((a, b) => compareUtf8(a.file.path, b.file.path));
+    if (next.done !== true && !(first && compareUtf8(first.file.path, next.value.lowerBound) < 0)) {
+      const rest = next.value.files;
+      const { done, value } = rest.next();
+      if (done !== true) cursors.push({ file: value, rest });
+      next = queue.next();
+      continue;
+    }
+    if (!first) return;
+    yield first.file;
+    const { done, value } = first.rest.next();
+    if (done === true) cursors.shift();
+    else first.file = value;
+  }
+}
+
+/** Whether any path equals or contains another. */
+function overlap(paths: readonly string[]): boolean {
+  const prefixes = paths.map((path) => `${resolve(path)}/`).sort(compareUtf8);
+  return prefixes.slice(1).some((path, at) => path.startsWith(itemAt(prefixes, at)));
+}
+
+/** Removes duplicates by absolute path. */
+function* uniqueByPath<T extends Located>(files: Iterable<T>): Generator<T> {
+  const paths = new Set<string>();
+  for (const file of files) {
+    const path = resolve(file.path);
+    if (!paths.has(path)) yield file;
+    paths.add(path);
+  }
 }

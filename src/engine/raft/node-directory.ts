@@ -8,9 +8,7 @@ import {
   type RaftNode,
 } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
-import { METADATA_MACHINE } from '../../format/raft/config.js';
-import { emptySegmentFaults, strayFilesIn, walFaults } from './file-checks.js';
-import { LogCheck } from './log-check.js';
+import { METADATA_MACHINE, isMisspelling } from '../../format/raft/config.js';
 import {
   findSnapshot,
   isAccessFault,
@@ -18,11 +16,110 @@ import {
   pathsIn,
   readConfig,
   scanMembers,
+  allPathsIn,
+  isAppleDouble,
   type Member,
+  type MemberSink,
+  type MemberSnapshot,
 } from './member-directory.js';
-import { readTables, type NodeTables } from './node-tables.js';
 import { countSegments, replayGroups } from './replay-members.js';
 import { siblingsOf } from './sibling-directories.js';
+import { pathExists } from '../../disk/durable.js';
+import { entryKind } from '../../format/raft/log-files.js';
+import { votersOf } from '../../format/raft/state-files.js';
+import {
+  elementsOf,
+  entryTime,
+  textOf,
+  unsignedOf,
+  type MaybeTerm,
+} from '../../format/raft/term-access.js';
+import { decodeTerm } from '../../format/raft/term.js';
+import { readSmallFile } from '../../disk/file-source.js';
+import { unlessMissing } from '../../errors.js';
+import { parseDets, type DetsRow } from '../../format/raft/dets.js';
+
+/**
+ * Builds a member's log from its entries and finds what is wrong with it. Only elections and
+ * membership changes are decoded, so this is safe for groups that store secrets.
+ */
+class LogCheck implements MemberSink {
+  readonly member: Member;
+  hasWalEntries = false;
+  /** The time of the last entry. Only recorded if `needsTime` is set, because it takes decoding. */
+  writtenAt: bigint | null = null;
+  needsTime = false;
+  readonly #snapshot: MemberSnapshot;
+  #changes: { readonly index: number; readonly voters: readonly string[] }[] = [];
+  #file = '';
+  #isInWal = false;
+  /** Why the log is broken, if it is. */
+  #cause: RaftFault | null = null;
+  #hasOrigin: boolean;
+
+  constructor(member: Member, snapshot: MemberSnapshot) {
+    this.member = member;
+    this.#snapshot = snapshot;
+    this.#hasOrigin = member.log.base > 0;
+  }
+
+  /** The voters according to the log or the snapshot; `null` if neither has them. */
+  get changedVoters(): readonly string[] | null {
+    return this.#changes.at(-1)?.voters ?? this.#snapshot.voters;
+  }
+
+  enterFile(path: string): void {
+    this.#file = path;
+    this.#isInWal = path.endsWith('.wal');
+  }
+
+  add(index: number, term: number, bytes: Buffer, dropsEarlier: boolean): void {
+    const { log, directory } = this.member;
+    if (index <= log.lastIndex) this.#changes = this.#changes.filter((one) => one.index < index);
+    log.add(index, term, bytes, dropsEarlier);
+    this.hasWalEntries ||= this.#isInWal;
+    this.#hasOrigin ||= index === 0 && term === 0;
+    if (log.brokenAt !== null) {
+      const reason = `the log has a gap at entry ${log.brokenAt}, found in ${basename(this.#file)}`;
+      this.#cause ??= faultAt(directory, reason);
+      return;
+    }
+    this.#cause = null;
+    if (index <= log.base) return;
+    if (this.needsTime) this.writtenAt = entryTime(bytes);
+    if (entryKind(bytes) === 'membership')
+      this.#changes.push({ index, voters: votersOf(elementsOf(decodeTerm(bytes))[2]) });
+  }
+
+  addCorrupt(index: number, fault: RaftFault): void {
+    const { log } = this.member;
+    if (log.brokenAt === null || index <= log.brokenAt) this.#cause = fault;
+    log.addCorrupt(index);
+    this.member.hasTornEntries = true;
+  }
+
+  /** Why entries are missing from the middle of the log; `null` if none are. */
+  gapFault(): RaftFault | null {
+    return this.member.log.brokenAt === null ? null : (this.#snapshot.skipped[0] ?? this.#cause);
+  }
+
+  /** Why entries are missing from the end of the log; `null` if none are known to be. */
+  endFault(): RaftFault | null {
+    const { directory, log, applied } = this.member;
+    if (log.lastIndex >= applied) return null;
+    const suspects = this.#file === '' ? '' : `. Check ${basename(this.#file)} and meta.dets`;
+    const reason = `the log ends at entry ${log.lastIndex}, but entry ${applied} was applied`;
+    return this.#snapshot.skipped[0] ?? faultAt(directory, reason + suspects);
+  }
+
+  /** `ra` starts every log with an entry 0, and refuses a log that has lost it. */
+  originFault(): RaftFault | null {
+    const { directory, log } = this.member;
+    return this.#hasOrigin || log.lastIndex === 0
+      ? null
+      : faultAt(directory, 'the first entry of the log is missing');
+  }
+}
 
 export interface NodeReading {
   readonly state: RaftNode;
@@ -209,4 +306,118 @@ function nodeOf(directory: string, checks: readonly LogCheck[]): string {
   return nodes.includes(basename(directory))
     ? basename(directory)
     : (nodes[0] ?? basename(directory));
+}
+
+/* Finds the files that stop `ra` from booting although every readable entry is intact. */
+
+/** `ra` creates this file at its first start, together with a WAL. */
+const START_MARKER = 'segment_name_upgrade_marker';
+/** A uid ends with 12 random characters, so two distinct uids do not share half of them. */
+const MAX_UID_ERRORS = 6;
+
+/**
+ * @param idleUids the uids of the members that have no entry in the WAL.
+ * @param otherUids the uids in the WAL that match no readable member directory.
+ */
+function walFaults(
+  disk: Disk,
+  directory: string,
+  idleUids: readonly string[],
+  otherUids: ReadonlySet<string>,
+): RaftFault[] {
+  const wals = pathsIn(disk, directory, '.wal');
+  if (wals.length === 0)
+    return pathExists(disk, join(directory, START_MARKER))
+      ? [faultAt(directory, 'the .wal file is missing, and with it the newest entries')]
+      : [];
+  // The checksums do not cover a writer's uid. `ra` discards the entries of an unknown writer.
+  const lost = idleUids.filter((uid) =>
+    [...otherUids].some((other) => isMisspelling(other, uid, MAX_UID_ERRORS)),
+  );
+  return [
+    ...wals
+      .filter((path) => disk.stat(path).size === 0)
+      .map((path) => faultAt(path, 'the file is empty, so the node cannot start')),
+    ...lost.map((uid) => faultAt(String(wals.at(-1)), `the uid of member ${uid} is corrupt`)),
+  ];
+}
+
+/** `ra` replaces an empty segment file only if it is the newest one. */
+function emptySegmentFaults(disk: Disk, member: string): RaftFault[] {
+  const paths = pathsIn(disk, member, '.segment');
+  const isEmpty = (path: string): boolean => disk.stat(path).size === 0;
+  return paths
+    .slice(0, paths.findLastIndex((path) => !isEmpty(path)) + 1)
+    .filter(isEmpty)
+    .map((path) => faultAt(path, 'the file is empty'));
+}
+
+function strayFilesIn(disk: Disk, directory: string, members: readonly string[]): string[] {
+  return [
+    ...allPathsIn(disk, directory, '.wal'),
+    ...members.flatMap((member) => allPathsIn(disk, member, '.segment')),
+  ].filter(isAppleDouble);
+}
+
+const MAX_DETS_BYTES = 16 * 1024 * 1024;
+const UID = /^[\w=-]+$/;
+
+/** The contents of a node's `names.dets` and `meta.dets`, by uid. */
+interface NodeTables {
+  /** The group of each member that `ra` resumes. */
+  readonly groups: ReadonlyMap<string, string>;
+  /** Empty if meta.dets is corrupt, because its values have no checksum. */
+  readonly progress: ReadonlyMap<string, SavedProgress>;
+  readonly faults: readonly RaftFault[];
+}
+
+interface SavedProgress {
+  readonly term: number | null;
+  readonly applied: number | null;
+}
+
+function readTables(disk: Disk, directory: string): NodeTables {
+  const names = readTable(disk, join(directory, 'names.dets'), isNamesRow);
+  const meta = readTable(disk, join(directory, 'meta.dets'), isMetaRow);
+  // `ra` starts without meta.dets, but not without names.dets.
+  if (names.isMissing)
+    names.faults.push(
+      faultAt(names.path, 'the file is missing, so a start would delete the entries in the WAL'),
+    );
+  const uids = new Map(names.rows.map(([group, uid]) => [group as string, String(textOf(uid))]));
+  const numberOf = (term: MaybeTerm) => (typeof term === 'bigint' ? Number(term) : null);
+  return {
+    groups: new Map([...uids].map(([group, uid]) => [uid, group])),
+    progress: new Map(
+      (meta.faults.length > 0 ? [] : meta.rows).map(([uid, term, , applied]) => [
+        String(textOf(uid)),
+        { term: numberOf(term), applied: numberOf(applied) },
+      ]),
+    ),
+    faults: [...names.faults, ...meta.faults],
+  };
+}
+
+function readTable(disk: Disk, path: string, isValid: (row: DetsRow) => boolean) {
+  const faults: RaftFault[] = [];
+  const bytes = orFault(path, faults, () =>
+    unlessMissing(() => readSmallFile(disk, path, MAX_DETS_BYTES)),
+  );
+  const { rows, fault } = bytes ? parseDets(bytes) : { rows: [], fault: null };
+  const reason = fault ?? (rows.every(isValid) ? null : 'a row is corrupt');
+  if (reason !== null) faults.push(faultAt(path, reason));
+  return { path, rows: rows.filter(isValid), faults, isMissing: !bytes && faults.length === 0 };
+}
+
+/** `{group, uid}` */
+function isNamesRow([group, uid, ...rest]: DetsRow): boolean {
+  const text = textOf(uid);
+  return typeof group === 'string' && text !== null && UID.test(text) && rest.length === 0;
+}
+
+/** `{uid, term, voted_for, applied}` */
+function isMetaRow(row: DetsRow): boolean {
+  const [uid, term, , applied] = row;
+  const isCounter = (item: MaybeTerm) => item === 'undefined' || unsignedOf(item) !== null;
+  return row.length === 4 && textOf(uid) !== null && isCounter(term) && isCounter(applied);
 }

@@ -18,11 +18,15 @@ import { bytesWrittenAfter, type Run } from '../../policy/runs/catalogue.js';
 import { firstTimestampOf } from '../../policy/runs/run-cursor.js';
 import { verifyRuns } from '../../policy/membership/verify-runs.js';
 import { requireChangeable } from '../copies/copy-directory.js';
-import { listCopyFiles, type CopyFiles, type CachedListing } from '../copies/copy-files.js';
+import {
+  listCopyFiles,
+  isOrphanedSidecar,
+  type CopyFiles,
+  type CachedListing,
+} from '../copies/copy-files.js';
 import { logRootOfCopy } from '../copies/log-root.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import { WITH_MD5, type Hashing } from './digester.js';
-import { withLostFiles } from './lost-files.js';
 import type { OpenFiles } from './open-files.js';
 import type { FrameListener } from './read-copy-file.js';
 import {
@@ -33,6 +37,13 @@ import {
 } from './read-in-lockstep.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
+import { basename } from 'node:path';
+import { larger } from '../../basics/bigints.js';
+import { readSmallFile } from '../../disk/file-source.js';
+import { FORMATS } from '../../format/frame-format.js';
+import { parseCopyFileName } from '../../format/layout/names.js';
+import { indexedEndOffset } from '../../format/sidecar/indexed-end.js';
+import { endInManifest } from './check-manifest.js';
 
 export interface CopiesToRead extends LockstepOptions {
   /** The segment directories. */
@@ -204,4 +215,30 @@ export function whyUnchangeable(disk: Disk, { path, listing }: ReadCopy): string
     requireChangeable(disk, disk.realPath(logRootOfCopy(path)), path, listing),
   );
   return problems[0]?.message ?? null;
+}
+
+const MAX_SIDECAR_BYTES = 64 * 1024 * 1024;
+
+/** Returns the offset after the last record that any orphaned sidecar refers to, or `null`. */
+function endOfLostFiles(disk: Disk, { problems }: CopyFiles): bigint | null {
+  const ends = problems.filter(isOrphanedSidecar).flatMap(({ path }) => {
+    const { kind, baseOffset = null } = parseCopyFileName(basename(path)) ?? {};
+    const bytes = orProblem(path, [], () => readSmallFile(disk, path, MAX_SIDECAR_BYTES));
+    if (!bytes || baseOffset === null) return [];
+    const end =
+      kind === 'manifest'
+        ? endInManifest(bytes, { baseOffset, records: 0 }, 0)
+        : indexedEndOffset(bytes, baseOffset, 0, FORMATS.batch.leastRecordBytes);
+    return end ?? [];
+  });
+  return ends.length === 0 ? null : ends.reduce(larger);
+}
+
+/** Extends the last file's expected end if orphaned sidecars show that later files were lost. */
+function withLostFiles(disk: Disk, listing: CopyFiles, last: ReadFile): ReadFile {
+  const namedEnd = endOfLostFiles(disk, listing);
+  const ownEnd = last.file.namedEnd ?? last.scanned.baseOffset + BigInt(last.scanned.records);
+  return namedEnd !== null && namedEnd > ownEnd
+    ? { ...last, file: { ...last.file, namedEnd } }
+    : last;
 }

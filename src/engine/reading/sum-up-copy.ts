@@ -17,7 +17,7 @@ import {
 } from '../../policy/common/offset-ranges.js';
 import { rangeOfRun, unfinishedWriteIn } from '../../policy/model/outline.js';
 import type { Run } from '../../policy/runs/catalogue.js';
-import { NOT_SEARCHED, extentOf, gapsOf, type FileExtent } from '../../policy/findings/logs/gap.js';
+import { NOT_SEARCHED, extentOf, gapsOf, type FileExtent } from '../../policy/findings/logs.js';
 import { isOrphanedSidecar, unfinishedIn } from '../copies/copy-files.js';
 import { readSettled } from '../copies/settled-marker.js';
 import { orProblem } from '../runtime/problem.js';

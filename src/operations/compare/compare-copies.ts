@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { itemAt } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { withPaddedBackups } from '../../engine/quarantine/padded-backups.js';
@@ -40,7 +40,8 @@ import {
 import { sumUpCopy } from '../../engine/reading/sum-up-copy.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { directoriesOf, unreadAt, type CopyToCompare } from './copy-location.js';
-import { labelCopies, mayBeIdentical } from './label-copies.js';
+import { matchesLogGlob } from '../../format/layout/names.js';
+import type { CachedListing } from '../../engine/copies/copy-files.js';
 
 export interface CopiesToCompare extends Pick<CopiesToRead, 'cachedListings' | 'live' | 'drawn'> {
   readonly segment: string;
@@ -284,4 +285,60 @@ function areClearlyHealthy(copies: readonly LoadedCopy[], target: SegmentTarget)
     absent.length === 0 &&
     copies.every(({ skipped, reading }) => skipped === null && isClearlyHealthy(reading))
   );
+}
+
+/*
+ * Compares local copies without hashing them. Reading in lockstep shows which copies are identical,
+ * and copies whose records differ in total size cannot have the same records.
+ */
+
+/** Whether the listings allow the copies to be identical, so that labels are likely to suffice. */
+function mayBeIdentical(listings: readonly (CachedListing | null)[]): boolean {
+  const layouts = listings.flatMap((listing) => {
+    const names = listing?.entries.map(({ name }) => name).filter(matchesLogGlob) ?? [];
+    return listing && names.length > 0 ? `${listing.bytes} ${names.sort().join()}` : [];
+  });
+  return new Set(layouts).size <= 1;
+}
+
+/**
+ * Labels the copies of a segment. Readable copies with the same label have identical log files, and
+ * those with different labels have different records.
+ *
+ * @returns `null` if only digests can tell whether two copies have the same records.
+ */
+function labelCopies(copies: readonly ReadCopy[]): string[] | null {
+  const originals: ReadCopy[] = [];
+  const labels: string[] = [];
+  for (const copy of copies) {
+    if (copy.failures.length > 0 || copy.files.length === 0) {
+      labels.push('none');
+      continue;
+    }
+    let index = originals.findIndex((original) => areIdentical(original, copy));
+    if (index < 0) {
+      if (!originals.every((original) => mustDiffer(original, copy))) return null;
+      index = originals.push(copy) - 1;
+    }
+    labels.push(`copy${index}`);
+  }
+  return labels;
+}
+
+/** Identical files share one scan result. */
+function areIdentical(a: ReadCopy, b: ReadCopy): boolean {
+  return (
+    a.files.length === b.files.length &&
+    a.files.every(({ scanned }, at) => scanned === b.files[at]?.scanned)
+  );
+}
+
+function mustDiffer(a: ReadCopy, b: ReadCopy): boolean {
+  // The size includes undecodable batches, which a digest omits.
+  if ([...a.files, ...b.files].some(({ scanned }) => hasInvalidFrames(scanned))) return false;
+  return recordBytes(a) !== recordBytes(b);
+}
+
+function recordBytes({ files }: ReadCopy): number {
+  return sumOf(files, ({ scanned }) => scanned.logicalBytes);
 }

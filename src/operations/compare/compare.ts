@@ -10,7 +10,7 @@ import { topicDocuments, type TopicDocument } from '../../control-plane/topic-do
 import type { Disk } from '../../disk/disk.js';
 import { ComparisonTally, type CompareSummary } from '../../policy/model/compare-summary.js';
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
-import { notKnownOf } from '../../policy/findings/segments/not-known.js';
+import { notKnownOf } from '../../policy/findings/segments.js';
 import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
 import type { SegmentExport } from '../../policy/digests/export-commands.js';
 import { EMPTY_REPAIR_PREVIEW, type RepairPreview } from '../../policy/assess/repair-preview.js';
@@ -18,19 +18,31 @@ import { unreachedSegment, type UnreachedSegment } from '../../policy/seal/seal-
 import { prefetchListing } from '../../engine/copies/copy-files.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
-import { isUnlisted, refuseMisnamed, unknownNodes } from '../../engine/cluster/segment-targets.js';
+import {
+  isUnlisted,
+  refuseMisnamed,
+  unknownNodes,
+  segmentNames,
+} from '../../engine/cluster/segment-targets.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import type { Job } from '../../engine/runtime/job-queue.js';
 import { runEach, runEachInProcess, type JobRunner } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { totalBytes } from '../../engine/runtime/progress.js';
 import { mapStream, type AnswerStream } from '../../engine/runtime/stream.js';
-import { chooseSegments, type ChosenSegment, type UncomparedSegment } from './choose-segments.js';
 import type { CopiesCompared, CopiesToCompare } from './compare-copies.js';
 import { compareJob } from './compare-job.js';
-import { listNodes, type ListOptions } from './compared-nodes.js';
+import {
+  listNodes,
+  type ListOptions,
+  type ComparedNode,
+  type ComparedNodes,
+} from './compared-nodes.js';
 import { isSound, comparedSegment } from './compared-segment.js';
-import { directoriesOf, unreadAt, type CopyToCompare } from './copy-location.js';
+import { directoriesOf, unreadAt, type CopyToCompare, type CopyLocation } from './copy-location.js';
+import { basename } from 'node:path';
+import { ruleFor } from '../../policy/model/digested-range.js';
+import { segmentTargetOf } from '../../policy/model/assessment-request.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
 export type PlacedPiece = SegmentExport & { readonly logRoot: string | null };
@@ -179,4 +191,91 @@ function isMissingOrEmpty({ holding, problems, settled, unfinished }: CopyReadin
   if (holding.status === 'missing') return true;
   const isMarked = holding.fenced === true || settled !== null || unfinished !== undefined;
   return holding.status === 'empty' && problems.length === 0 && !isMarked;
+}
+
+/**
+ * A segment that was not compared.
+ *
+ * - `replica_not_supplied`: no node of its replica set was given.
+ * - `foreign_id`: its directory name cannot be derived from its ID in the metadata.
+ */
+interface UncomparedSegment {
+  readonly segment: string;
+  readonly reason: 'replica_not_supplied' | 'foreign_id';
+  readonly stray: readonly string[];
+}
+
+interface ChosenSegment {
+  readonly entry: ListedSegment | null;
+  /** Nodes that have a copy but are not in the replica set. */
+  readonly stray: readonly string[];
+  readonly input: CopiesToCompare;
+}
+
+/** Yields the segments that have a replica on a given node, and passes the rest to `skip`. */
+function* chooseSegments(
+  nodes: ComparedNodes,
+  snapshot: Snapshot | null,
+  { segments, previewOptions, drawn = false, md5 = true }: ListOptions,
+  skip: (segment: UncomparedSegment) => void,
+): Generator<ChosenSegment> {
+  const selection = segments && new Set(segments);
+  for (const segment of segmentNames(nodes.segments(), snapshot)) {
+    if (selection?.has(segment) === false) continue;
+    const entry = snapshot?.byName.get(segment) ?? null;
+    const replicas = nodes.expected(segment, entry, snapshot);
+    const others = nodes.holders(segment).filter((node) => !replicas.includes(node));
+    const stray = others.map(({ node }) => node);
+    const copies = (previewOptions ? [...replicas, ...others] : replicas).map((holder) => {
+      const { node, root } = holder;
+      return {
+        node,
+        root,
+        place: locate(nodes, holder, segment),
+        isStray: others.includes(holder),
+      };
+    });
+    if (copies.length === 0) {
+      skip({ segment, reason: 'replica_not_supplied', stray });
+      continue;
+    }
+    const target = segmentTargetOf(
+      entry,
+      replicas.map(({ node }) => node),
+      previewOptions ? previewOptions.without : [],
+      previewOptions && snapshot?.positions?.get(segment),
+    );
+    const input: CopiesToCompare = {
+      segment,
+      copies,
+      live: true,
+      drawn,
+      md5,
+      rule: nodes.rule && ruleFor(nodes.rule, segment, entry?.state !== 'sealed'),
+      // A plain comparison does not plan to resync active segments: the nodes may be running.
+      target: previewOptions ? target : { ...target, activeFrom: null },
+      ...(previewOptions && {
+        previewOptions: {
+          kept: previewOptions.kept.get(segment) ?? [],
+          donors: previewOptions.donors?.get(segment),
+          isUnlisted: isUnlisted(segment, snapshot),
+        },
+      }),
+    };
+    yield { entry, stray, input };
+  }
+}
+
+function locate(
+  nodes: ComparedNodes,
+  { node, copies, complete, problems }: ComparedNode,
+  segment: string,
+): CopyLocation {
+  const place = copies.get(segment);
+  if (typeof place === 'string') return { kind: 'directory', path: place };
+  if (place) return { kind: 'inventory', entry: place };
+  if (complete && !copies.has(segment))
+    return { kind: 'missing', path: nodes.placeFor(node, segment) };
+  const readError = problems.find(({ path }) => basename(path) === segment) ?? problems[0] ?? null;
+  return { kind: 'unreadable', readError };
 }

@@ -9,11 +9,11 @@ import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import {
   compareSeverity,
   diagnoseSegment,
-  type SegmentDiagnosis,
   unrecoverableIn,
+  type SegmentDiagnosis,
 } from '../../policy/assess/diagnose-segment.js';
 import type { BackupRecords } from '../../policy/runbook/backups.js';
-import type { Step } from '../../policy/runbook/step.js';
+import { copiesWhere, type Step } from '../../policy/runbook/step.js';
 import { mayBeScannedEarlier } from '../../policy/runbook/inventory-timing.js';
 import { recoverySteps } from '../../policy/runbook/steps.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
@@ -25,9 +25,8 @@ import {
 } from '../../policy/repair/repair-limit.js';
 import { stampOf } from '../../engine/quarantine/quarantine-name.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
-import { uniqueProblems, type Problem } from '../../engine/runtime/problem.js';
+import { uniqueProblems, toProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import { alreadyBackedUp } from './already-backed-up.js';
 import { deferIfMetadataStale } from './metadata-review.js';
 import { examine, type Examination } from './examine.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
@@ -38,10 +37,19 @@ import { faultProblems, findRaftDirectories } from '../../engine/raft/raft-sourc
 import { consumerGaps } from '../../policy/metadata/consumer-gaps.js';
 import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
-import { clusterNotices, type ClusterNotices } from './cluster-notices.js';
-import { NOT_EXAMINED } from '../../policy/start/decide-start.js';
+import { NOT_EXAMINED, nodesIn, type StartDecision } from '../../policy/start/decide-start.js';
 import { newerRaftState } from './raft-findings.js';
-import { interruptedRestores } from './interrupted-restores.js';
+import { basename, join } from 'node:path';
+import { withFile } from '../../disk/file-source.js';
+import { StorageError } from '../../errors.js';
+import { readInChunks } from '../../format/scan/byte-source.js';
+import { listCopyFiles } from '../../engine/copies/copy-files.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { RangeGap } from '../../policy/metadata/range-gaps.js';
+import { pathExists } from '../../disk/durable.js';
+import { RESTORING_MARKER } from '../../format/layout/names.js';
+import type { InterruptedRestore, StepInputs } from '../../policy/runbook/step-inputs.js';
+import { entryInMarker } from '../../engine/commit/intent-markers.js';
 
 export type { DiagnoseRequest } from './survey.js';
 
@@ -256,4 +264,117 @@ export function inputsOfRequest({
     ...metadata.map((value) => ({ flag: '--metadata', value })),
     ...(ignoreFormat ? [{ flag: '--ignore-format' }] : []),
   ];
+}
+
+/**
+ * Returns the directories of copies that already have an identical backup. Backing them up on every
+ * run would fill the disk.
+ *
+ * @param backups backup directories by segment.
+ */
+function alreadyBackedUp(
+  disk: Disk,
+  backups: ReadonlyMap<string, readonly string[]>,
+  segments: readonly SegmentDiagnosis[],
+): Set<string> {
+  const directories = segments.flatMap(({ segment, copies }) => {
+    const places = backups.get(segment) ?? [];
+    return copies.flatMap(({ directory }) => {
+      const isBackedUp = places.some(
+        (place) => directory !== null && backupMatches(disk, directory, place),
+      );
+      return isBackedUp && directory !== null ? directory : [];
+    });
+  });
+  return new Set(directories);
+}
+
+/** Whether the backup contains every log file of the copy, byte for byte. False on a read error. */
+function backupMatches(disk: Disk, directory: string, backupDirectory: string): boolean {
+  try {
+    return listCopyFiles(disk, directory).logFiles.every(({ path }) =>
+      isSameFile(disk, path, join(backupDirectory, basename(path))),
+    );
+  } catch (error) {
+    if (error instanceof StorageError) return false;
+    throw error;
+  }
+}
+
+function isSameFile(disk: Disk, path: string, other: string): boolean {
+  if (disk.stat(path).size !== disk.stat(other).size) return false;
+  return withFile(disk, path, (one) =>
+    withFile(disk, other, (two) => {
+      const pieces = readInChunks(two, 0, two.size);
+      for (const piece of readInChunks(one, 0, one.size)) {
+        const next = pieces.next();
+        if (next.done === true || Buffer.compare(piece, next.value) !== 0) return false;
+      }
+      return true;
+    }),
+  );
+}
+
+/** Findings about the cluster as a whole. Each list is absent if it is empty. */
+interface ClusterNotices {
+  /** Only without metadata. */
+  readonly rangeGaps?: readonly RangeGap[];
+  /** Topics under legal hold that have a segment that needs attention. */
+  readonly legalHolds?: readonly string[];
+  /** Checked segments whose metadata the Raft state does not prove. They may be healthy. */
+  readonly uncertainSegments?: readonly string[];
+  /** Stopped nodes whose disks appear to have been replaced. */
+  readonly withoutRaftState?: readonly string[];
+  /** What the Raft state means for a start. Absent if only some segments were selected. */
+  readonly start?: StartDecision;
+}
+
+function clusterNotices(
+  segments: readonly SegmentDiagnosis[],
+  snapshot: Snapshot | null,
+  rangeGaps: readonly RangeGap[],
+  start: StartDecision | null,
+  selected: readonly string[] | undefined,
+): ClusterNotices {
+  const entries = segments.flatMap(({ segment }) => snapshot?.byName.get(segment) ?? []);
+  const legalHolds = [
+    ...new Set(entries.flatMap(({ topic, legalHold }) => (legalHold ? topic : []))),
+  ];
+  const uncertainSegments = (snapshot?.segments ?? [])
+    .filter(({ name, uncertain }) => uncertain && selected?.includes(name) !== false)
+    .map(({ name }) => name);
+  const withoutRaftState = start ? [...nodesIn(start, 'missing'), ...start.suspects] : [];
+  return {
+    ...(start && { start }),
+    ...(uncertainSegments.length > 0 && { uncertainSegments }),
+    ...(rangeGaps.length > 0 && { rangeGaps }),
+    ...(legalHolds.length > 0 && { legalHolds }),
+    ...(withoutRaftState.length > 0 && { withoutRaftState }),
+  };
+}
+
+/** Looks up the quarantine entry of each interrupted restore. */
+function interruptedRestores(
+  disk: Disk,
+  segments: readonly SegmentDiagnosis[],
+): StepInputs['restoring'] {
+  return new Map(
+    copiesWhere(segments, ({ unfinished }) => unfinished === 'restore').flatMap(({ copy }) => {
+      const restore = copy.directory !== null && readInterruptedRestore(disk, copy.directory);
+      return restore ? [[copy, restore]] : [];
+    }),
+  );
+}
+
+function readInterruptedRestore(disk: Disk, directory: string): InterruptedRestore | null {
+  const markerPath = join(directory, RESTORING_MARKER);
+  try {
+    const entry = entryInMarker(disk, directory, 'restore');
+    if (entry === null) return null;
+    return pathExists(disk, entry)
+      ? { kind: 'there', entry }
+      : { kind: 'gone', entry, note: markerPath };
+  } catch (error) {
+    return { kind: 'unreadable', reason: toProblem(markerPath, error).message };
+  }
 }

@@ -1,4 +1,4 @@
-import { join, relative } from 'node:path';
+import { join, relative, basename } from 'node:path';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { raftMetadataOf } from '../../engine/cluster/metadata.js';
@@ -14,16 +14,18 @@ import type { Progress } from '../../engine/runtime/progress.js';
 import { InvalidInputError } from '../../errors.js';
 import type { ComparedFacts } from '../../policy/assess/copy-state.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
-import type { BackupRecords } from '../../policy/runbook/backups.js';
+import { BACKUP_DIRECTORY, type BackupRecords } from '../../policy/runbook/backups.js';
 import type { VolumeFix } from '../../policy/runbook/volume-steps.js';
 import type { StartDecision } from '../../policy/start/decide-start.js';
-import { findBackups } from './find-backups.js';
 import { MetadataReview, isEarlierBackup, type MetadataFindings } from './metadata-review.js';
 import { examineStart } from './raft-findings.js';
 import { recordsOnlyInBackups } from './recheck.js';
 import { comparableWith } from './reread.js';
 import { confirmFindings, type RunningState } from './running-cluster.js';
 import { survey, type DiagnoseRequest, type Survey } from './survey.js';
+import { addTo } from '../../basics/lists.js';
+import { pathExists } from '../../disk/durable.js';
+import { listCopyFiles } from '../../engine/copies/copy-files.js';
 
 /** Everything that a diagnosis reads from the copies, the backups and the metadata. */
 export interface Examination extends RunningState {
@@ -135,4 +137,40 @@ function safeWorkingDirectory(disk: Disk, nodes: readonly NodeRoot[]): string {
   const roots = nodes.flatMap(({ root }) => orProblem(root, [], () => disk.realPath(root)) ?? []);
   const start = disk.realPath('.');
   return relative(start, outsideLogRoots(disk, start, roots)) || '.';
+}
+
+/**
+ * Finds the backups that earlier recovery steps made before a node start could discard records.
+ *
+ * @param places directories that may contain backups.
+ * @returns backup directories by segment.
+ */
+function findBackups(
+  disk: Disk,
+  places: readonly string[],
+  problems: Problem[],
+): Map<string, string[]> {
+  const bySegment = new Map<string, string[]>();
+  const subdirectories = (directory: string): string[] =>
+    orProblem(directory, problems, () =>
+      disk.readDirectory(directory).flatMap(({ name, kind }) => {
+        return kind === 'directory' ? join(directory, name) : [];
+      }),
+    ) ?? [];
+  const backupRoots = places
+    .map((place) => join(place, BACKUP_DIRECTORY))
+    .filter((path) => orProblem(path, [], () => pathExists(disk, path)) === true);
+  for (const directory of backupRoots
+    .flatMap(subdirectories)
+    .flatMap(subdirectories)
+    .flatMap(subdirectories)) {
+    const segment = basename(directory);
+    const hasLog = orProblem(
+      directory,
+      problems,
+      () => listCopyFiles(disk, directory).logFiles.length > 0,
+    );
+    if (hasLog === true) addTo(bySegment, segment, directory);
+  }
+  return bySegment;
 }

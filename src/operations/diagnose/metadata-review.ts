@@ -3,7 +3,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { BackupRecords } from '../../policy/runbook/backups.js';
 import type { Unlisted, StalenessReason } from '../../policy/metadata/staleness.js';
-import { recordsAmong } from '../../policy/findings/segments/unowned.js';
+import { recordsAmong } from '../../policy/findings/segments.js';
 import { isMeasured } from '../../policy/model/copy-holding.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { MetadataCheck } from '../../policy/metadata/check-metadata.js';

@@ -8,22 +8,29 @@ import { forwardOnly, type Progress } from '../../engine/runtime/progress.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFileSteps, requireUnchanged } from '../../disk/file-source.js';
 import { prefixSource, type ByteSource } from '../../format/scan/byte-source.js';
-import { readChain, recordsOf, type ValidFrames } from '../../format/frame/frame-chain.js';
+import {
+  readChain,
+  recordsOf,
+  type ValidFrames,
+  type ChainEnd,
+} from '../../format/frame/frame-chain.js';
 import { createKernel } from '../../format/kernel/create-kernel.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
-import type { StoredRecord } from '../../format/frame/stored-record.js';
+import { readStoredRecord, type StoredRecord } from '../../format/frame/stored-record.js';
 import { integrityVerdict, readTailShape, type IntegrityVerdict } from '../../format/scan/tail.js';
-import { extentOf, NOT_SEARCHED, type FileExtent } from '../../policy/findings/logs/gap.js';
+import { extentOf, NOT_SEARCHED, type FileExtent } from '../../policy/findings/logs.js';
 import { LAST_RECORD, seekRecord } from '../../engine/reading/seek-record.js';
 import type { FileTarget } from '../../engine/copies/file-targets.js';
 import { matchesFilter, type RecordFilter } from './record-filter.js';
-import { skipBatchesWithoutMatch } from './skip-batches.js';
-import { recordsInReverse, reverseSteps, type ReadEnd } from './reverse.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { badSectorsIn } from '../../engine/runtime/bad-sectors.js';
 import type { Problem } from '../../engine/runtime/problem.js';
+import { BATCH_FRONT_BYTES, parseBatchHead } from '../../format/batch/batch-head.js';
+import { decodeEntries, someEntry, type Entries } from '../../format/batch/entries.js';
+import { walkBatches } from '../../format/batch/walk-batches.js';
+import { LoadedBytes } from '../../format/scan/loaded-bytes.js';
 
 export interface DumpOptions {
   /** Skip records below this offset. */
@@ -215,4 +222,136 @@ function seekBack(disk: Disk, target: FileTarget, file: ByteSource, records: num
 
 function nextAfter(lastOffset: bigint | null, baseOffset: bigint): bigint {
   return lastOffset === null ? baseOffset : lastOffset + 1n;
+}
+
+/** The end of a run of consecutive valid records. */
+interface ReadEnd extends ChainEnd {
+  /** Position after this end from which further records were shown, if any. */
+  readonly shownFrom: number | null;
+}
+
+/**
+ * Yields the reason why reading ended, then runs of frames from the last back to `from`. Frames can
+ * only be parsed forwards, so a first pass records where each run starts and a second pass rereads
+ * the runs in reverse order.
+ *
+ * @param from a frame position.
+ * @param near a known frame position close to the end. Earlier bytes are not read until all later
+ *   frames have been consumed.
+ */
+function* reverseSteps(
+  source: ByteSource,
+  kernel: FrameKernel,
+  from: number,
+  near: number,
+): Generator<ValidFrames | number | ReadEnd, void> {
+  const last = yield* readStarts(source, kernel, near, source.size);
+  yield { ...last.end, shownFrom: null };
+  yield* backwards(source, kernel, last);
+  if (near === from) return;
+  const first = yield* readStarts(source, kernel, from, near);
+  if (first.end.validBytes < near) yield { ...first.end, shownFrom: near };
+  yield* backwards(source, kernel, first);
+}
+
+function* recordsInReverse(run: ValidFrames): Generator<StoredRecord> {
+  const positions: number[] = [];
+  for (const { position } of recordsOf(run)) positions.push(position);
+  let end = run.until;
+  for (const position of positions.reverse()) {
+    const record = readStoredRecord(run.source, position, end);
+    if (record) yield record;
+    end = position;
+  }
+}
+
+interface Starts {
+  readonly starts: readonly number[];
+  readonly end: ChainEnd;
+}
+
+/** Scans the frames between `from` and `until` and records the start position of each run. */
+function* readStarts(
+  source: ByteSource,
+  kernel: FrameKernel,
+  from: number,
+  until: number,
+): Interruptible<Starts> {
+  const starts: number[] = [];
+  const chain = readChain(source, kernel, from);
+  for (;;) {
+    const step = chain.next();
+    if (step.done === true) return { starts, end: step.value };
+    if (typeof step.value === 'number') {
+      yield step.value;
+      continue;
+    }
+    starts.push(step.value.from);
+    yield step.value.until;
+    if (step.value.until < until || until === source.size) continue;
+    const { until: validBytes } = upTo(step.value, until);
+    return { starts, end: { halt: 'eof', validBytes, lastOffset: null } };
+  }
+}
+
+function* backwards(
+  source: ByteSource,
+  kernel: FrameKernel,
+  { starts, end }: Starts,
+): Generator<ValidFrames, void> {
+  let until = end.validBytes;
+  for (const start of starts.toReversed()) {
+    for (const run of readChain(source, kernel, start)) {
+      if (typeof run === 'number') continue;
+      yield upTo(run, until);
+      break;
+    }
+    until = start;
+  }
+}
+
+/** The frames of a run that start before a position. */
+function upTo(run: ValidFrames, position: number): ValidFrames {
+  if (run.until <= position) return run;
+  let until = run.from;
+  for (const record of recordsOf(run)) {
+    if (record.position >= position) break;
+    until = record.position + record.bytes;
+  }
+  return { ...run, until };
+}
+
+/**
+ * Returns the offset from which a search must read a batch file: that of the first batch that
+ * matches or cannot be decoded, or else of the last valid batch. Testing entries in place is
+ * several times faster than converting them to record frames. Yields positions in the file.
+ */
+function* skipBatchesWithoutMatch(
+  file: ByteSource,
+  kernel: FrameKernel,
+  baseOffset: bigint,
+  filter: RecordFilter,
+): Interruptible<bigint> {
+  const search = { offset: baseOffset, isDone: false };
+  const onValidBytes = (bytes: Uint8Array): void => {
+    let rest = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    while (rest.length > 0 && !search.isDone) {
+      const head = parseBatchHead(rest.subarray(0, BATCH_FRONT_BYTES), rest.length);
+      if (typeof head === 'string') throw new RangeError(`expected a valid batch, found ${head}`);
+      const entries = decodeEntries(rest.subarray(0, head.bytes), head);
+      search.offset = head.offset;
+      search.isDone = entries === null || hasMatch(entries, filter);
+      rest = rest.subarray(head.bytes);
+    }
+  };
+  for (const position of walkBatches(file, kernel, { baseOffset, parse: false, onValidBytes })) {
+    if (search.isDone) break;
+    yield position;
+  }
+  return search.offset;
+}
+
+function hasMatch(entries: Entries, filter: RecordFilter): boolean {
+  const source = new LoadedBytes(entries.bytes, 0);
+  return someEntry(entries, (entry) => matchesFilter(filter, source, entry));
 }

@@ -19,7 +19,7 @@ import {
   type FileTarget,
   type TargetOptions,
 } from '../../engine/copies/file-targets.js';
-import { extentOf, GapFinder, unreadExtent } from '../../policy/findings/logs/gap.js';
+import { extentOf, GapFinder, unreadExtent } from '../../policy/findings/logs.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { collectStream, type AnswerStream } from '../../engine/runtime/stream.js';
 import { inspectJob } from './inspect-job.js';

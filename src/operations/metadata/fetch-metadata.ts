@@ -3,10 +3,16 @@ import { InvalidInputError, MalachiError } from '../../errors.js';
 import { nearest } from '../../policy/common/nearest.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { withProgress, type Progress } from '../../engine/runtime/progress.js';
-import { ConsoleApi } from './console-api.js';
-import { Dashboard } from './dashboard.js';
 import { Session, type SessionOptions } from './session.js';
-import type { TopicSource } from './topic-source.js';
+import type { TopicSource, TopicReading } from './topic-source.js';
+import {
+  topicNames,
+  segmentsPage,
+  topicOfSegments,
+  topicsPage,
+  type ConsolePage,
+} from '../../control-plane/node-api/lists.js';
+import type { JsonNode } from '../../control-plane/json-node.js';
 
 export interface MetadataRequest extends SessionOptions {
   /** A node's dashboard URL, including any proxy path prefix, without a trailing slash. */
@@ -177,3 +183,130 @@ const NO_SEGMENTS_MESSAGE =
   'the node lists this topic but did not return its segments. Retry or use another node';
 const UNSTABLE_MESSAGE =
   'the segments changed during every read attempt. Retry when write traffic is lower';
+
+/** Reads topics from a node's dashboard, which returns each topic as an atomic snapshot. */
+class Dashboard implements TopicSource {
+  readonly #url: string;
+  readonly #session: Session;
+
+  constructor(url: string, session: Session) {
+    this.#url = url;
+    this.#session = session;
+  }
+
+  async names(): Promise<string[]> {
+    // A node that is still starting returns an incomplete topic list.
+    await this.#requireReady();
+    const url = `${this.#url}/metrics`;
+    const reply = await this.#session.get(url);
+    if (reply.kind === 'refused') throw this.#session.refused(url, reply.refusal);
+    return topicNames(url, reply.body);
+  }
+
+  async read(name: string): Promise<TopicReading> {
+    const url = this.urlOf(name);
+    const reply = await this.#session.get(url);
+    if (reply.kind === 'answer') return { kind: 'topic', body: reply.body };
+    if (reply.refusal.kind === 'not_found') return { kind: 'absent' };
+    throw this.#session.refused(url, reply.refusal);
+  }
+
+  urlOf(name: string): string {
+    return `${this.#url}/topic?name=${encodeURIComponent(name)}`;
+  }
+
+  async #requireReady(): Promise<void> {
+    const url = `${this.#url}/ready`;
+    const reply = await this.#session.get(url, true);
+    if (reply.kind === 'refused' && reply.refusal.kind === 'unavailable') {
+      throw this.#session.refused(url, reply.refusal);
+    }
+  }
+}
+
+/** The server's maximum page size. */
+const PAGE_SIZE = 1000;
+/** Maximum number of attempts to read a consistent set of pages. */
+const MAX_READ_ATTEMPTS = 5;
+const CONSOLE_PAUSE_MS = 200;
+
+type Pages<Item> =
+  | { readonly kind: 'pages'; readonly pages: readonly ConsolePage<Item>[] }
+  | { readonly kind: 'not_found' }
+  | { readonly kind: 'broken' };
+
+/**
+ * Reads topics from the console API, for releases whose dashboard no longer serves them. Results
+ * are paginated, and the metadata can change between pages.
+ */
+class ConsoleApi implements TopicSource {
+  readonly #url: string;
+  readonly #session: Session;
+  readonly #sleep: (ms: number) => Promise<void>;
+
+  constructor(url: string, session: Session, sleep: (ms: number) => Promise<void>) {
+    this.#url = `${url}/api/v1/topics`;
+    this.#session = session;
+    this.#sleep = sleep;
+  }
+
+  async names(): Promise<string[]> {
+    const paging = await this.#pages(this.#url, PAGE_SIZE, topicsPage);
+    if (paging.kind === 'not_found') throw this.#session.refused(this.#url, { kind: 'not_found' });
+    // Without a sample time, the console has not reached the control plane, so its list is empty or
+    // stale.
+    if (paging.kind === 'broken' || paging.pages.some(({ sampledAt }) => sampledAt === null)) {
+      throw this.#session.refused(this.#url, { kind: 'unavailable' });
+    }
+    return [...new Set(paging.pages.flatMap(({ items }) => items))];
+  }
+
+  async read(name: string): Promise<TopicReading> {
+    let previousText: string | null = null;
+    for (let reading = 0; reading < MAX_READ_ATTEMPTS; reading++) {
+      if (reading > 0) await this.#sleep(CONSOLE_PAUSE_MS);
+      // The server fails a page that ends at a foreign segment ID, so vary the page size.
+      const paging = await this.#pages(this.urlOf(name), PAGE_SIZE - 7 * reading, segmentsPage);
+      if (paging.kind === 'not_found') return { kind: 'absent' };
+      if (paging.kind === 'broken') continue;
+      const times = new Set(paging.pages.map(({ sampledAt }) => sampledAt));
+      if (times.has(null)) continue;
+      const segments = paging.pages.flatMap(({ items }): readonly JsonNode[] => items);
+      const text = topicOfSegments(name, segments);
+      // Segment state is monotonic, so two identical reads form a consistent snapshot.
+      if (times.size === 1 || text === previousText)
+        return { kind: 'topic', body: Buffer.from(text) };
+      previousText = text;
+    }
+    return { kind: 'restless' };
+  }
+
+  urlOf(name: string): string {
+    return `${this.#url}/${encodeURIComponent(name)}/segments`;
+  }
+
+  async #pages<Item>(
+    url: string,
+    size: number,
+    parse: (source: string, body: Uint8Array) => ConsolePage<Item>,
+  ): Promise<Pages<Item>> {
+    const pages: ConsolePage<Item>[] = [];
+    const tokens = new Set<string>();
+    for (let token: string | null = ''; token !== null;) {
+      if (tokens.has(token)) return { kind: 'broken' };
+      tokens.add(token);
+      const tokenQuery = token === '' ? '' : `&page_token=${encodeURIComponent(token)}`;
+      const reply = await this.#session.get(`${url}?page_size=${size}${tokenQuery}`);
+      if (reply.kind === 'refused') {
+        const { refusal } = reply;
+        if (refusal.kind === 'not_found') return { kind: 'not_found' };
+        if (refusal.kind === 'other' && refusal.status === 500) return { kind: 'broken' };
+        throw this.#session.refused(url, refusal);
+      }
+      const page = parse(url, reply.body);
+      pages.push(page);
+      token = page.nextToken;
+    }
+    return { kind: 'pages', pages };
+  }
+}

@@ -13,20 +13,38 @@ import { conclude, diagnose, type Diagnosis } from '../diagnose/diagnose.js';
 import { examine, type Examination } from '../diagnose/examine.js';
 import { requiresNewerMetadata } from '../../policy/metadata/staleness.js';
 import { changedCopies, segmentOf } from '../../policy/plan/copy-files.js';
-import { preventsPlanning, stepsWithPlan, withStop } from '../../policy/plan/plan-steps.js';
-import type { ClusterPlan, NodePlan, PlanChoices } from '../../policy/plan/plan.js';
+import {
+  preventsPlanning,
+  stepsWithPlan,
+  withStop,
+  mayNeedDonor,
+  whyUnresolved,
+} from '../../policy/plan/plan-steps.js';
+import type {
+  ClusterPlan,
+  NodePlan,
+  PlanChoices,
+  PlanContents,
+  UnresolvedSegment,
+} from '../../policy/plan/plan.js';
 import { readMarker } from '../../remote/agent/root-state.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { BlockWriter } from './block-file.js';
 import { metadataDigest } from './cluster-metadata.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';
-import { planDonors } from './plan-donors.js';
 import { checkPlanPlace, identifyPlan, writePlanFile, type PlanPlace } from './plan-file.js';
 import { withScratch } from './scratch.js';
 import { stageSegments, type StagedCluster } from './stage-segments.js';
-import { openSteps, plannedConsumerGroups, refine, unresolvedSegments } from './staged-findings.js';
 import { dropTrustedDoubts } from './staged-repair.js';
 import { surveyHosts, type HostSurvey } from './survey-hosts.js';
+import { DonorArchives } from '../../engine/donors/donor-archives.js';
+import type { Donor } from '../../engine/donors/donors.js';
+import { loadDonors } from '../../engine/donors/load-donors.js';
+import type { RepairPreview } from '../../policy/assess/repair-preview.js';
+import { commandArgv, isCall, type Command } from '../../policy/common/command-call.js';
+import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
+import type { Step } from '../../policy/runbook/step.js';
+import type { Staging } from './staging.js';
 
 export interface PlanRequest extends PlanInvocation {
   readonly stagingBytes: number;
@@ -202,4 +220,140 @@ function requireKnownChoices(choices: PlanChoices, { snapshot, cluster }: Examin
     if (choices.prefer.some((one) => one.segment === segment && one.node !== node))
       throw new InvalidInputError(`--prefer ${segment}: expected one node, found two`);
   }
+}
+
+/* Loads a plan's donors on the controller, once for all batches. */
+
+/**
+ * Returns the donors of the segments that may lack records or that have placeholders.
+ *
+ * @param scratch receives the extracted files. The caller removes it, also on an interrupt.
+ * @throws InvalidInputError for an unusable donor; RefusedError for one of another cluster or format.
+ */
+async function planDonors(
+  { disk, progress }: Controller,
+  { donors: names = [], ignoreFormat }: PlanInvocation,
+  { snapshot, nodes, cluster }: Examination,
+  diagnosis: Diagnosis,
+  scratch: string,
+): Promise<ReadonlyMap<string, readonly Donor[]>> {
+  if (names.length === 0) return new Map();
+  const needed = new Set(
+    [...diagnosis.segments.filter(mayNeedDonor), ...diagnosis.filled].map(({ segment }) => segment),
+  );
+  const donors = await loadDonors(disk, {
+    names,
+    segments: new Set([...needed, ...(snapshot?.byName.keys() ?? [])]),
+    needed: () => Promise.resolve(needed),
+    roots: nodes,
+    clusters: cluster.inventoryHeads.flatMap((head) =>
+      head.nodes.map(({ node }) => ({ name: node, cluster: head.cluster })),
+    ),
+    prefer: null,
+    ignoreFormat,
+    archives: new DonorArchives(disk, () => () => undefined, scratch),
+    progress,
+  });
+  return new Map([...donors].filter(([segment]) => needed.has(segment)));
+}
+
+/* Translates the findings about staged copies back to the cluster. */
+
+/** Replaces the assessments that were made from digests with those made from the bytes. */
+function refine(examination: Examination, staged: StagedCluster): Examination {
+  const { staging, batches, effects, donors } = staged;
+  const { cluster, review } = examination;
+  const unhealthy = new Map(examination.unhealthy.map((facts) => [facts.segment, facts]));
+  const repairPreviews = new Map(cluster.repairPreviews);
+  const staleness = new Map(review.staleness);
+  // A copy that is not a plain directory is staged as a symlink, so its real fault would be hidden.
+  const isFaithful = (segment: string): boolean =>
+    (cluster.isRemote || donors.has(segment)) &&
+    staging.nodes.every(({ copies }) => (copies.get(segment)?.access ?? 'writable') === 'writable');
+  for (const { first } of batches) {
+    const exact = first.examination;
+    for (const [segment, doubt] of exact.review.staleness) staleness.set(segment, doubt);
+    for (const facts of exact.unhealthy.filter(({ segment }) => isFaithful(segment))) {
+      const preview = exact.cluster.repairPreviews.get(facts.segment);
+      unhealthy.set(facts.segment, facts);
+      if (preview) repairPreviews.set(facts.segment, withHostPaths(preview, staging));
+    }
+    for (const [segment, { lost, unsure, endBeforeCommit }] of exact.cluster.repairPreviews) {
+      const preview = repairPreviews.get(segment);
+      if (preview && donors.has(segment))
+        repairPreviews.set(segment, { ...preview, lost, unsure, endBeforeCommit });
+    }
+  }
+  const donorPaths = new Set(
+    [...donors.values()]
+      .flat()
+      .flatMap(({ name, files }) => [name, ...files.map(({ path }) => path)]),
+  );
+  const donorProblems = batches.flatMap(({ first }) =>
+    first.examination.cluster.problems.filter(({ path }) => donorPaths.has(path)),
+  );
+  return {
+    ...examination,
+    problems: [...examination.problems, ...effects.problems, ...donorProblems],
+    cluster: { ...cluster, repairPreviews },
+    review: { ...review, staleness },
+    unhealthy: [...unhealthy.values()],
+  };
+}
+
+function withHostPaths(preview: RepairPreview, staging: Staging): RepairPreview {
+  const translate = (text: string | null) => text && staging.withHostPaths(text);
+  const copies = [...preview.copies].map(([node, copy]) => {
+    const paths = { directory: translate(copy.directory), reason: translate(copy.reason) };
+    return [node, { ...copy, ...paths }] as const;
+  });
+  return { ...preview, copies: new Map(copies) };
+}
+
+/** The decisions that remain after the staged repairs. Their commands show the records on the hosts. */
+function openSteps({ staging, batches }: StagedCluster): Step[] {
+  const onHost = (command: Command): Command[] => {
+    if (!isCall(command, 'dump', 'salvage')) return [];
+    const { operands = [] } = command;
+    const owner = staging.nodes.find(({ root }) => operands[0]?.startsWith(`${root}/`));
+    const call = { ...command, operands: operands.map((path) => staging.withHostPaths(path)) };
+    return owner ? [owner.listing.host.commandLine(commandArgv(call))] : [];
+  };
+  return batches.flatMap(({ last: { diagnosis, examination } }) =>
+    diagnosis.steps
+      .filter(({ kind }) => kind === 'decide' || kind === 'fill')
+      .filter(({ segments }) => !segments.every((name) => examination.review.staleness.has(name)))
+      .map((step) => ({ ...step, commands: step.commands.flatMap(onHost) })),
+  );
+}
+
+/** The groups that are beyond the end of their range, and whether the staged repairs fix that. */
+function plannedConsumerGroups(
+  { consumerGroups = [] }: Diagnosis,
+  { batches }: StagedCluster,
+): Pick<PlanContents, 'consumerGroups'> {
+  const staged = new Set(batches.flatMap((batch) => batch.segments));
+  const keyOf = ({ segment, group }: ConsumerGap): string => `${segment}/${group}`;
+  const gaps = new Map(
+    consumerGroups.map((gap) => [keyOf(gap), { ...gap, resolved: staged.has(gap.segment) }]),
+  );
+  // Choosing a shorter history can open a gap that the first diagnosis did not have.
+  for (const gap of batches.flatMap(({ last }) => last.diagnosis.consumerGroups ?? []))
+    gaps.set(keyOf(gap), { ...gap, resolved: false });
+  return gaps.size > 0 ? { consumerGroups: [...gaps.values()] } : {};
+}
+
+function unresolvedSegments(
+  { segments }: Diagnosis,
+  { review }: Examination,
+  { batches }: StagedCluster,
+): UnresolvedSegment[] {
+  const staged = new Set(batches.flatMap((batch) => batch.segments));
+  return [
+    ...segments.filter(({ segment }) => !staged.has(segment)),
+    ...batches.flatMap(({ last }) => last.diagnosis.segments),
+  ].flatMap((one) => {
+    const isDoubted = review.staleness.has(one.segment) || review.unlisted.has(one.segment);
+    return whyUnresolved(one, isDoubted) ?? [];
+  });
 }

@@ -35,7 +35,7 @@ import {
   gapsOf,
   type FileExtent,
   type ScannedExtent,
-} from '../../policy/findings/logs/gap.js';
+} from '../../policy/findings/logs.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { findExtentSteps } from '../../engine/reading/find-extent.js';
 import type { FileTarget } from '../../engine/copies/file-targets.js';

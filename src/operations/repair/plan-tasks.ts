@@ -6,14 +6,17 @@ import { InvalidInputError, RefusedError } from '../../errors.js';
 import { segmentTargetOf, whySkipped } from '../../policy/model/assessment-request.js';
 import { nearest } from '../../policy/common/nearest.js';
 import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
-import { prefetchListing } from '../../engine/copies/copy-files.js';
+import { prefetchListing, listCopyFiles } from '../../engine/copies/copy-files.js';
 import type { RootListing } from '../../engine/copies/root-listing.js';
 import { isUnlisted, segmentNames } from '../../engine/cluster/segment-targets.js';
-import { toProblem } from '../../engine/runtime/problem.js';
+import { toProblem, orProblem } from '../../engine/runtime/problem.js';
 import type { Donor } from '../../engine/donors/donors.js';
 import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
-import { neighbourFormat } from './neighbour-format.js';
 import type { NodeAccess } from '../../engine/commit/write-session.js';
+import { withFile } from '../../disk/file-source.js';
+import { formatOf, type FormatName } from '../../format/frame-format.js';
+import { segmentName } from '../../format/layout/names.js';
+import { isAllZero, readBytes } from '../../format/scan/byte-source.js';
 
 /** A node to repair, with the listing of its log directory. */
 export interface NodeToRepair {
@@ -155,5 +158,37 @@ function unknownShardError(directory: string): RefusedError {
   return new RefusedError(
     'ENOSHARD',
     `${directory}: refused, cannot determine which of the node's data shards stores this topic: add --shard N`,
+  );
+}
+
+const MAX_DISTANCE = 64n;
+
+/**
+ * The format of the nearest segment of the same range. The metadata does not record formats, so
+ * this is the best guess for a segment that has no data left.
+ */
+function neighbourFormat(
+  disk: Disk,
+  entry: ListedSegment,
+  listings: readonly RootListing[],
+): FormatName | undefined {
+  for (let distance = 1n; distance <= MAX_DISTANCE; distance++) {
+    for (const segment of [entry.segment - distance, entry.segment + distance]) {
+      const name = segmentName({ ...entry, segment });
+      for (const listing of listings.filter((one) => one.has(name))) {
+        const directory = listing.directoryOf(name);
+        const format = directory && orProblem(directory, [], () => formatOfCopy(disk, directory));
+        if (format) return format;
+      }
+    }
+  }
+  return undefined;
+}
+
+function formatOfCopy(disk: Disk, directory: string): FormatName | null {
+  const [file] = listCopyFiles(disk, directory).logFiles;
+  if (!file) return null;
+  return withFile(disk, file.path, (source) =>
+    isAllZero(readBytes(source, 0, Math.min(2, source.size))) ? null : formatOf(source).name,
   );
 }

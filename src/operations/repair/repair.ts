@@ -11,27 +11,35 @@ import {
   countsAgainstLimit,
   RepairCounter,
 } from '../../policy/repair/repair-limit.js';
-import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
+import {
+  NO_RECONSTRUCTION,
+  type ReconstructionOptions,
+} from '../../policy/model/reconstructed-record.js';
 import type { ChangeOptions } from '../../engine/commit/change-copy.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
 import { readMetadataWithPositions } from '../../engine/raft/raft-positions.js';
 import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
-import { refuseMisnamed } from '../../engine/cluster/segment-targets.js';
+import { refuseMisnamed, isUnlisted } from '../../engine/cluster/segment-targets.js';
 import { clusterInputAt, requireOneCluster } from '../../engine/cluster/one-cluster.js';
 import type { CurrentRun } from '../../engine/quarantine/current-run.js';
 import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { runEach, type JobRunner } from '../../engine/runtime/jobs.js';
-import { uniqueProblems, type Problem } from '../../engine/runtime/problem.js';
+import { uniqueProblems, toProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import { collectStream, type AnswerStream } from '../../engine/runtime/stream.js';
 import { DonorArchives } from '../../engine/donors/donor-archives.js';
-import { checkDonorFormat, isPartOfDonor } from '../../engine/donors/load-donors.js';
-import { resumeInterruptedRepairs, applyRepairs } from './apply-repairs.js';
-import { withConsumerGaps } from './consumer-gaps.js';
+import { checkDonorFormat, isPartOfDonor, loadDonors } from '../../engine/donors/load-donors.js';
+import { resumeInterruptedRepairs, applyRepairs, type ApplyListener } from './apply-repairs.js';
 import { metadataGuard, additiveRepair, withoutMetadata } from './metadata-guard.js';
-import { planTasks, type DonorsBySegment, type NodeToRepair } from './plan-tasks.js';
+import {
+  planTasks,
+  chooseNames,
+  type DonorsBySegment,
+  type NodeToRepair,
+  type TaskInputs,
+} from './plan-tasks.js';
 import {
   emptySummary,
   type RepairResult,
@@ -41,9 +49,24 @@ import {
 import { jobFor, repairJob } from './repair-job.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
 import { pendingSegmentOf, type PendingSegment } from './segment-result.js';
-import { taskDonors } from './task-donors.js';
-import { writeOut } from './write-out.js';
 import { WriteSession, type SessionListener } from '../../engine/commit/write-session.js';
+import { number } from '../../basics/counting.js';
+import { groupName } from '../../policy/findings/consumer-groups.js';
+import { gapsAfter } from '../../policy/metadata/consumer-gaps.js';
+import {
+  MAX_PADDING_RECORDS,
+  isWithinPaddingLimit,
+  type ConsumerGap,
+} from '../../policy/model/consumer-gap.js';
+import { join } from 'node:path';
+import { createFile, pathExists } from '../../disk/durable.js';
+import { readSmallFile } from '../../disk/file-source.js';
+import { CLUSTER_MARKER, FORMAT_MARKER } from '../../format/layout/names.js';
+import { hasBatches } from '../../policy/model/rebuild.js';
+import { makeNewDirectory } from '../../engine/commit/new-directory.js';
+import { allowBatches } from '../../engine/copies/root-release.js';
+import { writeFreshCopySteps } from '../../engine/rebuild/fresh-copy.js';
+import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 
 export interface RepairRequest {
   readonly nodes: readonly NodeRoot[];
@@ -267,4 +290,153 @@ function refuseTooMany(nodes: ReturnType<typeof nodesPastLimit>): void {
     `refused: ${repairs} of ${segments} copies on ${node} would be repaired. Check that the right volume is mounted. ` +
       'To proceed, add --yes or raise the limit with --max-mend N',
   );
+}
+
+/** Reports the groups that are still beyond the end of an active segment after its repair. */
+function withConsumerGaps(
+  pending: PendingSegment,
+  { segment, reconstruction }: RepairTask,
+  snapshot: Snapshot | null,
+): PendingSegment {
+  const { endBeforeCommit: end } = pending;
+  if (end === undefined || !snapshot) return pending;
+  const consumerGroups = gapsAfter(segment, end, snapshot);
+  const refusals = consumerGroups
+    .filter((gap) => reconstruction.fillLost === true && !isWithinPaddingLimit(gap))
+    .map((gap) => toProblem(segment, paddingRefusal(gap)));
+  return {
+    ...pending,
+    segment: { ...pending.segment, consumerGroups },
+    problems: [...pending.problems, ...refusals],
+  };
+}
+
+function paddingRefusal(gap: ConsumerGap): RefusedError {
+  const { segment, committed, end } = gap;
+  return new RefusedError(
+    'EPADDING',
+    `${segment}: refused to pad up to offset ${committed} for ${groupName(gap)}: the limit is ${number(MAX_PADDING_RECORDS)} placeholders. ` +
+      `Stop the group's consumers, and commit offset ${end} for the group once the nodes are running`,
+  );
+}
+
+interface DonorInputs extends TaskInputs {
+  readonly donors: readonly string[];
+  readonly donorsBySegment?: DonorsBySegment | undefined;
+  readonly ignoreFormat: boolean;
+  readonly isMetadataImplicit?: boolean;
+}
+
+interface DonorServices {
+  readonly archives: DonorArchives;
+  readonly runner: JobRunner;
+  readonly progress?: Progress | undefined;
+}
+
+/** Finds the donors of each segment. Archives supply only the segments that could need them. */
+async function taskDonors(
+  disk: Disk,
+  inputs: DonorInputs,
+  { archives, runner, progress }: DonorServices,
+): Promise<DonorsBySegment> {
+  const {
+    donors: names,
+    donorsBySegment: loaded = new Map<string, never>(),
+    prefer,
+    ignoreFormat,
+  } = inputs;
+  if (names.length === 0) return loaded;
+  const segments = new Set(chooseNames(inputs));
+  const isPreferred = prefer !== null && names.some((name) => isPartOfDonor(prefer, name));
+  const needsAll = inputs.segments.length > 0 || isPreferred;
+  const donors = await loadDonors(disk, {
+    names,
+    segments,
+    needed: async () => (needsAll ? segments : await segmentsInNeed(disk, inputs, runner)),
+    roots: inputs.nodes.map(({ access }) => ({ root: access.realRoot })),
+    prefer,
+    ignoreFormat,
+    archives,
+    progress,
+  });
+  for (const [segment, more] of loaded)
+    donors.set(segment, [...more, ...(donors.get(segment) ?? [])]);
+  return donors;
+}
+
+/** Assesses the segments without donors. A donor can always extend an active segment. */
+async function segmentsInNeed(
+  disk: Disk,
+  inputs: DonorInputs,
+  runner: JobRunner,
+): Promise<Set<string>> {
+  const needed = new Set<string>();
+  function* tasks(): Generator<RepairTask, void> {
+    for (const task of planTasks(
+      disk,
+      { ...inputs, reconstruction: NO_RECONSTRUCTION },
+      new Map(),
+    )) {
+      const isWithheld = inputs.isMetadataImplicit && isUnlisted(task.segment, inputs.snapshot);
+      if (task.activeFrom === null && !isWithheld) yield task;
+      else needed.add(task.segment);
+    }
+  }
+  const jobOf = (task: RepairTask) => jobFor(disk, task);
+  for await (const [task, outcome] of runEach(runner, repairJob, tasks(), jobOf)) {
+    const entry = inputs.snapshot?.byName.get(task.segment) ?? null;
+    if (!hasEveryRecord(pendingSegmentOf(task, entry, outcome).segment)) needed.add(task.segment);
+  }
+  return needed;
+}
+
+/** Without a sealed length, a corrupt tail may hide more records. */
+function hasEveryRecord({ control, filled, copies }: RepairedSegment): boolean {
+  const outcomes = ['whole', 'skipped', ...(control ? ['mended', 'unsettled'] : [])];
+  return filled.length === 0 && copies.every(({ outcome }) => outcomes.includes(outcome));
+}
+
+/** Markers to copy. The incarnation marker identifies one node and is never copied. */
+const ROOT_MARKERS = [FORMAT_MARKER, CLUSTER_MARKER];
+const MARKER_LIMIT_BYTES = 65536;
+
+/**
+ * Atomically creates a new log directory that contains every planned copy. Permissions are copied
+ * from the first source log directory.
+ *
+ * @param roots source log directories. Each marker is copied from the first root that has it.
+ * @throws RefusedError `EEXIST` if `out` exists, `EINSIDE` if it is inside a log directory.
+ * @throws StorageError
+ */
+async function writeOut(
+  disk: Disk,
+  out: string,
+  roots: readonly string[],
+  pendingSegments: readonly PendingSegment[],
+  { onInterrupt, progress }: ApplyListener,
+): Promise<void> {
+  const rebuilds = pendingSegments.flatMap((pending) =>
+    pending.rebuilds.flatMap((rebuild) => rebuild ?? []),
+  );
+  if (rebuilds.length === 0) return;
+  const [root = out] = roots;
+  const build = async (directory: string): Promise<void> => {
+    for (const name of ROOT_MARKERS) {
+      const from = roots.find((root) => pathExists(disk, join(root, name)));
+      if (from === undefined) continue;
+      const marker = join(from, name);
+      const bytes = readSmallFile(disk, marker, MARKER_LIMIT_BYTES);
+      createFile(disk, join(directory, name), bytes, marker);
+    }
+    if (rebuilds.some(hasBatches)) allowBatches(disk, directory);
+    for (const rebuild of rebuilds) {
+      const copy = { ...rebuild, directory: join(directory, rebuild.segment) };
+      for (const bytes of writeFreshCopySteps(disk, copy, join(root, rebuild.segment))) {
+        progress?.advance(bytes);
+        await yieldToEventLoop();
+      }
+    }
+    disk.syncDirectory(directory);
+  };
+  await makeNewDirectory(disk, out, onInterrupt, build, root);
 }

@@ -13,9 +13,11 @@ import { diagnose, type Diagnosis, type DiagnoseRequest } from '../diagnose/diag
 import type { DamagedFile } from '../../engine/reading/damaged-file.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import { withoutRecords } from './mask-records.js';
 import { metadataOrigins, originOf, type Origin } from './origin.js';
 import { healthySegment, unhealthySegment, type ReportedSegment } from './reported-segment.js';
+import { BATCH_MAGIC } from '../../format/batch/batch-head.js';
+import { MAGIC } from '../../format/frame/frame.js';
+import type { DamageView } from '../../engine/reading/damage-view.js';
 
 export interface ReportRequest extends DiagnoseRequest {
   /** Include key and value bytes in the report. */
@@ -107,4 +109,25 @@ function chooseDamaged(
     }
   }
   return { damaged: damagedFiles, unmapped: unmappedCopies };
+}
+
+/** Displayed in place of a masked byte. */
+const HIDDEN_BYTE = '··';
+
+const MAGICS = [MAGIC.toString(16), BATCH_MAGIC.toString('hex')];
+
+/**
+ * Masks every byte that could belong to a key or value. Field boundaries are unknown in corrupt
+ * data, so only zeros and the magic number at the expected frame start remain visible.
+ */
+function withoutRecords(view: DamageView): DamageView {
+  const damageDigit = (view.position - view.start) * 2;
+  const magic = MAGICS.find((hex) => view.bytes.startsWith(hex, damageDigit));
+  const bytes = view.bytes.match(/../g) ?? [];
+  const maskedBytes = bytes.map((byte, at) => {
+    const isMagic =
+      magic !== undefined && at * 2 >= damageDigit && at * 2 < damageDigit + magic.length;
+    return byte === '00' || isMagic ? byte : HIDDEN_BYTE;
+  });
+  return { ...view, bytes: maskedBytes.join('') };
 }

@@ -4,10 +4,16 @@
  * against the manifest before anything is written.
  */
 import { sumOf } from '../../basics/lists.js';
-import type { DirectoryEntry, Disk } from '../../disk/disk.js';
-import { pathExists } from '../../disk/durable.js';
-import { RefusedError } from '../../errors.js';
-import { FENCE_MARKER, isCopyName, parseLogName } from '../../format/layout/names.js';
+import type { DirectoryEntry, Disk, FileStat } from '../../disk/disk.js';
+import { pathExists, realDirectory } from '../../disk/durable.js';
+import { RefusedError, InvalidInputError, StorageError } from '../../errors.js';
+import {
+  FENCE_MARKER,
+  isCopyName,
+  parseLogName,
+  isShardName,
+  INTENT_MARKERS,
+} from '../../format/layout/names.js';
 import type { WriteOptions } from '../../engine/commit/change-copy.js';
 import { clearLeftovers } from '../../engine/commit/leftovers.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
@@ -26,11 +32,13 @@ import {
   wasEmpty,
   type FoundEntry,
   type Manifest,
+  type FileBefore,
 } from '../../engine/quarantine/quarantine-manifest.js';
-import { relocate, type RelocateOptions } from './relocate.js';
 import { restoreEntry, type Restoration } from '../../engine/quarantine/restore-entry.js';
-import { restoredView } from './restored-view.js';
 import { WriteSession } from '../../engine/commit/write-session.js';
+import { basename, dirname, join, relative } from 'node:path';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { overlay } from '../../disk/overlay.js';
 
 export interface RestoreResult {
   readonly applied: boolean;
@@ -172,4 +180,147 @@ function restoreOne(
   } finally {
     session.close();
   }
+}
+
+interface RelocateOptions {
+  /** Current log directories. They override the paths that the entries recorded. */
+  readonly nodes?: readonly NodeRoot[];
+  /** Restore nothing outside `nodes`. A single node also matches entries without a node name. */
+  readonly onlyTheseNodes?: boolean;
+}
+
+/**
+ * Points a manifest at the current location of its copy. The restore verifies the copy by checksum.
+ *
+ * @throws RefusedError `EOUTDATED` if the recorded log directory is gone, `ENOCOPY` if it is excluded.
+ * @throws InvalidInputError if the given log directory does not exist.
+ */
+function relocate(disk: Disk, manifest: Manifest, options: RelocateOptions): Manifest {
+  const { nodes = [], onlyTheseNodes = false } = options;
+  const { node, directory, logRoot } = manifest;
+  const takesUnnamed = node === null && onlyTheseNodes && nodes.length === 1;
+  const target = nodes.find((candidate) => candidate.node === node || takesUnnamed);
+  if (target) return moveTo(disk, manifest, target);
+  const advice = `give its current location with ${node === null ? 'a single --node NAME' : `--node ${node}`}=DIR`;
+  if (!pathExists(disk, logRoot))
+    throw new RefusedError(
+      'EOUTDATED',
+      `${logRoot}: refused, the log directory does not exist: ${advice}`,
+    );
+  if (onlyTheseNodes && !nodes.some(({ root }) => realDirectory(disk, root) === logRoot))
+    throw new RefusedError(
+      'ENOCOPY',
+      `${directory}: refused, no --node matches this log directory: ${advice}`,
+    );
+  return manifest;
+}
+
+function moveTo(disk: Disk, manifest: Manifest, { node, root }: NodeRoot): Manifest {
+  const realRoot = realDirectory(disk, root);
+  if (realRoot === null)
+    throw new InvalidInputError(
+      `${root}: expected the log directory of ${node}, found no directory`,
+      'ENOENT',
+    );
+  const logRoot = isShardName(basename(realRoot)) ? dirname(realRoot) : realRoot;
+  const pathInRoot = relative(logRootOfCopy(manifest.directory), manifest.directory);
+  return { ...manifest, logRoot, directory: join(logRoot, pathInRoot) };
+}
+
+/** An open simulated file: the prefix left in place, then the quarantined bytes, then zeros. */
+interface OpenFile {
+  readonly before: FileBefore;
+  readonly path: string;
+  readonly leftFd: number | null;
+  readonly pieceFd: number | null;
+}
+
+/** Simulated descriptors are negative, so they cannot collide with real descriptors. */
+let lastDescriptor = -1;
+
+/**
+ * Returns a view for reading the disk as it would be after an entry is restored. A dry run uses the
+ * view to check the next entry of the same copy.
+ *
+ * @param names the entry's files to restore.
+ */
+function restoredView(
+  disk: Disk,
+  entry: string,
+  { directory, files }: Manifest,
+  names: ReadonlySet<string>,
+): Disk {
+  const restoredFiles = new Map<string, FileBefore | null>();
+  for (const note of INTENT_MARKERS.keys()) restoredFiles.set(join(directory, note), null);
+  for (const { name, before } of files) {
+    if (names.has(name)) restoredFiles.set(join(directory, name), before);
+  }
+  const openFiles = new Map<number, OpenFile>();
+
+  return overlay(disk, {
+    open: (path, ...how) => {
+      const original = restoredFiles.get(path);
+      if (original === undefined) return disk.open(path, ...how);
+      if (original === null) throw missing(path);
+      const { leftBytes, piece } = original;
+      const leftFd = leftBytes > 0 ? disk.open(path, 'read') : null;
+      const pieceFd = piece && disk.open(join(entry, piece.file), 'read');
+      openFiles.set(--lastDescriptor, { before: original, path, leftFd, pieceFd });
+      return lastDescriptor;
+    },
+    close: (fd) => {
+      const file = openFiles.get(fd);
+      if (!file) return disk.close(fd);
+      openFiles.delete(fd);
+      for (const part of [file.leftFd, file.pieceFd]) if (part !== null) disk.close(part);
+    },
+    read: (fd, target, position) => {
+      const file = openFiles.get(fd);
+      return file ? readPart(disk, file, target, position) : disk.read(fd, target, position);
+    },
+    fstat: (fd) => {
+      const file = openFiles.get(fd);
+      return file ? statOf(file.path, file.before) : disk.fstat(fd);
+    },
+    lstat: (path) => {
+      const original = restoredFiles.get(path);
+      if (original === null) throw missing(path);
+      return original ? statOf(path, original) : disk.lstat(path);
+    },
+    readDirectory: (path) => {
+      const entries = disk.readDirectory(path);
+      if (path !== directory) return entries;
+      const oldEntries = entries.filter(({ name }) => !restoredFiles.has(join(directory, name)));
+      const newEntries = files.flatMap(({ name }): DirectoryEntry[] =>
+        restoredFiles.get(join(directory, name)) ? [{ name, kind: 'file', utf8: true }] : [],
+      );
+      return [...oldEntries, ...newEntries].sort((a, b) => (a.name < b.name ? -1 : 1));
+    },
+  });
+}
+
+function readPart(
+  disk: Disk,
+  { before, leftFd, pieceFd }: OpenFile,
+  target: Uint8Array,
+  position: number,
+): number {
+  const { bytes, leftBytes, blankBytes } = before;
+  const pieceEnd = bytes - blankBytes;
+  const upTo = (end: number): Uint8Array => target.subarray(0, Math.max(0, end - position));
+  if (leftFd !== null && position < leftBytes) return disk.read(leftFd, upTo(leftBytes), position);
+  if (pieceFd !== null && position < pieceEnd) {
+    return disk.read(pieceFd, upTo(pieceEnd), position - leftBytes);
+  }
+  return upTo(bytes).fill(0).length;
+}
+
+function statOf(path: string, { bytes }: FileBefore): FileStat {
+  const identity = `restored ${path}`;
+  const owner = { ownerId: 0, groupId: 0, permissions: 0 };
+  return { kind: 'file', size: bytes, mtimeNs: 0n, identity, birthNs: 0n, ...owner, linkCount: 1 };
+}
+
+function missing(path: string): StorageError {
+  return new StorageError('ENOENT', path, `${path}: no such file after the restore`);
 }

@@ -9,7 +9,7 @@ import {
 import type { FoundFrame } from '../../format/scan/find-frames.js';
 import { walkSteps } from '../../format/scan/walk.js';
 import { writtenEndSteps } from '../../format/scan/written-end.js';
-import { NOT_SEARCHED, type ScannedExtent } from '../../policy/findings/logs/gap.js';
+import { NOT_SEARCHED, type ScannedExtent } from '../../policy/findings/logs.js';
 import type { FrameRuns } from '../../policy/sequence/frame-runs.js';
 
 /** A corrupt byte range between two valid frames or after the last valid frame. */

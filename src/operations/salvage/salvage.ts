@@ -8,23 +8,29 @@ import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { storedPosition } from '../../format/frame-format.js';
 import { LOG_SUFFIX, fileStem } from '../../format/layout/names.js';
-import { extentOf, gapsOf, unreadExtent, type FileExtent } from '../../policy/findings/logs/gap.js';
+import { extentOf, gapsOf, unreadExtent, type FileExtent } from '../../policy/findings/logs.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
-import { FrameRuns } from '../../policy/sequence/frame-runs.js';
+import { FrameRuns, type FrameRun } from '../../policy/sequence/frame-runs.js';
 import { keptFrames } from '../../policy/sequence/kept-frames.js';
-import type { OffsetFilter } from '../../policy/sequence/split-run.js';
+import { splitRun, type OffsetFilter, type RunPart } from '../../policy/sequence/split-run.js';
 import { sizeOf } from '../../engine/copies/file-targets.js';
 import { withPaddedBackups } from '../../engine/quarantine/padded-backups.js';
-import { runCooperatively } from '../../engine/runtime/event-loop.js';
+import { runCooperatively, yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { forwardOnly, withProgress, type Progress } from '../../engine/runtime/progress.js';
 import { findSteps, type FoundInFile, type Damage } from './find-frames.js';
-import { healDamages } from './heal-damages.js';
-import type { SpanWriter } from './frame-span.js';
-import { SalvageLedger, type SalvageFindings } from './ledger.js';
+import { framesWithin, spansOf, rawFrames, type SpanWriter } from './frame-span.js';
+import { SalvageLedger, type SalvageFindings, type OutOfSequenceFrame } from './ledger.js';
 import type { SalvageInput } from './salvage-input.js';
 import { SalvagedFile } from './salvaged-file.js';
-import { writeFrames, type SalvageSink } from './write-frames.js';
+import type { Interruptible } from '../../basics/interruptible.js';
+import { RecordView } from '../../format/batch/record-view.js';
+import { followBatches } from '../../format/healing/corrupt-batches.js';
+import type { CorruptRegion, HealedBit } from '../../format/healing/heal-bits.js';
+import { healRegion } from '../../format/healing/heal-region.js';
+import type { ByteSource } from '../../format/scan/byte-source.js';
+import { BufferedSource } from '../../format/scan/buffered-source.js';
+import type { AscentPart } from '../../policy/sequence/longest-ascent.js';
 
 export interface SalvageRequest {
   /** Also output valid frames that are out of sequence or embedded in a corrupt record. */
@@ -159,4 +165,180 @@ async function find(
     ledger.addBlankTail(extent.blankTailBytes);
     return { ...extent, fileBytes: source.size };
   });
+}
+
+/**
+ * Searches the corrupt ranges for records or batches with a single flipped bit. Yields the file
+ * position.
+ *
+ * @param base offset of the first record, if known from the file name.
+ */
+function* healDamages(
+  source: ByteSource,
+  runs: FrameRuns,
+  base: bigint | null,
+): Interruptible<HealedBit[]> {
+  const bits: HealedBit[] = [];
+  let position = 0;
+  let nextOffset = base;
+  for (let at = 0; at <= runs.length; at++) {
+    const next = at < runs.length ? runs.at(at) : null;
+    // A frame embedded in a corrupt record's value does not end the corrupt range.
+    if (next?.kind === 'inside') continue;
+    const end = next?.position ?? source.size;
+    const records = nextOffset === null || next === null ? null : Number(next.first - nextOffset);
+    if (nextOffset !== null && end > position && (records === null || records > 0)) {
+      const region = { position, end, offset: nextOffset, records };
+      yield* source instanceof RecordView
+        ? healBatches(source, region, bits)
+        : healRecords(source, region, bits);
+    }
+    if (next) {
+      position = next.end;
+      nextOffset = next.last + 1n;
+    }
+  }
+  return bits;
+}
+
+function* healRecords(
+  source: ByteSource,
+  region: CorruptRegion,
+  bits: HealedBit[],
+): Interruptible<void> {
+  for (const { place, result } of healRegion(source, region)) {
+    if (result.kind === 'healed') bits.push({ offset: place.offset, ...result.flip });
+    yield place.position;
+  }
+}
+
+/** `region` has positions in the view. The resulting `bits` have positions in the stored file. */
+function* healBatches(
+  view: RecordView,
+  region: CorruptRegion,
+  bits: HealedBit[],
+): Interruptible<void> {
+  const position = view.storedPosition(region.position);
+  for (const { offset, records, healed } of followBatches(view.stored, position, region.offset)) {
+    if (region.records !== null && Number(offset - region.offset) + records > region.records)
+      return;
+    if (healed?.flip) bits.push({ offset, records, ...healed.flip });
+    yield position;
+  }
+}
+
+/** The output destination. `write` applies backpressure. */
+interface SalvageSink {
+  write(bytes: Uint8Array): void | Promise<void>;
+  /** The reader has closed, so the salvage can stop. */
+  readonly isGone: boolean;
+}
+
+/** All frames found, and the selection to write. */
+interface FrameChoice {
+  readonly runs: FrameRuns;
+  readonly kept: readonly AscentPart[];
+  readonly range: OffsetFilter;
+  /** Also write the frames outside `kept`. */
+  readonly keepAll: boolean;
+}
+
+const READ_AHEAD_BYTES = 1024 * 1024;
+
+/**
+ * Writes the selected frames in file order, and records written and skipped frames in the ledger.
+ *
+ * @param reach receives the number of bytes processed.
+ * @returns false if the sink closed early.
+ */
+async function writeFrames(
+  files: readonly SalvagedFile[],
+  choice: FrameChoice,
+  ledger: SalvageLedger,
+  writer: SpanWriter,
+  sink: SalvageSink,
+  reach: (position: number) => void,
+): Promise<boolean> {
+  const parts = partsOf(choice);
+  let next = parts.next();
+  for (const [at, file] of files.entries()) {
+    if (next.done === true) break;
+    if (next.value.run.file !== at) continue;
+    const isWritten = await file.read(async (view) => {
+      const source = new BufferedSource(view, READ_AHEAD_BYTES);
+      for (; next.done !== true && next.value.run.file === at; next = parts.next()) {
+        const { run, part, bytesBefore } = next.value;
+        recordInLedger(source, run, part, files.length > 1 ? file.path : null, ledger);
+        if (part.reason !== null && !choice.keepAll) continue;
+        for (const { source: memory, span } of spansOf(source, run, part)) {
+          const bytes = await writeSpan(writer(memory, span, view, file.format.name), sink);
+          if (bytes === null) return false;
+          ledger.addWritten(
+            span.first,
+            span.last,
+            writer === rawFrames ? bytes : span.end - span.position,
+          );
+          reach(bytesBefore + span.end - run.position);
+        }
+      }
+      return true;
+    });
+    if (!isWritten) return false;
+  }
+  return true;
+}
+
+interface Step {
+  readonly run: FrameRun;
+  readonly part: RunPart;
+  /** Total size of the preceding runs. */
+  readonly bytesBefore: number;
+}
+
+function* partsOf({ runs, kept, range }: FrameChoice): Generator<Step, void> {
+  let next = 0;
+  let last: bigint | null = null;
+  let bytesBefore = 0;
+  for (let at = 0; at < runs.length; at++) {
+    const run = runs.at(at);
+    const nextPiece = kept[next];
+    const piece: AscentPart | null = nextPiece?.run === at ? nextPiece : null;
+    for (const part of splitRun(run, piece, last, range)) yield { run, part, bytesBefore };
+    bytesBefore += run.end - run.position;
+    if (piece === null) continue;
+    next++;
+    last = piece.last;
+  }
+}
+
+function recordInLedger(
+  source: ByteSource,
+  run: FrameRun,
+  part: RunPart,
+  path: string | null,
+  ledger: SalvageLedger,
+): void {
+  const { first, last, reason } = part;
+  if (reason === null) {
+    ledger.addInSequence(first, last);
+    return;
+  }
+  const listFrames = function* (): Generator<OutOfSequenceFrame> {
+    for (const frame of framesWithin(source, run, part)) {
+      yield { ...(path !== null && { path }), ...frame, reason };
+    }
+  };
+  ledger.addOutOfSequence(Number(last - first) + 1, listFrames);
+}
+
+/** @returns the number of bytes written; `null` if the sink closed early. */
+async function writeSpan(pieces: Iterable<Uint8Array>, sink: SalvageSink): Promise<number | null> {
+  let bytes = 0;
+  for (const piece of pieces) {
+    if (sink.isGone) return null;
+    bytes += piece.length;
+    await sink.write(piece);
+    await yieldToEventLoop();
+  }
+  return bytes;
 }

@@ -1,23 +1,34 @@
 import type { Interruptible } from '../../basics/interruptible.js';
-import type { Disk } from '../../disk/disk.js';
+import type { Disk, FileStat } from '../../disk/disk.js';
 import { StorageError, isMissing, unlessMissing } from '../../errors.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import { sidecarPath } from '../../format/layout/names.js';
-import { mapPositions } from '../../format/scan/walk.js';
+import { mapPositions, zerosReachEnd } from '../../format/scan/walk.js';
 import { findingsInSealed } from '../../policy/findings/in-sealed-file.js';
-import { unreadableAt } from '../../policy/findings/logs/unreadable.js';
 import {
+  unreadableAt,
   instabilityOf,
   dependsOnlyOnFile,
   type SealedRead,
-} from '../../policy/findings/logs/unstable.js';
-import type { Baseline } from '../../policy/findings/sealed-facts.js';
+} from '../../policy/findings/logs.js';
+import type {
+  Baseline,
+  SealedFacts,
+  CorruptByteRange,
+} from '../../policy/findings/sealed-facts.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
-import { ReopeningSource, stampOfStat } from './reopening-source.js';
 import type { Clock } from './clock.js';
-import { scanSealedFile } from './scan-sealed-file.js';
 import type { SealedFile, SealedFiles } from './sealed-files.js';
-import { lastChange, waitForQuietPeriod } from './quiet-period.js';
+import { dirname } from 'node:path';
+import { larger } from '../../basics/bigints.js';
+import { statRegularFile } from '../../disk/file-source.js';
+import type { ByteSource } from '../../format/scan/byte-source.js';
+import { createHash, type Hash } from 'node:crypto';
+import { DamagedRecords } from '../../format/frame/damaged-record.js';
+import { BufferedSource } from '../../format/scan/buffered-source.js';
+import type { LogFileReading } from '../../format/scan/read-log-file.js';
+import { sumFrames, type Beyond } from '../../format/scan/find-frames.js';
+import { examineFile } from '../../engine/reading/examine-file.js';
 
 /** Delay before a recheck, to let an in-flight write finish. */
 const RECHECK_DELAY_MS = 20;
@@ -127,4 +138,191 @@ function stampOf(disk: Disk, { path, indexed }: SealedFile): string {
   const log = stampOfStat(disk.stat(path));
   const index = indexed && unlessMissing(() => disk.stat(sidecarPath(path)));
   return index ? `${log} ${stampOfStat(index)}` : log;
+}
+
+/** A copy that is being backfilled or deleted changes at least once in this interval. */
+const QUIET_PERIOD_MS = 5000;
+/** Sleep in short steps so that signals are handled. */
+const STEP_MS = 100;
+
+/**
+ * The later modification time of a file and its directory, in epoch nanoseconds; `null` if deleted.
+ *
+ * @throws StorageError
+ */
+function lastChange(disk: Disk, path: string): bigint | null {
+  return unlessMissing(() => larger(disk.stat(path).mtimeNs, disk.stat(dirname(path)).mtimeNs));
+}
+
+/** Sleeps until the quiet period after a change has passed. Clock skew cannot extend the wait. */
+function* waitForQuietPeriod(clock: Clock, changeNs: bigint): Interruptible<void> {
+  const age = clock.wallMs() - Number(changeNs / 1_000_000n);
+  const untilMs = clock.nowMs() + QUIET_PERIOD_MS - Math.max(0, age);
+  while (clock.nowMs() < untilMs) {
+    clock.sleepMs(STEP_MS);
+    yield 0;
+  }
+}
+
+/**
+ * Reopens the file for each read. A throttled scrub can spend minutes on one file, and an open
+ * descriptor would make writing commands refuse that file. Reads fail with `ECHANGED` if the file
+ * is modified or replaced.
+ */
+class ReopeningSource implements ByteSource {
+  readonly path: string;
+  /** The file's fingerprint when it was first opened. */
+  readonly stamp: string;
+  readonly size: number;
+  readonly #disk: Disk;
+
+  /** @throws StorageError if the path cannot be opened or is not a file (`EISDIR`, `ENOTREG`). */
+  constructor(disk: Disk, path: string) {
+    this.#disk = disk;
+    this.path = path;
+    const stat = this.#whileOpen((_, now) => now);
+    this.stamp = stampOfStat(stat);
+    this.size = stat.size;
+  }
+
+  readInto(target: Uint8Array, position: number): void {
+    for (let doneBytes = 0; doneBytes < target.length;) {
+      doneBytes += this.#whileOpen((fd, now) => {
+        if (stampOfStat(now) !== this.stamp) throw this.#changed();
+        const bytes = this.#disk.read(fd, target.subarray(doneBytes), position + doneBytes);
+        if (bytes === 0) throw this.#changed();
+        return bytes;
+      });
+    }
+  }
+
+  #whileOpen<T>(use: (fd: number, now: FileStat) => T): T {
+    const fd = this.#disk.open(this.path, 'read');
+    try {
+      return use(fd, statRegularFile(this.#disk, fd, this.path));
+    } finally {
+      this.#disk.close(fd);
+    }
+  }
+
+  #changed(): StorageError {
+    const message = `${this.path} was written to or replaced while it was read`;
+    return new StorageError('ECHANGED', this.path, message);
+  }
+}
+
+/** A fingerprint that detects modification or replacement, within timestamp resolution. */
+function stampOfStat({ identity, size, mtimeNs }: FileStat): string {
+  return `${identity} ${size} ${mtimeNs}`;
+}
+
+/** Maximum number of corrupt ranges listed per file. Further ranges are only counted. */
+const MAX_CORRUPT_RANGES = 10_000;
+
+/**
+ * Scans a sealed file, computing its digest and collecting corrupt ranges in the same pass.
+ * Periodically yields the file position.
+ *
+ * @throws StorageError if the file or a sidecar cannot be read.
+ */
+function* scanSealedFile(
+  disk: Disk,
+  source: ByteSource,
+  kernel: FrameKernel,
+  file: SealedFile,
+  baseline: Baseline | null,
+): Interruptible<Omit<SealedFacts, 'end'>> {
+  const { path, baseOffset, segment, fenced, indexed, sealed: marked } = file;
+  // The file is sealed even without a seal marker, but its manifest is then only a cache.
+  const target = {
+    path,
+    baseOffset,
+    segment,
+    fenced,
+    indexed,
+    sealed: true,
+    manifested: marked && file.manifested,
+  };
+  const hash = new PrefixHash(baseline && baseline.validBytes);
+  const damages: CorruptByteRange[] = [];
+  let furtherDamages = 0;
+  const { facts, problems } = yield* examineFile(disk, source, kernel, target, {
+    preallocates: false,
+    listeners: { onValidBytes: (bytes) => hash.update(bytes) },
+    maxUnreadable: MAX_CORRUPT_RANGES,
+    searchAfterCorruption: (reading) =>
+      findDamages(source, kernel, reading, (damage) => {
+        if (damages.length < MAX_CORRUPT_RANGES) damages.push(damage);
+        else furtherDamages++;
+      }),
+  });
+  // A listed sidecar may have been deleted or replaced concurrently.
+  const problem = problems.find(({ code }) => code !== 'ENOENT');
+  if (problem) throw new StorageError(problem.code, problem.path, problem.message);
+  return {
+    file: facts,
+    marked,
+    damages,
+    furtherDamages,
+    digest: hash.digest(),
+    baseline,
+    baselineDigest: hash.prefixDigest,
+  };
+}
+
+/** Reports the corrupt byte ranges, one per record where record boundaries can be determined. */
+function* findDamages(
+  source: ByteSource,
+  kernel: FrameKernel,
+  { format, validBytes, state }: LogFileReading,
+  onDamage: (damage: CorruptByteRange) => void,
+): Interruptible<Beyond> {
+  const records = new DamagedRecords(new BufferedSource(source));
+  let position = validBytes;
+  let offset = state.nextOffset;
+  const reportUpTo = (stop: number): void => {
+    while (position < stop) {
+      const end = Math.min(records.endOf(position) ?? stop, stop);
+      onDamage({ position, bytes: end - position, offset: offset++ });
+      position = end;
+    }
+  };
+  const frames = format.findAfterCorruption(source, validBytes, state.nextOffset, kernel);
+  const beyond = yield* sumFrames(frames, state.nextOffset, (frame) => {
+    reportUpTo(frame.position);
+    position = frame.position + frame.bytes;
+    offset = frame.offset + BigInt(frame.records ?? 1);
+  });
+  if (beyond.frames === 0 || !(yield* zerosReachEnd(source, kernel.window, position)))
+    reportUpTo(source.size);
+  return beyond;
+}
+
+/** Computes the SHA-256 of the entire input and of its first `prefixBytes` bytes in one pass. */
+class PrefixHash {
+  prefixDigest: Buffer | null;
+  readonly #hash: Hash = createHash('sha256');
+  readonly #prefixBytes: number | null;
+  #length = 0;
+
+  constructor(prefixBytes: number | null) {
+    this.#prefixBytes = prefixBytes;
+    this.prefixDigest = prefixBytes === 0 ? this.#hash.copy().digest() : null;
+  }
+
+  update(bytes: Uint8Array): void {
+    const leftBytes = this.#prefixBytes === null ? Infinity : this.#prefixBytes - this.#length;
+    this.#length += bytes.length;
+    if (leftBytes > 0 && leftBytes <= bytes.length) {
+      this.#hash.update(bytes.subarray(0, leftBytes));
+      this.prefixDigest = this.#hash.copy().digest();
+      this.#hash.update(bytes.subarray(leftBytes));
+    } else {
+      this.#hash.update(bytes);
+    }
+  }
+
+  digest(): Buffer {
+    return this.#hash.digest();
+  }
 }

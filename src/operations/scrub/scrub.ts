@@ -28,12 +28,13 @@ import { NodeTally } from './node-tally.js';
 import { checkOutputFile } from './output-file.js';
 import { IntentionalChanges } from './intentional-changes.js';
 import { pacedDisk } from './paced-disk.js';
-import { rowAfter } from './row-after.js';
 import { buildScrubResult, type ScrubResult, type SkippedFile } from './scrub-result.js';
 import { knownRow } from './known-row.js';
 import { SealedFiles, type SealedFile } from './sealed-files.js';
 import { StateStore } from './state-store.js';
 import { ScrubScheduler, type Candidate } from './scheduler.js';
+import { invalidatesBaseline } from '../../policy/findings/in-sealed-file.js';
+import type { FileRow } from '../../policy/scrub/file-table.js';
 
 /** Per-run budget for prioritizing files with open findings, so that other files do not starve. */
 const SUSPECT_BYTES = 1 << 30;
@@ -279,4 +280,25 @@ export class ScrubRun {
     const { maxTimeMs, clock } = this.#request;
     return maxTimeMs !== null && this.#checks > 0 && clock.nowMs() - this.#startedAt >= maxTimeMs;
   }
+}
+
+const NO_DIGEST = Buffer.alloc(32);
+
+/**
+ * Builds a file's state row after a check. Corrupt or changed content never replaces the last known
+ * good baseline.
+ */
+function rowAfter(
+  file: SealedFile,
+  node: number,
+  oldRow: FileRow | null,
+  { findings, facts }: CheckedFile,
+  { nowMs, turn }: { readonly nowMs: number; readonly turn: number },
+): FileRow {
+  const baseline =
+    facts && !findings.some(invalidatesBaseline)
+      ? { digest: facts.digest, validBytes: facts.file.validBytes }
+      : { digest: oldRow?.digest ?? NO_DIGEST, validBytes: oldRow?.validBytes ?? null };
+  const goodMs = findings.length === 0 ? nowMs : (oldRow?.goodMs ?? null);
+  return { ...baseline, checkedMs: nowMs, goodMs, copy: file.copy, turn, node };
 }

@@ -1,4 +1,4 @@
-import { basename, dirname, relative } from 'node:path';
+import { basename, dirname, relative, join } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { SealedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
@@ -12,7 +12,8 @@ import { listCopyFiles, type CopyFiles } from '../../engine/copies/copy-files.js
 import type { FileTarget } from '../../engine/copies/file-targets.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { knownRow, type FileIdentity } from './known-row.js';
-import { SegmentNames } from './segment-names.js';
+import { parseSegmentName, segmentName, type SegmentId } from '../../format/layout/names.js';
+import { copiesBelow } from '../../engine/copies/root-listing.js';
 
 const TIE_AT = 8;
 
@@ -141,4 +142,54 @@ function endBySeal(
     firstOffset: itemAt(logFiles, 0).baseOffset,
     bytesBefore,
   };
+}
+
+/**
+ * Infers seals from segment names when there is no metadata. The control plane opens a segment only
+ * after sealing its predecessor, and starts it at the predecessor's end offset.
+ */
+class SegmentNames {
+  readonly #disk: Disk;
+  /** The log directory or its shard directories. */
+  readonly #places = new Set<string>();
+  /** The last segment of each range. */
+  readonly #last = new Map<string, bigint>();
+
+  /** @throws StorageError */
+  constructor(disk: Disk, root: string) {
+    this.#disk = disk;
+    // Listing errors are ignored here because `listSealed` reports them.
+    for (const { parent, name } of copiesBelow(disk, root, [])) {
+      this.#places.add(parent);
+      const id = parseSegmentName(name);
+      if (id && !this.#hasLater(id)) this.#last.set(rangeOf(id), id.segment);
+    }
+  }
+
+  /** Whether the node has a later segment of the same range. */
+  hasLater(segment: string): boolean {
+    const id = parseSegmentName(segment);
+    return id !== null && this.#hasLater(id);
+  }
+
+  /** The next segment's start offset; `null` if the node has no copy of it. @throws StorageError */
+  endOf(segment: string): ExpectedEnd | null {
+    const id = parseSegmentName(segment);
+    if (!id || !this.#hasLater(id)) return null;
+    const name = segmentName({ ...id, segment: id.segment + 1n });
+    for (const place of this.#places) {
+      const first = unlessMissing(() => listCopyFiles(this.#disk, join(place, name)))?.logFiles[0];
+      if (first) return { kind: 'next_segment', endOffset: first.baseOffset };
+    }
+    return null;
+  }
+
+  #hasLater(id: SegmentId): boolean {
+    const last = this.#last.get(rangeOf(id));
+    return last !== undefined && last > id.segment;
+  }
+}
+
+function rangeOf({ topic, range }: SegmentId): string {
+  return `${topic} ${range}`;
 }

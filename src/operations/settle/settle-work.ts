@@ -9,7 +9,7 @@ import {
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
-import { InvalidInputError, isExpected, orNull } from '../../errors.js';
+import { InvalidInputError, isExpected, orNull, RefusedError } from '../../errors.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import {
@@ -21,7 +21,6 @@ import { sealOf } from '../../policy/seal/seal-decision.js';
 import { findUnreached } from '../../policy/seal/unreached-segments.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
-import { metadataConflict } from './outdated-plan.js';
 import type { CopyToSeal } from './plan-copy.js';
 import type { SealResult } from './seal-result.js';
 import { readSettlingMarker } from '../../engine/commit/intent-markers.js';
@@ -35,6 +34,7 @@ import {
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import type { NodeAccess } from '../../engine/commit/write-session.js';
+import { endOffset } from '../../control-plane/listed-segment.js';
 
 /** One copy to settle. If `blocker` is set, the copy is rejected without being read. */
 export interface WorkItem {
@@ -285,4 +285,29 @@ async function locate(
 function isUnfinished(disk: Disk, { directory, seal }: CopyToSeal): boolean {
   const note = orNull(() => readSettlingMarker(disk, directory), isExpected);
   return note === null || note.endOffset === seal.endOffset;
+}
+
+/** Returns an error if newer metadata contradicts a planned action. */
+function metadataConflict(
+  { segment, replica, seal }: CopyToSeal,
+  snapshot: Snapshot,
+): RefusedError | null {
+  const listing = snapshot.byName.get(segment);
+  const difference = !listing
+    ? 'does not list the segment'
+    : listing.state === 'active'
+      ? 'lists it as active'
+      : listing.startOffset !== seal.startOffset || endOffset(listing) !== seal.endOffset
+        ? `has it sealed from ${listing.startOffset} to ${endOffset(listing)}`
+        : listing.byteSize !== seal.byteSize
+          ? `records ${listing.byteSize} bytes`
+          : !listing.replicaSet.includes(replica)
+            ? `does not list ${replica} in its replica set`
+            : null;
+  if (difference === null) return null;
+  return new RefusedError(
+    'EOUTDATED',
+    `${segment}: refused, planned as sealed from ${seal.startOffset} to ${seal.endOffset} with ` +
+      `${seal.byteSize} bytes, but the metadata ${difference}: plan again`,
+  );
 }

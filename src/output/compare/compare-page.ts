@@ -1,7 +1,6 @@
-import { itemAt } from '../../basics/lists.js';
-import type { ComparisonEnd } from '../../operations/compare/compare.js';
-import { damagedVerdict } from '../../policy/findings/copies/damaged.js';
-import { missingCopy } from '../../policy/findings/copies/missing.js';
+import { itemAt, groupBy, sumOf } from '../../basics/lists.js';
+import type { ComparisonEnd, PlacedPiece } from '../../operations/compare/compare.js';
+import { damagedVerdict, missingCopy } from '../../policy/findings/copies.js';
 import { legendOf, type Legend } from '../../policy/findings/finding.js';
 import {
   COMPARE_VERDICTS,
@@ -13,6 +12,8 @@ import {
   metadataCall,
   hasOption,
   renderCommand,
+  optionsOf,
+  valuesOf,
   type CommandCall,
 } from '../../policy/common/command-call.js';
 import { placeholderRangesIn, placeholderLines } from '../../policy/findings/placeholders.js';
@@ -25,15 +26,21 @@ import {
 import { VERDICT_TERMS } from '../explanations/comparing.js';
 import type { Page } from '../page.js';
 import { unreachedText } from '../pages/seal-lines.js';
-import { listEntry, suggestCommand } from '../prose.js';
+import { listEntry, suggestCommand, indented, paragraph } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
 import { BufferedTable, Table, type Column } from '../table.js';
 import { NeedsTable } from './needs-table.js';
-import { renderExportSteps } from './export-steps.js';
 import { renderCompareSummary, compareRemarks, SegmentNotes } from './compare-summary.js';
 import type { Style } from '../style.js';
-import { number, numberOr } from '../words.js';
+import { number, numberOr, count } from '../words.js';
 import { labelOf } from '../labels.js';
+import {
+  filesToCopy,
+  remoteRepairCall,
+  stagingDirectoryOf,
+  salvageCommands,
+  type ExportSet,
+} from '../../policy/digests/export-commands.js';
 
 const SEGMENT_COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', title: true },
@@ -203,3 +210,70 @@ function nextText(
 }
 
 const CORRUPT_VERDICTS: readonly CompareVerdict[] = ['damaged', 'trailing_garbage'];
+
+/** Maximum number of exported ranges per node in text output. JSON output lists them all. */
+const SHOWN_EXPORTS = 10;
+
+interface ExportsToShow extends ExportSet {
+  readonly pieces: readonly PlacedPiece[];
+}
+
+/** Renders the steps of a cross-host repair: export ranges, copy them, and repair each target. */
+function renderExportSteps(
+  { pieces, run }: ExportsToShow,
+  call: CommandCall,
+  style: Style,
+): string {
+  const byNode = [...groupBy(pieces, (piece) => piece.for)];
+  const shownExports = byNode.flatMap(([, group]) => group.slice(0, SHOWN_EXPORTS));
+  let text = '';
+  for (const [from, group] of groupBy(shownExports, (piece) => piece.from)) {
+    text += prose(`On ${from}, export the records that other replicas need:`, style);
+    text += `${indented(salvageCommands({ pieces: group, run }).map(renderCommand))}\n`;
+  }
+  return (
+    text +
+    byNode.map(([node, group]) => renderNode(node, { pieces: group, run }, call, style)).join('')
+  );
+}
+
+function renderNode(
+  node: string,
+  { pieces, run }: ExportsToShow,
+  call: CommandCall,
+  style: Style,
+): string {
+  const shownExports = pieces.slice(0, SHOWN_EXPORTS);
+  const records = sumOf(pieces, (piece) => piece.records);
+  const bytes = sumOf(pieces, (piece) => piece.bytes);
+  const rest = pieces.length - shownExports.length;
+  const more =
+    rest > 0 ? ` Only the first ${SHOWN_EXPORTS} ranges are shown; --json lists all.` : '';
+  const root = itemAt(pieces, 0).logRoot;
+  // Pass --metadata explicitly, because the target host does not have this cluster file.
+  const metadata = optionsOf('--metadata', valuesOf(call, '--metadata'));
+  let text = prose(
+    `To repair ${node}, copy ${count(records, 'record')} (${count(bytes, 'byte')}) from other hosts.${more} On its host:`,
+    style,
+  );
+  text += indented([renderCommand(['mkdir', '-p', stagingDirectoryOf(root)])]);
+  text += prose('Copy these files into that directory:', style);
+  for (const file of filesToCopy({ pieces: shownExports, run }, metadata))
+    text += `  ${safeText(file)}\n`;
+  text += prose('Stop the node, then preview the repair on its host:', style);
+  for (const [segment, group] of groupBy(shownExports, (piece) => piece.segment)) {
+    text += `  ${renderCommand(remoteRepairCall({ node, root, segment, pieces: group, run }, metadata))}\n`;
+  }
+  if (shownExports.some(({ reason }) => reason === 'differs')) {
+    text += prose(
+      `${node} has conflicting versions of some records. repair lists the conflicts. ` +
+        'Use --prefer to choose the node or donor whose version to keep.',
+      style,
+    );
+  }
+  return `${text}\n`;
+}
+
+function prose(text: string, style: Style): string {
+  return paragraph(safeText(text), style);
+}

@@ -1,13 +1,13 @@
 import { sumOf, addTo } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
-import { notKnownSentences } from '../../policy/findings/segments/not-known.js';
+import { notKnownSentences } from '../../policy/findings/segments.js';
 import {
   COMPARE_VERDICTS,
   passes,
   type CompareVerdict,
   type ComparedSegment,
 } from '../../policy/model/compare-verdict.js';
-import { gapText } from '../../policy/findings/logs/gap.js';
+import { gapText } from '../../policy/findings/logs.js';
 import { breakdown, paragraph } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';

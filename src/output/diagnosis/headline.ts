@@ -2,7 +2,7 @@ import type { Tone } from '../../report-viewer/data/model.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { count, number } from '../../basics/counting.js';
 import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
-import { scopeOfLoss } from '../../policy/findings/segments/lost.js';
+import { scopeOfLoss } from '../../policy/findings/segments.js';
 import { raftVerdict, startWarning } from './start-text.js';
 
 /** The summary line of a diagnosis or report. The sentences have no final period. */

@@ -1,5 +1,5 @@
 /* The text of the steps that create, extend and apply a plan. */
-import { suspectSentence } from '../../policy/findings/segments/reused-name.js';
+import { suspectSentence } from '../../policy/findings/segments.js';
 import type { Step } from '../../policy/runbook/step.js';
 import { count } from '../words.js';
 

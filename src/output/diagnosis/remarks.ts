@@ -2,17 +2,16 @@ import { groupBy } from '../../basics/lists.js';
 import { rfc3339 } from '../../basics/timestamp.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { fetchableCopies } from '../../policy/runbook/backfills.js';
-import { notKnownSentences } from '../../policy/findings/segments/not-known.js';
+import { notKnownSentences } from '../../policy/findings/segments.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { count, offsetRangesText, MAX_LISTED_RANGES, number } from '../../basics/counting.js';
 import { placeholderLines } from '../../policy/findings/placeholders.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
-import { firstOf, sentenceList } from '../words.js';
+import { firstOf, sentenceList, offsetsText, shortList } from '../words.js';
 import type { Step } from '../../policy/runbook/step.js';
 import { usesPlan } from './plan-steps.js';
 import { raftSentences } from './start-text.js';
 import { excludedNodeWarnings } from './step-text.js';
-import { noticeSentences, uncertaintySentences } from './notices.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
@@ -147,4 +146,35 @@ export function lossSentences(
 /** @param takenAt the time of the oldest inventory, in epoch milliseconds. */
 export function ageSentence(takenAt: bigint): string {
   return `Based on inventories taken at ${rfc3339(takenAt) ?? takenAt} or later.`;
+}
+
+const SHOWN_GAPS = 10;
+const SHOWN_NAMES = 3;
+
+/** Sentences about gaps and legal holds. */
+function noticeSentences(diagnosis: Diagnosis): string[] {
+  const { rangeGaps = [], legalHolds = [] } = diagnosis;
+  const gaps = rangeGaps.map(
+    (gap) =>
+      `Gap between ${gap.after} and ${gap.before}: no supplied copy contains ${offsetsText(gap)}.`,
+  );
+  return [
+    ...firstOf(gaps, SHOWN_GAPS, (rest) => `${rest} more gaps: see --json.`),
+    ...legalHolds.map(
+      (topic) =>
+        `Topic ${topic} is under legal hold. Check that changing its files is permitted, and keep the quarantine.`,
+    ),
+  ];
+}
+
+/** Explains the uncertain segments that count as healthy. The others have a step. */
+function uncertaintySentences({ uncertainSegments = [], segments }: Diagnosis): string[] {
+  const unhealthy = new Set(segments.map(({ segment }) => segment));
+  const healthy = uncertainSegments.filter((name) => !unhealthy.has(name));
+  if (healthy.length === 0) return [];
+  const names = shortList(healthy, SHOWN_NAMES);
+  return [
+    `The Raft state does not prove the metadata of ${names}. The copies agree with each other and need no change. ` +
+      'Once the nodes are running, fetch the metadata with "malachi metadata --url" and diagnose again.',
+  ];
 }

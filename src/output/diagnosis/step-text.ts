@@ -1,15 +1,27 @@
 import type { ShownStep } from '../../report-viewer/data/model.js';
-import { DATA_LOSS, type Step, type StepKind } from '../../policy/runbook/step.js';
+import { DATA_LOSS, type Step, type StepKind, type StepCause } from '../../policy/runbook/step.js';
 import { countOffsets, mergeRanges } from '../../policy/common/offset-ranges.js';
-import { hasOption, isCall, renderCommand } from '../../policy/common/command-call.js';
+import {
+  hasOption,
+  isCall,
+  renderCommand,
+  commandArgv,
+  hostOf,
+} from '../../policy/common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
 import { count, offsetsText, sentenceList, firstOf } from '../words.js';
-import { fetchMetadataText, refreshText, UNREPAIRABLE } from './metadata-steps.js';
-import { suspectSentence } from '../../policy/findings/segments/reused-name.js';
-import { rewindText } from './consumer-steps.js';
+import { suspectSentence } from '../../policy/findings/segments.js';
 import { PLAN_STEP_TEXT } from './plan-steps.js';
-import { transferExamples } from './transfer-examples.js';
 import { RAFT_STEP_TEXT, startText } from './start-text.js';
+import { STALENESS_TEXT, UNKNOWN_RULES_TEXT } from '../../policy/metadata/staleness.js';
+import { join } from 'node:path';
+import { number } from '../../basics/counting.js';
+import { groupName } from '../../policy/findings/consumer-groups.js';
+import {
+  MAX_PADDING_RECORDS,
+  isWithinPaddingLimit,
+  type ConsumerGap,
+} from '../../policy/model/consumer-gap.js';
 
 const UNLESS_RECONSTRUCTED = 'Records that can be reconstructed are restored instead.';
 /** The number of list items to show in a sentence. JSON output has the full lists. */
@@ -271,4 +283,128 @@ function withPrefix(prefix: string, text: string): string {
 
 function lowerFirst(text: string): string {
   return text.charAt(0).toLowerCase() + text.slice(1);
+}
+
+/* The text of the steps that fetch or refresh the metadata. */
+
+const MORE_METADATA =
+  'Diagnose again with the Raft directories of all nodes, or fetch the metadata from a running node';
+const NEWER_TOOL = 'Upgrade malachi and diagnose again, or fetch the metadata from a running node';
+const REFRESH = 'Refresh the metadata from a running node';
+const DIAGNOSE_AGAIN =
+  'If the metadata has changed, run malachi diagnose again: the remaining steps depend on it.';
+const UNREPAIRABLE =
+  'No repair can fix this, and diagnose will continue to report it. A node treats a copy that is smaller ' +
+  'than the sealed size as corrupt and may delete it, so keep a backup of the copies.';
+const NO_NODE =
+  'If no node is running, read it from the disks with malachi metadata --ra-dir DIR --out FILE.';
+
+function fetchMetadataText(segments: string, nodes: string, { raftState }: Step): string {
+  if (raftState === 'saved')
+    return (
+      `Save the metadata as a file, which inventories require. If possible, copy the Raft state of ${nodes} to this host and add ` +
+      '--ra-dir for each copy: a minority of the nodes can lack recent changes. Delete the copies afterwards, because they contain ' +
+      'password hashes. If all volumes are mounted on this host, diagnose their parent directory instead.'
+    );
+  if (segments !== '')
+    return `${REFRESH}: it does not list ${segments}. Nodes delete copies that the control plane does not list.`;
+  return `Fetch the metadata from a running node. It is required to check that the copies are complete. ${NO_NODE}`;
+}
+
+function refreshText(segments: string, step: Step): string {
+  const { cause, doubt, raftState } = step;
+  if (raftState === 'newer')
+    return 'Refresh the metadata file from the Raft state on disk, which is newer. No node needs to be running.';
+  if (step.unknownRules)
+    return `${NEWER_TOOL}: ${segments} ${UNKNOWN_RULES_TEXT} and cannot be changed until then.`;
+  if (doubt === 'uncertain')
+    return `${MORE_METADATA}: ${segments} ${STALENESS_TEXT.uncertain} and cannot be changed until then.`;
+  if (doubt)
+    return `${REFRESH}, then run malachi diagnose again: ${segments} ${STALENESS_TEXT[doubt]}. If the result is the same, continue with the next step.${raftState ? '' : ` ${NO_NODE}`}`;
+  if (cause === 'outdated' && raftState)
+    return `${MORE_METADATA}: the Raft state that was read does not list ${segments}. Until then, only the listed segments can be repaired.`;
+  return causeText(segments, cause);
+}
+
+function causeText(segments: string, cause: StepCause | undefined): string {
+  switch (cause) {
+    case 'running':
+      return 'If a node is running, fetch the metadata before you stop it.';
+    case 'outdated':
+      return `${REFRESH}: it was saved before the creation of ${segments}. ${NO_NODE} Then diagnose again. Without new metadata, the steps below repair only the segments that it lists.`;
+    case 'unowned':
+      return `${REFRESH}: the records after the sealed length of ${segments} belong to no listed segment. ${DIAGNOSE_AGAIN}`;
+    case 'not_known':
+      return `${REFRESH}: no copy of ${segments} ends at the sealed length, and the sealed size could not be verified. ${DIAGNOSE_AGAIN}`;
+    case undefined:
+      return `${REFRESH}: the copies of ${segments} agree with each other but not with the metadata. ${DIAGNOSE_AGAIN} Otherwise continue. ${UNREPAIRABLE}`;
+  }
+}
+
+/**
+ * Returns example scp commands for a step's file transfers. They are omitted from the JSON output,
+ * whose commands must run unmodified: a node's host name is only a guess at its SSH address.
+ */
+function transferExamples({ host, fetch, files = [], commands }: Step): string[][] {
+  if (host === null) return [];
+  if (fetch) return [['scp', remotePath(host, fetch.from), localPath(fetch.to)]];
+  // The only command of a copy step creates the destination directory.
+  const directory = commands.flatMap(commandArgv).at(-1);
+  if (directory === undefined) return [];
+  return files.map((file) => {
+    const [, source = file, newName = '/'] = /^(.+) as ([^/]+)$/.exec(file) ?? [];
+    const target = remotePath(host, join(directory, newName));
+    const [, node, path] = /^([^/:]+):(.*\/.*)$/.exec(source) ?? [];
+    return node === undefined || path === undefined
+      ? ['scp', localPath(source), target]
+      : ['scp', '-3', remotePath(node, path), target];
+  });
+}
+
+function remotePath(node: string, path: string): string {
+  return `${hostOf(node) ?? (/^\w[\w.-]*$/.test(node) ? node : 'HOST')}:${path}`;
+}
+
+/** Prevents scp from parsing a relative path as an option or a host name. */
+function localPath(path: string): string {
+  return /^(?:-|[^/]*:)/.test(path) ? `./${path}` : path;
+}
+
+const SHOWN_GROUPS = 3;
+
+function list(texts: readonly string[]): string {
+  return sentenceList(
+    firstOf([...new Set(texts)], SHOWN_GROUPS, (rest) => `${rest} more (see --json)`),
+  );
+}
+
+/** The text of the step for positions that placeholders cannot reach. */
+function rewindText({ consumerGroups: gaps = [] }: Step): string {
+  const open = gaps.filter(({ rangeSealed }) => !rangeSealed);
+  const sealed = gaps.filter(({ rangeSealed }) => rangeSealed);
+  return [
+    ...(open.length > 0 ? [openRangeText(open)] : []),
+    ...(sealed.length > 0 ? [sealedRangeText(sealed)] : []),
+    'The diagnosis lists a group until the metadata has its new position.',
+  ].join(' ');
+}
+
+function openRangeText(gaps: readonly ConsumerGap[]): string {
+  const commits = gaps.map(
+    (gap) => `offset ${gap.end} for ${groupName(gap)} in range ${gap.range} of ${gap.topic}`,
+  );
+  const reasons = gaps.map((gap) =>
+    isWithinPaddingLimit(gap)
+      ? 'cannot extend a sealed segment'
+      : `appends at most ${number(MAX_PADDING_RECORDS)} placeholders`,
+  );
+  return (
+    `Stop the consumers of ${list(gaps.map(groupName))}. Once the nodes are running, use a client to commit ${list(commits)}, ` +
+    `and only then restart the consumers. Placeholders cannot close this gap: --fill-lost ${list(reasons)}.`
+  );
+}
+
+function sealedRangeText(gaps: readonly ConsumerGap[]): string {
+  const segments = list(gaps.map(({ segment }) => segment));
+  return `Notify the owners of ${list(gaps.map(groupName))} that their position is past the last record of ${segments}. The consumers can keep running.`;
 }

@@ -1,3 +1,4 @@
+/// <reference types="vite/client" />
 import {
   FILE_FINDINGS,
   COPY_FINDINGS,
@@ -16,10 +17,10 @@ import type { ExplanationGroup } from './explanation.js';
 import { jsonValueMeanings } from './json-values.js';
 import { plans } from './plans.js';
 import { repairing } from './repairing.js';
-import { keyMeanings } from './schema-keys.js';
 import { steps } from './steps.js';
 import { halts, tails } from './tails.js';
 import { usingMalachi } from './using-malachi.js';
+import { groupBy } from '../../basics/lists.js';
 
 const inFiles = Object.values<Explanation>({ ...FILE_FINDINGS, ...LOG_FINDINGS });
 
@@ -84,4 +85,37 @@ function normalize(word: string): string {
     .toLowerCase()
     .replace(/[\s_-]+/g, ' ')
     .trim();
+}
+
+interface Schema {
+  readonly title?: string;
+  readonly description?: string;
+  readonly properties?: Readonly<Record<string, Schema>>;
+}
+
+/** The output schemas, inlined by the bundler. Input schemas are excluded. */
+const SCHEMAS = import.meta.glob<Schema>(
+  ['../../../schemas/*.schema.json', '!**/(case|cluster|fixture-spec).schema.json'],
+  { eager: true, import: 'default' },
+);
+
+/**
+ * Maps each JSON key to its schema description. A `title` takes precedence: it gives the general
+ * meaning of a key whose descriptions vary by context.
+ */
+function keyMeanings(): Map<string, string> {
+  const meanings = new Map<string, string>();
+  for (const [key, places] of groupBy(propertiesIn(SCHEMAS), ([name]) => name)) {
+    const titles = places.flatMap(([, { title }]) => title ?? []);
+    const descriptions = places.flatMap(([, { description }]) => description ?? []);
+    const texts = new Set(titles.length > 0 ? titles : descriptions);
+    if (texts.size > 0) meanings.set(key, [...texts].join(' Elsewhere: '));
+  }
+  return meanings;
+}
+
+function propertiesIn(part: unknown): [key: string, schema: Schema][] {
+  if (typeof part !== 'object' || part === null) return [];
+  const { properties = {} } = part as Schema;
+  return [...Object.entries(properties), ...Object.values(part).flatMap(propertiesIn)];
 }

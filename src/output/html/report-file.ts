@@ -4,15 +4,36 @@
  * viewer (src/report-viewer) displays when JavaScript is enabled.
  */
 import { itemAt, addTo } from '../../basics/lists.js';
-import type { ReportNode, SegmentRow } from '../../report-viewer/data/model.js';
+import type {
+  ReportNode,
+  SegmentRow,
+  CopyDetails,
+  DamageDetails,
+  FileDetails,
+  SegmentDetails,
+} from '../../report-viewer/data/model.js';
 import type { NodeOrigin, Origin } from '../../operations/report/origin.js';
 import type { Step } from '../../policy/runbook/step.js';
 import type { Report } from '../../operations/report/report.js';
 import { DataBlocks } from './data-blocks.js';
 import { overviewOf, type OverviewFacts } from './overview.js';
 import { pageFile } from './page-file.js';
-import { detailsOf, rowOf } from './page-rows.js';
-import { copyStates, needStates } from './states.js';
+import { copyStates, needStates, copyStateIndex } from './states.js';
+import { basename } from 'node:path';
+import { parseSegmentName, fileStem } from '../../format/layout/names.js';
+import type { DamagedFile } from '../../engine/reading/damaged-file.js';
+import type { ReportedCopy, ReportedSegment } from '../../operations/report/reported-segment.js';
+import { NEEDS } from '../../policy/model/need.js';
+import {
+  describeConflict,
+  writtenTimes,
+  suspectSentence,
+  possibleLossSentence,
+} from '../../policy/findings/segments.js';
+import { readableRangesOf } from '../../policy/model/copy-holding.js';
+import { NEED_TEXT } from '../diagnosis/needs.js';
+import { count, sentenceList } from '../words.js';
+import { findExplanation } from '../explanations/index.js';
 
 /** Maximum number of segments listed in the static HTML. */
 const SHOWN_FINDINGS = 200;
@@ -107,4 +128,105 @@ function emptyNode(
 ): { -readonly [K in keyof ReportNode]: ReportNode[K] } {
   const source = origin ? { host: origin.host, root: origin.root, takenAt: origin.takenAt } : null;
   return { name, source, copies: 0, unsound: 0 };
+}
+
+/** @param nodes node names in column order. */
+function rowOf(
+  { segment, control, need, copies }: ReportedSegment,
+  nodes: readonly string[],
+  isUncertain: boolean,
+): Omit<SegmentRow, 'details'> {
+  return {
+    name: segment,
+    topic: parseSegmentName(segment)?.topic ?? segment,
+    state: NEEDS.indexOf(need),
+    control: control?.state ?? null,
+    start: control?.startOffset ?? null,
+    length: control?.length ?? null,
+    bytes: control?.byteSize ?? null,
+    copies: copies.map(({ node, state, records, bytes }) => {
+      return {
+        node: nodes.indexOf(node),
+        state: copyStateIndex(state, isUncertain),
+        records,
+        bytes,
+      };
+    }),
+  };
+}
+
+/**
+ * Builds the contents of a segment's details panel. Returns `null` for a healthy segment.
+ *
+ * @param steps numbers of the recovery steps that affect the segment.
+ * @param suspects the sources of the conflicting records, if each record has only one version.
+ */
+function detailsOf(
+  { segment, copies, lost, unsure = [], conflictRecords = 0n, differs = [] }: ReportedSegment,
+  steps: readonly number[],
+  suspects?: readonly string[],
+): SegmentDetails | null {
+  if (lost === undefined) return null;
+  const sentences = unsure.map((run) => possibleLossSentence(segment, run));
+  if (suspects) sentences.push(suspectSentence(count(conflictRecords, 'record'), suspects));
+  else sentences.push(...describeConflict(conflictRecords));
+  return {
+    name: segment,
+    sentences,
+    steps,
+    differs,
+    lost: lost.map((run) => {
+      const times = writtenTimes(run);
+      return {
+        first: run.first,
+        last: run.last,
+        written: times.length > 0 ? sentenceList(times) : null,
+      };
+    }),
+    copies: copies.flatMap((copy) => copyDetails(copy)),
+  };
+}
+
+function copyDetails({ node, details }: ReportedCopy): CopyDetails[] {
+  if (!details) return [];
+  const { need, from, directory, fenced, behindDamage, digest } = details;
+  const files = details.files.map(({ baseOffset, size, records, valid }): FileDetails => {
+    const damagedFile = details.damaged.find((file) => file.baseOffset === baseOffset);
+    const isKnown = details.mapped || valid === size;
+    const tail = isKnown ? 'blank tail' : 'trailing bytes (not analyzed)';
+    return {
+      name: damagedFile ? basename(damagedFile.path) : `${fileStem(baseOffset)}.log`,
+      bytes: size,
+      records,
+      state: damagedFile?.classification ?? (valid < size ? tail : 'clean'),
+      tone: damagedFile ? 'bad' : isKnown ? 'good' : 'unknown',
+      damage: damagedFile ? damageOf(damagedFile) : null,
+    };
+  });
+  return [
+    {
+      node,
+      path: directory,
+      fenced,
+      readable: readableRangesOf(details),
+      behindDamage,
+      need: NEED_TEXT[need].advice(from),
+      digest,
+      files,
+    },
+  ];
+}
+
+function damageOf({ integrity, map, hex }: DamagedFile): DamageDetails | null {
+  if (!integrity || !map) return null;
+  const { reason, position } = integrity;
+  const { goodBytes, damagedBytes, recoverableBytes, blankBytes, picture } = map;
+  const bytes = { goodBytes, damagedBytes, recoverableBytes, blankBytes };
+  return {
+    position,
+    reason: findExplanation(reason)?.summary ?? reason,
+    ...bytes,
+    picture,
+    hex: hex ?? null,
+  };
 }

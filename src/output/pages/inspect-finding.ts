@@ -1,13 +1,10 @@
 import { dirname } from 'node:path';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
-import {
-  hasRecordsAfterCorruption,
-  describeOtherRules,
-} from '../../policy/findings/files/corruption.js';
+import { hasRecordsAfterCorruption, describeOtherRules } from '../../policy/findings/files.js';
 import { findingsIn } from '../../policy/findings/kinds.js';
 import { WARNING, displayName } from '../../policy/findings/finding.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
-import { gapText } from '../../policy/findings/logs/gap.js';
+import { gapText } from '../../policy/findings/logs.js';
 import { paragraph, indented } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
 import { salvageLine } from '../salvage-line.js';

@@ -3,8 +3,7 @@ import type {
   RecoveredFileReport,
   InterruptedRecovery,
 } from '../../operations/recover/recover-file.js';
-import { describeOtherRules } from '../../policy/findings/files/corruption.js';
-import { mayBeRecordText } from '../../policy/findings/files/torn.js';
+import { describeOtherRules, mayBeRecordText } from '../../policy/findings/files.js';
 import type { ChangeView } from '../page.js';
 import { breakdown, paragraph } from '../prose.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';

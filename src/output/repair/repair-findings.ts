@@ -10,8 +10,7 @@ import {
 import type { RepairedCopy } from '../../operations/repair/repair-result.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import { isWithinPaddingLimit, type ConsumerGap } from '../../policy/model/consumer-gap.js';
-import { writtenTimes } from '../../policy/findings/segments/lost.js';
-import { suspectSentence } from '../../policy/findings/segments/reused-name.js';
+import { writtenTimes, suspectSentence } from '../../policy/findings/segments.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
 import { count, number, offsetsText, sentenceList } from '../words.js';
 import { renderCommand } from '../../policy/common/command-call.js';

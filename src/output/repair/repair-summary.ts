@@ -12,7 +12,7 @@ import {
   type GivenOption,
 } from '../../policy/common/command-call.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
-import { surplus } from '../../policy/findings/copies/surplus.js';
+import { surplus } from '../../policy/findings/copies.js';
 import { legendOf, type Legend } from '../../policy/findings/finding.js';
 import { filledRecords } from '../../policy/findings/placeholders.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';

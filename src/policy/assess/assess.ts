@@ -14,12 +14,16 @@ import { chooseHistory } from '../membership/histories.js';
 import { findSuspects } from '../membership/reused-names.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { rangeOf, type CopyRange } from './copy-range.js';
-import { committedTail, withMissingTail } from './committed-tail.js';
 import { reasonOf, type CopyReason } from './copy-reason.js';
 import { remainderOf, type Evidence } from '../model/evidence.js';
 import { assessCopy, type CopyOutcome } from './assess-copy.js';
 import { ownerOf, type Outline } from '../model/outline.js';
-import type { CopyToAssess, AssessmentRequest } from '../model/assessment-request.js';
+import {
+  isCommittedBeyond,
+  type CopyToAssess,
+  type AssessmentRequest,
+} from '../model/assessment-request.js';
+import { paddedEnd } from '../model/consumer-gap.js';
 
 export interface Assessment<V, Copy> {
   /** Replicas that are unavailable and may have records that no other copy has. */
@@ -228,4 +232,41 @@ function withReconstructedTail(
   const { end } = spans.at(-1) ?? bounds;
   const grows = range.end === bounds.end && end > range.end && (range.isActive || range.damage);
   return grows ? { ...range, end, damage: remainderOf(range.damage, end) } : range;
+}
+
+/** The records after the end of an active segment, which only a committed offset proves. */
+interface CommittedTail<V> {
+  /** The end of the segment, if a consumer group is still beyond it after any padding. */
+  readonly endBeforeCommit?: bigint;
+  /** Placeholders or missing records; `null` if no position is within the padding limit. */
+  readonly span: ChosenSpan<V> | null;
+}
+
+/** @param spans the segment's records after reconstruction. They cover `bounds`. */
+function committedTail<V extends VersionOutline>(
+  evidence: Evidence<V>,
+  spans: readonly ChosenSpan<V>[],
+  bounds: SpanBounds | null,
+  question: AssessmentRequest,
+  fillLost: boolean,
+): CommittedTail<V> {
+  const { activeFrom, absent, positions } = question;
+  // An unavailable replica may have the records.
+  if (!bounds || activeFrom === null || absent.length > 0) return { span: null };
+  const tail = { first: bounds.end, end: paddedEnd(bounds.end, positions) };
+  const beyond = (end: bigint) => isCommittedBeyond(question, end) && { endBeforeCommit: end };
+  if (tail.end === tail.first) return { span: null, ...beyond(tail.first) };
+  if (fillLost && evidence.pad && spans.every(({ kind }) => kind === 'known'))
+    return { span: evidence.pad(tail, spans.at(-1)), ...beyond(tail.end) };
+  return { span: { kind: 'missing', ...tail }, endBeforeCommit: tail.first };
+}
+
+/**
+ * A missing tail makes an otherwise intact copy incomplete. It does not block other repairs,
+ * because the operator may rewind the group instead of padding the segment.
+ */
+function withMissingTail<V>(copy: CopyOutcome<V>, { span }: CommittedTail<V>): CopyOutcome<V> {
+  return span?.kind === 'missing' && (copy.outcome === 'whole' || copy.outcome === 'skipped')
+    ? { outcome: 'incomplete', reason: null, spans: [...copy.spans, span] }
+    : copy;
 }

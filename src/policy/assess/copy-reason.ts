@@ -1,7 +1,7 @@
 import { sumOf, itemAt } from '../../basics/lists.js';
 import { count, offsetRangesText } from '../../basics/counting.js';
 import { isDamage } from '../../format/scan/tail.js';
-import { REUSED_NAME_REASON } from '../findings/segments/reused-name.js';
+import { REUSED_NAME_REASON } from '../findings/segments.js';
 import { countOffsets, mergeRanges, subtractRanges } from '../common/offset-ranges.js';
 import { remainderOf } from '../model/evidence.js';
 import type { ReconstructionOptions } from '../model/reconstructed-record.js';

@@ -1,5 +1,5 @@
 import type { ComparedSegment } from '../model/compare-verdict.js';
-import { orphanedFenceCopy } from '../findings/copies/orphaned-fence.js';
+import { orphanedFenceCopy } from '../findings/copies.js';
 import type { ReplicaFacts } from '../findings/copy-facts.js';
 import { COPY_FINDINGS } from '../findings/kinds.js';
 import type { CopyHolding, CopyStatus } from '../model/copy-holding.js';

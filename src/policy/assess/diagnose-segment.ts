@@ -1,7 +1,6 @@
 import type { CompareVerdict } from '../model/compare-verdict.js';
 import type { CopyNeed, SegmentFacts } from '../findings/segment-facts.js';
-import { offsetsMissingOn, lacksPrimary } from '../findings/segments/at-risk.js';
-import { recordsAmong } from '../findings/segments/unowned.js';
+import { offsetsMissingOn, lacksPrimary, recordsAmong } from '../findings/segments.js';
 import {
   readableRangesOf,
   isMeasured,

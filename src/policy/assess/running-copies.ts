@@ -5,7 +5,7 @@
  */
 import { larger } from '../../basics/bigints.js';
 import type { SegmentNotKnown } from '../findings/segment-facts.js';
-import { notKnownOf } from '../findings/segments/not-known.js';
+import { notKnownOf } from '../findings/segments.js';
 import type { CopyHolding } from '../model/copy-holding.js';
 import { hasLogFile, stateOf, type ComparedFacts, type CopyState } from './copy-state.js';
 import { areStraysHarmless, isHealthy } from './health.js';

@@ -1,36 +1,39 @@
-import { behindCopy } from './copies/behind.js';
-import { damagedCopy } from './copies/damaged.js';
-import { goodAfterSettleCopy } from './copies/good-after-settle.js';
-import { goodCopy } from './copies/good.js';
-import { missingCopy } from './copies/missing.js';
-import { orphanedFenceCopy } from './copies/orphaned-fence.js';
-import { shortCopy } from './copies/short.js';
-import { strayCopy } from './copies/stray.js';
-import { surplus } from './copies/surplus.js';
-import { unknownCopy } from './copies/unknown.js';
-import { badIndex } from './files/bad-index.js';
-import { badManifest } from './files/bad-manifest.js';
+import {
+  behindCopy,
+  damagedCopy,
+  goodAfterSettleCopy,
+  goodCopy,
+  missingCopy,
+  orphanedFenceCopy,
+  shortCopy,
+  strayCopy,
+  surplus,
+  unknownCopy,
+} from './copies.js';
+import {
+  badIndex,
+  badManifest,
+  lostEnd,
+  outOfSequence,
+  rot,
+  staleIndex,
+  torn,
+  unreadableFrame,
+} from './files.js';
 import type { FileFacts } from './file-facts.js';
 import type { FileFinding } from './finding.js';
-import { lostEnd } from './files/lost-end.js';
-import { outOfSequence } from './files/out-of-sequence.js';
-import { rot } from './files/rot.js';
-import { staleIndex } from './files/stale-index.js';
-import { torn } from './files/torn.js';
-import { unreadableFrame } from './files/unreadable-frame.js';
 import { filledRecords } from './placeholders.js';
-import { changedFile } from './logs/changed.js';
-import { gaps } from './logs/gap.js';
-import { unreadableFile } from './logs/unreadable.js';
-import { unstableFile } from './logs/unstable.js';
-import { recordsAtRisk } from './segments/at-risk.js';
-import { conflictingRecords } from './segments/conflict.js';
-import { truncatedCorruption } from './segments/truncated-corruption.js';
-import { lostRecords } from './segments/lost.js';
-import { openQuestions } from './segments/not-known.js';
-import { reusedName } from './segments/reused-name.js';
-import { unownedRecords } from './segments/unowned.js';
-import { unsureRecords } from './segments/unsure.js';
+import { changedFile, gaps, unreadableFile, unstableFile } from './logs.js';
+import {
+  recordsAtRisk,
+  conflictingRecords,
+  truncatedCorruption,
+  lostRecords,
+  openQuestions,
+  reusedName,
+  unownedRecords,
+  unsureRecords,
+} from './segments.js';
 
 /*
  * The registry of findings, grouped by scope. Each finding defines its own detection, description

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { type Command, optionsOf } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
-import { truncatesCorruption } from '../findings/segments/truncated-corruption.js';
+import { truncatesCorruption } from '../findings/segments.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 import { hasLogFile } from '../assess/copy-state.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';

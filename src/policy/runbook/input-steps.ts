@@ -10,7 +10,7 @@ import {
 } from '../common/command-call.js';
 import { sentenceList } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
-import { notKnownOf, offsetsToDigest } from '../findings/segments/not-known.js';
+import { notKnownOf, offsetsToDigest } from '../findings/segments.js';
 import { DEFAULT_RANGE_RULE, exactArguments } from '../model/digested-range.js';
 import { UNKNOWN_ROOT, safeNodeName, stagingDirectoryOf } from '../digests/export-commands.js';
 import { mergeRanges, subtractFromRange } from '../common/offset-ranges.js';

@@ -1,6 +1,6 @@
 import { type Command, type GivenOption } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
-import { truncatesCorruption } from '../findings/segments/truncated-corruption.js';
+import { truncatesCorruption } from '../findings/segments.js';
 import { countOffsets, subtractFromRange, type OffsetRange } from '../common/offset-ranges.js';
 import { addTransferSteps, needsFullCopies } from './transfer-steps.js';
 import { hasLogFile } from '../assess/copy-state.js';

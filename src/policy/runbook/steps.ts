@@ -16,7 +16,15 @@ import { requiresNewerMetadata } from '../metadata/staleness.js';
 import type { Need } from '../model/need.js';
 import { startLosses } from '../start/start-losses.js';
 import { guardStep, markUnknownRules } from './guard-steps.js';
-import { byHost, type StepInputs } from './step-inputs.js';
+import {
+  byHost,
+  rootOf,
+  optionsOn,
+  sharedOptions,
+  APPLY,
+  type StepInputs,
+  type InterruptedRestore,
+} from './step-inputs.js';
 import {
   copiesThatNeed,
   copiesWhere,
@@ -25,13 +33,16 @@ import {
   StepList,
   type Step,
   type StepKind,
+  type TargetCopy,
 } from './step.js';
-import { addResumeSteps } from './resume-steps.js';
 import { addReplaySteps, backupCommands } from './backup-steps.js';
-import { addMoves, withExactEnds } from './evidence-steps.js';
 import { isRaftHealthy } from '../start/decide-start.js';
 import { addRaftSteps, addStartSteps, firstStart } from './start-steps.js';
 import { addMountCheck, addVolumeFixes } from './volume-steps.js';
+import { join } from 'node:path';
+import { smaller } from '../../basics/bigints.js';
+import { UNKNOWN_ROOT, metadataToCopy, stagingDirectoryOf } from '../digests/export-commands.js';
+import type { Command, GivenOption } from '../common/command-call.js';
 
 /**
  * Plans the recovery steps: collect missing inputs, resume interrupted commands, back up, repair,
@@ -278,4 +289,85 @@ function isStuck(copy: CopyDiagnosis, { restoring }: StepInputs): boolean {
 function isUnread({ need, status, swept }: CopyDiagnosis): boolean {
   // An unlisted copy has the need `look` even if it is readable.
   return need === 'look' && (swept ? status === 'unreadable' : status !== null);
+}
+
+/** Adds the steps that move copies into their shards. Paths change, so a new diagnosis must follow. */
+function addMoves(steps: StepList, inputs: StepInputs): void {
+  for (const [node, copies] of groupBy(inputs.misplaced, (copy) => copy.node)) {
+    const root = rootOf(node, inputs) ?? UNKNOWN_ROOT;
+    steps.add('look', {
+      host: inputs.isRemote ? node : null,
+      nodes: [node],
+      segments: copies.map(({ segment }) => segment),
+      layout: 'misplaced',
+      commands: [...groupBy(copies, ({ shard }) => join(root, shard))].flatMap(([shard, group]) => [
+        ['mkdir', '-p', shard],
+        ...group.map(({ segment }) => ({ sources: [join(root, segment)], destination: shard })),
+      ]),
+    });
+  }
+}
+
+/** More records than a segment holds. */
+const REST_OF_SEGMENT = 1_000_000_000n;
+const LAST_OFFSET = 2n ** 64n - 1n;
+
+/**
+ * Returns the plan with inventories that compare the unverified ends of active copies. The copies keep growing, so the exact
+ * range extends to the end of the segment: a range that stopped at the current end would leave a new end unverified.
+ */
+function withExactEnds(inputs: StepInputs): StepInputs {
+  const ends = inputs.unverifiedEnds.map(({ segment, first }) => ({
+    segment,
+    first,
+    last: smaller(first + REST_OF_SEGMENT, LAST_OFFSET),
+  }));
+  return { ...inputs, rule: { ...inputs.rule, exact: [...(inputs.rule.exact ?? []), ...ends] } };
+}
+
+/** Adds the steps that rerun interrupted commands on the affected hosts. */
+function addResumeSteps(steps: StepList, copies: readonly TargetCopy[], inputs: StepInputs): void {
+  const { restoring } = inputs;
+  for (const [host, group] of byHost(copies, inputs)) {
+    if (host !== null) {
+      const commands = [['mkdir', '-p', stagingDirectoryOf(rootOf(host, inputs))]];
+      steps.addFor('copy', group, { host, commands, files: metadataToCopy(sharedOptions(inputs)) });
+    }
+    const options = optionsOn(host, inputs);
+    const commands = group.flatMap((one) => resumeCommands(one, options, restoring));
+    const distinct = new Map(commands.map((command) => [JSON.stringify(command), command]));
+    const obstacles = group.flatMap(({ copy }) => obstacleTo(restoring.get(copy)));
+    const blockers = obstacles.length > 0 ? { obstacles } : {};
+    steps.addFor('finish', group, { host, commands: [...distinct.values()], ...blockers });
+  }
+}
+
+function obstacleTo(restore: InterruptedRestore | undefined): string[] {
+  if (restore?.kind === 'unreadable') return [restore.reason];
+  if (restore?.kind !== 'gone') return [];
+  const { entry, note } = restore;
+  return [
+    `${note} refers to a missing quarantine entry${entry === '' ? '' : `, ${entry}`}. Put the entry back or remove this intent marker`,
+  ];
+}
+
+function resumeCommands(
+  { segment, copy }: TargetCopy,
+  inputOptions: readonly GivenOption[],
+  restoring: StepInputs['restoring'],
+): Command[] {
+  const { unfinished, directory } = copy;
+  const segmentOptions = [...inputOptions, { flag: '--segment', value: segment }];
+  if (unfinished === 'settle') {
+    return [{ name: 'settle', options: [...segmentOptions, { flag: '--all' }, APPLY] }];
+  }
+  if (unfinished === 'repair') {
+    return [{ name: 'repair', options: [...segmentOptions, APPLY] }];
+  }
+  const restore = restoring.get(copy);
+  if (restore?.kind === 'gone') return [['rm', restore.note]];
+  const entry = restore?.kind === 'there' ? restore.entry : undefined;
+  const operand = unfinished === 'restore' ? entry : directory;
+  if (unfinished === null || operand === undefined || operand === null) return [];
+  return [{ name: unfinished, operands: [operand], options: [APPLY] }];
 }

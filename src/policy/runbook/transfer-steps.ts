@@ -1,6 +1,6 @@
 import { basename, dirname, join } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
-import { truncatesCorruption } from '../findings/segments/truncated-corruption.js';
+import { truncatesCorruption } from '../findings/segments.js';
 import {
   safeNodeName,
   filesToCopy,

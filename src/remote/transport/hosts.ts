@@ -4,9 +4,14 @@ import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { withProgress } from '../../engine/runtime/progress.js';
 import { MultipleErrors, isExpected } from '../../errors.js';
-import type { Controller, Host } from './host.js';
-import { localHost } from './local-host.js';
+import { advanceOnly, type Controller, type Host } from './host.js';
 import { remoteHost } from './remote-host.js';
+import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
+import { autoRunner } from '../../jobs/auto-runner.js';
+import type { Agent } from '../agent/agent.js';
+import { handleRequest } from '../agent/handlers.js';
+import type { Target } from '../messages.js';
+import { protocolError } from './frames.js';
 
 /** A cluster's log directories, and how to reach those that are on other machines. */
 export interface ClusterHosts {
@@ -66,4 +71,37 @@ export async function onEveryHost<Item extends { readonly host: Host }, T>(
   const problems = problemsAmong(outcomes);
   if (problems.length > 0) throw new MultipleErrors(problems);
   return outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
+}
+
+/** Runs the agent's handlers in this process. */
+export function localHost(controller: Controller, target: Target): Host {
+  const { disk, version, jobs, onInterrupt, progress } = controller;
+  const counter = advanceOnly((bytes) => progress?.advance(bytes));
+  const runner = autoRunner(disk, jobs, counter);
+  return {
+    target,
+    isRemote: false,
+    commandLine: (command) => [...command],
+    request: (kind, body, { send = [], receive } = {}) => {
+      const blocks = send[Symbol.iterator]();
+      const agent: Agent = {
+        disk,
+        target,
+        version,
+        runner,
+        onInterrupt,
+        send: async (bytes) => {
+          receive?.(bytes);
+          await yieldToEventLoop();
+        },
+        receive: async () => {
+          await yieldToEventLoop();
+          const block = blocks.next();
+          if (block.done === true) throw protocolError('a block is missing');
+          return block.value;
+        },
+      };
+      return handleRequest(agent, kind, body);
+    },
+  };
 }

@@ -6,7 +6,7 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
-import { applyRepair } from '../../../src/engine/rebuild/apply.js';
+import { applyRepair } from '../../../src/engine/rebuild/rebuild-copies.js';
 import { prepareRepairSteps } from '../../../src/engine/rebuild/prepare.js';
 import {
   planRecoverySteps,

@@ -8,7 +8,7 @@ import type { FaultyCluster, FaultySegment } from '../clusters/faulty-cluster.js
 import { writeRecordInventory } from '../clusters/inventories.js';
 import { expect } from 'vitest';
 import type { StepKind } from '../../../src/policy/runbook/step.js';
-import { truncatesCorruption } from '../../../src/policy/findings/segments/truncated-corruption.js';
+import { truncatesCorruption } from '../../../src/policy/findings/segments.js';
 import { mergeRanges } from '../../../src/policy/common/offset-ranges.js';
 import type {
   CopyDiagnosis,

@@ -8,7 +8,7 @@ import {
   resumeInterruptedRepair,
   type InterruptedChange,
 } from '../../../src/engine/commit/interrupted-change.js';
-import { applyRepair } from '../../../src/engine/rebuild/apply.js';
+import { applyRepair } from '../../../src/engine/rebuild/rebuild-copies.js';
 import { prepareRepairSteps } from '../../../src/engine/rebuild/prepare.js';
 import type {
   CopyRebuild,

@@ -5,7 +5,7 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { isExpected } from '../../../src/errors.js';
 import { blocksToSend, changedCopies } from '../../../src/policy/plan/copy-files.js';
 import { BlockReader, blockFileOf } from '../../../src/operations/plan/block-file.js';
-import { localHost } from '../../../src/remote/transport/local-host.js';
+import { localHost } from '../../../src/remote/transport/hosts.js';
 import type { PowerLoss } from '../disk/durable-image.js';
 import { CrashError, FaultyDisk, type Fault } from '../disk/faulty-disk.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';

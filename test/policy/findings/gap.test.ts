@@ -5,7 +5,7 @@ import {
   GapFinder,
   type FileExtent,
   type ScannedExtent,
-} from '../../../src/policy/findings/logs/gap.js';
+} from '../../../src/policy/findings/logs.js';
 import type { SegmentGap } from '../../../src/policy/model/copy-holding.js';
 
 function gapsOf(files: readonly FileExtent[]): SegmentGap[] {

@@ -1,8 +1,39 @@
-import type { SegmentGap } from '../../model/copy-holding.js';
+/* Findings about the sequence and stability of log files. `kinds.ts` lists them in order of precedence. */
+import { isDamage } from '../../format/scan/tail.js';
+import type { SealedFinding } from './finding.js';
+import type { Flaw, SealedFacts, ScrubFinding } from './sealed-facts.js';
+import type { SegmentGap } from '../model/copy-holding.js';
 import { basename } from 'node:path';
-import { FORMATS, type FormatName } from '../../../format/frame-format.js';
-import type { Beyond } from '../../../format/scan/find-frames.js';
-import type { SealedFinding } from '../finding.js';
+import { FORMATS, type FormatName } from '../../format/frame-format.js';
+import type { Beyond } from '../../format/scan/find-frames.js';
+import { isMediaErrorCode } from '../../errors.js';
+
+export const changedFile: SealedFinding = {
+  term: 'changed',
+  summary: 'a sealed file whose frames are valid but changed since the last check',
+  what:
+    'A sealed file may only grow by backfill or be truncated to the sealed length. In this file, records were removed or ' +
+    'replaced. The checksums are valid, so the cause is a write, not rot.',
+  node: 'The node does not detect the change.',
+  next:
+    'Find out what wrote to the file, and check the replicas with "malachi compare". If the change was intended, run ' +
+    '"malachi scrub --accept FILE". Pass --quarantine so that scrub recognizes changes made by repair and settle.',
+  spoilsFrames: true,
+  flaws: changesIn,
+};
+
+export function changesIn({ file, baseline, baselineDigest, digest, end }: SealedFacts): Flaw[] {
+  const { classification, validBytes, nextOffset } = file;
+  if (!baseline || isDamage(classification)) return [];
+  if (validBytes < baseline.validBytes) {
+    if (nextOffset === end?.endOffset) return [];
+    const detail = `its records ended at byte ${baseline.validBytes}, now at byte ${validBytes}`;
+    return [{ position: validBytes, offset: nextOffset, detail }];
+  }
+  if (baselineDigest?.equals(baseline.digest) === true) return [];
+  const detail = `the frames are valid but changed since the last check: SHA-256 ${digest.toString('hex')}`;
+  return [{ position: null, offset: null, detail }];
+}
 
 export const gaps: SealedFinding = {
   term: 'gap',
@@ -120,4 +151,60 @@ export class GapFinder {
     if (other.lostUpTo === null || baseOffset <= other.lostUpTo) return null;
     return { ...files, kind: 'missing', first: other.lostUpTo, last: baseOffset - 1n };
   }
+}
+
+export const unstableFile: SealedFinding = {
+  term: 'unstable',
+  summary: 'two reads of an unmodified file returned different data',
+  what:
+    'Scrub rereads a file before reporting a finding. The second read differed although the size and modification time ' +
+    'were unchanged. Faulty memory, a cable or a controller is more likely than a faulty disk.',
+  node: 'The node serves the data as read, so consumers see intermittent checksum failures.',
+  next: 'Check the system log and test the memory. Move the workload to another host in the meantime.',
+};
+
+export interface SealedRead {
+  /** `null` if the device failed. */
+  readonly facts: SealedFacts | null;
+  readonly findings: readonly ScrubFinding[];
+}
+
+/** Compares two reads of an unmodified file. Returns `null` if they match. */
+export function instabilityOf(first: SealedRead, second: SealedRead): ScrubFinding | null {
+  if (fingerprint(first) === fingerprint(second)) return null;
+  const detail = `two reads differ: ${describeRead(first)}; then ${describeRead(second)}`;
+  return { kind: 'unstable', position: null, offset: null, detail };
+}
+
+/** Excludes findings that depend on neighbouring files, which can change between reads. */
+export function dependsOnlyOnFile({ kind }: ScrubFinding): boolean {
+  return kind !== 'gaps' && kind !== 'short';
+}
+
+function fingerprint({ facts, findings }: SealedRead): string | null {
+  const places = findings
+    .filter(dependsOnlyOnFile)
+    .map(({ kind, position, offset }) => [kind, position, offset]);
+  return facts && [facts.digest.toString('hex'), facts.file.classification, ...places].join();
+}
+
+function describeRead({ facts, findings }: SealedRead): string {
+  if (!facts) return 'unreadable';
+  return (
+    findings.map(({ kind, position }) => `${kind} at ${position ?? '?'}`).join(', ') || 'intact'
+  );
+}
+
+export const unreadableFile: SealedFinding = {
+  term: 'unreadable',
+  summary: 'a copy or file that could not be read completely',
+  what: 'A system call failed, or the path is not a readable copy. compare reports the copy as damaged. For scrub, two reads of a sealed file failed.',
+  next: 'Fix the reported error and run the command again. For a device error (EIO), check the system log and move the copy to another device.',
+};
+
+/** Converts a media error into a finding. Returns `null` for other errors. */
+export function unreadableAt(position: number, code: string): ScrubFinding | null {
+  if (!isMediaErrorCode(code)) return null;
+  const detail = `read failed with ${code} within 1 MiB after this byte`;
+  return { kind: 'unreadable', position, offset: null, detail };
 }

@@ -1,0 +1,228 @@
+/* The states of a copy. `kinds.ts` lists them in order of precedence. */
+import { isDamage } from '../../format/scan/tail.js';
+import { hasInvalidFrames, hasBadIndex, isMeasured } from '../model/copy-holding.js';
+import { sealStatusOf, type UnsealedCopy, type CopyFinding } from './copy-facts.js';
+import type { Legend, SealedFinding, Explanation } from './finding.js';
+import { FORMATS } from '../../format/frame-format.js';
+import { standingOfSize } from '../seal/seal-standing.js';
+import type { FileFacts } from './file-facts.js';
+import { changesIn } from './logs.js';
+import type { ExpectedEnd, Flaw, SealedFacts } from './sealed-facts.js';
+import { isNamedTooFar } from '../common/offset-ranges.js';
+
+/** `compare` uses "damaged" in a broader sense. */
+export const damagedVerdict: Legend = {
+  summary: 'the copy fails verification or cannot be read',
+};
+
+export const damagedCopy: CopyFinding = {
+  term: 'damaged',
+  label: 'corrupt',
+  aliases: ['corrupt', 'corrupted', 'corruption', 'damage'],
+  summary: 'a copy with corrupt or unexpected records',
+  what:
+    'The copy has corrupt, missing or incomplete records, or does not match the sealed size. ' +
+    'settle does not change such a copy. compare uses "damaged" more broadly: ' +
+    `${damagedVerdict.summary}, which includes a torn tail or a bad index.`,
+  next: 'Run "malachi repair" with the other replicas. If there are none, export the intact records with "malachi salvage".',
+  tone: 'bad',
+  meaning: 'The copy has records that are corrupt or do not match the metadata.',
+  describeCopy: (records) => `corrupt after ${records}`,
+  appliesToCopy: (facts) =>
+    facts.kind === 'unsealed' ? isDamaged(facts) : sealStatusOf(facts) === 'damaged',
+};
+
+function isDamaged({ copy, startOffset }: UnsealedCopy): boolean {
+  const { status, unfinishedWrite, gaps, files, firstOffset } = copy;
+  if (isDamage(status) && !unfinishedWrite) return true;
+  if (gaps.length > 0 || files.some(hasInvalidFrames)) return true;
+  // A copy that starts late is classified as short.
+  if (startOffset !== null && firstOffset !== null && firstOffset !== startOffset)
+    return firstOffset < startOffset;
+  if (files.at(-1)?.namedEnd !== undefined) return true;
+  // Blank space in an earlier file would count toward the sealed size, which no copy could match.
+  return startOffset !== null && files.slice(0, -1).some(({ size, valid }) => size > valid);
+}
+
+export const missingCopy: CopyFinding = {
+  term: 'missing',
+  summary: 'a node has no directory for the segment',
+  what: 'The node is in the replica set but has no copy.',
+  node: 'The node backfills the copy after it starts, unless it is the primary of an active segment.',
+  next: 'Check that the volume is mounted. Run "malachi diagnose" before starting the node.',
+  tone: 'bad',
+  meaning: 'The copy has no log file.',
+  describeCopy: () => 'missing',
+  appliesToCopy: (facts) =>
+    facts.kind === 'unsealed'
+      ? facts.copy.status === 'missing' || facts.copy.status === 'empty'
+      : sealStatusOf(facts) === 'missing',
+};
+
+export const shortCopy: CopyFinding & SealedFinding = {
+  term: 'short',
+  aliases: ['short copy', 'under-filled'],
+  summary: 'a copy that lacks records which others have',
+  what:
+    'For a sealed segment, the log files are smaller than the sealed size or absent. ' +
+    'For an active segment, the copy is shorter than another and cannot be resynced while a replica is unavailable, ' +
+    'or it ends before an offset that a consumer group has committed.',
+  node: 'A running node backfills sealed segments from another replica, but not active segments.',
+  next:
+    'Stop the nodes and run "malachi repair --node NAME=LOG_DIR --node NAME=LOG_DIR ' +
+    '--metadata FILE". Alternatively, let the node backfill once "malachi diagnose" reports that starting is safe.',
+  tone: 'bad',
+  meaning: 'The copy ends before the sealed length or a committed offset.',
+  dependsOnSeal: true,
+  describeCopy: (records) => `ends after ${records}`,
+  appliesToCopy: (facts) =>
+    facts.kind === 'unsealed'
+      ? startsLate(facts.copy.firstOffset, facts.startOffset)
+      : sealStatusOf(facts) === 'short',
+  // A file truncated since the last check is already reported as changed.
+  flaws: (facts) => (changesIn(facts).length > 0 ? [] : shortfallOf(facts)),
+};
+
+/** Whether a copy is known to lack the first records of its segment. */
+function startsLate(firstOffset: bigint | null, startOffset: bigint | null): boolean {
+  return firstOffset !== null && startOffset !== null && firstOffset > startOffset;
+}
+
+/** Checks a copy's last file for missing records. Overruns are left to settle. */
+function shortfallOf({ file, end }: SealedFacts): Flaw[] {
+  if (end?.kind !== 'seal' && end?.kind !== 'next_segment') return [];
+  const { classification, validBytes, nextOffset } = file;
+  const lack = end.kind === 'seal' ? shortfallAgainstSeal(file, end) : null;
+  if (isDamage(classification) || nextOffset >= end.endOffset) {
+    return lack === null ? [] : [{ position: null, offset: null, detail: lack }];
+  }
+  const bound = `${end.kind === 'seal' ? 'it is sealed' : 'the next segment begins'} at ${end.endOffset}`;
+  const detail = `offsets ${nextOffset} to ${end.endOffset - 1n} are missing at its end: ${lack ?? bound}`;
+  return [{ position: validBytes, offset: nextOffset, detail }];
+}
+
+/** Checks the sealed size and start offset. File sizes are not comparable in the batch format. */
+function shortfallAgainstSeal(
+  file: FileFacts,
+  { seal, firstOffset, bytesBefore }: ExpectedEnd & { readonly kind: 'seal' },
+): string | null {
+  if (file.format === null || FORMATS[file.format].countsBySize) {
+    const bytes = bytesBefore + (isDamage(file.classification) ? file.fileBytes : file.validBytes);
+    const { standing } = standingOfSize(BigInt(bytes), seal, null);
+    if (standing === 'short' || standing === 'missing')
+      return `the copy has ${bytes} bytes, but the sealed size is ${seal.byteSize}`;
+  }
+  return startsLate(firstOffset, seal.startOffset)
+    ? `the copy starts at offset ${firstOffset}, its segment at ${seal.startOffset}`
+    : null;
+}
+
+export const orphanedFenceCopy: CopyFinding = {
+  term: 'orphaned fence',
+  aliases: ['orphaned_fences', 'orphaned_fence', 'orphan'],
+  summary: 'the primary of an active segment is fenced',
+  what: 'The primary has a SEALED marker, but the control plane never recorded the seal and considers the segment active.',
+  node: 'The primary refuses appends, so writes to this range fail.',
+  next: 'Let the control plane seal the segment (see seal). malachi does not remove the fence.',
+  tone: 'work',
+  meaning: 'The primary refuses appends although the segment is active.',
+  describeCopy: (records) => `${records}, fenced although it is the active primary`,
+  appliesToCopy: (facts) =>
+    facts.kind === 'unsealed' && facts.isPrimary && facts.copy.fenced === true,
+};
+
+export const unknownCopy: CopyFinding = {
+  term: 'unknown',
+  aliases: ['look', 'investigate'],
+  summary: 'a copy that was not supplied or could not be read',
+  what: 'The copy was not checked. It may have records that no other replica has.',
+  next:
+    'Pass its log directory with --node, or the output of "malachi inventory --records" with --inventory. ' +
+    'Fix any read errors. If the disk is permanently lost, run diagnose with --without NODE.',
+  tone: 'unknown',
+  meaning: 'The copy was not supplied or could not be read.',
+  describeCopy: () => 'not supplied or unreadable',
+  appliesToCopy: (facts) => facts.kind === 'unread' || sealStatusOf(facts) === 'unknown',
+};
+
+export const behindCopy: CopyFinding = {
+  term: 'behind',
+  summary: 'a copy of an active segment that is shorter than another replica',
+  what: 'This is normal if the nodes stopped during writes.',
+  node: 'A follower catches up. A primary does not: it reuses the offsets of the records that only followers have.',
+  next: 'Resync the copies before starting any node. Run the repair that "malachi diagnose" prints.',
+  tone: 'work',
+  meaning: 'The segment is active, and another copy has more records.',
+  describeCopy: (records) => `${records}, fewer than another copy`,
+  appliesToCopy: (facts) =>
+    facts.kind === 'unsealed' && !hasBadIndex(facts.copy) && endsBeforeAnother(facts),
+};
+
+function endsBeforeAnother({ copy, copies }: UnsealedCopy): boolean {
+  return [...copies.values()].some((other) => {
+    // A copy with out-of-sequence records has no reliable end offset.
+    if (other.nextOffset === null || other.files.some(hasInvalidFrames)) return false;
+    if (other.gaps.some(({ first, last }) => isNamedTooFar(last + 1n, first))) return false;
+    return copy.nextOffset === null ? other.nextOffset > 0n : other.nextOffset > copy.nextOffset;
+  });
+}
+
+/** A copy is stray because of its location, regardless of its contents. */
+export const strayCopy: Omit<CopyFinding, 'appliesToCopy'> = {
+  term: 'stray',
+  summary: 'a copy on a node outside the replica set',
+  what: 'A stray copy does not affect the verdict. If it has records that the replicas lack, repair uses them and diagnose adds a backup step.',
+  node: 'The node deletes directories that the control plane does not assign to it.',
+  tone: 'work',
+  meaning: 'The node is not in the replica set and will delete this copy.',
+  describeCopy: (records) =>
+    `${records}; the node is not in the replica set and will delete this copy`,
+};
+
+export const goodAfterSettleCopy: CopyFinding = {
+  term: 'good_after_settle',
+  aliases: ['past the seal'],
+  label: 'overrun',
+  summary: 'a copy that has every sealed record, followed by an overrun',
+  what: 'Records after the sealed length were never acknowledged. The overrun can also be preallocated zeros or a torn or corrupt tail.',
+  next: 'Run "malachi settle" to truncate the copy and quarantine the overrun.',
+  tone: 'work',
+  meaning: 'The copy has every sealed record, followed by an overrun.',
+  dependsOnSeal: true,
+  describeCopy: (records) => `${records}, followed by an overrun`,
+  appliesToCopy: (facts) => {
+    if (facts.kind !== 'sealed') return false;
+    const {
+      copy,
+      atSeal: { standing, records },
+    } = facts;
+    if (standing !== 'good') return standing === 'good_after_settle';
+    // Settle confirmed the sealed records, but corrupt bytes or extra records still follow them.
+    return (
+      isDamage(copy.status) || (records !== null && isMeasured(copy) && copy.records > records)
+    );
+  },
+};
+
+export const goodCopy: CopyFinding = {
+  term: 'good',
+  aliases: ['healthy'],
+  summary: 'a copy that has all expected records',
+  what: 'For a sealed segment, the records match the metadata. The copy can be used to repair other replicas.',
+  next: 'Nothing. Keep this copy until the other copies are good too.',
+  tone: 'good',
+  meaning: 'The copy has all expected records.',
+  describeCopy: (records) => `good, ${records}`,
+  appliesToCopy: (facts) => facts.kind === 'unsealed' || sealStatusOf(facts) === 'good',
+};
+
+/** An overrun as detected by `plan-overrun`, which only compares sizes. */
+export const surplus: Explanation = {
+  term: 'surplus',
+  label: 'overrun',
+  aliases: ['overrun', 'sealed overrun', 'unsettled', 'past its seal'],
+  summary: 'a copy that is larger than its sealed segment',
+  what: 'The log files exceed the sealed size because of uncommitted records, a torn tail or a blank tail.',
+  node: 'The server reports the copy as unsettled, and its own repair may replicate the uncommitted records.',
+  next: 'List overruns with "malachi plan-overrun". Truncate and fence them with "malachi settle".',
+};
