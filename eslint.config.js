@@ -59,7 +59,6 @@ export default tseslint.config(
       'no-restricted-syntax': ['error', ...everywhere],
       eqeqeq: 'error',
       'no-duplicate-imports': 'error',
-      'max-lines': ['error', 300],
     },
   },
   {
@@ -79,6 +78,12 @@ export default tseslint.config(
       'no-restricted-syntax': ['error', ...everywhere, ...inSource],
       'no-restricted-imports': ['error', { paths: [...files, ...network] }],
       'no-restricted-properties': ['error', ...noPrinting],
+    },
+  },
+  {
+    files: ['src/**/*.{ts,tsx}'],
+    rules: {
+      'max-lines-per-function': ['error', { max: 70, skipBlankLines: true, skipComments: true }],
     },
   },
   {

@@ -67,15 +67,7 @@ export async function* runInPool<I, O>(
     batches: new Set(),
   };
   const workers = startThreads(Math.min(threads, queue.size) - 1, queue.advance, fail);
-  const executors = [
-    mainThread,
-    ...workers.map((thread): Executor<I, O> => {
-      // The cast is safe: the worker looks up the same job kind by name.
-      const execute = (jobs: readonly Job<I>[]) =>
-        thread.execute(kind.name, jobs) as Promise<readonly Outcome<O>[]>;
-      return { execute, isWorker: true, batches: new Set() };
-    }),
-  ];
+  const executors = [mainThread, ...workers.map((thread) => executorOf(thread, kind))];
 
   const hasCapacity = ({ batches, isWorker }: Executor<I, O>): boolean => {
     if (batches.size === 0) return true;
@@ -119,6 +111,13 @@ export async function* runInPool<I, O>(
     isStopped = true;
     for (const thread of workers) thread.stop();
   }
+}
+
+function executorOf<I, O>(thread: Thread, kind: JobKind<I, O>): Executor<I, O> {
+  // The cast is safe: the worker looks up the same job kind by name.
+  const execute = (jobs: readonly Job<I>[]) =>
+    thread.execute(kind.name, jobs) as Promise<readonly Outcome<O>[]>;
+  return { execute, isWorker: true, batches: new Set() };
 }
 
 function takeBatch<I, O>(queue: JobQueue<I>): Batch<I, O> | null {

@@ -121,13 +121,14 @@ interface TopicClaim {
 }
 
 function describeGroup(
-  { group, node, log }: Member,
+  source: Member,
   replay: ReplayResult,
   members: readonly Member[],
   replaced: RaftFault | undefined,
   uncertainties: RaftUncertainty[],
 ): { group: RaftGroup; topics: TopicClaim[] } {
-  const { voters, version, unknownRules, changedAt } = replay;
+  const { group, node, log } = source;
+  const { voters, version, changedAt } = replay;
   const intact = members.filter(isIntact);
   const corrupt = members.filter((member) => !isIntact(member));
   const { committedIndex, isOutdated, hasMajority } = commitmentOf(log, intact, corrupt, voters);
@@ -135,31 +136,9 @@ function describeGroup(
     uncertainties.push({ kind, group, message });
     return kind;
   };
-  const confirmed = intact.filter((member) => !member.isGuess && voters.includes(member.node));
-  const guess = 2 * confirmed.length <= voters.length && intact.find(({ isGuess }) => isGuess);
-  const unrelated = members.find((member) => member.log.isUnrelatedTo(log));
-  const [groupWide = null] = [
-    unknownRules !== null && report('unknown_rules', unknownRules),
-    isOutdated &&
-      report('outdated', `entries after ${log.lastIndex} were applied, but no intact log has them`),
-    unrelated &&
-      report(
-        'ambiguous',
-        `the logs of ${node} and ${unrelated.node} are from different clusters, or the group was recreated`,
-      ),
-    // The copies on disk may belong to earlier segments with the same names.
-    replaced &&
-      countSegments(replay) > 0 &&
-      report(
-        'ambiguous',
-        `the segments on disk may belong to the replaced member ${replaced.path}`,
-      ),
-    guess &&
-      report(
-        'ambiguous',
-        `names.dets does not list ${guess.directory}, so using this member directory is a guess`,
-      ),
-  ].filter((kind) => typeof kind === 'string');
+  const [groupWide = null] = groupDoubts(source, replay, members, { replaced, isOutdated }).map(
+    ([kind, message]) => report(kind, message),
+  );
   if (replay.lastChange > committedIndex)
     report(
       'uncommitted',
@@ -194,6 +173,40 @@ function describeGroup(
     },
     topics,
   };
+}
+
+/** The doubts that affect every topic of a group, most fundamental first. */
+function groupDoubts(
+  { node, log }: Member,
+  replay: ReplayResult,
+  members: readonly Member[],
+  { replaced, isOutdated }: { replaced: RaftFault | undefined; isOutdated: boolean },
+): (readonly [Uncertainty, string])[] {
+  const { voters, unknownRules } = replay;
+  const intact = members.filter(isIntact);
+  const doubt = (kind: Uncertainty, message: string) => [kind, message] as const;
+  const confirmed = intact.filter((member) => !member.isGuess && voters.includes(member.node));
+  const guess = 2 * confirmed.length <= voters.length && intact.find(({ isGuess }) => isGuess);
+  const unrelated = members.find((member) => member.log.isUnrelatedTo(log));
+  return [
+    unknownRules !== null && doubt('unknown_rules', unknownRules),
+    isOutdated &&
+      doubt('outdated', `entries after ${log.lastIndex} were applied, but no intact log has them`),
+    unrelated &&
+      doubt(
+        'ambiguous',
+        `the logs of ${node} and ${unrelated.node} are from different clusters, or the group was recreated`,
+      ),
+    // The copies on disk may belong to earlier segments with the same names.
+    replaced &&
+      countSegments(replay) > 0 &&
+      doubt('ambiguous', `the segments on disk may belong to the replaced member ${replaced.path}`),
+    guess &&
+      doubt(
+        'ambiguous',
+        `names.dets does not list ${guess.directory}, so using this member directory is a guess`,
+      ),
+  ].filter((one) => typeof one === 'object');
 }
 
 /** An interrupted migration leaves a topic in two groups. The source is frozen, so the target is newer. */

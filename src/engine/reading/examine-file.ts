@@ -21,6 +21,7 @@ import {
   type FoundIndex,
 } from './check-index.js';
 import { endInManifest, findManifest, isBadManifest, manifestStatus } from './check-manifest.js';
+import { ScanState } from '../../format/kernel/scan-state.js';
 
 export interface Examination {
   /** The recovery rules to apply (default: those of older Malachi versions). */
@@ -105,18 +106,22 @@ export function* examineFile(
     mayBeRecord: classification === 'torn' && format.mayBeRecord(source, validBytes),
     integrity: integrityVerdict(halt, tail, sealed, options.preallocates),
     beyond,
-    offsets: {
-      first: state.firstOffset,
-      last: state.lastOffset,
-      outOfSequence: state.outOfSequence,
-      firstOutOfSequencePosition: state.firstOutOfSequencePosition,
-    },
+    offsets: offsetFacts(state),
     index: index ?? indexReport(target.indexed ? 'unchecked' : 'absent', null),
     manifest: { status: manifestStatus(target, manifest !== null && !isDamaged, isManifestBad) },
     unreadableBatches: unreadable,
     ...(namedEnd !== null && { lostEnd: { first: state.nextOffset, last: namedEnd - 1n } }),
   };
   return { facts, problems };
+}
+
+function offsetFacts(state: ScanState): FileFacts['offsets'] {
+  return {
+    first: state.firstOffset,
+    last: state.lastOffset,
+    outOfSequence: state.outOfSequence,
+    firstOutOfSequencePosition: state.firstOutOfSequencePosition,
+  };
 }
 
 function indexOf(

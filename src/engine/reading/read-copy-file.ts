@@ -67,19 +67,10 @@ export interface CopyFileReading {
 export function* readCopyFile(
   kernel: FrameKernel,
   file: ByteSource,
-  {
-    path,
-    baseOffset,
-    number,
-    index,
-    manifested,
-    endOffset,
-    hashing,
-    before,
-    drawn,
-    onFrames,
-  }: CopyFileToRead,
+  request: CopyFileToRead,
 ): Interruptible<CopyFileReading> {
+  const { path, baseOffset, number, index, manifested, endOffset } = request;
+  const { hashing, before, drawn, onFrames } = request;
   const format = formatOf(file);
   const digester = hashing && new Digester(file, format, hashing, before);
   const source = digester?.source ?? file;

@@ -176,7 +176,7 @@ function* scanLead(
       `${path} was written to while it was read: stop the node, or work on copies of the files`,
     );
   const unread = tolerantSource && tolerantSource.firstError;
-  const { scanned, readable, runs, digests, damage } = reading;
+  const { scanned, runs } = reading;
   // In record format, run positions are file positions.
   const isStored = scanned.format === 'record';
   // Never trust a record that overlaps a bad sector, even if the filler passes the checksum.
@@ -189,44 +189,53 @@ function* scanLead(
       areKnownEqual(lead.diff, other.diff, 0, source.size) &&
       !other.source.changed(),
   );
-  for (const { path, sealed, index, manifest, diff, source, onRead } of [lead, ...twins]) {
-    const { size: storedBytes, mtimeNs, identity } = source.opened;
-    const file = {
-      ...readable,
-      path,
-      storedBytes,
-      mtimeNs,
-      identity,
-      sealed,
-      // Decoded batch files are only known to match if the files are identical, so each group of
-      // identical files gets its own family.
-      diff: isStored ? diff : { family: -1 - lead.number, deviations: [] },
-      badIndex: (index !== null && readable.badIndex) || isBadManifest(manifest, reading.manifest),
-      namedEnd:
-        endInManifest(manifest, scanned, scanned.validBytes) ??
-        (index !== null && sealed ? readable.namedEnd : null),
-    };
-    onRead({
-      file,
-      scanned,
-      runs,
-      digests,
-      damage: damage && {
-        ...damage,
-        path,
-        integrity: damage.integrity && { ...damage.integrity, sealed },
-      },
-      unread: tolerantSource && badSectorsIn(path, tolerantSource),
-      unreadIndex:
-        index instanceof StorageError && readable.badIndex
-          ? {
-              ...toProblem(sidecarPath(path), index),
-              ...(tolerant && isMediaError(index) && { exitCode: 1 }),
-            }
-          : null,
-    });
-  }
+  for (const file of [lead, ...twins]) file.onRead(readFileOf(file, lead, reading, tolerantSource));
   return twins;
+}
+
+/** Applies the reading of the lead to a file with the same contents. Their sidecars may differ. */
+function readFileOf(
+  { path, sealed, index, manifest, diff, source }: OpenedFile,
+  lead: OpenedFile,
+  reading: CopyFileReading,
+  tolerantSource: TolerantSource | null,
+): ReadFile {
+  const { scanned, readable, runs, digests, damage } = reading;
+  const { size: storedBytes, mtimeNs, identity } = source.opened;
+  const file = {
+    ...readable,
+    path,
+    storedBytes,
+    mtimeNs,
+    identity,
+    sealed,
+    // Decoded batch files are only known to match if the files are identical, so each group of
+    // identical files gets its own family.
+    diff: scanned.format === 'record' ? diff : { family: -1 - lead.number, deviations: [] },
+    badIndex: (index !== null && readable.badIndex) || isBadManifest(manifest, reading.manifest),
+    namedEnd:
+      endInManifest(manifest, scanned, scanned.validBytes) ??
+      (index !== null && sealed ? readable.namedEnd : null),
+  };
+  return {
+    file,
+    scanned,
+    runs,
+    digests,
+    damage: damage && {
+      ...damage,
+      path,
+      integrity: damage.integrity && { ...damage.integrity, sealed },
+    },
+    unread: tolerantSource && badSectorsIn(path, tolerantSource),
+    unreadIndex:
+      index instanceof StorageError && readable.badIndex
+        ? {
+            ...toProblem(sidecarPath(path), index),
+            ...(tolerantSource && isMediaError(index) && { exitCode: 1 }),
+          }
+        : null,
+  };
 }
 
 /** Compares a follower with a chunk of the lead file and records any difference. */

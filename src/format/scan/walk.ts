@@ -99,9 +99,7 @@ export function* walkSteps(
   const { window } = kernel;
   const file = new SlidingWindow(source, window);
   let position = from;
-  const endWith = (halt: Halt | 'limit'): WalkResult<Halt | 'limit'> => {
-    return { halt, validBytes: position, state };
-  };
+  const endWith = (halt: Halt | 'limit') => ({ halt, validBytes: position, state });
 
   /** Reports a malformed payload and returns true if the scan should continue past it. */
   const toleratesFault = (fault: Halt): boolean => {

@@ -100,16 +100,8 @@ export function* compareCopiesSteps(
     const label = labels?.[next];
     const files = place.kind === 'directory' ? itemAt(segmentRead.copies, next++) : null;
     const reading = entry?.reading ?? (files ? sumUpCopy(disk, files, label) : unreadAt(place, []));
-    return {
-      node,
-      root,
-      place,
-      isStray,
-      reading,
-      files,
-      entry,
-      skipped: whySkipped(previewOptions?.isUnlisted === true, isStray),
-    };
+    const skipped = whySkipped(previewOptions?.isUnlisted === true, isStray);
+    return { node, root, place, isStray, reading, files, entry, skipped };
   });
   const readings = copies.map(({ reading }) => reading);
   const isSame = areEqual(readings);
@@ -130,8 +122,8 @@ export function* compareCopiesSteps(
         const { ranges, doubtful } = twin ?? (yield* digestRuns(runsOf(files), bytesOf, rule));
         return { ranges, doubtful, ...flawsOf(files, openFiles) };
       };
-      const digestAim = { ...target, crossChecks: previewOptions !== undefined };
-      return { readings, ...(yield* compareByDigests(disk, participants, digestAim, digest)) };
+      const digestTarget = { ...target, crossChecks: previewOptions !== undefined };
+      return { readings, ...(yield* compareByDigests(disk, participants, digestTarget, digest)) };
     }
     const replicas = copies.flatMap(({ node, isStray, files, reading }) =>
       files && reading.scanned && !isStray ? { node, reading, runs: runsOf(files) } : [],

@@ -136,10 +136,7 @@ export async function* examineStream(
     const { differs, repairPreview = EMPTY_REPAIR_PREVIEW, problems = [] } = result;
     const readings = new Map(copies.map(({ node }, at) => [node, itemAt(result.readings, at)]));
     for (const reading of result.readings) errors.push(...reading.problems);
-    for (const piece of repairPreview.pieces) {
-      const { root = null } = copies.find(({ node }) => node === piece.for) ?? {};
-      pieces.push({ segment: name, ...piece, logRoot: root });
-    }
+    pieces.push(...placedPieces(input, repairPreview));
     notKnown.push(...notKnownOf(name, repairPreview));
     if (entry === null && result.readings.every(isMissingOrEmpty)) continue;
     const segment = comparedSegment({
@@ -174,6 +171,16 @@ export async function* examineStream(
     errors,
     summary,
   };
+}
+
+function placedPieces(
+  { segment, copies }: CopiesToCompare,
+  { pieces }: RepairPreview,
+): PlacedPiece[] {
+  return pieces.map((piece) => {
+    const { root = null } = copies.find(({ node }) => node === piece.for) ?? {};
+    return { segment, ...piece, logRoot: root };
+  });
 }
 
 function jobFor(disk: Disk, { input }: ChosenSegment): Job<CopiesToCompare> {

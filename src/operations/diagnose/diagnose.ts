@@ -123,39 +123,16 @@ export function conclude(
   request: DiagnoseRequest,
   examination: Examination,
 ): Diagnosis {
-  const { metadata, hosts, without = [], backfill = false } = request;
-  const { nodes, fixes, raft, snapshot, outside, problems, backups, cluster } = examination;
-  const { unhealthy, lagging, notKnown, backupRecords, earlierBackups, start } = examination;
-  const { assumedRunning, newerThanMetadata } = examination;
-  const { leftovers, ...findings } = examination.review;
-  const { comparison, isRemote, repairPreviews, running } = cluster;
-  const needs = new RepairCounter(cluster.bareNodes);
-  const diagnoses = unhealthy.map((facts) => {
-    const preview = repairPreviews.get(facts.segment) ?? EMPTY_REPAIR_PREVIEW;
-    for (const [node, { outcome }] of preview.copies) {
-      const rebuild =
-        outcome === 'mended' ? { exists: facts.copies.get(node)?.status !== 'missing' } : null;
-      if (outcome !== 'skipped')
-        needs.add(node, countsAgainstLimit(rebuild, facts.control?.state === 'active'));
-    }
-    return diagnoseSegment(facts, preview);
-  });
+  const { without = [], backfill = false } = request;
+  const { snapshot, problems, cluster, unhealthy, lagging, notKnown, start } = examination;
+  const { assumedRunning, newerThanMetadata, backupRecords, earlierBackups } = examination;
+  const { leftovers, staleness } = examination.review;
+  const { comparison, repairPreviews, running } = cluster;
+  const diagnoses = unhealthy.map((facts) =>
+    diagnoseSegment(facts, repairPreviews.get(facts.segment) ?? EMPTY_REPAIR_PREVIEW),
+  );
   const segments = (backfill ? diagnoses.map(withBackfills) : diagnoses).sort(compareSeverity);
-  const { volumes, shards, fileless } = cluster.placement;
-  const isStalledPrimary = ({ segment, node }: SegmentNotKnown): boolean =>
-    node !== undefined &&
-    node === snapshot?.byName.get(segment)?.primary &&
-    request.nodes.length === 0 &&
-    !mayBeScannedEarlier(node, cluster.inventoryHeads);
-  const unverifiedEnds = notKnown.filter(
-    (unverified) => unverified.what === 'same_records' || isStalledPrimary(unverified),
-  );
-  const isQuestioned = segments.some(
-    ({ segment, copies }) =>
-      findings.staleness.has(segment) ||
-      findings.unlisted.has(segment) ||
-      copies.some(({ need }) => need === 'retake'),
-  );
+  const { fileless } = cluster.placement;
   const errors = uniqueProblems([
     ...comparison.errors,
     ...problems,
@@ -163,63 +140,15 @@ export function conclude(
     ...faultProblems(start?.findings ?? []),
   ]);
   const total = comparison.summary.segments;
-  const consumerGroups = consumerGaps(
-    snapshot,
-    repairPreviews,
-    findings.staleness,
-    request.segments,
+  const consumerGroups = consumerGaps(snapshot, repairPreviews, staleness, request.segments);
+  const steps = recoverySteps(
+    segments,
+    stepInputs(disk, request, examination, { segments, errors, consumerGroups }),
   );
-  const steps = recoverySteps(segments, {
-    ...cluster,
-    newerRaftState:
-      isQuestioned && snapshot && !raft && running.length === 0 && !(isRemote && !hosts)
-        ? newerRaftState(disk, hosts?.raftDirectories ?? findRaftDirectories(disk, nodes), metadata)
-        : [],
-    start: start ?? NOT_EXAMINED,
-    otherFindings: [
-      ...(total === 0 ? [NOTHING_CHECKED] : []),
-      ...comparison.skipped.map(({ segment }) => `${segment} could not be checked`),
-      ...errors.map(({ message }) => message),
-    ],
-    hasAgents: hosts !== undefined,
-    snapshot,
-    consumerGroups,
-    usesRaftState: raft !== null,
-    volumeFixes: fixes.filter(({ node }) => !running.includes(node) && !without.includes(node)),
-    inputOptions: request.inputs ?? inputsOfRequest(request),
-    metadata,
-    without,
-    backfill,
-    wholeCopies: request.wholeCopies === true,
-    overLimit: nodesPastLimit(needs.nodes, null),
-    mostlyDamagedNodes: nodesPastLimit(
-      needs.nodes.map((one) => ({
-        ...one,
-        segments: cluster.copyCounts.get(one.node) ?? one.segments,
-      })),
-      null,
-    ).map(({ node }) => node),
-    restoring: isRemote ? new Map() : interruptedRestores(disk, segments),
-    nonReplicaNodes: comparison.unknownNodes,
-    isPartial: request.segments !== undefined,
-    ...findings,
-    opened: examination.opened,
-    outside,
-    kept: backupRecords,
-    swapped: request.segments ? [] : volumes.swapped(),
-    misplaced: shards.misplaced(),
-    badMarkers: comparison.errors.flatMap(({ code, message }) =>
-      code === NO_START ? message : [],
-    ),
-    unverifiedEnds,
-    badSectorFiles: comparison.errors.filter(isBadSector).map(({ path }) => path),
-    alreadyBackedUp: isRemote ? new Set() : alreadyBackedUp(disk, backups, segments),
-    run: stampOf(new Date()),
-  });
   const reported = segments.map((one) =>
     deferIfMetadataStale(
       { ...one, lost: withoutPurged(one.lost, one.segment, snapshot) },
-      findings.staleness.get(one.segment),
+      staleness.get(one.segment),
     ),
   );
   return {
@@ -249,6 +178,112 @@ export function conclude(
     },
     errors,
   };
+}
+
+function stepInputs(
+  disk: Disk,
+  request: DiagnoseRequest,
+  examination: Examination,
+  {
+    segments,
+    errors,
+    consumerGroups,
+  }: Required<Pick<Diagnosis, 'segments' | 'errors' | 'consumerGroups'>>,
+): StepInputs {
+  const { metadata, hosts, without = [], backfill = false } = request;
+  const { nodes, fixes, raft, snapshot, outside, backups, cluster, backupRecords, start } =
+    examination;
+  const { staleness, unlisted } = examination.review;
+  const { comparison, isRemote, running } = cluster;
+  const { volumes, shards } = cluster.placement;
+  const isQuestioned = segments.some(
+    ({ segment, copies }) =>
+      staleness.has(segment) ||
+      unlisted.has(segment) ||
+      copies.some(({ need }) => need === 'retake'),
+  );
+  return {
+    ...cluster,
+    newerRaftState:
+      isQuestioned && snapshot && !raft && running.length === 0 && !(isRemote && !hosts)
+        ? newerRaftState(disk, hosts?.raftDirectories ?? findRaftDirectories(disk, nodes), metadata)
+        : [],
+    start: start ?? NOT_EXAMINED,
+    otherFindings: [
+      ...(comparison.summary.segments === 0 ? [NOTHING_CHECKED] : []),
+      ...comparison.skipped.map(({ segment }) => `${segment} could not be checked`),
+      ...errors.map(({ message }) => message),
+    ],
+    hasAgents: hosts !== undefined,
+    snapshot,
+    consumerGroups,
+    usesRaftState: raft !== null,
+    volumeFixes: fixes.filter(({ node }) => !running.includes(node) && !without.includes(node)),
+    inputOptions: request.inputs ?? inputsOfRequest(request),
+    metadata,
+    without,
+    backfill,
+    wholeCopies: request.wholeCopies === true,
+    ...repairLimits(examination),
+    restoring: isRemote ? new Map() : interruptedRestores(disk, segments),
+    nonReplicaNodes: comparison.unknownNodes,
+    isPartial: request.segments !== undefined,
+    staleness,
+    unlisted,
+    opened: examination.opened,
+    outside,
+    kept: backupRecords,
+    swapped: request.segments ? [] : volumes.swapped(),
+    misplaced: shards.misplaced(),
+    badMarkers: comparison.errors.flatMap(({ code, message }) =>
+      code === NO_START ? message : [],
+    ),
+    unverifiedEnds: unverifiedEnds(request, examination),
+    badSectorFiles: comparison.errors.filter(isBadSector).map(({ path }) => path),
+    alreadyBackedUp: isRemote ? new Set() : alreadyBackedUp(disk, backups, segments),
+    run: stampOf(new Date()),
+  };
+}
+
+/** The nodes that need more repairs than `repair` makes without confirmation. */
+function repairLimits({
+  cluster,
+  unhealthy,
+}: Examination): Pick<StepInputs, 'overLimit' | 'mostlyDamagedNodes'> {
+  const needs = new RepairCounter(cluster.bareNodes);
+  for (const facts of unhealthy) {
+    const preview = cluster.repairPreviews.get(facts.segment) ?? EMPTY_REPAIR_PREVIEW;
+    for (const [node, { outcome }] of preview.copies) {
+      const rebuild =
+        outcome === 'mended' ? { exists: facts.copies.get(node)?.status !== 'missing' } : null;
+      if (outcome !== 'skipped')
+        needs.add(node, countsAgainstLimit(rebuild, facts.control?.state === 'active'));
+    }
+  }
+  return {
+    overLimit: nodesPastLimit(needs.nodes, null),
+    mostlyDamagedNodes: nodesPastLimit(
+      needs.nodes.map((one) => ({
+        ...one,
+        segments: cluster.copyCounts.get(one.node) ?? one.segments,
+      })),
+      null,
+    ).map(({ node }) => node),
+  };
+}
+
+function unverifiedEnds(
+  request: DiagnoseRequest,
+  { snapshot, cluster, notKnown }: Examination,
+): SegmentNotKnown[] {
+  const isStalledPrimary = ({ segment, node }: SegmentNotKnown): boolean =>
+    node !== undefined &&
+    node === snapshot?.byName.get(segment)?.primary &&
+    request.nodes.length === 0 &&
+    !mayBeScannedEarlier(node, cluster.inventoryHeads);
+  return notKnown.filter(
+    (unverified) => unverified.what === 'same_records' || isStalledPrimary(unverified),
+  );
 }
 
 /** The options that select the same cluster on the command line. */

@@ -86,14 +86,7 @@ export async function examine(
     runner,
     progress,
   });
-  const invalidNode = without.find(
-    (node) => snapshot?.nodes.has(node) !== true || firstPass.nodes.has(node),
-  );
-  if (invalidNode !== undefined) {
-    throw new InvalidInputError(
-      `--without ${invalidNode}: expected a node that is in the metadata and has no --node or --inventory`,
-    );
-  }
+  requireLostNodes(without, snapshot, firstPass);
 
   const { cluster, ...runningState } = await confirmFindings(
     { disk, request: { ...request, nodes }, snapshot, usesRaft: raft !== null, backups, runner },
@@ -130,6 +123,19 @@ export async function examine(
     backupRecords,
     earlierBackups,
   };
+}
+
+function requireLostNodes(
+  without: readonly string[],
+  snapshot: Snapshot | null,
+  { nodes }: Survey,
+): void {
+  const invalidNode = without.find((node) => snapshot?.nodes.has(node) !== true || nodes.has(node));
+  if (invalidNode !== undefined) {
+    throw new InvalidInputError(
+      `--without ${invalidNode}: expected a node that is in the metadata and has no --node or --inventory`,
+    );
+  }
 }
 
 /** The working directory, or its nearest ancestor that is outside every log directory. */

@@ -118,73 +118,33 @@ export async function survey(
   request: DiagnoseRequest,
   { snapshot, kept, runner, progress }: SurveyContext,
 ): Promise<Survey> {
-  const { nodes: roots, inventories = [], without = [], ignoreFormat, segments } = request;
+  const { nodes: roots, inventories = [], without = [], segments } = request;
   const seenRunning = new Set(request.hosts?.running ?? runningNodes(disk, roots));
-  const problems: Problem[] = [];
   const heads: InventoryHead[] = [];
   const startedAt = Date.now();
   const placement = new Placement();
   const rangeGaps = new RangeGaps();
   const presence = new Presence();
-  const unhealthy: LocatedSegment[] = [];
-  const problemsBySegment = new Map<string, readonly Problem[]>();
-  const backedUp: LocatedSegment[] = [];
-  const filled: SegmentOffsetRange[] = [];
-  const previews = new Map<string, RepairPreview>();
-  const options: ListOptions = {
-    ignoreFormat,
-    inventories,
-    algorithm: request.hosts?.algorithm,
-    refusesMisnamed: true,
-    progress,
-    ...(segments && { segments }),
-    onInventories: (inventoryHeads) => {
-      heads.push(...inventoryHeads);
-      request.onInventories?.(inventoryHeads);
-    },
-    previewOptions: { without, kept, donors: request.donorsBySegment },
-    drawn: request.drawn === true,
-    md5: request.md5 === true,
-  };
+  const findings = new SegmentFindings(kept);
+  const options = { ...listOptions(request, heads, kept), progress };
   const comparison = await readAnswer(
     examineStream(disk, roots, snapshot, options, runner),
     (examination) => {
-      const { segment, readings, repairPreview } = examination;
-      const { segment: name, copies } = segment;
+      const { segment, repairPreview } = examination;
       const facts = factsOf(examination, snapshot, without);
       const healthy = isHealthy(facts, repairPreview);
       request.onCompared?.(examination, healthy);
       if (!snapshot && !segments) rangeGaps.add(segment);
       presence.add(facts, healthy);
-      const listed = snapshot?.byName.get(name);
+      const listed = snapshot?.byName.get(segment.segment);
       if (listed) placement.add(listed, facts, examination);
       if (listed?.state !== 'sealed' && (!healthy || request.running === true))
         for (const node of writingNodes(disk, examination, startedAt)) seenRunning.add(node);
-      if (!healthy) {
-        unhealthy.push({ ...facts, locations: examination.copies });
-        previews.set(name, repairPreview);
-        problems.push(...examination.problems);
-        const readErrors = [...readings.values()].flatMap((reading) => reading.problems);
-        problemsBySegment.set(name, [...readErrors, ...examination.problems]);
-      }
-      if (kept.has(name) && (healthy || passes(facts.verdict)))
-        backedUp.push({ ...facts, locations: examination.copies });
-      for (const range of mergeRanges([...copies.values()].flatMap((copy) => copy.filled ?? []))) {
-        filled.push({ segment: name, ...range });
-      }
+      findings.add(examination, facts, healthy);
     },
   );
 
-  const nodes = new Map<string, SuppliedNode>(
-    roots.map(({ node, root }) => [node, { root: resolve(root), inventory: null }]),
-  );
-  for (const { name, nodes: listed } of heads) {
-    for (const { node, root } of listed) nodes.set(node, { root, inventory: name });
-  }
-  const absentNodes = [
-    ...unhealthy.flatMap(({ notSupplied }) => notSupplied),
-    ...comparison.skipped.flatMap(({ segment }) => snapshot?.byName.get(segment)?.replicaSet ?? []),
-  ];
+  const nodes = suppliedNodes(roots, heads);
   const bareNodes = [
     ...emptyRoots(disk, roots),
     ...heads.flatMap((head) => head.nodes.filter(({ isEmpty }) => isEmpty)),
@@ -194,15 +154,12 @@ export async function survey(
     inventoryHeads: heads,
     placement,
     rangeGaps: rangeGaps.gaps,
-    unhealthy,
-    repairPreviews: previews,
-    problemsBySegment,
-    backedUp,
-    filled,
-    problems,
+    ...findings,
     isRemote: inventories.length > 0,
     nodes,
-    absent: [...new Set(absentNodes)].filter((node) => !without.includes(node)).sort(),
+    absent: absentNodes(findings.unhealthy, comparison, snapshot).filter(
+      (node) => !without.includes(node),
+    ),
     startedAt: comparison.takenAt ?? BigInt(startedAt),
     seenRunning,
     running: [...nodes.keys()].filter((node) => request.running === true || seenRunning.has(node)),
@@ -211,6 +168,86 @@ export async function survey(
     emptyNodes: presence.emptyNodes(bareNodes, segments !== undefined),
     rule: (heads[0] && ruleOf(heads[0])) ?? DEFAULT_RANGE_RULE,
   };
+}
+
+/** @param heads receives the heads of the inventories. */
+function listOptions(
+  request: DiagnoseRequest,
+  heads: InventoryHead[],
+  kept: SurveyContext['kept'],
+): ListOptions {
+  const { inventories = [], without = [], ignoreFormat, segments } = request;
+  return {
+    ignoreFormat,
+    inventories,
+    algorithm: request.hosts?.algorithm,
+    refusesMisnamed: true,
+    ...(segments && { segments }),
+    onInventories: (inventoryHeads) => {
+      heads.push(...inventoryHeads);
+      request.onInventories?.(inventoryHeads);
+    },
+    previewOptions: { without, kept, donors: request.donorsBySegment },
+    drawn: request.drawn === true,
+    md5: request.md5 === true,
+  };
+}
+
+/** Retains the segments that need attention, have backups or contain placeholders. */
+class SegmentFindings {
+  readonly unhealthy: LocatedSegment[] = [];
+  readonly repairPreviews = new Map<string, RepairPreview>();
+  readonly problems: Problem[] = [];
+  readonly problemsBySegment = new Map<string, readonly Problem[]>();
+  readonly backedUp: LocatedSegment[] = [];
+  readonly filled: SegmentOffsetRange[] = [];
+  readonly #backups: SurveyContext['kept'];
+
+  constructor(backups: SurveyContext['kept']) {
+    this.#backups = backups;
+  }
+
+  add(examination: ExaminedSegment, facts: ComparedFacts, healthy: boolean): void {
+    const { readings, repairPreview } = examination;
+    const { segment: name, copies } = examination.segment;
+    if (!healthy) {
+      this.unhealthy.push({ ...facts, locations: examination.copies });
+      this.repairPreviews.set(name, repairPreview);
+      this.problems.push(...examination.problems);
+      const readErrors = [...readings.values()].flatMap((reading) => reading.problems);
+      this.problemsBySegment.set(name, [...readErrors, ...examination.problems]);
+    }
+    if (this.#backups.has(name) && (healthy || passes(facts.verdict)))
+      this.backedUp.push({ ...facts, locations: examination.copies });
+    for (const range of mergeRanges([...copies.values()].flatMap((copy) => copy.filled ?? []))) {
+      this.filled.push({ segment: name, ...range });
+    }
+  }
+}
+
+function suppliedNodes(
+  roots: readonly NodeRoot[],
+  heads: readonly InventoryHead[],
+): Survey['nodes'] {
+  const nodes = new Map<string, SuppliedNode>(
+    roots.map(({ node, root }) => [node, { root: resolve(root), inventory: null }]),
+  );
+  for (const { name, nodes: listed } of heads) {
+    for (const { node, root } of listed) nodes.set(node, { root, inventory: name });
+  }
+  return nodes;
+}
+
+function absentNodes(
+  unhealthy: readonly LocatedSegment[],
+  comparison: ComparisonEnd,
+  snapshot: Snapshot | null,
+): string[] {
+  const nodes = [
+    ...unhealthy.flatMap(({ notSupplied }) => notSupplied),
+    ...comparison.skipped.flatMap(({ segment }) => snapshot?.byName.get(segment)?.replicaSet ?? []),
+  ];
+  return [...new Set(nodes)].sort();
 }
 
 /** Tracks which nodes have at least one copy. */

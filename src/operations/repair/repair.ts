@@ -127,24 +127,7 @@ export async function* repairStream(
   listener: RepairListener,
 ): AnswerStream<RepairedSegment, RepairEnd> {
   const { nodes, apply, out, yes, ignoreFormat } = request;
-  checkNodeRoots(disk, nodes, { ignoreFormat: true });
-  const donors = request.donors.map((donor) => clusterInputAt(disk, donor));
-  requireOneCluster(disk, nodes, donors);
-  if (!ignoreFormat) for (const donor of request.donors) checkDonorFormat(disk, donor);
-  checkPreferred(request);
-  const snapshot =
-    request.metadata.length > 0
-      ? readMetadataWithPositions(disk, request.metadata, request.nodes).snapshot
-      : null;
-  checkExcludedNodes(request, snapshot);
-  if (request.reconstruction.fillLost === true && !snapshot)
-    throw new InvalidInputError(
-      '--fill-lost: expected --metadata, which is needed to verify that every replica was checked',
-    );
-  refuseMisnamed(
-    nodes.map(({ node }) => node),
-    snapshot,
-  );
+  const snapshot = checkRequest(disk, request);
   const roots = nodes.map(({ root }) => root);
   const quarantine =
     request.quarantine === null ? null : resolveQuarantine(disk, request.quarantine, roots);
@@ -215,6 +198,30 @@ export async function repair(
 ): Promise<RepairResult> {
   const [segments, end] = await collectStream(repairStream(disk, request, listener));
   return { segments, ...end };
+}
+
+/** Validates the request and returns its metadata. @throws InvalidInputError */
+function checkRequest(disk: Disk, request: RepairRequest): Snapshot | null {
+  const { nodes, ignoreFormat } = request;
+  checkNodeRoots(disk, nodes, { ignoreFormat: true });
+  const donors = request.donors.map((donor) => clusterInputAt(disk, donor));
+  requireOneCluster(disk, nodes, donors);
+  if (!ignoreFormat) for (const donor of request.donors) checkDonorFormat(disk, donor);
+  checkPreferred(request);
+  const snapshot =
+    request.metadata.length > 0
+      ? readMetadataWithPositions(disk, request.metadata, request.nodes).snapshot
+      : null;
+  checkExcludedNodes(request, snapshot);
+  if (request.reconstruction.fillLost === true && !snapshot)
+    throw new InvalidInputError(
+      '--fill-lost: expected --metadata, which is needed to verify that every replica was checked',
+    );
+  refuseMisnamed(
+    nodes.map(({ node }) => node),
+    snapshot,
+  );
+  return snapshot;
 }
 
 /** Replaces a plan that the metadata does not justify. */

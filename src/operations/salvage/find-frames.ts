@@ -68,14 +68,8 @@ export function* findSteps(
       goodFrom = position;
     }
     if (position > end || first !== expectedOffset) expectedOffset = null;
-    runs.add(
-      file,
-      expectedOffset === null ? 'found' : 'chain',
-      position,
-      until - position,
-      first,
-      last,
-    );
+    const kind = expectedOffset === null ? 'found' : 'chain';
+    runs.add(file, kind, position, until - position, first, last);
     if (expectedOffset !== null) expectedOffset = last + 1n;
     if (position > end || beyond !== null) {
       beyond = { lastOffset: last, endPosition: until };

@@ -22,7 +22,7 @@ type Sample = readonly [labels: Labels, value: number | null];
 export function renderScrubMetrics(
   result: ScrubResult,
   countersOf: (node: string) => NodeCounters,
-  { exitCode, version, endedMs }: RunEnd,
+  end: RunEnd,
 ): string {
   const nodes = result.nodes.map((node) => ({
     ...node,
@@ -30,14 +30,29 @@ export function renderScrubMetrics(
     counters: countersOf(node.node),
     open: result.findings.filter((finding) => finding.node === node.node),
   }));
-  type Node = (typeof nodes)[number];
-  const byNode = (value: (node: Node) => number | null): Sample[] =>
+  return [...checkFamilies(nodes), ...fileFamilies(nodes), ...runFamilies(nodes, result, end)].join(
+    '',
+  );
+}
+
+type NodeState = ScrubResult['nodes'][number] & {
+  readonly labels: { readonly node: string };
+  readonly counters: NodeCounters;
+  readonly open: ScrubResult['findings'];
+};
+
+function samplerOf(nodes: readonly NodeState[]) {
+  return (value: (node: NodeState) => number | null): Sample[] =>
     nodes.map((node) => [node.labels, value(node)]);
-  const byKind = (value: (node: Node, kind: string) => number | null): Sample[] =>
+}
+
+function checkFamilies(nodes: readonly NodeState[]): string[] {
+  const byNode = samplerOf(nodes);
+  const byKind = (value: (node: NodeState, kind: string) => number | null): Sample[] =>
     nodes.flatMap((node) =>
       SCRUB_KINDS.map((kind): Sample => [{ ...node.labels, kind }, value(node, kind)]),
     );
-  const families = [
+  return [
     counter(
       'checked_bytes_total',
       'Bytes of sealed files that were checked.',
@@ -65,6 +80,12 @@ export function renderScrubMetrics(
       'Time of the oldest check among the sealed files that were checked.',
       byNode(({ oldestCheck }) => seconds(oldestCheck === null ? null : Date.parse(oldestCheck))),
     ),
+  ];
+}
+
+function fileFamilies(nodes: readonly NodeState[]): string[] {
+  const byNode = samplerOf(nodes);
+  return [
     gauge(
       'never_checked_files',
       'Sealed files that were never checked.',
@@ -95,6 +116,16 @@ export function renderScrubMetrics(
       'Skipped files that may be sealed, because no metadata lists them as active.',
       byNode(({ filesDoubtful }) => filesDoubtful),
     ),
+  ];
+}
+
+function runFamilies(
+  nodes: readonly NodeState[],
+  result: ScrubResult,
+  { exitCode, version, endedMs }: RunEnd,
+): string[] {
+  const byNode = samplerOf(nodes);
+  return [
     gauge(
       'last_run_timestamp_seconds',
       'Time at which the last run ended.',
@@ -142,7 +173,6 @@ export function renderScrubMetrics(
       nodes.map(({ labels }) => [{ ...labels, version }, 1]),
     ),
   ];
-  return families.join('');
 }
 
 function counter(name: string, help: string, samples: readonly Sample[]): string {

@@ -72,19 +72,7 @@ export function* assess<
 ): Interruptible<Assessment<V, Copy>> {
   const question = withUnread(request);
   const reason = describeStartMismatch(evidence.outline, question);
-  if (reason !== null) {
-    const refusals = copies.map(
-      (copy) => ({ outcome: 'conflict', reason, spans: [], copy }) as const,
-    );
-    return {
-      absent: question.absent,
-      bounds: null,
-      spans: [],
-      copies: refusals,
-      outline: evidence.outline,
-      resolutions: [],
-    };
-  }
+  if (reason !== null) return refuseAll(copies, reason, evidence.outline, question);
   const versions = yield* findAllVersions(evidence, copies, question);
   const suspects = findSuspects(evidence, versions, copies, question);
   const choose = (prefer: string | null) => {
@@ -141,6 +129,18 @@ export function* assess<
       return { ...outcome, ...reasonOf(outline, unpadded, question, isSuspect), copy };
     }),
   };
+}
+
+function refuseAll<V, Copy>(
+  copies: readonly Copy[],
+  reason: string,
+  outline: Outline,
+  { absent }: AssessmentRequest,
+): Assessment<V, Copy> {
+  const refusals = copies.map(
+    (copy) => ({ outcome: 'conflict', reason, spans: [], copy }) as const,
+  );
+  return { absent, bounds: null, spans: [], copies: refusals, outline, resolutions: [] };
 }
 
 /** The number of records that a history lacks; `null` if it has a conflict or cannot fit the seal. */

@@ -78,15 +78,19 @@ export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): S
     const standing = facts.seal?.copies.get(node);
     const unfinished = facts.unfinished.get(node) ?? null;
     const swept = facts.unlisted && state !== 'missing';
-    let need = needOf(state, copyPreview, facts, conflictRecords);
+    const usual = needOf(state, copyPreview, facts, conflictRecords);
+    // The first row that applies decides.
+    const overrides: readonly (readonly [boolean, Need])[] = [
+      [unfinished !== null, 'finish'],
+      [facts.unlisted, swept ? 'look' : 'nothing'],
+      // Truncating or resyncing first would gain nothing: the repair that pads the copies does both.
+      [usual === 'repair' && lacksTail, 'keep'],
+      [usual === 'settle' && unowned.length > 0, 'retake'],
+    ];
+    const need = overrides.find(([applies]) => applies)?.[1] ?? usual;
     // One inventory may not show a mismatch with the seal that the other inventories prove.
-    if (need === 'retake' && state === 'good_after_settle') state = 'damaged';
-    // Truncating or resyncing first would gain nothing: the repair that pads the copies does both.
-    if (lacksTail && need === 'repair') need = 'keep';
+    if (usual === 'retake' && state === 'good_after_settle') state = 'damaged';
     if (lacksTail && state === 'good') state = 'short';
-    if (facts.unlisted) need = swept ? 'look' : 'nothing';
-    if (need === 'settle' && unowned.length > 0) need = 'retake';
-    if (unfinished !== null) need = 'finish';
     return {
       ...baseDiagnosis(node, facts.copies.get(node), state, need),
       swept,

@@ -2,8 +2,14 @@ import { smaller } from '../../basics/bigints.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import type { NotKnown } from '../findings/segment-facts.js';
 import { sweepRuns, type Span, type VersionOutline } from '../model/choice.js';
-import { remainderOf, type Evidence } from '../model/evidence.js';
-import { ownerOf, sourceOf, unverifiedOnly, type RunOutline } from '../model/outline.js';
+import { remainderOf, type Evidence, type CorruptTail } from '../model/evidence.js';
+import {
+  ownerOf,
+  sourceOf,
+  unverifiedOnly,
+  type RunOutline,
+  type Outline,
+} from '../model/outline.js';
 import type { Seal } from '../seal/seal-decision.js';
 import { ambiguousIn, outlineOf, possiblyEmbeddedIn, type DigestedCopy } from './digested-copy.js';
 import { compareDigests, incomparableRangesOf, type DivergentRange } from './compare-digests.js';
@@ -50,13 +56,8 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
   ];
   const isCertain =
     openQuestions.length === 0 && flaws.every(({ doubtful }) => doubtful.length === 0);
-  const size = seal
-    ? sizeAtSeal(
-        copies.flatMap(({ ranges }) => ranges),
-        seal,
-        isCertain,
-      )
-    : null;
+  const allRanges = copies.flatMap(({ ranges }) => ranges);
+  const size = seal && sizeAtSeal(allRanges, seal, isCertain);
   if (size?.unmeasured) notKnown.push({ what: 'byte_size', ...size.unmeasured });
   return {
     outline,
@@ -96,43 +97,56 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
       return spans;
     },
 
-    corruptTail(file) {
-      const { source } = itemAt(outline.files, file);
-      const { tail, holding, ranges } = itemAt(copies, source);
-      const endsIntact = holding.behindDamage?.some(
-        ({ last, doubtful }) => !doubtful && last === ranges.at(-1)?.last,
-      );
-      if (tail && outline.files[file + 1]?.source !== source)
-        return tail.damagedBytes > 0 ? { bytes: tail.damagedBytes, end: tail.declaredEnd } : null;
-      return endsIntact === true ? null : { bytes: null };
-    },
-
-    // Uses any copy that certainly has the records. Their number is estimated from the average
-    // record size; the repair on the host measures it exactly.
-    coverCorruptTail(end, damage) {
-      for (const copy of copies) {
-        const { ranges } = copy;
-        const range = ranges.find((one) => containsOffset([one], end));
-        const offer = subtractRanges(mergeRanges(ranges), possiblyEmbeddedIn(copy)).find((one) =>
-          containsOffset([one], end),
-        );
-        if (!range || !offer) continue;
-        if (damage.end !== undefined) {
-          const coveredEnd = smaller(offer.last + 1n, damage.end);
-          return { end: coveredEnd, damage: remainderOf(damage, coveredEnd) };
-        }
-        const estimatedRecords =
-          damage.bytes === null
-            ? range.records
-            : Math.round((damage.bytes * range.records) / range.bytes);
-        return {
-          end: smaller(offer.last + 1n, end + BigInt(Math.max(1, estimatedRecords))),
-          damage: null,
-        };
-      }
-      return { end, damage };
-    },
+    corruptTail: (file) => corruptTail(copies, outline, file),
+    coverCorruptTail: (end, damage) => coverCorruptTail(copies, end, damage),
   };
+}
+
+function corruptTail(
+  copies: readonly DigestedCopy[],
+  outline: Outline,
+  file: number,
+): CorruptTail | null {
+  const { source } = itemAt(outline.files, file);
+  const { tail, holding, ranges } = itemAt(copies, source);
+  const endsIntact = holding.behindDamage?.some(
+    ({ last, doubtful }) => !doubtful && last === ranges.at(-1)?.last,
+  );
+  if (tail && outline.files[file + 1]?.source !== source)
+    return tail.damagedBytes > 0 ? { bytes: tail.damagedBytes, end: tail.declaredEnd } : null;
+  return endsIntact === true ? null : { bytes: null };
+}
+
+/**
+ * Uses any copy that certainly has the records. Their number is estimated from the average record
+ * size; the repair on the host measures it exactly.
+ */
+function coverCorruptTail(
+  copies: readonly DigestedCopy[],
+  end: bigint,
+  damage: CorruptTail,
+): ReturnType<DigestEvidence['coverCorruptTail']> {
+  for (const copy of copies) {
+    const { ranges } = copy;
+    const range = ranges.find((one) => containsOffset([one], end));
+    const offer = subtractRanges(mergeRanges(ranges), possiblyEmbeddedIn(copy)).find((one) =>
+      containsOffset([one], end),
+    );
+    if (!range || !offer) continue;
+    if (damage.end !== undefined) {
+      const coveredEnd = smaller(offer.last + 1n, damage.end);
+      return { end: coveredEnd, damage: remainderOf(damage, coveredEnd) };
+    }
+    const estimatedRecords =
+      damage.bytes === null
+        ? range.records
+        : Math.round((damage.bytes * range.records) / range.bytes);
+    return {
+      end: smaller(offer.last + 1n, end + BigInt(Math.max(1, estimatedRecords))),
+      damage: null,
+    };
+  }
+  return { end, damage };
 }
 
 const RANK = { real: 0, filled: 1, doubtful: 2, ambiguous: 3 } as const;

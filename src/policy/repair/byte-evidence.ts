@@ -99,21 +99,7 @@ export function byteEvidence(
     *reconstruct(spans, reconstruction, openEnd, owners) {
       const history = { ...catalogue, sources: owners };
       if (reconstruction.healBits || reconstruction.splice) {
-        const tailSpan =
-          openEnd === null
-            ? null
-            : ({ kind: 'missing', first: openEnd, end: openEnd + MAX_TAIL_RECORDS } as const);
-        if (tailSpan) spans = [...spans, tailSpan];
-        spans = yield* reconstructBatches(spans, history, reconstruction, damagedBytesOf);
-        spans = yield* reconstructMissing(spans, history, reconstruction, damagedBytesOf);
-        // Drop the rest of the speculative span: there is no evidence that those records existed.
-        // Records after a gap in the tail are only usable if the gap gets placeholders.
-        if (tailSpan) {
-          const gap = reconstruction.fillLost
-            ? spans.length - 1
-            : spans.findIndex(({ kind, first }) => kind === 'missing' && first >= tailSpan.first);
-          spans = spans.slice(0, gap);
-        }
+        spans = yield* reconstructSpans(spans, history, reconstruction, openEnd, damagedBytesOf);
       }
       return reconstruction.fillLost === true || replacesPlaceholders(spans, catalogue)
         ? insertPlaceholders(spans, {
@@ -124,6 +110,32 @@ export function byteEvidence(
         : spans;
     },
   };
+}
+
+/** @param openEnd where a corrupt tail begins, which may contain more records; `null` if there is none. */
+function* reconstructSpans(
+  spans: readonly ChosenSpan<Version>[],
+  history: Catalogue,
+  reconstruction: ReconstructionOptions,
+  openEnd: bigint | null,
+  damagedBytesOf: FileBytes,
+): Interruptible<readonly ChosenSpan<Version>[]> {
+  const tailSpan =
+    openEnd === null
+      ? null
+      : ({ kind: 'missing', first: openEnd, end: openEnd + MAX_TAIL_RECORDS } as const);
+  if (tailSpan) spans = [...spans, tailSpan];
+  spans = yield* reconstructBatches(spans, history, reconstruction, damagedBytesOf);
+  spans = yield* reconstructMissing(spans, history, reconstruction, damagedBytesOf);
+  // Drop the rest of the speculative span: there is no evidence that those records existed.
+  // Records after a gap in the tail are only usable if the gap gets placeholders.
+  if (tailSpan) {
+    const gap = reconstruction.fillLost
+      ? spans.length - 1
+      : spans.findIndex(({ kind, first }) => kind === 'missing' && first >= tailSpan.first);
+    spans = spans.slice(0, gap);
+  }
+  return spans;
 }
 
 /** Tolerates read errors, so that partly unreadable records can still be examined. */

@@ -72,16 +72,7 @@ export function addConflictStep(
   const choices = options.flatMap(({ node, lostRecords }) => {
     const isComplete = copies.some((copy) => copy.node === node && hasAllRecords(copy));
     const needsFill = lostRecords === null ? mayNeedPlaceholders || !isComplete : lostRecords > 0n;
-    const lost =
-      lostRecords === null
-        ? 'any unrecoverable records'
-        : count(lostRecords, 'unrecoverable record');
-    const fill = needsFill ? `replace ${lost} with placeholders` : null;
-    const records = conflictText(diagnosis, inputs);
-    const when =
-      suspects.length > 0
-        ? suspectChoiceText(node, suspects, records, fill)
-        : `${DATA_LOSS}to keep the records of ${node}${fill === null ? '' : `, ${fill}`} and discard the other versions of ${records}`;
+    const when = choiceText(diagnosis, node, needsFill ? lostRecords : 0n, inputs);
     const repairs = hosts.map(({ host, copies: targets }): Choice => {
       const isDonor = host !== null && inputs.nonReplicaNodes.includes(node);
       const how = [
@@ -119,6 +110,23 @@ export function moveStrayCopies(
     const location = { ...backupLocationOn(host, inputs), run: `${inputs.run}.stray` };
     return { host, copies, commands: copyAsideCommands(copies, location, 'move') };
   });
+}
+
+/** @param lostRecords the records that get placeholders; `null` if their number is unknown. */
+function choiceText(
+  diagnosis: SegmentDiagnosis,
+  node: string,
+  lostRecords: bigint | null,
+  inputs: StepInputs,
+): string {
+  const { suspects } = repairPreviewFor(diagnosis.segment, inputs);
+  const lost =
+    lostRecords === null ? 'any unrecoverable records' : count(lostRecords, 'unrecoverable record');
+  const fill = lostRecords === 0n ? null : `replace ${lost} with placeholders`;
+  const records = conflictText(diagnosis, inputs);
+  return suspects.length > 0
+    ? suspectChoiceText(node, suspects, records, fill)
+    : `${DATA_LOSS}to keep the records of ${node}${fill === null ? '' : `, ${fill}`} and discard the other versions of ${records}`;
 }
 
 /** Describes preferring `node` if the only version of `records` may belong to an earlier segment. */

@@ -59,11 +59,18 @@ export function recoverySteps(diagnoses: readonly SegmentDiagnosis[], inputs: St
     );
 }
 
+/** The steps so far, and what they are derived from. */
+interface Runbook {
+  readonly steps: StepList;
+  readonly inputs: StepInputs;
+  readonly diagnoses: readonly SegmentDiagnosis[];
+  /** Segments that wait for better metadata. All others can be repaired now. */
+  readonly deferred: ReadonlySet<SegmentDiagnosis>;
+}
+
 function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): Step[] {
   const steps = new StepList();
-  const isForbidden = inputs.start.order.kind === 'forbidden';
   const newerSegments = diagnoses.filter(({ segment }) => inputs.unlisted.get(segment) === 'newer');
-  // These segments wait for better metadata. All others can be repaired now.
   const isDeferred = ({ segment }: SegmentDiagnosis): boolean => {
     const [unlisted, doubt] = [inputs.unlisted.get(segment), inputs.staleness.get(segment)];
     return (
@@ -72,56 +79,28 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
       requiresNewerMetadata(doubt, newerSegments.length > 0)
     );
   };
-  const addDiagnosis = (
-    kind: StepKind,
-    flags: readonly string[] = [],
-    nextInputs = inputs,
-  ): Step[] => {
-    const hasChanges = steps.all.some((step) => step.kind !== 'look' || step.layout);
-    if (hasChanges || inputs.unverifiedEnds.length > 0)
-      addInventories(steps, withExactEnds(nextInputs));
-    const step = diagnoseStep(steps, flags, inputs);
-    const unverified = inputs.metadata.length === 0 ? diagnoses : diagnoses.filter(isDeferred);
-    const lacksMetadata = inputs.metadata.length === 0 || unverified.length > 0;
-    const isLastResort =
-      lacksMetadata &&
-      inputs.newerRaftState.length === 0 &&
-      steps.has('metadata', 'retake') &&
-      !steps.has('look', 'finish') &&
-      !inputs.isPartial &&
-      inputs.running.length === 0;
-    if (isLastResort) addRaftSteps(steps, inputs);
-    const choices = isLastResort && startForMetadataChoices(unverified, inputs);
-    steps.add(kind, {
-      ...step,
-      ...(choices && { ...firstStart(inputs), choices }),
-      ...(isForbidden && { keepStopped: [...inputs.nodes.keys()] }),
-    });
-    return steps.all;
-  };
-  const runningFlags =
-    inputs.running.length === inputs.nodes.size + inputs.absent.length ? ['--running'] : [];
+  const runbook = { steps, inputs, diagnoses, deferred: new Set(diagnoses.filter(isDeferred)) };
   const { swapped, badMarkers } = inputs;
   if (swapped.length > 0) steps.add('volume', { nodes: swapped.map(({ node }) => node), swapped });
   if (badMarkers.length > 0) steps.add('look', { layout: 'markers', obstacles: badMarkers });
   addVolumeFixes(steps, inputs.volumeFixes, inputs.hasAgents);
-  if (inputs.volumeFixes.some(({ exists }) => !exists)) return addDiagnosis('diagnose');
-  if (isForbidden) {
+  if (inputs.volumeFixes.some(({ exists }) => !exists)) return addDiagnosis(runbook, 'diagnose');
+  if (isForbidden(inputs)) {
     // The wrong volume also explains missing Raft state.
     addMountCheck(steps, inputs);
     addRaftSteps(steps, inputs);
     // A repair would need the nodes stopped, and they could not start again.
-    if (inputs.running.length > 0) return addDiagnosis('diagnose', runningFlags);
+    if (inputs.running.length > 0) return addDiagnosis(runbook, 'diagnose', runningFlags(inputs));
   }
   addRaftMetadataStep(steps, inputs);
   // Other requests for metadata wait until the Raft state has been saved and diagnosed.
   const savesRaftState = steps.has('metadata', 'retake');
   // They need a running node, so they are pointless if no node may start.
-  const requestsMetadata = !savesRaftState && !isForbidden;
+  const requestsMetadata = !savesRaftState && !isForbidden(inputs);
   if (requestsMetadata) addUnlistedSegmentStep(steps, newerSegments, true, inputs);
   // A running node can supply current metadata at once.
   if (newerSegments.length > 0 && inputs.running.length > 0)
-    return addDiagnosis('diagnose', runningFlags);
+    return addDiagnosis(runbook, 'diagnose', runningFlags(inputs));
   let segments = diagnoses.filter((diagnosis) => !isDeferred(diagnosis));
   if (
     requiresStop(segments, inputs) ||
@@ -130,11 +109,11 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
     steps.add('retake', { cause: 'running', commands: fetchMetadataCommands(inputs) });
     steps.add('stop', { nodes: inputs.running });
     addAbsentNodeSteps(steps, segments, inputs);
-    return addDiagnosis('diagnose');
+    return addDiagnosis(runbook, 'diagnose');
   }
   if (inputs.misplaced.length > 0) {
     addMoves(steps, inputs);
-    return addDiagnosis('diagnose');
+    return addDiagnosis(runbook, 'diagnose');
   }
   const questioned = newerSegments.length > 0 ? segments : diagnoses;
   if (requestsMetadata) addMetadataSteps(steps, questioned, inputs);
@@ -145,18 +124,29 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
   const unfinishedCopies = copiesThatNeed(segments, 'finish');
   if (unfinishedCopies.length > 0) {
     addResumeSteps(steps, unfinishedCopies, inputs);
-    if (!unfinishedCopies.some(({ copy }) => isStuck(copy, inputs))) return addDiagnosis('check');
+    if (!unfinishedCopies.some(({ copy }) => isStuck(copy, inputs)))
+      return addDiagnosis(runbook, 'check');
     // A command that cannot be resumed must not block the recovery of other segments.
     segments = segments.filter((segment) => copiesThatNeed([segment], 'finish').length === 0);
   }
-  if (!isForbidden) addMountCheck(steps, inputs);
+  return addRecovery(runbook, segments, savesRaftState);
+}
+
+/** Adds the steps that back up and repair `segments`, and then start the nodes if that is known to be safe. */
+function addRecovery(
+  runbook: Runbook,
+  segments: readonly SegmentDiagnosis[],
+  savesRaftState: boolean,
+): Step[] {
+  const { steps, inputs, diagnoses } = runbook;
+  if (!isForbidden(inputs)) addMountCheck(steps, inputs);
   addReplaySteps(steps, inputs);
   addRewindStep(steps, inputs);
   if (diagnoses.length + steps.all.length === 0 && isRaftHealthy(inputs.start)) {
-    if (inputs.unverifiedEnds.length > 0) return addDiagnosis('check', ['--running']);
+    if (inputs.unverifiedEnds.length > 0) return addDiagnosis(runbook, 'check', ['--running']);
     if (inputs.otherFindings.length === 0) return [];
     steps.add('look', { obstacles: inputs.otherFindings });
-    return addDiagnosis('diagnose', runningFlags);
+    return addDiagnosis(runbook, 'diagnose', runningFlags(inputs));
   }
 
   const unions = new Set(convergingSegments(segments, inputs));
@@ -177,7 +167,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
     !steps.has('look') &&
     segments.length === diagnoses.length;
   if (!isAllSeen) {
-    addDiagnosis('diagnose', runningFlags);
+    addDiagnosis(runbook, 'diagnose', runningFlags(inputs));
     addSealing(steps, inputs.isPartial ? segments : [], inputs);
     return steps.all;
   }
@@ -191,6 +181,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
     (inputs.isRemote && steps.has('repair', 'settle'));
   if (needsVerification)
     addDiagnosis(
+      runbook,
       'diagnose',
       inputs.isRemote && !inputs.hasAgents ? ['--whole-copies'] : [],
       finerInputs ?? inputs,
@@ -201,7 +192,45 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
     ...(needsVerification && { cause: 'not_known' }),
   });
   addSealing(steps, segments, inputs);
-  return addDiagnosis('check', ['--running']);
+  return addDiagnosis(runbook, 'check', ['--running']);
+}
+
+/** Ends a phase with another diagnosis, and returns all steps. */
+function addDiagnosis(
+  { steps, inputs, diagnoses, deferred }: Runbook,
+  kind: StepKind,
+  flags: readonly string[] = [],
+  nextInputs = inputs,
+): Step[] {
+  const hasChanges = steps.all.some((step) => step.kind !== 'look' || step.layout);
+  if (hasChanges || inputs.unverifiedEnds.length > 0)
+    addInventories(steps, withExactEnds(nextInputs));
+  const step = diagnoseStep(steps, flags, inputs);
+  const unverified = inputs.metadata.length === 0 ? diagnoses : [...deferred];
+  const lacksMetadata = inputs.metadata.length === 0 || unverified.length > 0;
+  const isLastResort =
+    lacksMetadata &&
+    inputs.newerRaftState.length === 0 &&
+    steps.has('metadata', 'retake') &&
+    !steps.has('look', 'finish') &&
+    !inputs.isPartial &&
+    inputs.running.length === 0;
+  if (isLastResort) addRaftSteps(steps, inputs);
+  const choices = isLastResort && startForMetadataChoices(unverified, inputs);
+  steps.add(kind, {
+    ...step,
+    ...(choices && { ...firstStart(inputs), choices }),
+    ...(isForbidden(inputs) && { keepStopped: [...inputs.nodes.keys()] }),
+  });
+  return steps.all;
+}
+
+function isForbidden({ start }: StepInputs): boolean {
+  return start.order.kind === 'forbidden';
+}
+
+function runningFlags({ running, nodes, absent }: StepInputs): string[] {
+  return running.length === nodes.size + absent.length ? ['--running'] : [];
 }
 
 const CHANGES: ReadonlySet<Need> = new Set(['finish', 'keep', 'decide', 'repair', 'settle']);

@@ -125,6 +125,10 @@ export function addTransferSteps(
     if (files.length > 0)
       steps.addFor('copy', copies, { host, commands: [['mkdir', '-p', placeOn(host)]], files });
   }
+  addUnpackSteps(steps, archives, inputs);
+}
+
+function addUnpackSteps(steps: StepList, archives: readonly Archive[], inputs: StepInputs): void {
   for (const [host, arrivals] of groupBy(archives, (archive) => archive.for)) {
     const nodes = [...new Set(arrivals.map(({ from }) => from))];
     steps.add('unpack', {
@@ -136,7 +140,7 @@ export function addTransferSteps(
         ...arrivals.map(({ from, name }) => [
           'tar',
           '-xzf',
-          placeOn(host, name),
+          join(stagingDirectoryOf(rootOf(host, inputs)), name),
           '-C',
           stagingDirectory(host, from, inputs),
         ]),

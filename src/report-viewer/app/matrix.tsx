@@ -26,12 +26,71 @@ const WIDE_NODES = 6;
 /** A grid of segments by nodes. Only the visible rows and the focused row are in the DOM. */
 export function Matrix({ overview, table, rows, open, openRow, onOpen }: MatrixProps): JSX.Element {
   const { nodes } = overview;
+  const columns = COLUMNS_BEFORE_NODES + nodes.length;
+  const grid = useVirtualGrid(rows, columns, openRow);
+  const { scroller, virtual, renderedRows, scrolled, setScrolled, focus, setFocus, onKeyDown } =
+    grid;
+  return (
+    <div
+      ref={scroller}
+      class={nodes.length > WIDE_NODES ? 'grid narrow' : 'grid'}
+      style={{
+        '--nodes': String(nodes.length),
+        '--state-width': overview.lostRecords.length > 0 ? '250px' : '136px',
+      }}
+      role="grid"
+      aria-label={`${number(rows.length)} segments, and each node's copy`}
+      aria-rowcount={rows.length + 1}
+      aria-colcount={columns}
+      onScroll={(event) => setScrolled(event.currentTarget.scrollTop)}
+      onKeyDown={onKeyDown}
+    >
+      <MatrixHead nodes={nodes} />
+      <div role="rowgroup" class="grid-rows" style={{ height: `${virtual.pixels}px` }}>
+        {renderedRows.map((at) => {
+          const row = table.row(itemAt(rows, at));
+          return (
+            <MatrixRow
+              key={at}
+              at={at}
+              top={virtual.top(at, scrolled)}
+              row={row}
+              overview={overview}
+              focusedColumn={at === focus.row ? focus.column : null}
+              open={open?.segment === row.name ? open : null}
+              onOpen={(place, column) => {
+                setFocus({ row: at, column });
+                onOpen(place);
+              }}
+            />
+          );
+        })}
+      </div>
+    </div>
+  );
+}
+
+function MatrixHead({ nodes }: Pick<MatrixProps['overview'], 'nodes'>): JSX.Element {
+  return (
+    <div role="rowgroup" class="grid-head">
+      <div role="row" class="grid-row" aria-rowindex={1}>
+        {['Segment', 'Status', 'Records', ...nodes.map(({ name }) => name)].map((title, column) => (
+          <div key={column} role="columnheader" aria-colindex={column + 1} title={title}>
+            <span>{title}</span>
+          </div>
+        ))}
+      </div>
+    </div>
+  );
+}
+
+/** Tracks the scroll position and the focused cell, and selects the rows to render. */
+function useVirtualGrid(rows: MatrixProps['rows'], columns: number, openRow: number) {
   const scroller = useRef<HTMLDivElement>(null);
   const [scrolled, setScrolled] = useState(0);
   const [viewPixels, setViewPixels] = useState(600);
   const [focus, setFocus] = useState<GridCell>({ row: 0, column: 0 });
   const virtual = useMemo(() => new VirtualRows(rows.length, viewPixels), [rows, viewPixels]);
-  const columns = COLUMNS_BEFORE_NODES + nodes.length;
 
   useLayoutEffect(() => {
     const element = scroller.current;
@@ -76,52 +135,5 @@ export function Matrix({ overview, table, rows, open, openRow, onOpen }: MatrixP
     moveTo(next);
   };
 
-  return (
-    <div
-      ref={scroller}
-      class={nodes.length > WIDE_NODES ? 'grid narrow' : 'grid'}
-      style={{
-        '--nodes': String(nodes.length),
-        '--state-width': overview.lostRecords.length > 0 ? '250px' : '136px',
-      }}
-      role="grid"
-      aria-label={`${number(rows.length)} segments, and each node's copy`}
-      aria-rowcount={rows.length + 1}
-      aria-colcount={columns}
-      onScroll={(event) => setScrolled(event.currentTarget.scrollTop)}
-      onKeyDown={onKeyDown}
-    >
-      <div role="rowgroup" class="grid-head">
-        <div role="row" class="grid-row" aria-rowindex={1}>
-          {['Segment', 'Status', 'Records', ...nodes.map(({ name }) => name)].map(
-            (title, column) => (
-              <div key={column} role="columnheader" aria-colindex={column + 1} title={title}>
-                <span>{title}</span>
-              </div>
-            ),
-          )}
-        </div>
-      </div>
-      <div role="rowgroup" class="grid-rows" style={{ height: `${virtual.pixels}px` }}>
-        {renderedRows.map((at) => {
-          const row = table.row(itemAt(rows, at));
-          return (
-            <MatrixRow
-              key={at}
-              at={at}
-              top={virtual.top(at, scrolled)}
-              row={row}
-              overview={overview}
-              focusedColumn={at === focus.row ? focus.column : null}
-              open={open?.segment === row.name ? open : null}
-              onOpen={(place, column) => {
-                setFocus({ row: at, column });
-                onOpen(place);
-              }}
-            />
-          );
-        })}
-      </div>
-    </div>
-  );
+  return { scroller, virtual, renderedRows, scrolled, setScrolled, focus, setFocus, onKeyDown };
 }

@@ -61,31 +61,7 @@ export function SegmentPanel({ overview, row, details, node, onClose }: PanelPro
         </p>
       )}
       <SealChart overview={overview} row={row} details={details ?? null} />
-      {details && details.lost.length > 0 && (
-        <>
-          <h4>Unrecoverable records</h4>
-          <ul>
-            {details.lost.map((run) => (
-              <li key={String(run.first)}>
-                {offsetsText(run)}
-                {run.written !== null && `, written ${run.written}`}
-              </li>
-            ))}
-          </ul>
-        </>
-      )}
-      {details && details.differs.length > 0 && (
-        <>
-          <h4>Where the copies differ</h4>
-          <ul class="runs">
-            {details.differs.map(({ first, last, nodes }) => (
-              <li key={String(first)}>
-                {offsetsText({ first, last })}: {nodes.join(', ')}
-              </li>
-            ))}
-          </ul>
-        </>
-      )}
+      {details && <OffsetLists details={details} />}
       <h4>Copies</h4>
       {row.copies.map((copy) => (
         <CopyFacts
@@ -98,6 +74,42 @@ export function SegmentPanel({ overview, row, details, node, onClose }: PanelPro
         />
       ))}
     </aside>
+  );
+}
+
+function OffsetLists({
+  details,
+}: {
+  readonly details: NonNullable<PanelProps['details']>;
+}): JSX.Element {
+  return (
+    <>
+      {details.lost.length > 0 && (
+        <>
+          <h4>Unrecoverable records</h4>
+          <ul>
+            {details.lost.map((run) => (
+              <li key={String(run.first)}>
+                {offsetsText(run)}
+                {run.written !== null && `, written ${run.written}`}
+              </li>
+            ))}
+          </ul>
+        </>
+      )}
+      {details.differs.length > 0 && (
+        <>
+          <h4>Where the copies differ</h4>
+          <ul class="runs">
+            {details.differs.map(({ first, last, nodes }) => (
+              <li key={String(first)}>
+                {offsetsText({ first, last })}: {nodes.join(', ')}
+              </li>
+            ))}
+          </ul>
+        </>
+      )}
+    </>
   );
 }
 
