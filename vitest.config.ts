@@ -17,6 +17,8 @@ const closingLine: Reporter = {
 const ALL = ['test/**/*.test.ts'];
 /** Sweeps, kill loops, and tests that start many processes. `npm run test:slow` runs them. */
 const SLOW = ['test/**/*.slow.test.ts'];
+/** Scenario tables. The quick tier runs every tenth scenario, and the slow tier all of them. */
+const SWEEPS = ['test/**/*.sweep.test.ts'];
 /** These tests mock modules or timers, so they must not share a process with other files. */
 const MOCKING = [
   'disk/node-disk',
@@ -42,7 +44,15 @@ export default defineConfig({
         test: { name: 'together', include: ALL, exclude: [...MOCKING, ...SLOW], isolate: false },
       },
       { extends: true, test: { name: 'alone', include: MOCKING } },
-      { extends: true, test: { name: 'slow', include: SLOW, isolate: false } },
+      {
+        extends: true,
+        test: {
+          name: 'slow',
+          include: [...SLOW, ...SWEEPS],
+          isolate: false,
+          env: { TEST_TIER: 'slow' },
+        },
+      },
     ],
   },
 });

@@ -35,6 +35,7 @@ const NODES = [
   'cli/options/nodes',
   'cli/options/hosts',
   'cli/warnings',
+  'output/command-line',
   'engine/cluster/volumes',
   'cli/raft/metadata-source',
   'engine/cluster/metadata',
@@ -46,6 +47,7 @@ const NODES = [
 /** Widely used modules, split out so that commands need not load the whole COMPARE chunk. */
 const COPIES = [
   'format/healing/heal-bits',
+  'engine/cluster/running-nodes',
   'engine/copies/copy-directory',
   'engine/copies/copy-targets',
   'engine/quarantine/quarantine-manifest',

@@ -39,6 +39,7 @@ import {
 } from '../helpers/raft/volumes.js';
 import { MemoryHosts, hostsOf } from '../helpers/remote/memory-hosts.js';
 import { HEALTHY_VALUE, NODES, outage } from '../helpers/remote/outage.js';
+import { commandArgv } from '../../src/policy/common/command-call.js';
 
 const [N1, N2, N3] = NODES;
 
@@ -69,7 +70,7 @@ test('a diagnosis without a plan fetches no record, and leads to the plan', asyn
   const { steps, segments } = await diagnoseHosts(hosts.controller, hosts.cluster);
   expect(segments).toHaveLength(3);
   expect(new Set(hosts.exchanges.map(({ kind }) => kind))).toEqual(new Set(['inventory']));
-  expect(steps.map(({ commands }) => commands.flat().join(' '))).toEqual([
+  expect(steps.map(({ commands }) => commands.flatMap(commandArgv).join(' '))).toEqual([
     'malachi diagnose --cluster cluster.json --plan-out plan.json',
   ]);
 });
@@ -80,7 +81,7 @@ test('leaves a conflict unresolved until a history is chosen, and then lists the
   expect(plan?.unresolved).toEqual([{ segment: MISHAP_SEGMENT, reason: 'conflict' }]);
   expect(
     diagnosis.steps.flatMap(({ choices = [] }) =>
-      choices.map(({ commands }) => commands.flat().at(-1)),
+      choices.map(({ commands }) => commands.flatMap(commandArgv).at(-1)),
     ),
   ).toEqual(NODES.map((node) => `${MISHAP_SEGMENT}=${node}`));
   expect((await hosts.run('apply')).diagnosis?.summary.isHealthy).toBe(false);

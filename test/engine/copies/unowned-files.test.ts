@@ -13,6 +13,7 @@ import { takeInventory } from '../../../src/engine/inventory/take-inventory.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
+import { commandArgv } from '../../../src/policy/common/command-call.js';
 
 const names = ['n1', 'n2', 'n3'];
 const SEGMENT = 'orders-r0-s0';
@@ -89,14 +90,14 @@ describe('the intent marker of an interrupted restore', () => {
 
   test('resumes the restore if its quarantine entry exists', async () => {
     const { finish } = await stepsWith(home);
-    expect(finish?.commands).toEqual([['malachi', 'restore', home, '--apply']]);
+    expect(finish?.commands.map(commandArgv)).toEqual([['malachi', 'restore', home, '--apply']]);
     expect(finish?.obstacles).toBeUndefined();
   });
 
   test('is reported as removable if its quarantine entry is missing', async () => {
     const { note, finish, kinds } = await stepsWith('/no/such/entry');
     expect(kinds).toEqual(['finish', 'check']);
-    expect(finish?.commands).toEqual([['rm', note]]);
+    expect(finish?.commands.map(commandArgv)).toEqual([['rm', note]]);
     expect(finish?.obstacles).toEqual([
       `${note} refers to a missing quarantine entry, /no/such/entry. Put the entry back or remove this intent marker`,
     ]);

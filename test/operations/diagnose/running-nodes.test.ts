@@ -6,6 +6,7 @@ import { RECORD_BYTES, recordsOf } from '../../helpers/cli/small-cluster.js';
 import { ChangingCluster } from '../../helpers/operations/changing-cluster.js';
 import { command } from '../../helpers/raft/encoder.js';
 import { VOLUMES, nodeName, register, seal, segment } from '../../helpers/raft/volumes.js';
+import { commandArgv } from '../../../src/policy/common/command-call.js';
 
 const HEALTHY = { segments: [], steps: [], errors: [], summary: { isHealthy: true } };
 const [S1, S2] = ['orders-r0-s1', 'orders-r0-s2'];
@@ -18,7 +19,9 @@ function expectFindings(diagnosis: Diagnosis, ...segments: string[]): void {
 }
 
 const offersMove = ({ steps }: Diagnosis): boolean =>
-  steps.some(({ choices = [] }) => choices.some(({ commands }) => commands.flat().includes('mv')));
+  steps.some(({ choices = [] }) =>
+    choices.some(({ commands }) => commands.flatMap(commandArgv).includes('mv')),
+  );
 
 describe.each(['log directories', 'agents'] as const)('with %s', (access) => {
   test('reports a primary that is still shorter, and that no node is known to run', async () => {

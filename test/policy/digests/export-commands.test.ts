@@ -5,6 +5,7 @@ import {
   salvageCommands,
   type SegmentExport,
 } from '../../../src/policy/digests/export-commands.js';
+import { commandArgv } from '../../../src/policy/common/command-call.js';
 
 const forN2: SegmentExport = {
   segment: 'bills-r0-s1',
@@ -22,7 +23,9 @@ const run = '20261217T185317.346Z';
 const FILE = '/srv/malachi-pieces/bills-r0-s1.30-49.malachi@n1.20261217T185317.346Z.log';
 
 test('exports a range needed by two nodes once, next to the log directory', () => {
-  expect(salvageCommands({ pieces: [forN2, { ...forN2, for: 'malachi@n3' }], run })).toEqual([
+  expect(
+    salvageCommands({ pieces: [forN2, { ...forN2, for: 'malachi@n3' }], run }).map(commandArgv),
+  ).toEqual([
     [
       'malachi',
       'salvage',

@@ -90,6 +90,12 @@ describe('decideSeal', () => {
     expect(tooLarge).toMatchObject({ outcome: 'damaged', fence: false });
   });
 
+  test('does not truncate if the sealed size is larger than the sealed records', () => {
+    const decision = decideSeal([file(0, 12)], { ...seal, byteSize: 411n }, false);
+    expect(decision).toMatchObject({ outcome: 'damaged', fence: false, droppedRecords: 0 });
+    expect(decision.keep.map(({ sizeBytes }) => sizeBytes)).toEqual([12 * RECORD_BYTES]);
+  });
+
   test('a segment sealed at length 0 is settled at its start', () => {
     const empty = { startOffset: 10n, endOffset: 10n, byteSize: 0n };
     const decision = decideSeal([file(10, 2), file(12, 1)], empty, false);

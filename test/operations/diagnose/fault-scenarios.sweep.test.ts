@@ -26,6 +26,7 @@ import {
 import { isQuarantined } from '../../helpers/ledger/ledger.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { commandArgv } from '../../../src/policy/common/command-call.js';
+import { casesOfTier } from '../../helpers/tier.js';
 
 const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 10);
 const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
@@ -118,10 +119,12 @@ const STORIES: FaultScenario[] = [
     ['a linked file', 'n3'],
     ['a blank tail in the last file', 'n1 n2'],
   ],
-  ...NAMES.flatMap((name) =>
-    STATES.flatMap((state) => ['n1', ALL].map((nodes): FaultScenario => [state, [name, nodes]])),
-  ),
-  ...Array.from({ length: CLUSTERS }, (_, n) => randomStory(FIRST + n)),
+  ...casesOfTier([
+    ...NAMES.flatMap((name) =>
+      STATES.flatMap((state) => ['n1', ALL].map((nodes): FaultScenario => [state, [name, nodes]])),
+    ),
+    ...Array.from({ length: CLUSTERS }, (_, n) => randomStory(FIRST + n)),
+  ]),
 ];
 
 test.each(STORIES.map((story) => [story.join('; '), story] as const))(
@@ -277,7 +280,9 @@ test('reports ranges that inventories of running nodes can only verify with --ex
     { segment: MISHAP_SEGMENT, what: 'same_records', first: 100n, last: 107n },
   ]);
   expect(coarse.summary.isHealthy).toBe(false);
-  expect(coarse.steps.flatMap(({ commands }) => commands.flat())).toContain('--exact');
+  expect(coarse.steps.flatMap(({ commands }) => commands.flatMap(commandArgv))).toContain(
+    '--exact',
+  );
   expect(headlineOf(coarse).tone).toBe('unknown');
   expect(remarksOf(coarse).join()).toContain('--exact orders-r0-s0:100-107');
   const inventory = join(cluster.directory, 'all.json');

@@ -16,6 +16,7 @@ import { clusterAfter, type FaultScenario } from '../helpers/operations/both-way
 import { randomFrom } from '../helpers/records/random.js';
 import { hostsOf } from '../helpers/remote/memory-hosts.js';
 import { commandArgv } from '../../src/policy/common/command-call.js';
+import { casesOfTier } from '../helpers/tier.js';
 
 const CLUSTERS = Number(process.env['PLAN_CLUSTERS'] ?? 10);
 const FIRST = Number(process.env['PLAN_FIRST'] ?? 1);
@@ -97,12 +98,12 @@ const SCENARIOS = (Object.keys(MISHAPS) as MishapName[]).flatMap((name) =>
   ),
 );
 
-test.each(SCENARIOS.map((scenario) => [scenario.join('; '), scenario] as const))(
+test.each(casesOfTier(SCENARIOS).map((scenario) => [scenario.join('; '), scenario] as const))(
   'apply equals a local repair, and undo equals the original: %s',
   (_, scenario) => expectSameAsLocal(() => clusterAfter(scenario)),
 );
 
-test.each(Array.from({ length: CLUSTERS }, (_, index) => FIRST + index))(
+test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST + index)))(
   'apply equals a local repair, and undo equals the original: random cluster %i',
   (seed) =>
     expectSameAsLocal(
