@@ -96,6 +96,13 @@ describe('decideSeal', () => {
     expect(decision.keep.map(({ sizeBytes }) => sizeBytes)).toEqual([12 * RECORD_BYTES]);
   });
 
+  test('truncates out-of-sequence records only if they start at or after the sealed end', () => {
+    const outcomeFrom = (record: number) =>
+      decideSeal([file(0, 12, { firstOutOfSequencePosition: record * RECORD_BYTES })], seal, false)
+        .outcome;
+    expect([9, 10, 11].map(outcomeFrom)).toEqual(['damaged', 'trimmed', 'trimmed']);
+  });
+
   test('a segment sealed at length 0 is settled at its start', () => {
     const empty = { startOffset: 10n, endOffset: 10n, byteSize: 0n };
     const decision = decideSeal([file(10, 2), file(12, 1)], empty, false);

@@ -1,0 +1,35 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import {
+  PREPARED_SUFFIX,
+  applyFileChanges,
+} from '../../../src/engine/commit/apply-file-changes.js';
+import type { ChangeStep } from '../../../src/policy/changes/copy-change.js';
+import { LOSSES } from '../../helpers/disk/crashes.js';
+import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+import { readTree } from '../../helpers/disk/tree.js';
+
+const name = 'a.log';
+
+// The order of steps protects records only if each step is durable before the next one starts.
+test.each<ChangeStep>([
+  { kind: 'write', name, bytes: Buffer.from('written') },
+  { kind: 'replace', name, bytes: 8, sha256: '' },
+  { kind: 'remove', name },
+  { kind: 'cut', name, keepBytes: 3, sizeBytes: 3 },
+  { kind: 'put_back', name, leftBytes: 0, piecePath: null, sizeBytes: 20 },
+  { kind: 'put_back', name, leftBytes: 8, piecePath: null, sizeBytes: 20 },
+])('step %# ($kind) survives a power loss as soon as it returns', (step) => {
+  const directory = tempDirectory();
+  writeFileSync(join(directory, name), 'original');
+  writeFileSync(join(directory, name + PREPARED_SUFFIX), 'prepared');
+  const before = readTree(directory);
+  const disk = new FaultyDisk(directory);
+  applyFileChanges(disk, directory, [step]);
+  const after = readTree(directory);
+  disk.losePower(LOSSES['unsynced lost']);
+  expect(after).not.toEqual(before);
+  expect(readTree(directory)).toEqual(after);
+});
