@@ -21,7 +21,7 @@ import {
   type FoundIndex,
 } from './check-index.js';
 import { endInManifest, findManifest, isBadManifest, manifestStatus } from './check-manifest.js';
-import { ScanState } from '../../format/kernel/scan-state.js';
+import type { ScanState } from '../../format/kernel/scan-state.js';
 
 export interface Examination {
   /** The recovery rules to apply (default: those of older Malachi versions). */
