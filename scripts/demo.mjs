@@ -38,7 +38,8 @@ function runDemo() {
 }
 
 try {
-  if (!runDemo()) {
+  if (runDemo()) console.log('\nThe demo is over, and its temporary cluster is deleted.');
+  else {
     console.error('The demo failed: the last command did not return the expected exit code.');
     process.exitCode = 1;
   }
