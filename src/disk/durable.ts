@@ -167,7 +167,7 @@ export function requireFreeSpace(
   directory: string,
   neededBytes: number,
   purpose: string,
-  outcome = 'nothing was changed',
+  outcome = 'the copy was not changed',
 ): void {
   const freeBytes = disk.freeBytes(directory);
   if (freeBytes >= neededBytes) return;

@@ -20,12 +20,16 @@ import { withStepTexts, type Diagnosis } from './diagnose.js';
 /** The options of `malachi diagnose --plan-out`, with the same defaults. */
 export interface CreatePlanOptions extends Omit<ClusterOptions, 'segments'>, HostOptions {
   readonly nodes: Readonly<Record<string, string>>;
-  /** The path of the plan. Record data is stored beside it, in `<out>.blocks`. */
+  /** The path of the plan. Record data is stored beside it, in `<out>.blocks` and `<out>.discarded`. */
   readonly out: string;
   /** Backups on this host that may have lost records: directories, .tar, .tar.gz or .tar.zst. */
   readonly donors?: OneOrMore;
   /** DATA LOSS: by segment, the node whose records are kept if the replicas diverge. */
   readonly prefer?: Readonly<Record<string, string>>;
+  /** The default of `healBits` and `splice`. True unless it is `false`. */
+  readonly reconstruct?: boolean;
+  /** DATA LOSS: segments whose unproven records are dropped. */
+  readonly discardUnproven?: OneOrMore;
   /** Reconstruct records and batches that have one flipped bit on every replica. */
   readonly healBits?: boolean;
   /** Reconstruct records and batches from several corrupt copies. */
@@ -91,6 +95,7 @@ const CREATE_OPTIONS = [
   ...COMMON_OPTIONS,
   ...(['out', 'prefer', 'fillLost', 'trustMetadata', 'without', 'backfill'] as const),
   ...(['donors', 'healBits', 'splice', 'stagingBytes', 'ignoreFormat'] as const),
+  ...(['reconstruct', 'discardUnproven'] as const),
 ] satisfies (keyof CreatePlanOptions)[];
 const RUN_OPTIONS = [
   ...COMMON_OPTIONS,
@@ -113,8 +118,9 @@ export async function createPlan(options: CreatePlanOptions): Promise<CreatedPla
     out: textOf('out', options.out),
     choices: {
       prefer: Object.entries(prefer).map(([segment, node]) => ({ segment, node })),
-      healBits: options.healBits === true,
-      splice: options.splice === true,
+      healBits: options.healBits ?? options.reconstruct !== false,
+      splice: options.splice ?? options.reconstruct !== false,
+      discardUnproven: listOf('discardUnproven', options.discardUnproven),
       fillLost: listOf('fillLost', options.fillLost),
       trustMetadata: listOf('trustMetadata', options.trustMetadata),
     },
@@ -124,7 +130,8 @@ export async function createPlan(options: CreatePlanOptions): Promise<CreatedPla
     stagingBytes: requireInteger('stagingBytes', stagingBytes, 1),
     hasExplicitMetadata: true,
   });
-  return { ...result, diagnosis: await withStepTexts(result.diagnosis) };
+  const { diagnosis, plan, previousPlan } = result;
+  return { diagnosis: await withStepTexts(diagnosis), plan, previousPlan };
 }
 
 /** @throws InvalidInputError if the file is not a plan, or was edited. */
@@ -164,7 +171,10 @@ async function run(
   const quarantine = textOf('quarantine', options.quarantine ?? 'malachi-quarantine');
   const yes = options.yes === true;
   const nodes = nodeRoots(options.nodes ?? {});
-  const record = libraryRunRecord('applyPlan', planRunInputs(path, plan, nodes));
+  const record = libraryRunRecord(
+    goal === 'apply' ? 'applyPlan' : 'restorePlan',
+    planRunInputs(path, plan, nodes),
+  );
   const result = await runPlan(controllerOf(options), {
     run: record,
     goal,

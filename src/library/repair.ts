@@ -51,6 +51,8 @@ export interface RepairOptions extends ClusterOptions {
   readonly splice?: boolean;
   /** DATA LOSS: replace unrecoverable records with placeholders to make later records readable. */
   readonly fillLost?: boolean;
+  /** DATA LOSS: segments whose unproven records are dropped. */
+  readonly discardUnproven?: OneOrMore;
   /** Data shard in which to create a missing copy if its node has no other segment of the topic. */
   readonly shard?: number;
   /** Maximum copies to repair per node without `yes`. */
@@ -99,7 +101,7 @@ export async function repair(options: RepairOptions): Promise<Repair> {
 const KNOWN_OPTIONS: readonly string[] = [
   ...(['nodes', 'metadata', 'segments', 'ignoreFormat', 'jobs', 'progress', 'apply'] as const),
   ...(['out', 'quarantine', 'donors', 'prefer', 'without', 'healBits', 'splice'] as const),
-  ...(['fillLost', 'shard', 'maxMend', 'yes', 'trustMetadata'] as const),
+  ...(['fillLost', 'shard', 'maxMend', 'yes', 'trustMetadata', 'discardUnproven'] as const),
 ] satisfies (keyof RepairOptions)[];
 
 function requestOf(options: RepairOptions): RepairRequest {
@@ -134,6 +136,7 @@ function requestOf(options: RepairOptions): RepairRequest {
     donors: listOf('donors', options.donors),
     without: listOf('without', options.without),
     trustMetadata: listOf('trustMetadata', options.trustMetadata),
+    discardUnproven: listOf('discardUnproven', options.discardUnproven),
     prefer: prefer ?? null,
     reconstruction: {
       healBits: options.healBits === true,

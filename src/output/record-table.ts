@@ -6,11 +6,11 @@ import {
   type StoredField,
   type StoredRecord,
 } from '../format/frame/stored-record.js';
-import type { ValueForm } from './record-json.js';
 import { safeText } from '../basics/safe-text.js';
 import type { Style } from './style.js';
 import { rfc3339 } from '../basics/timestamp.js';
 import { count } from './words.js';
+import type { ValueForm } from '../format/frame/record-json.js';
 
 /** Longer fields are shown as a prefix of this size, followed by their full length. */
 const SHOWN_BYTES = 4096;

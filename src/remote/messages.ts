@@ -170,7 +170,7 @@ export const REQUESTS = {
   }),
   /** Applies the plan. The blocks of the `pending` copies follow the request, in order. */
   install: v.object({ ...planned, pending: v.array(copyPath), run: v.optional(runRecord) }),
-  undo: v.object(planned),
+  undo: v.object({ ...planned, run: v.optional(runRecord) }),
 };
 
 const listedCopy = v.object({
@@ -207,6 +207,7 @@ export const RESPONSES = {
     stamp: sha256,
     /** Like `stamp`, but without the readable copies in `copies`. */
     fingerprint: sha256,
+    layout: sha256,
     format: v.nullable(v.string()),
     shards: v.array(shardName),
     directories: v.array(copyPath),

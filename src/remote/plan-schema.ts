@@ -98,6 +98,7 @@ export const nodePlan: Schema<NodePlan> = v.object({
   root: v.pipe(v.string(), v.nonEmpty('a path')),
   remote: v.boolean(),
   fingerprint: sha256,
+  layout: v.optional(sha256),
   volumeDoubt: v.nullable(v.picklist(VOLUME_DOUBTS)),
   format: v.nullable(v.string()),
   upgradesFormat: v.boolean(),
@@ -123,6 +124,7 @@ export const planContents: Schema<PlanContents> = v.object({
     without: v.array(nodeName),
     backfill: v.boolean(),
     ignoreFormat: v.boolean(),
+    discardUnproven: v.optional(v.array(segment)),
   }),
   losses: v.array(
     v.object({
@@ -150,6 +152,11 @@ export const planContents: Schema<PlanContents> = v.object({
       }),
     ),
   ),
+  unproven: v.optional(v.array(v.object({ segment, nodes: names, offsets, kept: v.boolean() }))),
+  notReconstructed: v.optional(v.array(v.object({ segment, offsets }))),
+  overruns: v.optional(v.array(v.object({ segment, nodes: names, offsets }))),
+  donated: v.optional(v.array(v.object({ segment, nodes: names, offsets }))),
+  discardedRecords: v.optional(u64),
   nodes: uniqueList(nodePlan, ({ node }) => node, 'node'),
 });
 

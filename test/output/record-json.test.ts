@@ -4,9 +4,9 @@ import { expect, test } from 'vitest';
 import { memorySource } from '../../src/format/scan/byte-source.js';
 import { encodeFrame, type SegmentRecord } from '../../src/format/frame/frame.js';
 import { readStoredRecord } from '../../src/format/frame/stored-record.js';
-import { VALUE_FORMS, recordJson, type ValueForm } from '../../src/output/record-json.js';
 import { anyRecord } from '../helpers/records/arbitraries.js';
 import { recordAt } from '../helpers/clusters/log-files.js';
+import { VALUE_FORMS, recordJson, type ValueForm } from '../../src/format/frame/record-json.js';
 
 interface FieldJson {
   encoding: 'utf8' | 'hex' | 'base64' | 'none';

@@ -38,6 +38,13 @@ const shell = (script: string) => ({
   program: bin,
 });
 
+/** Apart from the record of the undo, the volume must be as it was. */
+function expectRestored(volume: string, original: Map<string, string>): void {
+  const isHistory = (path: string) =>
+    /^malachi-quarantine(\/\w{16}(\/restored\..*\.json)?)?$/.test(path);
+  expect([...readTree(volume)].filter(([path]) => !isHistory(path))).toEqual([...original]);
+}
+
 test('plans, reviews, applies and undoes through a prefix that prints a banner', () => {
   const { directory, run } = withHost(shell('printf "Welcome\\nno newline"; exec "$@"'));
   const original = readTree(join(directory, 'n1'));
@@ -57,7 +64,7 @@ test('plans, reviews, applies and undoes through a prefix that prints a banner',
   });
   expect(run('restore', 'plan.json').stdout).toMatch(/Undoing plan \w+ restores 3 copies/);
   expect(run('restore', 'plan.json', '--apply').status).toBe(0);
-  expect(readTree(join(directory, 'n1'))).toEqual(original);
+  expectRestored(join(directory, 'n1'), original);
 });
 
 test('resumes after the agent was killed while it held the lock', () => {
@@ -74,7 +81,7 @@ test('resumes after the agent was killed while it held the lock', () => {
   reach(AGENT);
   expect(run('apply', 'plan.json', '--apply').status).toBe(0);
   expect(run('restore', 'plan.json', '--apply').status).toBe(0);
-  expect(readTree(join(directory, 'n1'))).toEqual(original);
+  expectRestored(join(directory, 'n1'), original);
 });
 
 test.each([
@@ -148,7 +155,13 @@ test('recovers mounted volumes with two commands', () => {
   );
   expect(malachi(['restore', 'plan.json', '--apply'], { cwd }).status).toBe(0);
   expect(readTree(join(cwd, 'copy'))).toEqual(original);
-  expect(readdirSync(cwd)).toEqual(['copy', 'empty.json', 'plan.json', 'plan.json.blocks']);
+  expect(readdirSync(cwd)).toEqual([
+    'copy',
+    'empty.json',
+    'malachi-quarantine',
+    'plan.json',
+    'plan.json.blocks',
+  ]);
 });
 
 test('the library diagnoses, plans, applies and undoes', async () => {

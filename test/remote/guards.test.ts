@@ -37,7 +37,7 @@ const logOf = (cluster: Outage, node: number, range: number) =>
   join(cluster.copy(node, range), logName(0));
 
 const CHANGES: Record<string, (cluster: Outage) => void> = {
-  'a healthy file was touched': (cluster) => utimesSync(logOf(cluster, 3, 0), 1, 1),
+  'a healthy file grew': (cluster) => appendFileSync(logOf(cluster, 3, 0), 'x'),
   'a donor grew': (cluster) => appendFileSync(logOf(cluster, 3, 1), framesOf(6, 7)),
   'a planned copy grew': (cluster) => appendFileSync(logOf(cluster, 1, 2), framesOf(8, 9)),
   'a segment was added': (cluster) => void writeLog(cluster.copy(2, 9), 0, framesOf(0, 1)),
@@ -45,16 +45,21 @@ const CHANGES: Record<string, (cluster: Outage) => void> = {
     writeFileSync(join(directory, 'n2/data/malachi.incarnation'), '2\n'),
 };
 
-test.each(Object.entries(CHANGES))('refuses to apply a plan after %s', async (_, change) => {
-  const { cluster, hosts } = await planned();
-  change(cluster);
-  const before = hosts.volumes();
-  expect(await hosts.run('apply')).toMatchObject({
-    applied: false,
-    errors: [{ code: 'EOUTDATED', exitCode: 4 }],
-  });
-  expect(hosts.volumes()).toEqual(before);
-});
+const touch = (cluster: Outage): void => utimesSync(logOf(cluster, 3, 0), 1, 1);
+
+test.each([...Object.entries(CHANGES), ['a healthy file was touched', touch] as const])(
+  'refuses to apply a plan after %s',
+  async (_, change) => {
+    const { cluster, hosts } = await planned();
+    change(cluster);
+    const before = hosts.volumes();
+    expect(await hosts.run('apply')).toMatchObject({
+      applied: false,
+      errors: [{ code: 'EOUTDATED', exitCode: 4 }],
+    });
+    expect(hosts.volumes()).toEqual(before);
+  },
+);
 
 test.each(Object.entries(CHANGES))('refuses to undo a plan after %s', async (_, change) => {
   const { cluster, hosts } = await planned();
@@ -63,6 +68,15 @@ test.each(Object.entries(CHANGES))('refuses to undo a plan after %s', async (_, 
   const before = hosts.volumes();
   expect(await hosts.run('undo')).toMatchObject({ applied: false, errors: [{ exitCode: 4 }] });
   expect(hosts.volumes()).toEqual(before);
+});
+
+test('undoes a plan although modification times have changed', async () => {
+  const { cluster, hosts } = await planned();
+  const original = hosts.volumes();
+  await hosts.run('apply');
+  touch(cluster);
+  expect(await hosts.run('undo')).toMatchObject({ applied: true, errors: [] });
+  expect(hosts.volumes()).toEqual(original);
 });
 
 test('accepts refreshed metadata only if its segments are the same', async () => {

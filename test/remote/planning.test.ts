@@ -83,7 +83,11 @@ test('leaves a conflict unresolved until a history is chosen, and then lists the
     diagnosis.steps.flatMap(({ choices = [] }) =>
       choices.map(({ commands }) => commands.flatMap(commandArgv).at(-1)),
     ),
-  ).toEqual(NODES.map((node) => `${MISHAP_SEGMENT}=${node}`));
+  ).toEqual([N1, N3].map((node) => `${MISHAP_SEGMENT}=${node}`));
+  expect(diagnosis.steps.flatMap(({ choices = [] }) => choices)).toMatchObject([
+    { nodes: [N1, N2] },
+    { nodes: [N3] },
+  ]);
   expect((await hosts.run('apply')).diagnosis?.summary.isHealthy).toBe(false);
   const chosen = await hosts.plan({ prefer: [{ segment: MISHAP_SEGMENT, node: N3 }] });
   expect(chosen.plan).toMatchObject({
@@ -253,10 +257,8 @@ test('counts as discarded only the records that the chosen history does not shar
     {
       kind: 'discarded',
       nodes: [N3],
-      offsets: [
-        { first: 107n, last: 107n },
-        { first: 112n, last: 112n },
-      ],
+      // Offset 112 follows records that both histories share, so it is kept.
+      offsets: [{ first: 107n, last: 107n }],
     },
   ]);
 });

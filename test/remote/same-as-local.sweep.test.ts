@@ -53,21 +53,23 @@ function offered(diagnosis: Diagnosis, flag: string): string[] {
   return offeredWords(diagnosis).filter((_, at, words) => words[at - 1] === flag);
 }
 
+function offeredChoices(diagnosis: Diagnosis) {
+  const valuesOf = (flag: string): string[] => [...new Set(offered(diagnosis, flag))];
+  const prefer = valuesOf('--prefer').map((text): HistoryChoice => {
+    const [segment = '', node = ''] = text.split('=');
+    return { segment, node };
+  });
+  return { prefer, fillLost: valuesOf('--fill-lost'), trustMetadata: valuesOf('--trust-metadata') };
+}
+
 async function expectSameAsLocal(make: () => FaultyCluster, stagingBytes = 2 ** 30): Promise<void> {
   const [local, hosts] = [make(), hostsOf(make())];
   const original = hosts.volumes();
-  let { diagnosis, plan } = await hosts.plan({}, { stagingBytes });
+  const methods = { healBits: true, splice: true };
+  let { diagnosis, plan } = await hosts.plan(methods, { stagingBytes });
   expect(plan?.losses.filter(({ kind }) => kind !== 'removed')).toEqual([]);
   for (let round = 0; round < MAX_ROUNDS && offered(diagnosis, '--plan-out').length > 0; round++) {
-    const prefer = [...new Set(offered(diagnosis, '--prefer'))].map((text): HistoryChoice => {
-      const [segment = '', node = ''] = text.split('=');
-      return { segment, node };
-    });
-    const fillLost = [...new Set(offered(diagnosis, '--fill-lost'))];
-    const trustMetadata = [...new Set(offered(diagnosis, '--trust-metadata'))];
-    const healBits = offeredWords(diagnosis).includes('--heal-bits');
-    const splice = offeredWords(diagnosis).includes('--splice');
-    const choices = { prefer, fillLost, trustMetadata, healBits, splice };
+    const choices = { ...offeredChoices(diagnosis), ...methods };
     ({ diagnosis, plan } = await hosts.plan(choices, { stagingBytes }));
   }
   expect(hosts.volumes()).toEqual(original);
@@ -117,4 +119,28 @@ test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST + ind
       // Odd seeds stage one segment at a time.
       seed % 2 === 0 ? 2 ** 30 : 1,
     ),
+);
+
+test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST + index)))(
+  'undoes successive plans newest first: random cluster %i',
+  async (seed) => {
+    const random = randomFrom(seed);
+    const cluster = makeFaultyCluster(random, tempDirectory());
+    divergeReplicas(random, cluster);
+    const hosts = hostsOf(cluster);
+    const applied: { path: string; before: Map<string, string>[] }[] = [];
+    let choices = {};
+    for (let round = 0; round < MAX_ROUNDS; round++) {
+      const path = join(hosts.workplace, `plan-${round}.json`);
+      applied.unshift({ path, before: hosts.volumes() });
+      const { diagnosis } = await hosts.plan(choices, { out: path });
+      const run = await hosts.run('apply', { path, confirmedVolumes: [...hosts.roots.keys()] });
+      expect(run.applied, JSON.stringify(run.errors)).toBe(true);
+      choices = offeredChoices(diagnosis);
+    }
+    for (const { path, before } of applied) {
+      expect((await hosts.run('undo', { path })).errors).toEqual([]);
+      expect(hosts.volumes()).toEqual(before);
+    }
+  },
 );

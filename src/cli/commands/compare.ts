@@ -25,7 +25,7 @@ export const compareCommand: CommandSpec<typeof OPTIONS> = {
   notes: [
     'Each segment gets the first verdict that applies: damaged, trailing_garbage, missing, ' +
       'empty, extra, lagging, length_mismatch, content, benign (same records, different file ' +
-      'layout), identical. Only benign and identical pass.',
+      'layout), identical. Only benign and identical pass, and only if no copy needs settling.',
     'The NODES column lists the nodes that disagree with the majority, or all nodes on a tie. ' +
       'For sealed segments, NEEDS shows how each copy compares with the metadata ("seal" in the ' +
       'JSON output).',
@@ -37,7 +37,7 @@ export const compareCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'all copies match each other and the metadata',
-    1: 'copies differ, there is nothing to compare, or the metadata or a replica was not given',
+    1: 'copies differ or need settling, there is nothing to compare, or the metadata or a replica was not given',
     2: 'invalid input, or node names that appear in no replica set',
     3: 'a copy could not be read',
     4: 'unknown log directory format',

@@ -37,17 +37,26 @@ const OPTIONS = {
     "with --plan-out, DATA LOSS: keep this node's records of a segment whose replicas diverge",
     parseHistoryChoice,
   ),
+  reconstructs: flagOption(
+    '--no-reconstruct',
+    'with --plan-out: do not try to reconstruct records that are corrupt on every replica',
+  ),
   healBits: flagOption(
     '--heal-bits',
-    'with --plan-out: reconstruct records and batches that have one flipped bit',
+    'with --no-reconstruct: still reconstruct records and batches that have one flipped bit',
   ),
   splice: flagOption(
     '--splice',
-    'with --plan-out: reconstruct records and batches from several corrupt copies',
+    'with --no-reconstruct: still reconstruct records and batches from several corrupt copies',
   ),
   fillLost: listOption(
     '--fill-lost <segment>',
     'with --plan-out, DATA LOSS: replace unrecoverable records with empty placeholders',
+    String,
+  ),
+  discardUnproven: listOption(
+    '--discard-unproven <segment>',
+    'with --plan-out, DATA LOSS: drop the intact records after corruption that nothing proves to belong to this segment',
     String,
   ),
   trustMetadata: listOption(
@@ -71,7 +80,9 @@ const PLAN_FLAGS = [
   '--prefer',
   '--heal-bits',
   '--splice',
+  '--no-reconstruct',
   '--fill-lost',
+  '--discard-unproven',
   '--trust-metadata',
   '--staging-size',
 ];
@@ -90,7 +101,7 @@ export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
   reachesHosts: true,
   notes: [
     'Nodes under "hosts" in the cluster file are reached through ssh or a command prefix, and need ' +
-      'the same version of malachi. A plan stores record data in FILE.blocks, readable only by you.',
+      'the same version of malachi. A plan stores record data in FILE.blocks, and the records that it discards in FILE.discarded. Both are readable only by you.',
   ],
   examples: [
     '$ malachi diagnose --cluster cluster.json --plan-out plan.json',

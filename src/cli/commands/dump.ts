@@ -3,7 +3,6 @@ import { InvalidInputError } from '../../errors.js';
 import type { DumpEnd, dumpSteps } from '../../operations/dump/dump.js';
 import type { RecordFilter } from '../../operations/dump/record-filter.js';
 import type { DumpRenderer } from '../../output/pages/dump.js';
-import { VALUE_FORMS } from '../../output/record-json.js';
 import { ResultWriter } from '../../output/result-writer.js';
 import { reportProblems } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
@@ -19,6 +18,7 @@ import {
   type ValuesOf,
 } from '../options/kinds.js';
 import { parseOffset, parseTime, integerParser } from '../options/parsers.js';
+import { VALUE_FORMS } from '../../format/frame/record-json.js';
 
 const OPTIONS = {
   ...PROGRESS_OPTIONS,
@@ -49,7 +49,10 @@ export const dumpCommand: CommandSpec<typeof OPTIONS> = {
   description:
     'Prints the records that match all filters, in offset order. A log directory is read by ' +
     'topic, range and segment, and each record is shown with its segment. Nothing is changed.',
-  argument: new Argument('<path>', 'a .log file, a segment directory or a log directory'),
+  argument: new Argument(
+    '<path>',
+    'a .log file, a segment or log directory, a quarantine or one of its entries',
+  ),
   options: OPTIONS,
   notes: [
     'A time is ISO 8601 (2026-01-31 or 2026-01-31T09:30:00+01:00; UTC if it has no zone) or ' +

@@ -76,6 +76,11 @@ const OPTIONS = {
     'DATA LOSS: replace unrecoverable records with empty placeholders so that later records ' +
       'are readable, and pad active segments up to the committed offsets (outcome: "filled")',
   ),
+  discardUnproven: listOption(
+    '--discard-unproven <segment>',
+    'DATA LOSS: drop the intact records after corruption that nothing proves to belong to this segment',
+    String,
+  ),
   ignoreFormat: IGNORE_FORMAT,
 };
 type Options = ValuesOf<typeof OPTIONS>;
@@ -142,9 +147,14 @@ async function repairWith(
     isMetadataImplicit: context.isMetadataImplicit,
   };
   const listener = listenerFor(context, options);
+  const note = (text: string): void => context.output.note(text);
   const writes = (apply: boolean): boolean => apply || options.out !== null;
   async function* repair(apply: boolean): ReturnType<typeof repairStream> {
-    const end = yield* repairStream(context.disk, { ...request, apply }, { ...listener, archives });
+    const end = yield* repairStream(
+      context.disk,
+      { ...request, apply },
+      { ...listener, archives, note },
+    );
     warnOfEmptyLogDirs(context, options.nodes);
     return end;
   }

@@ -12,6 +12,7 @@ import { HOST_OPTIONS } from '../options/hosts.js';
 import { listOption, type ValuesOf } from '../options/kinds.js';
 import { NODES } from '../options/nodes.js';
 import { confirmAndRun } from '../confirm-and-run.js';
+import { startRun } from '../quarantine/start-run.js';
 
 const OPTIONS = {
   runs: listOption(
@@ -42,9 +43,9 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
   reachesHosts: true,
   notes: [
     'With a plan, every host is checked first and then restored, and the backups of the plan are ' +
-      'removed. This is refused once a node has written.',
-    'Stop the node first. Entries are restored newest first, so successive changes to one ' +
-      'copy are undone in reverse order.',
+      'removed. Undo several plans newest first. This is refused once a node has written.',
+    'Stop the node first. Successive changes to one copy are undone in reverse order. A quarantine ' +
+      'directory includes the backups of plans. "malachi quarantine list" shows each undo.',
     'An entry records the path of its copy. If the volume is now mounted elsewhere, give the new path with --node ' +
       'or a cluster file. With --node, nothing outside the given directories is changed.',
   ],
@@ -82,6 +83,7 @@ async function runRestore(context: Context, options: Options, entries: string[])
   const request = {
     ...options,
     assumeUnused: options.yes,
+    record: startRun(context, { nodes: options.nodes }).record,
     progress: context.progress(options),
     onlyTheseNodes:
       context.call.options?.some(

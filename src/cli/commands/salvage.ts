@@ -47,7 +47,7 @@ export const salvageCommand: CommandSpec<typeof OPTIONS> = {
   description:
     'Copies every intact record of a log file or segment to a new file, including records ' +
     'after the corruption. The source is not changed.',
-  argument: new Argument('<path>', 'a segment file or a segment directory'),
+  argument: new Argument('<path>', 'a segment file, a segment directory or a quarantine entry'),
   options: OPTIONS,
   notes: [
     'salvage selects the longest sequence of intact frames with ascending offsets. On a tie, ' +

@@ -4,8 +4,9 @@ import type { DiagnoseRequest, Diagnosis } from '../../operations/diagnose/diagn
 import {
   planSummary,
   protectedGroupSentences,
-  reconstructionSentences,
   renderLosses,
+  renderPlanUnproven,
+  sourceSentences,
 } from '../../output/plan/plan-review.js';
 import { planDocument } from '../../output/plan/plan-run-page.js';
 import { paragraphs } from '../../output/prose.js';
@@ -18,10 +19,12 @@ import type { Context } from '../context.js';
 import type { RunnerOptions } from '../options/common.js';
 import type { HostOptions } from '../options/hosts.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
+import { unprovenOf } from '../../policy/model/unproven.js';
 
 interface Options
   extends Omit<ClusterRequest, 'hosts'>, Required<PlanChoices>, HostOptions, RunnerOptions {
   readonly planOut: string | null;
+  readonly reconstructs: boolean;
   readonly donors: readonly string[];
   readonly stagingBytes: number;
 }
@@ -48,7 +51,11 @@ export async function diagnoseWithPlan(
   context: Context,
   options: Options,
 ): Promise<DiagnosisWithPlan> {
-  const { planOut: out, prefer, fillLost, trustMetadata, healBits, splice } = options;
+  const { planOut: out, prefer, fillLost, trustMetadata, discardUnproven, reconstructs } = options;
+  const methods = {
+    healBits: reconstructs || options.healBits,
+    splice: reconstructs || options.splice,
+  };
   const controller = controllerOf(context, options);
   const cluster = { ...options, hosts: context.hosts };
   if (out === null) return { diagnosis: await diagnoseHosts(controller, cluster) };
@@ -61,7 +68,7 @@ export async function diagnoseWithPlan(
   const result = await createPlan(controller, {
     ...cluster,
     out,
-    choices: { prefer, fillLost, trustMetadata, healBits, splice },
+    choices: { prefer, fillLost, trustMetadata, discardUnproven, ...methods },
     hasExplicitMetadata: hasExplicitMetadata(context),
   });
   return {
@@ -72,7 +79,7 @@ export async function diagnoseWithPlan(
 }
 
 function renderPlan(
-  { plan, previousPlan, diagnosis }: PlannedDiagnosis,
+  { plan, previousPlan, diagnosis, unproven }: PlannedDiagnosis,
   out: string,
   style: Style,
 ): string {
@@ -89,8 +96,16 @@ function renderPlan(
     ...(previousPlan
       ? [`The previous plan is now ${previousPlan}. Keep it to undo its changes.`]
       : []),
-    ...reconstructionSentences(plan),
+    ...sourceSentences(plan),
     ...protectedGroupSentences(plan),
   ];
-  return paragraphs(lines, style) + renderLosses(plan, { style, copies: false }) + end;
+  const open = diagnosis.segments.filter(({ segment }) =>
+    unproven.every((one) => one.segment !== segment),
+  );
+  const view = { style, copies: false, path: out };
+  const doubts = renderPlanUnproven(
+    { ...plan, unproven: [...unproven, ...open.flatMap(unprovenOf)] },
+    view,
+  );
+  return paragraphs(lines, style) + renderLosses(plan, view) + doubts + end;
 }

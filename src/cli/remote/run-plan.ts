@@ -61,7 +61,14 @@ export async function runPlanCommand(
         completeResult(
           await runPlan(controller, { ...request, apply }),
           (result, view) =>
-            renderPlanRun(result, { ...view, applied: apply, goal, copies, runId: record.id }),
+            renderPlanRun(result, {
+              ...view,
+              applied: apply,
+              goal,
+              copies,
+              path,
+              runId: record.id,
+            }),
           (result) => planRunDocument(result, { goal, call: context.call, runId: record.id }, path),
         ),
       // A failed check must not skip the prompt, because the next check may pass.

@@ -25,16 +25,24 @@ export async function readExactly(stream: ByteStream, bytes: number): Promise<Bu
   return Buffer.concat(pieces);
 }
 
+export interface FileStream extends ByteStream {
+  position(): number;
+}
+
 /** Skips without reading. Closing the stream leaves the file open. */
-export function fileStream(file: FileSource, onBytes: (bytes: number) => void): ByteStream {
-  let position = 0;
+export function fileStream(
+  file: FileSource,
+  position: number,
+  reach: (position: number) => void,
+): FileStream {
   const advance = (limit: number): number => {
     const bytes = Math.min(limit, file.size - position);
     position += bytes;
-    onBytes(bytes);
+    reach(position);
     return bytes;
   };
   return {
+    position: () => position,
     async read(limit) {
       await yieldToEventLoop();
       const start = position;

@@ -6,10 +6,16 @@ import { extract, type Header } from 'tar-stream';
 import type { Disk } from '../../disk/disk.js';
 import { writeFully } from '../../disk/durable.js';
 import { FileSource, requireUnchanged } from '../../disk/file-source.js';
-import type { Progress } from '../runtime/progress.js';
+import { forwardOnly, type Progress } from '../runtime/progress.js';
 import { ArchiveError, truncatedArchive, type ArchiveKind } from './archive-kind.js';
-import { chunkStream, fileStream, readExactly, type ByteStream } from './byte-stream.js';
-import { gunzip, unzstd } from './decompress.js';
+import {
+  chunkStream,
+  fileStream,
+  readExactly,
+  type ByteStream,
+  type FileStream,
+} from './byte-stream.js';
+import { gunzip, unzstd, type OnText } from './decompress.js';
 import { sumOf } from '../../basics/lists.js';
 
 /*
@@ -147,10 +153,15 @@ export async function* tarMembers(
   path: string,
   kind: ArchiveKind,
   progress?: Progress,
+  onText: OnText = () => undefined,
 ): AsyncGenerator<Member, void> {
   const file = FileSource.open(disk, path);
-  const raw = fileStream(file, (bytes) => progress?.advance(bytes));
-  const stream = kind === 'tar' ? raw : chunkStream(kind === 'gzip' ? gunzip(raw) : unzstd(raw));
+  const reach = forwardOnly(file.size, (bytes) => progress?.advance(bytes));
+  const open = (position: number): FileStream => fileStream(file, position, reach);
+  const stream =
+    kind === 'tar'
+      ? open(0)
+      : chunkStream(kind === 'gzip' ? gunzip(open, onText) : unzstd(open(0), onText));
   progress?.begin(file.size, 'bytes');
   try {
     yield* membersOf(disk, stream);

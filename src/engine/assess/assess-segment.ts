@@ -23,6 +23,7 @@ import { NOTHING_TO_REBUILD, type SegmentRebuild } from './segment-rebuild.js';
 import { OpenFiles } from '../reading/open-files.js';
 import { gatherSourcesSteps, readablePaths } from './gather-sources.js';
 import type { RepairTask } from './repair-task.js';
+import type { Catalogue } from '../../policy/runs/catalogue.js';
 
 /**
  * Reads a segment's copies and donors and plans each copy's repair. Yields the total bytes read.
@@ -83,15 +84,15 @@ export function* assessReadCopiesSteps(
   );
   const assessment = yield* mapPositions(steps, () => bytesRead);
   const { bytesOf } = evidence;
-  const { sources } = assessment.outline;
-  const outline = { ...evidence.outline, sources, defaultFormat: task.defaultFormat };
-  const { bounds, absent, spans, endBeforeCommit } = assessment;
+  // The assessment only selects among the catalogue's runs, so they still have their positions.
+  const outline = { ...(assessment.outline as Catalogue), defaultFormat: task.defaultFormat };
+  const { bounds, absent, endBeforeCommit } = assessment;
   const result = {
     startOffset: bounds && bounds.first,
     endOffset: bounds && bounds.end,
     endBeforeCommit,
     absent,
-    ...findingsOf(outline, spans, bytesOf),
+    ...findingsOf(outline, assessment, bytesOf),
     copies: targets.map((target) => {
       const { node, directory, problem } = target;
       const verdict = assessment.copies.find(({ copy }) => copy === target);

@@ -5,7 +5,10 @@ import type { GivenOption } from '../../policy/common/command-call.js';
 import { nodeToPrefer } from '../../policy/assess/copy-reason.js';
 import { repairPreviewOf, type RepairPreview } from '../../policy/assess/repair-preview.js';
 import type { SegmentTarget } from '../../policy/model/assessment-request.js';
-import { NO_RECONSTRUCTION } from '../../policy/model/reconstructed-record.js';
+import {
+  NO_RECONSTRUCTION,
+  type ReconstructionOptions,
+} from '../../policy/model/reconstructed-record.js';
 import type { OpenFiles } from '../reading/open-files.js';
 import type { CopiesRead } from '../reading/read-copies.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
@@ -13,6 +16,7 @@ import { resolveDonors, type Donor } from '../donors/donors.js';
 import { assessReadCopiesSteps } from './assess-segment.js';
 import type { SegmentRebuild } from './segment-rebuild.js';
 import type { RepairTask, TaskCopy } from './repair-task.js';
+import type { UnprovenChoice } from '../../policy/model/unproven.js';
 
 /** The inputs of a repair preview, other than the contents of the copies. */
 export interface RepairPreviewInput extends SegmentTarget {
@@ -25,6 +29,8 @@ export interface RepairPreviewInput extends SegmentTarget {
   readonly kept: readonly string[];
   /** The operator's donors. Unlike `kept`, they always take part. */
   readonly donors?: readonly Donor[] | undefined;
+  readonly unproven?: UnprovenChoice | undefined;
+  readonly reconstruction?: ReconstructionOptions | undefined;
 }
 
 /**
@@ -47,7 +53,7 @@ export function* previewRepairSteps(
     copies,
     donors: input.donors ?? [],
     prefer: null,
-    reconstruction: NO_RECONSTRUCTION,
+    reconstruction: input.reconstruction ?? NO_RECONSTRUCTION,
     out: null,
   };
   let best = {

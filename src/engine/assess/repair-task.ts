@@ -4,6 +4,7 @@ import type { ReconstructionOptions } from '../../policy/model/reconstructed-rec
 import type { CachedListing } from '../copies/copy-files.js';
 import type { Problem } from '../runtime/problem.js';
 import type { Donor } from '../donors/donors.js';
+import type { UnprovenChoice } from '../../policy/model/unproven.js';
 
 /** One node's copy of a segment, as known from the listing of its log directory. */
 export interface TaskCopy {
@@ -44,6 +45,7 @@ export interface RepairTask extends SegmentTarget {
   readonly donors: readonly Donor[];
   readonly prefer: string | null;
   readonly reconstruction: ReconstructionOptions;
+  readonly unproven?: UnprovenChoice | undefined;
   /** The format of placeholders if no file of the segment shows one. */
   readonly defaultFormat?: FormatName | undefined;
   /** Where to write a new copy instead of changing the existing copies. */

@@ -17,6 +17,7 @@ import {
   isShardName,
   parseLogName,
   parseSegmentName,
+  mayHoldCopies,
 } from '../../format/layout/names.js';
 import type { Problem } from '../runtime/problem.js';
 import { MARKER_LIMIT_BYTES, bootProblem } from './boot-markers.js';
@@ -129,4 +130,10 @@ export function outsideLogRoots(
 
 function refusedFormat(root: string, message: string): RefusedError {
   return new RefusedError('EFORMAT', `${root}: ${message}`);
+}
+
+/** Whether a log directory has any of a node's files, unlike a bare mount point. */
+export function isMounted(disk: Disk, root: string): boolean {
+  const children = unlessMissing(() => disk.readDirectory(root)) ?? [];
+  return children.some(({ name }) => name === FORMAT_MARKER || mayHoldCopies(name));
 }

@@ -1,7 +1,7 @@
-import { basename, dirname, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { InvalidInputError, unlessMissing } from '../../errors.js';
-import { parseLogName } from '../../format/layout/names.js';
+import { InvalidInputError, unlessMissing, isInvalidInput, orNull } from '../../errors.js';
+import { parseLogName, mayHoldCopies } from '../../format/layout/names.js';
 import {
   NO_SIDECARS,
   resolveTargets,
@@ -9,6 +9,10 @@ import {
   type TargetOptions,
 } from './file-targets.js';
 import type { Problem } from '../runtime/problem.js';
+import { entriesIn, readManifest } from '../quarantine/quarantine-manifest.js';
+import { isEntryName, isPlanDirectory } from '../quarantine/quarantine-name.js';
+import { isLogBackupName } from '../quarantine/padded-backups.js';
+import { realDirectory } from '../../disk/durable.js';
 
 export interface CopyTargets {
   readonly files: readonly FileTarget[];
@@ -20,10 +24,12 @@ export interface PathTargets extends CopyTargets {
   readonly isLogDirectory: boolean;
 }
 
-/** Resolves a directory, or a single file with any name, to its log files in path order. */
+/** Resolves a directory, a quarantine, or a single file with any name, to its log files in path order. */
 export function resolvePath(disk: Disk, path: string, options: TargetOptions): PathTargets {
   if (parseLogName(basename(path)) === null && unlessMissing(() => disk.stat(path).kind) === 'file')
     return { ...standaloneFile(path), isLogDirectory: false };
+  const backups = backupsAt(disk, path);
+  if (backups) return backups;
   const targets = resolveTargets(disk, [path], options);
   const files = [...targets.files];
   const absolute = resolve(path);
@@ -43,10 +49,48 @@ export function resolveCopy(disk: Disk, path: string, options: TargetOptions): C
   const { files, problems, isLogDirectory } = resolvePath(disk, path, options);
   if (isLogDirectory) {
     throw new InvalidInputError(
-      `${path}: expected a .log file or a segment directory, found a log directory: specify one of its segment directories`,
+      files[0]?.alone
+        ? `${path}: expected one quarantine entry, found several: specify one, such as ${dirname(files[0].path)}`
+        : `${path}: expected a .log file or a segment directory, found a log directory: specify one of its segment directories`,
     );
   }
   return { files, problems };
+}
+
+/** The backups of log files in a quarantine or one of its entries; `null` for any other path. */
+function backupsAt(disk: Disk, path: string): PathTargets | null {
+  const names =
+    realDirectory(disk, path) === null ? [] : disk.readDirectory(path).map(({ name }) => name);
+  const isOneEntry =
+    names.length > 0 && (isEntryName(basename(resolve(path))) || names.some(isLogBackupName));
+  const isQuarantine =
+    names.some((name) => isEntryName(name) || isPlanDirectory(name)) && !names.some(mayHoldCopies);
+  if (!isOneEntry && !isQuarantine) return null;
+  const files = (isOneEntry ? [path] : entriesIn(disk, path)).flatMap((entry) => {
+    const segment =
+      orNull(() => readManifest(disk, entry), isInvalidInput)?.segment ?? basename(resolve(entry));
+    const pieces = disk
+      .readDirectory(entry)
+      .flatMap(({ name }) => (isLogBackupName(name) ? name : []));
+    return pieces.sort().map((name): FileTarget => {
+      const baseOffset = BigInt(name.slice(0, name.indexOf('.')));
+      return {
+        path: join(entry, name),
+        segment,
+        baseOffset,
+        ...NO_SIDECARS,
+        fenced: false,
+        alone: true,
+      };
+    });
+  });
+  if (files.length === 0)
+    throw new InvalidInputError(`${path}: expected backups of log files, found none`);
+  return {
+    files,
+    problems: [],
+    isLogDirectory: new Set(files.map((file) => dirname(file.path))).size > 1,
+  };
 }
 
 /** Describes a file with a non-standard name, such as a backup. Nearby sidecars are ignored. */

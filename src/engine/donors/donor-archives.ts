@@ -28,10 +28,12 @@ export interface ExtractedFile {
 
 export interface Extraction {
   readonly request: ArchiveRequest;
-  /** Log files and the markers of log directories. */
+  /** Log files and the markers of log directories. A member that was stored again appears again. */
   readonly files: readonly ExtractedFile[];
   /** The directories in the archive that contain any of the segments, extracted or not. */
   readonly parents: ReadonlySet<string>;
+  /** There is text outside the compressed data. */
+  readonly hasText: boolean;
 }
 
 export function isMarker(member: string): boolean {
@@ -84,7 +86,14 @@ export class DonorArchives {
     const parents = new Set<string>();
     const paths = new Map<string, string>();
     const links: { readonly member: string; readonly target: string }[] = [];
-    for await (const entry of tarMembers(this.#disk, path, kind, progress)) {
+    let hasText = false;
+    for await (const entry of tarMembers(
+      this.#disk,
+      path,
+      kind,
+      progress,
+      () => (hasText = true),
+    )) {
       const member = normalize(entry.name);
       if (entry.kind === 'directory') continue;
       if (!isMarker(member)) {
@@ -122,7 +131,7 @@ export class DonorArchives {
       throw new ArchiveError(
         `${dangling.member} is a hard link to ${dangling.target}, which is not in the archive. Use another backup`,
       );
-    return { request, files, parents };
+    return { request, files, parents, hasText };
   }
 
   /**

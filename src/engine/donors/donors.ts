@@ -33,6 +33,22 @@ export interface Donor {
 interface BackupCopy extends Pick<Donor, 'files' | 'foundIn'> {
   /** The segment directory, relative to the top of the backup. */
   readonly directory: string;
+  /** Counts from 1, if an archive stores the directory several times. */
+  readonly version?: number;
+}
+
+/** A backup has none of the segments, as an incremental backup or that of another node may. */
+export class NoSegmentError extends InvalidInputError {
+  readonly donor: string;
+
+  constructor(donor: string, finding: string, code?: string) {
+    super(`--donor ${donor}: ${finding}`, code);
+    this.donor = donor;
+  }
+}
+
+export function topicsOfSegments(segments: Iterable<string>): Set<string> {
+  return new Set([...segments].flatMap((name) => parseSegmentName(name)?.topic ?? []));
 }
 
 /**
@@ -42,9 +58,15 @@ interface BackupCopy extends Pick<Donor, 'files' | 'foundIn'> {
  *
  * @param segments the segments being repaired. If there is only one, a donor without a segment name
  *   is assumed to belong to it.
+ * @param topics the cluster's topics.
  * @throws InvalidInputError if the path is missing, has no log file or belongs to another segment.
  */
-export function resolveDonors(disk: Disk, name: string, segments: ReadonlySet<string>): Donor[] {
+export function resolveDonors(
+  disk: Disk,
+  name: string,
+  segments: ReadonlySet<string>,
+  topics: ReadonlySet<string> = topicsOfSegments(segments),
+): Donor[] {
   const path = resolve(name);
   const isDirectory = kindOf(disk, name) === 'directory';
   const files = isDirectory ? filesIn(disk, path) : [fileToRead(path)];
@@ -55,19 +77,20 @@ export function resolveDonors(disk: Disk, name: string, segments: ReadonlySet<st
       return { directory, foundIn, files: filesIn(disk, join(path, directory)) };
     });
     const salvaged = files.flatMap((file) => {
-      const segment = segmentIn(basename(file.path));
+      const segment = segmentInFileName(basename(file.path), topics);
       return segment !== null && segments.has(segment) ? { name, segment, files: [file] } : [];
     });
     if (copies.length > 0) return [...donorsOfCopies(name, copies), ...salvaged];
   }
   if (files.length === 0) {
     const expectation = 'a log file, a segment directory, a quarantine entry or a log directory';
-    throw new InvalidInputError(
-      `--donor ${name}: expected ${expectation}, found no log file in it`,
-    );
+    throw new NoSegmentError(name, `expected ${expectation}, found no log file in it`);
   }
   const directory = isDirectory ? path : dirname(path);
-  const claims = [claimedSegment(disk, directory), basename(path)].map(segmentIn);
+  const claims = [
+    segmentIn(claimedSegment(disk, directory)),
+    isDirectory ? segmentIn(basename(path)) : segmentInFileName(basename(path), topics),
+  ];
   // If the directory and the file name disagree, the name of another segment wins.
   const claim =
     claims.find((one) => one !== null && !segments.has(one)) ??
@@ -79,8 +102,11 @@ export function resolveDonors(disk: Disk, name: string, segments: ReadonlySet<st
 /** Makes each copy in a backup a separate donor, so that copies that differ cause a conflict. */
 export function donorsOfCopies(backup: string, copies: readonly BackupCopy[]): Donor[] {
   return [...groupBy(copies, ({ directory }) => basename(directory))].flatMap(([segment, group]) =>
-    group.map(({ directory, ...copy }): Donor => {
-      const name = group.length > 1 ? `${backup}:${dirname(directory)}` : backup;
+    group.map(({ directory, version = 1, ...copy }): Donor => {
+      const name =
+        group.length > 1
+          ? `${backup}:${dirname(directory)}${version > 1 ? `@${version}` : ''}`
+          : backup;
       return { ...copy, name, segment, isFromSearch: true };
     }),
   );
@@ -126,6 +152,13 @@ function claimedSegment(disk: Disk, directory: string): string {
 /** Extracts the segment from a name such as `orders-r0-s4.120-139.log` or `orders-r0-s4.bak`. */
 function segmentIn(name: string): string | null {
   return /^.+-r\d+-s\d+(?=$|[._-])/.exec(name)?.[0] ?? null;
+}
+
+/** People add prefixes to file names, so only a topic of the cluster counts. The longest wins. */
+function segmentInFileName(name: string, topics: ReadonlySet<string>): string | null {
+  const claim = segmentIn(name) ?? '';
+  const endings = [...claim.matchAll(/(?<=^|[._-])/g)].map(({ index }) => claim.slice(index));
+  return endings.find((one) => topics.has(parseSegmentName(one)?.topic ?? '')) ?? null;
 }
 
 function segmentOf(name: string, claim: string, segments: ReadonlySet<string>): string {

@@ -1,6 +1,6 @@
 /* Resolves `--donor` paths, including archives, and checks their cluster and format. */
 import { basename, dirname, join } from 'node:path';
-import { addTo, groupBy } from '../../basics/lists.js';
+import { addTo, groupBy, itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { InvalidInputError } from '../../errors.js';
@@ -10,13 +10,22 @@ import { clusterInputAt, requireOneCluster, type ClusterInput } from '../cluster
 import { checkFormat, enclosingLogRoot, readFormat } from '../copies/log-root.js';
 import type { Progress } from '../runtime/progress.js';
 import { isMarker, type DonorArchives, type Extraction } from './donor-archives.js';
-import { donorsOfCopies, fileToRead, resolveDonors, type Donor } from './donors.js';
+import {
+  donorsOfCopies,
+  fileToRead,
+  resolveDonors,
+  NoSegmentError,
+  topicsOfSegments,
+  type Donor,
+} from './donors.js';
 
 export interface DonorRequest {
   /** The paths as the user typed them. */
   readonly names: readonly string[];
   /** The segments being repaired. */
   readonly segments: ReadonlySet<string>;
+  /** All segments of the cluster. A file name counts only if it has one of their topics. */
+  readonly clusterSegments: Iterable<string>;
   /** Selects the segments to extract. Only called if a donor is an archive. */
   readonly needed: () => Promise<ReadonlySet<string>>;
   /** Local log directories and other inputs that identify the cluster. */
@@ -26,23 +35,26 @@ export interface DonorRequest {
   readonly ignoreFormat: boolean;
   readonly archives: DonorArchives;
   readonly progress?: Progress | undefined;
+  readonly note?: ((text: string) => void) | undefined;
 }
 
 /**
  * Returns the donors of each segment.
  *
- * @throws InvalidInputError for a path without records of the segments, or an unusable archive.
+ * @throws InvalidInputError for an unusable path, or if no backup has any of the segments.
  * @throws RefusedError `ECLUSTER` or `EFORMAT`; StorageError.
  */
 export async function loadDonors(disk: Disk, request: DonorRequest): Promise<Map<string, Donor[]>> {
   const { segments, archives, progress, ignoreFormat } = request;
   const clusters = [...(request.clusters ?? [])];
   const bySegment = new Map<string, Donor[]>();
+  const topics = topicsOfSegments(request.clusterSegments);
+  const unused: NoSegmentError[] = [];
   let needed: ReadonlySet<string> | undefined;
   const load = async (name: string): Promise<Donor[]> => {
     const kind = archiveKindOf(disk, name);
     if (kind === null) {
-      const donors = resolveDonors(disk, name, segments);
+      const donors = resolveDonors(disk, name, segments, topics);
       for (const path of new Set([name, ...donors.flatMap(({ foundIn }) => foundIn ?? [])])) {
         clusters.push(clusterInputAt(disk, path));
         if (!ignoreFormat) checkDonorFormat(disk, path);
@@ -52,22 +64,39 @@ export async function loadDonors(disk: Disk, request: DonorRequest): Promise<Map
     needed ??= await request.needed();
     const extraction = await archives.extract({ path: name, kind, segments, needed, progress });
     if (extraction.parents.size === 0)
-      throw new ArchiveError('expected a directory of a segment being repaired, found none');
+      throw new NoSegmentError(
+        name,
+        'expected a directory of a segment being repaired, found none',
+        'EARCHIVE',
+      );
+    if (extraction.hasText)
+      request.note?.(`--donor ${name}: ignored text outside the compressed data.`);
     for (const marker of markersOf(extraction, CLUSTER_MARKER))
       clusters.push({ ...clusterInputAt(disk, marker.directory), name: marker.root });
     for (const { root, directory } of ignoreFormat ? [] : markersOf(extraction, FORMAT_MARKER))
       checkFormat(disk, root, readFormat(disk, directory));
     return donorsIn(extraction);
   };
-  for (const name of new Set(request.names)) {
+  const names = new Set(request.names);
+  for (const name of names) {
     const donors = await load(name).catch((error: unknown) => {
-      if (!(error instanceof ArchiveError)) throw error;
-      throw new InvalidInputError(`--donor ${name}: ${error.message}`, error.code);
+      if (error instanceof ArchiveError)
+        throw new InvalidInputError(`--donor ${name}: ${error.message}`, error.code);
+      if (
+        !(error instanceof NoSegmentError) ||
+        (request.prefer !== null && isPartOfDonor(request.prefer, name))
+      )
+        throw error;
+      unused.push(error);
+      return [];
     });
     requireOneCluster(disk, request.roots, clusters);
     if (request.prefer !== null) requireOneHistory(request.prefer, name, donors);
     for (const donor of donors) addTo(bySegment, donor.segment, donor);
   }
+  if (unused[0] && unused.length === names.size) throw unused[0];
+  for (const { donor } of unused)
+    request.note?.(`--donor ${donor}: not used, it has no segment that is being repaired.`);
   return bySegment;
 }
 
@@ -94,31 +123,40 @@ function requireOneHistory(prefer: string, name: string, donors: readonly Donor[
   throw new InvalidInputError(`--prefer ${prefer}: expected one copy in the backup: ${options}`);
 }
 
-/** Finds the nearest marker above each segment directory. */
+/** Finds every version of the nearest marker above each segment directory. */
 function markersOf({ request, files, parents }: Extraction, marker: string) {
-  const paths = new Map(files.map(({ member, path }) => [member, path]));
+  const versions = groupBy(files, ({ member }) => member);
   return [...parents].flatMap((parent) => {
     for (let at = parent; ; at = dirname(at)) {
-      const path = paths.get(join(at, marker));
       const root = at === '.' ? request.path : `${request.path}:${at}`;
-      if (path !== undefined) return [{ root, directory: dirname(path) }];
+      const found = versions.get(join(at, marker));
+      if (found) return found.map(({ path }) => ({ root, directory: dirname(path) }));
       if (at === dirname(at)) return [];
     }
   });
 }
 
+/** An archive that was appended to or joined can store a file several times. Each version is a donor. */
 function donorsIn({ request, files }: Extraction): Donor[] {
-  // As in `tar -x`, a member that was appended later replaces one of the same name.
-  const logs = new Map(
-    files.flatMap(({ member, path }) => (isMarker(member) ? [] : [[member, path]])),
-  );
-  const copies = [...groupBy([...logs], ([member]) => dirname(member))].map(
-    ([directory, members]) => ({
-      directory,
-      files: members
-        .sort(([a], [b]) => (a < b ? -1 : 1))
-        .map(([member, path]) => fileToRead(path, basename(member))),
-    }),
-  );
+  const logs = [
+    ...groupBy(
+      files.filter(({ member }) => !isMarker(member)),
+      ({ member }) => member,
+    ),
+  ]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .flatMap(([member, stored]) =>
+      [...new Set(stored.map(({ path }) => path))].map((path, at) => ({
+        directory: dirname(member),
+        version: at + 1,
+        file: fileToRead(path, basename(member)),
+      })),
+    );
+  const copies = [
+    ...groupBy(logs, ({ directory, version }) => `${version} ${directory}`).values(),
+  ].map((group) => {
+    const { directory, version } = itemAt(group, 0);
+    return { directory, version, files: group.map(({ file }) => file) };
+  });
   return donorsOfCopies(request.path, copies);
 }

@@ -3,8 +3,8 @@ import type { Disk } from '../../disk/disk.js';
 import { replaceFile } from '../../disk/durable.js';
 import { isStorageError } from '../../errors.js';
 import { commandArgv, optionsOf, type GivenOption } from '../../policy/common/command-call.js';
-import { creatorOf, resumeFileName } from './quarantine-history.js';
-import { readManifest } from './quarantine-manifest.js';
+import { resumeFileName } from './quarantine-history.js';
+import { creatorOf, readManifest } from './quarantine-manifest.js';
 import { runDocument, type RunRecord } from './run-record.js';
 
 /** A run that has backups. */

@@ -77,7 +77,7 @@ export function quarantineCopy(
     quarantine,
     neededBytes,
     'for the quarantine',
-    `nothing was changed: ${QUARANTINE_ADVICE}`,
+    `the copy was not changed: ${QUARANTINE_ADVICE}`,
   );
 
   const { fromByte, toByte } = removedRange(backups);

@@ -1,30 +1,24 @@
 /*
  * Reads the history of a quarantine. There is no index that could disagree with the entries: the
- * manifest records the run that created an entry, and each run that resumes the entry's change adds
- * a file to the entry. Earlier releases ignore both.
+ * manifest records the run that created an entry, and each run that resumes or undoes the entry's
+ * change adds a file.
  */
 import { basename, join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
-import type { Disk } from '../../disk/disk.js';
+import type { Disk, DirectoryEntry } from '../../disk/disk.js';
 import { realDirectory } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
 import { yieldToEventLoop } from '../runtime/event-loop.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
-import { digestOf } from './file-pieces.js';
-import { MANIFEST_NAME, readManifest, type Manifest } from './quarantine-manifest.js';
-import { isEntryName } from './quarantine-name.js';
-import { parseRunFile, runId, type RunRecord } from './run-record.js';
+import { MANIFEST_NAME, readManifest, creatorOf, type Manifest } from './quarantine-manifest.js';
+import { isEntryName, isPlanDirectory } from './quarantine-name.js';
+import { parseRunFile, type StoredRun } from './run-record.js';
+import { isUndoFileName, parseUndoRecord, type UndoRecord } from './undo-record.js';
 
 /** An entry is renamed with this suffix before its files are deleted. */
 export const PRUNED_SUFFIX = '.pruned';
 const RUN_FILE_LIMIT_BYTES = 16 * 1024 * 1024;
-
-/** Only the ID and the time are available for an entry from an earlier release. */
-export type StoredRun = {
-  readonly [Key in keyof RunRecord]:
-    RunRecord[Key] | (Key extends 'id' | 'startedAt' ? never : null);
-};
 
 export interface StoredEntry extends Pick<
   Manifest,
@@ -39,8 +33,16 @@ export interface StoredEntry extends Pick<
   readonly resumedBy: readonly StoredRun[];
 }
 
+export interface StoredUndo extends UndoRecord {
+  readonly path: string;
+  readonly plan: string | null;
+  /** The entry that contains the record; `null` if the undo removed its entries. */
+  readonly entry: string | null;
+}
+
 export interface History {
   readonly entries: StoredEntry[];
+  readonly undos: StoredUndo[];
   /** Entries without a manifest. */
   readonly unfinished: string[];
   /** Directories that an interrupted prune left behind. */
@@ -56,18 +58,6 @@ export function isResumeFileName(name: string): boolean {
   return /^resumed\.[\w-]+\.json$/.test(name);
 }
 
-/** Whether a subdirectory of a quarantine is named after a plan. */
-export function isPlanDirectory(name: string): boolean {
-  return /^[\da-f]{16}$/.test(name);
-}
-
-/** An entry that records no run counts as a run of its own, with an ID derived from its name. */
-export function creatorOf(entry: string, { run, createdAt }: Manifest): StoredRun {
-  if (run) return run;
-  const id = runId(createdAt, digestOf(Buffer.from(basename(entry))).slice(0, 6));
-  return { id, startedAt: createdAt, user: null, host: null, command: null, sources: null };
-}
-
 export function runsOf({ creator, resumedBy }: StoredEntry): StoredRun[] {
   return [creator, ...resumedBy];
 }
@@ -78,9 +68,12 @@ export function runsOf({ creator, resumedBy }: StoredEntry): StoredRun[] {
  * @throws InvalidInputError if a quarantine is not a directory.
  */
 export async function readHistory(disk: Disk, quarantines: readonly string[]): Promise<History> {
-  const history: History = { entries: [], unfinished: [], partlyPruned: [], errors: [] };
+  const history: History = { entries: [], undos: [], unfinished: [], partlyPruned: [], errors: [] };
   const visit = async (directory: string, plan: string | null): Promise<void> => {
     const children = orProblem(directory, history.errors, () => disk.readDirectory(directory));
+    orProblem(directory, history.errors, () =>
+      history.undos.push(...readUndos(disk, directory, children ?? [], { plan, entry: null })),
+    );
     for (const { name, kind, utf8 } of children ?? []) {
       if (kind !== 'directory' || !utf8) continue;
       await yieldToEventLoop();
@@ -90,7 +83,9 @@ export async function readHistory(disk: Disk, quarantines: readonly string[]): P
         history.partlyPruned.push(path);
       else if (isEntryName(name))
         orProblem(path, history.errors, () => {
-          const entry = readEntry(disk, path, plan);
+          const files = disk.readDirectory(path);
+          history.undos.push(...readUndos(disk, path, files, { plan, entry: path }));
+          const entry = readEntry(disk, path, files, plan);
           if (entry) history.entries.push(entry);
           else history.unfinished.push(path);
         });
@@ -104,9 +99,30 @@ export async function readHistory(disk: Disk, quarantines: readonly string[]): P
   return history;
 }
 
+function readUndos(
+  disk: Disk,
+  directory: string,
+  children: readonly DirectoryEntry[],
+  place: Pick<StoredUndo, 'plan' | 'entry'>,
+): StoredUndo[] {
+  return children.flatMap(({ name, kind }) => {
+    if (kind !== 'file' || !isUndoFileName(name)) return [];
+    const path = join(directory, name);
+    const record = parseUndoRecord(
+      path,
+      readSmallFile(disk, path, RUN_FILE_LIMIT_BYTES).toString(),
+    );
+    return record ? { ...record, ...place, path } : [];
+  });
+}
+
 /** Returns `null` if the entry has no manifest. */
-function readEntry(disk: Disk, entry: string, plan: string | null): StoredEntry | null {
-  const children = disk.readDirectory(entry);
+function readEntry(
+  disk: Disk,
+  entry: string,
+  children: readonly DirectoryEntry[],
+  plan: string | null,
+): StoredEntry | null {
   const manifestFile = children.find(({ name }) => name === MANIFEST_NAME);
   if (!manifestFile) return null;
   if (manifestFile.kind !== 'file')
@@ -123,9 +139,11 @@ function readEntry(disk: Disk, entry: string, plan: string | null): StoredEntry 
   return { entry, operation, createdAt, node, segment, directory, bytes, plan, creator, resumedBy };
 }
 
-/** @throws InvalidInputError if no entry records one of the runs. */
-export function requireRuns({ entries, errors }: History, ids: readonly string[]): void {
-  const storedIds = new Set(entries.flatMap(runsOf).map(({ id }) => id));
+/** @throws InvalidInputError if one of the runs is not recorded. */
+export function requireRuns({ entries, undos, errors }: History, ids: readonly string[]): void {
+  const storedIds = new Set(
+    [...entries.flatMap(runsOf), ...undos.map(({ run }) => run)].map(({ id }) => id),
+  );
   const missingId = ids.find((id) => !storedIds.has(id));
   // An unreadable entry may record the run. Its own error is more useful.
   if (missingId === undefined || errors.length > 0) return;

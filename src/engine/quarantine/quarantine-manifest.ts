@@ -2,12 +2,18 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
-import { pathExists } from '../../disk/durable.js';
+import { pathExists, realDirectory } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { logRootOfCopy } from '../copies/log-root.js';
-import type { Digested } from './file-pieces.js';
-import { isEntryName } from './quarantine-name.js';
-import { parseRunRecord, runDocument, type RunRecord } from './run-record.js';
+import { digestOf, type Digested } from './file-pieces.js';
+import { isEntryName, isPlanDirectory } from './quarantine-name.js';
+import {
+  parseRunRecord,
+  runDocument,
+  runId,
+  type RunRecord,
+  type StoredRun,
+} from './run-record.js';
 import { InvalidInputError, unlessMissing } from '../../errors.js';
 import { parseCopyFileName, copyFileOf } from '../../format/layout/names.js';
 import type { Hole } from '../../format/scan/tolerant-source.js';
@@ -81,6 +87,11 @@ export function wasEmpty({ files }: Manifest): boolean {
   return files.every(({ before }) => before === null);
 }
 
+/** Whether the change removed the whole copy. */
+export function leavesNothing({ files }: Manifest): boolean {
+  return files.length > 0 && files.every(({ after }) => after === null);
+}
+
 export function renderManifest(manifest: Manifest): string {
   const { files, ...head } = manifest;
   const document = {
@@ -133,15 +144,19 @@ function noManifest(disk: Disk, entry: string): InvalidInputError {
   return new InvalidInputError(`${expectation}, found none in it`, 'ENOENT');
 }
 
-/** Expands a quarantine directory to its entries. Any other path is returned as is. */
-export function entriesAt(disk: Disk, path: string): string[] {
-  const isEntry = (at: string): boolean =>
-    isEntryName(basename(resolve(at))) || pathExists(disk, join(at, MANIFEST_NAME));
-  if (isEntry(path) || !pathExists(disk, path) || disk.stat(path).kind !== 'directory')
-    return [path];
-  const names = disk.readDirectory(path).filter(({ utf8 }) => utf8);
-  const entries = names.map(({ name }) => join(path, name)).filter(isEntry);
-  return entries.length > 0 ? entries : [path];
+export function isEntry(disk: Disk, path: string): boolean {
+  return isEntryName(basename(resolve(path))) || pathExists(disk, join(path, MANIFEST_NAME));
+}
+
+/** Lists the entries of a quarantine, including those of plans. Empty if it is not a directory. */
+export function entriesIn(disk: Disk, quarantine: string): string[] {
+  if (realDirectory(disk, quarantine) === null) return [];
+  return disk.readDirectory(quarantine).flatMap(({ name, kind, utf8 }) => {
+    const path = join(quarantine, name);
+    if (!utf8 || kind === 'file') return [];
+    if (isEntry(disk, path)) return path;
+    return kind === 'directory' && isPlanDirectory(name) ? entriesIn(disk, path) : [];
+  });
 }
 
 function parseManifest(path: string, text: string): Manifest {
@@ -253,12 +268,19 @@ function size(node: JsonNode): number {
   return bytes;
 }
 
+/** An entry that records no run counts as a run of its own, with an ID derived from its name. */
+export function creatorOf(entry: string, { run, createdAt }: Manifest): StoredRun {
+  if (run) return run;
+  const id = runId(createdAt, digestOf(Buffer.from(basename(entry))).slice(0, 6));
+  return { id, startedAt: createdAt, user: null, host: null, command: null, sources: null };
+}
+
 export interface FoundEntry {
   readonly entry: string;
   readonly manifest: Manifest;
 }
 
-/** Sorts newest first, the order in which the entries of one copy must be restored. */
+/** Sorts newest first, according to the clocks that were used. */
 export function latestFirst(a: FoundEntry, b: FoundEntry): number {
   const [first, second] = [a.manifest.createdAt, b.manifest.createdAt];
   if (first !== second) return first < second ? 1 : -1;

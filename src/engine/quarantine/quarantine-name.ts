@@ -29,12 +29,22 @@ export function isEntryName(name: string): boolean {
   return ENTRY_SUFFIX.test(name);
 }
 
-/** Whether `entryName` could have produced this name for the copy. */
-export function isEntryOf(name: string, copy: Record<'node' | 'segment', string>): boolean {
-  return name.replace(ENTRY_SUFFIX, '/') === `${namePart(copy.node)}.${namePart(copy.segment)}/`;
+/** The part of an entry's name that identifies the copy. */
+export function entryPrefix({ node, segment }: Record<'node' | 'segment', string>): string {
+  return `${namePart(node)}.${namePart(segment)}`;
 }
 
-function namePart(text: string): string {
+/** Returns the `entryPrefix` in a name, or `null` if it is not the name of an entry. */
+export function copyOfEntry(name: string): string | null {
+  return isEntryName(name) ? name.replace(ENTRY_SUFFIX, '') : null;
+}
+
+/** Whether a subdirectory of a quarantine is named after a plan. */
+export function isPlanDirectory(name: string): boolean {
+  return /^[\da-f]{16}$/.test(name);
+}
+
+export function namePart(text: string): string {
   const safe = text.replaceAll(/[^A-Za-z0-9@_.-]/g, '_').replace(/^[.-]/, '_');
   if (safe === text && safe.length <= PART_BYTES) return safe;
   return `${safe.slice(0, PART_BYTES)}~${digestOf(Buffer.from(text)).slice(0, 12)}`;

@@ -7,16 +7,18 @@ import { parseLogName } from '../../format/layout/names.js';
 import { orderUndoing, type FileUndo } from '../../policy/changes/copy-change.js';
 import { undoChange, type WriteOptions } from '../commit/change-copy.js';
 import { listForChange, type PresentFile } from '../copies/copy-directory.js';
-import { removeIfEmpty } from '../copies/copy-place.js';
+import { removeIfEmpty, makeIfMissing } from '../copies/copy-place.js';
 import { fileStates, requireIntactEntry, type FileStates, type FileState } from './file-states.js';
 import {
   isUntouched,
   logsBefore,
   wasEmpty,
+  leavesNothing,
   type Manifest,
   type ManifestFile,
 } from './quarantine-manifest.js';
 import { removeIntentMarkers, interruptedOperations } from '../commit/intent-markers.js';
+import { existingAncestor } from './quarantine-durability.js';
 
 /** A file that is restored, or removed because it did not exist before the change. */
 export interface RestoredFile {
@@ -63,7 +65,9 @@ export function restoreEntry(
     files.map((file) => ({ ...undoOf(entry, file), report: describe(file, states.get(file)) })),
   );
   const neededBytes = spaceNeeded(files, presentFiles);
-  if (neededBytes > 0) requireFreeSpace(disk, directory, neededBytes, 'to restore it');
+  if (options.apply && leavesNothing(manifest)) makeIfMissing(disk, directory);
+  if (neededBytes > 0)
+    requireFreeSpace(disk, existingAncestor(disk, directory), neededBytes, 'to restore it');
   if (options.apply && pathExists(disk, directory)) {
     undoChange(disk, { ...manifest, presentFiles }, entry, undoing, options);
     if (manifest.directoryMade) removeIfEmpty(disk, directory);
@@ -143,7 +147,7 @@ function listCopy(disk: Disk, manifest: Manifest): readonly PresentFile[] {
   const { logRoot, directory } = manifest;
   const presentFiles = unlessMissing(() => listForChange(disk, logRoot, directory));
   if (presentFiles) return presentFiles;
-  if (wasEmpty(manifest)) return [];
+  if (wasEmpty(manifest) || leavesNothing(manifest)) return [];
   const advice = `if the log directory has moved, add --node ${manifest.node ?? 'NAME'}=DIR`;
   throw new RefusedError(
     'EOUTDATED',

@@ -24,6 +24,12 @@ export interface RunRecord {
   readonly sources: RunSources;
 }
 
+/** Only the ID and the time are available for an entry from an earlier release. */
+export type StoredRun = {
+  readonly [Key in keyof RunRecord]:
+    RunRecord[Key] | (Key extends 'id' | 'startedAt' ? never : null);
+};
+
 export interface RunInputs {
   readonly nodes?: readonly { readonly node: string; readonly root: string }[];
   /** Logs or inventories that are given without a node name. */

@@ -6,9 +6,11 @@ import { manifestPath } from '../../format/layout/names.js';
 import {
   trustedLogicalBytes,
   recordsBeforeTruncation,
+  parseManifest,
 } from '../../format/sidecar/file-manifest.js';
 import type { ManifestStatus } from '../../policy/findings/file-facts.js';
 import type { LogFile } from '../copies/copy-files.js';
+import type { CatalogueFile } from '../../policy/runs/catalogue.js';
 
 const LIMIT_BYTES = 65536;
 
@@ -35,6 +37,23 @@ export function isBadManifest(onDisk: Uint8Array | null, ofFrames: Uint8Array | 
   if (onDisk === null || ofFrames === null || Buffer.compare(onDisk, ofFrames) === 0) return false;
   // An empty log file has no detectable format, so a manifest of either format is valid.
   return [onDisk, ofFrames].some((manifest) => trustedLogicalBytes(Buffer.from(manifest), 0) !== 0);
+}
+
+/**
+ * Describes an intact manifest. The records have changed if the file has the recorded size and another hash.
+ *
+ * @param ofFrames the manifest computed from the frames; `null` if the file is corrupt.
+ */
+export function describeManifest(
+  onDisk: Uint8Array | null,
+  ofFrames: Uint8Array | null,
+): CatalogueFile['manifest'] {
+  const [stored, actual] = [parseManifest(onDisk), parseManifest(ofFrames)];
+  if (!stored) return undefined;
+  return {
+    ...stored,
+    isChanged: actual?.storedBytes === stored.storedBytes && actual.hash !== stored.hash,
+  };
 }
 
 /** @param isChecked the manifest was read and the frames are intact, so `isBad` is meaningful. */

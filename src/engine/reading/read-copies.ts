@@ -12,11 +12,10 @@ import { mapPositions } from '../../format/scan/walk.js';
 import { hasInvalidFrames } from '../../policy/model/copy-holding.js';
 import type { Digests } from '../../policy/digests/digests.js';
 import { subtractRanges, mergeRanges } from '../../policy/common/offset-ranges.js';
-import { rangeOfRun } from '../../policy/model/outline.js';
+import { rangeOfRun, startsFile } from '../../policy/model/outline.js';
 import { declaredEnd } from '../../policy/runs/corrupt-batch-regions.js';
 import { bytesWrittenAfter, type Run } from '../../policy/runs/catalogue.js';
 import { firstTimestampOf } from '../../policy/runs/run-cursor.js';
-import { verifyRuns } from '../../policy/membership/verify-runs.js';
 import { requireChangeable } from '../copies/copy-directory.js';
 import {
   listCopyFiles,
@@ -44,6 +43,7 @@ import { FORMATS } from '../../format/frame-format.js';
 import { parseCopyFileName } from '../../format/layout/names.js';
 import { indexedEndOffset } from '../../format/sidecar/indexed-end.js';
 import { endInManifest } from './check-manifest.js';
+import { disprovenRuns } from '../../policy/membership/placement.js';
 
 export interface CopiesToRead extends LockstepOptions {
   /** The segment directories. */
@@ -161,7 +161,11 @@ export function flawsOf(
   const files = copy.files.map(({ file }) => ({ ...file, source: 0 }));
   const allRuns = copy.files.flatMap(({ runs }, file) => runs.map((run) => ({ ...run, file })));
   const bytesOf = (file: number) => sourceOf(itemAt(copy.files, file), openFiles);
-  const { runs } = verifyRuns({ files, runs: allRuns }, bytesOf, { seal: null, activeFrom: null });
+  const proven = new Set(allRuns.filter((run) => startsFile(files, run)));
+  const disproven = new Set(
+    Object.values(disprovenRuns({ files, runs: allRuns }, proven, bytesOf, null)).flat(),
+  );
+  const runs = allRuns.filter((run) => !disproven.has(run));
   const firstTimestamp = firstTimestampOf(runs[0], files, bytesOf);
   const hasMisplaced = copy.files.some(({ scanned }) => hasInvalidFrames(scanned));
   return {

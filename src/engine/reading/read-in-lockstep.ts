@@ -12,7 +12,7 @@ import type { LogFile } from '../copies/copy-files.js';
 import { digestOf } from '../quarantine/file-pieces.js';
 import { toProblem, type Problem } from '../runtime/problem.js';
 import { findIndex, type FoundIndex } from './check-index.js';
-import { findManifest, isBadManifest, endInManifest } from './check-manifest.js';
+import { findManifest, isBadManifest, endInManifest, describeManifest } from './check-manifest.js';
 import { withoutPendingAppend } from './live-file.js';
 import { readCopyFile, type CopyFileReading, type CopyFileToRead } from './read-copy-file.js';
 import { badSectorsIn } from '../runtime/bad-sectors.js';
@@ -213,6 +213,7 @@ function readFileOf(
     // identical files gets its own family.
     diff: scanned.format === 'record' ? diff : { family: -1 - lead.number, deviations: [] },
     badIndex: (index !== null && readable.badIndex) || isBadManifest(manifest, reading.manifest),
+    manifest: describeManifest(manifest, reading.manifest),
     namedEnd:
       endInManifest(manifest, scanned, scanned.validBytes) ??
       (index !== null && sealed ? readable.namedEnd : null),

@@ -50,7 +50,7 @@ export function* placedBatches(
   let duplicates: ReadonlySet<string> | undefined;
   let position = 0;
   let predecessor: Predecessor = { kind: 'whole', due: baseOffset ?? LOWEST_OFFSET };
-  /** The corrupt region before the last unconfirmed jump in offsets, which may be foreign data. */
+  /** The corrupt region before the first unconfirmed jump in offsets. Any later batch may be foreign. */
   let beforeJump: Damage | null = null;
   const damageHere = (): Predecessor =>
     predecessor.kind === 'damage'
@@ -92,7 +92,7 @@ export function* placedBatches(
       predecessor.kind === 'damage' &&
       offset !== countedOffset(source, predecessor, position)
     )
-      beforeJump = predecessor;
+      beforeJump ??= predecessor;
     predecessor =
       offset === null ? damageHere() : { kind: 'whole', due: offset + BigInt(head.records) };
     position += head.bytes;
@@ -190,8 +190,12 @@ function nextBatchAfterCorruption(
 ): PlacedBatch | null {
   const front = readBytes(source, position, Math.min(BATCH_FRONT_BYTES, source.size - position));
   const ends = impliedSizes(front).map((bytes) => position + bytes);
+  // If only one of the two lengths fits in the file, the other is the corrupt one.
+  const possibleEnds = ends.some((end) => end <= source.size)
+    ? ends.filter((end) => end <= source.size)
+    : ends;
   const claimedEnd =
-    lengthsAgree(front) || startsWithBatchMagic(front) ? Math.max(...ends) : position;
+    lengthsAgree(front) || startsWithBatchMagic(front) ? Math.max(...possibleEnds) : position;
   for (let from = position + 1; ;) {
     const batch = runToEnd(search.next(from));
     if (!batch || ends.includes(batch.position)) return batch;

@@ -3,6 +3,7 @@ import { BATCH_FRONT_BYTES, parseBatchHead, type BatchHead } from '../batch/batc
 import { hasPlausibleSizes } from '../batch/entries.js';
 import { readBytes, type ByteSource } from '../scan/byte-source.js';
 import { healBatch, type HealedBatch } from './heal-batch.js';
+import { itemAt } from '../../basics/lists.js';
 
 /** The extent of one batch in a corrupt region. */
 export interface CorruptBatch {
@@ -19,6 +20,25 @@ export function plausibleHead(source: ByteSource, position: number): BatchHead |
   return typeof head !== 'string' && head.records > 0 && hasPlausibleSizes(head) ? head : null;
 }
 
+/** How much larger a record frame is than its entry, if the record has no headers. */
+const FRAME_OVERHEAD = { withKey: 17, withoutKey: 21 };
+
+/**
+ * Checks a corrupt batch's count against its sizes. Headers reduce the overhead, so only a count that
+ * is too low can be recognized.
+ *
+ * @returns the count, corrected if exactly one flipped bit explains it; `null` if it is unknown.
+ */
+function plausibleCount({ records, logicalBytes, entriesBytes }: BatchHead): number | null {
+  const overhead = logicalBytes - entriesBytes;
+  const isEnough = (count: number): boolean => count * FRAME_OVERHEAD.withoutKey >= overhead;
+  if (isEnough(records)) return records;
+  const counts = Array.from({ length: 32 }, (_, bit) => (records | (1 << bit)) >>> 0).filter(
+    (count) => isEnough(count) && count * FRAME_OVERHEAD.withKey <= overhead,
+  );
+  return counts.length === 1 ? itemAt(counts, 0) : null;
+}
+
 /**
  * Follows the batches from `position`, where `offset` is expected, for as long as their headers can
  * be read or healed.
@@ -31,11 +51,12 @@ export function* followBatches(
   for (;;) {
     const healed = healBatch(source, position, offset);
     const head = healed?.head ?? plausibleHead(source, position);
-    if (!head) return;
+    const records = head && (healed ? head.records : plausibleCount(head));
+    if (!head || records === null) return;
     // An offset with more than one wrong bit belongs to a misdirected write.
     if (head.offset !== offset && !differInOneBit(head.offset, offset)) return;
-    yield { offset, records: head.records, healed };
+    yield { offset, records, healed };
     position += head.bytes;
-    offset += BigInt(head.records);
+    offset += BigInt(records);
   }
 }

@@ -81,15 +81,29 @@ export function trustedLogicalBytes(manifest: Buffer, storedBytes: number): numb
     : null;
 }
 
+/** The records that a file had when it was sealed. */
+export interface ManifestSummary {
+  readonly records: bigint;
+  readonly hash: number;
+  readonly isBatch: boolean;
+  readonly storedBytes: number;
+}
+
+/** Returns `null` unless the manifest is intact. */
+export function parseManifest(bytes: Uint8Array | null): ManifestSummary | null {
+  if (bytes?.length !== FILE_MANIFEST_BYTES) return null;
+  const manifest = Buffer.from(bytes);
+  const storedBytes = Number(manifest.readBigUInt64BE(26));
+  if (trustedLogicalBytes(manifest, storedBytes) === null) return null;
+  const [records, hash] = [manifest.readBigUInt64BE(6), manifest.readUInt32BE(22)];
+  return { records, hash, isBatch: manifest[5] === BATCH_FORMAT, storedBytes };
+}
+
 /**
  * Returns the record count of an intact manifest that describes a file longer than `validBytes`;
  * otherwise `null`.
  */
 export function recordsBeforeTruncation(bytes: Uint8Array, validBytes: number): bigint | null {
-  const manifest = Buffer.from(bytes);
-  const storedBytes =
-    manifest.length === FILE_MANIFEST_BYTES ? Number(manifest.readBigUInt64BE(26)) : 0;
-  return storedBytes > validBytes && trustedLogicalBytes(manifest, storedBytes) !== null
-    ? manifest.readBigUInt64BE(6)
-    : null;
+  const manifest = parseManifest(bytes);
+  return manifest && manifest.storedBytes > validBytes ? manifest.records : null;
 }

@@ -47,7 +47,7 @@ export async function runPlan(controller: Controller, request: PlanRunRequest): 
 
   const changes = await (goal === 'apply'
     ? install(controller, request, hosts)
-    : onEachHost(controller, hosts, undo));
+    : onEachHost(controller, hosts, (host) => undo(host, request)));
   const result = { plan, applied: true, nodes: nodesAfter(changes), diagnosis: null };
   const failures = problemsAmong(changes);
   if (goal === 'undo' || failures.length > 0) return { ...result, errors: failures };
@@ -108,9 +108,9 @@ async function install(
   }
 }
 
-async function undo({ host, body }: CheckedHost): Promise<number> {
+async function undo({ host, body }: CheckedHost, { run }: PlanRunRequest): Promise<number> {
   if (changedCopies(body.plan).length === 0) return 0;
-  return (await host.request('undo', body)).changedCopies;
+  return (await host.request('undo', { ...body, run })).changedCopies;
 }
 
 function nodeRun(

@@ -55,7 +55,10 @@ export interface CopiesToCompare extends Pick<CopiesToRead, 'cachedListings' | '
    * Requests a repair preview. Copies on several hosts are always assessed, to determine which
    * ranges to export.
    */
-  readonly previewOptions?: Pick<RepairPreviewInput, 'kept' | 'donors'> & {
+  readonly previewOptions?: Pick<
+    RepairPreviewInput,
+    'kept' | 'donors' | 'unproven' | 'reconstruction'
+  > & {
     readonly isUnlisted: boolean;
   };
 }
@@ -135,8 +138,7 @@ export function* compareCopiesSteps(
     const previewRequest = {
       ...target,
       segment,
-      kept: previewOptions.kept,
-      donors: previewOptions.donors,
+      ...previewOptions,
       copies: participants.flatMap((copy) => localCopy(copy, segment)),
     };
     return {

@@ -43,6 +43,7 @@ import { directoriesOf, unreadAt, type CopyToCompare, type CopyLocation } from '
 import { basename } from 'node:path';
 import { ruleFor } from '../../policy/model/digested-range.js';
 import { segmentTargetOf } from '../../policy/model/assessment-request.js';
+import { unprovenChoice } from '../../policy/model/unproven.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
 export type PlacedPiece = SegmentExport & { readonly logRoot: string | null };
@@ -265,6 +266,8 @@ function* chooseSegments(
         previewOptions: {
           kept: previewOptions.kept.get(segment) ?? [],
           donors: previewOptions.donors?.get(segment),
+          unproven: unprovenChoice(segment, previewOptions.discardUnproven),
+          reconstruction: previewOptions.reconstruction,
           isUnlisted: isUnlisted(segment, snapshot),
         },
       }),

@@ -16,6 +16,7 @@ import { requireOneCluster } from '../../engine/cluster/one-cluster.js';
 import { isUnlisted, type Copies } from '../../engine/cluster/segment-targets.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
+import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
 
 /** One node whose copies are compared. */
 export interface ComparedNode {
@@ -130,6 +131,8 @@ export interface ListOptions {
     /** Backup directories by segment. */
     readonly kept: ReadonlyMap<string, readonly string[]>;
     readonly donors?: ReadonlyMap<string, readonly Donor[]> | undefined;
+    readonly discardUnproven?: readonly string[] | undefined;
+    readonly reconstruction?: ReconstructionOptions | undefined;
   };
   /** Build corruption maps of local files for the HTML report. */
   readonly drawn?: boolean;

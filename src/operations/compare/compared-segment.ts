@@ -29,9 +29,9 @@ export interface SegmentFindings extends Pick<
 }
 
 /** Whether the given copies agree with each other and with the seal, and have no gaps. */
-export function isSound({ verdict, offSeal, copies }: ComparedSegment): boolean {
+export function isSound({ verdict, offSeal, copies, seal }: ComparedSegment): boolean {
   const hasGaps = [...copies.values()].some(({ gaps }) => gaps.length > 0);
-  return passes(verdict) && offSeal.length === 0 && !hasGaps;
+  return passes(verdict) && offSeal.length === 0 && !hasGaps && !seal?.goodAfterSettle.length;
 }
 
 export function comparedSegment(findings: SegmentFindings): ComparedSegment {

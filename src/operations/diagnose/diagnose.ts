@@ -97,6 +97,8 @@ export interface DiagnosisSummary {
   readonly healthy: number;
   /** Records that are not intact on any replica. */
   readonly lostRecords: bigint;
+  /** `lostRecords` is a lower bound, because a corrupt tail has an unknown number of records. */
+  readonly uncountedLoss?: true;
   /** Whether nothing needs attention. False if no segment was checked or metadata is missing. */
   readonly isHealthy: boolean;
 }
@@ -174,6 +176,7 @@ export function conclude(
       segments: total,
       healthy: total - segments.length,
       lostRecords: countOffsets(reported.flatMap(unrecoverableIn)),
+      ...(reported.some(({ uncountedLoss }) => uncountedLoss) && { uncountedLoss: true }),
       isHealthy: steps.length === 0,
     },
     errors,

@@ -26,6 +26,7 @@ import type { LocatedSegment } from './recheck.js';
 import { Placement, factsOf, writingNodes } from './observations.js';
 import { RangeGaps, type RangeGap } from '../../policy/metadata/range-gaps.js';
 import { runningNodes } from '../../engine/cluster/running-nodes.js';
+import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
 
 /** What agents found on their hosts, in addition to the inventories. */
 export interface HostFacts {
@@ -70,6 +71,11 @@ export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'dr
   readonly backfill?: boolean | undefined;
   /** Extra sources of records for local copies. The printed commands do not include them. */
   readonly donorsBySegment?: ReadonlyMap<string, readonly Donor[]>;
+  /** The choices of a plan, which the repair previews of local copies assume. The printed commands do not include them. */
+  readonly assumed?: {
+    readonly discardUnproven?: readonly string[] | undefined;
+    readonly reconstruction?: ReconstructionOptions;
+  };
   /** Input flags to repeat in the printed commands. Defaults to `--node` and `--metadata`. */
   readonly inputs?: readonly GivenOption[];
   /** Compute the MD5 digests that `onCompared` receives. A diagnosis itself contains none. */
@@ -187,7 +193,7 @@ function listOptions(
       heads.push(...inventoryHeads);
       request.onInventories?.(inventoryHeads);
     },
-    previewOptions: { without, kept, donors: request.donorsBySegment },
+    previewOptions: { without, kept, donors: request.donorsBySegment, ...request.assumed },
     drawn: request.drawn === true,
     md5: request.md5 === true,
   };

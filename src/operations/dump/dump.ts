@@ -102,7 +102,8 @@ function* dumpFiles(
   let records = 0;
   const summarize = (): DumpEnd => {
     const inOrder = options.reverse ? extents.toReversed() : extents;
-    const gaps = files[0] ? gapsOf(files[0].segment, inOrder) : [];
+    // A quarantine entry has only the parts that a change removed.
+    const gaps = files[0] && !files[0].alone ? gapsOf(files[0].segment, inOrder) : [];
     return { records, damages, gaps, errors };
   };
   const countRecords = function* (

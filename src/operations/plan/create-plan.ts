@@ -45,6 +45,9 @@ import { commandArgv, isCall, type Command } from '../../policy/common/command-c
 import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
 import type { Step } from '../../policy/runbook/step.js';
 import type { Staging } from './staging.js';
+import { DiscardedRecords } from './discarded-records.js';
+import type { SegmentUnproven } from '../../policy/model/unproven.js';
+import type { StagedDiagnosis } from './effects.js';
 
 export interface PlanRequest extends PlanInvocation {
   readonly stagingBytes: number;
@@ -59,6 +62,8 @@ export interface PlannedDiagnosis {
   readonly plan: ClusterPlan | null;
   /** The new path of an earlier plan, which was kept so that it can be undone. */
   readonly previousPlan: string | null;
+  /** As in the plan, but with samples. */
+  readonly unproven: readonly SegmentUnproven[];
 }
 
 /**
@@ -100,7 +105,7 @@ export async function createPlan(
 function withoutPlan(request: PlanRequest, diagnosis: Diagnosis): PlannedDiagnosis {
   const { steps: usual, running } = diagnosis;
   const steps = stepsWithPlan(withStop(usual, running), planCommands(request), null);
-  return { diagnosis: { ...diagnosis, steps }, plan: null, previousPlan: null };
+  return { diagnosis: { ...diagnosis, steps }, plan: null, previousPlan: null, unproven: [] };
 }
 
 async function planIn(
@@ -121,38 +126,30 @@ async function planIn(
 
   const donors = await planDonors(controller, request, rough, outline, scratch);
   const blocks = new BlockWriter(disk, join(scratch, 'blocks'));
+  const discarded = new DiscardedRecords(disk, join(scratch, 'discarded'));
   try {
     const inputs = { survey, examination: rough, diagnosis: outline, scratch, stagingBytes };
-    const staged = await stageSegments(controller, { ...inputs, choices, blocks, donors });
+    const staged = await stageSegments(controller, {
+      ...inputs,
+      choices,
+      blocks,
+      discarded,
+      donors,
+    });
     const examination = refine(rough, staged);
     const diagnosis = conclude(disk, survey.request, examination);
-    const { without = [], backfill = false, ignoreFormat, hasExplicitMetadata } = request;
-    const contents = {
-      metadata: {
-        paths: request.metadata.map((path) => resolve(path)),
-        explicit: hasExplicitMetadata,
-        sha256: metadataDigest(survey.metadata),
-      },
-      options: {
-        prefer: choices.prefer,
-        fillLost: choices.fillLost,
-        trustMetadata: choices.trustMetadata,
-        donors: (request.donors ?? []).map((path) => resolve(path)),
-        without,
-        backfill,
-        ignoreFormat,
-      },
-      losses: staged.effects.losses,
-      reconstructed: staged.effects.reconstructed,
-      unresolved: unresolvedSegments(diagnosis, examination, staged),
-      ...plannedConsumerGroups(diagnosis, staged),
-      nodes: nodePlans(survey, staged, diagnosis),
-    };
+    const contents = planContentsOf(request, survey, staged, { diagnosis, examination });
     const plan = identifyPlan(request.out, contents, {
       createdAt: new Date().toISOString(),
       writtenBy: controller.version,
     });
-    const previousPlan = writePlanFile(disk, place, plan, blocks, join(scratch, 'plan'));
+    const previousPlan = writePlanFile(
+      disk,
+      place,
+      plan,
+      { blocks, discarded },
+      join(scratch, 'plan'),
+    );
     disk.syncDirectory(dirname(place.path));
     const changed = plan.nodes.filter((node) => changedCopies(node).length > 0);
     const steps = stepsWithPlan(diagnosis.steps, planCommands(request, plan), {
@@ -161,10 +158,54 @@ async function planIn(
       openSteps: openSteps(staged),
       doubted: doubtedSegments(examination),
     });
-    return { diagnosis: { ...diagnosis, steps }, plan, previousPlan };
+    return {
+      diagnosis: { ...diagnosis, steps },
+      plan,
+      previousPlan,
+      unproven: staged.effects.unproven,
+    };
   } finally {
     blocks.close();
+    discarded.close();
   }
+}
+
+function planContentsOf(
+  request: PlanRequest,
+  survey: HostSurvey,
+  staged: StagedCluster,
+  { diagnosis, examination }: StagedDiagnosis,
+): PlanContents {
+  const { choices } = request;
+  const { effects } = staged;
+  const { without = [], backfill = false, ignoreFormat, hasExplicitMetadata } = request;
+  return {
+    metadata: {
+      paths: request.metadata.map((path) => resolve(path)),
+      explicit: hasExplicitMetadata,
+      sha256: metadataDigest(survey.metadata),
+    },
+    options: {
+      prefer: choices.prefer,
+      fillLost: choices.fillLost,
+      trustMetadata: choices.trustMetadata,
+      donors: (request.donors ?? []).map((path) => resolve(path)),
+      without,
+      backfill,
+      ignoreFormat,
+      ...(choices.discardUnproven?.length && { discardUnproven: choices.discardUnproven }),
+    },
+    losses: effects.losses,
+    reconstructed: effects.reconstructed,
+    unresolved: unresolvedSegments(diagnosis, examination, staged),
+    ...plannedConsumerGroups(diagnosis, staged),
+    unproven: effects.unproven,
+    notReconstructed: effects.notReconstructed,
+    overruns: effects.overruns,
+    donated: effects.donated,
+    discardedRecords: effects.discardedRecords,
+    nodes: nodePlans(survey, staged, diagnosis),
+  };
 }
 
 /** The segments for which `--trust-metadata` is offered. */
@@ -182,7 +223,7 @@ function nodePlans(
 ): NodePlan[] {
   const swapped = steps.flatMap((step) => step.swapped ?? []).map(({ node }) => node);
   return staging.nodes.map(({ node, root: stagedRoot, listing }) => {
-    const { root, host, fingerprint, format, shards } = listing;
+    const { root, host, fingerprint, layout, format, shards } = listing;
     const copies = plans.get(node) ?? [];
     const isBlank = hosts.some((one) => one.host === host && one.isBlank);
     const doubt = isBlank ? 'empty' : swapped.includes(node) ? 'swapped' : null;
@@ -191,6 +232,7 @@ function nodePlans(
       root,
       remote: host.isRemote,
       fingerprint,
+      layout,
       volumeDoubt: changedCopies({ copies }).length > 0 ? doubt : null,
       format,
       upgradesFormat: readMarker(staging.disk, stagedRoot, FORMAT_MARKER) !== format,
@@ -206,6 +248,7 @@ function requireKnownChoices(choices: PlanChoices, { snapshot, cluster }: Examin
     '--prefer': choices.prefer.map(({ segment }) => segment),
     '--fill-lost': choices.fillLost,
     '--trust-metadata': choices.trustMetadata,
+    '--discard-unproven': choices.discardUnproven ?? [],
   };
   for (const [flag, segments] of Object.entries(named)) {
     const unlisted = segments.find((segment) => !snapshot?.byName.has(segment));
@@ -231,7 +274,7 @@ function requireKnownChoices(choices: PlanChoices, { snapshot, cluster }: Examin
  * @throws InvalidInputError for an unusable donor; RefusedError for one of another cluster or format.
  */
 async function planDonors(
-  { disk, progress }: Controller,
+  { disk, progress, note }: Controller,
   { donors: names = [], ignoreFormat }: PlanInvocation,
   { snapshot, nodes, cluster }: Examination,
   diagnosis: Diagnosis,
@@ -241,9 +284,12 @@ async function planDonors(
   const needed = new Set(
     [...diagnosis.segments.filter(mayNeedDonor), ...diagnosis.filled].map(({ segment }) => segment),
   );
+  const segments = new Set([...needed, ...(snapshot?.byName.keys() ?? [])]);
   const donors = await loadDonors(disk, {
     names,
-    segments: new Set([...needed, ...(snapshot?.byName.keys() ?? [])]),
+    segments,
+    clusterSegments: segments,
+    note,
     needed: () => Promise.resolve(needed),
     roots: nodes,
     clusters: cluster.inventoryHeads.flatMap((head) =>

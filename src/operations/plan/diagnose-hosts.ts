@@ -8,7 +8,7 @@ import { planCommands } from './plan-commands.js';
 import { withScratch } from './scratch.js';
 import { surveyHosts, type ClusterRequest } from './survey-hosts.js';
 
-const NO_CHOICES = { prefer: [], fillLost: [], trustMetadata: [] };
+const NO_CHOICES = { prefer: [], fillLost: [], trustMetadata: [], healBits: true, splice: true };
 
 /**
  * Takes every host's inventory and runs `operation`, which diagnoses from them. No record leaves

@@ -11,9 +11,17 @@ import {
   intersectRanges,
   mergeRanges,
   subtractRanges,
+  edgesOf,
+  type OffsetRange,
 } from '../../policy/common/offset-ranges.js';
 import { recoveredOffsets } from '../../policy/repair/span-findings.js';
-import type { CopyPlan, PlannedLoss, SegmentOffsets } from '../../policy/plan/plan.js';
+import type { CopyPlan, PlannedLoss, SegmentOffsets, NodeOffsets } from '../../policy/plan/plan.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
+import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
+import type { SegmentDiscards } from './discarded-records.js';
+import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
+import type { Taken } from '../../policy/repair/layout.js';
+import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 
 export interface StagedDiagnosis {
   readonly examination: Examination;
@@ -28,6 +36,14 @@ export const NO_EFFECT: CopyEffect = { action: 'none', copiedRecords: 0n, overru
 /** Records what the staged repairs did to the records, which a list of files cannot show. */
 export class Effects {
   readonly reconstructed: SegmentOffsets[] = [];
+  readonly donated: NodeOffsets[] = [];
+  readonly unproven: SegmentUnproven[] = [];
+  discardedRecords = 0n;
+  readonly #overruns: NodeOffsets[] = [];
+  /** By segment, the result of the last attempt. */
+  readonly #notReconstructed = new Map<string, readonly OffsetRange[]>();
+  /** Copies that lose records through the operator's choice, with the reason. */
+  readonly #rejected = new Map<string, string | null>();
   /** Reasons for which the engine left segments unchanged. */
   readonly problems: Problem[] = [];
   readonly #losses: PlannedLoss[] = [];
@@ -39,16 +55,54 @@ export class Effects {
 
   /** Equal losses on several nodes are listed once. */
   get losses(): PlannedLoss[] {
-    const keyOf = ({ segment, kind, offsets, reason }: PlannedLoss): string =>
-      [segment, kind, reason, ...offsets.flatMap(({ first, last }) => [first, last])].join();
-    return [...groupBy(this.#losses, keyOf).values()].map((group) => ({
-      ...itemAt(group, 0),
-      nodes: [...new Set(group.flatMap(({ nodes }) => nodes))],
-    }));
+    return byNodes(this.#losses, ({ kind, reason }) => `${kind} ${reason}`);
+  }
+
+  get overruns(): NodeOffsets[] {
+    return byNodes(this.#overruns);
+  }
+
+  /** Records what these repairs, which may be dry runs, failed to reconstruct. */
+  addAttempts(
+    results: readonly RepairedSegment[],
+    { diagnosis }: { readonly diagnosis: Diagnosis },
+  ): void {
+    for (const result of results)
+      this.#notReconstructed.set(result.segment, stillCorrupt(result, diagnosis));
+  }
+
+  get notReconstructed(): SegmentOffsets[] {
+    return [...this.#notReconstructed].flatMap(([segment, offsets]) =>
+      offsets.length > 0 ? { segment, offsets } : [],
+    );
+  }
+
+  /** Accounts for the records that the final copies of a segment lack. */
+  addDiscards(
+    segment: string,
+    { records, byNode }: SegmentDiscards,
+    entry: ListedSegment | undefined,
+  ): void {
+    this.discardedRecords += records;
+    const end = entry?.state === 'sealed' ? entry.startOffset + entry.length : MAX_U64;
+    for (const [node, discarded] of byNode) {
+      const place = { segment, nodes: [node] };
+      const overrun = intersectRanges(discarded, { first: end, last: MAX_U64 });
+      const offsets = subtractRanges(discarded, overrun);
+      const reason = this.#rejected.get(`${segment}/${node}`);
+      if (overrun.length > 0) this.#overruns.push({ ...place, offsets: overrun });
+      if (reason !== undefined && offsets.length > 0)
+        this.#losses.push({ ...place, kind: 'discarded', offsets, reason });
+    }
   }
 
   /** Returns the number of copies that changed. */
-  addRepairs({ segments, errors }: RepairResult, before: StagedDiagnosis): number {
+  addRepairs(
+    { segments, errors }: RepairResult,
+    before: StagedDiagnosis,
+    { healBits, splice }: ReconstructionOptions,
+  ): number {
+    if (healBits || splice) this.addAttempts(segments, before);
     this.problems.push(...errors.filter(({ code }) => code === 'EMETADATA'));
     return sumOf(segments, (segment) => this.#addRepair(segment, before));
   }
@@ -83,14 +137,8 @@ export class Effects {
     if (copies.length === 0) return 0;
     const earlierPlaceholders = diagnosis.filled.filter((range) => range.segment === segment);
     const placeholders = subtractRanges(result.filled, earlierPlaceholders);
-    const { copies: previews, differing } =
+    const { copies: previews } =
       examination.cluster.repairPreviews.get(segment) ?? EMPTY_REPAIR_PREVIEW;
-    const isRejected = (node: string) => rejected?.some((source) => source.in === node);
-    const chosenOffsets = [...previews].flatMap(([node, { intact }]) =>
-      isRejected(node) ? [] : intact,
-    );
-    // A rejected copy loses nothing where the chosen history has the same records.
-    const shared = subtractRanges(mergeRanges(chosenOffsets), differing);
     const end = control?.state === 'sealed' && endOffset !== null ? endOffset : MAX_U64;
     for (const { replica: node, taken, reason } of copies) {
       if (node === null) continue;
@@ -101,17 +149,46 @@ export class Effects {
         copiedRecords: this.of(segment, node).copiedRecords + countOffsets(taken),
         overrunRecords: countOffsets(intersectRanges(intact, { first: end, last: MAX_U64 })),
       });
-      const first = rejected?.find((source) => source.in === node)?.fromOffset;
-      if (first !== undefined) {
-        const offsets = subtractRanges(intersectRanges(intact, { first, last: end - 1n }), shared);
-        this.#losses.push({ ...loss, kind: 'discarded', offsets, reason });
-      } else if (reason !== null)
+      if (rejected?.some((source) => source.in === node))
+        this.#rejected.set(`${segment}/${node}`, reason);
+      else if (reason !== null)
         this.#losses.push({ ...loss, kind: 'removed', offsets: [], reason });
       if (placeholders.length > 0)
         this.#losses.push({ ...loss, kind: 'placeholders', offsets: placeholders, reason: null });
     }
     const offsets = [...healed, ...spliced].map(recoveredOffsets);
     if (offsets.length > 0) this.reconstructed.push({ segment, offsets: mergeRanges(offsets) });
+    this.unproven.push(...unprovenOf(result));
+    const isDonor = ({ from }: Taken): boolean =>
+      !previews.has(from) && result.copies.every(({ replica }) => replica !== from);
+    const donations = copies.flatMap(({ taken }) => taken.filter(isDonor));
+    for (const [from, parts] of groupBy(donations, (part) => part.from))
+      this.donated.push({ segment, nodes: [from], offsets: mergeRanges(parts) });
     return copies.length;
   }
+}
+
+/** The offsets that were lost before a repair, and that it could not reconstruct. */
+function stillCorrupt(
+  { segment, healed, spliced }: RepairedSegment,
+  { segments }: Diagnosis,
+): OffsetRange[] {
+  const before = segments.find((one) => one.segment === segment);
+  return subtractRanges(
+    mergeRanges(before ? unrecoverableIn(before) : []),
+    mergeRanges([...healed, ...spliced].map(recoveredOffsets)),
+  );
+}
+
+/** Merges the entries that differ only in their nodes. */
+function byNodes<T extends NodeOffsets>(
+  entries: readonly T[],
+  detailOf?: (entry: T) => string,
+): T[] {
+  const keyOf = (entry: T): string =>
+    [entry.segment, detailOf?.(entry), ...entry.offsets.flatMap(edgesOf)].join();
+  return [...groupBy(entries, keyOf).values()].map((group) => ({
+    ...itemAt(group, 0),
+    nodes: [...new Set(group.flatMap(({ nodes }) => nodes))],
+  }));
 }

@@ -25,7 +25,10 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
       '--prefer',
       choices.prefer.map(({ segment, node }) => `${segment}=${node}`),
     ),
-    ...reconstructionOptions(choices),
+    ...(choices.healBits && choices.splice
+      ? []
+      : [{ flag: '--no-reconstruct' }, ...reconstructionOptions(choices)]),
+    ...optionsOf('--discard-unproven', choices.discardUnproven ?? []),
     ...optionsOf('--fill-lost', choices.fillLost),
     ...optionsOf('--trust-metadata', choices.trustMetadata),
   ];

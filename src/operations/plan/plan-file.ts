@@ -5,12 +5,19 @@ import { removeIfExists, writeAndClose, writeFully } from '../../disk/durable.js
 import { readText } from '../../engine/cluster/metadata.js';
 import { checkOutputPlace, type OutputPlace } from '../../engine/output-files/output-place.js';
 import { digestOf } from '../../engine/quarantine/file-pieces.js';
-import { InvalidInputError, RefusedError, isInvalidInput, orNull } from '../../errors.js';
+import {
+  InvalidInputError,
+  RefusedError,
+  isInvalidInput,
+  orNull,
+  unlessMissing,
+} from '../../errors.js';
 import { jsonLine, renderJson } from '../../basics/json-output.js';
 import { isUnapplied } from '../../policy/plan/copy-files.js';
-import { PLAN_SCHEMA, type ClusterPlan } from '../../policy/plan/plan.js';
+import { PLAN_SCHEMA, discardedFileOf, type ClusterPlan } from '../../policy/plan/plan.js';
 import { planContents, validated } from '../../remote/plan-schema.js';
 import { blockFileOf, type BlockWriter } from './block-file.js';
+import { DiscardedRecords } from './discarded-records.js';
 
 const ID_CHARACTERS = 16;
 
@@ -84,7 +91,7 @@ export function checkPlanPlace(disk: Disk, path: string, logRoots: readonly stri
 }
 
 /**
- * Stores a plan and its blocks. The plan is renamed into place last.
+ * Stores a plan, its blocks and its discarded records. The plan is renamed into place last.
  *
  * @param temporary an unused path on the same file system.
  * @returns the new name of the previous plan if it may have been applied, because an undo needs it.
@@ -93,17 +100,22 @@ export function writePlanFile(
   disk: Disk,
   { path, previous }: PlanPlace,
   plan: ClusterPlan,
-  blocks: BlockWriter,
+  { blocks, discarded }: { readonly blocks: BlockWriter; readonly discarded: DiscardedRecords },
   temporary: string,
 ): string | null {
   writeAndClose(disk, disk.open(temporary, 'create', 0o666), (fd) =>
     writeFully(disk, fd, Buffer.from(renderJson('plan', plan)), 0),
   );
-  const hasBlocks = blocks.finish();
+  const [hasBlocks, hasDiscarded] = [blocks.finish(), discarded.finish()];
   const isNeeded = previous && previous.id !== plan.id && !isUnapplied(previous, plan);
   const stem = path.slice(0, path.length - extname(path).length);
   const keptAs = isNeeded ? `${stem}.${previous.id}${extname(path)}` : null;
-  if (keptAs !== null) disk.rename(path, keptAs);
+  if (keptAs !== null) {
+    unlessMissing(() => disk.rename(discardedFileOf(path), discardedFileOf(keptAs)));
+    disk.rename(path, keptAs);
+  }
+  if (hasDiscarded) disk.rename(discarded.path, discardedFileOf(path));
+  else removeIfExists(disk, discardedFileOf(path));
   if (hasBlocks) disk.rename(blocks.path, blockFileOf(path));
   else removeIfExists(disk, blockFileOf(path));
   disk.rename(temporary, path);

@@ -30,6 +30,8 @@ import { Effects, NO_EFFECT, type StagedDiagnosis } from './effects.js';
 import { diagnoseStaged, repairStaged } from './staged-repair.js';
 import { Staging, type ListedHost, type StagedNode } from './staging.js';
 import type { HostSurvey } from './survey-hosts.js';
+import { DiscardedRecords } from './discarded-records.js';
+import { runCooperatively } from '../../engine/runtime/event-loop.js';
 
 export interface StagingRequest {
   readonly survey: HostSurvey;
@@ -43,6 +45,7 @@ export interface StagingRequest {
   readonly donors: ReadonlyMap<string, readonly Donor[]>;
   /** Receives the blocks of the repaired files. */
   readonly blocks: BlockWriter;
+  readonly discarded: DiscardedRecords;
 }
 
 export interface StagedBatch {
@@ -110,9 +113,24 @@ export async function stageSegments(
       for (const plan of plans) saveBlocks(staging, join(node.root, plan.path), plan, blocks);
       copies.get(node.node)?.push(...plans);
     }
+    await saveDiscarded(request, staging, batch, effects);
     staging.unload(batch);
   }
   return { staging, batches, effects, copies, donors };
+}
+
+async function saveDiscarded(
+  { discarded, examination }: StagingRequest,
+  staging: Staging,
+  segments: readonly string[],
+  effects: Effects,
+): Promise<void> {
+  for (const segment of segments) {
+    const copies = staging.copiesOf(segment);
+    if (copies.every(({ superseded }) => superseded === null)) continue;
+    const discards = await runCooperatively(discarded.add(staging.disk, segment, copies));
+    effects.addDiscards(segment, discards, examination.snapshot?.byName.get(segment));
+  }
 }
 
 function listHosts(

@@ -28,8 +28,18 @@ export interface StagedRun {
   readonly runner: JobRunner;
 }
 
-export async function diagnoseStaged(run: StagedRun): Promise<StagedDiagnosis> {
-  const { staging, request, runner, choices } = run;
+/** @param reconstructs whether records that can be reconstructed count as available. */
+export async function diagnoseStaged(
+  run: StagedRun,
+  reconstructs = false,
+): Promise<StagedDiagnosis> {
+  const { staging, runner, choices } = run;
+  const { discardUnproven, healBits = false, splice = false } = choices;
+  const assumed = {
+    discardUnproven,
+    ...(reconstructs && { reconstruction: { healBits, splice } }),
+  };
+  const request = { ...run.request, assumed };
   const examination = await examine(staging.disk, request, runner);
   dropTrustedDoubts(examination, choices);
   return { examination, diagnosis: conclude(staging.disk, request, examination) };
@@ -59,9 +69,11 @@ export async function repairStaged(
     let changes = 0;
     for (const action of stagedActions(latest.diagnosis.steps, run.choices))
       changes += await perform(run, action, latest, effects);
-    if (changes === 0) break;
-    const segments = latest.diagnosis.segments.map(({ segment }) => segment);
-    latest = await diagnoseStaged({ ...run, request: { ...run.request, segments } });
+    const { segments: remaining, summary } = latest.diagnosis;
+    // The first diagnosis also counts records as lost that can be reconstructed.
+    if (changes === 0 && (pass > 0 || summary.lostRecords === 0n)) break;
+    const segments = remaining.map(({ segment }) => segment);
+    latest = await diagnoseStaged({ ...run, request: { ...run.request, segments } }, true);
   }
   return latest;
 }
@@ -115,8 +127,8 @@ async function perform(
     return effects.addSettling(results, before);
   }
   const reconstruction = {
-    healBits: hasOption(call, '--heal-bits'),
-    splice: hasOption(call, '--splice'),
+    healBits: choices.healBits === true,
+    splice: choices.splice === true,
     fillLost: hasOption(call, '--fill-lost'),
   };
   const how = {
@@ -125,13 +137,24 @@ async function perform(
     without: valuesOf(call, '--without'),
     prefer: valuesOf(call, '--prefer')[0] ?? null,
     reconstruction,
+    discardUnproven: choices.discardUnproven?.filter((segment) => segments.includes(segment)),
     maxMend: null,
     out: null,
     yes: true,
   };
-  const result = await repair(staging.disk, { ...common, ...selection, ...how }, listener);
+  const repairs = { ...common, ...selection, ...how };
+  if (action.kind === 'reconstruct') {
+    // A failed attempt must not truncate the corrupt bytes before the operator accepts the loss.
+    const attempt = await repair(staging.disk, { ...repairs, apply: false }, listener);
+    effects.addAttempts(attempt.segments, before);
+    repairs.segments = attempt.segments.flatMap(({ segment, healed, spliced }) =>
+      healed.length + spliced.length > 0 ? segment : [],
+    );
+    if (repairs.segments.length === 0) return 0;
+  }
+  const result = await repair(staging.disk, repairs, listener);
   requireWorkingStaging(result.segments.flatMap(({ copies }) => copies));
-  return effects.addRepairs(result, before);
+  return effects.addRepairs(result, before, reconstruction);
 }
 
 function removeStrays(staging: Staging, directories: readonly string[], effects: Effects): number {

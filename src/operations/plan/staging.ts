@@ -6,19 +6,27 @@
 import { basename, dirname, join } from 'node:path';
 import { addTo, groupBy, itemAt } from '../../basics/lists.js';
 import type { Disk, FileStat } from '../../disk/disk.js';
-import { createFile, pathExists, writeFully } from '../../disk/durable.js';
+import {
+  createFile,
+  pathExists,
+  writeFully,
+  realDirectory,
+  writeAndClose,
+} from '../../disk/durable.js';
 import { overlay } from '../../disk/overlay.js';
 import { makeDirectories, removeTree } from '../../disk/tree.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
-import { digestOf } from '../../engine/quarantine/file-pieces.js';
+import { digestOf, copyRange } from '../../engine/quarantine/file-pieces.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
-import { FORMAT_MARKER, isShardName } from '../../format/layout/names.js';
+import { FORMAT_MARKER, isShardName, matchesLogGlob } from '../../format/layout/names.js';
 import { blocksOf, segmentOf } from '../../policy/plan/copy-files.js';
 import { BLOCK_BYTES } from '../../policy/plan/plan.js';
 import type { ListedCopy, Responses } from '../../remote/messages.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEveryHost } from '../../remote/transport/hosts.js';
+import type { StagedCopy } from './discarded-records.js';
+import { withFile } from '../../disk/file-source.js';
 
 export type ListedHost = Responses['list'] & { readonly host: Host };
 
@@ -46,6 +54,9 @@ export class Staging {
   readonly nodes: readonly StagedNode[];
   readonly #controller: Controller;
   readonly #unloaded: EmptyDirectories;
+  readonly #originals: OriginalFiles;
+  /** For loading and unloading, which supersede nothing. */
+  readonly #plainDisk: Disk;
 
   constructor(controller: Controller, directory: string, listings: readonly ListedHost[]) {
     const unloaded = new EmptyDirectories(controller.disk);
@@ -56,7 +67,9 @@ export class Staging {
       whoHolds: () => ({ kind: 'free' }),
       readDirectory: (path) => (path === '/proc' ? [] : unloaded.disk.readDirectory(path)),
     });
-    this.disk = disk;
+    this.#plainDisk = disk;
+    this.#originals = new OriginalFiles(disk);
+    this.disk = this.#originals.disk;
     this.#controller = controller;
     this.#unloaded = unloaded;
     this.nodes = listings.map((listing, index) => {
@@ -89,6 +102,7 @@ export class Staging {
         const directory = this.#makeCopy(node, copy);
         for (const contents of copy.files) {
           const file = join(directory, contents.name);
+          if (matchesLogGlob(contents.name)) this.#originals.add(file, supersededOf(node, segment));
           this.#withFile(file, 'create', (fd) => this.disk.truncate(fd, contents.bytes));
           for (const [index, { sha256, position, bytes }] of blocksOf(contents).entries()) {
             if (sha256 === BLANK_BLOCK) continue;
@@ -122,15 +136,28 @@ export class Staging {
     );
   }
 
+  /** Locates the old and new files of each copy of a loaded segment. */
+  copiesOf(segment: string): StagedCopy[] {
+    const ifPresent = (path: string): string | null =>
+      realDirectory(this.disk, path) === null ? null : path;
+    return this.nodes.map((node) => {
+      const path = this.locate(node, [segment]).get(segment);
+      const repaired = path === undefined ? null : ifPresent(join(node.root, path));
+      return { node: node.node, superseded: ifPresent(supersededOf(node, segment)), repaired };
+    });
+  }
+
   /** Frees the space of a batch. A segment's directory remains only if it exists on the node. */
   unload(segments: readonly string[]): void {
-    const { disk } = this;
+    const disk = this.#plainDisk;
+    this.#originals.clear();
     for (const node of this.nodes) {
       for (const [segment, path] of this.locate(node, segments)) {
         unlessMissing(() => removeTree(disk, join(node.root, path)));
         if (node.copies.has(segment)) this.#unloaded.add(join(node.root, path));
       }
-      unlessMissing(() => removeTree(disk, linkedCopiesOf(node)));
+      for (const path of [linkedCopiesOf(node), supersededOf(node)])
+        unlessMissing(() => removeTree(disk, path));
     }
   }
 
@@ -184,7 +211,7 @@ export class Staging {
   }
 
   #withFile(path: string, mode: 'create' | 'write', use: (fd: number) => void): void {
-    const fd = this.disk.open(path, mode);
+    const fd = this.#plainDisk.open(path, mode);
     try {
       use(fd);
     } finally {
@@ -195,6 +222,56 @@ export class Staging {
 
 function linkedCopiesOf({ root }: NodeRoot): string {
   return join(dirname(root), 'linked');
+}
+
+function supersededOf({ root }: NodeRoot, segment = ''): string {
+  return join(dirname(root), 'superseded', segment);
+}
+
+/** Saves each loaded log file when it is first replaced, truncated or removed. */
+class OriginalFiles {
+  readonly disk: Disk;
+  /** By path, the directory in which to save the file. */
+  readonly #unchanged = new Map<string, string>();
+
+  constructor(disk: Disk) {
+    const save = (path: string, keepsFile = false): boolean => {
+      const directory = this.#unchanged.get(path);
+      if (directory === undefined) return false;
+      this.#unchanged.delete(path);
+      makeDirectories(disk, directory);
+      const saved = join(directory, basename(path));
+      if (!keepsFile) disk.rename(path, saved);
+      else
+        withFile(disk, path, (source) =>
+          writeAndClose(disk, disk.open(saved, 'create'), (fd) =>
+            copyRange(disk, source, 0, source.size, fd, 0),
+          ),
+        );
+      return true;
+    };
+    this.disk = overlay(disk, {
+      unlink: (path) => {
+        if (!save(path)) disk.unlink(path);
+      },
+      rename: (from, to) => {
+        save(to);
+        disk.rename(from, to);
+      },
+      open: (path, mode, permissions) => {
+        if (mode === 'write') save(path, true);
+        return disk.open(path, mode, permissions);
+      },
+    });
+  }
+
+  add(path: string, directory: string): void {
+    this.#unchanged.set(path, directory);
+  }
+
+  clear(): void {
+    this.#unchanged.clear();
+  }
 }
 
 /**

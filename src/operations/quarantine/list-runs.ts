@@ -4,10 +4,11 @@ import {
   readHistory,
   requireRuns,
   runsOf,
-  type StoredRun,
+  type StoredUndo,
 } from '../../engine/quarantine/quarantine-history.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import { selectEntries, type Selection } from './select-entries.js';
+import { selectEntries, selectUndos, type Selection } from './select-entries.js';
+import type { StoredRun } from '../../engine/quarantine/run-record.js';
 
 export interface ListedRun extends StoredRun {
   readonly operation: string;
@@ -15,6 +16,8 @@ export interface ListedRun extends StoredRun {
   readonly plan: string | null;
   /** The IDs of the interrupted runs that this run resumed. */
   readonly resumed: readonly string[];
+  /** Only for an undo: the IDs of the runs whose changes it reverted. */
+  readonly undid?: readonly string[];
   /** The number of entries that the run created or reused. */
   readonly entries: number;
   readonly bytes: number;
@@ -55,7 +58,26 @@ export async function listRuns(
       segments: [...new Set(entries.map(({ segment }) => segment))].sort(),
     };
   });
+  runs.push(...listUndos(selectUndos(history.undos, selection)));
   runs.sort((a, b) => Date.parse(a.startedAt) - Date.parse(b.startedAt));
   const { unfinished, partlyPruned, errors } = history;
   return { runs, unfinished, partlyPruned, errors };
+}
+
+function listUndos(undos: readonly StoredUndo[]): ListedRun[] {
+  return [...groupBy(undos, ({ run }) => run.id).values()].map((group) => {
+    const { run, plan } = itemAt(group, 0);
+    const all = (key: 'undid' | 'segments'): string[] =>
+      [...new Set(group.flatMap((undo) => undo[key]))].sort();
+    return {
+      ...run,
+      operation: 'restore',
+      plan,
+      resumed: [],
+      undid: all('undid'),
+      entries: 0,
+      bytes: 0,
+      segments: all('segments'),
+    };
+  });
 }

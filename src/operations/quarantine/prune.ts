@@ -6,17 +6,11 @@ import { basename, dirname, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { TEMPORARY_SUFFIX, bestEffort, pathExists } from '../../disk/durable.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
-import {
-  FORMAT_MARKER,
-  INTENT_MARKERS,
-  mayHoldCopies,
-  parseCopyFileName,
-} from '../../format/layout/names.js';
+import { INTENT_MARKERS, parseCopyFileName } from '../../format/layout/names.js';
 import { removeIfEmpty } from '../../engine/copies/copy-place.js';
-import { logRootOfCopy } from '../../engine/copies/log-root.js';
+import { logRootOfCopy, isMounted } from '../../engine/copies/log-root.js';
 import {
   PRUNED_SUFFIX,
-  isPlanDirectory,
   isResumeFileName,
   readHistory,
   requireRuns,
@@ -26,8 +20,10 @@ import { MANIFEST_NAME } from '../../engine/quarantine/quarantine-manifest.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
-import { selectEntries, type Selection } from './select-entries.js';
+import { selectEntries, selectUndos, type Selection } from './select-entries.js';
 import { WriteSession } from '../../engine/commit/write-session.js';
+import { isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
+import { isUndoFileName } from '../../engine/quarantine/undo-record.js';
 
 export interface PruneRequest extends Selection {
   readonly apply: boolean;
@@ -64,10 +60,7 @@ export async function prune(
   const remove = (path: string, names: readonly string[]): void => {
     for (const name of names) disk.unlink(join(path, name));
     disk.removeDirectory(path);
-    const parent = dirname(path);
-    disk.syncDirectory(parent);
-    if (parent === join(quarantine, basename(parent)) && isPlanDirectory(basename(parent)))
-      bestEffort(() => removeIfEmpty(disk, parent));
+    finishRemoval(disk, quarantine, path);
   };
   const partlyPruned = history.partlyPruned.filter((path) =>
     orProblem(path, errors, () => {
@@ -86,6 +79,7 @@ export async function prune(
       const { entry, node, segment, directory, bytes, creator } = stored;
       orProblem(entry, errors, () => {
         const root = logRootOfCopy(directory);
+        // A missing copy was deleted by its node only if the volume is mounted.
         if (
           !(mountedRoots.has(root) || isMounted(disk, root)) ||
           !pathExists(disk, dirname(directory))
@@ -107,13 +101,21 @@ export async function prune(
   } finally {
     session.close();
   }
+  for (const { path, entry } of apply ? selectUndos(history.undos, request) : [])
+    if (entry === null)
+      orProblem(path, errors, () => {
+        disk.unlink(path);
+        finishRemoval(disk, quarantine, path);
+      });
   return { applied: apply, pruned, partlyPruned, unfinished, errors };
 }
 
-/** A missing copy was deleted by its node only if the log directory is not a bare mount point. */
-function isMounted(disk: Disk, root: string): boolean {
-  const children = unlessMissing(() => disk.readDirectory(root)) ?? [];
-  return children.some(({ name }) => name === FORMAT_MARKER || mayHoldCopies(name));
+/** Makes a removal durable, and removes the directory of a plan once it is empty. */
+function finishRemoval(disk: Disk, quarantine: string, path: string): void {
+  const parent = dirname(path);
+  disk.syncDirectory(parent);
+  if (parent === join(quarantine, basename(parent)) && isPlanDirectory(basename(parent)))
+    bestEffort(() => removeIfEmpty(disk, parent));
 }
 
 function uncheckable(entry: string, root: string): RefusedError {
@@ -158,5 +160,6 @@ function ownFiles(disk: Disk, entry: string): string[] {
 function isOwnName(name: string): boolean {
   const original = /^(.+)\.\d+-\d+$/.exec(name)?.[1];
   if (original !== undefined) return parseCopyFileName(original) !== null;
-  return name === MANIFEST_NAME || isResumeFileName(basename(name, TEMPORARY_SUFFIX));
+  const record = basename(name, TEMPORARY_SUFFIX);
+  return name === MANIFEST_NAME || isResumeFileName(record) || isUndoFileName(record);
 }

@@ -1,5 +1,10 @@
 import { parseSegmentName } from '../../format/layout/names.js';
-import { runsOf, type StoredEntry } from '../../engine/quarantine/quarantine-history.js';
+import {
+  runsOf,
+  type StoredEntry,
+  type StoredUndo,
+} from '../../engine/quarantine/quarantine-history.js';
+import type { StoredRun } from '../../engine/quarantine/run-record.js';
 
 /** An entry must match every criterion that is set. */
 export interface Selection {
@@ -12,15 +17,32 @@ export interface Selection {
 
 export function selectEntries(
   entries: readonly StoredEntry[],
-  { olderThanSeconds, runs, topics }: Selection,
+  selection: Selection,
 ): StoredEntry[] {
-  const now = Date.now();
-  return entries.filter((entry) => {
-    const topic = parseSegmentName(entry.segment)?.topic;
-    return (
-      (olderThanSeconds === null || now - Date.parse(entry.createdAt) > olderThanSeconds * 1000) &&
-      (runs.length === 0 || runsOf(entry).some(({ id }) => runs.includes(id))) &&
-      (topics.length === 0 || topics.some((name) => name === topic))
-    );
-  });
+  return entries.filter((entry) =>
+    matches(selection, runsOf(entry), [entry.segment], entry.createdAt),
+  );
+}
+
+export function selectUndos(undos: readonly StoredUndo[], selection: Selection): StoredUndo[] {
+  return undos.filter(({ run, segments }) => matches(selection, [run], segments, run.startedAt));
+}
+
+/** The host's clock or the controller's may have been slow, so the newest recorded time counts. */
+function matches(
+  { olderThanSeconds, runs: ids, topics }: Selection,
+  runs: readonly StoredRun[],
+  segments: readonly string[],
+  createdAt: string,
+): boolean {
+  const times = [createdAt, ...runs.map(({ startedAt }) => startedAt)];
+  const isOld = (time: string): boolean =>
+    olderThanSeconds === null || Date.now() - Date.parse(time) > olderThanSeconds * 1000;
+  const hasTopic = (segment: string): boolean =>
+    topics.some((name) => name === parseSegmentName(segment)?.topic);
+  return (
+    times.every(isOld) &&
+    (ids.length === 0 || runs.some(({ id }) => ids.includes(id))) &&
+    (topics.length === 0 || segments.some(hasTopic))
+  );
 }

@@ -17,6 +17,7 @@ import { withFile } from '../../disk/file-source.js';
 import { formatOf, type FormatName } from '../../format/frame-format.js';
 import { segmentName } from '../../format/layout/names.js';
 import { isAllZero, readBytes } from '../../format/scan/byte-source.js';
+import { unprovenChoice } from '../../policy/model/unproven.js';
 
 /** A node to repair, with the listing of its log directory. */
 export interface NodeToRepair {
@@ -38,6 +39,7 @@ export interface TaskInputs {
   readonly shard?: bigint | null;
   readonly prefer: string | null;
   readonly reconstruction: ReconstructionOptions;
+  readonly discardUnproven?: readonly string[] | undefined;
   /** New log directory for the repaired copies; `null` repairs in place. */
   readonly out: string | null;
 }
@@ -53,7 +55,13 @@ export function planTasks(
   inputs: TaskInputs,
   donors: DonorsBySegment,
 ): Iterable<RepairTask> {
-  return tasksOf(disk, chooseNames(inputs), inputs, donors);
+  const names = chooseNames(inputs);
+  const unknownName = inputs.discardUnproven?.find((name) => !names.includes(name));
+  if (unknownName !== undefined)
+    throw new InvalidInputError(
+      `--discard-unproven ${unknownName}: expected one of the segments to repair`,
+    );
+  return tasksOf(disk, names, inputs, donors);
 }
 
 /** Creates the tasks lazily. */
@@ -93,7 +101,7 @@ export function chooseNames({ nodes, snapshot, segments }: TaskInputs): string[]
 function taskOf(
   disk: Disk,
   segment: string,
-  { nodes, snapshot, without, prefer, reconstruction, out, shard }: TaskInputs,
+  { nodes, snapshot, without, prefer, reconstruction, out, shard, discardUnproven }: TaskInputs,
   donors: readonly Donor[],
 ): RepairTask {
   const entry = snapshot?.byName.get(segment) ?? null;
@@ -108,6 +116,7 @@ function taskOf(
     donors,
     prefer,
     reconstruction,
+    unproven: unprovenChoice(segment, discardUnproven),
     ...(entry &&
       reconstruction.fillLost && {
         defaultFormat: entry.format ?? neighbourFormat(disk, entry, listings),

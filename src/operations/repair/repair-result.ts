@@ -9,6 +9,7 @@ import type { SegmentRebuild } from '../../engine/assess/segment-rebuild.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { InterruptedRepair } from '../../engine/assess/repair-task.js';
+import type { SegmentUnproven } from '../../policy/model/unproven.js';
 
 export const REPAIR_OUTCOMES = [
   'whole',
@@ -66,6 +67,8 @@ export interface RepairEnd {
   readonly foreign: readonly string[];
   /** Nodes that need more repairs than are allowed without confirmation. */
   readonly overLimit: readonly NodeRepairCount[];
+  /** The unproven records of all segments. */
+  readonly unproven?: readonly SegmentUnproven[];
   /** The given nodes. Once their copies are in sync, they can start in any order. */
   readonly startOrder: readonly string[];
   readonly summary: Readonly<Record<RepairOutcome, number>>;

@@ -67,6 +67,7 @@ import { makeNewDirectory } from '../../engine/commit/new-directory.js';
 import { allowBatches } from '../../engine/copies/root-release.js';
 import { writeFreshCopySteps } from '../../engine/rebuild/fresh-copy.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
+import { unprovenOf, withoutSample, type SegmentUnproven } from '../../policy/model/unproven.js';
 
 export interface RepairRequest {
   readonly nodes: readonly NodeRoot[];
@@ -88,6 +89,8 @@ export interface RepairRequest {
   readonly shard?: bigint | null;
   /** Reconstruction methods allowed for records that are corrupt on every replica. */
   readonly reconstruction: ReconstructionOptions;
+  /** Segments whose unproven records are dropped. */
+  readonly discardUnproven?: readonly string[] | undefined;
   /** Maximum number of copies to repair per node; `null` for the default. */
   readonly maxMend: number | null;
   readonly apply: boolean;
@@ -111,6 +114,8 @@ export interface RepairListener extends SessionListener {
   readonly runner: JobRunner;
   /** Lets several runs share extracted archives. The caller closes it. */
   readonly archives?: DonorArchives;
+  /** Receives remarks about the donors. */
+  readonly note?: (text: string) => void;
 }
 
 /**
@@ -135,11 +140,8 @@ export async function* repairStream(
   const session = new WriteSession(disk, listener);
   const archives = listener.archives ?? new DonorArchives(disk, listener.onInterrupt);
   try {
-    const accessByNode = session.acquire(nodes, {
-      apply: changes,
-      assumeUnused: yes,
-      ignoreFormat,
-    });
+    const how = { apply: changes, assumeUnused: yes, ignoreFormat };
+    const accessByNode = session.acquire(nodes, how);
     const listedNodes: NodeToRepair[] = [];
     for (const access of accessByNode.values()) {
       const listing = access.readable
@@ -170,15 +172,18 @@ export async function* repairStream(
       ? executeRepairs(disk, request, pendingStream, needs, changeOptions, listener)
       : pendingStream;
     const summary = emptySummary();
+    const unproven: SegmentUnproven[] = [];
     const errors = listedNodes.flatMap((node) => node.listing?.problems ?? []);
     for await (const { segment, problems } of results) {
       for (const { outcome } of segment.copies) summary[outcome]++;
       errors.push(...problems);
+      unproven.push(...unprovenOf(segment).map(withoutSample));
       yield segment;
     }
     return {
       foreign: snapshot?.foreign.map(({ label }) => label) ?? [],
       overLimit: out === null ? nodesPastLimit(needs.nodes, request.maxMend) : [],
+      unproven,
       startOrder: request.nodes.map(({ node }) => node),
       summary,
       errors: uniqueProblems([...errors, ...leftOvers]),
@@ -338,13 +343,14 @@ interface DonorServices {
   readonly archives: DonorArchives;
   readonly runner: JobRunner;
   readonly progress?: Progress | undefined;
+  readonly note?: (text: string) => void;
 }
 
 /** Finds the donors of each segment. Archives supply only the segments that could need them. */
 async function taskDonors(
   disk: Disk,
   inputs: DonorInputs,
-  { archives, runner, progress }: DonorServices,
+  { archives, runner, progress, note }: DonorServices,
 ): Promise<DonorsBySegment> {
   const {
     donors: names,
@@ -359,6 +365,11 @@ async function taskDonors(
   const donors = await loadDonors(disk, {
     names,
     segments,
+    clusterSegments: [
+      ...chooseNames({ ...inputs, segments: [] }),
+      ...(inputs.snapshot?.byName.keys() ?? []),
+    ],
+    note,
     needed: async () => (needsAll ? segments : await segmentsInNeed(disk, inputs, runner)),
     roots: inputs.nodes.map(({ access }) => ({ root: access.realRoot })),
     prefer,

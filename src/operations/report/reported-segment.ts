@@ -29,6 +29,7 @@ export interface ReportedSegment {
 export interface ReportedCopy {
   readonly node: string;
   readonly state: CopyState;
+  readonly diverged?: true;
   readonly records: bigint | null;
   readonly bytes: bigint | null;
   readonly details?: ReportedCopyDetails;
@@ -89,7 +90,14 @@ export function unhealthySegment(
         damaged: damagedFiles ?? [],
         mapped: isMapped,
       };
-      return { node, state, records, bytes: toBigInt(bytes), details };
+      return {
+        node,
+        state,
+        ...(copy.diverged && { diverged: true }),
+        records,
+        bytes: toBigInt(bytes),
+        details,
+      };
     }),
     lost,
     unsure,

@@ -3,42 +3,49 @@
  * manifest records the files before and after the change. Both the entry and the copy are verified
  * against the manifest before anything is written.
  */
-import { sumOf } from '../../basics/lists.js';
-import type { DirectoryEntry, Disk, FileStat } from '../../disk/disk.js';
+import { sumOf, groupBy, itemAt } from '../../basics/lists.js';
+import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { pathExists, realDirectory } from '../../disk/durable.js';
-import { RefusedError, InvalidInputError, StorageError } from '../../errors.js';
+import { RefusedError, InvalidInputError } from '../../errors.js';
 import {
   FENCE_MARKER,
   isCopyName,
   parseLogName,
   isShardName,
   INTENT_MARKERS,
+  parseCopyFileName,
 } from '../../format/layout/names.js';
 import type { WriteOptions } from '../../engine/commit/change-copy.js';
 import { clearLeftovers } from '../../engine/commit/leftovers.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
-import { checkFormat, logRootOfCopy } from '../../engine/copies/log-root.js';
+import { checkFormat, logRootOfCopy, isMounted } from '../../engine/copies/log-root.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
-import { totalBytes, withProgress, type Progress } from '../../engine/runtime/progress.js';
+import { withProgress, type Progress } from '../../engine/runtime/progress.js';
 import {
   entriesToUndo,
   readHistory,
   requireRuns,
 } from '../../engine/quarantine/quarantine-history.js';
 import {
-  entriesAt,
   latestFirst,
   readManifest,
   wasEmpty,
+  entriesIn,
+  isEntry,
+  leavesNothing,
   type FoundEntry,
   type Manifest,
-  type FileBefore,
 } from '../../engine/quarantine/quarantine-manifest.js';
 import { restoreEntry, type Restoration } from '../../engine/quarantine/restore-entry.js';
 import { WriteSession } from '../../engine/commit/write-session.js';
-import { basename, dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
-import { overlay } from '../../disk/overlay.js';
+import type { RunRecord } from '../../engine/quarantine/run-record.js';
+import { directoriesIn } from '../../engine/copies/roots-below.js';
+import { isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
+import { isUndoFileName, recordUndo } from '../../engine/quarantine/undo-record.js';
+import { restoredView } from './restored-view.js';
+import { isLeftoverFile } from '../../engine/commit/apply-file-changes.js';
 
 export interface RestoreResult {
   readonly applied: boolean;
@@ -57,21 +64,21 @@ export interface RestoreEntriesOptions extends WriteOptions, RelocateOptions {
   readonly ignoreFormat?: boolean;
   /** Restore only these runs. Every path must then be a quarantine. */
   readonly runs?: readonly string[];
+  /** The run to record in each restored entry. */
+  readonly record?: RunRecord;
   readonly onRelocated?: (recordedRoot: string, currentRoot: string) => void;
   readonly progress?: Progress | undefined;
 }
 
 /**
- * Restores copies from the given entries or quarantine directories. Entries are processed newest
- * first, so that successive changes to a copy are undone in reverse order. A failed entry is
- * reported in `errors` and does not stop the others.
+ * Restores copies from the given entries or quarantine directories. Successive changes to a copy are
+ * undone in reverse order. A failed entry is reported in `errors` and does not stop the others.
  */
 export async function restoreEntries(
   disk: Disk,
   entries: readonly string[],
   options: RestoreEntriesOptions,
 ): Promise<RestoreResult> {
-  const results: Restoration[] = [];
   let errors: Problem[] = [];
   const validEntries: FoundEntry[] = [];
   const paths = await findEntries(disk, entries, options.runs ?? [], errors);
@@ -85,33 +92,77 @@ export async function restoreEntries(
     validEntries.length > 0 && code === 'EUNKEPT';
   const unfinishedEntries = errors.filter(isUnfinished).map(({ path }) => path);
   errors = errors.filter((problem) => !isUnfinished(problem));
-  validEntries.sort(latestFirst);
-  const views = new Map<string, Disk>();
-  const restoreNext = ({ entry, manifest: recorded }: FoundEntry): void => {
+  const located = validEntries.sort(latestFirst).flatMap(({ entry, manifest: recorded }) => {
     const manifest = orProblem(entry, errors, () => relocate(disk, recorded, options));
-    if (!manifest) return;
-    const { directory } = manifest;
-    if (directory !== recorded.directory) options.onRelocated?.(recorded.logRoot, manifest.logRoot);
-    const view = views.get(directory) ?? disk;
-    const restoration = orProblem(entry, errors, () => restoreOne(view, entry, manifest, options));
-    if (!restoration) return;
-    results.push(restoration);
-    if (!options.apply && restoration.files.length === 0 && pathExists(disk, directory)) {
-      clearLeftovers(disk, manifest, options, errors);
-    }
-    const names = new Set(restoration.files.map(({ name }) => name));
-    if (!options.apply) views.set(directory, restoredView(view, entry, manifest, names));
-  };
+    if (manifest && manifest.directory !== recorded.directory)
+      options.onRelocated?.(recorded.logRoot, manifest.logRoot);
+    return manifest ? { entry, manifest } : [];
+  });
   const { progress } = options;
-  const jobs = validEntries.map((one) => ({ ...one, bytes: backupBytes(one.manifest) }));
-  await withProgress(progress, totalBytes(jobs), 'bytes', async () => {
-    for (const one of jobs) {
+  const results: Restoration[] = [];
+  await withProgress(progress, sumOf(located, backupBytes), 'bytes', async () => {
+    for (const ofCopy of groupBy(located, ({ manifest }) => manifest.directory).values()) {
       await yieldToEventLoop();
-      restoreNext(one);
-      progress?.advance(one.bytes);
+      results.push(...restoreCopy(disk, ofCopy, options, errors));
+      progress?.advance(sumOf(ofCopy, backupBytes));
     }
   });
   return { applied: options.apply, results, unfinished: unfinishedEntries, errors };
+}
+
+/**
+ * Restores the entries of one copy. Clocks can be wrong, so the next entry is the first whose digests
+ * match the copy.
+ *
+ * @param entries newest first.
+ */
+function restoreCopy(
+  disk: Disk,
+  entries: readonly FoundEntry[],
+  options: RestoreEntriesOptions,
+  errors: Problem[],
+): Restoration[] {
+  const { apply, record } = options;
+  const results: Restoration[] = [];
+  const remaining = [...entries];
+  let view = disk;
+  const matches = ({ entry, manifest }: FoundEntry): boolean =>
+    orProblem(entry, [], () => restoreOne(view, entry, manifest, { ...options, apply: false })) !==
+    null;
+  while (remaining.length > 0) {
+    const next = entries.length > 1 ? remaining.findIndex(matches) : 0;
+    const found = itemAt(remaining.splice(Math.max(0, next), 1), 0);
+    const { entry, manifest } = found;
+    // An earlier run undid this entry, and the copy has since been taken further back.
+    if (next < 0 && results.length > 0 && hasUndoRecord(disk, entry)) continue;
+    const restoration = orProblem(entry, errors, () => restoreOne(view, entry, manifest, options));
+    if (!restoration) continue;
+    results.push(restoration);
+    const names = new Set(restoration.files.map(({ name }) => name));
+    if (apply) {
+      if (record && names.size > 0) recordUndo(disk, entry, record, [found]);
+      continue;
+    }
+    if (names.size === 0 && pathExists(disk, manifest.directory))
+      clearLeftovers(disk, manifest, options, errors);
+    view = restoredView(view, entry, manifest, names);
+  }
+  return results;
+}
+
+function hasUndoRecord(disk: Disk, directory: string): boolean {
+  return disk.readDirectory(directory).some(({ name }) => isUndoFileName(name));
+}
+
+/** Expands a quarantine to its entries. Any other path is returned as is. */
+function entriesAt(disk: Disk, path: string): string[] {
+  if (isEntry(disk, path) || realDirectory(disk, path) === null) return [path];
+  const entries = entriesIn(disk, path);
+  const isUndonePlan = (directory: string): boolean =>
+    isPlanDirectory(basename(resolve(directory))) && hasUndoRecord(disk, directory);
+  return entries.length > 0 || [path, ...directoriesIn(disk, path)].some(isUndonePlan)
+    ? entries
+    : [path];
 }
 
 async function findEntries(
@@ -123,28 +174,36 @@ async function findEntries(
   if (runs.length === 0)
     return paths.flatMap((path) => orProblem(path, errors, () => entriesAt(disk, path)) ?? []);
   const history = await readHistory(disk, paths);
-  requireRuns(history, runs);
+  requireRuns({ ...history, undos: [] }, runs);
   // An unreadable entry may belong to the run.
   errors.push(...history.errors);
   return [...entriesToUndo(history, runs).map(({ entry }) => entry), ...history.unfinished];
 }
 
 /** Size of an entry's backup data, all of which is read during verification. */
-function backupBytes({ files }: Manifest): number {
+function backupBytes({ manifest: { files } }: FoundEntry): number {
   const pieces = files.flatMap(({ before }) => before?.piece ?? []);
   return sumOf(pieces, ({ bytes }) => bytes);
 }
 
 /**
  * Verifies that the directory in the untrusted manifest is a segment copy. Every truncation leaves
- * a log file or a fence marker. Only a copy that `repair` created from scratch may have neither,
- * after an interrupted restore.
+ * a log file or a fence marker. Only a copy that was created or removed as a whole may have neither.
  *
  * @throws RefusedError `ENOCOPY`, `ELINK`
  */
 function requireCopy(disk: Disk, manifest: Manifest): void {
   const { directory, segment } = manifest;
-  if (!pathExists(disk, directory)) return;
+  const isNamed = isCopyName(segment);
+  const wasRemoved =
+    leavesNothing(manifest) && isNamed && isMounted(disk, logRootOfCopy(directory));
+  if (!pathExists(disk, directory)) {
+    if (wasRemoved || !leavesNothing(manifest)) return;
+    throw new RefusedError(
+      'ENOCOPY',
+      `${directory}: refused, its parent is not a log directory: check that the volume is mounted`,
+    );
+  }
   const realPath = disk.realPath(directory);
   if (realPath !== directory) {
     throw new RefusedError(
@@ -154,8 +213,17 @@ function requireCopy(disk: Disk, manifest: Manifest): void {
   }
   const isLog = ({ name }: DirectoryEntry): boolean =>
     parseLogName(name) !== null || name === FENCE_MARKER;
-  const isNamed = isCopyName(segment);
-  if (disk.readDirectory(directory).some(isLog) || (wasEmpty(manifest) && isNamed)) return;
+  const children = disk.readDirectory(directory);
+  const isOwn = (child: DirectoryEntry): boolean =>
+    parseCopyFileName(child.name) !== null ||
+    INTENT_MARKERS.has(child.name) ||
+    isLeftoverFile(child);
+  if (
+    children.some(isLog) ||
+    (wasEmpty(manifest) && isNamed) ||
+    (wasRemoved && children.every(isOwn))
+  )
+    return;
   throw new RefusedError(
     'ENOCOPY',
     `${directory}: refused, not a segment directory: it contains neither a log file nor ${FENCE_MARKER}`,
@@ -175,7 +243,8 @@ function restoreOne(
   if (options.ignoreFormat !== true) checkFormat(disk, logRoot);
   const session = new WriteSession(disk);
   try {
-    if (options.apply && pathExists(disk, directory)) session.lock(logRoot);
+    if (options.apply && (pathExists(disk, directory) || leavesNothing(manifest)))
+      session.lock(logRoot);
     return restoreEntry(disk, entry, manifest, options);
   } finally {
     session.close();
@@ -225,102 +294,4 @@ function moveTo(disk: Disk, manifest: Manifest, { node, root }: NodeRoot): Manif
   const logRoot = isShardName(basename(realRoot)) ? dirname(realRoot) : realRoot;
   const pathInRoot = relative(logRootOfCopy(manifest.directory), manifest.directory);
   return { ...manifest, logRoot, directory: join(logRoot, pathInRoot) };
-}
-
-/** An open simulated file: the prefix left in place, then the quarantined bytes, then zeros. */
-interface OpenFile {
-  readonly before: FileBefore;
-  readonly path: string;
-  readonly leftFd: number | null;
-  readonly pieceFd: number | null;
-}
-
-/** Simulated descriptors are negative, so they cannot collide with real descriptors. */
-let lastDescriptor = -1;
-
-/**
- * Returns a view for reading the disk as it would be after an entry is restored. A dry run uses the
- * view to check the next entry of the same copy.
- *
- * @param names the entry's files to restore.
- */
-function restoredView(
-  disk: Disk,
-  entry: string,
-  { directory, files }: Manifest,
-  names: ReadonlySet<string>,
-): Disk {
-  const restoredFiles = new Map<string, FileBefore | null>();
-  for (const note of INTENT_MARKERS.keys()) restoredFiles.set(join(directory, note), null);
-  for (const { name, before } of files) {
-    if (names.has(name)) restoredFiles.set(join(directory, name), before);
-  }
-  const openFiles = new Map<number, OpenFile>();
-
-  return overlay(disk, {
-    open: (path, ...how) => {
-      const original = restoredFiles.get(path);
-      if (original === undefined) return disk.open(path, ...how);
-      if (original === null) throw missing(path);
-      const { leftBytes, piece } = original;
-      const leftFd = leftBytes > 0 ? disk.open(path, 'read') : null;
-      const pieceFd = piece && disk.open(join(entry, piece.file), 'read');
-      openFiles.set(--lastDescriptor, { before: original, path, leftFd, pieceFd });
-      return lastDescriptor;
-    },
-    close: (fd) => {
-      const file = openFiles.get(fd);
-      if (!file) return disk.close(fd);
-      openFiles.delete(fd);
-      for (const part of [file.leftFd, file.pieceFd]) if (part !== null) disk.close(part);
-    },
-    read: (fd, target, position) => {
-      const file = openFiles.get(fd);
-      return file ? readPart(disk, file, target, position) : disk.read(fd, target, position);
-    },
-    fstat: (fd) => {
-      const file = openFiles.get(fd);
-      return file ? statOf(file.path, file.before) : disk.fstat(fd);
-    },
-    lstat: (path) => {
-      const original = restoredFiles.get(path);
-      if (original === null) throw missing(path);
-      return original ? statOf(path, original) : disk.lstat(path);
-    },
-    readDirectory: (path) => {
-      const entries = disk.readDirectory(path);
-      if (path !== directory) return entries;
-      const oldEntries = entries.filter(({ name }) => !restoredFiles.has(join(directory, name)));
-      const newEntries = files.flatMap(({ name }): DirectoryEntry[] =>
-        restoredFiles.get(join(directory, name)) ? [{ name, kind: 'file', utf8: true }] : [],
-      );
-      return [...oldEntries, ...newEntries].sort((a, b) => (a.name < b.name ? -1 : 1));
-    },
-  });
-}
-
-function readPart(
-  disk: Disk,
-  { before, leftFd, pieceFd }: OpenFile,
-  target: Uint8Array,
-  position: number,
-): number {
-  const { bytes, leftBytes, blankBytes } = before;
-  const pieceEnd = bytes - blankBytes;
-  const upTo = (end: number): Uint8Array => target.subarray(0, Math.max(0, end - position));
-  if (leftFd !== null && position < leftBytes) return disk.read(leftFd, upTo(leftBytes), position);
-  if (pieceFd !== null && position < pieceEnd) {
-    return disk.read(pieceFd, upTo(pieceEnd), position - leftBytes);
-  }
-  return upTo(bytes).fill(0).length;
-}
-
-function statOf(path: string, { bytes }: FileBefore): FileStat {
-  const identity = `restored ${path}`;
-  const owner = { ownerId: 0, groupId: 0, permissions: 0 };
-  return { kind: 'file', size: bytes, mtimeNs: 0n, identity, birthNs: 0n, ...owner, linkCount: 1 };
-}
-
-function missing(path: string): StorageError {
-  return new StorageError('ENOENT', path, `${path}: no such file after the restore`);
 }

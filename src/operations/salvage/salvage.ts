@@ -114,7 +114,7 @@ export async function salvage(
       fromOffset: range.from,
       toOffset: range.to,
       logName: firstOffset === null ? null : fileStem(firstOffset) + LOG_SUFFIX,
-      gaps: gapsOf(basename(resolve(path)), extents),
+      gaps: base === null ? [] : gapsOf(basename(resolve(path)), extents),
       errors,
       ...findings,
     };

@@ -1,12 +1,9 @@
 import { basename } from 'node:path';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
-import { realDirectory } from '../../disk/durable.js';
 import { StorageError, isInvalidInput, orNull } from '../../errors.js';
 import type { Baseline } from '../../policy/findings/sealed-facts.js';
-import { directoriesIn } from '../../engine/copies/roots-below.js';
-import { isPlanDirectory } from '../../engine/quarantine/quarantine-history.js';
-import { entriesAt, readManifest } from '../../engine/quarantine/quarantine-manifest.js';
+import { readManifest, entriesIn } from '../../engine/quarantine/quarantine-manifest.js';
 import { toProblem } from '../../engine/runtime/problem.js';
 import {
   checkSealedFile,
@@ -78,16 +75,9 @@ function versionKey(segment: string, name: string): string {
   return `${segment}/${name}`;
 }
 
-/** `apply` keeps the entries of each plan in a subdirectory. */
-function entriesWithPlans(disk: Disk, quarantine: string): string[] {
-  const directories = realDirectory(disk, quarantine) ? directoriesIn(disk, quarantine) : [];
-  const plans = directories.filter((path) => isPlanDirectory(basename(path)));
-  return [quarantine, ...plans].flatMap((path) => entriesAt(disk, path));
-}
-
 function loadFileVersions(disk: Disk, quarantine: string): Map<string, FileVersion[]> {
   const byFile = new Map<string, FileVersion[]>();
-  for (const entry of entriesWithPlans(disk, quarantine)) {
+  for (const entry of entriesIn(disk, quarantine)) {
     // Skip entries without a valid manifest.
     const manifest = orNull(() => readManifest(disk, entry), isInvalidInput);
     if (!manifest) continue;

@@ -27,6 +27,8 @@ export class SegmentNotes {
   readonly missing = new Map<string, string[]>();
   /** Number of segments whose copies match each other but not the seal. */
   offSeal = 0;
+  /** Number of segments whose records match, but with a copy that needs settling. */
+  unsettled = 0;
   needsSettle = false;
   /** Number of active segments whose copies differ in length, which is normal during writes. */
   activeLagging = 0;
@@ -46,6 +48,7 @@ export class SegmentNotes {
     for (const node of notSupplied) addTo(this.missing, node, segment);
     if (verdict === 'lagging' && comparison.control?.state === 'active') this.activeLagging++;
     if (passes(verdict) && offSeal.length > 0) this.offSeal++;
+    else if (passes(verdict) && seal?.goodAfterSettle.length) this.unsettled++;
     if (seal && seal.goodAfterSettle.length > 0 && !isUncertain) this.needsSettle = true;
   }
 }
@@ -137,7 +140,7 @@ const ALL_EMPTY = 'every log directory is empty; check that the volumes are moun
 /** Lists the reasons why a comparison failed, other than `ALL_EMPTY`. */
 function reasons(
   { skipped, errors, summary }: ComparisonEnd,
-  { offSeal, missing }: SegmentNotes,
+  { offSeal, unsettled, missing }: SegmentNotes,
 ): string[] {
   const badVerdicts = COMPARE_VERDICTS.filter((verdict) => !passes(verdict));
   const disagreements = sumOf(badVerdicts, (verdict) => summary.verdicts[verdict]);
@@ -151,6 +154,7 @@ function reasons(
     ...(offSeal > 0
       ? [`${number(offSeal)} of ${total} with copies that match each other but not the seal`]
       : []),
+    ...(unsettled > 0 ? [`${number(unsettled)} of ${total} with bytes after the sealed end`] : []),
     ...(summary.gaps > 0 ? [`${count(summary.gaps, 'gap')} between files`] : []),
     ...(missing.size > 0 ? [`replicas not given (${names([...missing.keys()])})`] : []),
     ...(skipped.length > 0 ? [`${count(skipped.length, 'segment')} not compared`] : []),

@@ -1,5 +1,4 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import type { CopyState } from '../../policy/assess/copy-state.js';
 import type { CopyDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { displayName } from '../../policy/findings/finding.js';
@@ -9,6 +8,7 @@ import { renderTable, type Column, type Row } from '../table.js';
 import { number, recordsOfSeal } from '../words.js';
 import { NEED_TEXT, paintNeed } from './needs.js';
 import { usesPlan } from './plan-steps.js';
+import { shownState, type ShownState } from '../../policy/assess/copy-state.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', flexible: true, title: true },
@@ -71,14 +71,14 @@ export function affectedCopies({ segments, uncertainSegments, steps }: Diagnosis
         segment,
         copy,
         records: recordsOfSeal(copy.records, control?.length),
-        state: stateLabel(copy.state, uncertain.has(segment)),
+        state: stateLabel(shownState(copy), uncertain.has(segment)),
         action: actionOf(copy, hasPlan && lost.length > 0),
       })),
   );
 }
 
 /** The display name of a state. A comparison with an uncertain seal is not stated as fact. */
-export function stateLabel(state: CopyState, isUncertain: boolean): string {
+export function stateLabel(state: ShownState, isUncertain: boolean): string {
   const finding = COPY_FINDINGS[state];
   return `${isUncertain && finding.dependsOnSeal ? 'possibly ' : ''}${displayName(finding)}`;
 }

@@ -10,6 +10,8 @@ import { headlineOf } from './headline.js';
 import { remarksOf, ageSentence, lossSentences } from './remarks.js';
 import { healthyStartSentences } from './start-text.js';
 import { shownStep, stepDocument, stepsTitle, withPrerequisites } from './step-text.js';
+import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
+import { renderUnproven } from '../unproven-text.js';
 
 export interface DiagnosisView {
   /** Show one row per copy instead of grouping similar copies. */
@@ -28,7 +30,9 @@ export function renderDiagnosis(
     `${headline(diagnosis, style)}\n`,
     ageText(diagnosis, style),
     renderCopies(diagnosis, view.copies, style),
-    renderLosses(diagnosis, style),
+    renderLosses(diagnosis, style, planText !== ''),
+    // A plan lists them itself.
+    planText === '' ? renderOwnUnproven(diagnosis, style) : '',
     paragraphs([...remarksOf(diagnosis), ...healthyStartSentences(diagnosis)], style),
     planText,
     renderSteps(steps, style),
@@ -50,11 +54,26 @@ function ageText({ takenAt, segments }: Diagnosis, style: Style): string {
 }
 
 /** Lists the records that are lost or at risk. Empty if there are none. */
-export function renderLosses({ segments, steps, consumerGroups }: Diagnosis, style: Style): string {
+export function renderLosses(
+  { segments, steps, consumerGroups }: Diagnosis,
+  style: Style,
+  hasPlan = false,
+): string {
   const text = paragraphs(
-    [...lossSentences(segments, steps), ...consumerSentences(consumerGroups)],
+    [...lossSentences(segments, steps, hasPlan), ...consumerSentences(consumerGroups)],
     style,
   );
+  return text === '' ? '' : `${text}\n`;
+}
+
+function renderOwnUnproven({ segments }: Diagnosis, style: Style): string {
+  const placeOf = ({ segment }: SegmentUnproven, node: string) => {
+    const path = segments
+      .find((one) => one.segment === segment)
+      ?.copies.find((copy) => copy.node === node)?.directory;
+    return path ? { path, isRemote: false } : null;
+  };
+  const text = renderUnproven(segments.flatMap(unprovenOf), { style, placeOf });
   return text === '' ? '' : `${text}\n`;
 }
 

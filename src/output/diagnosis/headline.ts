@@ -18,12 +18,17 @@ export function headlineOf(diagnosis: Diagnosis): Headline {
   const total = count(summary.segments, 'segment');
   if (segments.length === 0) return clusterHeadline(diagnosis, total);
   const verdict = `${number(segments.length)} of ${total} ${segments.length === 1 ? 'needs' : 'need'} attention${startWarning(diagnosis)}`;
-  if (summary.lostRecords === 0n) return { tone: 'bad', verdict };
+  if (summary.lostRecords === 0n)
+    return {
+      tone: 'bad',
+      verdict,
+      ...(summary.uncountedLoss && { loss: 'An unknown number of records may be lost' }),
+    };
   const scope = segments
     .filter((segment) => unrecoverableIn(segment).length > 0)
     .map(scopeOfLoss)
     .find(Boolean);
-  const loss = `${count(summary.lostRecords, 'record is', 'records are')} not intact on any replica`;
+  const loss = `${summary.uncountedLoss ? 'At least ' : ''}${count(summary.lostRecords, 'record is', 'records are')} not intact on any replica`;
   return { tone: 'lost', verdict, loss: scope ? `${loss} ${scope}` : loss };
 }
 

@@ -2,8 +2,20 @@
 import { suspectSentence } from '../../policy/findings/segments.js';
 import type { Step } from '../../policy/runbook/step.js';
 import { count } from '../words.js';
+import type { ConflictCause } from '../../policy/model/choice.js';
 
 type Phrases = Readonly<Record<'nodes' | 'segments', string>>;
+
+export const CAUSE_TEXT: Readonly<Record<ConflictCause, string>> = {
+  unproven: 'they follow corruption, and nothing proves that they belong to this segment',
+  manifest: 'they do not match the hash in their manifest',
+};
+
+/** Follows the text of a `fill` step. */
+export function unprovenRemark({ unprovenRecords }: Pick<Step, 'unprovenRecords'>): string {
+  if (!unprovenRecords) return '';
+  return ` This keeps ${count(unprovenRecords, 'unproven record')}, unless you add --discard-unproven SEGMENT.`;
+}
 
 export const PLAN_STEP_TEXT: Readonly<
   Record<NonNullable<Step['viaPlan']>, (words: Phrases, step: Step) => string>
@@ -12,18 +24,20 @@ export const PLAN_STEP_TEXT: Readonly<
     'Plan the repair. This fetches the affected segments and changes nothing on the hosts.',
   apply: ({ segments, nodes }) =>
     `Review the plan, then apply it. It repairs ${segments} on ${nodes}, verifies the cluster and says when to start the nodes.`,
-  prefer: ({ segments }, { suspects }) =>
-    suspects
-      ? `The plan leaves ${segments} unresolved. ${suspectSentence('records', suspects)} ` +
-        'The commands below show the records. Choose whether to keep them, and plan again with --prefer.'
-      : `The plan leaves ${segments} unresolved: the replicas have diverged, and both versions may have been acknowledged. ` +
-        "The commands below show each node's records. Choose which to keep, and plan again with --prefer.",
-  fill: ({ segments }, { lostRecords, keptRecords, purgedRecords }) =>
+  prefer: ({ segments }, { suspects, conflictCause }) =>
+    conflictCause
+      ? `The plan leaves ${segments} unresolved. Choose whether to keep the records that the commands below show: ${CAUSE_TEXT[conflictCause]}.`
+      : suspects
+        ? `The plan leaves ${segments} unresolved. ${suspectSentence('records', suspects)} ` +
+          'The commands below show the records. Choose whether to keep them, and plan again with --prefer.'
+        : `The plan leaves ${segments} unresolved: the replicas have diverged, and both versions may have been acknowledged. ` +
+          "The commands below show each node's records. Choose which to keep, and plan again with --prefer.",
+  fill: ({ segments }, { lostRecords, keptRecords, purgedRecords, ...step }) =>
     `The plan leaves ${segments} unresolved: ` +
     (lostRecords || !purgedRecords
       ? `${lostRecords ? count(lostRecords, 'record is', 'records are') : 'records are'} not intact on any replica. Look for a backup first, and pass it with --donor. `
       : 'purged records are corrupt on every replica. ') +
-    `Planning again with --fill-lost inserts empty placeholders${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.`,
+    `Planning again with --fill-lost inserts empty placeholders${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.${unprovenRemark(step)}`,
   trust: ({ segments }) => `The plan leaves ${segments} unchanged: the metadata may be stale.`,
   add_nodes: ({ nodes }) =>
     `Add ${nodes} to the cluster file. A node that was not checked may have the only copy of some records.`,

@@ -2,7 +2,7 @@ import { groupBy } from '../../basics/lists.js';
 import { rfc3339 } from '../../basics/timestamp.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { fetchableCopies } from '../../policy/runbook/backfills.js';
-import { notKnownSentences } from '../../policy/findings/segments.js';
+import { notKnownSentences, truncatedCorruption } from '../../policy/findings/segments.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { count, offsetRangesText, MAX_LISTED_RANGES, number } from '../../basics/counting.js';
 import { placeholderLines } from '../../policy/findings/placeholders.js';
@@ -126,15 +126,21 @@ export function readErrors({ errors, start }: Diagnosis): string[] {
 const PLAN_CHECKS =
   'Digests cannot show every conflict or loss. Planning the repair compares the records themselves.';
 
-/** Describes each range of records that is lost, at risk or unverified. */
+/**
+ * Describes each range of records that is lost, at risk or unverified.
+ *
+ * @param hasPlan a plan follows, which lists the corrupt tails that it truncates.
+ */
 export function lossSentences(
   segments: readonly SegmentDiagnosis[],
   steps: readonly Step[] = [],
+  hasPlan = false,
 ): string[] {
-  // Conflicts are reported by their `decide` step.
-  const { conflict, notKnown } = SEGMENT_FINDINGS;
+  // Conflicts are reported by their `decide` step, and unproven records with a command.
+  const { conflict, notKnown, unproven } = SEGMENT_FINDINGS;
   const byKind = Object.values(SEGMENT_FINDINGS)
-    .filter((kind) => kind !== conflict && kind !== notKnown)
+    .filter((kind) => kind !== conflict && kind !== notKnown && kind !== unproven)
+    .filter((kind) => !hasPlan || kind !== truncatedCorruption)
     .map((kind) => kind.describe(segments));
   const sentences = byKind.flatMap((ofKind) => ofKind.slice(0, MAX_LISTED_RANGES));
   const rest = byKind.flat().length - sentences.length;

@@ -12,6 +12,7 @@ import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import { count, number, sentenceList } from '../words.js';
 import { renderLosses, renderSteps } from './diagnosis-page.js';
+import { shownState } from '../../policy/assess/copy-state.js';
 
 const UNCERTAIN = ' The Raft state does not prove this.';
 
@@ -44,12 +45,9 @@ function headOf({ segment, control }: ReportedSegment): string {
   return `${segment}: sealed with ${count(length, 'record')}${offsets}.`;
 }
 
-function copyText(
-  { state, records, details }: ReportedCopy,
-  { control }: ReportedSegment,
-  isUncertain: boolean,
-): string {
-  const finding = COPY_FINDINGS[state];
+function copyText(copy: ReportedCopy, { control }: ReportedSegment, isUncertain: boolean): string {
+  const { records, details } = copy;
+  const finding = COPY_FINDINGS[shownState(copy)];
   const condition = isUncertain && finding.dependsOnSeal ? ', if the seal is correct' : '';
   const from = details?.need === 'repair' || details?.need === 'backfill' ? details.from : [];
   const rest = from.length > 0 ? `; the rest is on ${sentenceList(from)}` : '';

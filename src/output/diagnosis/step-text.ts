@@ -11,7 +11,7 @@ import {
 import { groupBy } from '../../basics/lists.js';
 import { count, offsetsText, sentenceList, firstOf } from '../words.js';
 import { suspectSentence } from '../../policy/findings/segments.js';
-import { PLAN_STEP_TEXT } from './plan-steps.js';
+import { PLAN_STEP_TEXT, CAUSE_TEXT, unprovenRemark } from './plan-steps.js';
 import { RAFT_STEP_TEXT, startText } from './start-text.js';
 import { STALENESS_TEXT, UNKNOWN_RULES_TEXT } from '../../policy/metadata/staleness.js';
 import { join } from 'node:path';
@@ -75,15 +75,17 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
       : removesData
         ? `${DATA_LOSS}repair ${segments}${at}, and remove corrupt, unverified or misplaced data that may contain records. ${UNLESS_RECONSTRUCTED}`
         : `Repair ${segments}${at} using the intact records of all replicas.`,
-  decide: ({ segments }, { cause, suspects, choices = [] }) =>
-    suspects
-      ? suspectText(segments, suspects, choices.length > 0)
-      : choices.length === 0
-        ? `The copies of ${segments} differ, and none of them fits the metadata. ${UNREPAIRABLE} These commands show the records.`
-        : (cause === 'not_known'
-            ? `Only if the repair of ${segments} reported a conflict, choose which node's records to keep. `
-            : `Choose which node's records of ${segments} to keep: the replicas have diverged. `) +
-          "Both versions may have been acknowledged. These commands list the conflicts and show each node's records. Replay the discarded records afterwards.",
+  decide: ({ segments }, { cause, suspects, conflictCause, choices = [] }) =>
+    conflictCause
+      ? `Choose whether to keep the records of ${segments} that the commands below show: ${CAUSE_TEXT[conflictCause]}.`
+      : suspects
+        ? suspectText(segments, suspects, choices.length > 0)
+        : choices.length === 0
+          ? `The copies of ${segments} differ, and none of them fits the metadata. ${UNREPAIRABLE} These commands show the records.`
+          : (cause === 'not_known'
+              ? `Only if the repair of ${segments} reported a conflict, choose which node's records to keep. `
+              : `Choose which node's records of ${segments} to keep: the replicas have diverged. `) +
+            "Both versions may have been acknowledged. These commands list the conflicts and show each node's records. Replay the discarded records afterwards.",
   settle: ({ segments, at }, { commands }) =>
     `Settle ${segments}${at}: truncate the overrun after the sealed length.` +
     (commands.some((command) => isCall(command, 'settle') && hasOption(command, '--drop-rot'))
@@ -92,7 +94,7 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
   fill: ({ segments }, step) =>
     step.purgedRecords && !step.lostRecords && !step.cause
       ? `Replace ${count(step.purgedRecords, 'corrupt record')} of ${segments} with placeholders so that later records are readable. Only purged records are affected, so no data is lost.`
-      : `${DATA_LOSS}${placeholderText(segments, step)}. ${UNLESS_RECONSTRUCTED}`,
+      : `${DATA_LOSS}${placeholderText(segments, step)}. ${UNLESS_RECONSTRUCTED}${unprovenRemark(step)}`,
   inventory: (_, step) => `Take a new inventory${fetchText(step)}.`,
   diagnose: (_, { keepStopped, choices }) =>
     keepStopped && !choices

@@ -47,15 +47,17 @@ export const steps: ExplanationGroup = {
     {
       term: 'rescue',
       label: 'replay',
-      aliases: ['replay', 'malachi-kept'],
-      summary: 'replay records that survive only in a backup',
+      aliases: ['replay', 'malachi-kept', 'PLAN.discarded'],
+      summary: 'replay records that survive only in a backup or a quarantine',
       what:
         'A backup in malachi-kept has records that a restart truncated or whose offsets were ' +
         'reused. diagnose searches for backups in the current directory and next to the log ' +
-        'directories.',
+        'directories. A plan writes the records that it discards to PLAN.discarded, and the quarantine ' +
+        'keeps the files that a change replaced.',
       next:
         'Export the records with "malachi salvage BACKUP --from-offset A --to-offset B ' +
-        '--format ndjson --out=-" and produce them again. For records after a seal, only the ' +
+        '--format ndjson --out=-", where BACKUP can be a quarantine entry, and produce them again. ' +
+        'PLAN.discarded already has this format. For records after a seal, only the ' +
         'producer knows whether they were acknowledged. Then rename or remove the backup.',
     },
     {

@@ -34,6 +34,7 @@ import { readableRangesOf } from '../../policy/model/copy-holding.js';
 import { NEED_TEXT } from '../diagnosis/needs.js';
 import { count, sentenceList } from '../words.js';
 import { findExplanation } from '../explanations/index.js';
+import { shownState } from '../../policy/assess/copy-state.js';
 
 /** Maximum number of segments listed in the static HTML. */
 const SHOWN_FINDINGS = 200;
@@ -144,10 +145,11 @@ function rowOf(
     start: control?.startOffset ?? null,
     length: control?.length ?? null,
     bytes: control?.byteSize ?? null,
-    copies: copies.map(({ node, state, records, bytes }) => {
+    copies: copies.map((copy) => {
+      const { node, records, bytes } = copy;
       return {
         node: nodes.indexOf(node),
-        state: copyStateIndex(state, isUncertain),
+        state: copyStateIndex(shownState(copy), isUncertain),
         records,
         bytes,
       };

@@ -1,7 +1,7 @@
 import type { State } from '../../report-viewer/data/model.js';
 import { NEEDS, type Need } from '../../policy/model/need.js';
 import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
-import { COPY_STATES, type CopyState } from '../../policy/assess/copy-state.js';
+import { COPY_STATES, type ShownState } from '../../policy/assess/copy-state.js';
 import { stateLabel } from '../diagnosis/copy-table.js';
 import { NEED_TEXT } from '../diagnosis/needs.js';
 
@@ -34,7 +34,7 @@ export const copyStates = COPY_VARIANTS.map(({ state, isUncertain }): State => {
 });
 
 /** The index of a state in `copyStates`. */
-export function copyStateIndex(state: CopyState, isUncertain: boolean): number {
+export function copyStateIndex(state: ShownState, isUncertain: boolean): number {
   return COPY_VARIANTS.findLastIndex(
     (variant) => variant.state === state && (isUncertain || !variant.isUncertain),
   );

@@ -3,13 +3,13 @@ import type { DumpEnd } from '../../operations/dump/dump.js';
 import type { DumpedRecords, FileDamage } from '../../operations/dump/dump-file.js';
 import type { FileSelection } from '../../operations/dump/select-files.js';
 import { renderJson } from '../../basics/json-output.js';
-import { recordJson, type ValueForm } from '../record-json.js';
 import { recordColumns, recordLine, recordTableHead, type RecordColumns } from '../record-table.js';
 import { quoted, safeText } from '../../basics/safe-text.js';
 import { salvageLine } from '../salvage-line.js';
 import type { Style } from '../style.js';
 import { count, number } from '../words.js';
 import { renderCommand } from '../../policy/common/command-call.js';
+import { recordJson, type ValueForm } from '../../format/frame/record-json.js';
 
 /** `json` is the single document that `--json` selects. */
 export type DumpFormat = 'table' | 'ndjson' | 'json';

@@ -33,11 +33,12 @@ function renderRun(run: ListedRun, { style }: RunView): string {
     ['Command', [command ?? `${run.operation} (earlier release, no details recorded)`]],
     ['Plan', plan === null ? [] : [plan]],
     ['Resumed', run.resumed],
+    ['Undid', run.undid ?? []],
     ['Replicas', sources?.replicas ?? []],
     ['Donors', sources?.donors ?? []],
     ['Metadata', sources?.metadata ?? []],
     ['Segments', [segments.join(', ')]],
-    ['Backups', [`${entriesText(run.entries)}, ${bytesInUnits(run.bytes)}`]],
+    ['Backups', run.undid ? [] : [`${entriesText(run.entries)}, ${bytesInUnits(run.bytes)}`]],
   ];
   const lines = fields.flatMap(([label, values]) =>
     values.map((value, at) => (at === 0 ? `${label}:` : '').padEnd(10) + safeText(value)),

@@ -5,10 +5,10 @@ import { framesOf, type FrameSpan } from '../../operations/salvage/frame-span.js
 import type { Salvage } from '../../operations/salvage/salvage.js';
 import type { OutOfSequenceReason } from '../../policy/sequence/split-run.js';
 import { paragraph } from '../prose.js';
-import { recordJson } from '../record-json.js';
 import { safeText, shellWord } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import { count, number, offsetsText, offsetsNote } from '../words.js';
+import { recordJson } from '../../format/frame/record-json.js';
 
 /** Maximum number of findings of each kind in text output. JSON output has a higher limit. */
 const SHOWN = 10;

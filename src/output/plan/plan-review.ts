@@ -9,13 +9,16 @@ import {
   countChangedCopies,
   segmentOf,
   writtenFiles,
+  bytesToStore,
 } from '../../policy/plan/copy-files.js';
-import type {
-  ClusterPlan,
-  CopyPlan,
-  NodePlan,
-  PlannedLoss,
-  UnresolvedSegment,
+import {
+  discardedFileOf,
+  type ClusterPlan,
+  type CopyPlan,
+  type NodePlan,
+  type PlannedLoss,
+  type UnresolvedSegment,
+  type SegmentOffsets,
 } from '../../policy/plan/plan.js';
 import { DATA_LOSS } from '../../policy/runbook/step.js';
 import { joinSections, paragraph, paragraphs } from '../prose.js';
@@ -23,6 +26,9 @@ import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import { renderTable, type Column } from '../table.js';
 import { bytesInUnits, firstOf } from '../words.js';
+import { renderUnproven, type RecordsPlace } from '../unproven-text.js';
+import type { SegmentUnproven } from '../../policy/model/unproven.js';
+import { join } from 'node:path';
 
 /** Limits for a plan of hundreds of segments. `--copies` lifts them. */
 const MAX_LOSSES = 20;
@@ -37,6 +43,8 @@ export interface ReviewView {
   readonly style: Style;
   /** List every loss and every copy. */
   readonly copies: boolean;
+  /** The path of the plan. */
+  readonly path: string;
 }
 
 /** Such as `changes 9 copies of 7 segments on 3 nodes`. */
@@ -58,15 +66,17 @@ export function renderReview(plan: ClusterPlan, view: ReviewView): string {
   return joinSections([
     paragraph(style.chalk.bold(`Plan ${plan.id} ${planSummary(plan)}.`), style),
     renderLosses(plan, view),
+    renderPlanUnproven(plan, view),
     paragraphs(consumerSentences(plan.consumerGroups), style),
     ...changed.map((node) => renderNode(node, filled, isShort ? Infinity : rows, style)),
-    paragraphs([...reconstructionSentences(plan), ...unresolvedSentences(plan)], style),
+    paragraphs([...sourceSentences(plan), ...unresolvedSentences(plan)], style),
   ]);
 }
 
 /** Empty if the plan gives up no data. */
-export function renderLosses(plan: ClusterPlan, { style, copies }: ReviewView): string {
-  if (plan.losses.length === 0) return '';
+export function renderLosses(plan: ClusterPlan, view: ReviewView): string {
+  const { style, copies } = view;
+  if (plan.losses.length === 0) return paragraphs(discardSentences(plan, view), style);
   const order = ['discarded', 'placeholders', 'removed'];
   const losses = plan.losses.toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
   const shown = copies ? losses : losses.slice(0, MAX_LOSSES);
@@ -79,7 +89,45 @@ export function renderLosses(plan: ClusterPlan, { style, copies }: ReviewView): 
     const more = `${count(rest.length, 'more loss', 'more losses')}${total}. To list all, add --copies to malachi apply.`;
     lines.push(paragraph(`${label} ${more}`, style));
   }
-  return `${lines.join('')}The quarantine keeps the original files.\n`;
+  return (
+    lines.join('') +
+    paragraphs([...discardSentences(plan, view), 'The quarantine keeps the original files.'], style)
+  );
+}
+
+/** Lists the overruns, and says where the discarded records are. */
+function discardSentences(
+  { overruns = [], discardedRecords }: ClusterPlan,
+  { path, copies }: ReviewView,
+): string[] {
+  const places = overruns.map(
+    ({ segment, nodes, offsets }) =>
+      `${offsetRangesText(offsets)} of ${segment} on ${sentenceList(nodes)}`,
+  );
+  return [
+    ...(places.length > 0 ? [`Discarded overruns: ${listOf(places, copies)}.`] : []),
+    ...(discardedRecords
+      ? [
+          `${discardedFileOf(path)} has the ${count(discardedRecords, 'intact record')} that the plan discards.`,
+        ]
+      : []),
+  ];
+}
+
+/** @param isApplied the copies no longer have the dropped records. */
+export function renderPlanUnproven(
+  { unproven = [], nodes }: ClusterPlan,
+  { style, copies }: ReviewView,
+  isApplied = false,
+): string {
+  const placeOf = ({ segment, kept }: SegmentUnproven, name: string): RecordsPlace | null => {
+    const node = nodes.find((one) => one.node === name);
+    const copy = node?.copies.find((one) => segmentOf(one) === segment);
+    return node && copy && (kept || !isApplied)
+      ? { path: join(node.root, copy.path), isRemote: node.remote }
+      : null;
+  };
+  return renderUnproven(unproven, { style, placeOf, showsAll: copies });
 }
 
 function lossText({ segment, kind, nodes, offsets, reason }: PlannedLoss): string {
@@ -116,7 +164,7 @@ function renderNode(
   const actions = [...groupBy(copies, ({ action }) => action)].map(
     ([action, group]) => `${number(group.length)} to ${action}`,
   );
-  const summary = `${count(copies.length, 'copy', 'copies')}: ${sentenceList(actions)}. ${bytesInUnits(bytesToSend(copies))} to transfer.`;
+  const summary = `${count(copies.length, 'copy', 'copies')}: ${sentenceList(actions)}. ${bytesInUnits(bytesToSend(copies))} to transfer. Needs up to ${bytesInUnits(bytesToStore(copies))} of free space, including the backups.`;
   const rest = copies.length - maxRows;
   return [
     `${style.chalk.bold(safeText(node))}: ${safeText(root)}\n`,
@@ -143,17 +191,36 @@ function rowOf(copy: CopyPlan, isFilled: boolean): string[] {
   ];
 }
 
-function listOf(names: readonly string[]): string {
-  return sentenceList(firstOf(names, MAX_NAMES, (rest) => `${number(rest)} more`));
+function listOf(names: readonly string[], showsAll = false): string {
+  return sentenceList(
+    firstOf(names, showsAll ? Infinity : MAX_NAMES, (rest) => `${number(rest)} more`),
+  );
 }
 
-export function reconstructionSentences({ reconstructed }: ClusterPlan): string[] {
-  if (reconstructed.length === 0) return [];
-  const places = reconstructed.map(
-    ({ segment, offsets }) => `${offsetRangesText(offsets)} of ${segment}`,
-  );
+/** Reports the records that come from a backup or a reconstruction, and the failed reconstructions. */
+export function sourceSentences({
+  reconstructed,
+  notReconstructed = [],
+  donated = [],
+}: ClusterPlan): string[] {
+  const placeOf = ({ segment, offsets }: SegmentOffsets): string =>
+    `${offsetRangesText(offsets)} of ${segment}`;
+  const sentence = (places: readonly string[], text: (list: string) => string): string[] =>
+    places.length > 0 ? [text(listOf(places))] : [];
   return [
-    `The plan reconstructs records that are corrupt on every replica: ${listOf(places)}. ${RECONSTRUCTION_RISK}`,
+    ...sentence(
+      donated.map((one) => `${placeOf(one)} from ${sentenceList(one.nodes)}`),
+      (list) => `Taken from a backup: ${list}.`,
+    ),
+    ...sentence(
+      reconstructed.map(placeOf),
+      (list) =>
+        `The plan reconstructs records that are corrupt on every replica: ${list}. ${RECONSTRUCTION_RISK}`,
+    ),
+    ...sentence(
+      notReconstructed.map(placeOf),
+      (list) => `Reconstruction was tried and failed for ${list}.`,
+    ),
   ];
 }
 
@@ -167,9 +234,9 @@ export function protectedGroupSentences({ consumerGroups = [] }: ClusterPlan): s
 
 const UNRESOLVED: Readonly<Record<UnresolvedSegment['reason'], (segment: string) => string>> = {
   conflict: (segment) =>
-    `The copies conflict. To choose whose records to keep, plan again with --prefer ${segment}=NODE.`,
+    `Choose which records to keep, and plan again with --prefer ${segment}=NODE or another choice that malachi diagnose lists.`,
   lost: (segment) =>
-    `Records are not intact on any replica. Plan again with --heal-bits --splice to try to reconstruct them, or with --fill-lost ${segment} to accept the loss.`,
+    `Records are not intact on any replica. Plan again with --donor BACKUP, or with --fill-lost ${segment} to accept the loss.`,
   metadata: () => 'The metadata may be stale. See the steps of malachi diagnose.',
   other: () => 'See the steps of malachi diagnose.',
 };

@@ -4,7 +4,7 @@ import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { commandArgv } from '../../policy/common/command-call.js';
 import { changedCopies, countChangedCopies, segmentOf } from '../../policy/plan/copy-files.js';
-import type { ClusterPlan, NodeRun } from '../../policy/plan/plan.js';
+import { discardedFileOf, type ClusterPlan, type NodeRun } from '../../policy/plan/plan.js';
 import { confirmations } from '../../operations/plan/plan-commands.js';
 import type { PlanRun } from '../../operations/apply/run-plan.js';
 import { applyCommandLine, inputsOf } from '../command-line.js';
@@ -16,15 +16,17 @@ import { joinSections, paragraph, paragraphs, suggestCommand } from '../prose.js
 import { renderTable, type Column } from '../table.js';
 import { numberOr } from '../words.js';
 import {
-  reconstructionSentences,
   renderLosses,
   renderReview,
   unresolvedSentences,
+  renderPlanUnproven,
+  sourceSentences,
 } from './plan-review.js';
 
 export interface PlanRunView extends ChangeView {
   readonly goal: 'apply' | 'undo';
   readonly copies: boolean;
+  readonly path: string;
   readonly runId: string;
 }
 
@@ -59,7 +61,7 @@ function refusalAdvice({ errors }: PlanRun, { goal }: PlanRunView): string {
     return 'Fix the errors below, then run the same command again.';
   return goal === 'apply'
     ? 'The cluster no longer matches the plan. Create a new plan with malachi diagnose --plan-out.'
-    : 'The cluster has changed since the plan was applied, so an undo could lose records.';
+    : 'The cluster has changed since the plan was applied, so an undo could lose records. Undo any later plan first. To restore the copies that have not changed, run malachi restore with the quarantine on each host.';
 }
 
 function renderDryRun(run: PlanRun, view: PlanRunView): string {
@@ -120,11 +122,12 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
   const undoable = undoableRun(run, view);
   return joinSections([
     renderLosses(plan, view),
+    renderPlanUnproven(plan, view, true),
     nodeTable(run, 'CHANGED NOW', view),
     paragraphs(
       [
         outcome,
-        ...reconstructionSentences(plan),
+        ...sourceSentences(plan),
         ...unresolvedSentences(plan),
         ...(backups.length > MAX_BACKUP_PATHS ? [BACKUPS] : backups),
       ],
@@ -163,7 +166,20 @@ export function planDocument(plan: ClusterPlan, path: string): object {
       return { node, segment: segmentOf(copy), action, copiedRecords, overrunRecords };
     }),
   );
-  return { path, id, createdAt, losses, reconstructed, unresolved, consumerGroups, changes };
+  const { unproven = [], notReconstructed, overruns, donated, discardedRecords } = plan;
+  const discarded = discardedRecords
+    ? { path: discardedFileOf(path), records: discardedRecords }
+    : undefined;
+  const account = {
+    losses,
+    unproven,
+    overruns,
+    discarded,
+    donated,
+    reconstructed,
+    notReconstructed,
+  };
+  return { path, id, createdAt, ...account, unresolved, consumerGroups, changes };
 }
 
 export function planRunDocument(run: PlanRun, identity: RunIdentity, path: string): object {

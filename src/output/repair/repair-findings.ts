@@ -14,6 +14,7 @@ import { writtenTimes, suspectSentence } from '../../policy/findings/segments.js
 import { countOffsets } from '../../policy/common/offset-ranges.js';
 import { count, number, offsetsText, sentenceList } from '../words.js';
 import { renderCommand } from '../../policy/common/command-call.js';
+import { CAUSE_TEXT } from '../diagnosis/plan-steps.js';
 
 /** Limit for text output. JSON output lists every item. */
 const SHOWN = 10;
@@ -64,7 +65,7 @@ export function unusedText({ unverified = [], rejected = [] }: SpanFindings): st
     ...more(unverified.length),
     ...rejected.map(
       (source) =>
-        `rejected: ${source.in} contradicts the chosen history and is not used from offset ${source.fromOffset} onward.`,
+        `rejected: ${source.in} contradicts the chosen history and is not used from offset ${source.fromOffset} ${source.toOffset === undefined ? 'onward' : `to ${source.toOffset}`}.`,
     ),
   ];
 }
@@ -72,6 +73,9 @@ export function unusedText({ unverified = [], rejected = [] }: SpanFindings): st
 /** Lists the conflicting records and the copies that have each version. */
 export function conflictText(conflicts: readonly Conflict[], records: bigint): string[] {
   if (records === 0n) return [];
+  const cause = conflicts.every((one) => one.cause) ? conflicts[0]?.cause : undefined;
+  if (cause)
+    return [`${count(records, 'record needs', 'records need')} a decision: ${CAUSE_TEXT[cause]}.`];
   const lines = conflicts.slice(0, SHOWN).map(({ offset, versions }) => {
     const texts = versions.map((version) => {
       return `${version.sha256.slice(0, SHOWN_DIGEST)} on ${sentenceList(version.in)}`;

@@ -14,7 +14,7 @@ import { REPLACED_BAD_SECTORS, nodeToPrefer } from '../../policy/assess/copy-rea
 import type { ChangeView } from '../page.js';
 import { indented, joinSections, paragraphs } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
-import { type Style } from '../style.js';
+import type { Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
 import { number, numberOr } from '../words.js';
 import { renderRepairSummary, type RepairTally } from './repair-summary.js';
@@ -31,6 +31,8 @@ import {
 } from './repair-findings.js';
 import { changesFiles, outcomeLabel } from '../labels.js';
 import { dryRunBanner } from '../pages/change-lines.js';
+import { renderUnproven, type RecordsPlace } from '../unproven-text.js';
+import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
@@ -46,6 +48,9 @@ export class RepairPage {
   readonly #run: ChangeView;
   readonly #rows: Row[] = [];
   readonly #findings: string[] = [];
+  readonly #unproven: SegmentUnproven[] = [];
+  /** The copies of the segments with unproven records. */
+  readonly #copies = new Map<string, readonly RepairedCopy[]>();
   readonly #tally: RepairTally = {
     segments: 0,
     copies: 0,
@@ -66,7 +71,9 @@ export class RepairPage {
     const node = nodeToPrefer(segment);
     if (node !== null) this.#tally.preferences.push({ segment: segment.segment, node });
     for (const conflict of segment.conflicts)
-      this.#tally.conflicts.add(hasSeveralVersions(conflict) ? 'conflict' : 'reusedName');
+      this.#tally.conflicts.add(
+        conflict.cause ?? (hasSeveralVersions(conflict) ? 'conflict' : 'reusedName'),
+      );
     const isRead = segment.copies.some(({ records }) => records !== null);
     if (segment.control?.state === 'active' && segment.absent.length > 0 && isRead) {
       this.#tally.absentSegments++;
@@ -81,12 +88,25 @@ export class RepairPage {
       }
     }
     this.#findings.push(findingsText(segment, applied, style));
+    this.#unproven.push(...unprovenOf(segment));
+    if (segment.unproven) this.#copies.set(segment.segment, segment.copies);
     return '';
   }
 
   end(end: RepairEnd): string {
     const table = this.#rows.length === 0 ? '' : renderTable(COLUMNS, this.#rows, this.#run.style);
-    const sections = [table, ...this.#findings, renderRepairSummary(end, this.#tally, this.#run)];
+    const placeOf = ({ segment }: SegmentUnproven, node: string): RecordsPlace => {
+      const copy = this.#copies.get(segment)?.find(({ replica }) => replica === node);
+      // The backup has the original files. A donor's name is its path.
+      return { path: copy?.quarantine ?? copy?.directory ?? node, isRemote: false };
+    };
+    const unproven = renderUnproven(this.#unproven, { style: this.#run.style, placeOf });
+    const sections = [
+      table,
+      ...this.#findings,
+      unproven,
+      renderRepairSummary(end, this.#tally, this.#run),
+    ];
     return dryRunBanner(this.#run) + joinSections(sections);
   }
 }

@@ -26,6 +26,7 @@ import { indented, paragraphs } from '../prose.js';
 import { count, number, sentenceList } from '../words.js';
 import { beforeStartText, noBackupWarning, outcomesText } from '../pages/change-lines.js';
 import { labelOf } from '../labels.js';
+import type { ConflictCause } from '../../policy/model/choice.js';
 
 /** Explanations for the outcomes that need the operator's attention. */
 const LEGENDS: Partial<Record<RepairOutcome, Legend>> = {
@@ -42,7 +43,7 @@ export interface RepairTally {
   /** Whether the repaired copies are written to a separate log directory. */
   areNew: boolean;
   /** The kinds of conflict between records. Conflicts with the metadata are reported per copy. */
-  readonly conflicts: Set<'conflict' | 'reusedName'>;
+  readonly conflicts: Set<'conflict' | 'reusedName' | ConflictCause>;
   /** Nodes whose copies of active segments are unavailable. */
   readonly absent: Set<string>;
   absentSegments: number;

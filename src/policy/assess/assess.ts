@@ -3,16 +3,15 @@ import { itemAt } from '../../basics/lists.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { NO_RECONSTRUCTION, type ReconstructionOptions } from '../model/reconstructed-record.js';
 import {
-  offsetsOf,
+  isUnprovenSpan,
   type ChosenSpan,
   type Span,
   type SpanBounds,
   type VersionOutline,
+  type KnownSpan,
 } from '../model/choice.js';
-import { countOffsets } from '../common/offset-ranges.js';
 import { chooseHistory } from '../membership/histories.js';
 import { findSuspects } from '../membership/reused-names.js';
-import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { rangeOf, type CopyRange } from './copy-range.js';
 import { reasonOf, type CopyReason } from './copy-reason.js';
 import { remainderOf, type Evidence } from '../model/evidence.js';
@@ -24,6 +23,10 @@ import {
   type AssessmentRequest,
 } from '../model/assessment-request.js';
 import { paddedEnd } from '../model/consumer-gap.js';
+import { resolutionsOf, type Alternative, type Resolution } from './resolutions.js';
+import type { UnprovenRecords } from '../model/unproven.js';
+import { classifyRuns } from '../membership/classify-runs.js';
+import { listUnproven, unprovenSpans, withOpenDecisions } from './unproven-records.js';
 
 export interface Assessment<V, Copy> {
   /** Replicas that are unavailable and may have records that no other copy has. */
@@ -38,16 +41,11 @@ export interface Assessment<V, Copy> {
    */
   readonly spans: readonly ChosenSpan<V>[];
   readonly copies: readonly CopyAssessment<V, Copy>[];
-  /** The evidence's outline, with rejected sources marked. */
+  /** The evidence's outline without the rejected runs, and with rejected sources marked. */
   readonly outline: Outline;
-  /** If there is a conflict: the values of `--prefer` that resolve it. */
+  readonly unproven: readonly UnprovenRecords[];
+  /** If there is a conflict: the choices that resolve it. */
   readonly resolutions: readonly Resolution[];
-}
-
-export interface Resolution {
-  readonly node: string;
-  /** Records that this history lacks. They need placeholders. */
-  readonly lostRecords: bigint;
 }
 
 export type CopyAssessment<V, Copy> = CopyOutcome<V> & CopyReason & { readonly copy: Copy };
@@ -56,11 +54,12 @@ export type CopyAssessment<V, Copy> = CopyOutcome<V> & CopyReason & { readonly c
  * Assesses all copies of a segment. Both `repair` and `diagnose` build on the result, whether the
  * evidence comes from log directories or from inventories.
  *
- * 1. Split the offsets into spans and find every version of each span.
- * 2. Choose one version per span, or mark the span as missing or conflicting.
- * 3. If allowed, reconstruct missing records or insert placeholders.
- * 4. Extend an active segment to the offsets that consumer groups have committed.
- * 5. Compare each copy with the chosen versions.
+ * 1. Classify the runs as proven, rejected or unproven.
+ * 2. Split the offsets into spans and find every version of each span.
+ * 3. Choose one version per span, or mark the span as missing or conflicting.
+ * 4. If allowed, reconstruct missing records or insert placeholders.
+ * 5. Extend an active segment to the offsets that consumer groups have committed.
+ * 6. Compare each copy with the chosen versions.
  */
 export function* assess<
   V extends VersionOutline,
@@ -73,60 +72,116 @@ export function* assess<
   const question = withUnread(request);
   const reason = describeStartMismatch(evidence.outline, question);
   if (reason !== null) return refuseAll(copies, reason, evidence.outline, question);
+  const history = yield* chooseRecords(evidence, copies, question);
+  const result = compareCopies(history, copies, question);
+  if (result.spans.every(({ kind }) => kind !== 'conflict')) return { ...result, resolutions: [] };
+  const names = [
+    ...copies.map(({ node }) => node),
+    ...result.outline.sources.map(({ name }) => name),
+  ];
+  const isAboutUnproven = result.spans.some(
+    (span) =>
+      span.kind === 'conflict' &&
+      span.versions.some((version) => isUnprovenSpan(result.outline, { version })),
+  );
+  const alternatives: Alternative<V>[] = [];
+  for (const node of [...new Set(names), ...(isAboutUnproven ? [null] : [])]) {
+    // The cost of a choice includes the records that it needs placeholders for.
+    const reconstruction = { ...question.reconstruction, fillLost: false };
+    const choice = {
+      ...question,
+      reconstruction,
+      prefer: node,
+      ...(node === null && { unproven: 'discard' as const }),
+    };
+    const records = yield* chooseRecords(evidence, copies, choice);
+    const { spans } = compareCopies(records, copies, { ...choice, positions: [] });
+    alternatives.push({ node, spans });
+  }
+  const sizeOf = (spans: readonly KnownSpan<V>[]) => evidence.sizeOf(spans);
+  return {
+    ...result,
+    resolutions: resolutionsOf(alternatives, history.versions, question.seal, sizeOf),
+  };
+}
+
+/** The records that the copies should have, before any padding. */
+interface ChosenRecords<V extends VersionOutline> {
+  /** For the runs that are not rejected. */
+  readonly evidence: Evidence<V>;
+  readonly outline: Outline;
+  readonly versions: readonly Span<V>[];
+  readonly spans: readonly ChosenSpan<V>[];
+  /** Parallel to the copies. */
+  readonly ranges: readonly (CopyRange | null)[];
+  readonly suspects: ReadonlySet<number>;
+}
+
+function* chooseRecords<V extends VersionOutline>(
+  allRuns: Evidence<V>,
+  copies: readonly CopyToAssess[],
+  question: AssessmentRequest,
+): Interruptible<ChosenRecords<V>> {
+  const evidence = yield* classifyRuns(allRuns, question);
   const versions = yield* findAllVersions(evidence, copies, question);
   const suspects = findSuspects(evidence, versions, copies, question);
-  const choose = (prefer: string | null) => {
-    const isActive = question.activeFrom !== null;
-    const history = chooseHistory(versions, evidence.outline, { prefer, isActive, suspects });
-    const { outline } = history;
-    const ranges = copies.map((copy) => rangeOf({ ...evidence, outline }, copy, question));
-    const spans = history.spans.filter(({ first, end }) =>
-      ranges.some((range) => range && range.start <= first && range.end >= end),
-    );
-    return { outline, ranges, spans };
-  };
-  const { outline, ranges, spans: chosenSpans } = choose(question.prefer);
+  const choice = { prefer: question.prefer, isActive: question.activeFrom !== null, suspects };
+  const { outline, spans: allSpans } = chooseHistory(versions, evidence.outline, choice);
+  const ranges = copies.map((copy) => rangeOf({ ...evidence, outline }, copy, question));
   const bounds = boundsOf(ranges);
-  let spans: readonly ChosenSpan<V>[] = chosenSpans;
+  let spans: readonly ChosenSpan<V>[] = allSpans.filter(({ first, end }) =>
+    ranges.some((range) => range && range.start <= first && range.end >= end),
+  );
   if (bounds && evidence.reconstruct) {
     const isOpen = ranges.some((range) => range?.damage && range.end === bounds.end);
-    const openEnd = isOpen ? bounds.end : null;
+    const methods = allowedReconstruction(question);
     spans = yield* evidence.reconstruct(
       spans,
-      allowedReconstruction(question),
-      openEnd,
+      methods,
+      isOpen ? bounds.end : null,
       outline.sources,
     );
   }
-  const recoveredRanges = ranges.map(
+  const recovered = ranges.map(
     (range) => range && bounds && withReconstructedTail(range, bounds, spans),
   );
+  return { evidence, outline, versions, spans, ranges: recovered, suspects };
+}
+
+function compareCopies<V extends VersionOutline, Copy extends CopyToAssess>(
+  { evidence, outline, spans: chosenSpans, ranges, suspects }: ChosenRecords<V>,
+  copies: readonly Copy[],
+  question: AssessmentRequest,
+): Omit<Assessment<V, Copy>, 'resolutions'> {
   const { fillLost = false } = allowedReconstruction(question);
-  const tail = committedTail(evidence, spans, boundsOf(recoveredRanges), question, fillLost);
+  const tail = committedTail(evidence, chosenSpans, boundsOf(ranges), question, fillLost);
   const padding = tail.span?.kind === 'known' && { end: tail.span.end };
-  const finalRanges = recoveredRanges.map((range) => range && { ...range, ...padding });
-  if (tail.span) spans = [...spans, tail.span];
-  const nodes = spans.some(({ kind }) => kind === 'conflict')
-    ? [...copies.map(({ node }) => node), ...outline.sources.map(({ name }) => name)]
-    : [];
+  const finalRanges = ranges.map((range) => range && { ...range, ...padding });
+  const outcomesOf = (spans: readonly ChosenSpan<V>[]) =>
+    copies.map((copy, at) => {
+      const own = assessCopy(evidence, copy, itemAt(finalRanges, at), question.seal, spans);
+      return { ...withMissingTail(own, tail), copy };
+    });
+  const padded = tail.span ? [...chosenSpans, tail.span] : chosenSpans;
+  const manifests = evidence.checkManifests?.(padded) ?? { confirmed: [], refuted: [] };
+  const provisional = outcomesOf(padded);
+  const spans = withOpenDecisions(outline, padded, provisional, manifests, question);
   return {
     absent: question.absent,
     bounds: boundsOf(finalRanges),
     endBeforeCommit: tail.endBeforeCommit,
     spans,
     outline,
-    resolutions: [...new Set(nodes)].flatMap((node) => {
-      const lostRecords = costOf(choose(node).spans, evidence, question);
-      return lostRecords === null ? [] : { node, lostRecords };
-    }),
-    copies: copies.map((copy, at) => {
-      const own = assessCopy(evidence, copy, itemAt(finalRanges, at), question.seal, spans);
-      const outcome = withMissingTail(own, tail);
+    unproven: listUnproven(outline, unprovenSpans(outline, padded, manifests)),
+    copies: (spans === padded ? provisional : outcomesOf(spans)).map((outcome, at) => {
       // Padding does not recover a corrupt tail, so its truncation is still reported.
-      const range = itemAt(recoveredRanges, at);
+      const range = itemAt(ranges, at);
       const unpadded = outcome.outcome === 'mended' && range ? { ...outcome, range } : outcome;
-      const isSuspect = copy.source !== null && suspects.has(copy.source);
-      return { ...outcome, ...reasonOf(outline, unpadded, question, isSuspect), copy };
+      const { source } = outcome.copy;
+      return {
+        ...outcome,
+        ...reasonOf(outline, unpadded, question, source !== null && suspects.has(source)),
+      };
     }),
   };
 }
@@ -140,24 +195,15 @@ function refuseAll<V, Copy>(
   const refusals = copies.map(
     (copy) => ({ outcome: 'conflict', reason, spans: [], copy }) as const,
   );
-  return { absent, bounds: null, spans: [], copies: refusals, outline, resolutions: [] };
-}
-
-/** The number of records that a history lacks; `null` if it has a conflict or cannot fit the seal. */
-function costOf<V extends VersionOutline>(
-  spans: readonly ChosenSpan<V>[],
-  evidence: Evidence<V>,
-  { seal }: AssessmentRequest,
-): bigint | null {
-  if (spans.some(({ kind }) => kind === 'conflict')) return null;
-  const lostRecords = countOffsets(offsetsOf(spans.filter(({ kind }) => kind === 'missing')));
-  const knownSpans = spans.filter((span) => span.kind === 'known');
-  if (!seal || knownSpans.length === 0) return lostRecords;
-  const { least, most } = evidence.sizeOf(knownSpans);
-  const fits =
-    least + Number(lostRecords) * MIN_FRAME_BYTES <= seal.byteSize &&
-    (lostRecords > 0n || seal.byteSize <= most);
-  return fits ? lostRecords : null;
+  return {
+    absent,
+    bounds: null,
+    spans: [],
+    copies: refusals,
+    outline,
+    unproven: [],
+    resolutions: [],
+  };
 }
 
 /** Treats unreadable replicas as absent, and ignores the nodes excluded with `--without`. */

@@ -15,7 +15,6 @@ import {
   segmentFormat,
   sourceOf,
   rangeOfRun,
-  unverifiedOnly,
   type Outline,
   type RunOutline,
 } from '../model/outline.js';
@@ -48,23 +47,28 @@ export function reasonOf(
     ].filter((one) => one !== null);
     return reasons.length > 0 ? { ...cut, reason: reasons.join('; ') } : cut;
   }
-  return { reason: copy.outcome === 'incomplete' ? whyIncomplete(question) : copy.reason };
+  return { reason: copy.outcome === 'incomplete' ? whyIncomplete(outline, question) : copy.reason };
 }
 
-function whyIncomplete({ unread, absent, reconstruction }: AssessmentRequest): string | null {
+function whyIncomplete(
+  { unproven }: Outline,
+  { unread, absent, reconstruction }: AssessmentRequest,
+): string | null {
   const donor = unread.find(({ role }) => role === 'donor');
   if (donor)
     return `--donor ${donor.name} could not be read and may have the missing records. Fix or omit it`;
   if (unread.length > 0) return 'an unreadable copy may have the missing records';
   if (reconstruction.fillLost !== true) return null;
   if (absent.length === 0)
-    return 'no placeholders inserted: they do not fit the sealed size. Refresh the metadata';
+    return `no placeholders inserted: they do not fit the sealed size. Refresh the metadata${unproven?.size ? ', or add --discard-unproven SEGMENT' : ''}`;
   const options = absent.map((node) => `--without ${node}`).join(' ');
   return `no placeholders inserted: ${absent.join(', ')} may have the missing records. Supply every copy, or add ${options}`;
 }
 
 function describeRejection({ sources }: Outline, { source }: CopyRange): string | null {
-  const offset = source === null ? undefined : sources[source]?.rejectedFrom;
+  const { rejectedFrom: offset, rejectedRange } = (source === null ? null : sources[source]) ?? {};
+  if (rejectedRange)
+    return `the repair replaces its records at ${offsetRangesText([rejectedRange])} with the chosen history`;
   return offset === undefined
     ? null
     : `the repair replaces its records from offset ${offset} onward with the chosen history`;
@@ -72,10 +76,11 @@ function describeRejection({ sources }: Outline, { source }: CopyRange): string 
 
 function describeUnverified(outline: Outline, { source }: CopyRange): string | null {
   const { unverified = [] } = outline;
-  const ownRuns = unverified.filter((run) => sourceOf(outline, run) === source);
-  const offsets = unverifiedOnly(outline, ownRuns);
+  const offsets = mergeRanges(
+    unverified.filter((run) => sourceOf(outline, run) === source).map(rangeOfRun),
+  );
   return offsets.length > 0
-    ? `the repair removes ${count(countOffsets(offsets), 'unverified frame')} (${offsetRangesText(offsets)}), whose offsets are inconsistent with their position in the file`
+    ? `the repair removes ${count(countOffsets(offsets), 'unverified frame')} (${offsetRangesText(offsets)}), which may belong to another segment`
     : null;
 }
 

@@ -6,9 +6,11 @@ import type { CopyHolding, CopyStatus } from '../model/copy-holding.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 import { UNKNOWN_COPY } from '../seal/seal-standing.js';
 
-export type CopyState = keyof typeof COPY_FINDINGS;
+export type ShownState = keyof typeof COPY_FINDINGS;
+/** Programs see a diverged copy as `damaged`, with a flag. */
+export type CopyState = Exclude<ShownState, 'diverged'>;
 /** Most severe first. */
-export const COPY_STATES = Object.keys(COPY_FINDINGS) as CopyState[];
+export const COPY_STATES = Object.keys(COPY_FINDINGS) as ShownState[];
 /** The state of a copy that belongs to the replica set. */
 export type ReplicaState = Exclude<CopyState, 'stray'>;
 
@@ -22,7 +24,7 @@ export interface ComparedFacts extends ComparedSegment {
   readonly unowned: OffsetRange | null;
 }
 
-const REPLICA_STATES = COPY_STATES.filter((state) => state !== 'stray');
+const REPLICA_STATES = COPY_STATES.filter((state) => state !== 'stray' && state !== 'diverged');
 
 /** Returns the most severe state that applies to a node's copy. */
 export function stateOf(segment: ComparedFacts, node: string): ReplicaState {
@@ -50,4 +52,14 @@ export function hasLogFile({ status }: { readonly status: CopyStatus | null }): 
 
 export function hasAllRecords({ state }: { readonly state: CopyState }): boolean {
   return state === 'good' || state === 'good_after_settle';
+}
+
+export function shownState({
+  state,
+  diverged,
+}: {
+  readonly state: CopyState;
+  readonly diverged?: true;
+}): ShownState {
+  return diverged ? 'diverged' : state;
 }

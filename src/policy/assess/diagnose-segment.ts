@@ -33,6 +33,8 @@ export interface CopyDiagnosis extends CopyNeed {
    */
   readonly records: bigint | null;
   readonly state: CopyState;
+  /** The copy is `damaged` only because another replica has different records. */
+  readonly diverged?: true;
   /** The node will delete this copy once started, because the metadata does not list it there. */
   readonly swept: boolean;
   /** The primary's copy of an active segment is fenced. The control plane must seal the segment. */
@@ -61,6 +63,8 @@ export interface SegmentDiagnosis extends SegmentFacts {
   readonly verdict: CompareVerdict;
   /** Offsets in corrupt batches at the end, which the repair truncates. They are not in `lost`. */
   readonly truncated?: readonly OffsetRange[];
+  /** A repair truncates corrupt bytes, and the number of records in them is unknown. */
+  readonly uncountedLoss?: true;
   /** Most severe first. */
   readonly copies: readonly CopyDiagnosis[];
 }
@@ -73,12 +77,12 @@ export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): S
   const { endBeforeCommit } = preview;
   const lacksTail = endBeforeCommit !== undefined && containsOffset(lost, endBeforeCommit);
   const copies = [...facts.copies.keys(), ...notSupplied].map((node): CopyDiagnosis => {
-    let state = stateOf(facts, node);
+    const ownState = stateOf(facts, node);
     const copyPreview = preview.copies.get(node) ?? null;
     const standing = facts.seal?.copies.get(node);
     const unfinished = facts.unfinished.get(node) ?? null;
-    const swept = facts.unlisted && state !== 'missing';
-    const usual = needOf(state, copyPreview, facts, conflictRecords);
+    const swept = facts.unlisted && ownState !== 'missing';
+    const usual = needOf(ownState, copyPreview, facts, conflictRecords);
     // The first row that applies decides.
     const overrides: readonly (readonly [boolean, Need])[] = [
       [unfinished !== null, 'finish'],
@@ -89,10 +93,15 @@ export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): S
     ];
     const need = overrides.find(([applies]) => applies)?.[1] ?? usual;
     // One inventory may not show a mismatch with the seal that the other inventories prove.
-    if (usual === 'retake' && state === 'good_after_settle') state = 'damaged';
+    let state: CopyState =
+      usual === 'retake' && ownState === 'good_after_settle' ? 'damaged' : ownState;
     if (lacksTail && state === 'good') state = 'short';
+    const isDiverged = copyPreview?.isDiverged === true && state !== 'damaged';
+    if (isDiverged || (preview.conflictCause === 'manifest' && state === 'bad_index'))
+      state = 'damaged';
     return {
       ...baseDiagnosis(node, facts.copies.get(node), state, need),
+      ...(isDiverged && { diverged: true }),
       swept,
       unfinished,
       orphanedFence: isOrphanedFence(facts, node),
@@ -121,7 +130,7 @@ export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): S
     (range) => (preview.copies.size > 0 ? intersectRanges(verified, range) : range),
   );
   const findings = { lost, unsure, conflictRecords, differing, notKnown, atRisk, unowned };
-  const { truncated } = preview;
+  const { truncated, unproven, conflictCause } = preview;
   return {
     segment,
     control,
@@ -130,6 +139,9 @@ export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): S
     copies,
     ...findings,
     ...(truncated.length > 0 && { truncated }),
+    ...(preview.hasUncountedLoss === true && { uncountedLoss: true }),
+    ...(unproven.length > 0 && { unproven }),
+    ...(conflictCause && { conflictCause }),
   };
 }
 

@@ -8,19 +8,26 @@ import {
 } from '../common/offset-ranges.js';
 import { remainderOf } from '../model/evidence.js';
 import type { ExportedRange } from '../model/exported-range.js';
-import { offsetsOf, versionsOf, type VersionOutline } from '../model/choice.js';
+import { offsetsOf, versionsOf, type VersionOutline, type ConflictCause } from '../model/choice.js';
 import type { CopyOutcome } from './assess-copy.js';
-import type { Assessment, Resolution } from './assess.js';
+import type { Assessment } from './assess.js';
 import { ownerOf, rangeOfRun, type Outline, type RunOutline } from '../model/outline.js';
+import type { Resolution } from './resolutions.js';
+import type { UnprovenRecords } from '../model/unproven.js';
 
 /** The expected result of a repair: the part of an `Assessment` that a diagnosis retains. */
 export interface RepairPreview extends SegmentLosses {
   readonly copies: ReadonlyMap<string, CopyRepairPreview>;
   /** Offsets in corrupt batches that the repair truncates, and that no source has intact. */
   readonly truncated: readonly OffsetRange[];
+  /** The repair truncates corrupt bytes, and the number of records in them is unknown. */
+  readonly hasUncountedLoss?: boolean;
   /** See `Assessment.endBeforeCommit`. */
   readonly endBeforeCommit?: bigint | undefined;
-  /** The values of `--prefer` that resolve a conflict. */
+  readonly unproven: readonly UnprovenRecords[];
+  /** Set if every conflict has this cause, instead of divergent replicas. */
+  readonly conflictCause?: ConflictCause | undefined;
+  /** The choices that resolve a conflict. */
   readonly resolutions: readonly Resolution[];
   /**
    * If every conflicting record has only one version: the sources of those records, which may belong
@@ -42,6 +49,8 @@ export interface CopyRepairPreview {
   readonly expected: readonly OffsetRange[];
   /** Offsets for which the copy has only unverified frames. */
   readonly unverified: readonly OffsetRange[];
+  /** The copy has one of several versions of a record. */
+  readonly isDiverged: boolean;
   /** Sources that would supply records. */
   readonly from: readonly string[];
   /** The path on the copy's own host; `null` for a missing copy on another host. */
@@ -59,6 +68,7 @@ export const EMPTY_REPAIR_PREVIEW: RepairPreview = {
   conflictRecords: 0n,
   differing: [],
   notKnown: [],
+  unproven: [],
   resolutions: [],
   suspects: [],
   options: [],
@@ -81,16 +91,29 @@ export function repairPreviewOf(
     spans,
     endBeforeCommit,
     resolutions,
+    unproven,
     copies: assessments,
   }: Assessment<VersionOutline, { readonly node: string }>,
   copies: readonly GivenCopy[],
 ): RepairPreview {
+  const conflicts = spans.filter((span) => span.kind === 'conflict');
+  const rivals = conflicts.flatMap(({ versions }) => (versions.length > 1 ? versions : []));
+  const diverged = new Set(
+    rivals.flatMap(({ holders }) => holders.map(({ run }) => ownerOf(outline, run).name)),
+  );
   const ofCopy = ({ node, directory, from, skipped, refusal }: GivenCopy): CopyRepairPreview => {
     const ownOffsets = (runs: readonly RunOutline[] = []): OffsetRange[] =>
       mergeRanges(runs.filter((run) => ownerOf(outline, run).name === node).map(rangeOfRun));
     const verified = ownOffsets(outline.runs);
     const unverified = subtractRanges(ownOffsets(outline.unverified), verified);
-    const basis = { directory, intact: verified, unverified, expected: [], from: [] };
+    const basis = {
+      directory,
+      intact: verified,
+      unverified,
+      isDiverged: diverged.has(node),
+      expected: [],
+      from: [],
+    };
     const assessment = assessments.find(({ copy }) => copy.node === node);
     if (!assessment)
       return {
@@ -102,28 +125,43 @@ export function repairPreviewOf(
     const suppliers = outcome === 'mended' ? [...new Set(from)] : [];
     return { ...basis, outcome, reason, expected: offsetsOf(assessment.spans), from: suppliers };
   };
-  const conflicts = spans.filter(({ kind }) => kind === 'conflict');
+  const causes = conflicts.map(({ cause }) => cause);
   const differing = offsetsOf(conflicts);
   const versions = conflicts.flatMap(versionsOf);
   const suspects =
-    versions.length > conflicts.length ? [] : versions.flatMap(({ holders }) => holders);
+    rivals.length > 0 || causes.some(Boolean) ? [] : versions.flatMap(({ holders }) => holders);
   const holes = offsetsOf(spans.filter(({ kind }) => kind === 'missing'));
-  const tails = assessments.flatMap((copy) => {
-    if (copy.outcome !== 'mended') return [];
-    const { end, damage } = copy.range;
+  return {
+    ...EMPTY_REPAIR_PREVIEW,
+    ...(endBeforeCommit !== undefined && { endBeforeCommit }),
+    ...tailLosses(outline, assessments, holes),
+    copies: new Map(copies.map((copy) => [copy.node, ofCopy(copy)])),
+    lost: holes.map((hole) => ({ ...hole, timestampBefore: null, timestampAfter: null })),
+    conflictRecords: countOffsets(differing),
+    differing,
+    unproven,
+    conflictCause: causes.includes(undefined) ? undefined : causes[0],
+    resolutions,
+    suspects: [...new Set(suspects.map(({ run }) => ownerOf(outline, run).name))],
+  };
+}
+
+/** What truncating the corrupt tails gives up, apart from the `holes`. */
+function tailLosses(
+  outline: Outline,
+  outcomes: readonly CopyOutcome<VersionOutline>[],
+  holes: readonly OffsetRange[],
+): Pick<RepairPreview, 'truncated' | 'hasUncountedLoss'> {
+  const ranges = outcomes.flatMap((copy) =>
+    copy.outcome === 'mended' && copy.range.damage ? copy.range : [],
+  );
+  const tails = ranges.flatMap(({ end, damage }) => {
     const rest = remainderOf(damage, end);
     return rest ? { first: end, last: rest.end - 1n } : [];
   });
   const accountedFor = tails.length > 0 ? [...outline.runs.map(rangeOfRun), ...holes] : [];
   return {
-    ...EMPTY_REPAIR_PREVIEW,
-    ...(endBeforeCommit !== undefined && { endBeforeCommit }),
     truncated: subtractRanges(mergeRanges(tails), mergeRanges(accountedFor)),
-    copies: new Map(copies.map((copy) => [copy.node, ofCopy(copy)])),
-    lost: holes.map((hole) => ({ ...hole, timestampBefore: null, timestampAfter: null })),
-    conflictRecords: countOffsets(differing),
-    differing,
-    resolutions,
-    suspects: [...new Set(suspects.map(({ run }) => ownerOf(outline, run).name))],
+    hasUncountedLoss: tails.length < ranges.length,
   };
 }

@@ -2,7 +2,7 @@ import { smaller } from '../../basics/bigints.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import type { NotKnown } from '../findings/segment-facts.js';
 import { sweepRuns, type Span, type VersionOutline } from '../model/choice.js';
-import { remainderOf, type Evidence, type CorruptTail } from '../model/evidence.js';
+import { remainderOf, selectRuns, type Evidence, type CorruptTail } from '../model/evidence.js';
 import {
   ownerOf,
   sourceOf,
@@ -14,7 +14,13 @@ import type { Seal } from '../seal/seal-decision.js';
 import { ambiguousIn, outlineOf, possiblyEmbeddedIn, type DigestedCopy } from './digested-copy.js';
 import { compareDigests, incomparableRangesOf, type DivergentRange } from './compare-digests.js';
 import { ANY_SIZE, sizeAtSeal } from './size-bounds.js';
-import { subtractRanges, edgesOf, containsOffset, mergeRanges } from '../common/offset-ranges.js';
+import {
+  subtractRanges,
+  edgesOf,
+  containsOffset,
+  mergeRanges,
+  type OffsetRange,
+} from '../common/offset-ranges.js';
 
 export interface DigestedVersion extends VersionOutline {
   /** False if the frames may be embedded in a corrupt value, or the copy has several versions. */
@@ -31,8 +37,12 @@ export interface DigestEvidence extends Evidence<DigestedVersion> {
 }
 
 /** Implements `Evidence` from inventory digests, for copies on different hosts. */
-export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | null): DigestEvidence {
-  const outline = outlineOf(copies);
+export function digestEvidence(
+  copies: readonly DigestedCopy[],
+  seal: Seal | null,
+  scan = outlineOf(copies),
+  outline = scan,
+): DigestEvidence {
   const { disputes, openQuestions } = compareDigests(copies, seal);
   const flaws = copies.map((copy) => {
     const { filled = [] } = copy.holding;
@@ -46,14 +56,8 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
     return containsOffset(filled, offset) ? RANK.filled : RANK.real;
   };
   // The bytes of another copy, or the sealed size, may still verify these frames.
-  const { unverified = [] } = outline;
-  const notKnown = [
-    ...openQuestions,
-    ...unverifiedOnly(outline, unverified).map((range): NotKnown => ({
-      what: 'true_record',
-      ...range,
-    })),
-  ];
+  const { unverified: misplaced = [] } = scan;
+  const notKnown = [...openQuestions, ...unverifiedOnly(scan, misplaced).map(openRecords)];
   const isCertain =
     openQuestions.length === 0 && flaws.every(({ doubtful }) => doubtful.length === 0);
   const allRanges = copies.flatMap(({ ranges }) => ranges);
@@ -63,6 +67,7 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
     outline,
     disputes,
     notKnown,
+    withRuns: (selection) => digestEvidence(copies, seal, scan, selectRuns(outline, selection)),
     sizeOf: () => size ?? ANY_SIZE,
     firstTimestamp: (source) => itemAt(copies, source).firstTimestamp ?? null,
 
@@ -73,7 +78,7 @@ export function digestEvidence(copies: readonly DigestedCopy[], seal: Seal | nul
         ...flaws.flatMap((flaw) => Object.values(flaw).flat()),
       ];
       const spans: Span<DigestedVersion>[] = [];
-      for (const { runs, ...bounds } of sweepRuns([...outline.runs, ...unverified], start, end, [
+      for (const { runs, ...bounds } of sweepRuns([...outline.runs, ...misplaced], start, end, [
         ...cuts,
         ...boundaryRanges.flatMap(edgesOf),
       ])) {
@@ -150,3 +155,8 @@ function coverCorruptTail(
 }
 
 const RANK = { real: 0, filled: 1, doubtful: 2, ambiguous: 3 } as const;
+
+/** Marks offsets whose true records only the bytes can show. */
+export function openRecords(range: OffsetRange): NotKnown {
+  return { what: 'true_record', ...range };
+}

@@ -18,7 +18,7 @@ export interface Digests {
    */
   readonly inPlace?: readonly OffsetRange[];
   /**
-   * Offsets that this copy alone cannot verify. Absent if every frame is in a valid prefix, and in
+   * Offsets whose frames do not fit their position. Absent if every frame is in a valid prefix, and in
    * older inventories.
    */
   readonly unverified?: readonly OffsetRange[];

@@ -7,9 +7,10 @@ import { sourceFor, type CopyMarkers } from '../model/assessment-request.js';
 import { predates } from '../membership/reused-names.js';
 import { NO_RECONSTRUCTION } from '../model/reconstructed-record.js';
 import { hasInvalidFrames } from '../model/copy-holding.js';
-import { digestEvidence } from './digest-evidence.js';
+import { digestEvidence, openRecords } from './digest-evidence.js';
 import { planExports, type ExportSource, type ExportTarget } from './plan-exports.js';
-import { mergeRanges } from '../common/offset-ranges.js';
+import { mergeRanges, intersectRanges } from '../common/offset-ranges.js';
+import { rangeOfRun } from '../model/outline.js';
 
 /** A supplied copy of a segment that has copies on other hosts. */
 export interface RemoteCopy extends CopyMarkers {
@@ -39,6 +40,8 @@ export function previewRepairFromDigests(
       ...target,
       unread,
       prefer: null,
+      // Only the bytes can show whether such records are proven.
+      unproven: 'keep',
       reconstruction: NO_RECONSTRUCTION,
     }),
   );
@@ -65,14 +68,29 @@ export function previewRepairFromDigests(
       firstTimestamp === undefined ? [] : predates(firstTimestamp, target.openedAt),
     ),
   );
-  const guesses = mergeRanges(ends).map((range): NotKnown => ({ what: 'damaged_end', ...range }));
+  const unproven = assessment.unproven.flatMap(({ kept, offsets }) => (kept ? offsets : []));
+  // A host would trust an exported range, because it starts with an intact record.
+  const exported = pieces.flatMap(({ firstOffset: first, lastOffset: last }) =>
+    intersectRanges(unproven, { first, last }),
+  );
+  const misplaced = new Set(evidence.outline.unverified);
+  const dropped = (assessment.outline.unverified ?? [])
+    .filter((run) => !misplaced.has(run))
+    .map(rangeOfRun);
+  const guesses = [
+    ...mergeRanges(ends).map((range): NotKnown => ({ what: 'damaged_end', ...range })),
+    // A repair may ask about the first kind, and may find that the second is part of a value.
+    ...mergeRanges([...(target.seal ? [] : exported), ...dropped]).map(openRecords),
+  ];
   return {
-    ...repairPreviewOf(evidence.outline, assessment, givenCopies),
+    ...repairPreviewOf(assessment.outline, assessment, givenCopies),
     unsure: offsetsOf(spans.filter((span) => versionsOf(span).some(({ isSure }) => !isSure))),
     notKnown: spans.length === 0 ? [] : [...uncertainties, ...guesses],
     pieces,
+    unproven: [],
     // Choosing between versions, or verifying an out-of-sequence frame, requires the other copies.
     needsAllCopies:
+      exported.length > 0 ||
       ages.size > 1 ||
       uncertainties.some(({ what }) => what === 'true_record') ||
       pieces.some(({ reason }) => reason === 'differs') ||

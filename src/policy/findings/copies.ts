@@ -44,6 +44,18 @@ function isDamaged({ copy, startOffset }: UnsealedCopy): boolean {
   return startOffset !== null && files.slice(0, -1).some(({ size, valid }) => size > valid);
 }
 
+export const divergedCopy: CopyFinding = {
+  term: 'diverged',
+  summary: 'a copy whose intact records differ from those of another replica',
+  what: 'Each version may have been acknowledged, and a majority is not necessarily right.',
+  next: 'Review the versions with the commands that "malachi diagnose" prints, then choose with --prefer.',
+  tone: 'bad',
+  meaning: 'The copy is intact, but another replica has different records at the same offsets.',
+  describeCopy: (records) => `diverged, ${records}`,
+  // Only the assessment of all copies shows this.
+  appliesToCopy: () => false,
+};
+
 export const missingCopy: CopyFinding = {
   term: 'missing',
   summary: 'a node has no directory for the segment',

@@ -9,6 +9,7 @@ import {
   strayCopy,
   surplus,
   unknownCopy,
+  divergedCopy,
 } from './copies.js';
 import {
   badIndex,
@@ -33,6 +34,8 @@ import {
   reusedName,
   unownedRecords,
   unsureRecords,
+  changedRecords,
+  unprovenRecords,
 } from './segments.js';
 
 /*
@@ -64,6 +67,7 @@ export const LOG_FINDINGS = {
 /** Copy states, most severe first. The first match applies. */
 export const COPY_FINDINGS = {
   damaged: damagedCopy,
+  diverged: divergedCopy,
   missing: missingCopy,
   short: shortCopy,
   orphaned_fence: orphanedFenceCopy,
@@ -86,6 +90,8 @@ export const SEGMENT_FINDINGS = {
   lost: lostRecords,
   unsure: unsureRecords,
   truncatedCorruption,
+  unproven: unprovenRecords,
+  manifest: changedRecords,
   conflict: conflictingRecords,
   notKnown: openQuestions,
 };

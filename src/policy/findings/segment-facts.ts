@@ -3,6 +3,8 @@ import type { Need } from '../model/need.js';
 import type { CopyStatus } from '../model/copy-holding.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 import type { Explanation } from './finding.js';
+import type { ConflictCause } from '../model/choice.js';
+import type { UnprovenRecords } from '../model/unproven.js';
 
 /** An inclusive range of unrecoverable offsets, with its neighbours' timestamps (epoch ms). */
 export interface LostRecords {
@@ -50,6 +52,10 @@ export interface SegmentFacts extends SegmentLosses {
   readonly atRisk: readonly OffsetRange[];
   /** Records after the sealed length whose offsets the metadata assigns to no segment. */
   readonly unowned: readonly OffsetRange[];
+  /** Absent if there are none, and with inventories. */
+  readonly unproven?: readonly UnprovenRecords[];
+  /** Set if the conflicting records have only one version, and this is why they need a decision. */
+  readonly conflictCause?: ConflictCause;
 }
 
 export interface CopyNeed {

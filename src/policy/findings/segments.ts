@@ -193,14 +193,50 @@ export function truncatesCorruption({ need, reason }: CopyNeed): boolean {
   return need === 'repair' && reason !== null;
 }
 
+export const unprovenRecords: SegmentFinding = {
+  term: 'unproven',
+  summary: 'intact records after corruption that may belong to another segment',
+  what:
+    'A stale or misdirected block of another topic has valid checksums too, and can have the same offsets and sizes. No replica, ' +
+    'donor or manifest confirms these records. Without an option, repair uses them only if no record is missing, and they stay in their ' +
+    'own copy or complete a sealed segment at exactly its size. It drops them if their position or most replicas disprove them.',
+  next: 'Print the records with the given command. --prefer and --fill-lost keep them. --discard-unproven SEGMENT drops them.',
+  describe: (segments) =>
+    segments.flatMap(({ segment, unproven = [] }) =>
+      unproven
+        .filter(({ kept }) => kept)
+        .map(
+          ({ nodes, offsets }) =>
+            `${segment}: nothing proves that the intact records at ${offsetRangesText(offsets)} on ${sentenceList(nodes)} belong to this segment.`,
+        ),
+    ),
+};
+
+export const changedRecords: SegmentFinding = {
+  term: 'changed records',
+  summary: 'intact records that do not match the hash in the manifest of their sealed file',
+  what: 'The file had other records when it was sealed. A misdirected write may have replaced some of them.',
+  next: 'Review the records. Pass a backup with --donor and prefer it, or accept them with --prefer NODE, which rebuilds the manifest.',
+  describe: (segments) =>
+    segments
+      .filter(({ conflictCause }) => conflictCause === 'manifest')
+      .map(({ segment, differing }) => `${segment}: ${changedText(differing)}.`),
+};
+
+export function changedText(offsets: readonly OffsetRange[]): string {
+  return `the records at ${offsetRangesText(offsets)} do not match the hash in their manifest, so some have changed since their file was sealed`;
+}
+
 export const conflictingRecords: SegmentFinding = {
   term: 'conflict',
-  aliases: ['divergent replicas', 'divergent', 'diverge', 'diverged', 'two histories'],
+  aliases: ['divergent replicas', 'divergent', 'diverge', 'two histories'],
   summary: 'replicas have different records at the same offset',
   what: 'Both versions are intact, so repair leaves the segment unchanged.',
   next: 'The majority is not necessarily right. Review both versions with the commands that "malachi repair" prints, then choose with --prefer NODE.',
   describe: (segments) =>
-    segments.flatMap(({ conflictRecords }) => describeConflict(conflictRecords)),
+    segments.flatMap(({ conflictRecords, conflictCause }) =>
+      conflictCause ? [] : describeConflict(conflictRecords),
+    ),
 };
 
 export function describeConflict(records: bigint): string[] {

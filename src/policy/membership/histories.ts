@@ -1,7 +1,8 @@
 /*
  * Sources can hold different histories of one segment name: replicas diverge after a failover, and
  * a name is reused after its segment is deleted. Only the operator can choose (`--prefer`). The
- * choice covers a whole history, so a rejected source contributes nothing after it diverges.
+ * choice covers a whole history, so a rejected source contributes nothing from the offset where it
+ * diverges until it agrees with the chosen history again.
  */
 import { itemAt } from '../../basics/lists.js';
 import {
@@ -11,7 +12,7 @@ import {
   type Span,
   type VersionOutline,
 } from '../model/choice.js';
-import { filesOf, isRejectedAt, sourceOf, type Outline } from '../model/outline.js';
+import { filesOf, sourceOf, isRejectedIn, ownerOf, type Outline } from '../model/outline.js';
 
 export interface HistoryChoice {
   readonly prefer: string | null;
@@ -35,14 +36,17 @@ export function chooseHistory<V extends VersionOutline>(
   const { prefer, isActive, suspects } = choice;
   const rejections = findRejections(spans, input, choice);
   const sources = input.sources.map((source, number) => {
-    const rejectedFrom = rejections.get(number);
-    return rejectedFrom === undefined ? source : { ...source, rejectedFrom };
+    const { from, until } = rejections.get(number) ?? {};
+    if (from === undefined) return source;
+    return until === undefined
+      ? { ...source, rejectedFrom: from }
+      : { ...source, rejectedRange: { first: from, last: until - 1n } };
   });
   const outline = { ...input, sources };
   const remaining = spans.map((span) => ({
     ...span,
     versions: span.versions.filter(({ holders }) =>
-      holders.some(({ run }) => !isRejectedAt(outline, run, span.first)),
+      holders.some(({ run }) => !isRejectedIn(ownerOf(outline, run), span.first, span.end)),
     ),
   }));
   return {
@@ -61,32 +65,47 @@ export function sourcesOf(outline: Outline, { holders }: VersionOutline): number
   return holders.map(({ run }) => sourceOf(outline, run));
 }
 
-/** Maps each source that contradicts the preferred one to the first offset it may not supply. */
+/** The offsets that a source may not supply. Without `until`, they extend to the end. */
+interface Rejection {
+  readonly from: bigint;
+  readonly until?: bigint;
+}
+
+/** Finds the sources that contradict the preferred one. */
 function findRejections<V extends VersionOutline>(
   spans: readonly Span<V>[],
   outline: Outline,
   { prefer, suspects }: HistoryChoice,
-): Map<number, bigint> {
-  const rejections = new Map<number, bigint>();
+): Map<number, Rejection> {
+  const rejections = new Map<number, Rejection>();
   const start = spans[0]?.first;
   const preferred = outline.sources.findIndex(({ name }) => name === prefer);
   if (prefer === null || start === undefined) return rejections;
-  if (!suspects.has(preferred)) for (const source of suspects) rejections.set(source, start);
+  if (!suspects.has(preferred))
+    for (const source of suspects) rejections.set(source, { from: start });
   // An exported range is not a history. It decides only the offsets that it contains.
   if (filesOf(outline.files, preferred).length === 0) return rejections;
   const lastAgreement = new Map<number, bigint>();
   const reject = (source: number, offset: bigint): void => {
-    if (source === preferred || rejections.has(source)) return;
+    if (source === preferred) return;
     const isRelated =
       lastAgreement.has(source) || itemAt(outline.sources, source).role === 'replica';
-    rejections.set(source, isRelated ? offset : start);
+    rejections.set(source, { from: rejections.get(source)?.from ?? (isRelated ? offset : start) });
   };
   for (const { first, versions } of spans) {
     const version = preferredVersion(versions, outline, prefer);
     const allies = version ? sourcesOf(outline, version) : [];
-    for (const source of allies) lastAgreement.set(source, first);
+    for (const source of allies) {
+      lastAgreement.set(source, first);
+      const rejection = rejections.get(source);
+      if (rejection && rejection.from < first)
+        rejections.set(source, { until: first, ...rejection });
+    }
     for (const holders of versions.map((one) => sourcesOf(outline, one))) {
-      const forks = holders.flatMap((source) => rejections.get(source) ?? []);
+      const forks = holders.flatMap((source) => {
+        const { from, until } = rejections.get(source) ?? {};
+        return until === undefined ? (from ?? []) : [];
+      });
       for (const source of holders.filter((one) => !allies.includes(one))) {
         // Where the preferred source has no record, a source that only matches a rejected one shares its history.
         const agreement = lastAgreement.get(source);

@@ -18,10 +18,10 @@ const CLOCK_SKEW_MS = 60_000n;
 
 export function sealContextOf(
   { name, sealedAt = null }: SealedSegment,
-  { unowned, byName, isCurrent }: Snapshot,
+  { unowned, byName, isCurrent, isExcerpt }: Snapshot,
 ): SealContext {
-  // An excerpt of the metadata omits segments, so only a gap before the direct successor counts.
-  const gapFollows = unowned?.has(name) === true && byName.has(successorOf(name));
+  // An excerpt omits segments, so there only a gap before the direct successor counts.
+  const gapFollows = unowned?.has(name) === true && (!isExcerpt || byName.has(successorOf(name)));
   return { segment: name, sealedAt: isCurrent ? null : sealedAt, gapFollows };
 }
 

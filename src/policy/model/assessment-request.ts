@@ -3,6 +3,7 @@ import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { ReconstructionOptions } from './reconstructed-record.js';
 import { sealOf, type Seal } from '../seal/seal-decision.js';
 import type { Source } from './outline.js';
+import type { UnprovenChoice } from './unproven.js';
 
 /** The target state of a segment's copies. Without metadata, each copy keeps its own bounds. */
 export interface SegmentTarget {
@@ -49,6 +50,8 @@ export interface AssessmentRequest extends SegmentTarget {
   /** The source that wins conflicts; `null` for none. */
   readonly prefer: string | null;
   readonly reconstruction: ReconstructionOptions;
+  /** `prefer` and placeholders also keep unproven records, unless this says to discard them. */
+  readonly unproven?: UnprovenChoice | undefined;
 }
 
 /** The markers in a copy's directory. */

@@ -6,6 +6,8 @@ import { endOf, ownerOf, sourceOf, type Outline, type RunOutline, type Source } 
 /** One version of a span's records. All holders have identical bytes. */
 export interface VersionOutline {
   readonly holders: readonly { readonly run: RunOutline }[];
+  /** The records are placeholders, from this repair or an earlier one. */
+  readonly isFilled?: boolean;
 }
 
 /** An offset range with an exclusive end. */
@@ -34,7 +36,21 @@ export interface KnownSpan<V> extends SpanBounds {
 export type ChosenSpan<V> =
   | KnownSpan<V>
   | (SpanBounds & { readonly kind: 'missing' })
-  | (Span<V> & { readonly kind: 'conflict' });
+  | (Span<V> & { readonly kind: 'conflict'; readonly cause?: ConflictCause });
+
+/**
+ * Why a span with a single version needs a decision, unless its sources may hold an earlier segment:
+ * it is `unproven`, or it disagrees with a `manifest`.
+ */
+export type ConflictCause = 'unproven' | 'manifest';
+
+/** Whether only unproven runs have the chosen version. */
+export function isUnprovenSpan(
+  { unproven }: Outline,
+  { version: { holders } }: Pick<KnownSpan<VersionOutline>, 'version'>,
+): boolean {
+  return holders.length > 0 && holders.every(({ run }) => unproven?.has(run));
+}
 
 export function versionsOf<V>(span: ChosenSpan<V>): readonly V[] {
   return span.kind === 'known' ? [span.version] : span.kind === 'conflict' ? span.versions : [];
@@ -63,7 +79,7 @@ export function chooseVersions<V extends VersionOutline>(
   const nodesAmong = (holders: VersionOutline['holders']): Set<Source> =>
     new Set(holders.map(({ run }) => ownerOf(outline, run)).filter(({ role }) => role !== 'donor'));
   const fromChain = (versions: readonly V[]): V | null => {
-    const version = onlyWith(versions, (run) => run.chain);
+    const version = onlyWith(versions, (run) => run.chain && !outline.unproven?.has(run));
     if (!version) return null;
     // A copy does not vote against the records that it serves: if it also has another version
     // after corruption, that version is left over from an earlier write.

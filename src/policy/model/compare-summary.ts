@@ -11,7 +11,7 @@ import type { CopyHolding } from './copy-holding.js';
 
 export type TalliedSegment = Pick<
   ComparedSegment,
-  'copies' | 'verdict' | 'unlisted' | 'offSeal' | 'notSupplied'
+  'copies' | 'verdict' | 'unlisted' | 'offSeal' | 'notSupplied' | 'seal'
 >;
 
 export interface CompareSummary {
@@ -46,7 +46,7 @@ export class ComparisonTally {
     this.#hasMetadata = hasMetadata;
   }
 
-  add({ copies, verdict, unlisted, offSeal, notSupplied }: TalliedSegment): void {
+  add({ copies, verdict, unlisted, offSeal, notSupplied, seal }: TalliedSegment): void {
     const holdings = [...copies.values()];
     this.#segments++;
     this.#verdicts[verdict]++;
@@ -55,14 +55,14 @@ export class ComparisonTally {
       this.#sameFiles &&= allEqual(holdings, fileLayout);
       this.#sameContent &&= allEqual(holdings, contentOf);
     }
-    this.#agree &&= passes(verdict) && notSupplied.length === 0;
+    this.#agree &&= passes(verdict) && notSupplied.length === 0 && !seal?.goodAfterSettle.length;
     this.#mismatch ||= offSeal.length > 0 || (unlisted && verdict !== 'benign');
     for (const { gaps } of holdings) this.#gaps += gaps.length;
   }
 
   /**
    * The comparison passes only if copies were compared with each other and with the metadata, and
-   * no difference was found.
+   * no difference was found and no copy needs settling.
    *
    * @param complete whether every requested segment was compared.
    */

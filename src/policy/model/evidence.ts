@@ -1,7 +1,8 @@
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { ReconstructionOptions } from './reconstructed-record.js';
 import type { ChosenSpan, KnownSpan, Span, SpanBounds, VersionOutline } from './choice.js';
-import type { Outline } from './outline.js';
+import type { Outline, RunOutline } from './outline.js';
+import type { OffsetRange } from '../common/offset-ranges.js';
 
 /** The queries that an assessment needs, implemented over file contents or inventory digests. */
 export interface Evidence<V extends VersionOutline> {
@@ -12,6 +13,14 @@ export interface Evidence<V extends VersionOutline> {
    * @param cuts additional offsets at which to split spans.
    */
   versions(start: bigint, end: bigint, cuts: readonly bigint[]): Interruptible<Span<V>[]>;
+  /** The same evidence for a selection of its runs. */
+  withRuns(selection: RunSelection): Evidence<V>;
+  /** Finds the runs that are inside another frame or cannot fit their position. Requires the file contents. */
+  disprovenRuns?(
+    proven: ReadonlySet<RunOutline>,
+  ): Readonly<Record<'embedded' | 'misplaced', readonly RunOutline[]>>;
+  /** Compares the chosen records with the manifests. Requires the file contents. */
+  checkManifests?(spans: readonly ChosenSpan<V>[]): ManifestVerdicts;
   /** The total size of the records. `spans` covers the entire segment. */
   sizeOf(spans: readonly KnownSpan<V>[]): SizeBounds;
   /** The timestamp of a source's first record, in epoch milliseconds; `null` if unknown. */
@@ -34,6 +43,27 @@ export interface Evidence<V extends VersionOutline> {
   /** Creates the placeholders that extend a segment. Requires access to the file contents. */
   pad?(bounds: SpanBounds, previous: ChosenSpan<V> | undefined): KnownSpan<V>;
 }
+
+/** The runs that are not proven. */
+export type RunSelection = Readonly<
+  Record<'embedded' | 'rejected' | 'unproven', ReadonlySet<RunOutline>>
+>;
+
+/** Drops the embedded runs, and moves the rejected runs to `unverified`. */
+export function selectRuns<
+  R extends RunOutline,
+  O extends { runs: readonly R[]; unverified?: readonly R[] },
+>(outline: O, { embedded, rejected, unproven }: RunSelection): O {
+  const runs = outline.runs.filter((run) => !embedded.has(run) && !rejected.has(run));
+  const unverified = [
+    ...(outline.unverified ?? []),
+    ...outline.runs.filter((run) => rejected.has(run)),
+  ];
+  return { ...outline, runs, unverified, unproven };
+}
+
+/** Offsets whose records match a manifest's hash, and offsets that a manifest contradicts. */
+export type ManifestVerdicts = Readonly<Record<'confirmed' | 'refuted', readonly OffsetRange[]>>;
 
 /** Bounds in bytes. They are equal if the exact size is known. */
 export interface SizeBounds {

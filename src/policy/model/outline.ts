@@ -9,8 +9,10 @@ export interface Outline {
   readonly sources: readonly Source[];
   readonly files: readonly FileOutline[];
   readonly runs: readonly RunOutline[];
-  /** Intact frames without evidence that they belong to the segment. They are not in `runs`. */
+  /** Intact frames that are rejected or discarded. They are not in `runs`. */
   readonly unverified?: readonly RunOutline[];
+  /** The members of `runs` that are neither proven nor rejected. */
+  readonly unproven?: ReadonlySet<RunOutline>;
   /** The format to use if no file has one. */
   readonly defaultFormat?: FormatName | undefined;
   /** The log directory of the copy that is repaired has a format that allows batches. */
@@ -27,6 +29,8 @@ export interface Source {
   readonly role: 'replica' | 'stray' | 'donor';
   /** Set if the operator chose another history: the first offset this source may not supply. */
   readonly rejectedFrom?: bigint;
+  /** Set instead if the source agrees with the chosen history again: the offsets in between. */
+  readonly rejectedRange?: OffsetRange;
 }
 
 /** Sizes are in bytes, with the records encoded as record frames. */
@@ -102,9 +106,22 @@ export function ownerOf(outline: Outline, run: RunOutline): Source {
   return itemAt(outline.sources, sourceOf(outline, run));
 }
 
-export function isRejectedAt(outline: Outline, run: RunOutline, offset: bigint): boolean {
-  const { rejectedFrom } = ownerOf(outline, run);
-  return rejectedFrom !== undefined && offset >= rejectedFrom;
+/** Whether the operator's choice forbids a source to supply any offset from `first` up to `end`. */
+export function isRejectedIn(
+  { rejectedFrom, rejectedRange }: Source,
+  first: bigint,
+  end: bigint,
+): boolean {
+  if (rejectedRange) return first <= rejectedRange.last && rejectedRange.first < end;
+  return rejectedFrom !== undefined && rejectedFrom < end;
+}
+
+/** Whether a run starts its file at the offset in the file's name. An unnamed donor has no such offset. */
+export function startsFile(
+  files: Outline['files'],
+  { file, chain, firstOffset }: RunOutline,
+): boolean {
+  return chain && (itemAt(files, file).baseOffset ?? firstOffset) === firstOffset;
 }
 
 /** The offsets of unverified runs that no source has a verified record for. */
@@ -127,17 +144,24 @@ export function filesOf<File extends FileOutline>(
     .sort((a, b) => compareBigints(a.baseOffset, b.baseOffset));
 }
 
-/** Detects a segment's format from the copy's own files, then other nodes, then donors. */
+/**
+ * Detects a segment's format from the copy's own files, then other nodes, then donors.
+ *
+ * @param suppliers the files that have chosen records. A misdirected write can give another file the wrong format.
+ */
 export function segmentFormat(
   { files, defaultFormat, supportsBatches = false }: Outline,
   source: number | null,
+  suppliers = files.filter(({ records }) => records > 0),
 ): FormatName {
-  const witnesses = files.filter(({ records }) => records > 0);
   const file =
-    witnesses.find((one) => one.source === source) ??
+    suppliers.find((one) => one.source === source) ??
     // Corruption can make a record file look like a batch file, which an older node cannot read.
-    files.find((one) => supportsBatches && one.source === source && one.format === 'batch') ??
-    witnesses[0] ??
+    files.find(
+      (one) =>
+        supportsBatches && one.source === source && one.format === 'batch' && one.records === 0,
+    ) ??
+    suppliers[0] ??
     files.find(({ format }) => format !== null);
   return file?.format ?? defaultFormat ?? 'record';
 }

@@ -23,6 +23,12 @@ import type { PlanChoices } from './plan.js';
 export type StagedAction =
   /** Runs `repair` or `settle` on these segments only. */
   | { readonly kind: 'change'; readonly call: CommandCall; readonly segments: readonly string[] }
+  /** Runs `repair` on those of these segments in which it can reconstruct a record. */
+  | {
+      readonly kind: 'reconstruct';
+      readonly call: CommandCall;
+      readonly segments: readonly string[];
+    }
   /** Removes copies that belong to no replica set. */
   | { readonly kind: 'remove'; readonly directories: readonly string[] };
 
@@ -32,7 +38,7 @@ export type StagedAction =
  * @throws InvalidInputError if the preferred node cannot resolve a conflict.
  */
 export function stagedActions(steps: readonly Step[], choices: PlanChoices): StagedAction[] {
-  return steps.flatMap((step) => {
+  return steps.flatMap((step): StagedAction[] => {
     const offered = step.choices?.flatMap(({ commands }) => commands) ?? [];
     const actionsOf = (commands: readonly Command[], allowed = step.segments) =>
       commands.flatMap((command) => actionOf(command, step, allowed));
@@ -41,7 +47,10 @@ export function stagedActions(steps: readonly Step[], choices: PlanChoices): Sta
       case 'settle':
         return [...actionsOf(step.commands), ...actionsOf(offered, choices.trustMetadata)];
       case 'heal':
-        return actionsOf(reconstructionCommands(step, choices));
+        // Nothing else repairs a segment whose lost records can all be reconstructed.
+        return actionsOf(reconstructionCommands(step, choices)).map((action) =>
+          action.kind === 'change' ? { ...action, kind: 'reconstruct' } : action,
+        );
       case 'fill':
         return actionsOf([...step.commands, ...offered], choices.fillLost);
       case 'decide':
@@ -78,32 +87,37 @@ function actionOf(command: Command, step: Step, allowed: readonly string[]): Sta
 }
 
 export interface HistoryOption {
-  readonly node: string;
+  /** The node to prefer; `null` to discard the unproven records. */
+  readonly node: string | null;
+  /** The nodes that give the same result. */
+  readonly nodes: readonly string[];
   /** The runbook's description of the choice. */
   readonly when: string;
   readonly needsPlaceholders: boolean;
   readonly commands: readonly Command[];
 }
 
-/** The nodes whose records a `decide` step offers to keep. */
+/** The choices of a `decide` step. */
 export function historyOptions({ choices = [] }: Step): HistoryOption[] {
-  return choices.flatMap(({ when, commands: [command] }) => {
+  return choices.flatMap(({ when, nodes = [], commands: [command] }) => {
     if (!command || !isCall(command, 'repair')) return [];
-    const [node] = valuesOf(command, '--prefer');
-    if (node === undefined) return [];
+    const [node = null] = valuesOf(command, '--prefer');
     const commands = choices.flatMap((choice) => (choice.when === when ? choice.commands : []));
-    return { node, when, needsPlaceholders: hasOption(command, '--fill-lost'), commands };
+    return { node, nodes, when, needsPlaceholders: hasOption(command, '--fill-lost'), commands };
   });
 }
 
 function chosenHistory(step: Step, { prefer, fillLost }: PlanChoices): readonly Command[] {
+  const options = historyOptions(step).filter(({ node }) => node !== null);
   const choice = prefer.find(({ segment }) => step.segments.includes(segment));
-  if (!choice) return [];
+  const isFilled = step.segments.some((segment) => fillLost.includes(segment));
+  // --fill-lost also keeps unproven records.
+  if (!choice)
+    return isFilled && step.conflictCause === 'unproven' ? (options[0]?.commands ?? []) : [];
   const { segment, node } = choice;
-  const options = historyOptions(step);
-  const option = options.find((one) => one.node === node);
-  if (option) return option.needsPlaceholders && !fillLost.includes(segment) ? [] : option.commands;
-  const nodes = options.map((one) => one.node).join(', ') || 'none';
+  const option = options.find(({ nodes }) => nodes.includes(node));
+  if (option) return option.needsPlaceholders && !isFilled ? [] : option.commands;
+  const nodes = options.flatMap((one) => one.nodes).join(', ') || 'none';
   throw new InvalidInputError(
     `--prefer ${segment}=${node}: expected a node whose records resolve the conflict (${nodes})`,
   );

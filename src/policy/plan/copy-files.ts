@@ -9,6 +9,9 @@ import {
   type PlanContents,
 } from './plan.js';
 
+/** Space for a copy's directory, its intent marker and the manifest of its quarantine entry. */
+export const COPY_OVERHEAD_BYTES = 32 * 1024;
+
 type Files = readonly FileContents[] | null;
 type BeforeAndAfter = Pick<CopyPlan, 'before' | 'after'>;
 
@@ -82,6 +85,12 @@ export function blocksToSend(copy: BeforeAndAfter): Block[] {
 
 export function bytesToSend(copies: readonly BeforeAndAfter[]): number {
   return sumOf(copies.flatMap(blocksToSend), ({ bytes }) => bytes);
+}
+
+/** An upper bound for the space that a host needs: the new files, and backups of the old ones. */
+export function bytesToStore(copies: readonly BeforeAndAfter[]): number {
+  const files = copies.flatMap((copy) => [...writtenFiles(copy), ...supersededFiles(copy)]);
+  return sumOf(files, ({ bytes }) => bytes) + copies.length * COPY_OVERHEAD_BYTES;
 }
 
 export function changedCopies({ copies }: Pick<NodePlan, 'copies'>): CopyPlan[] {

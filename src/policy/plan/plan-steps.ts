@@ -12,7 +12,6 @@ import {
   type GivenOption,
 } from '../common/command-call.js';
 import { TRUST_CONDITION } from '../runbook/guard-steps.js';
-import { RECONSTRUCT_OPTIONS } from '../runbook/repair-commands.js';
 import { DATA_LOSS, StepList, type Step, type StepKind } from '../runbook/step.js';
 import { historyOptions } from './actions.js';
 import type { UnresolvedSegment } from './plan.js';
@@ -133,10 +132,7 @@ function withPlanOut(step: Draft, { planOptions }: PlanCommands): Draft {
   return { ...step, commands: extend(step.commands), ...(choices && { choices }) };
 }
 
-function decisionSteps(
-  { openSteps, doubted }: PlanOutcome,
-  { diagnose, planOptions }: PlanCommands,
-): Draft[] {
+function decisionSteps({ openSteps, doubted }: PlanOutcome, { diagnose }: PlanCommands): Draft[] {
   const choice = (when: string, options: readonly GivenOption[]) => ({
     when,
     host: null,
@@ -145,26 +141,24 @@ function decisionSteps(
   const conflicts = openSteps
     .filter(({ kind }) => kind === 'decide')
     .map((step): Draft => {
-      const choices = historyOptions(step).map(({ node, when, needsPlaceholders }) =>
-        choice(when, [
-          ...optionsOf('--prefer', [`${step.segments.join()}=${node}`]),
+      const choices = historyOptions(step).map(({ node, nodes, when, needsPlaceholders }) => ({
+        nodes,
+        ...choice(when, [
+          ...(node === null
+            ? optionsOf('--discard-unproven', step.segments)
+            : optionsOf('--prefer', [`${step.segments.join()}=${node}`])),
           ...optionsOf('--fill-lost', needsPlaceholders ? step.segments : []),
         ]),
-      );
+      }));
       return { ...draftOf(step), choices, ...(choices.length > 0 && { viaPlan: 'prefer' }) };
     });
-  const untried = RECONSTRUCT_OPTIONS.filter(({ flag }) =>
-    planOptions.every((option) => option.flag !== flag),
-  );
-  const reconstruction =
-    untried.length > 0 ? [choice('To try to reconstruct the records first', untried)] : [];
   const losses = openSteps
     .filter(({ kind }) => kind === 'fill')
     .map((step): Draft => {
       const when = step.lostRecords
         ? `${DATA_LOSS}to accept the loss of ${count(step.lostRecords, 'record')}`
         : 'To insert the placeholders';
-      const choices = [...reconstruction, choice(when, optionsOf('--fill-lost', step.segments))];
+      const choices = [choice(when, optionsOf('--fill-lost', step.segments))];
       return { ...draftOf(step), viaPlan: 'fill', commands: [], choices };
     });
   const trust: Draft = {

@@ -5,6 +5,7 @@
  */
 import type { OffsetRange } from '../common/offset-ranges.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
+import type { SegmentUnproven } from '../model/unproven.js';
 
 export const PLAN_SCHEMA = 'malachi.plan/1';
 export const BLOCK_BYTES = 256 * 1024;
@@ -43,6 +44,8 @@ export interface NodePlan {
   readonly remote: boolean;
   /** Covers the root's markers, and the names, sizes and times of the files outside `copies`. */
   readonly fingerprint: string;
+  /** The same without times. An undo checks this instead. Absent in plans of version 0.1.0. */
+  readonly layout?: string | undefined;
   /** Why the wrong volume may be mounted. The operator must confirm the volume. */
   readonly volumeDoubt: (typeof VOLUME_DOUBTS)[number] | null;
   /** The bytes of `malachi.format`, as Latin-1; `null` if there is no such file. */
@@ -77,6 +80,10 @@ export interface SegmentOffsets {
   readonly offsets: readonly OffsetRange[];
 }
 
+export interface NodeOffsets extends SegmentOffsets {
+  readonly nodes: readonly string[];
+}
+
 export const UNRESOLVED_REASONS = ['conflict', 'lost', 'metadata', 'other'] as const;
 
 /** A segment that still needs attention after the plan is applied. */
@@ -106,6 +113,8 @@ export interface PlanChoices {
   /** Methods with which to reconstruct records that are corrupt on every replica. */
   readonly healBits?: boolean;
   readonly splice?: boolean;
+  /** Segments whose unproven records are dropped. */
+  readonly discardUnproven?: readonly string[] | undefined;
 }
 
 export interface PlanOptions extends Omit<PlanChoices, 'healBits' | 'splice'> {
@@ -134,6 +143,16 @@ export interface PlanContents {
   readonly unresolved: readonly UnresolvedSegment[];
   /** Absent if there are none, so that plans of earlier releases keep their IDs. */
   readonly consumerGroups?: readonly PlannedConsumerGap[] | undefined;
+  /** The following keys are absent in plans of version 0.1.0. */
+  readonly unproven?: readonly SegmentUnproven[] | undefined;
+  /** Records for which reconstruction was tried and failed. */
+  readonly notReconstructed?: readonly SegmentOffsets[] | undefined;
+  /** Records that are removed because they are beyond the sealed length. */
+  readonly overruns?: readonly NodeOffsets[] | undefined;
+  /** Records that are taken from a backup. `nodes` has the donors' paths. */
+  readonly donated?: readonly NodeOffsets[] | undefined;
+  /** The number of records in `<plan>.discarded`. */
+  readonly discardedRecords?: bigint | undefined;
   readonly nodes: readonly NodePlan[];
 }
 
@@ -155,4 +174,8 @@ export interface NodeRun {
   readonly changedCopies: number | null;
   /** The plan's backup directory on the node's host; `null` if the check failed. */
   readonly quarantine: string | null;
+}
+
+export function discardedFileOf(planPath: string): string {
+  return `${planPath}.discarded`;
 }

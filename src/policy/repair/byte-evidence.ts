@@ -1,7 +1,7 @@
 import { itemAt, sumOf } from '../../basics/lists.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { edgesOf } from '../common/offset-ranges.js';
-import type { Evidence } from '../model/evidence.js';
+import { selectRuns, type Evidence } from '../model/evidence.js';
 import { endOf, runContains, ownerOf, sourceOf } from '../model/outline.js';
 import type { AssessmentRequest } from '../model/assessment-request.js';
 import { bytesWrittenAfter, type Catalogue } from '../runs/catalogue.js';
@@ -11,7 +11,6 @@ import {
   replacesPlaceholders,
   dropSupersededPlaceholders,
 } from './insert-placeholders.js';
-import { verifyRuns } from '../membership/verify-runs.js';
 import { declaredEnd } from '../runs/corrupt-batch-regions.js';
 import { reconstructBatches } from './reconstruct-batches.js';
 import {
@@ -31,6 +30,8 @@ import { readBytes } from '../../format/scan/byte-source.js';
 import type { ChosenSpan } from '../model/choice.js';
 import { LostRecordLocator, type LostRecordLocation } from './lost-record-locator.js';
 import type { ReconstructedRecord, ReconstructionOptions } from '../model/reconstructed-record.js';
+import { checkManifests } from './check-manifests.js';
+import { disprovenRuns } from '../membership/placement.js';
 
 /** A corrupt tail can contain any number of records. The reconstruction has its own limits. */
 const MAX_TAIL_RECORDS = 2n ** 40n;
@@ -42,13 +43,12 @@ export interface ByteEvidence extends Evidence<Version> {
 
 /** Implements `Evidence` by reading the log files. */
 export function byteEvidence(
-  sources: Catalogue,
+  catalogue: Catalogue,
   bytesOf: FileBytes,
   question: Pick<AssessmentRequest, 'seal' | 'activeFrom' | 'prefer' | 'openedAt'>,
 ): ByteEvidence {
   const { seal, prefer } = question;
   const damagedBytesOf = toleratingReadErrors(bytesOf);
-  const catalogue = { ...sources, ...verifyRuns(sources, damagedBytesOf, question) };
   const { files, runs } = catalogue;
   return {
     outline: catalogue,
@@ -59,6 +59,13 @@ export function byteEvidence(
       const spans = yield* findVersions(runs, start, end, [...cuts, ...fillEdges], bytesOf);
       return dropSupersededPlaceholders(spans, catalogue, bytesOf);
     },
+
+    withRuns: (selection) => byteEvidence(selectRuns(catalogue, selection), bytesOf, question),
+
+    disprovenRuns: (proven) =>
+      disprovenRuns(catalogue, proven, damagedBytesOf, seal?.startOffset ?? question.activeFrom),
+
+    checkManifests: (spans) => checkManifests(spans, catalogue, bytesOf),
 
     sizeOf(spans) {
       const bytes = sumOf(spans, ({ version }) => version.bytes);
@@ -76,7 +83,11 @@ export function byteEvidence(
       const ownRuns = runs.filter((run) => run.file === file);
       const bytes = bytesWrittenAfter(ownRuns, damagedBytesOf(file));
       if (bytes === 0) return null;
-      return { bytes, end: declaredEnd(ownRuns, itemAt(files, file), damagedBytesOf(file)) };
+      const rejected = catalogue.unverified?.filter((run) => run.file === file);
+      return {
+        bytes,
+        end: declaredEnd(ownRuns, itemAt(files, file), damagedBytesOf(file), rejected),
+      };
     },
 
     // Takes records from the preferred source only, until their sizes cover the corrupt bytes.

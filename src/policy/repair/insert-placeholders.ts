@@ -63,7 +63,10 @@ export function dropSupersededPlaceholders(
   });
 }
 
-function isPlaceholderVersion({ holders: [holder], bytes }: Version, bytesOf: FileBytes): boolean {
+export function isPlaceholderVersion(
+  { holders: [holder], bytes }: Version,
+  bytesOf: FileBytes,
+): boolean {
   if (!holder) return false;
   for (let at = 0; at < bytes;) {
     const front = readBytes(

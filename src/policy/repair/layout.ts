@@ -43,7 +43,14 @@ export function layOutCopy(
   spans: readonly KnownSpan<Version>[],
   bytesOf: FileBytes,
 ): CopyLayout {
-  const format = segmentFormat(catalogue, copy.source);
+  const suppliers = new Set(
+    spans.flatMap(({ version }) => version.holders.map(({ run }) => run.file)),
+  );
+  const format = segmentFormat(
+    catalogue,
+    copy.source,
+    catalogue.files.filter((_, file) => suppliers.has(file)),
+  );
   const batches = format === 'batch' ? new BatchLayout(catalogue, bytesOf) : null;
   const parts = chooseHolders(catalogue, copy, spans, batches);
   const bases = boundaries(catalogue, copy, parts);

@@ -1,6 +1,6 @@
 import { itemAt } from '../../basics/lists.js';
 import type { CorruptRegion } from '../../format/healing/heal-bits.js';
-import { endOf } from '../model/outline.js';
+import { endOf, isRejectedIn } from '../model/outline.js';
 import type { Catalogue, Run } from '../runs/catalogue.js';
 import type { ChosenSpan, KnownSpan } from '../model/choice.js';
 import type { Version } from '../runs/span.js';
@@ -41,8 +41,7 @@ export class LostRecordLocator {
   ): LostRecordLocation[] {
     const knownSpans = [...known(spansAfter, end)];
     return this.#files.flatMap(({ baseOffset, sizeBytes, source }, file) => {
-      const { rejectedFrom } = itemAt(this.#sources, source);
-      if (rejectedFrom !== undefined && rejectedFrom < end) return [];
+      if (isRejectedIn(itemAt(this.#sources, source), first, end)) return [];
       const runs = itemAt(this.#runsOf, file);
       const at = runs.findLastIndex((run) => endOf(run) <= first);
       const run = runs[at];

@@ -1,19 +1,25 @@
 import { createHash } from 'node:crypto';
 import { itemAt } from '../../basics/lists.js';
 import type { HealedBit } from '../../format/healing/heal-bits.js';
-import { readInChunks } from '../../format/scan/byte-source.js';
+import { readInChunks, readBytes } from '../../format/scan/byte-source.js';
 import type { LostRecords } from '../findings/segment-facts.js';
 import { countOffsets, type OffsetRange } from '../common/offset-ranges.js';
-import { offsetsOf, type ChosenSpan } from '../model/choice.js';
-import { ownerOf, rangeOfRun } from '../model/outline.js';
+import { offsetsOf, type ChosenSpan, type ConflictCause } from '../model/choice.js';
+import { ownerOf, rangeOfRun, runContains } from '../model/outline.js';
 import type { Catalogue } from '../runs/catalogue.js';
 import { isPlaceholderSpan } from './insert-placeholders.js';
-import type { FileBytes } from '../runs/run-cursor.js';
+import { RunCursor, type FileBytes } from '../runs/run-cursor.js';
 import { cursorAt, timestampAt } from '../runs/span-records.js';
 import type { Version } from '../runs/span.js';
+import type { Assessment } from '../assess/assess.js';
+import { readStoredRecord, type StoredField } from '../../format/frame/stored-record.js';
+import type { UnprovenRecords } from '../model/unproven.js';
+import { count } from '../../basics/counting.js';
+import { quoted } from '../../basics/safe-text.js';
 
 export interface Conflict {
   readonly offset: bigint;
+  readonly cause?: ConflictCause;
   readonly versions: readonly { readonly sha256: string; readonly in: readonly string[] }[];
 }
 
@@ -56,8 +62,14 @@ export interface SpanFindings {
   readonly filledRecords: bigint;
   /** Intact frames without evidence that they belong to the segment. Absent if there are none. */
   readonly unverified?: readonly (OffsetRange & { readonly in: string })[];
+  /** Absent if there are none. */
+  readonly unproven?: readonly UnprovenRecords[];
   /** Sources that contradict the history chosen with `--prefer`. Absent if there are none. */
-  readonly rejected?: readonly { readonly in: string; readonly fromOffset: bigint }[];
+  readonly rejected?: readonly {
+    readonly in: string;
+    readonly fromOffset: bigint;
+    readonly toOffset?: bigint;
+  }[];
 }
 
 /** Maximum number of conflicting offsets to list individually. */
@@ -65,7 +77,7 @@ const LISTED_CONFLICTS = 100;
 
 export function findingsOf(
   catalogue: Catalogue,
-  spans: readonly ChosenSpan<Version>[],
+  { spans, unproven }: Pick<Assessment<Version, unknown>, 'spans' | 'unproven'>,
   bytesOf: FileBytes,
 ): SpanFindings {
   const missing: LostRecords[] = [];
@@ -90,7 +102,7 @@ export function findingsOf(
         sha256: digestAt(version, offset, bytesOf),
         in: namesOf(catalogue, version),
       }));
-      conflicts.push({ offset, versions });
+      conflicts.push({ offset, ...(span.cause && { cause: span.cause }), versions });
     }
   }
   const filled = offsetsOf(spans.filter(isPlaceholderSpan));
@@ -102,15 +114,52 @@ export function findingsOf(
     filledRecords: countOffsets(filled),
     ...reconstructedRecordsOf(catalogue, spans),
     ...unusedFrames(catalogue),
+    ...(unproven.length > 0 && {
+      unproven: unproven.map((one, at) =>
+        at < SAMPLED_RANGES ? withSample(one, catalogue, bytesOf) : one,
+      ),
+    }),
+  };
+}
+
+const SAMPLE_BYTES = 24;
+const SAMPLED_RANGES = 20;
+
+function withSample(
+  entry: UnprovenRecords,
+  catalogue: Catalogue,
+  bytesOf: FileBytes,
+): UnprovenRecords {
+  const { first } = itemAt(entry.offsets, 0);
+  const run = (entry.kept ? catalogue.runs : catalogue.unverified)?.find(
+    (one) => runContains(one, first) && ownerOf(catalogue, one).name === entry.nodes[0],
+  );
+  if (!run) return entry;
+  const cursor = new RunCursor(run, bytesOf);
+  cursor.seekOffset(first);
+  const { source, position } = cursor;
+  const record = readStoredRecord(source, position, position + cursor.frameBytes());
+  if (!record) return entry;
+  const describe = (name: string, field: StoredField): string => {
+    const text = Buffer.from(
+      readBytes(source, field.position, Math.min(SAMPLE_BYTES, field.length)),
+    ).toString('latin1');
+    if (!/^[ -~]*$/.test(text)) return `a binary ${name} of ${count(field.length, 'byte')}`;
+    return `the ${name} ${quoted(field.length > SAMPLE_BYTES ? `${text}...` : text)}`;
+  };
+  return {
+    ...entry,
+    sample: `${record.key ? describe('key', record.key) : 'no key'} and ${describe('value', record.value)}`,
   };
 }
 
 function unusedFrames(catalogue: Catalogue): Pick<SpanFindings, 'unverified' | 'rejected'> {
   const { sources, unverified: runs = [] } = catalogue;
   const unverified = runs.map((run) => ({ in: ownerOf(catalogue, run).name, ...rangeOfRun(run) }));
-  const rejected = sources.flatMap(({ name, rejectedFrom }) =>
-    rejectedFrom === undefined ? [] : { in: name, fromOffset: rejectedFrom },
-  );
+  const rejected = sources.flatMap(({ name, rejectedFrom, rejectedRange: range }) => {
+    if (range) return { in: name, fromOffset: range.first, toOffset: range.last };
+    return rejectedFrom === undefined ? [] : { in: name, fromOffset: rejectedFrom };
+  });
   return { ...(unverified.length > 0 && { unverified }), ...(rejected.length > 0 && { rejected }) };
 }
 

@@ -11,6 +11,7 @@ import type { ReconstructedRecord, ReconstructionOptions } from '../model/recons
 import type { Catalogue } from '../runs/catalogue.js';
 import { batchBoundaryAfter, type BatchBoundary } from '../runs/corrupt-batch-regions.js';
 import type { FileBytes } from '../runs/run-cursor.js';
+import { isRejectedIn } from '../model/outline.js';
 
 /** Limits per segment. Reconstructed batches are kept in memory. */
 const MAX_BATCHES = 10_000;
@@ -76,7 +77,7 @@ function regionsWith(
   const runsByFile = groupBy(runs, ({ file }) => file);
   const regions = files.flatMap((outline, file) => {
     if (outline.format === 'record') return [];
-    const { rejectedFrom } = itemAt(sources, outline.source);
+    const owner = itemAt(sources, outline.source);
     const ownRuns = runsByFile.get(file) ?? [];
     return [undefined, ...ownRuns].flatMap((run, at) => {
       const start = batchBoundaryAfter(run, outline, bytesOf(file));
@@ -84,8 +85,7 @@ function regionsWith(
       const next = ownRuns[at]?.firstOffset;
       const last = missing.findLast(
         ({ first, end }) =>
-          (next === undefined || first < next) &&
-          (rejectedFrom === undefined || end <= rejectedFrom),
+          (next === undefined || first < next) && !isRejectedIn(owner, first, end),
       );
       return last && start.offset < last.end ? { ...start, file, limit: last.end } : [];
     });

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type Command, optionsOf } from '../common/command-call.js';
+import { optionsOf, type Command, type CommandCall } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
 import { truncatesCorruption } from '../findings/segments.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
@@ -58,7 +58,7 @@ export function exportRecordsCommand(
   directory: string,
   offsets: readonly OffsetRange[],
   out = '-',
-): Command {
+): CommandCall {
   const options = [
     ...offsets.slice(0, 1).map(({ first }) => ({ flag: '--from-offset', value: `${first}` })),
     ...offsets.slice(-1).map(({ last }) => ({ flag: '--to-offset', value: `${last}` })),

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { isDamage } from '../../format/scan/tail.js';
 import type { Command } from '../common/command-call.js';
-import { count } from '../../basics/counting.js';
+import { count, offsetRangesText, sentenceList } from '../../basics/counting.js';
 import { mergeRanges, intersectRanges, type OffsetRange } from '../common/offset-ranges.js';
 import { stagingDirectory } from './transfer-steps.js';
-import { hasLogFile, hasAllRecords } from '../assess/copy-state.js';
+import { hasLogFile, hasAllRecords, shownState } from '../assess/copy-state.js';
 import {
   intactOffsetsIn,
   type CopyDiagnosis,
@@ -25,9 +25,17 @@ import {
   type StepInputs,
 } from './step-inputs.js';
 import { DATA_LOSS, replicasOf, copiesWhere, type Choice, type StepList } from './step.js';
+import type { Resolution } from '../assess/resolutions.js';
+
+/** A way to resolve a conflict. Without nodes, it discards the unproven records. */
+interface Option {
+  readonly nodes: readonly string[];
+  /** `null` if only digests are available. */
+  readonly cost: Resolution | null;
+}
 
 /**
- * Adds a step that shows the records of divergent replicas and offers one choice per node.
+ * Adds a step that shows the records of divergent replicas and offers each distinct choice.
  * @param mayNeedPlaceholders whether records may also be lost, in which case repair needs placeholders.
  */
 export function addConflictStep(
@@ -60,32 +68,28 @@ export function addConflictStep(
   const isEndDamaged =
     diagnosis.control?.state === 'active' && copies.some(({ status }) => isDamage(status));
   const healing = isEndDamaged ? RECONSTRUCT_OPTIONS : [];
-  // Digests cannot show what a choice loses, so with inventories every candidate is offered.
-  const { resolutions, suspects } = repairPreviewFor(segment, inputs);
-  const options = inputs.isRemote
-    ? eligible(copies).flatMap(({ node }) =>
-        [...candidates, ...resolutions].some((one) => one.node === node)
-          ? { node, lostRecords: null }
-          : [],
-      )
-    : copies.flatMap(({ node }) => resolutions.filter((one) => one.node === node));
-  const choices = options.flatMap(({ node, lostRecords }) => {
-    const isComplete = copies.some((copy) => copy.node === node && hasAllRecords(copy));
-    const needsFill = lostRecords === null ? mayNeedPlaceholders || !isComplete : lostRecords > 0n;
-    const when = choiceText(diagnosis, node, needsFill ? lostRecords : 0n, inputs);
+  const { suspects, conflictCause } = repairPreviewFor(segment, inputs);
+  const choices = optionsFor(diagnosis, candidates, inputs).flatMap((option) => {
+    const { nodes, cost } = option;
+    const node = nodes.find((one) => holders.some((copy) => copy.node === one)) ?? nodes[0];
+    const isComplete = copies.some(
+      (copy) => copy.node === node && hasSealedLength(copy, diagnosis),
+    );
+    const needsFill = cost ? cost.lostRecords > 0n : mayNeedPlaceholders || !isComplete;
+    const choice = { when: choiceText(diagnosis, option, needsFill, inputs), nodes };
     const repairs = hosts.map(({ host, copies: targets }): Choice => {
-      const isDonor = host !== null && inputs.nonReplicaNodes.includes(node);
-      const how = [
-        { flag: '--prefer', value: isDonor ? stagingDirectory(host, node, inputs) : node },
-        ...(needsFill ? PLACEHOLDER_OPTIONS : healing),
-        APPLY,
-      ];
+      const isDonor = host !== null && inputs.nonReplicaNodes.some((one) => one === node);
+      const decision =
+        node === undefined
+          ? { flag: '--discard-unproven', value: segment }
+          : { flag: '--prefer', value: isDonor ? stagingDirectory(host, node, inputs) : node };
+      const how = [decision, ...(needsFill ? PLACEHOLDER_OPTIONS : healing), APPLY];
       const commands = repairCommands(targets, [diagnosis], how, inputs).flatMap(
         (one) => one.commands,
       );
-      return { when, host, commands };
+      return { ...choice, host, commands };
     });
-    return [...repairs, ...strays.map(({ host, commands }) => ({ when, host, commands }))];
+    return [...repairs, ...strays.map(({ host, commands }) => ({ ...choice, host, commands }))];
   });
   const offsets = differing.length > 0 ? differing : mergeRanges(notKnown);
   steps.addFor('decide', replicas, {
@@ -96,6 +100,7 @@ export function addConflictStep(
     ],
     choices,
     ...(suspects.length > 0 && { suspects }),
+    ...(conflictCause && { conflictCause }),
     ...(differing.length === 0 && { cause: 'not_known' }),
   });
 }
@@ -112,46 +117,64 @@ export function moveStrayCopies(
   });
 }
 
-/** @param lostRecords the records that get placeholders; `null` if their number is unknown. */
+/** States what a choice keeps, and every record that it gives up. */
 function choiceText(
   diagnosis: SegmentDiagnosis,
-  node: string,
-  lostRecords: bigint | null,
+  { nodes, cost }: Option,
+  needsFill: boolean,
   inputs: StepInputs,
 ): string {
-  const { suspects } = repairPreviewFor(diagnosis.segment, inputs);
-  const lost =
-    lostRecords === null ? 'any unrecoverable records' : count(lostRecords, 'unrecoverable record');
-  const fill = lostRecords === 0n ? null : `replace ${lost} with placeholders`;
-  const records = conflictText(diagnosis, inputs);
-  return suspects.length > 0
-    ? suspectChoiceText(node, suspects, records, fill)
-    : `${DATA_LOSS}to keep the records of ${node}${fill === null ? '' : `, ${fill}`} and discard the other versions of ${records}`;
+  const { conflictCause, suspects } = repairPreviewFor(diagnosis.segment, inputs);
+  const costs: string[] = [];
+  if (!cost) costs.push('discard the other versions (inventories cannot show how many records)');
+  else if (cost.discardedRecords > 0n) {
+    const remark = suspects.length > 0 ? ' that may belong to an earlier segment' : '';
+    const records = count(cost.discardedRecords, nodes.length > 0 ? 'record' : 'unproven record');
+    costs.push(`discard ${records} (${offsetRangesText(cost.discarded)})${remark}`);
+  }
+  if (needsFill) {
+    const lost = cost ? count(cost.lostRecords, 'missing record') : 'any unrecoverable records';
+    costs.push(`replace ${lost} with placeholders`);
+  }
+  const kept = conflictCause
+    ? {
+        unproven: 'keep the unproven records and copy them to the other replicas',
+        manifest: 'accept the records as they are',
+      }[conflictCause]
+    : `keep the records of ${sentenceList(nodes)}`;
+  const text = sentenceList([...(nodes.length > 0 ? [kept] : []), ...costs]);
+  return costs.length > 0 ? `${DATA_LOSS}to ${text}` : `To ${text}`;
 }
 
-/** Describes preferring `node` if the only version of `records` may belong to an earlier segment. */
-function suspectChoiceText(
-  node: string,
-  suspects: readonly string[],
-  records: string,
-  fill: string | null,
-): string {
-  const action = suspects.includes(node)
-    ? `keep the records of ${node} and copy ${records} to the other replicas`
-    : `keep the records of ${node} and discard ${records} that may belong to an earlier segment`;
-  if (fill !== null) return `${DATA_LOSS}to ${action}, and ${fill}`;
-  return suspects.includes(node) ? `To ${action}` : `${DATA_LOSS}to ${action}`;
+function optionsFor(
+  { segment, copies }: SegmentDiagnosis,
+  candidates: readonly CopyDiagnosis[],
+  inputs: StepInputs,
+): Option[] {
+  const { resolutions } = repairPreviewFor(segment, inputs);
+  // Digests cannot show what a choice costs, so with inventories every candidate is offered.
+  const offered = [
+    ...candidates.map(({ node }) => node),
+    ...resolutions.flatMap(({ nodes }) => nodes),
+  ];
+  return inputs.isRemote
+    ? eligible(copies).flatMap(({ node }) =>
+        offered.includes(node) ? { nodes: [node], cost: null } : [],
+      )
+    : resolutions.flatMap((cost) => {
+        const nodes = cost.nodes.filter((node) => copies.some((copy) => copy.node === node));
+        return nodes.length > 0 || cost.nodes.length === 0 ? { nodes, cost } : [];
+      });
 }
 
-/** Inventories compare ranges of records, so their conflict count is an estimate. */
-function conflictText({ conflictRecords }: SegmentDiagnosis, { isRemote }: StepInputs): string {
-  if (conflictRecords === 0n) return 'the conflicting records that repair reported';
-  return `${isRemote ? 'an estimated ' : ''}${count(conflictRecords, 'record')}`;
+function hasSealedLength(copy: CopyDiagnosis, { control }: SegmentDiagnosis): boolean {
+  const isFull = control?.state !== 'sealed' || copy.records === control.length;
+  return hasAllRecords(copy) || (copy.diverged === true && isFull);
 }
 
 /** Excludes copies that have every offset of the seal but not its size: no repair accepts them. */
 function eligible(copies: readonly CopyDiagnosis[]): readonly CopyDiagnosis[] {
-  return copies.filter(({ state, records }) => state !== 'damaged' || records !== null);
+  return copies.filter((copy) => shownState(copy) !== 'damaged' || copy.records !== null);
 }
 
 function partsIn(copy: CopyDiagnosis, offsets: readonly OffsetRange[]): OffsetRange[] {

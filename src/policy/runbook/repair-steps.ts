@@ -153,12 +153,17 @@ function addPlaceholderSteps(
         ownSegments.flatMap(({ segment, lost }) => withoutPurged(lost, segment, inputs.snapshot)),
       );
       const purgedRecords = countOffsets(ownSegments.flatMap(({ lost }) => lost)) - lostRecords;
+      const unproven = ownSegments.flatMap((one) => one.unproven ?? []);
+      const unprovenRecords = countOffsets(
+        unproven.flatMap(({ kept, offsets }) => (kept ? offsets : [])),
+      );
       const when = `${DATA_LOSS}only if every copy is permanently lost, to accept the loss of ${count(lostRecords, 'record')}`;
       steps.addFor('fill', step.copies, {
         host: step.host,
         ...(isGone ? { choices: [choiceOf(when, step)] } : { commands: step.commands }),
         lostRecords,
         ...(purgedRecords > 0n && { purgedRecords }),
+        ...(unprovenRecords > 0n && { unprovenRecords }),
         keptRecords: countOffsets(ownSegments.flatMap(recordsAfterLoss)),
         ...(ownSegments.some(({ lost, unsure }) => lost.length === 0 || unsure.length > 0) && {
           cause: 'not_known',

@@ -5,6 +5,7 @@ import type { Need } from '../model/need.js';
 import type { StalenessReason } from '../metadata/staleness.js';
 import type { StartLoss } from '../start/start-losses.js';
 import type { SwappedVolume } from './placement.js';
+import type { ConflictCause } from '../model/choice.js';
 
 /** Starts the text of a step or choice that discards records. */
 export const DATA_LOSS = 'DATA LOSS: ';
@@ -73,6 +74,8 @@ const RAFT_PREREQUISITES: Readonly<Record<RaftAction, readonly StepKind[]>> = {
 export interface Choice extends Pick<Step, 'host' | 'commands'> {
   /** The condition shown to the operator. A choice spanning hosts has one entry per host. */
   readonly when: string;
+  /** For `decide`: the nodes whose records this choice keeps. Preferring any of them has the same result. */
+  readonly nodes?: readonly string[];
 }
 
 /** The reason for a step, for kinds that have several. */
@@ -133,6 +136,10 @@ export interface Step {
   readonly consumerGroups?: readonly ConsumerGap[];
   /** For `decide`, if no records differ: the sources that may hold an earlier segment of this name. */
   readonly suspects?: readonly string[];
+  /** For `decide`, if no records differ: why the only version needs a decision. */
+  readonly conflictCause?: ConflictCause;
+  /** For `fill`: the unproven records among those that become readable. */
+  readonly unprovenRecords?: bigint;
   /** For `repair`: it removes corrupt or misplaced data, as the `reason` of a copy describes. */
   readonly removesData?: true;
   /** The records that `fill` replaces, or that `repair` truncates in corrupt batches. */

@@ -3,9 +3,9 @@ import type { FoundFrame } from '../../format/scan/find-frames.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 import { endOf, type FileOutline, type Outline, type RunOutline } from '../model/outline.js';
-import type { GapEvidence } from './gap-evidence.js';
 import type { FileDiff } from './file-diff.js';
 import type { SeenFile } from '../model/rebuild.js';
+import type { ManifestSummary } from '../../format/sidecar/file-manifest.js';
 
 /** A seek point: the file position of one record in a run. */
 export interface Mark {
@@ -20,12 +20,6 @@ export interface Run extends RunOutline {
   readonly bytes: number;
   /** Ascending seek points, about one per MiB. */
   readonly marks: readonly Mark[];
-  /** Batch files only: the gap before this run, which the record view hides. */
-  readonly storedGap?: GapEvidence;
-  /** Batch files only: the run's extent in the file, where its records may be compressed. */
-  readonly stored?: { readonly position: number; readonly bytes: number };
-  /** The run is a single batch after corruption, so no neighbour confirms its offset. */
-  readonly isLoneBatch?: boolean;
 }
 
 /** The scan result for one log file. */
@@ -35,12 +29,15 @@ export interface CatalogueFile extends FileOutline, SeenFile {
   readonly filled: readonly OffsetRange[];
   /** The timestamp of the frame at position 0, in epoch milliseconds. */
   readonly firstTimestamp: bigint | null;
+  /** An intact manifest of a sealed file. `isChanged` if the file is intact too, but has other records. */
+  readonly manifest?: (ManifestSummary & { readonly isChanged: boolean }) | undefined;
 }
 
 /** An outline of local copies that also has the file position of each run. */
 export interface Catalogue extends Outline {
   readonly files: readonly CatalogueFile[];
   readonly runs: readonly Run[];
+  readonly unverified?: readonly Run[];
 }
 
 /** Bytes written after a file's last run, excluding preallocated zeros. */

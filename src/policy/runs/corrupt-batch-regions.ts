@@ -36,16 +36,21 @@ export function batchBoundaryAfter(
 /**
  * The exclusive end offset that the headers of the corrupt batches after a file's last run declare.
  * Returns `undefined` if there is no readable header.
+ *
+ * @param rejected the file's rejected runs. They and the batches after them are not part of the log.
  */
 export function declaredEnd(
   runs: readonly Run[],
   file: File,
   bytes: KnownSource,
+  rejected: readonly Run[] = [],
 ): bigint | undefined {
   const start = file.format === 'batch' ? batchBoundaryAfter(runs.at(-1), file, bytes) : null;
   if (!start) return undefined;
   let end: bigint | undefined;
-  for (const { offset, records } of followBatches(start.source, start.position, start.offset))
+  for (const { offset, records } of followBatches(start.source, start.position, start.offset)) {
+    if (rejected.some(({ firstOffset }) => firstOffset === offset)) break;
     end = offset + BigInt(records);
+  }
   return end;
 }

@@ -1,5 +1,4 @@
 import type { Interruptible } from '../../basics/interruptible.js';
-import { readBatchHead } from '../../format/batch/batch-head.js';
 import { FORMATS, storedPosition, type FrameFormat } from '../../format/frame-format.js';
 import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { PlaceholderCollector } from '../../format/healing/placeholder-collector.js';
@@ -14,8 +13,6 @@ import {
 import { findFrames } from '../../format/scan/find-frames.js';
 import { mapPositions, type UnreadableFrame } from '../../format/scan/walk.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
-import { examineGap, type Boundary } from './gap-evidence.js';
-import { boundaryAfter, startOf } from './run-edges.js';
 import { RunCollector, type Mark, type Run } from './catalogue.js';
 import { isDamage } from '../../format/scan/tail.js';
 
@@ -120,44 +117,10 @@ export function* scanRuns(
     stored,
     view,
     shown,
-    runs: isOwnView ? collector.runs : withStoredGaps(collector.runs, source, firstOffset, inFile),
+    runs: collector.runs,
     unreadablePosition,
     filled: filled.ranges,
   };
-}
-
-/**
- * Adds `stored` to the runs of a batch file, and `storedGap` to those that follow corruption. The
- * membership rule needs the corrupt bytes before such a run, but the record view contains only
- * decoded records, so this function examines the bytes in the file itself.
- *
- * @param inFile maps a position in the record view to a position in the batch file.
- */
-function withStoredGaps(
-  runs: readonly Run[],
-  source: ByteSource,
-  baseOffset: bigint,
-  inFile: (position: number) => number,
-): Run[] {
-  const stored = ({ position, offset }: Boundary): Boundary => ({
-    position: inFile(position),
-    offset,
-  });
-  return runs.map((run, at) => {
-    const start = stored(startOf(run));
-    const { position } = start;
-    const extent = { position, bytes: inFile(run.position + run.bytes) - position };
-    if (run.chain) return { ...run, stored: extent };
-    const previous = runs[at - 1];
-    const from = previous ? stored(boundaryAfter(previous)) : { position: 0, offset: baseOffset };
-    const isLoneBatch = readBatchHead(source, position)?.records === run.records;
-    return {
-      ...run,
-      stored: extent,
-      storedGap: examineGap(source, 'batch', from, start),
-      isLoneBatch,
-    };
-  });
 }
 
 /** Collects a valid prefix that has out-of-sequence frames, using each frame's stored offset. */

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { join } from 'node:path';
-import { sumOf } from '../../basics/lists.js';
+import { basename, dirname, join } from 'node:path';
+import { sumOf, groupBy } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { requireFreeSpace } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
@@ -8,33 +8,47 @@ import {
   existingAncestor,
   volatileQuarantine,
 } from '../../engine/quarantine/quarantine-durability.js';
-import { StorageError } from '../../errors.js';
+import { StorageError, isExpected, orNull } from '../../errors.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
-import { supersededFiles, writtenFiles } from '../../policy/plan/copy-files.js';
+import {
+  supersededFiles,
+  writtenFiles,
+  COPY_OVERHEAD_BYTES,
+} from '../../policy/plan/copy-files.js';
 import type { FileContents } from '../../policy/plan/plan.js';
 import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
 import { requireResumable } from './install.js';
 import { readOwnRaft } from './inventory.js';
-import { comparePlan, withLock, type PlannedCopy, type PlannedRoot } from './planned-root.js';
+import {
+  comparePlan,
+  withLock,
+  stalePlan,
+  type PlannedCopy,
+  type PlannedRoot,
+} from './planned-root.js';
 import { undoCopy } from './undo.js';
+import { copyOfEntry, entryPrefix } from '../../engine/quarantine/quarantine-name.js';
+import { entriesIn, readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 
-/** Space for a copy's directory, its intent marker and the manifest of its quarantine entry. */
-const OVERHEAD_BYTES = 32 * 1024;
+const UNCHANGED = 'nothing was changed';
 
 /** Finds every reason to refuse before any host is changed. */
 export function check(agent: Agent, request: Requests['check']): Promise<Responses['check']> {
   const { disk } = agent;
   const { goal, dryRun, assumeUnused, readsRaft } = request;
   const inspect = async (): Promise<Responses['check']> => {
-    const planned = await comparePlan(agent, request);
+    const planned = await comparePlan(agent, request, goal);
     const { root, quarantine, copies } = planned;
     for (const copy of copies) {
       if (goal === 'apply') requireResumable(disk, copy);
       else undoCopy(disk, copy, quarantine, { apply: false, assumeUnused });
     }
-    if (goal === 'apply') requireRoom(disk, planned, dryRun);
+    if (goal === 'apply') {
+      requireOwnChanges(disk, planned);
+      requireRoom(disk, planned, dryRun);
+    }
     return {
       states: copies.map(({ state }) => state),
       quarantine,
@@ -43,6 +57,33 @@ export function check(agent: Agent, request: Requests['check']): Promise<Respons
     };
   };
   return dryRun ? inspect() : withLock(agent, assumeUnused, inspect);
+}
+
+/**
+ * Refuses a plan if another run has already made one of its changes. That run has the only backup, so
+ * the plan could not be undone.
+ */
+function requireOwnChanges(disk: Disk, { quarantine, copies }: PlannedRoot): void {
+  const done = copies.filter(({ state }) => state === 'after');
+  if (done.length === 0) return;
+  const entries = entriesIn(disk, dirname(quarantine));
+  const byCopy = groupBy(entries, (entry) => copyOfEntry(basename(entry)));
+  for (const copy of done) {
+    const backups = byCopy.get(entryPrefix(copy)) ?? [];
+    if (backups.some((entry) => dirname(entry) === quarantine)) continue;
+    const other = backups.find((entry) => {
+      const manifest = orNull(() => readManifest(disk, entry), isExpected);
+      return (
+        manifest &&
+        manifest.files.every(
+          ({ name, after }) =>
+            after?.sha256 === copy.plan.after?.find((file) => file.name === name)?.sha256,
+        )
+      );
+    });
+    if (other !== undefined)
+      throw stalePlan(copy.directory, `another run has changed the copy (see ${other})`);
+  }
 }
 
 /** Copies are changed one at a time, so only one copy's old and new files exist together. */
@@ -55,14 +96,20 @@ function requireRoom(disk: Disk, { root, quarantine, copies }: PlannedRoot, dryR
   const bytesOf = (files: readonly FileContents[]): number => sumOf(files, ({ bytes }) => bytes);
   let [growth, peak, backupBytes] = [0, 0, 0];
   for (const copy of pending) {
-    const backup = OVERHEAD_BYTES + bytesToBackUp(disk, copy);
+    const backup = COPY_OVERHEAD_BYTES + bytesToBackUp(disk, copy);
     backupBytes += backup;
     growth += bytesOf(writtenFiles(copy.plan)) + (isSameDevice ? backup : 0);
     peak = Math.max(peak, growth);
     growth -= bytesOf(supersededFiles(copy.plan));
   }
-  requireFreeSpace(disk, root, peak, `for the new files${isSameDevice ? ' and backups' : ''}`);
-  if (!isSameDevice) requireFreeSpace(disk, backups, backupBytes, 'for the quarantine');
+  requireFreeSpace(
+    disk,
+    root,
+    peak,
+    `for the new files${isSameDevice ? ' and backups' : ''}`,
+    UNCHANGED,
+  );
+  if (!isSameDevice) requireFreeSpace(disk, backups, backupBytes, 'for the quarantine', UNCHANGED);
   if (!dryRun) requireWritable(disk, backups, quarantine);
 }
 

@@ -36,7 +36,7 @@ export function install(agent: Agent, request: Requests['install']): Promise<Res
   const { disk } = agent;
   const { assumeUnused, pending } = request;
   return withLock(agent, assumeUnused, async () => {
-    const { root, quarantine, copies } = await comparePlan(agent, request);
+    const { root, quarantine, copies } = await comparePlan(agent, request, 'apply');
     const waiting = copies.flatMap(({ state, plan }) => (state === 'before' ? plan.path : []));
     if (waiting.join() !== pending.join())
       throw stalePlan(root, 'another run has changed the files');

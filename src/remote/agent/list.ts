@@ -25,10 +25,12 @@ export async function list(agent: Agent, request: Requests['list']): Promise<Res
     copies.push(copy ?? { path, access: 'unreadable', files: [] });
     await yieldToEventLoop();
   }
+  const readable = copies.filter(({ access }) => access !== 'unreadable');
   return {
     root,
     stamp: state.fingerprint(),
-    fingerprint: state.fingerprint(copies.filter(({ access }) => access !== 'unreadable')),
+    fingerprint: state.fingerprint(readable),
+    layout: state.layout(readable),
     format: readMarker(disk, root, FORMAT_MARKER),
     shards: disk.readDirectory(root).flatMap(({ name }) => (isShardName(name) ? name : [])),
     directories,

@@ -79,11 +79,18 @@ export function stalePlan(path: string, finding: string): RefusedError {
 export async function comparePlan(
   agent: Agent,
   { id, plan, quarantine: location }: Requests['undo'],
+  goal: 'apply' | 'undo',
 ): Promise<PlannedRoot> {
   const { disk, target } = agent;
   const root = resolveRoot(agent);
   const quarantine = resolveQuarantine(disk, resolve(dirname(root), location, id), [root]);
-  if ((await RootState.of(agent, root)).fingerprint(plan.copies) !== plan.fingerprint)
+  const state = await RootState.of(agent, root);
+  // Undoing a later plan restores contents, but not modification times.
+  const isUnchanged =
+    goal === 'undo' && plan.layout !== undefined
+      ? state.layout(plan.copies) === plan.layout
+      : state.fingerprint(plan.copies) === plan.fingerprint;
+  if (!isUnchanged)
     throw stalePlan(root, 'files have changed since it was made, or this is another volume');
   const format = readMarker(disk, root, FORMAT_MARKER);
   const isUpgraded =
@@ -101,8 +108,8 @@ export async function comparePlan(
     const place = { node: target.node, segment: segmentOf(copy), logRoot: root, directory };
     const { presentFiles, intentMarkers: markers } = listChangeable(agent, root, directory);
     const marker = markers.length > 0 ? ownMarker(agent, directory, markers, quarantine) : null;
-    const state = marker ? 'interrupted' : stateOf(agent, directory, copy);
-    copies.push({ ...place, plan: copy, presentFiles, state, marker });
+    const progress = marker ? 'interrupted' : stateOf(agent, directory, copy);
+    copies.push({ ...place, plan: copy, presentFiles, state: progress, marker });
   }
   return { root, quarantine, copies };
 }

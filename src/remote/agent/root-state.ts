@@ -32,8 +32,8 @@ export function readMarker(disk: Disk, root: string, name: string): string | nul
 /** The copies in a log directory, and enough detail to detect that a node has run since. */
 export class RootState {
   readonly listing: RootListing;
-  /** The names, sizes and times of each copy's files, by relative path. */
-  readonly #stamps = new Map<string, string>();
+  /** By the copy's relative path. */
+  readonly #stamps = new Map<string, Stamp>();
   readonly #markers: string;
 
   private constructor(disk: Disk, listing: RootListing) {
@@ -44,7 +44,8 @@ export class RootState {
     );
     for (const segment of listing.segments()) {
       const directory = listing.directoryOf(segment);
-      const stamp = listing.obstacleOf(segment)?.code ?? stampOf(disk, directory);
+      const obstacle = listing.obstacleOf(segment);
+      const stamp = obstacle ? unreadable(obstacle) : stampOf(disk, directory);
       this.#stamps.set(relative(root, directory), stamp);
     }
   }
@@ -63,26 +64,43 @@ export class RootState {
 
   /** @param except the copies to omit, because their contents are compared instead. */
   fingerprint(except: readonly { readonly path: string }[] = []): string {
+    return this.#digest('withTimes', except);
+  }
+
+  /** Like `fingerprint`, but without times, so that it is the same again after an undo. */
+  layout(except: readonly { readonly path: string }[]): string {
+    return this.#digest('sizes', except);
+  }
+
+  #digest(detail: keyof Stamp, except: readonly { readonly path: string }[]): string {
     const omitted = new Set(except.map(({ path }) => path));
     const hash = createHash('sha256').update(this.#markers);
     for (const path of this.paths.filter((one) => !omitted.has(one)).sort())
-      hash.update(`\n${path} ${this.#stamps.get(path)}`);
+      hash.update(`\n${path} ${this.#stamps.get(path)?.[detail]}`);
     return hash.digest('hex');
   }
 }
 
-function stampOf(disk: Disk, directory: string): string {
+/** The names and sizes of a copy's files, with and without their modification times. */
+type Stamp = Readonly<Record<'sizes' | 'withTimes', string>>;
+
+function unreadable({ code }: { readonly code: string }): Stamp {
+  return { sizes: code, withTimes: code };
+}
+
+function stampOf(disk: Disk, directory: string): Stamp {
   try {
     const stamps = disk
       .readDirectory(directory)
       .filter(({ name }) => isCopyFileName(name) || INTENT_MARKERS.has(name))
       .map(({ name }) => {
         const { size, mtimeNs } = disk.stat(join(directory, name));
-        return `${name} ${size} ${mtimeNs}`;
+        return { sizes: `${name} ${size}`, withTimes: `${name} ${size} ${mtimeNs}` };
       });
-    return stamps.join('/');
+    const joined = (detail: keyof Stamp): string => stamps.map((stamp) => stamp[detail]).join('/');
+    return { sizes: joined('sizes'), withTimes: joined('withTimes') };
   } catch (error) {
-    if (isStorageError(error)) return error.code;
+    if (isStorageError(error)) return unreadable(error);
     throw error;
   }
 }

@@ -11,10 +11,8 @@ import {
 import { removeTree } from '../../disk/tree.js';
 import { removeLeftovers } from '../../engine/commit/apply-file-changes.js';
 import type { WriteOptions } from '../../engine/commit/change-copy.js';
-import { makeIfMissing, removeIfEmpty } from '../../engine/copies/copy-place.js';
-import { requireIntactEntry } from '../../engine/quarantine/file-states.js';
+import { removeIfEmpty } from '../../engine/copies/copy-place.js';
 import { MANIFEST_NAME, readManifest } from '../../engine/quarantine/quarantine-manifest.js';
-import { isEntryOf } from '../../engine/quarantine/quarantine-name.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { RefusedError, StorageError, unlessMissing } from '../../errors.js';
 import { FORMAT_MARKER } from '../../format/layout/names.js';
@@ -26,13 +24,17 @@ import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
 import { comparePlan, withLock, type PlannedCopy, type PlannedRoot } from './planned-root.js';
 import { readMarker } from './root-state.js';
+import type { RunRecord } from '../../engine/quarantine/run-record.js';
+import { copyOfEntry, entryPrefix } from '../../engine/quarantine/quarantine-name.js';
+import { recordUndo } from '../../engine/quarantine/undo-record.js';
 
 export function undo(agent: Agent, request: Requests['undo']): Promise<Responses['undo']> {
   const { disk } = agent;
   const { assumeUnused, plan } = request;
   return withLock(agent, assumeUnused, async () => {
-    const planned = await comparePlan(agent, request);
+    const planned = await comparePlan(agent, request, 'undo');
     const { copies, quarantine } = planned;
+    if (request.run) recordPlanUndo(disk, planned, request.run);
     for (const copy of copies) {
       undoCopy(disk, copy, quarantine, { apply: true, assumeUnused });
       // The backups are redundant now. Removing them at once frees space for the next copy.
@@ -48,6 +50,16 @@ export function undo(agent: Agent, request: Requests['undo']): Promise<Responses
   });
 }
 
+/** Runs first, because the undo removes the entries that identify the undone runs. */
+function recordPlanUndo(disk: Disk, { copies, quarantine }: PlannedRoot, run: RunRecord): void {
+  const changed = copies.filter(({ state }) => state !== 'before');
+  const undone = changed.map((copy) => {
+    const entry = copy.marker?.entry ?? latestEntry(disk, copy, quarantine);
+    return { entry, manifest: readManifest(disk, entry) };
+  });
+  if (undone.length > 0) recordUndo(disk, quarantine, run, undone);
+}
+
 /** Restores a copy and verifies it. A dry run only checks that the backup is usable. */
 export function undoCopy(
   disk: Disk,
@@ -60,9 +72,7 @@ export function undoCopy(
     const entry = copy.marker?.entry ?? latestEntry(disk, copy, quarantine);
     // The plan determines the location, because the volume may have been mounted elsewhere.
     const manifest = { ...readManifest(disk, entry), directory, logRoot };
-    if (options.apply) makeIfMissing(disk, directory);
-    if (pathExists(disk, directory)) restoreEntry(disk, entry, manifest, options);
-    else requireIntactEntry(disk, entry, manifest);
+    restoreEntry(disk, entry, manifest, options);
   }
   if (!options.apply) return;
   if (pathExists(disk, directory)) removeLeftovers(disk, directory);
@@ -75,8 +85,9 @@ export function undoCopy(
 
 /** Oldest first. Includes entries whose backup was interrupted. */
 function entriesOf(disk: Disk, copy: PlannedCopy, quarantine: string): string[] {
+  const prefix = entryPrefix(copy);
   return (unlessMissing(() => disk.readDirectory(quarantine)) ?? []).flatMap(({ name }) =>
-    isEntryOf(name, copy) ? join(quarantine, name) : [],
+    copyOfEntry(name) === prefix ? join(quarantine, name) : [],
   );
 }
 

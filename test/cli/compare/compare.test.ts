@@ -73,14 +73,15 @@ test('passes copies that have the sealed records, regardless of file layout', ()
     result: { summary: { whole_file: 'same', content: 'same', control: 'ok', passed: true } },
   });
   writeLog(join(root, 'b', SEGMENT), 0, framesOf(0, 1));
+  writeLog(join(root, 'b', SEGMENT), 1, framesOf(1, 3));
+  const result = {
+    segments: [{ verdict: 'benign', nodes: ['b'] }],
+    summary: { whole_file: 'differs', content: 'same', control: 'ok' },
+  };
+  expect(compare(nodes, '--metadata', metadata)).toMatchObject({ status: 0, result });
+  // A blank tail is benign too, but diagnose asks to settle it.
   writeLog(join(root, 'b', SEGMENT), 1, Buffer.concat([framesOf(1, 3), Buffer.alloc(100)]));
-  expect(compare(nodes, '--metadata', metadata)).toMatchObject({
-    status: 0,
-    result: {
-      segments: [{ verdict: 'benign', nodes: ['b'] }],
-      summary: { whole_file: 'differs', content: 'same', control: 'ok' },
-    },
-  });
+  expect(compare(nodes, '--metadata', metadata)).toMatchObject({ status: 1, result });
 });
 
 test('fails when the metadata, a copy or a replica is missing', () => {

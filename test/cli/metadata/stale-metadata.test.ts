@@ -223,6 +223,26 @@ test('does not truncate records that the metadata assigns to no segment', () => 
   expectOperatorDecides(cwd);
 });
 
+test('does not truncate records if the metadata lacks the next segment', () => {
+  const rest = [
+    { start: 5, count: 5, length: 5 },
+    { start: 10, count: 1 },
+  ];
+  const cwd = withMetadataOf(
+    cluster({ start: 0, count: 5, length: 5 }, ...rest),
+    cluster(
+      { start: 0, count: 8, length: 8 },
+      { start: 8, count: 2, length: 2 },
+      { start: 10, count: 1 },
+    ),
+  );
+  const path = join(cwd, 'metadata.json');
+  const withoutSecond = (key: string, value: unknown): unknown =>
+    key === 'segments' && Array.isArray(value) ? value.toSpliced(1, 1) : value;
+  writeFileSync(path, JSON.stringify(JSON.parse(readFileSync(path, 'utf8'), withoutSecond)));
+  expectUnchanged(cwd, ['settle', ...INPUTS], 4, 'wrong sealed length');
+});
+
 describe('files written by real nodes', () => {
   const nodes = NODES.flatMap((node) => ['--node', `${node}@127.0.0.1=${node}/log`]);
   const log = 'n1/log/orders-r0-s2/00000000000000000030.log';

@@ -52,10 +52,14 @@ test('matches the topic exactly', async () => {
 test('selects by age, and requires every given option to match', async () => {
   const cluster = await settled();
   const path = join(cluster.entry, 'manifest.json');
-  const manifest = JSON.parse(readFileSync(path, 'utf8')) as object;
+  const manifest = JSON.parse(readFileSync(path, 'utf8')) as { run: object };
   const createdAt = new Date(Date.now() - 31 * 86_400_000).toISOString();
   writeFileSync(path, JSON.stringify({ ...manifest, created_at: createdAt }));
   const entries = cluster.entries();
+  // Only the host's clock was slow: the run started today.
+  await prune(cluster, '--older-than', '30d', '--apply');
+  const run = { ...manifest.run, started_at: createdAt };
+  writeFileSync(path, JSON.stringify({ ...manifest, created_at: createdAt, run }));
   await prune(cluster, '--older-than', '32d', '--apply');
   await prune(cluster, '--older-than', '30d', '--topic', 'other', '--apply');
   expect(cluster.entries()).toEqual(entries);

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { hostname, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -150,7 +150,7 @@ test('restores and prunes an entry from an earlier release by its listed ID', as
   expect(cluster.entries()).toEqual([]);
 });
 
-test("a plan's entries record the controller's run, and leave nothing behind", () => {
+test("a plan's entries record the controller's run, and its undo leaves only a record", () => {
   const cluster = new SmallCluster();
   const { cwd } = cluster;
   cluster.write('n1', 0, recordsOf(0, 5));
@@ -173,7 +173,15 @@ test("a plan's entries record the controller's run, and leave nothing behind", (
     `  malachi ${restore}`,
   ]);
   run(restore);
-  expect(existsSync(quarantine)).toBe(false);
+  const history = run('quarantine list --json');
+  expect(schemaViolations(history)).toEqual([]);
+  expect(JSON.parse(history)).toMatchObject({
+    runs: [
+      { command: `malachi ${restore}`, operation: 'restore', undid: [runs[0]?.id], entries: 0 },
+    ],
+  });
+  expect(run('quarantine list')).toContain(`Undid:    ${runs[0]?.id}`);
+  expect(malachi(['restore', 'malachi-quarantine', '--apply'], { cwd }).status).toBe(0);
   run(apply);
   run('quarantine prune --topic t --apply');
   expect(readdirSync(quarantine)).toEqual([]);

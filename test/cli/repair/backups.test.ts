@@ -51,6 +51,60 @@ test.each(['gnu-sparse.tar.gz', 'bsdtar.tar.zst'])('takes a lost record from %s'
   expectLogs(INTACT);
 });
 
+const corruptBackup = (): Promise<Buffer> => tarOf([{ ...GOOD, data: cluster.corrupt }]);
+const TEXT = Buffer.from('pod "backup" deleted\n');
+
+test.each<[string, () => Promise<Buffer[]>]>([
+  [
+    'the first of two versions',
+    async () => [await tarOf([GOOD, { ...GOOD, data: cluster.corrupt }])],
+  ],
+  ['the last of two versions', async () => [await corruptBackup(), await tarOf([GOOD])]],
+  [
+    'a gzip member after zeros',
+    async () => [gzipSync(await corruptBackup()), Buffer.alloc(700), gzipSync(await tarOf([GOOD]))],
+  ],
+  [
+    'a gzip member after text',
+    async () => [gzipSync(await corruptBackup()), TEXT, gzipSync(await tarOf([GOOD]))],
+  ],
+])('takes a lost record from %s', async (_, parts) => {
+  const donor = cluster.write('nightly.tar', Buffer.concat(await parts()));
+  expect(await run(donor, '--fill-lost')).toMatchObject({ exitCode: 0 });
+  expectLogs(INTACT);
+});
+
+test.each(['gnu-sparse.tar.gz', 'bsdtar.tar.zst'])(
+  'notes text after the end of %s',
+  async (name) => {
+    const donor = cluster.write(name, Buffer.concat([readFileSync(archiveFixture(name)), TEXT]));
+    expect((await run(donor)).stderr).toContain('ignored text outside the compressed data');
+    expectLogs(INTACT);
+  },
+);
+
+test('refuses other data after a gzip member, which may be a corrupt member', async () => {
+  const parts = [gzipSync(await corruptBackup()), gzipSync(await tarOf([GOOD])).fill(0, 0, 2)];
+  expect(
+    await run(cluster.write('nightly.tar.gz', Buffer.concat(parts)), '--fill-lost'),
+  ).toMatchObject({ exitCode: 2 });
+  expectLogs(cluster.corrupt);
+});
+
+test('notes backups without the segment while another has it', async () => {
+  const others = [
+    cluster.write('incremental.tar', await tarOf([{ name: 'etc/hosts' }])),
+    tempDirectory(),
+  ];
+  const { exitCode, stderr } = await run(
+    await backup(GOOD),
+    ...others.flatMap((path) => ['--donor', path]),
+  );
+  expect(exitCode).toBe(0);
+  for (const path of others) expect(stderr).toContain(`--donor ${path}: not used`);
+  expectLogs(INTACT);
+});
+
 test('the library accepts an archive, whatever its name', async () => {
   const { directory } = cluster;
   const result = await repair({

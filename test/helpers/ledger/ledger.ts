@@ -15,15 +15,16 @@ export class Ledger {
     this.#original = new Set(this.#readable().map(({ key }) => key));
   }
 
-  /** Lists newly readable records that are neither produced records nor requested placeholders. */
-  invented(mayFill: (segment: string) => boolean): string[] {
+  /** Lists newly readable records that were not produced, requested as placeholders or listed as unproven. */
+  invented(mayFill: (segment: string) => boolean, output = ''): string[] {
     return this.#readable().flatMap(({ segment, node, offset, bytes, key }) => {
       const { name, start, truth, overrun = [], rival = [], isExpired } = segment;
       const isValid =
         [[...truth, ...overrun], rival].some((history) =>
           history[Number(offset - start)]?.equals(bytes),
         ) ||
-        (isPlaceholder(bytes) && mayFill(name));
+        (isPlaceholder(bytes) && mayFill(name)) ||
+        isListed(output, 'keeps', name, offset);
       return this.#original.has(key) || (isValid && !isExpired)
         ? []
         : `${node} ${name} ${offset}${isExpired ? ' (expired)' : ''}`;
@@ -47,6 +48,21 @@ export class Ledger {
       ),
     );
   }
+}
+
+/** Whether the text output of a command lists a record as unproven. */
+export function isListed(
+  output: string,
+  verb: 'keeps' | 'drops',
+  segment: string,
+  offset: bigint | number,
+): boolean {
+  const entry =
+    /(\S+): [\d,]+ unproven records? on [^(]*\(offsets? (\d+)(?: to (\d+))?\)\. A repair (\w+)/g;
+  return [...output.replace(/\s+/g, ' ').matchAll(entry)].some(
+    ([, name, first = '', last = first, action]) =>
+      action === verb && name === segment && BigInt(first) <= offset && offset <= BigInt(last),
+  );
 }
 
 /** Returns the offsets of produced records that are intact at their original byte position. */

@@ -12,6 +12,10 @@ import { NO_RECONSTRUCTION } from '../../../src/policy/model/reconstructed-recor
 import type { Seal } from '../../../src/policy/seal/seal-decision.js';
 import type { DamagedCluster } from '../clusters/damaged-cluster.js';
 import { naiveFrames } from '../records/naive-resync.js';
+import { SegmentReader } from '../../../src/store/segment-reader.js';
+import { encodeFrame } from '../../../src/format/frame/frame.js';
+import { listCopyFiles } from '../../../src/engine/copies/copy-files.js';
+import { segmentFiles } from '../../../src/store/segment-files.js';
 
 /** Assesses the only segment of a cluster. */
 export function assessCluster(
@@ -113,5 +117,15 @@ export function allFiles({ segment, roots, donors }: DamagedCluster): string[] {
     return readdirSync(place)
       .filter((name) => name.endsWith('.log'))
       .map((name) => join(place, name));
+  });
+}
+
+/** The frames of the records that a reader gets. */
+export function readableFrames(directory: string): Buffer[] {
+  return listCopyFiles(nodeDisk, directory).logFiles.flatMap(({ baseOffset }) => {
+    const reader = SegmentReader.open(segmentFiles(directory, baseOffset));
+    const { records } = reader.read(baseOffset);
+    reader.close();
+    return records.map((record) => Buffer.from(encodeFrame(record)));
   });
 }

@@ -86,7 +86,7 @@ async function checkInvariants(
   onTestFinished(() => process.chdir(home));
   const operator = new Operator(cluster, random);
   await operator.untilStart(await operator.begin(place));
-  const invented = ledger.invented((name) => operator.requestedFill(name));
+  const invented = ledger.invented((name) => operator.requestedFill(name), operator.transcript);
   expect(
     invented,
     `never produced: ${invented.slice(0, 5).join()}\n${operator.transcript}`,
@@ -167,9 +167,9 @@ test.each<[string, number]>([
   ['an earlier segment of the same name does not disprove records', 60157],
   ['the same, when the valid prefixes do not overlap', 60293],
   ['the same, with local copies', 60692],
-  ['rejects a foreign block after a torn write', 60259],
-  ['rejects a final foreign block that a surviving header leaves no room for', 42000052],
-  ['rejects a foreign block at the start of a file', 60118],
+  ['lists a foreign block after a torn write', 60259],
+  ['lists a final foreign block that a surviving header leaves no room for', 42000052],
+  ['lists a foreign block at the start of a file', 60118],
   ['the steps terminate when a stray copy has an unverified record', 60111],
   ['the steps terminate when a stray copy has only embedded frames', 60885],
 ])('%s', (_, seed) =>

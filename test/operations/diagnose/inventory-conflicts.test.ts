@@ -52,13 +52,13 @@ async function diagnoseShort(short: Buffer): Promise<string[][]> {
 test('detects a conflicting record in a short copy, including from inventories', async () => {
   const short = Buffer.concat([framesOf(0, 5), framesOf(5, 6, 'other'), framesOf(6, 10)]);
   const [here, apart] = await diagnoseShort(short);
-  expect(here).toEqual(['malachi@n2 decide', 'malachi@n1 decide']);
+  expect(here).toEqual(['malachi@n1 decide', 'malachi@n2 decide']);
   expect(apart).toEqual(here);
 });
 
 test('reports no conflict from an inventory whose digests cannot prove one', async () => {
   const short = Buffer.concat([framesOf(0, 9), framesOf(9, 10, 'other')]);
   const [here, apart] = await diagnoseShort(short);
-  expect(here).toEqual(['malachi@n2 decide', 'malachi@n1 decide']);
+  expect(here).toEqual(['malachi@n1 decide', 'malachi@n2 decide']);
   expect(apart).toEqual(['malachi@n2 repair', 'malachi@n1 nothing']);
 });

@@ -2,11 +2,7 @@ import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { encodeFrame } from '../../../src/format/frame/frame.js';
-import { listCopyFiles } from '../../../src/engine/copies/copy-files.js';
 import { supportsBatches } from '../../../src/engine/copies/root-release.js';
-import { segmentFiles } from '../../../src/store/segment-files.js';
-import { SegmentReader } from '../../../src/store/segment-reader.js';
 import { runInProcess } from '../../helpers/cli/in-process.js';
 import { writeBatches } from '../../helpers/clusters/batch-copy.js';
 import { SEGMENT, writeActive, writeSealed } from '../../helpers/clusters/repair-files.js';
@@ -16,21 +12,12 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { faultStream, misdirectWrite } from '../../helpers/ledger/faults.js';
 import { batchOffsets, batches, isPlaceholder, logPaths } from '../../helpers/ledger/frames.js';
-import { checkSeed } from '../../helpers/ledger/ledger.js';
+import { checkSeed, isListed } from '../../helpers/ledger/ledger.js';
 import { randomFrom } from '../../helpers/records/random.js';
+import { readableFrames } from '../../helpers/operations/repairing.js';
 
 const CLUSTERS = Number(process.env['REPAIR_CLUSTERS'] ?? 30);
 const FIRST = Number(process.env['REPAIR_FIRST'] ?? 1);
-
-/** The frames of the records that a reader gets. */
-function recordsOf(directory: string): Buffer[] {
-  return listCopyFiles(nodeDisk, directory).logFiles.flatMap(({ baseOffset }) => {
-    const reader = SegmentReader.open(segmentFiles(directory, baseOffset));
-    const { records } = reader.read(baseOffset);
-    reader.close();
-    return records.map((record) => Buffer.from(encodeFrame(record)));
-  });
-}
 
 const VARIANTS = { corruption: CLUSTERS, 'added faults': CLUSTERS, reconstruction: CLUSTERS / 3 };
 /** Regression seeds: a misdirected write can add foreign records or hide intact records. */
@@ -98,16 +85,27 @@ test.each(CASES)('recovers every intact batch, with %s: cluster %i', async (vari
       const { exitCode, what } = await run(command, ...nodes, ...metadata);
       expect(exitCode, what + repair.what).toBe(0);
     }
+    const isUnacknowledged = (offset: number): boolean =>
+      length === null &&
+      isListed(repair.stdout, 'drops', SEGMENT, offset) &&
+      intact.filter((offsets) => offsets.includes(offset)).length < 2;
     for (const copy of copies) {
-      const records = recordsOf(copy);
+      const records = readableFrames(copy);
       const isOwn = (offset: number): boolean =>
         records[offset]?.equals(frames(offset, offset + 1)) === true;
       expect(
-        whole.filter((offset) => offset < (length ?? written) && !isOwn(offset)),
+        whole.filter(
+          (offset) => offset < (length ?? written) && !isOwn(offset) && !isUnacknowledged(offset),
+        ),
         repair.what,
       ).toEqual([]);
       expect(
-        records.filter((record, offset) => !isOwn(offset) && !isPlaceholder(record)),
+        records.filter(
+          (record, offset) =>
+            !isOwn(offset) &&
+            !isPlaceholder(record) &&
+            !isListed(repair.stdout, 'keeps', SEGMENT, offset),
+        ),
         repair.what,
       ).toEqual([]);
       expect((await run('inspect', '--json', copy)).stdout, repair.what).not.toContain(

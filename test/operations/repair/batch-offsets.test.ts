@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { SEGMENT } from '../../helpers/clusters/repair-files.js';
 import { orderBatch } from '../../helpers/clusters/order-batches.js';
 import {
   RECONSTRUCT,
@@ -43,9 +44,14 @@ describe('a flipped bit in the base offset of the last batch', () => {
     });
   });
 
-  test.each([1004, 992])('does not move records after a destroyed header to %i', async (at) => {
-    const { repair } = batchCluster(1500, joined(X, headless, withOffset(Z, at)));
-    expect(await repair('--fill-lost')).toMatchObject({
+  test.each([1004, 992])('lists records at %i after a destroyed header as unproven', async (at) => {
+    const copy = joined(X, headless, withOffset(Z, at));
+    expect(await batchCluster(1500, copy).repair('--fill-lost')).toMatchObject({
+      unproven: [{ offsets: [{ first: at }], kept: true }],
+    });
+    expect(
+      await batchCluster(1500, copy).repair('--fill-lost', '--discard-unproven', SEGMENT),
+    ).toMatchObject({
       segments: [{ filled: [{ first: 500, last: 1499 }], unverified: [{ first: at }] }],
     });
   });

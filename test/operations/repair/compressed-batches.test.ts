@@ -143,18 +143,31 @@ describe('a corrupt last batch', () => {
   });
 });
 
-test('a plan reconstructs a batch on request, without data loss', async () => {
+test('counts the records of a corrupt tail despite a flipped bit in its count', async () => {
+  const batch = orderBatch(500, 520, { codec: 'none' });
+  const summaryFor = async (tail: Buffer) =>
+    ((await batchCluster(null, joined(X, wiped(tail))).diagnose()) as { summary: object }).summary;
+  const counted = await summaryFor(flipBit(batch, 25, 4));
+  expect(counted).toMatchObject({ lost_records: 20 });
+  expect(counted).not.toHaveProperty('uncounted_loss');
+  expect(await summaryFor(Buffer.from(batch).fill(7, 25, 26))).toMatchObject({
+    uncounted_loss: true,
+  });
+});
+
+test('a plan reconstructs a batch by default, without data loss', async () => {
   const { place, diagnose, log } = batchCluster(1000, joined(flipBit(X, 300), Y));
   const plan = join(place, 'plan.json');
-  const offer = [expect.stringMatching(/--heal-bits --splice$/)];
-  expect(await diagnose('--plan-out', plan)).toMatchObject({
+  expect(await diagnose('--plan-out', plan, '--no-reconstruct')).toMatchObject({
     plan: { unresolved: [{ reason: 'lost' }], reconstructed: [] },
-    steps: [{ choices: [{ commands: offer }, {}] }],
   });
-  expect(await diagnose('--plan-out', plan, '--splice')).toMatchObject({
-    plan: { unresolved: [{ reason: 'lost' }] },
+  expect(await diagnose('--plan-out', plan, '--no-reconstruct', '--splice')).toMatchObject({
+    plan: {
+      unresolved: [{ reason: 'lost' }],
+      not_reconstructed: [{ offsets: [{ first: 0, last: 499 }] }],
+    },
   });
-  expect(await diagnose('--plan-out', plan, ...RECONSTRUCT)).toMatchObject({
+  expect(await diagnose('--plan-out', plan)).toMatchObject({
     plan: { unresolved: [], losses: [], reconstructed: [{ offsets: [{ first: 0, last: 499 }] }] },
   });
   expect(await runInProcess(['apply', plan, '--apply', '--yes'])).toMatchObject({ exitCode: 0 });

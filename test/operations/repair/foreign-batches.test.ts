@@ -1,6 +1,7 @@
 /* Misdirected writes in batch files: a block of another segment, with a partial batch at each end. */
 import { describe, expect, test } from 'vitest';
 import { flipBit, orderBatch } from '../../helpers/clusters/order-batches.js';
+import { SEGMENT } from '../../helpers/clusters/repair-files.js';
 import { overwrite } from '../../helpers/ledger/frames.js';
 import { batchCluster, joined, wiped } from '../../helpers/operations/batch-cluster.js';
 
@@ -27,9 +28,17 @@ describe('a foreign block at the end of an active segment', () => {
     ['skips too many offsets', joined(head, wiped(tail), foreignBlock(40, 8))],
     ['follows unwritten space', joined(head, Buffer.alloc(800), foreignBlock(20))],
     ['decompresses to over 64 KiB', joined(head, wiped(tail), foreignBlock(100, 1000, 'zstd'))],
-  ])('does not extend the segment if it %s', async (_, copy) => {
+  ])('extends the segment only on request, and is listed, if it %s', async (_, copy) => {
     const { repair, log } = batchCluster(null, copy);
-    expect(await repair('--fill-lost')).toMatchObject({ segments: [{ unverified: [{}] }] });
+    await repair();
+    expect(log().equals(copy)).toBe(true);
+    expect(await batchCluster(null, copy).repair('--fill-lost')).toMatchObject({
+      unproven: [{ kept: true }],
+    });
+    expect(await repair('--fill-lost', '--discard-unproven', SEGMENT)).toMatchObject({
+      segments: [{ unverified: [{}] }],
+      unproven: [{ kept: false }],
+    });
     expect(log().equals(head)).toBe(true);
   });
 });

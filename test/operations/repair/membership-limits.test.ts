@@ -11,79 +11,70 @@ import { sealed, setUp } from '../../helpers/ledger/one-segment.js';
 const SEGMENT = ['--segment', 't-r0-s0'];
 const JUNK = Buffer.alloc(100, 0x55);
 
-test('accepts foreign frames that exactly fit a hole that no replica covers', async () => {
-  const cluster = setUp([
-    concat(records(0, 2), JUNK, records(3, 2, 'foreign'), JUNK, records(6, 2)),
-  ]);
-  await cluster.repair(...SEGMENT, '--fill-lost');
+test('lists foreign frames that fit a hole that no replica covers, and drops them on request', async () => {
+  const copy = concat(records(0, 2), JUNK, records(3, 2, 'foreign'), JUNK, records(6, 2));
+  const cluster = setUp([copy]);
+  expect(await cluster.text('repair', ...SEGMENT)).toMatch(
+    /offsets 3 to 4\).*?"foreign.*offsets 6 to 7\).*?"own/,
+  );
+  expect(await cluster.repair(...SEGMENT, '--fill-lost')).toMatchObject({
+    unproven: [
+      { offsets: [{ first: 3, last: 4 }], kept: true },
+      { offsets: [{ first: 6, last: 7 }], kept: true },
+    ],
+  });
   expect(cluster.layouts()).toEqual(['oo_??_oo']);
+  const strict = setUp([copy], [sealed(8)]);
+  await strict.repair(...SEGMENT, '--fill-lost', '--discard-unproven', 't-r0-s0');
+  expect(strict.layouts()).toEqual(['oo______']);
 });
 
-test('reports a conflict for fitting foreign frames at the end of a copy', async () => {
-  const copies = [records(0, 6), concat(records(0, 2), JUNK, records(3, 3, 'foreign'))];
-  const cluster = setUp(copies);
-  expect(await cluster.repair()).toMatchObject({ exitCode: 1, summary: { conflict: 2 } });
-  cluster.expectLogs(...copies);
-});
-
-test('reports a conflict for a foreign block that the length of a corrupt record leads to', async () => {
+test.each([
+  ['fit the end of a copy', concat(records(0, 2), JUNK, records(3, 3, 'foreign'))],
   // The block starts inside record 2, and its first frame lands exactly on the next boundary.
-  const block = records(2, 4, 'foreign').subarray(14, 350);
-  const copies = [records(0, 6), overwrite(records(0, 3), 214, block)];
-  const cluster = setUp(copies);
-  expect(await cluster.repair()).toMatchObject({ exitCode: 1, summary: { conflict: 2 } });
-  cluster.expectLogs(...copies);
+  [
+    'follow the length of a corrupt record',
+    overwrite(records(0, 3), 214, records(2, 4, 'foreign').subarray(14, 350)),
+  ],
+  [
+    'precede a blank tail',
+    concat(records(0, 2), JUNK, JUNK.subarray(20), records(4, 2, 'foreign'), Buffer.alloc(300)),
+  ],
+])('replaces foreign frames that %s with proven records', async (_, copy) => {
+  const cluster = setUp([records(0, 6), copy]);
+  expect(await cluster.repair()).toMatchObject({ exitCode: 0, summary: { conflict: 0 } });
+  cluster.expectLogs(records(0, 6), records(0, 6));
+  expect(isQuarantined(cluster.directory, records(4, 1, 'foreign'))).toBe(true);
 });
 
-test('reports a conflict for a foreign block that ends a copy on a frame boundary', async () => {
-  // The gap is not the size of records 2 and 3, but a copy that diverged there looks the same.
-  const gap = JUNK.subarray(10);
-  const copies = [
-    records(0, 8),
-    concat(records(0, 2), gap, gap, records(4, 3, 'foreign'), Buffer.alloc(300)),
-  ];
-  const cluster = setUp(copies);
-  expect(await cluster.repair()).toMatchObject({ exitCode: 1, summary: { conflict: 2 } });
-  cluster.expectLogs(...copies);
-  await cluster.repair(...SEGMENT, '--prefer', itemAt(NODES, 0));
-  cluster.expectLogs(records(0, 8), records(0, 8));
-});
-
-test('quarantines final records after a zeroed gap of unusual size, and accepts them from a donor', async () => {
+test.each([
   // Record 2 was short and is zeroed, and 3 is corrupt. A block in unwritten space looks the same.
-  const gap = concat(Buffer.alloc(45), overwrite(records(3, 1), 50, JUNK.subarray(90)));
-  const cluster = setUp([concat(records(0, 2), gap, records(4, 1), records(5, 1).subarray(0, 60))]);
-  expect(await cluster.repair(...SEGMENT, '--fill-lost')).toMatchObject({
-    segments: [{ unverified: [{ first: 4, last: 4 }] }],
-  });
-  expect(isQuarantined(cluster.directory, records(4, 1))).toBe(true);
-  const donor = cluster.put('exported.log', records(4, 1));
-  await cluster.repair(...SEGMENT, '--donor', donor, '--prefer', donor, '--fill-lost');
-  expect(cluster.layouts()).toEqual(['oo__o']);
-});
-
-test('quarantines a displaced single record, and accepts it from a donor', async () => {
-  const cluster = setUp([
-    concat(records(0, 2), JUNK.subarray(80), records(3, 1), JUNK, records(5, 2)),
-  ]);
-  expect(await cluster.repair(...SEGMENT, '--fill-lost')).toMatchObject({
-    segments: [{ unverified: [{ first: 3, last: 3 }] }],
-  });
-  expect(isQuarantined(cluster.directory, records(3, 1))).toBe(true);
-  await cluster.repair('--donor', cluster.put('exported.log', records(3, 1)));
-  expect(cluster.layouts()).toEqual(['oo_o_oo']);
-});
-
-test('quarantines records whose next gap has lost bytes, and accepts them from a donor', async () => {
+  [
+    'after a zeroed gap of unusual size',
+    [
+      Buffer.alloc(45),
+      overwrite(records(3, 1), 50, JUNK.subarray(90)),
+      records(4, 1),
+      records(5, 1).subarray(0, 60),
+    ],
+    'oo__o',
+    4,
+  ],
+  ['that are displaced', [JUNK.subarray(80), records(3, 1), JUNK, records(5, 2)], 'oo_o_oo', 3],
   // Record 6 is corrupt, and its length leaves 20 bytes for record 7. A foreign block ends likewise.
-  const shrunken = concat(records(6, 1).subarray(0, 60), JUNK.subarray(40));
-  const cluster = setUp([concat(records(0, 2), JUNK, records(3, 3), shrunken, records(8, 2))]);
-  expect(await cluster.repair(...SEGMENT, '--fill-lost')).toMatchObject({
-    segments: [{ unverified: [{ first: 3, last: 5 }] }],
-  });
-  expect(isQuarantined(cluster.directory, records(3, 3))).toBe(true);
-  await cluster.repair('--donor', cluster.put('exported.log', records(3, 3)));
-  expect(cluster.layouts()).toEqual(['oo_ooo__oo']);
+  [
+    'whose next gap has lost bytes',
+    [JUNK, records(3, 3), records(6, 1).subarray(0, 60), JUNK.subarray(40), records(8, 2)],
+    'oo_ooo__oo',
+    3,
+  ],
+])('keeps and lists unproven records %s', async (_, rest, layout, first) => {
+  const cluster = setUp([concat(records(0, 2), ...rest)]);
+  expect(await cluster.repair(...SEGMENT, '--fill-lost')).toHaveProperty(
+    'unproven.0',
+    expect.objectContaining({ offsets: [expect.objectContaining({ first })], kept: true }),
+  );
+  expect(cluster.layouts()).toEqual([layout]);
 });
 
 test('reports a conflict for a foreign block that starts a file with the right offset', async () => {

@@ -153,7 +153,11 @@ test('does not mistake the value length of a foreign record for a frame length',
   const block = records(1, 5, 'foreign').subarray(29, 450);
   const hole = concat(records(0, 1), Buffer.alloc(100, 0x55), records(2, 2));
   const cluster = setUp([hole, concat(records(0, 1), block)], [sealed(4)]);
-  await cluster.repair('--segment', 't-r0-s0', '--fill-lost');
+  // Neither version of offsets 2 and 3 is proven.
+  expect(await cluster.repair('--segment', 't-r0-s0', '--fill-lost')).toMatchObject({
+    summary: { conflict: 2 },
+  });
+  await cluster.repair('--segment', 't-r0-s0', '--fill-lost', '--prefer', 'malachi@n1');
   expect(cluster.layouts()).toEqual(['o_oo', 'o_oo']);
 });
 
@@ -171,6 +175,7 @@ test.each(['-r0-s0.10-10.log', `-r0-s0/${logName(10)}`])(
   'accepts the donor TOPIC%s only for its own segment',
   async (suffix) => {
     const cluster = setUp([HOLE_AT_10], [sealed(30)]);
+    cluster.put(`malachi@n1/clicks-r0-s0/${logName(0)}`, records(0, 30, 'clicks'));
     const donate = (topic: string) =>
       cluster.repair(
         '--segment',
@@ -182,6 +187,21 @@ test.each(['-r0-s0.10-10.log', `-r0-s0/${logName(10)}`])(
     cluster.expectLogs(HOLE_AT_10);
     expect((await donate('t')).exitCode).toBe(0);
     cluster.expectLogs(records(0, 30));
+  },
+);
+
+test.each([
+  ['piece-t-r0-s0-n1.log', 0],
+  ['old-copy-r0-s0.log', 0],
+  ['piece-t-r0-s1-n1.log', 2],
+])(
+  'reads the segment in the donor name %s only from a topic of the cluster',
+  async (name, exitCode) => {
+    const cluster = setUp([HOLE_AT_10], [sealed(30)]);
+    expect(
+      await cluster.repair('--segment', 't-r0-s0', '--donor', cluster.put(name, records(10, 1))),
+    ).toMatchObject({ exitCode });
+    cluster.expectLogs(exitCode === 0 ? records(0, 30) : HOLE_AT_10);
   },
 );
 
@@ -198,10 +218,14 @@ test.each([
   });
 });
 
-test('takes the records of an unnamed donor whose corrupt first frame leads to them', async () => {
+test('takes the records after the corrupt first frame of a donor only on request', async () => {
   const cluster = setUp([concat(records(0, 10), Buffer.alloc(100, '?'), records(11, 2))]);
   const torn = overwrite(records(9, 3), 50, Buffer.from('????')).subarray(0, 250);
-  await cluster.repair('--donor', cluster.put('exported.log', torn));
+  const donor = cluster.put('exported.log', torn);
+  expect(await cluster.repair('--donor', donor)).toMatchObject({
+    segments: [{ conflicts: [{ offset: 10, cause: 'unproven' }] }],
+  });
+  await cluster.repair('--segment', 't-r0-s0', '--donor', donor, '--prefer', donor);
   cluster.expectLogs(records(0, 13));
 });
 

@@ -15,6 +15,7 @@ import {
   storedBytes,
 } from '../../helpers/operations/repairing.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
+import { containsOffset } from '../../../src/policy/common/offset-ranges.js';
 
 const CLUSTERS = Number(process.env['REPAIR_CLUSTERS'] ?? 200);
 const FIRST = Number(process.env['REPAIR_FIRST'] ?? 1);
@@ -71,6 +72,20 @@ function versionsByOffset(cluster: DamagedCluster): Map<bigint, Set<string>> {
   return versions;
 }
 
+/** Conflicts that are neither a question about unproven records nor between two stored versions. */
+function falseConflicts(
+  { conflicts }: SegmentRebuild,
+  versions: Map<bigint, Set<string>>,
+): bigint[] {
+  const isForeign = (hex: string): boolean => Buffer.from(hex, 'hex').includes('foreign');
+  return conflicts
+    .filter(
+      ({ cause, offset }) =>
+        cause !== 'unproven' && ![...(versions.get(offset) ?? [])].some(isForeign),
+    )
+    .map(({ offset }) => offset);
+}
+
 function repairPlansOf({ copies }: SegmentRebuild): CopyRebuild[] {
   return copies.flatMap(({ assessment }) => assessment?.rebuild ?? []);
 }
@@ -95,7 +110,8 @@ describe.each(VARIANTS)('random clusters of a sealed segment, with $title', (var
         const what = `seed ${seed}, ${replica}`;
         seen.set(outcome, (seen.get(outcome) ?? 0) + 1);
         if (known && isVerified) expect(['whole', 'mended'], what).toContain(outcome);
-        if (!known) expect(outcome, what).toBe('incomplete');
+        if (!known)
+          expect(outcome, what).toBe(answer.conflicts.length > 0 ? 'conflict' : 'incomplete');
       }
       for (const { first, last } of answer.missing) {
         for (let offset = first; offset <= last; offset++) {
@@ -106,9 +122,10 @@ describe.each(VARIANTS)('random clusters of a sealed segment, with $title', (var
           ).toBe(false);
         }
       }
+      expect(falseConflicts(answer, versions), 'conflicts in a single history').toEqual([]);
       expect(
-        answer.conflicts.map(({ offset }) => offset),
-        'conflicts in a single history',
+        answer.conflicts.filter(({ cause }) => cause && known),
+        'needless questions',
       ).toEqual([]);
       const repairPlans = repairPlansOf(answer);
       applyPlans(repairPlans);
@@ -133,10 +150,18 @@ describe.each(VARIANTS)('random clusters of an active segment, with $title', (va
       const versions = versionsByOffset(cluster);
       const answer = assessCluster(cluster, null);
       const isExcused = excusedOffsets(cluster, answer);
-      expect(
-        answer.conflicts.map(({ offset }) => offset),
-        'conflicts in a single history',
-      ).toEqual([]);
+      expect(falseConflicts(answer, versions), 'conflicts in a single history').toEqual([]);
+      const isListed = (offset: bigint): boolean =>
+        variant.hasFaults &&
+        answer.unproven?.some(({ kept, offsets }) => kept && containsOffset(offsets, offset)) ===
+          true;
+      /** A copy may keep a foreign tail of its own, if the result lists it. */
+      const trueEnd = ({ endOffset }: CopyRebuild): bigint => {
+        while (isListed(endOffset - 1n) && !isProduced(endOffset - 1n)) endOffset--;
+        return endOffset;
+      };
+      const isProduced = (offset: bigint): boolean =>
+        versions.get(offset)?.has(truth[Number(offset - start)]?.toString('hex') ?? '') === true;
       for (const { replica, assessment } of answer.copies) {
         const outcome = assessment?.outcome ?? 'none';
         seen.set(outcome, (seen.get(outcome) ?? 0) + 1);
@@ -144,12 +169,9 @@ describe.each(VARIANTS)('random clusters of an active segment, with $title', (va
         const plan = assessment?.rebuild;
         if (!plan) continue;
         const what = `seed ${seed}, ${replica}`;
-        const wanted = truth.slice(
-          Number(plan.startOffset - start),
-          Number(plan.endOffset - start),
-        );
+        const wanted = truth.slice(Number(plan.startOffset - start), Number(trueEnd(plan) - start));
         expect(BigInt(wanted.length), `${what}: extended to ${plan.endOffset}`).toBe(
-          plan.endOffset - plan.startOffset,
+          trueEnd(plan) - plan.startOffset,
         );
         // Every intact record of the copy that belongs to the log is preserved.
         for (const { offset, bytes } of own) {
@@ -169,10 +191,15 @@ describe.each(VARIANTS)('random clusters of an active segment, with $title', (va
       }
       const repairPlans = repairPlansOf(answer);
       applyPlans(repairPlans);
-      for (const { directory, startOffset, endOffset } of repairPlans) {
-        const wanted = truth.slice(Number(startOffset - start), Number(endOffset - start));
+      for (const plan of repairPlans) {
+        const { directory, startOffset, endOffset } = plan;
+        const wanted = Buffer.concat(
+          truth.slice(Number(startOffset - start), Number(trueEnd(plan) - start)),
+        );
         const what = `seed ${seed}, ${directory}`;
-        const isTrue = storedBytes(directory).equals(Buffer.concat(wanted));
+        const isTrue = storedBytes(directory)
+          .subarray(0, trueEnd(plan) < endOffset ? wanted.length : undefined)
+          .equals(wanted);
         expect(isTrue, what).toBe(true);
       }
       expect(repairPlansOf(assessCluster(cluster, null)), `seed ${seed}, again`).toEqual([]);

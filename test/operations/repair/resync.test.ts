@@ -59,16 +59,19 @@ describe('resyncing an active segment', () => {
     expect(run([]).outcomes).toEqual(['whole', 'whole', 'whole']);
   });
 
-  test('ignores a record whose position does not match its offset', () => {
+  test('drops and lists out-of-sequence records beyond the clean end of a majority', () => {
     const skipping = (): Buffer => Buffer.concat([frames(0, 6), frames(7, 9)]);
     const { run, directory } = activeCluster(
       [{ from: 0, to: 9, damage: skipping }],
       [{ from: 0, to: 7 }],
       [{ from: 0, to: 7 }],
     );
-    expect(run(['--apply']).status).toBe(0);
+    expect(run(['--apply'])).toMatchObject({
+      status: 0,
+      segment: { unproven: [{ offsets: [{ first: 7, last: 8 }], kept: false }] },
+    });
     for (const node of ['n1', 'n2', 'n3'])
-      expect(storedBytes(directory(node)).equals(whole)).toBe(true);
+      expect(storedBytes(directory(node)).equals(frames(0, 7))).toBe(true);
   });
 
   test('appends directly after the last intact record', () => {

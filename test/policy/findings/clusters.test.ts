@@ -1,13 +1,14 @@
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { CopyState } from '../../../src/policy/assess/copy-state.js';
 import { displayName } from '../../../src/policy/findings/finding.js';
 import { COPY_FINDINGS, SEGMENT_FINDINGS } from '../../../src/policy/findings/kinds.js';
 import { findExplanation } from '../../../src/output/explanations/index.js';
 import { NODES, RECORD_BYTES, SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.js';
 import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';
 import { logName } from '../../helpers/clusters/log-files.js';
+import type { ShownState } from '../../../src/policy/assess/copy-state.js';
+import { manifestOf } from '../../helpers/records/sidecar-consistency.js';
 
 /** Builds records and corrupts one byte in the record at each given index. */
 function corruptRecords(first: number, end: number, ...places: number[]): Buffer {
@@ -21,7 +22,7 @@ interface Scenario {
   readonly segment: 0 | 1;
   readonly damage: (cluster: SmallCluster) => void;
   /** The expected state of the other copies. Defaults to `good`. */
-  readonly others?: CopyState;
+  readonly others?: ShownState;
   /** Default: the three log directories. */
   readonly inputs?: (cluster: SmallCluster) => string[];
 }
@@ -49,7 +50,7 @@ function damaged({ segment, damage, inputs }: Scenario) {
 }
 
 /** Each scenario affects n1's copy. The other copies cover the `good` state. */
-const COPY_SCENARIOS: Record<Exclude<CopyState, 'good'>, Scenario> = {
+const COPY_SCENARIOS: Record<Exclude<ShownState, 'good'>, Scenario> = {
   damaged: holding(['n1'], 0, corruptRecords(0, 10, 4)),
   missing: holding(['n1'], 0, null),
   short: holding(['n1'], 0, recordsOf(0, 8)),
@@ -67,6 +68,7 @@ const COPY_SCENARIOS: Record<Exclude<CopyState, 'good'>, Scenario> = {
       cluster.writeMetadata({ primary: 'malachi@n2', replica_set: ['malachi@n2', 'malachi@n3'] });
     },
   },
+  diverged: { ...holding(['n1'], 0, recordsOf(0, 10, 'new')), others: 'diverged' },
   bad_index: beside(0, logName(0, '.idx'), 'cut'),
   good_after_settle: holding(['n1'], 0, recordsOf(0, 12)),
 };
@@ -74,12 +76,14 @@ const COPY_SCENARIOS: Record<Exclude<CopyState, 'good'>, Scenario> = {
 test.each(Object.entries(COPY_SCENARIOS))(
   'diagnose, explain and report show the copy state %s',
   (state, scenario) => {
-    const kind = COPY_FINDINGS[state as CopyState];
+    const kind = COPY_FINDINGS[state as ShownState];
     const { cluster, options, name } = damaged(scenario);
     const segment = diagnose(cluster.cwd, options).segments.find(({ segment }) => segment === name);
     const copies = segment?.copies.toSorted((a, b) => a.node.localeCompare(b.node));
     const { others = 'good' } = scenario;
-    expect(copies).toMatchObject([{ state }, { state: others }, { state: others }]);
+    const inJson = (one: string) =>
+      one === 'diverged' ? { state: 'damaged', diverged: true } : { state: one };
+    expect(copies).toMatchObject([state, others, others].map(inJson));
     expect(cluster.text(`explain ${name}`, options)).toMatch(
       new RegExp(`malachi@n1: ${kind.describeCopy('[^.]*records')}`),
     );
@@ -110,6 +114,7 @@ const SEGMENT_SCENARIOS: Record<
   },
   lost: {
     ...holding(NODES, 0, corruptRecords(0, 10, 4)),
+    beside: 'unproven',
     words: 't-r0-s0: offset 4 is not intact',
   },
   unsure: {
@@ -131,6 +136,25 @@ const SEGMENT_SCENARIOS: Record<
     },
     words: 'may belong to an earlier segment',
   },
+  unproven: {
+    ...holding(NODES, 0, corruptRecords(0, 10, 4)),
+    beside: 'lost',
+    words: '5 unproven records',
+  },
+  manifest: {
+    segment: 0,
+    damage: (cluster) => {
+      const manifest = manifestOf(
+        Array.from({ length: 10 }, (_, n) => recordsOf(n, n + 1, 'new')),
+        10 * RECORD_BYTES,
+      );
+      for (const node of NODES) {
+        writeFileSync(cluster.log(node, 0).replace(/log$/, 'sealed'), '');
+        writeFileSync(cluster.log(node, 0).replace(/log$/, 'manifest'), manifest);
+      }
+    },
+    words: 'manifest',
+  },
   notKnown: {
     ...holding(NODES, 0, recordsOf(0, 12)),
     inputs: inventories,
@@ -147,7 +171,7 @@ test.each(Object.entries(SEGMENT_SCENARIOS))(
       const kinds = Object.entries(SEGMENT_SCENARIOS).flatMap(([other, { words }]) =>
         text.includes(words) ? other : [],
       );
-      expect(kinds, text).toEqual(scenario.beside ? [scenario.beside, key] : [key]);
+      expect(kinds.sort(), text).toEqual((scenario.beside ? [scenario.beside, key] : [key]).sort());
     }
     const kind = SEGMENT_FINDINGS[key as SegmentKind];
     expect(findExplanation(kind.term)).toBe(kind);

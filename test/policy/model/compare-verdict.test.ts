@@ -180,7 +180,13 @@ describe('the summary', () => {
     const { metadata = true, complete = true, notSupplied = [] } = options;
     const tally = new ComparisonTally(metadata);
     for (const one of segments) {
-      tally.add({ ...one, ...segmentVerdictOf(one), offSeal: nodesOffSeal(one), notSupplied });
+      tally.add({
+        ...one,
+        ...segmentVerdictOf(one),
+        offSeal: nodesOffSeal(one),
+        notSupplied,
+        seal: null,
+      });
     }
     return tally.summary(complete);
   };

@@ -1,16 +1,16 @@
 import { isUtf8 } from 'node:buffer';
-import type { ByteSource } from '../format/scan/byte-source.js';
-import { loadBytes, type LoadedBytes } from '../format/scan/loaded-bytes.js';
-import { isUtf8Throughout, textPieces } from '../format/frame/field-text.js';
+import type { ByteSource } from '../scan/byte-source.js';
+import { loadBytes, type LoadedBytes } from '../scan/loaded-bytes.js';
+import { isUtf8Throughout, textPieces } from './field-text.js';
 import {
   PIECE_BYTES,
   fieldPieces,
   storedHeaders,
   type StoredField,
   type StoredRecord,
-} from '../format/frame/stored-record.js';
-import { isPlain, quoted } from '../basics/safe-text.js';
-import { rfc3339 } from '../basics/timestamp.js';
+} from './stored-record.js';
+import { isPlain, quoted } from '../../basics/safe-text.js';
+import { rfc3339 } from '../../basics/timestamp.js';
 
 /** Output encodings for record values. `auto` prints valid UTF-8 as text. */
 export const VALUE_FORMS = ['auto', 'utf8', 'hex', 'base64', 'none'] as const;

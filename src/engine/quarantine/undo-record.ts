@@ -1,0 +1,58 @@
+/*
+ * Records an undo in the quarantine's history. The record is stored in the restored entry or, because
+ * undoing a plan removes its entries, in the plan's directory.
+ */
+import { join } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
+import { parseJson } from '../../control-plane/json-node.js';
+import type { Disk } from '../../disk/disk.js';
+import { bestEffort, replaceFile } from '../../disk/durable.js';
+import { isInvalidInput, orNull } from '../../errors.js';
+import { creatorOf, type FoundEntry } from './quarantine-manifest.js';
+import { namePart } from './quarantine-name.js';
+import { parseRunRecord, runDocument, type RunRecord } from './run-record.js';
+
+export interface UndoRecord {
+  readonly run: RunRecord;
+  /** The IDs of the runs that made the changes. */
+  readonly undid: readonly string[];
+  readonly segments: readonly string[];
+}
+
+export function isUndoFileName(name: string): boolean {
+  return /^restored\.[\w-]+(\..+)?\.json$/.test(name);
+}
+
+/**
+ * A full or read-only quarantine must not block an undo, so storage errors are ignored.
+ *
+ * @param undone at least one entry. All belong to one node.
+ */
+export function recordUndo(
+  disk: Disk,
+  directory: string,
+  run: RunRecord,
+  undone: readonly FoundEntry[],
+): void {
+  const { node } = itemAt(undone, 0).manifest;
+  const document = {
+    ...runDocument(run),
+    undid: [...new Set(undone.map(({ entry, manifest }) => creatorOf(entry, manifest).id))],
+    segments: [...new Set(undone.map(({ manifest }) => manifest.segment))],
+  };
+  // Local nodes share the directory of a plan.
+  const name = `restored.${run.id}${node === null ? '' : `.${namePart(node)}`}.json`;
+  const bytes = Buffer.from(`${JSON.stringify(document, null, 2)}\n`);
+  bestEffort(() => replaceFile(disk, join(directory, name), bytes));
+}
+
+/** Returns `null` if the record is invalid, which must never prevent a restore. */
+export function parseUndoRecord(path: string, text: string): UndoRecord | null {
+  return orNull(() => {
+    const root = parseJson(path, text);
+    const run = parseRunRecord(root);
+    const list = (key: string): string[] =>
+      [...root.field(key).elements('an array')].map((item) => item.text('text'));
+    return run && { run, undid: list('undid'), segments: list('segments') };
+  }, isInvalidInput);
+}

@@ -1,0 +1,176 @@
+/*
+ * Finds the records that a plan discards by comparing the superseded log files with the repaired
+ * copies, and saves them beside the plan. The file contains records, so only its owner can read it.
+ */
+import type { Interruptible } from '../../basics/interruptible.js';
+import { groupBy, itemAt } from '../../basics/lists.js';
+import { quoted } from '../../basics/safe-text.js';
+import type { Disk } from '../../disk/disk.js';
+import { writeFully } from '../../disk/durable.js';
+import { OpenFiles } from '../../engine/reading/open-files.js';
+import { readCopiesSteps } from '../../engine/reading/read-copies.js';
+import { StorageError } from '../../errors.js';
+import { recordJson } from '../../format/frame/record-json.js';
+import { readStoredRecord } from '../../format/frame/stored-record.js';
+import { edgesOf, type OffsetRange } from '../../policy/common/offset-ranges.js';
+import { embeddedRuns } from '../../policy/membership/placement.js';
+import { offsetsOf, type SpanBounds } from '../../policy/model/choice.js';
+import { extentOfRuns } from '../../policy/digests/differ-by-records.js';
+import type { Catalogue, Run } from '../../policy/runs/catalogue.js';
+import type { FileBytes, RunCursor } from '../../policy/runs/run-cursor.js';
+import { cursorAt } from '../../policy/runs/span-records.js';
+import type { Version } from '../../policy/runs/span.js';
+import { findVersions } from '../../policy/runs/versions.js';
+import { isPlaceholderVersion } from '../../policy/repair/insert-placeholders.js';
+
+/** A copy of a segment in the staging area. */
+export interface StagedCopy {
+  readonly node: string;
+  /** The directory with the log files that were replaced, truncated or removed; `null` if there are none. */
+  readonly superseded: string | null;
+  /** The copy after the repair; `null` if it does not exist. */
+  readonly repaired: string | null;
+}
+
+export interface SegmentDiscards {
+  /** The number of distinct records. */
+  readonly records: bigint;
+  readonly byNode: ReadonlyMap<string, readonly OffsetRange[]>;
+}
+
+interface DiscardedSpan extends SpanBounds {
+  readonly versions: readonly { readonly version: Version; readonly nodes: readonly string[] }[];
+}
+
+const FLUSH_CHARACTERS = 256 * 1024;
+
+export class DiscardedRecords {
+  readonly path: string;
+  readonly #disk: Disk;
+  readonly #fd: number;
+  #size = 0;
+  #pending = '';
+
+  constructor(disk: Disk, path: string) {
+    this.path = path;
+    this.#disk = disk;
+    this.#fd = disk.open(path, 'create');
+  }
+
+  /** Saves the discarded records of one segment, in offset order. Yields the bytes read. */
+  *add(disk: Disk, segment: string, copies: readonly StagedCopy[]): Interruptible<SegmentDiscards> {
+    const files = new OpenFiles(disk);
+    try {
+      const { spans, bytesOf } = yield* discardedSpans(disk, copies, files);
+      let records = 0n;
+      for (const { first, end, versions } of spans) {
+        const cursors = versions.flatMap(({ version }) => cursorAt(version, first, bytesOf) ?? []);
+        for (let offset = first; offset < end; offset++)
+          for (const cursor of cursors) this.#write(segment, cursor, offset);
+        records += (end - first) * BigInt(versions.length);
+        yield 0;
+      }
+      const parts = spans.flatMap(({ versions, ...bounds }) =>
+        versions.flatMap(({ nodes }) => nodes.map((node) => ({ node, ...bounds }))),
+      );
+      const byNode = [...groupBy(parts, ({ node }) => node)].map(
+        ([node, group]) => [node, offsetsOf(group)] as const,
+      );
+      return { records, byNode: new Map(byNode) };
+    } finally {
+      files.close();
+    }
+  }
+
+  /** Makes the file durable. Returns whether it has any record. */
+  finish(): boolean {
+    this.#flush();
+    this.#disk.sync(this.#fd);
+    return this.#size > 0;
+  }
+
+  close(): void {
+    this.#disk.close(this.#fd);
+  }
+
+  #write(segment: string, cursor: RunCursor, offset: bigint): void {
+    cursor.seekOffset(offset);
+    const { source, position } = cursor;
+    const record = readStoredRecord(source, position, position + cursor.frameBytes());
+    if (!record) throw new RangeError('a previously validated record is malformed');
+    for (const text of [
+      ...recordJson(source, record, 'auto', `"segment":${quoted(segment)},`),
+      '\n',
+    ]) {
+      this.#pending += text;
+      if (this.#pending.length >= FLUSH_CHARACTERS) this.#flush();
+    }
+  }
+
+  #flush(): void {
+    const bytes = Buffer.from(this.#pending);
+    writeFully(this.#disk, this.#fd, bytes, this.#size);
+    this.#size += bytes.length;
+    this.#pending = '';
+  }
+}
+
+/** A removed copy discards only the records that no other copy has. Placeholders are not records. */
+function* discardedSpans(
+  disk: Disk,
+  copies: readonly StagedCopy[],
+  openFiles: OpenFiles,
+): Interruptible<{ spans: DiscardedSpan[]; bytesOf: FileBytes }> {
+  const isAnyRemoved = copies.some(({ superseded, repaired }) => superseded && !repaired);
+  const places = copies.flatMap((copy) => [
+    ...(copy.superseded ? [{ copy, path: copy.superseded, isOld: true }] : []),
+    ...(copy.repaired && (copy.superseded ?? isAnyRemoved)
+      ? [{ copy, path: copy.repaired, isOld: false }]
+      : []),
+  ]);
+  const catalogue = yield* readCatalogue(
+    disk,
+    places.map(({ path }) => path),
+  );
+  const { files } = catalogue;
+  const bytesOf = openFiles.of(new Map(files.entries()));
+  const placeOf = (run: Run) => itemAt(places, itemAt(files, run.file).source);
+  const remaining = new Set(catalogue.runs.filter((run) => !placeOf(run).isOld));
+  const embedded = new Set(embeddedRuns(catalogue, remaining, bytesOf));
+  const runs = catalogue.runs.filter((run) => !embedded.has(run));
+  const extent = extentOfRuns(runs);
+  const cuts = files.flatMap(({ filled }) => filled.flatMap(edgesOf));
+  const spans = extent ? yield* findVersions(runs, extent.first, extent.end, cuts, bytesOf) : [];
+  const losersOf = ({ holders }: Version): string[] => {
+    const owners = holders.map(({ run }) => placeOf(run));
+    const keepers = owners.filter(({ isOld }) => !isOld).map(({ copy }) => copy);
+    const isLost = (copy: StagedCopy) =>
+      copy.repaired ? !keepers.includes(copy) : keepers.length === 0;
+    return [
+      ...new Set(owners.flatMap(({ copy, isOld }) => (isOld && isLost(copy) ? copy.node : []))),
+    ];
+  };
+  const discarded = spans.flatMap(({ first, end, versions: all }) => {
+    const versions = all
+      .map((version) => ({ version, nodes: losersOf(version) }))
+      .filter(({ version, nodes }) => nodes.length > 0 && !isPlaceholderVersion(version, bytesOf));
+    return versions.length > 0 ? { first, end, versions } : [];
+  });
+  return { spans: discarded, bytesOf };
+}
+
+/** Each directory is one source. @throws StorageError, because an unread file could hide a loss. */
+function* readCatalogue(
+  disk: Disk,
+  paths: readonly string[],
+): Interruptible<Pick<Catalogue, 'files' | 'runs'>> {
+  const { copies } = yield* readCopiesSteps(disk, { paths, endOffset: null, hashing: null });
+  const [failure] = copies.flatMap(({ failures }) => failures);
+  if (failure)
+    throw new StorageError(failure.code, 'staging', `the staging area failed: ${failure.message}`);
+  const readings = copies.flatMap(({ files }, source) => files.map((one) => ({ ...one, source })));
+  return {
+    files: readings.map(({ file, source }) => ({ ...file, source })),
+    runs: readings.flatMap(({ runs }, file) => runs.map((run) => ({ ...run, file }))),
+  };
+}

@@ -1,0 +1,124 @@
+/* Decides whether a repair may use unproven records, and lists what it does with them. */
+import { groupBy, itemAt } from '../../basics/lists.js';
+import {
+  containsOffset,
+  mergeRanges,
+  subtractRanges,
+  edgesOf,
+  type OffsetRange,
+} from '../common/offset-ranges.js';
+import type { AssessmentRequest, CopyToAssess } from '../model/assessment-request.js';
+import {
+  isUnprovenSpan,
+  offsetsOf,
+  type ChosenSpan,
+  type KnownSpan,
+  type VersionOutline,
+} from '../model/choice.js';
+import type { ManifestVerdicts } from '../model/evidence.js';
+import { ownerOf, rangeOfRun, sourceOf, type Outline, type RunOutline } from '../model/outline.js';
+import type { UnprovenRecords } from '../model/unproven.js';
+import type { CopyOutcome } from './assess-copy.js';
+
+type Outcome<V> = CopyOutcome<V> & { readonly copy: CopyToAssess };
+
+/** The chosen spans that no proven run has and no manifest confirms. */
+export function unprovenSpans<V extends VersionOutline>(
+  outline: Outline,
+  spans: readonly ChosenSpan<V>[],
+  { confirmed }: ManifestVerdicts,
+): KnownSpan<V>[] {
+  return spans
+    .filter((span) => span.kind === 'known')
+    .filter((span) => isUnprovenSpan(outline, span) && !containsOffset(confirmed, span.first));
+}
+
+/**
+ * Turns the spans that need the operator's decision into conflicts: those that a manifest refutes, and
+ * unproven spans that would reach another copy without completing a sealed segment, or with which the
+ * segment does not have its sealed size.
+ *
+ * @returns `spans` itself if no decision is needed.
+ */
+export function withOpenDecisions<V extends VersionOutline>(
+  outline: Outline,
+  spans: readonly ChosenSpan<V>[],
+  outcomes: readonly Outcome<V>[],
+  manifests: ManifestVerdicts,
+  { seal, prefer, reconstruction, unproven: choice }: AssessmentRequest,
+): readonly ChosenSpan<V>[] {
+  if (prefer !== null) return spans;
+  const unproven = new Set<ChosenSpan<V>>(unprovenSpans(outline, spans, manifests));
+  // A copy is only rewritten if it matches the sealed size. Placeholders are made to match.
+  const isComplete =
+    seal !== null && spans.every((span) => span.kind === 'known' && !span.version.isFilled);
+  const isAllowed = isComplete || choice === 'keep' || reconstruction.fillLost === true;
+  const hasWrongSize = isComplete && outcomes.some(({ outcome }) => outcome === 'conflict');
+  const undecided = hasWrongSize
+    ? unproven
+    : new Set(
+        outcomes.flatMap((outcome) =>
+          outcome.outcome === 'mended' && !isAllowed
+            ? outcome.spans.filter(
+                (span) =>
+                  unproven.has(span) &&
+                  span.version.holders.every(
+                    ({ run }) => sourceOf(outline, run) !== outcome.copy.source,
+                  ),
+              )
+            : [],
+        ),
+      );
+  if (undecided.size + manifests.refuted.length === 0) return spans;
+  return spans.map((span) => {
+    if (span.kind !== 'known') return span;
+    const { first, end, version } = span;
+    const isRefuted = containsOffset(manifests.refuted, first);
+    if (!isRefuted && !undecided.has(span)) return span;
+    return {
+      kind: 'conflict',
+      first,
+      end,
+      versions: [version],
+      cause: isRefuted ? 'manifest' : 'unproven',
+    };
+  });
+}
+
+/** Lists the unproven records that are used, and the unused runs whose offsets no used run has. */
+export function listUnproven<V extends VersionOutline>(
+  outline: Outline,
+  used: readonly KnownSpan<V>[],
+): UnprovenRecords[] {
+  const namesOf = (runs: readonly RunOutline[]) => [
+    ...new Set(runs.map((run) => ownerOf(outline, run).name)),
+  ];
+  const ownersOf = ({ version }: KnownSpan<V>) => namesOf(version.holders.map(({ run }) => run));
+  const kept = [...groupBy(used, (span) => ownersOf(span).join()).values()].map((group) => ({
+    nodes: ownersOf(itemAt(group, 0)),
+    offsets: offsetsOf(group),
+    kept: true,
+  }));
+  const proven = mergeRanges(
+    outline.runs.filter((run) => !outline.unproven?.has(run)).map(rangeOfRun),
+  );
+  const bySource = [...groupBy(outline.unverified ?? [], (run) => ownerOf(outline, run).name)]
+    .map(([node, runs]) => ({
+      node,
+      offsets: subtractRanges(mergeRanges(runs.map(rangeOfRun)), proven),
+    }))
+    .filter(({ offsets }) => offsets.length > 0);
+  const dropped = [...groupBy(bySource, ({ offsets }) => keyOf(offsets)).values()].map((group) => ({
+    nodes: group.map(({ node }) => node),
+    offsets: itemAt(group, 0).offsets,
+    kept: false,
+  }));
+  // Each range may have another origin, so each gets an entry of its own.
+  return [...kept, ...dropped].flatMap((entry) =>
+    entry.offsets.map((range) => ({ ...entry, offsets: [range] })),
+  );
+}
+
+function keyOf(offsets: readonly OffsetRange[]): string {
+  return offsets.flatMap(edgesOf).join();
+}

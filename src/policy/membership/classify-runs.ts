@@ -1,0 +1,166 @@
+/*
+ * Decides which intact frames are records of the segment. A valid checksum shows only that a frame is
+ * intact: it may come from a misdirected write, or be part of a corrupt record's value. Each run is
+ * proven, rejected or unproven. docs/record-verification.md states the rule.
+ */
+import { larger, smaller } from '../../basics/bigints.js';
+import type { Interruptible } from '../../basics/interruptible.js';
+import { addTo } from '../../basics/lists.js';
+import { isDamage } from '../../format/scan/tail.js';
+import { isCommittedBeyond, type AssessmentRequest } from '../model/assessment-request.js';
+import type { Span, VersionOutline } from '../model/choice.js';
+import type { Evidence } from '../model/evidence.js';
+import {
+  endOf,
+  filesOf,
+  ownerOf,
+  sourceOf,
+  startsFile,
+  type Outline,
+  type RunOutline,
+} from '../model/outline.js';
+
+type Runs = ReadonlySet<RunOutline>;
+/** For each span, the runs that hold each version. */
+type Rivalries = readonly (readonly (readonly RunOutline[])[])[];
+
+/** Returns the evidence without the rejected runs, and with the unproven runs marked. */
+export function* classifyRuns<V extends VersionOutline>(
+  evidence: Evidence<V>,
+  request: AssessmentRequest,
+): Interruptible<Evidence<V>> {
+  const { outline } = evidence;
+  const starts = outline.runs.filter((run) => startsFile(outline.files, run));
+  const others = outline.runs.filter((run) => !startsFile(outline.files, run));
+  if (others.length === 0) return evidence;
+  const first = others.map(({ firstOffset }) => firstOffset).reduce(smaller);
+  const end = outline.runs.map(endOf).reduce(larger);
+  // Sources that differ before the corruption have different histories, so compare those offsets too.
+  const spans = yield* evidence.versions(
+    starts.map((run) => run.firstOffset).reduce(smaller, first),
+    end,
+    [],
+  );
+  const rivalries = spans.map(runsByVersion);
+  const proven = withSharingRuns(starts, rivalries);
+  const { embedded, misplaced } = evidence.disprovenRuns?.(proven) ?? {
+    embedded: [],
+    misplaced: [],
+  };
+  const disproven = new Set([
+    ...misplaced,
+    ...contradictedRuns(outline, rivalries, proven, request),
+  ]);
+  const isUnacknowledged = unacknowledged(outline, request);
+  const { seal } = request;
+  const isRejected = (run: RunOutline): boolean =>
+    request.unproven === 'discard' ||
+    disproven.has(run) ||
+    (seal !== null && (run.firstOffset >= seal.endOffset || endOf(run) <= seal.startOffset)) ||
+    isUnacknowledged(run);
+  const inValues = new Set(embedded);
+  const doubtful = others.filter((run) => !proven.has(run) && !inValues.has(run));
+  const rejected = new Set(doubtful.filter(isRejected));
+  const certain = undisputedRuns(starts, rivalries, proven);
+  const isUnproven = (run: RunOutline): boolean =>
+    !certain.has(run) && !inValues.has(run) && !rejected.has(run);
+  return evidence.withRuns({
+    embedded: inValues,
+    rejected,
+    unproven: new Set(others.filter(isUnproven)),
+  });
+}
+
+function runsByVersion({ versions }: Span<VersionOutline>): RunOutline[][] {
+  return versions.map(({ holders }) => holders.map(({ run }) => run));
+}
+
+/** Extends the proven runs with every run that shares a record with one of them. */
+function withSharingRuns(starts: readonly RunOutline[], rivalries: Rivalries): Runs {
+  const groupsOf = new Map<RunOutline, (readonly RunOutline[])[]>();
+  for (const group of rivalries.flat()) for (const run of group) addTo(groupsOf, run, group);
+  const proven = new Set(starts);
+  // Iterating over a set also visits the elements that are added meanwhile.
+  for (const run of proven) for (const other of groupsOf.get(run)?.flat() ?? []) proven.add(other);
+  return proven;
+}
+
+/**
+ * The runs whose proof does not depend on a run that contradicts another proven run. One of those two
+ * is foreign or discarded, and so may be whatever it proves.
+ */
+function undisputedRuns(starts: readonly RunOutline[], rivalries: Rivalries, proven: Runs): Runs {
+  const disputed = new Set(
+    rivalries.flatMap((versions) => {
+      const sides = versions.filter((runs) => runs.some((run) => proven.has(run)));
+      return sides.length > 1 ? sides.flat() : [];
+    }),
+  );
+  if (disputed.size === 0) return proven;
+  const isUndisputed = (run: RunOutline): boolean => !disputed.has(run);
+  const links = rivalries.map((versions) => versions.map((runs) => runs.filter(isUndisputed)));
+  return withSharingRuns(starts.filter(isUndisputed), links);
+}
+
+/**
+ * The runs that contradict a proven record. Only the same source or a replica with the same history
+ * can disprove a run, and not against more sources or against the operator's preference.
+ */
+function contradictedRuns(
+  outline: Outline,
+  rivalries: Rivalries,
+  proven: Runs,
+  { prefer }: AssessmentRequest,
+): RunOutline[] {
+  const disputes = rivalries.filter(({ length }) => length > 1);
+  const sourcesOf = (runs: readonly RunOutline[]) =>
+    new Set(runs.map((run) => sourceOf(outline, run)));
+  const divergent = new Set<string>();
+  for (const versions of disputes) {
+    const sides = versions.map((runs) => [...sourcesOf(runs.filter((run) => proven.has(run)))]);
+    for (const side of sides)
+      for (const rival of sides.filter((other) => other !== side).flat())
+        for (const source of side) divergent.add(`${source} ${rival}`);
+  }
+  const disproves = (witness: RunOutline, run: RunOutline): boolean => {
+    const [own, other] = [sourceOf(outline, run), sourceOf(outline, witness)];
+    if (!proven.has(witness) || own === other) return proven.has(witness);
+    const isPeer =
+      ownerOf(outline, witness).role === 'replica' && !divergent.has(`${own} ${other}`);
+    return isPeer && ownerOf(outline, run).name !== prefer;
+  };
+  return disputes.flatMap((versions) =>
+    versions.flatMap((runs) => {
+      const rivals = versions
+        .filter((other) => other !== runs && sourcesOf(other).size >= sourcesOf(runs).size)
+        .flat();
+      return runs.filter((run) => !proven.has(run) && rivals.some((one) => disproves(one, run)));
+    }),
+  );
+}
+
+/**
+ * Returns a test for runs that lie beyond the clean end of most replicas of an active segment. A
+ * write is acknowledged only once a majority has stored it. An empty replica may be a new disk.
+ */
+function unacknowledged(
+  outline: Outline,
+  request: AssessmentRequest,
+): (run: RunOutline) => boolean {
+  const { activeFrom, absent, prefer } = request;
+  if (activeFrom === null) return () => false;
+  const ends = outline.sources.flatMap(({ role }, source) => {
+    const last = outline.runs.findLast((run) => sourceOf(outline, run) === source);
+    const file = filesOf(outline.files, source).at(-1);
+    if (role !== 'replica' || !file || (!last && !isDamage(file.verdict))) return [];
+    const end = file.baseOffset + BigInt(file.records);
+    const isClean =
+      !isDamage(file.verdict) && file.namedEnd === null && last && endOf(last) === end;
+    return [isClean ? end : null];
+  });
+  return (run) =>
+    2 * ends.filter((end) => end !== null && end <= run.firstOffset).length >
+      ends.length + absent.length &&
+    ownerOf(outline, run).name !== prefer &&
+    !isCommittedBeyond(request, run.firstOffset);
+}
