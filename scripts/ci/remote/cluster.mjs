@@ -61,7 +61,10 @@ export class Cluster {
 
   assertOriginal() {
     assert.deepEqual(snapshot(this.volumes), this.original);
-    for (const host of HOSTS) assert.ok(!fs.existsSync(join(this.volumes, host, QUARANTINE)));
+    // An undo leaves its record in the quarantine, and no backup.
+    for (const path of HOSTS.map((host) => join(this.volumes, host, QUARANTINE)))
+      for (const name of fs.existsSync(path) ? fs.readdirSync(path, { recursive: true }) : [])
+        assert.match(name, /^\w{16}(\/restored\.[^/]+\.json)?$/);
   }
 
   assertRepaired() {

@@ -19,7 +19,7 @@ import type { Context } from '../context.js';
 import type { RunnerOptions } from '../options/common.js';
 import type { HostOptions } from '../options/hosts.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
-import { unprovenOf } from '../../policy/model/unproven.js';
+import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
 
 interface Options
   extends Omit<ClusterRequest, 'hosts'>, Required<PlanChoices>, HostOptions, RunnerOptions {
@@ -103,9 +103,9 @@ function renderPlan(
     unproven.every((one) => one.segment !== segment),
   );
   const view = { style, copies: false, path: out };
-  const doubts = renderPlanUnproven(
-    { ...plan, unproven: [...unproven, ...open.flatMap(unprovenOf)] },
-    view,
-  );
+  const isKept = ({ segment, kept }: SegmentUnproven): boolean =>
+    kept && plan.options.discardUnproven?.includes(segment) !== true;
+  const undecided = open.flatMap(unprovenOf).map((entry) => ({ ...entry, kept: isKept(entry) }));
+  const doubts = renderPlanUnproven({ ...plan, unproven: [...unproven, ...undecided] }, view);
   return paragraphs(lines, style) + renderLosses(plan, view) + doubts + end;
 }

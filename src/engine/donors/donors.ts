@@ -156,9 +156,12 @@ function segmentIn(name: string): string | null {
 
 /** People add prefixes to file names, so only a topic of the cluster counts. The longest wins. */
 function segmentInFileName(name: string, topics: ReadonlySet<string>): string | null {
-  const claim = segmentIn(name) ?? '';
+  const claim = segmentIn(name);
+  if (claim === null) return null;
   const endings = [...claim.matchAll(/(?<=^|[._-])/g)].map(({ index }) => claim.slice(index));
-  return endings.find((one) => topics.has(parseSegmentName(one)?.topic ?? '')) ?? null;
+  return (
+    endings.find((one) => [...topicsOfSegments([one])].some((topic) => topics.has(topic))) ?? null
+  );
 }
 
 function segmentOf(name: string, claim: string, segments: ReadonlySet<string>): string {

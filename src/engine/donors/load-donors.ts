@@ -129,8 +129,8 @@ function markersOf({ request, files, parents }: Extraction, marker: string) {
   return [...parents].flatMap((parent) => {
     for (let at = parent; ; at = dirname(at)) {
       const root = at === '.' ? request.path : `${request.path}:${at}`;
-      const found = versions.get(join(at, marker));
-      if (found) return found.map(({ path }) => ({ root, directory: dirname(path) }));
+      const markers = versions.get(join(at, marker));
+      if (markers) return markers.map(({ path }) => ({ root, directory: dirname(path) }));
       if (at === dirname(at)) return [];
     }
   });

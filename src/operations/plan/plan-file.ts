@@ -17,7 +17,7 @@ import { isUnapplied } from '../../policy/plan/copy-files.js';
 import { PLAN_SCHEMA, discardedFileOf, type ClusterPlan } from '../../policy/plan/plan.js';
 import { planContents, validated } from '../../remote/plan-schema.js';
 import { blockFileOf, type BlockWriter } from './block-file.js';
-import { DiscardedRecords } from './discarded-records.js';
+import type { DiscardedRecords } from './discarded-records.js';
 
 const ID_CHARACTERS = 16;
 

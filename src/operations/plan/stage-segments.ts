@@ -30,7 +30,7 @@ import { Effects, NO_EFFECT, type StagedDiagnosis } from './effects.js';
 import { diagnoseStaged, repairStaged } from './staged-repair.js';
 import { Staging, type ListedHost, type StagedNode } from './staging.js';
 import type { HostSurvey } from './survey-hosts.js';
-import { DiscardedRecords } from './discarded-records.js';
+import type { DiscardedRecords } from './discarded-records.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
 
 export interface StagingRequest {

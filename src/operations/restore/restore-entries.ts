@@ -131,8 +131,8 @@ function restoreCopy(
     null;
   while (remaining.length > 0) {
     const next = entries.length > 1 ? remaining.findIndex(matches) : 0;
-    const found = itemAt(remaining.splice(Math.max(0, next), 1), 0);
-    const { entry, manifest } = found;
+    const backup = itemAt(remaining.splice(Math.max(0, next), 1), 0);
+    const { entry, manifest } = backup;
     // An earlier run undid this entry, and the copy has since been taken further back.
     if (next < 0 && results.length > 0 && hasUndoRecord(disk, entry)) continue;
     const restoration = orProblem(entry, errors, () => restoreOne(view, entry, manifest, options));
@@ -140,7 +140,7 @@ function restoreCopy(
     results.push(restoration);
     const names = new Set(restoration.files.map(({ name }) => name));
     if (apply) {
-      if (record && names.size > 0) recordUndo(disk, entry, record, [found]);
+      if (record && names.size > 0) recordUndo(disk, entry, record, [backup]);
       continue;
     }
     if (names.size === 0 && pathExists(disk, manifest.directory))

@@ -34,8 +34,9 @@ const RESUME =
   'Keep the nodes stopped. Fix the errors below, then run the same command again to resume.';
 const MAX_BACKUP_PATHS = 3;
 const BACKUPS = 'Each node has its backups in its quarantine. --json lists the paths.';
-const NOTHING_TO_UNDO =
-  'This plan changes nothing, so nothing was undone. If it replaced a plan that you applied, restore that plan: it is in the same directory, with its ID in the file name.';
+const EARLIER_PLAN =
+  'If it replaced a plan that you applied, restore that plan: it is in the same directory, with its ID in the file name.';
+const NOTHING_TO_UNDO = `This plan changes nothing, so nothing was undone. ${EARLIER_PLAN}`;
 const NOT_VERIFIED =
   'The cluster could not be verified. Keep the nodes stopped, and run the same command again.';
 
@@ -151,6 +152,13 @@ function undoableRun(run: PlanRun, { goal, call, runId }: RunIdentity): Undoable
 
 function renderUndone(run: PlanRun, view: PlanRunView): string {
   const { plan, nodes } = run;
+  if (nodes.every(({ changedCopies }) => changedCopies === 0))
+    return paragraphs(
+      [
+        `Nothing was undone: plan ${plan.id} was not applied, or is already undone. ${EARLIER_PLAN}`,
+      ],
+      view.style,
+    );
   const outcome = nodes.some(hasFailed)
     ? `Plan ${plan.id} is only partly undone. ${RESUME}`
     : `Undid plan ${plan.id}. The copies are as they were before this plan, and its backups were removed. Run malachi diagnose before starting any node.`;

@@ -16,13 +16,21 @@ import {
   ownerOf,
   sourceOf,
   startsFile,
+  rangeOfRun,
   type Outline,
   type RunOutline,
 } from '../model/outline.js';
+import { mergeRanges, subtractRanges } from '../common/offset-ranges.js';
 
 type Runs = ReadonlySet<RunOutline>;
 /** For each span, the runs that hold each version. */
 type Rivalries = readonly (readonly (readonly RunOutline[])[])[];
+
+/** Runs that have the same records from an offset on. */
+interface Group {
+  readonly offset: bigint;
+  readonly runs: readonly RunOutline[];
+}
 
 /** Returns the evidence without the rejected runs, and with the unproven runs marked. */
 export function* classifyRuns<V extends VersionOutline>(
@@ -42,8 +50,12 @@ export function* classifyRuns<V extends VersionOutline>(
     [],
   );
   const rivalries = spans.map(runsByVersion);
-  const proven = withSharingRuns(starts, rivalries);
-  const { embedded, misplaced } = evidence.disprovenRuns?.(proven) ?? {
+  const groups = spans.flatMap((span) =>
+    runsByVersion(span).map((runs) => ({ offset: span.first, runs })),
+  );
+  const proven = withSharingRuns(starts, groups, 'first record');
+  const related = withSharingRuns(starts, groups, 'any record');
+  const { embedded, misplaced } = evidence.disprovenRuns?.(related) ?? {
     embedded: [],
     misplaced: [],
   };
@@ -53,43 +65,62 @@ export function* classifyRuns<V extends VersionOutline>(
   ]);
   const isUnacknowledged = unacknowledged(outline, request);
   const { seal } = request;
-  const isRejected = (run: RunOutline): boolean =>
-    request.unproven === 'discard' ||
+  const isDisproven = (run: RunOutline): boolean =>
     disproven.has(run) ||
     (seal !== null && (run.firstOffset >= seal.endOffset || endOf(run) <= seal.startOffset)) ||
     isUnacknowledged(run);
+  // A run that shares a later record has genuine records. Reject it only if none would be lost.
+  const covered = mergeRanges([...proven].map(rangeOfRun));
+  const isDispensable = (run: RunOutline): boolean =>
+    !related.has(run) || subtractRanges([rangeOfRun(run)], covered).length === 0;
   const inValues = new Set(embedded);
-  const doubtful = others.filter((run) => !proven.has(run) && !inValues.has(run));
-  const rejected = new Set(doubtful.filter(isRejected));
-  const certain = undisputedRuns(starts, rivalries, proven);
-  const isUnproven = (run: RunOutline): boolean =>
-    !certain.has(run) && !inValues.has(run) && !rejected.has(run);
-  return evidence.withRuns({
-    embedded: inValues,
-    rejected,
-    unproven: new Set(others.filter(isUnproven)),
-  });
+  const certain = undisputedRuns(starts, groups, rivalries, proven);
+  const doubtful = others.filter((run) => !certain.has(run) && !inValues.has(run));
+  const rejected = new Set(
+    doubtful.filter(
+      (run) =>
+        request.unproven === 'discard' ||
+        (!proven.has(run) && isDisproven(run) && isDispensable(run)),
+    ),
+  );
+  const unproven = new Set(doubtful.filter((run) => !rejected.has(run)));
+  return evidence.withRuns({ embedded: inValues, rejected, unproven });
 }
 
 function runsByVersion({ versions }: Span<VersionOutline>): RunOutline[][] {
   return versions.map(({ holders }) => holders.map(({ run }) => run));
 }
 
-/** Extends the proven runs with every run that shares a record with one of them. */
-function withSharingRuns(starts: readonly RunOutline[], rivalries: Rivalries): Runs {
-  const groupsOf = new Map<RunOutline, (readonly RunOutline[])[]>();
-  for (const group of rivalries.flat()) for (const run of group) addTo(groupsOf, run, group);
-  const proven = new Set(starts);
+/**
+ * Extends a set of runs with every run that shares a record with one of them. Only a run's first record
+ * proves it: a foreign block can end where the segment's own frames resume, without a corrupt byte.
+ */
+function withSharingRuns(
+  starts: readonly RunOutline[],
+  groups: readonly Group[],
+  shared: 'first record' | 'any record',
+): Runs {
+  const groupsOf = new Map<RunOutline, Group[]>();
+  for (const group of groups) for (const run of group.runs) addTo(groupsOf, run, group);
+  const result = new Set(starts);
   // Iterating over a set also visits the elements that are added meanwhile.
-  for (const run of proven) for (const other of groupsOf.get(run)?.flat() ?? []) proven.add(other);
-  return proven;
+  for (const run of result)
+    for (const { offset, runs } of groupsOf.get(run) ?? [])
+      for (const other of runs)
+        if (shared === 'any record' || other.firstOffset === offset) result.add(other);
+  return result;
 }
 
 /**
  * The runs whose proof does not depend on a run that contradicts another proven run. One of those two
  * is foreign or discarded, and so may be whatever it proves.
  */
-function undisputedRuns(starts: readonly RunOutline[], rivalries: Rivalries, proven: Runs): Runs {
+function undisputedRuns(
+  starts: readonly RunOutline[],
+  groups: readonly Group[],
+  rivalries: Rivalries,
+  proven: Runs,
+): Runs {
   const disputed = new Set(
     rivalries.flatMap((versions) => {
       const sides = versions.filter((runs) => runs.some((run) => proven.has(run)));
@@ -98,8 +129,8 @@ function undisputedRuns(starts: readonly RunOutline[], rivalries: Rivalries, pro
   );
   if (disputed.size === 0) return proven;
   const isUndisputed = (run: RunOutline): boolean => !disputed.has(run);
-  const links = rivalries.map((versions) => versions.map((runs) => runs.filter(isUndisputed)));
-  return withSharingRuns(starts.filter(isUndisputed), links);
+  const links = groups.map((group) => ({ ...group, runs: group.runs.filter(isUndisputed) }));
+  return withSharingRuns(starts.filter(isUndisputed), links, 'first record');
 }
 
 /**

@@ -24,22 +24,26 @@ export function checkManifests(
     if (!manifest || baseOffset === null) continue;
     const end = baseOffset + manifest.records;
     const parts = spans.filter((span) => span.first >= baseOffset && span.first < end);
-    const known = parts.filter((span) => span.kind === 'known');
+    const knownSpans = parts.filter((span) => span.kind === 'known');
     if (
-      known.length === 0 ||
-      known.length < parts.length ||
-      known.some(({ version }) => version.isFilled)
+      knownSpans.length === 0 ||
+      knownSpans.length < parts.length ||
+      knownSpans.some(({ version }) => version.isFilled)
     )
       continue;
-    const isOwn = known.every(({ version }) =>
+    const isOwn = knownSpans.every(({ version }) =>
       version.holders.some(({ run }) => run.file === number && run.firstOffset === baseOffset),
     );
-    const unproven = known.filter((span) => isUnprovenSpan(catalogue, span));
+    const unproven = knownSpans.filter((span) => isUnprovenSpan(catalogue, span));
     if (isOwn && !isDamage(verdict)) {
-      (manifest.isChanged ? refuted : confirmed).push(...offsetsOf(known));
-    } else if (unproven.length > 0 && known[0]?.first === baseOffset && known.at(-1)?.end === end) {
-      if (hashOf(known, manifest.isBatch, bytesOf) === manifest.hash)
-        confirmed.push(...offsetsOf(known));
+      (manifest.isChanged ? refuted : confirmed).push(...offsetsOf(knownSpans));
+    } else if (
+      unproven.length > 0 &&
+      knownSpans[0]?.first === baseOffset &&
+      knownSpans.at(-1)?.end === end
+    ) {
+      if (hashOf(knownSpans, manifest.isBatch, bytesOf) === manifest.hash)
+        confirmed.push(...offsetsOf(knownSpans));
       // The hash of batches also covers tombstone flags, which record frames lack.
       else if (!manifest.isBatch) refuted.push(...offsetsOf(unproven));
     }

@@ -97,6 +97,8 @@ test('refuses a plan if another plan has already made one of its changes', () =>
   cluster.text(PREFER);
   cluster.run(['malachi apply first.json --apply --yes']);
   const { status, stderr } = malachi(['apply', 'plan.json', '--apply', '--yes'], cluster);
+  cluster.run(['malachi restore first.json --apply --yes']);
+  expect(cluster.run(['malachi restore plan.json --apply --yes'])).toContain('Nothing was undone');
   expect([status, stderr]).toEqual([
     4,
     expect.stringContaining('another run has changed the copy'),

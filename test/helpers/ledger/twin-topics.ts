@@ -97,7 +97,7 @@ interface Frame {
 }
 
 /**
- * The offsets of the twin's records that start a file, or join the segment's records, with the right
+ * The offsets of the twin's records that start a file, or continue the segment's records, with the right
  * offsets and no corrupt byte in between. Nothing shows that they are foreign, or that another block
  * with the same records is.
  */
@@ -108,8 +108,8 @@ export function seamlessForeignOffsets({ format, copies }: TwinCase): Set<number
   const offsets = new Set<number>();
   for (let size = -1; size < offsets.size;) {
     size = offsets.size;
-    const trusted = runs.filter((run) =>
-      run.some(({ offset, isOwn, startsFile }) => isOwn || startsFile || offsets.has(offset)),
+    const trusted = runs.filter(
+      ([first]) => first && (first.isOwn || first.startsFile || offsets.has(first.offset)),
     );
     for (const { offset, isOwn } of trusted.flat())
       if (!isOwn) offsets.add(offset).add(offset + recordsPerFrame(format) - 1);

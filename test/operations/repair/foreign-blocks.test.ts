@@ -29,6 +29,29 @@ test.each([
   cluster.expectLogs(good, good, good);
 });
 
+/** The block ends where genuine frames resume, so both form one run. */
+const JOINED = concat(records(0, 2), Buffer.alloc(100, 1), records(3, 2, 'foreign'), records(5, 3));
+
+test('replaces a block that joins the following records without a question', async () => {
+  const cluster = setUp([JOINED, records(0, 8), records(0, 8)]);
+  expect(await cluster.repair()).toMatchObject({ exitCode: 0 });
+  cluster.expectLogs(records(0, 8), records(0, 8), records(0, 8));
+});
+
+test('keeps only the exported end of a discarded run', async () => {
+  const cluster = setUp([JOINED], [sealed(8)]);
+  const donor = cluster.put('keep.log', records(5, 3));
+  await cluster.repair(
+    ...SEGMENT,
+    '--donor',
+    donor,
+    '--discard-unproven',
+    't-r0-s0',
+    '--fill-lost',
+  );
+  expect(cluster.layouts()).toEqual(['oo___ooo']);
+});
+
 test('gives up no intact record without an option', async () => {
   const copies = [overwrite(batches(0, 30), 1100, Buffer.alloc(512)), batches(0, 10)];
   const cluster = setUp(copies);
