@@ -61,7 +61,9 @@ export function* classifyRuns<V extends VersionOutline>(
   };
   const disproven = new Set([
     ...misplaced,
-    ...contradictedRuns(outline, rivalries, proven, request),
+    ...[proven, related].flatMap((witnesses) =>
+      contradictedRuns(outline, rivalries, witnesses, request),
+    ),
   ]);
   const isUnacknowledged = unacknowledged(outline, request);
   const { seal } = request;
