@@ -40,7 +40,11 @@ export function addClusterOption(command: Command): void {
 }
 
 /** Fills in options from the cluster file unless they were given on the command line. */
-export async function applyCluster(context: Context, command: Command): Promise<void> {
+export async function applyCluster(
+  context: Context,
+  command: Command,
+  hasTargets: boolean,
+): Promise<void> {
   const path = command.getOptionValue('cluster') as string | undefined;
   if (path === undefined || path === '' || !needsClusterFile(command)) return;
   const { readClusterFile } = await import('../control-plane/cluster-file.js');
@@ -54,7 +58,7 @@ export async function applyCluster(context: Context, command: Command): Promise<
   const unsetOptions = (Object.keys(FILE_OPTIONS) as FileOption[]).filter((name) => {
     return (
       command.options.some(({ long }) => long === FILE_OPTIONS[name].flag) &&
-      !isOverridden(command, name)
+      !isOverridden(command, name, hasTargets)
     );
   });
   if (unsetOptions.includes('node') && cluster.hosts.size > 0) {
@@ -97,21 +101,14 @@ function needsClusterFile(command: Command): boolean {
  * Whether the command line overrides an option. Nodes and inventories together define the set of
  * copies, so giving either overrides both. A saved plan replaces the inventories.
  */
-function isOverridden(command: Command, name: FileOption): boolean {
+function isOverridden(command: Command, name: FileOption, hasTargets: boolean): boolean {
   const isOnCommandLine = (key: string): boolean => command.getOptionValueSource(key) === 'cli';
   if (name === 'inventory' && isOnCommandLine('plan')) return true;
   if (name === 'metadata' || name === 'raDir')
     return ['metadata', 'raDir', 'url'].some(isOnCommandLine);
   return name === 'node' || name === 'inventory'
-    ? isOnCommandLine('node') ||
-        isOnCommandLine('inventory') ||
-        directoryOperand(command) !== undefined
+    ? isOnCommandLine('node') || isOnCommandLine('inventory') || hasTargets
     : isOnCommandLine(name);
-}
-
-/** The directory argument, as in `diagnose DIR`. */
-export function directoryOperand({ registeredArguments, args }: Command): string | undefined {
-  return args[registeredArguments.findIndex((argument) => argument.name() === 'dir')];
 }
 
 function nodesOf({ nodes }: ClusterFile): string[] {

@@ -14,6 +14,11 @@ export interface CommandSpec<Table extends OptionTable = OptionTable> extends Gu
   readonly options: Table;
   /** The command supports the `hosts` of a cluster file. Other commands reject remote nodes. */
   readonly reachesHosts?: boolean;
+  /**
+   * The command accepts targets after its argument. With a variadic argument, a function says how many
+   * operands precede the targets.
+   */
+  readonly takesTargets?: true | ((context: Context, operands: readonly string[]) => number);
   /** @param operand the first positional argument; an array if the argument is variadic. */
   run(
     context: Context,
@@ -23,9 +28,14 @@ export interface CommandSpec<Table extends OptionTable = OptionTable> extends Gu
   ): Promise<void>;
 }
 
+const LOCAL_TARGET =
+  'a volume (with log/ and ra/), a log directory, or a directory with one of these per node';
+
 export class MalachiCommand extends Command {
   readonly guide: Guide;
   readonly reachesHosts: boolean;
+  /** Returns the operands that name nodes. They come last. */
+  readonly targets: () => string[];
 
   constructor(name: string, spec: CommandSpec, context: Context, program: Command) {
     super(name);
@@ -37,6 +47,22 @@ export class MalachiCommand extends Command {
         new Argument('<action>', spec.subcommands.join(' or ')).choices(spec.subcommands),
       );
     if (spec.argument) this.addArgument(spec.argument);
+    const { takesTargets } = spec;
+    if (takesTargets === true)
+      this.addArgument(
+        new Argument(
+          '[target...]',
+          this.reachesHosts ? `${LOCAL_TARGET}; or [USER@]HOST:PATH` : LOCAL_TARGET,
+        ),
+      );
+    this.targets = () =>
+      takesTargets === undefined
+        ? []
+        : this.args.slice(
+            takesTargets === true
+              ? this.registeredArguments.length - 1
+              : takesTargets(context, this.args),
+          );
     for (const option of Object.values(spec.options)) this.addOption(option);
     addClusterOption(this);
     this.addHelpText('after', () => guideText(spec, this.createHelp()));

@@ -4,7 +4,7 @@ import { sumOf } from '../basics/lists.js';
 import { InvalidInputError } from '../errors.js';
 import { nearest } from '../policy/common/nearest.js';
 import { safeText } from '../basics/safe-text.js';
-import { applyCluster, directoryOperand } from './cluster.js';
+import { applyCluster } from './cluster.js';
 import { commandGroups, commandTable, HELP_GROUP } from './command-table.js';
 import { MalachiCommand } from './command.js';
 import { statOf, type Context } from './context.js';
@@ -43,18 +43,18 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
     .showSuggestionAfterError(true)
     .hook('preAction', async (_, command) => {
       if (command.args.includes('')) throw emptyValueError(command, 'argument');
-      context.call = { ...context.call, name: command.name(), operands: command.args };
+      const targets = command instanceof MalachiCommand ? command.targets() : [];
+      const operands = command.args.slice(0, command.args.length - targets.length);
+      context.call = { ...context.call, name: command.name(), operands };
       if (command.opts<Partial<OutputOptions>>().quiet === true) context.output.silence();
       await context.bufferPipes(documentsOf(context.call));
-      await applyCluster(context, command);
+      await applyCluster(context, command, targets.length > 0);
       const documents = documentsOf(context.call).flatMap(
         (path) => statOf(context.disk, path) ?? [],
       );
       boundHeap(sumOf(documents, ({ size }) => size));
       nameDocuments(context, command.opts<Partial<OutputOptions>>());
-      if (!command.getOptionValue('raDir') || !command.getOptionValue('metadata')) return;
-      const { chooseMetadataSource } = await import('./raft/metadata-source.js');
-      chooseMetadataSource(context, command, directoryOperand(command));
+      await resolveInputs(context, command, targets);
     });
   program.on('option:version', () => {
     // Replaces commander's version(), which would require reading package.json on every run.
@@ -79,6 +79,21 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
     });
   }
   return program;
+}
+
+/** Finds the nodes and the metadata. Local volumes may need the metadata to be named. */
+async function resolveInputs(
+  context: Context,
+  command: Command,
+  targets: readonly string[],
+): Promise<void> {
+  const resolver = targets.length > 0 ? await import('./targets.js') : null;
+  const directories = (await resolver?.addRemoteTargets(context, command, targets)) ?? [];
+  if (command.getOptionValue('raDir') && command.getOptionValue('metadata')) {
+    const { chooseMetadataSource } = await import('./raft/metadata-source.js');
+    chooseMetadataSource(context, command, directories);
+  }
+  await resolver?.addLocalTargets(context, command, directories);
 }
 
 /** Assigns file names to piped inputs so that suggested commands can refer to them. */
@@ -115,11 +130,23 @@ function recordOptions(context: Context, command: Command): void {
       `option:${long.slice(2)}`,
       (value?: string) => {
         if (value === '' && long !== '--filter') throw emptyValueError(command, long);
+        if (value !== undefined && !TEXT_OPTIONS.includes(long)) requireNoTilde(long, value);
         const option = { flag: long, ...(typeof value === 'string' && { value }) };
         context.call = { ...context.call, options: [...(context.call.options ?? []), option] };
       },
     );
   }
+}
+
+/** Options whose values are not paths. */
+const TEXT_OPTIONS = ['--filter', '--key', '--topic', '--password', '--user'];
+
+/** A shell does not expand a tilde after `=`. Creating a directory named `~` would invite `rm -r ~`. */
+function requireNoTilde(flag: string, value: string): void {
+  if (/(^|=)~(\/|$)/.test(value))
+    throw new InvalidInputError(
+      `${flag} ${value}: the shell did not expand "~". Write $HOME instead`,
+    );
 }
 
 function emptyValueError(command: Command, what: string): InvalidInputError {

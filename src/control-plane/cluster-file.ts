@@ -2,6 +2,7 @@ import { isNodeName } from './copy-key.js';
 import { isObject, parseJson, type JsonNode } from './json-node.js';
 import { requireUniqueKeys } from './json-text.js';
 import type { SourceText } from './snapshot.js';
+import { InvalidInputError } from '../errors.js';
 
 export const CLUSTER_SCHEMA = 'malachi.cluster/1';
 
@@ -45,6 +46,8 @@ const HOST_KEYS = ['ssh', 'exec', 'program', 'ra_dir'];
  * @throws {InvalidInputError} naming the JSON pointer, what was expected and what was found.
  */
 export function readClusterFile({ name, text }: SourceText): ClusterFile {
+  if (/^(---|[a-z_]+:)\s/m.test(text) && !text.includes('"nodes"'))
+    throw new InvalidInputError(`${name}: expected JSON, found YAML, which is not supported`);
   const root = parseJson(name, text).object('a cluster description object');
   requireUniqueKeys(name, text);
   requireKnownKeys(root, KEYS);
@@ -60,7 +63,7 @@ export function readClusterFile({ name, text }: SourceText): ClusterFile {
       throw nodesField
         .field(node)
         .error('the name of a node, without a slash', JSON.stringify(node));
-    nodes.set(node, nodesField.field(node).text('the path of a log directory'));
+    nodes.set(node, pathOf(nodesField.field(node), 'the path of a log directory'));
   }
   return {
     nodes,
@@ -69,7 +72,7 @@ export function readClusterFile({ name, text }: SourceText): ClusterFile {
     metadata: pathsOf(root, 'metadata'),
     raDirs: pathsOf(root, 'ra_dirs'),
     release: root.has('release') ? root.field('release').text('a release such as "0.28"') : null,
-    quarantine: root.has('quarantine') ? root.field('quarantine').text('a path') : null,
+    quarantine: root.has('quarantine') ? pathOf(root.field('quarantine')) : null,
   };
 }
 
@@ -85,17 +88,25 @@ function readHost(host: JsonNode): HostAccess {
   if (host.has('ssh') === host.has('exec'))
     throw host.error(expectation, host.has('ssh') ? 'both' : 'neither');
   const program = host.has('program') ? wordOf(host.field('program'), 'a path') : 'malachi';
-  const raDir = host.has('ra_dir') ? host.field('ra_dir').text('a path') : null;
+  const raDir = host.has('ra_dir') ? pathOf(host.field('ra_dir')) : null;
   if (host.has('ssh')) {
     const destination = 'a destination such as "root@n1"; use "exec" to pass options to ssh';
     const ssh = wordOf(host.field('ssh'), destination);
     if (/^-|\s/.test(ssh)) throw host.field('ssh').error(destination);
+    if (/^[^:]+:\d+$/.test(ssh))
+      throw host.field('ssh').error(`ssh://${ssh} for a destination with a port`);
     return { ssh, program, raDir };
   }
   const prefix = 'a command as an array of words, such as ["sudo", "-u", "malachi"]';
   const exec = [...host.field('exec').elements(prefix)].map((word) => wordOf(word, 'a word'));
   if (exec.length === 0) throw host.field('exec').error(prefix);
   return { exec, program, raDir };
+}
+
+function pathOf(node: JsonNode, expectation = 'a path'): string {
+  const path = node.text(expectation);
+  if (/^~(\/|$)/.test(path)) throw node.error('a full path, because "~" is not expanded');
+  return path;
 }
 
 function wordOf(word: JsonNode, expectation: string): string {
@@ -116,5 +127,5 @@ function keysOf({ value }: JsonNode): string[] {
 
 function pathsOf(root: JsonNode, key: string): string[] {
   if (!root.has(key)) return [];
-  return [...root.field(key).elements('an array of paths')].map((path) => path.text('a path'));
+  return [...root.field(key).elements('an array of paths')].map((path) => pathOf(path));
 }

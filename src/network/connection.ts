@@ -18,6 +18,8 @@ export interface Connection {
   send(chunks: Iterator<Uint8Array>): void;
   /** Ends early, without an error, if the connection is lost. */
   output(): AsyncIterable<Buffer>;
+  /** Output counts as activity from now on. Until then it may be a banner that never ends. */
+  establish?(): void;
   kill(): void;
   /**
    * Waits for the process to end, and kills it if necessary. Idempotent.
@@ -48,6 +50,7 @@ class ChildConnection implements Connection {
   readonly #ended: Promise<void>;
   readonly #idleTimer: NodeJS.Timeout;
   #isActive = false;
+  #isEstablished = false;
   #stderr = '';
   #timedOut = false;
   #startError: string | null = null;
@@ -98,12 +101,17 @@ class ChildConnection implements Connection {
   async *output(): AsyncGenerator<Buffer> {
     try {
       for await (const chunk of this.#child.stdout) {
-        this.#touch();
+        if (this.#isEstablished) this.#touch();
         yield chunk as Buffer;
       }
     } catch (error) {
       if (!this.#child.stdout.destroyed) throw error;
     }
+  }
+
+  establish(): void {
+    this.#isEstablished = true;
+    this.#touch();
   }
 
   /** Also closes the pipes, which the process's own children may keep open. */

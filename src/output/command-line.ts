@@ -5,6 +5,7 @@ import {
   withOptions,
   withoutOptions,
   renderCommand,
+  optionsOf,
   type CommandCall,
   type GivenOption,
 } from '../policy/common/command-call.js';
@@ -126,7 +127,16 @@ export function restoreOptions(call: CommandCall): GivenOption[] {
   const { options = [] } = call;
   const usesCluster = options.some(({ cluster }) => cluster !== undefined);
   const nodes = options.filter(({ flag, cluster }) => flag === '--node' && cluster === undefined);
-  return [...(usesCluster ? nodes : []), ...inputsOf(call, ['--ignore-format'])];
+  // The operands of such a restore are quarantines, so it takes no targets.
+  return [
+    ...(usesCluster
+      ? optionsOf(
+          '--node',
+          nodes.flatMap(({ value }) => value ?? []),
+        )
+      : []),
+    ...inputsOf(call, ['--ignore-format']),
+  ];
 }
 
 /** Returns the call's options with the given flags; by default, those that select its inputs. */

@@ -145,6 +145,8 @@ const runRecord = v.object({
 });
 
 export const REQUESTS = {
+  /** Finds the log directories at the target's path, which can also be a volume or a parent of volumes. */
+  locate: v.object({}),
   /** Describes the volume. With `records`, streams a record inventory as blocks. */
   inventory: v.object({
     records: v.boolean(),
@@ -183,6 +185,8 @@ const listedCopy = v.object({
 const changed = v.object({ changedCopies: size });
 
 export const RESPONSES = {
+  /** `node` is `null` if no Raft directory names the owner. */
+  locate: v.pipe(v.array(v.object({ node: v.nullable(nodeName), root: v.string() })), v.nonEmpty()),
   inventory: v.object({
     /** Equal only for one directory on one machine. */
     identity: v.string(),

@@ -65,7 +65,7 @@ test('every command with --apply supports --dry-run, but not both together', asy
 });
 
 test('suggests --node when log directories are passed as arguments', () => {
-  const { status, stderr } = malachi(['compare', 'n1', 'n2']);
+  const { status, stderr } = malachi(['inventory', 'n1', 'n2']);
   expect(status).toBe(2);
   expect(stderr).toMatch(/^malachi: .*too many arguments.*--node NAME=LOG_DIR.*\n$/);
 });

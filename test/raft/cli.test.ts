@@ -77,7 +77,7 @@ describe('choice of the metadata source', () => {
     `plan-overrun ${NODES}`,
   ])('%s finds the Raft state', (line) => {
     const { status, stderr } = cluster('clean').run(line);
-    expect(stderr).toMatch(/Using the metadata in the Raft state at .*n1.*n2.*n3/s);
+    expect(stderr).toMatch(/Using the metadata in the Raft state (at|of) .*n1.*n2.*n3/s);
     expect(status).toBe(0);
   });
 

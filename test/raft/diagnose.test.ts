@@ -72,7 +72,9 @@ describe('volumes', () => {
     const { at, run } = volumes('tail');
     renameSync(at('n1'), at('disk'));
     const { stderr } = run(`diagnose ${path}`);
-    expect(stderr).toContain('read from the Raft directories: n1@127.0.0.1 is disk/log');
+    const { stdout } = run(`compare ${path} --json`);
+    expect(stdout).toContain('"n1@127.0.0.1": {');
+    expect(stdout).not.toContain('"disk"');
     expect(stderr).not.toMatch(/inferred|Assuming/);
   });
 

@@ -112,3 +112,15 @@ test('undo returns every host to its original bytes', () => {
   cluster.undo();
   cluster.assertOriginal();
 });
+
+test('plans, applies and undoes with targets instead of a cluster file', () => {
+  const targets = HOSTS.map((host) => `${destination(host)}:/var/lib/malachi`).join(' ');
+  const apply = `apply plan.json ${targets} --apply`;
+  assert.ok(
+    cluster.run(1, `diagnose ${targets} --plan-out plan.json`).includes(`malachi ${apply}`),
+  );
+  const restore = `restore plan.json ${targets} --apply`;
+  assert.ok(cluster.run(0, apply).includes(`malachi ${restore}`));
+  cluster.run(0, restore);
+  cluster.assertOriginal();
+});

@@ -29,18 +29,19 @@ export const applyCommand: CommandSpec<typeof OPTIONS> = {
     'Shows the changes of a plan, with data loss first. With --apply, checks every host, installs ' +
     'the repaired files and diagnoses the cluster again.',
   argument: new Argument('<plan>', 'a file written by malachi diagnose --plan-out'),
+  takesTargets: true,
   options: OPTIONS,
   reachesHosts: true,
   notes: [
     'Stop all nodes first. Nothing is changed if the plan is stale, a node is running or a host ' +
       'cannot be reached. After an interruption, run the same command again to resume. To undo ' +
       'the plan on every host, run malachi restore PLAN.',
-    'A plan for remote nodes needs the cluster file. A plan for local directories records their ' +
+    'A plan for remote nodes needs the same targets or cluster file. A plan for local directories records their ' +
       'paths and its metadata source; --node and --metadata override them.',
   ],
   examples: [
     '$ malachi apply plan.json --cluster cluster.json           # review',
-    '$ malachi apply plan.json --cluster cluster.json --apply',
+    '$ malachi apply plan.json n{1,2,3}:/var/lib/malachi --apply',
   ],
   exitCodes: {
     0: 'the cluster is verified healthy, or a dry run found nothing to change',

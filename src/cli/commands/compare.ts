@@ -21,6 +21,7 @@ export const compareCommand: CommandSpec<typeof OPTIONS> = {
   description:
     'Compares the replicas of each segment with each other, byte for byte, and with the ' +
     'metadata. Nothing is changed.',
+  takesTargets: true,
   options: OPTIONS,
   notes: [
     'Each segment gets the first verdict that applies: damaged, trailing_garbage, missing, ' +

@@ -1,11 +1,9 @@
-import { Argument } from 'commander';
 import { InvalidInputError } from '../../errors.js';
 import { inputsOf } from '../../output/command-line.js';
 import { DEFAULT_STAGING_GIB } from '../../policy/common/plan-defaults.js';
 import { reportProblems, printResult, completeResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { resolveCluster } from '../named-roots.js';
 import type { DiagnosisWithPlan } from '../remote/diagnose.js';
 import { warnOfEmptyLogDirs } from '../warnings.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
@@ -18,7 +16,7 @@ import {
   type ValuesOf,
 } from '../options/kinds.js';
 import { parseBytes, parseHistoryChoice } from '../options/parsers.js';
-import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS } from '../options/nodes.js';
+import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS, requireCluster } from '../options/nodes.js';
 
 const OPTIONS = {
   ...CLUSTER_OPTIONS,
@@ -93,10 +91,7 @@ export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
     'Checks every copy of every segment, reports the problems found, and prints the recovery ' +
     'commands in the order to run them. With --plan-out, writes a plan that malachi apply carries ' +
     'out in one step. No log directory is changed.',
-  argument: new Argument(
-    '[dir]',
-    'a volume (with log/ and ra/), a log directory, or a directory that contains one of these per node',
-  ),
+  takesTargets: true,
   options: OPTIONS,
   reachesHosts: true,
   notes: [
@@ -104,7 +99,7 @@ export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
       'the same version of malachi. A plan stores record data in FILE.blocks, and the records that it discards in FILE.discarded. Both are readable only by you.',
   ],
   examples: [
-    '$ malachi diagnose --cluster cluster.json --plan-out plan.json',
+    '$ malachi diagnose n{1,2,3}:/var/lib/malachi --plan-out plan.json',
     '$ malachi diagnose … --plan-out plan.json --donor backup.tar.gz',
     '$ malachi diagnose /mnt/volumes                       # all nodes stopped',
     "$ malachi diagnose /var/lib/malachi/data              # this host's node",
@@ -125,11 +120,12 @@ export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
   run: runDiagnose,
 };
 
-async function runDiagnose(context: Context, options: Options, directory?: string): Promise<void> {
+async function runDiagnose(context: Context, options: Options): Promise<void> {
   const [planOption] = inputsOf(context.call, PLAN_FLAGS);
   if (planOption && options.planOut === null)
     throw new InvalidInputError(`${planOption.flag}: requires --plan-out FILE`);
-  const request = { ...options, ...(await resolveCluster(context, directory, options)) };
+  requireCluster('diagnose', options);
+  const request = { ...options, inputs: inputsOf(context.call) };
   const { diagnose } = await import('../../operations/diagnose/diagnose.js');
   const { diagnosisDocument, renderDiagnosis } =
     await import('../../output/diagnosis/diagnosis-page.js');

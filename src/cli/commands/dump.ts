@@ -14,7 +14,6 @@ import {
   flagOption,
   listOption,
   parsedOption,
-  textOption,
   type ValuesOf,
 } from '../options/kinds.js';
 import { parseOffset, parseTime, integerParser } from '../options/parsers.js';
@@ -23,7 +22,11 @@ import { VALUE_FORMS } from '../../format/frame/record-json.js';
 const OPTIONS = {
   ...PROGRESS_OPTIONS,
   topics: listOption('--topic <name>', 'include only this topic', String),
-  key: textOption('--key <text>', 'include only records with exactly this key'),
+  keys: listOption(
+    '--key <text>',
+    'include only records with exactly this key; 0xHEX also matches those bytes',
+    String,
+  ),
   since: parsedOption('--since <time>', 'include only records at or after this time', parseTime),
   until: parsedOption('--until <time>', 'include only records before this time', parseTime),
   fromOffset: defaultOption(
@@ -56,7 +59,7 @@ export const dumpCommand: CommandSpec<typeof OPTIONS> = {
   options: OPTIONS,
   notes: [
     'A time is ISO 8601 (2026-01-31 or 2026-01-31T09:30:00+01:00; UTC if it has no zone) or ' +
-      'epoch milliseconds. Producers set timestamps, which can be out of order, so every record ' +
+      'an epoch time (1769848200s, or milliseconds). Producers set timestamps, which can be out of order, so every record ' +
       'is checked.',
     'In ndjson output, each field is {"encoding": "utf8", "hex", "base64" or "none", "bytes": ' +
       'N, "data": "…"}. Decode "data" according to "encoding". Tables show at most the first ' +
@@ -129,11 +132,20 @@ async function runDump(context: Context, options: Options, path: string): Promis
   if (isSearch && target.files.length > 0 && isIncomplete(end)) output.note(INCOMPLETE_SEARCH);
 }
 
-function filterOf({ key, since, until }: Options): RecordFilter | undefined {
-  if (since !== null && until !== null && since > until)
-    throw new InvalidInputError('--since is later than --until, so no record can match');
-  if (key === null && since === null && until === null) return undefined;
-  return { key: key === null ? null : Buffer.from(key), since, until };
+function filterOf({ keys, since, until }: Options): RecordFilter | undefined {
+  if (since !== null && until !== null && since >= until)
+    throw new InvalidInputError(
+      since > until
+        ? '--since is later than --until, so no record can match'
+        : '--since equals --until, which is exclusive, so no record can match',
+    );
+  if (keys.length === 0 && since === null && until === null) return undefined;
+  // Tables show a binary key as 0xHEX.
+  const bytesOf = (key: string): Buffer[] => [
+    Buffer.from(key),
+    ...(/^0x([\da-f]{2})+$/i.test(key) ? [Buffer.from(key.slice(2), 'hex')] : []),
+  ];
+  return { keys: keys.length === 0 ? null : keys.flatMap(bytesOf), since, until };
 }
 
 /** Streams the records. Returns the summary, or `null` if the reader closed the pipe. */

@@ -25,6 +25,7 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
     "Compares each replica's size with the sealed size in the metadata, and plans a batch of " +
     'seal_at calls for the copies that overrun it. Run malachi settle to carry out the plan. ' +
     'No segment file is opened and nothing is changed.',
+  takesTargets: true,
   options: OPTIONS,
   examples: [
     '$ malachi plan-overrun --metadata topics.json --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2',

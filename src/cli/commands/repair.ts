@@ -90,6 +90,7 @@ export const repairCommand: CommandSpec<typeof OPTIONS> = {
   description:
     'Repairs corrupt, short or missing copies using the intact records of all replicas and ' +
     'donors. This is a dry run unless --apply or --out is given.',
+  takesTargets: true,
   options: OPTIONS,
   notes: [
     'Stop the given nodes first. Intact records are copied byte for byte. Copies with ' +

@@ -1,4 +1,3 @@
-import { Argument } from 'commander';
 import { pathExists } from '../../disk/durable.js';
 import { InvalidInputError } from '../../errors.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
@@ -9,14 +8,14 @@ import { safeText } from '../../basics/safe-text.js';
 import { reportProblems } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { resolveCluster } from '../named-roots.js';
 import { warnOfEmptyLogDirs } from '../warnings.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { choiceOption, flagOption, textOption, type ValuesOf } from '../options/kinds.js';
-import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS } from '../options/nodes.js';
+import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS, requireCluster } from '../options/nodes.js';
 import { requireOneOnStdout, withNewFile } from '../output-file.js';
 import { packageVersion } from '../version.js';
+import { inputsOf } from '../../output/command-line.js';
 
 const OPTIONS = {
   out: textOption('--out <file>', 'output file, or - for stdout'),
@@ -43,10 +42,7 @@ export const reportCommand: CommandSpec<typeof OPTIONS> = {
   description:
     'Diagnoses a cluster and writes one HTML file with the findings, the recovery steps and ' +
     'the state of every copy. No segment file is changed.',
-  argument: new Argument(
-    '[dir]',
-    'a directory with one log directory per node, named after the node (alternative to --node)',
-  ),
+  takesTargets: true,
   options: OPTIONS,
   reachesHosts: true,
   notes: [
@@ -73,11 +69,12 @@ export const reportCommand: CommandSpec<typeof OPTIONS> = {
   run: runReport,
 };
 
-async function runReport(context: Context, options: Options, directory?: string): Promise<void> {
+async function runReport(context: Context, options: Options): Promise<void> {
   const { disk, output } = context;
   const { out, withRecords } = options;
   checkOptions(options);
-  const { nodes, inputs } = await resolveCluster(context, directory, options);
+  requireCluster('report', options);
+  const [{ nodes }, inputs] = [options, inputsOf(context.call)];
   const { report } = await import('../../operations/report/report.js');
   const localNodes = nodes.filter(({ node }) => !context.hosts.has(node));
   const place =

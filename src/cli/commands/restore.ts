@@ -37,10 +37,14 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
     'since. This is a dry run unless --apply is given.',
   argument: new Argument(
     '<entry...>',
-    'a plan, quarantine entries, or a quarantine directory to restore all of its entries',
+    'a plan and its targets, quarantine entries, or a quarantine directory to restore all of its entries',
   ),
   options: OPTIONS,
   reachesHosts: true,
+  takesTargets: (context, [path, ...others]) =>
+    path !== undefined && statOf(context.disk, path)?.kind === 'file' && isPlanFile(context, path)
+      ? 1
+      : others.length + 1,
   notes: [
     'With a plan, every host is checked first and then restored, and the backups of the plan are ' +
       'removed. Undo several plans newest first. This is refused once a node has written.',
@@ -67,7 +71,8 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
   run: runRestore,
 };
 
-async function runRestore(context: Context, options: Options, entries: string[]): Promise<void> {
+async function runRestore(context: Context, options: Options): Promise<void> {
+  const { operands: entries = [] } = context.call;
   const [path, ...others] = entries;
   if (path !== undefined && others.length === 0 && isPlanFile(context, path)) {
     if (options.runs.length > 0)

@@ -46,6 +46,7 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
   description:
     'Truncates copies that are longer than the sealed length in the metadata, and fences them ' +
     'against further writes (seal_at). This is a dry run unless --apply is given.',
+  takesTargets: true,
   options: OPTIONS,
   notes: [
     'Stop the given nodes first. Truncated data is backed up to the quarantine; use malachi ' +

@@ -78,3 +78,11 @@ export async function snapshotOf(
   const { readMetadata } = await import('../../engine/cluster/metadata.js');
   return readMetadata(disk, metadata);
 }
+
+/** @throws InvalidInputError if there are no nodes and no inventories. */
+export function requireCluster(command: string, { nodes, inventories }: ClusterOptions): void {
+  if (nodes.length + inventories.length > 0) return;
+  throw new InvalidInputError(
+    `expected a log directory, found none. On a node's host, run malachi ${command} LOG_DIR, where LOG_DIR is the node's MALACHI_LOG_DATA_DIR`,
+  );
+}

@@ -65,20 +65,26 @@ export function parseOffset(text: string): bigint {
 const ISO_TIME =
   /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?:(:\d\d)(?:[.,](\d+))?)?(?:Z|([+-]\d\d)(?::?(\d\d))?)?)?$/i;
 
+/** Numbers that look like a compact date, or like epoch seconds, microseconds or nanoseconds. */
+const AMBIGUOUS_NUMBER = /^(20\d\d(\d\d){0,2}|\d{10}|\d{12}|\d{14}|\d{16}|\d{19})$/;
+
 /**
- * Parses ISO 8601 or epoch milliseconds, in epoch milliseconds. A time without a zone is UTC.
+ * Parses ISO 8601 or an epoch time, in epoch milliseconds. A time without a zone is UTC.
  * Fractions of a millisecond round up, which keeps both `>=` and `<` comparisons exact.
  */
 export function parseTime(text: string): bigint {
-  // A number such as 2026 or 20260131 is more likely a date than a moment in January 1970.
-  if (/^\d+$/.test(text) && !/^20\d\d(\d\d){0,2}$/.test(text)) return BigInt(text);
+  const [, digits, unit] = /^(\d+)(m?s)?$/.exec(text) ?? [];
+  if (digits !== undefined && (unit !== undefined || !AMBIGUOUS_NUMBER.test(digits)))
+    return BigInt(digits) * (unit === 's' ? 1000n : 1n);
   const [, date, time = '00:00', seconds = ':00', fraction = '', hours = '+00', minutes = '00'] =
     ISO_TIME.exec(text) ?? [];
   const ms = date === undefined ? NaN : Date.parse(`${date}T${time}${seconds}${hours}:${minutes}`);
   // Date.parse accepts days such as February 30 and moves them into the next month.
   if (Number.isNaN(ms) || new Date(`${date}T00:00Z`).toISOString().slice(0, 10) !== date) {
     throw new InvalidArgumentError(
-      'Expected ISO 8601, such as 2026-01-31T09:30:00Z, or epoch milliseconds.',
+      digits === undefined
+        ? 'Expected ISO 8601, such as 2026-01-31T09:30:00Z, or epoch milliseconds.'
+        : `Expected ISO 8601, such as 2026-01-31T09:30:00Z, or an epoch time with its unit: ${digits}s or ${digits}ms.`,
     );
   }
   const roundUp = /[1-9]/.test(fraction.slice(3)) ? 1 : 0;

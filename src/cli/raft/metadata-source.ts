@@ -2,6 +2,7 @@
  * Chooses where a command gets its metadata. Operations take one list of paths, each a metadata file
  * or a Raft directory, so this module replaces the value of --metadata when the Raft state is used.
  */
+import { basename } from 'node:path';
 import type { Command } from 'commander';
 import { sentenceList } from '../../basics/counting.js';
 import { raftMetadataOf, readMetadata } from '../../engine/cluster/metadata.js';
@@ -17,6 +18,7 @@ import type { GivenOption } from '../../policy/common/command-call.js';
 import type { NewerSource } from '../../policy/metadata/compare-age.js';
 import type { Context } from '../context.js';
 import { warnOfForeignVolumes } from '../warnings.js';
+import type { Disk } from '../../disk/disk.js';
 
 interface SourceOptions {
   readonly metadata: readonly string[];
@@ -53,7 +55,20 @@ function readRaftSource(
   return null;
 }
 
-export function chooseMetadataSource(context: Context, command: Command, directory?: string): void {
+function raftDirectoriesOf(
+  disk: Disk,
+  nodes: readonly NodeRoot[],
+  directories: readonly string[],
+): string[] {
+  const inTargets = directories.flatMap((directory) => findRaftDirectories(disk, [], directory));
+  return [...new Set([...findRaftDirectories(disk, nodes), ...inTargets])];
+}
+
+export function chooseMetadataSource(
+  context: Context,
+  command: Command,
+  directories: readonly string[],
+): void {
   const { disk, output } = context;
   const { metadata, raDir, node = [], inventory = [], plan } = command.opts<SourceOptions>();
   const isExplicit = raDir.length > 0;
@@ -71,7 +86,7 @@ export function chooseMetadataSource(context: Context, command: Command, directo
       `--ra-dir ${invalid}: expected a readable Raft directory, found no Raft state`,
     );
   if (!isExplicit && (isRemote || inventory.length > 0 || plan !== undefined)) return;
-  const locate = () => (isExplicit ? raDir : findRaftDirectories(disk, node, directory));
+  const locate = () => (isExplicit ? raDir : raftDirectoriesOf(disk, node, directories));
   const source = readRaftSource(context, locate, isExplicit && metadata.length === 0);
   if (!source) return;
   const { paths, raft, snapshot } = source;
@@ -89,7 +104,11 @@ export function chooseMetadataSource(context: Context, command: Command, directo
       return;
     }
   }
-  output.note(`Using the metadata in the Raft state at ${sentenceList(paths)}.`);
+  const places =
+    directories.length > 0 && !isExplicit
+      ? `of ${sentenceList(paths.map((path) => basename(path)))}`
+      : `at ${sentenceList(paths)}`;
+  output.note(`Using the metadata in the Raft state ${places}.`);
   for (const line of raftWarnings(raft)) output.note(line);
   for (const { message } of faults) output.note(`Warning: ${message}`);
   command.setOptionValue('metadata', paths);

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
-import { InvalidInputError, isStorageError, orNull } from '../../errors.js';
+import { InvalidInputError, isStorageError, orNull, isInvalidInput } from '../../errors.js';
 import { matchesLogGlob } from '../../format/layout/names.js';
 import { isLogBackupName } from '../quarantine/padded-backups.js';
 
@@ -59,4 +59,14 @@ export function archiveKindOf(disk: Disk, path: string): ArchiveKind | null {
       );
   }
   return ARCHIVE_NAME.test(name) ? 'tar' : null;
+}
+
+/** @throws InvalidInputError if the path is an archive, which would otherwise look like a corrupt log. */
+export function requireNoArchive(disk: Disk, path: string): void {
+  const isArchive = orNull(() => archiveKindOf(disk, path) ?? false, isInvalidInput) !== false;
+  if (isArchive)
+    throw new InvalidInputError(
+      `${path}: expected a directory or a log file, found an archive. Extract it first. Only --donor reads archives`,
+      'EARCHIVE',
+    );
 }

@@ -39,7 +39,7 @@ export function namedRoot(
 }
 
 /** Reduces both `malachi@n1.example.org` and `n1.example.org` to `n1`. */
-function shortName(name: string): string {
+export function shortName(name: string): string {
   return name.slice(name.indexOf('@') + 1).replace(/\..*/s, '');
 }
 

@@ -13,6 +13,7 @@ import { entriesIn, readManifest } from '../quarantine/quarantine-manifest.js';
 import { isEntryName, isPlanDirectory } from '../quarantine/quarantine-name.js';
 import { isLogBackupName } from '../quarantine/padded-backups.js';
 import { realDirectory } from '../../disk/durable.js';
+import { requireNoArchive } from '../archive/archive-kind.js';
 
 export interface CopyTargets {
   readonly files: readonly FileTarget[];
@@ -26,6 +27,7 @@ export interface PathTargets extends CopyTargets {
 
 /** Resolves a directory, a quarantine, or a single file with any name, to its log files in path order. */
 export function resolvePath(disk: Disk, path: string, options: TargetOptions): PathTargets {
+  requireNoArchive(disk, path);
   if (parseLogName(basename(path)) === null && unlessMissing(() => disk.stat(path).kind) === 'file')
     return { ...standaloneFile(path), isLogDirectory: false };
   const backups = backupsAt(disk, path);

@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { addTo, groupBy, itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, isStorageError, orNull } from '../../errors.js';
 import { CLUSTER_MARKER, FORMAT_MARKER } from '../../format/layout/names.js';
 import { ArchiveError, archiveKindOf } from '../archive/archive-kind.js';
 import { clusterInputAt, requireOneCluster, type ClusterInput } from '../cluster/one-cluster.js';
@@ -52,6 +52,10 @@ export async function loadDonors(disk: Disk, request: DonorRequest): Promise<Map
   const unused: NoSegmentError[] = [];
   let needed: ReadonlySet<string> | undefined;
   const load = async (name: string): Promise<Donor[]> => {
+    if (orNull(() => disk.stat(name), isStorageError)?.kind === 'other')
+      throw new InvalidInputError(
+        `--donor ${name}: expected a regular file or a directory, found a pipe or device. Save the backup to a file first`,
+      );
     const kind = archiveKindOf(disk, name);
     if (kind === null) {
       const donors = resolveDonors(disk, name, segments, topics);

@@ -108,7 +108,7 @@ function clusterOf({ plan, nodes, hosts, path }: PlanRunRequest): ClusterHosts {
     if (nodes.length === 0 && !remote) return { node, root };
     throw new InvalidInputError(
       nodes.length === 0
-        ? `${path}: expected --cluster FILE, which says how to reach ${node}`
+        ? `${path}: expected --cluster FILE or a target HOST:PATH, which says how to reach ${node}`
         : `${path}: expected the cluster to have the plan's node ${node}`,
     );
   });

@@ -4,8 +4,8 @@ import { loadBytes } from '../../format/scan/loaded-bytes.js';
 
 /** Conditions that a record must all meet. `null` means no condition. */
 export interface RecordFilter {
-  /** The exact key. A record without a key never matches. */
-  readonly key: Uint8Array | null;
+  /** The key must equal one of these. A record without a key never matches. */
+  readonly keys: readonly Uint8Array[] | null;
   /** Inclusive, in epoch milliseconds. */
   readonly since: bigint | null;
   /** Exclusive, in epoch milliseconds. */
@@ -14,14 +14,15 @@ export interface RecordFilter {
 
 /** Tests one record. Timestamps can be out of order, so the result says nothing about others. */
 export function matchesFilter(
-  { key, since, until }: RecordFilter,
+  { keys, since, until }: RecordFilter,
   source: ByteSource,
   record: Pick<StoredRecord, 'key' | 'timestamp'>,
 ): boolean {
   return (
     (since === null || record.timestamp >= since) &&
     (until === null || record.timestamp < until) &&
-    (key === null || (record.key !== null && fieldEquals(source, record.key, key)))
+    (keys === null ||
+      keys.some((key) => record.key !== null && fieldEquals(source, record.key, key)))
   );
 }
 

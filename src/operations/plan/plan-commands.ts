@@ -34,9 +34,11 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
   ];
   const cluster = [...inputs, ...optionsOf('--without', without)];
   if (backfill === true) cluster.push({ flag: '--backfill' });
-  // Of the inputs, `apply` needs only the cluster file, and only if the nodes came from there.
+  // Of the inputs, `apply` needs only those that say how to reach the hosts.
   const clusterFile = inputs.filter(
-    ({ flag, cluster }) => flag === '--node' && cluster !== undefined,
+    ({ flag, cluster, target }) =>
+      flag === '--node' &&
+      (cluster !== undefined || (target !== undefined && request.hosts.size > 0)),
   );
   const apply = (options: readonly GivenOption[]): CommandCall => ({
     name: 'apply',

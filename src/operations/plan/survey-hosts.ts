@@ -10,6 +10,7 @@ import type { Responses } from '../../remote/messages.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEveryHost, openHosts, type ClusterHosts } from '../../remote/transport/hosts.js';
 import { loadMetadata, type ClusterMetadata } from './cluster-metadata.js';
+import { protocolError } from '../../remote/transport/frames.js';
 
 /** Like a request to `diagnose`, but the nodes in `hosts` are on other machines. */
 export type ClusterRequest = Omit<DiagnoseRequest, 'hosts'> & Pick<ClusterHosts, 'hosts'>;
@@ -56,6 +57,8 @@ export async function surveyHosts(
     const fd = disk.open(inventory, 'create');
     let position = 0;
     const receive = (bytes: Uint8Array): void => {
+      if (position === 0 && !/^\s*\{/.test(Buffer.from(bytes.subarray(0, 16)).toString()))
+        throw protocolError('the response is not an inventory');
       writeFully(disk, fd, bytes, position);
       position += bytes.length;
     };

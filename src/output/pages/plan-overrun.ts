@@ -74,9 +74,11 @@ function renderBatch(batch: OverrunPlanResult, call: CommandCall, style: Style):
     : '';
   const sum = `This batch covers ${number(actions.length)} of ${count(unsettled, 'copy', 'copies')}`;
   const rest =
-    remaining > 0
-      ? suggestCommand(`${sum}. Next batch`, nextBatchLine(call, nextAfter), style)
-      : '';
+    remaining === 0
+      ? ''
+      : batch.isLast
+        ? paragraph(`${sum}, and is the last batch.`, style)
+        : suggestCommand(`${sum}. Next batch`, nextBatchLine(call, nextAfter), style);
   const table = section(style.chalk.yellow(title), ACTION_COLUMNS, rows, style);
   return table + legend + wrapAroundText(batch, style) + rest + settlingText(call, style);
 }

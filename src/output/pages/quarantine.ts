@@ -7,6 +7,7 @@ import { safeText } from '../../basics/safe-text.js';
 import { renderTable, type Column } from '../table.js';
 import { bytesInUnits, count, firstOf, number } from '../words.js';
 import { applyText, dryRunBanner } from './change-lines.js';
+import { valuesOf } from '../../policy/common/command-call.js';
 
 const MAX_LISTED_SEGMENTS = 3;
 
@@ -83,6 +84,12 @@ export function renderPruning(result: PruneResult, runView: RunView): string {
       applied
         ? `Deleted ${amount}.`
         : `DATA LOSS: would delete ${amount}. Their changes could no longer be undone.`,
+    );
+  // Other tools read 6m as six months.
+  const minutes = /^(\d+)m$/.exec(valuesOf(view.call, '--older-than').slice(-1).join())?.[1];
+  if (pruned.length > 0 && minutes !== undefined)
+    lines.push(
+      `--older-than ${minutes}m means ${count(Number(minutes), 'minute')}. For months, give days, such as ${30 * Number(minutes)}d.`,
     );
   if (partlyPruned.length > 0)
     lines.push(

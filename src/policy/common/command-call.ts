@@ -6,6 +6,8 @@ export interface GivenOption {
   readonly value?: string;
   /** The `--cluster` file that supplied the option, if it was not on the command line. */
   readonly cluster?: string;
+  /** The operand that supplied this `--node` option, and the number of nodes that it names. */
+  readonly target?: { readonly text: string; readonly nodes: number };
   /** The flag to print instead; `null` for a default that the next command will find again. */
   readonly spelling?: string | null;
 }
@@ -60,7 +62,33 @@ function looksLikeOption(word: string): boolean {
   return word.startsWith('-');
 }
 
-function callArgv({ name, operands = [], options = [] }: CommandCall): string[] {
+const COMMANDS_WITH_TARGETS = [
+  'apply',
+  'compare',
+  'diagnose',
+  'plan-overrun',
+  'repair',
+  'report',
+  'restore',
+  'settle',
+];
+
+/** Turns `--node` options back into the operands that supplied them, if none of their nodes is omitted. */
+function withTargets(call: CommandCall): Required<CommandCall> {
+  const { name, operands = [], options = [] } = call;
+  const isWhole = ({ target }: GivenOption): boolean =>
+    COMMANDS_WITH_TARGETS.includes(name) &&
+    options.filter((other) => other.target === target).length === target?.nodes;
+  const targets = new Set(options.filter(isWhole).flatMap(({ target }) => target?.text ?? []));
+  return {
+    name,
+    operands: [...operands, ...targets],
+    options: options.filter((option) => !isWhole(option)),
+  };
+}
+
+function callArgv(call: CommandCall): string[] {
+  const { name, operands, options } = withTargets(call);
   const files = new Set(options.flatMap(({ cluster }) => cluster ?? []));
   const ownOptions = options.filter(({ cluster }) => cluster === undefined);
   const clusterOptions = [...files].map((value) => ({ flag: '--cluster', value }));

@@ -1,4 +1,4 @@
-import { renderCopyKey, type CopyKey } from '../../control-plane/copy-key.js';
+import { renderCopyKey, compareCopyKeys, type CopyKey } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
 import type { PlannedAction } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
@@ -24,6 +24,8 @@ export interface OverrunPlan {
   readonly actions: readonly PlannedAction[];
   /** The key of the last action; `null` if there is none. */
   readonly nextAfter: string | null;
+  /** The batch reaches the end of the list, but leaves out earlier copies. */
+  readonly isLast?: true;
   /** Number of copies compared with their seal. */
   readonly measured: number;
   /** Number of copies above the sealed size, including this batch. */
@@ -62,11 +64,14 @@ export function planOverrun(
   const probe = probeIntegrity(snapshot, nodes, options);
   const batch = plan(snapshot, probe.unsettled, batchSize, after);
   const last = batch.at(-1);
+  const later = after && probe.unsettled.filter((copy) => compareCopyKeys(copy, after) > 0).length;
+  const isLast = later !== null && later <= batch.length && batch.length < probe.unsettled.length;
   return {
     batchSize,
     after: after && renderCopyKey(after),
     actions: batch.map((action) => describeAction(action, nodes)),
     nextAfter: last ? renderCopyKey(last) : null,
+    ...(isLast && { isLast }),
     measured: probe.measured,
     unsettled: probe.unsettled.length,
     remaining: probe.unsettled.length - batch.length,

@@ -4,6 +4,7 @@ import { check } from './check.js';
 import { install } from './install.js';
 import { inventory } from './inventory.js';
 import { list, read } from './list.js';
+import { locate } from './locate.js';
 import { undo } from './undo.js';
 
 const HANDLERS: {
@@ -11,7 +12,7 @@ const HANDLERS: {
     agent: Agent,
     request: Requests[Kind],
   ) => Promise<Responses[Kind]>;
-} = { inventory, list, read, check, install, undo };
+} = { locate, inventory, list, read, check, install, undo };
 
 export function handleRequest<Kind extends RequestKind>(
   agent: Agent,

@@ -10,6 +10,7 @@ const PROTOCOL = 2;
 const COMMIT = /\+[\da-f]+/;
 const HEADER_BYTES = 5;
 const MAX_NOISE_BYTES = 1024 * 1024;
+const MAX_QUOTED_BYTES = 200;
 const MAX_FRAME_BYTES = 256 * 1024 * 1024;
 const BIGINT_KEY = '$bigint';
 
@@ -79,6 +80,18 @@ export class FrameReader {
       if (end >= 0) return this.#take(end + 1).toString('utf8', start + 1 + GREETING.length, end);
     }
     return null;
+  }
+
+  /** The last line of the input, if it had no greeting. */
+  noise(): string {
+    const lines = this.#joined()
+      .subarray(-MAX_QUOTED_BYTES)
+      .toString()
+      .split(/[\r\n]+/);
+    return lines
+      .filter((line) => line.trim() !== '')
+      .slice(-1)
+      .join();
   }
 
   /** Returns `null` if the input ends, even within a frame. @throws StorageError `EPROTO` */

@@ -2,6 +2,7 @@
  * Reaches a host by running `PREFIX malachi agent` once per request. All parameters travel on stdin,
  * because ssh splits its arguments again and other prefixes do not.
  */
+import { basename } from 'node:path';
 import type { GenericSchema } from 'valibot';
 import type { HostAccess } from '../../control-plane/cluster-file.js';
 import { InvalidInputError, RefusedError, StorageError, type MalachiError } from '../../errors.js';
@@ -24,25 +25,28 @@ import {
   protocolError,
 } from './frames.js';
 import type { Controller, Host, Transfer } from './host.js';
-import { renderCommand } from '../../policy/common/command-call.js';
 import { shellWord } from '../../basics/safe-text.js';
+import { describeFailure } from './host-failure.js';
 
 const SCHEMAS: { [Kind in RequestKind]: GenericSchema<unknown, Responses[Kind]> } = RESPONSES;
-/** Exit statuses of a shell or container runtime that cannot find or run the program. */
-const NOT_RUNNABLE = [126, 127];
-/** The same failure from sudo or kubectl, which exit with 1, or from a release without `agent`. */
-const NO_AGENT =
-  /command not found|executable file\b.* not found|malachi: (no such file|unknown command)/i;
-
 export function remoteHost(controller: Controller, target: Target, access: HostAccess): Host {
   const { version, timeoutSeconds, onInterrupt } = controller;
-  const commandLine = ([, ...args]: readonly string[]): string[] => {
-    const words = [access.program, ...args];
-    return 'ssh' in access
-      ? ['ssh', access.ssh, ...words.map(shellWord)]
-      : [...access.exec, ...words];
-  };
-  const argv = commandLine(['malachi', 'agent']);
+  // ssh passes its arguments to a shell, also when it is part of a prefix.
+  const prefix =
+    'ssh' in access
+      ? ['ssh', access.ssh, shellWord(access.program)]
+      : [...access.exec, access.program];
+  const usesShell = prefix.some((word) => basename(word) === 'ssh');
+  const commandLine = ([, ...args]: readonly string[]): string[] => [
+    ...prefix,
+    ...(usesShell ? args.map(shellWord) : args),
+  ];
+  // A terminal would alter the data, and the ssh configuration may request one.
+  const argv = commandLine(['malachi', 'agent']).toSpliced(
+    1,
+    0,
+    ...('ssh' in access ? ['-T'] : []),
+  );
   return {
     target,
     isRemote: true,
@@ -69,18 +73,23 @@ function* outgoing(version: string, request: Buffer, { send = [] }: Transfer): G
 }
 
 async function readResponse(
-  { version, progress, timeoutSeconds }: Controller,
+  controller: Controller,
   connection: Connection,
   argv: readonly string[],
   { receive }: Transfer,
 ): Promise<unknown> {
+  const { version, progress } = controller;
   const reader = new FrameReader(connection.output());
   const greeting = await reader.greeting();
-  const install = `Install malachi ${version} on that host`;
+  if (greeting?.endsWith('\r'))
+    throw hostError(
+      'the connection uses a terminal, which alters the data. Remove -t from the prefix, and requiretty from sudoers',
+    );
   if (greeting !== null && !isSameBuild(greeting, version))
     throw hostError(
-      `the host has malachi ${greeting}, but this is ${buildId(version)}. ${install}`,
+      `the host has malachi ${greeting}, but this is ${buildId(version)}. Install malachi ${version} on that host`,
     );
+  if (greeting !== null) connection.establish?.();
   while (greeting !== null) {
     const frame = await reader.next();
     if (!frame) break;
@@ -92,23 +101,8 @@ async function readResponse(
     } else if (receive) receive(frame.bytes);
     else throw protocolError('an unexpected block');
   }
-  const { status, signal, stderr, timedOut, startError } = await connection.close();
-  const command = `"${renderCommand(argv)}"`;
-  if (startError !== null)
-    throw hostError(
-      `cannot run ${command} (${startError}). Check that ${argv[0]} is installed here`,
-    );
-  if (timedOut)
-    throw hostError(`no response from ${command} for ${timeoutSeconds} s. See --timeout`);
-  const ending = signal === null ? `exited with status ${status}` : `was ended by ${signal}`;
-  const detail = `${command} ${ending}${stderr === '' ? '' : `: ${stderr.replace(/\.$/, '')}`}`;
-  if (greeting !== null) throw hostError(`the connection was lost: ${detail}`);
-  const isMissing = NOT_RUNNABLE.some((code) => code === status) || NO_AGENT.test(stderr);
-  throw hostError(
-    isMissing || status === 0
-      ? `${detail}. ${install}, or set its path as "program" in the cluster file`
-      : `cannot reach the host: ${detail}`,
-  );
+  const noise = greeting === null ? reader.noise() : null;
+  throw hostError(describeFailure({ ...(await connection.close()), argv, noise }, controller));
 }
 
 function hostError(message: string): StorageError {

@@ -16,7 +16,7 @@ test('includes an empty subdirectory that is named after a node in the metadata'
   expect(segments).toEqual(diagnose(cwd).segments);
   expect(steps.find(({ kind }) => kind === 'volume')?.nodes).toEqual(['malachi@n2']);
   for (const line of steps.flatMap(({ commands }) => commands)) {
-    expect(line).toContain(' --node malachi@n2=n2 ');
+    expect(line).toMatch(/^malachi \w+ \. /);
     expect(line).not.toContain('lost+found');
   }
 });

@@ -20,14 +20,14 @@ class Hosts {
     this.#cluster = cluster;
     for (const host of NODES) {
       mkdirSync(join(this.#disks, host));
-      renameSync(join(cluster.cwd, host), join(this.#disks, host, 'data'));
+      renameSync(join(cluster.cwd, host), join(this.#disks, host, 'log'));
     }
     renameSync(join(cluster.cwd, 'metadata.json'), join(this.#disks, 'n1', 'metadata.json'));
   }
 
   /** Runs diagnose on n1 and follows the steps of every round. Returns the last diagnosis. */
   follow(
-    line = `malachi diagnose --node malachi@n1=${this.#home}/data --metadata metadata.json`,
+    line = `malachi diagnose --node malachi@n1=${this.#home}/log --metadata metadata.json`,
     round = 1,
   ): Diagnosis {
     expect(round).toBeLessThan(5);
@@ -49,23 +49,23 @@ class Hosts {
 
   /** Returns the records that each node can read from its copy of the segment. */
   read(segment: string): Buffer[][] {
-    return NODES.map((host) => readableRecords(join(this.#disks, host, 'data', segment)));
+    return NODES.map((host) => readableRecords(join(this.#disks, host, 'log', segment)));
   }
 
   /** Starts the nodes, appends a record on all but n3, and returns the output of diagnose. */
   run(): string {
     for (const host of NODES) {
-      const copy = join(this.#disks, host, 'data', 't-r0-s1');
+      const copy = join(this.#disks, host, 'log', 't-r0-s1');
       runNode(copy, { appends: false });
       if (host !== 'n3') appendFileSync(join(copy, `${fileStem(10n)}.log`), recordsOf(20, 21));
     }
     const inventories = ['malachi@n2', 'malachi@n3'].map((node) => {
-      this.#type(node, [`malachi inventory --records --node ${node}=data --out now.json`]);
+      this.#type(node, [`malachi inventory --records --node ${node}=log --out now.json`]);
       this.#copy(node, 'now.json', null, `${node}.json`);
       return `--inventory ${node}.json`;
     });
     return this.#type(null, [
-      `malachi diagnose --node malachi@n1=${this.#home}/data --metadata metadata.json ${inventories.join(' ')} --running`,
+      `malachi diagnose --node malachi@n1=${this.#home}/log --metadata metadata.json ${inventories.join(' ')} --running`,
     ]);
   }
 

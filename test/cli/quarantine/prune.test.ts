@@ -61,6 +61,7 @@ test('selects by age, and requires every given option to match', async () => {
   const run = { ...manifest.run, started_at: createdAt };
   writeFileSync(path, JSON.stringify({ ...manifest, created_at: createdAt, run }));
   await prune(cluster, '--older-than', '32d', '--apply');
+  expect((await prune(cluster, '--older-than', '6m')).stdout).toContain('6m means 6 minutes');
   await prune(cluster, '--older-than', '30d', '--topic', 'other', '--apply');
   expect(cluster.entries()).toEqual(entries);
   await prune(cluster, '--older-than', '30d', '--apply');

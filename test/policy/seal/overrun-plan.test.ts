@@ -44,6 +44,7 @@ test('returns a batch with sizes, the next cursor and the remaining count', () =
     unreached: [],
     batchSize: 2,
     after: 'events-r0-s2/malachi@n1',
+    isLast: true,
     actions: [
       {
         replica: n1,
