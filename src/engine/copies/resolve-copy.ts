@@ -63,10 +63,10 @@ export function resolveCopy(disk: Disk, path: string, options: TargetOptions): C
 function backupsAt(disk: Disk, path: string): PathTargets | null {
   const names =
     realDirectory(disk, path) === null ? [] : disk.readDirectory(path).map(({ name }) => name);
+  if (names.some((name) => parseLogName(name) !== null || mayHoldCopies(name))) return null;
   const isOneEntry =
     names.length > 0 && (isEntryName(basename(resolve(path))) || names.some(isLogBackupName));
-  const isQuarantine =
-    names.some((name) => isEntryName(name) || isPlanDirectory(name)) && !names.some(mayHoldCopies);
+  const isQuarantine = names.some((name) => isEntryName(name) || isPlanDirectory(name));
   if (!isOneEntry && !isQuarantine) return null;
   const files = (isOneEntry ? [path] : entriesIn(disk, path)).flatMap((entry) => {
     const segment =

@@ -52,7 +52,7 @@ export async function loadDonors(disk: Disk, request: DonorRequest): Promise<Map
   const unused: NoSegmentError[] = [];
   let needed: ReadonlySet<string> | undefined;
   const load = async (name: string): Promise<Donor[]> => {
-    if (orNull(() => disk.stat(name), isStorageError)?.kind === 'other')
+    if (isPipe(disk, name))
       throw new InvalidInputError(
         `--donor ${name}: expected a regular file or a directory, found a pipe or device. Save the backup to a file first`,
       );
@@ -106,10 +106,14 @@ export async function loadDonors(disk: Disk, request: DonorRequest): Promise<Map
 
 /** @throws RefusedError `EFORMAT` if the donor is in a log directory with an unsupported format. */
 export function checkDonorFormat(disk: Disk, name: string): void {
-  // resolveDonors reports a missing path.
-  if (!pathExists(disk, name)) return;
+  // Loading the donor reports a missing path or a pipe.
+  if (!pathExists(disk, name) || isPipe(disk, name)) return;
   const root = enclosingLogRoot(disk, disk.realPath(name), []);
   if (root !== null) checkFormat(disk, root);
+}
+
+function isPipe(disk: Disk, path: string): boolean {
+  return orNull(() => disk.stat(path), isStorageError)?.kind === 'other';
 }
 
 /** Whether `name` is the donor, or could name one of the log directories in it. */

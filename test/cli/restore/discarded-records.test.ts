@@ -79,12 +79,12 @@ test('dumps the overrun that settle removed', () => {
 test('restores the backups of a plan from the quarantine, including a removed copy', () => {
   const cluster = diverged();
   cluster.writeMetadata({ replica_set: ['malachi@n1', 'malachi@n2'] });
-  cluster.write('n1', 0, recordsOf(0, 4));
-  cluster.write('n2', 0, recordsOf(0, 4));
+  for (const node of ['n2', 'n3']) cluster.write(node, 0, recordsOf(0, 10, 'new'));
   const original = logsOf(cluster);
-  cluster.text(PREFER);
+  cluster.text(`${PREFER} --prefer t-r0-s0=malachi@n1`);
   cluster.run(['malachi apply plan.json --apply --yes']);
-  expect(logsOf(cluster)).not.toEqual(original);
+  expect(readdirSync(join(cluster.cwd, 'n3'))).toEqual(['t-r0-s1']);
+  expect(malachi(['restore', QUARANTINE], cluster).status).toBe(1);
   expect(malachi(['restore', QUARANTINE, '--apply', '--yes'], cluster).status).toBe(0);
   expect(logsOf(cluster)).toEqual(original);
   expect(cluster.run(['malachi quarantine list'])).toMatch(/malachi restore .*\n.*\n +Undid: /);
