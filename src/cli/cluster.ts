@@ -62,8 +62,7 @@ export async function applyCluster(
     );
   });
   if (unsetOptions.includes('node') && cluster.hosts.size > 0) {
-    if (!('reachesHosts' in command && command.reachesHosts === true))
-      throw remoteNodesError(command.name(), path, cluster.hosts);
+    if (!reachesHosts(command)) throw remoteNodesError(command.name(), path, cluster.hosts);
     context.hosts = cluster.hosts;
     if (unsetOptions.includes('quarantine')) context.remoteQuarantine = file.quarantine;
   }
@@ -75,6 +74,10 @@ export async function applyCluster(
     }
   }
   context.call = { ...context.call, options: callOptions };
+}
+
+export function reachesHosts(command: Command): boolean {
+  return 'reachesHosts' in command && command.reachesHosts === true;
 }
 
 /** A remote path must never be opened locally, where it may belong to another node. */

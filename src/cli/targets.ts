@@ -13,6 +13,7 @@ import type { NodeRoot } from '../engine/cluster/nodes.js';
 import { nodeOfVolume } from '../engine/cluster/volumes.js';
 import { InvalidInputError } from '../errors.js';
 import type { RemoteTarget } from '../operations/plan/locate-nodes.js';
+import { reachesHosts } from './cluster.js';
 import { statOf, type Context } from './context.js';
 import { HOST_OPTIONS } from './options/hosts.js';
 import { readOptions } from './options/kinds.js';
@@ -44,7 +45,7 @@ export async function addRemoteTargets(
   );
   const [first] = remote;
   if (!first) return unique;
-  if (!('reachesHosts' in command && command.reachesHosts === true))
+  if (!reachesHosts(command))
     throw new InvalidInputError(
       `${command.name()}: expected a local directory, found the remote target ${first.text}. Use malachi diagnose --plan-out and malachi apply, or run this command on that host`,
     );

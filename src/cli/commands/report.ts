@@ -74,7 +74,8 @@ async function runReport(context: Context, options: Options): Promise<void> {
   const { out, withRecords } = options;
   checkOptions(options);
   requireCluster('report', options);
-  const [{ nodes }, inputs] = [options, inputsOf(context.call)];
+  const { nodes } = options;
+  const inputs = inputsOf(context.call);
   const { report } = await import('../../operations/report/report.js');
   const localNodes = nodes.filter(({ node }) => !context.hosts.has(node));
   const place =

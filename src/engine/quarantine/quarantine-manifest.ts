@@ -280,7 +280,7 @@ export interface FoundEntry {
   readonly manifest: Manifest;
 }
 
-/** Sorts newest first, according to the clocks that were used. */
+/** Sorts by creation time, newest first. A clock that was set back can reverse the order. */
 export function latestFirst(a: FoundEntry, b: FoundEntry): number {
   const [first, second] = [a.manifest.createdAt, b.manifest.createdAt];
   if (first !== second) return first < second ? 1 : -1;

@@ -22,7 +22,7 @@ import type { CopyOutcome } from './assess-copy.js';
 
 type Outcome<V> = CopyOutcome<V> & { readonly copy: CopyToAssess };
 
-/** The chosen spans that no proven run has and no manifest confirms. */
+/** Returns the chosen spans that are neither in a proven run nor confirmed by a manifest. */
 export function unprovenSpans<V extends VersionOutline>(
   outline: Outline,
   spans: readonly ChosenSpan<V>[],
@@ -57,17 +57,11 @@ export function withOpenDecisions<V extends VersionOutline>(
   const undecided = hasWrongSize
     ? unproven
     : new Set(
-        outcomes.flatMap((outcome) =>
-          outcome.outcome === 'mended' && !isAllowed
-            ? outcome.spans.filter(
-                (span) =>
-                  unproven.has(span) &&
-                  span.version.holders.every(
-                    ({ run }) => sourceOf(outline, run) !== outcome.copy.source,
-                  ),
-              )
-            : [],
-        ),
+        isAllowed
+          ? []
+          : outcomes
+              .flatMap((outcome) => copiedSpans(outline, outcome))
+              .filter((span) => unproven.has(span)),
       );
   if (undecided.size + manifests.refuted.length === 0) return spans;
   return spans.map((span) => {
@@ -85,7 +79,18 @@ export function withOpenDecisions<V extends VersionOutline>(
   });
 }
 
-/** Lists the unproven records that are used, and the unused runs whose offsets no used run has. */
+/** Returns the spans that a repair would take from other sources. */
+function copiedSpans<V extends VersionOutline>(
+  outline: Outline,
+  outcome: Outcome<V>,
+): KnownSpan<V>[] {
+  if (outcome.outcome !== 'mended') return [];
+  return outcome.spans.filter(({ version }) =>
+    version.holders.every(({ run }) => sourceOf(outline, run) !== outcome.copy.source),
+  );
+}
+
+/** Lists the unproven records that a repair keeps, and the rejected records whose offsets no proven run has. */
 export function listUnproven<V extends VersionOutline>(
   outline: Outline,
   used: readonly KnownSpan<V>[],

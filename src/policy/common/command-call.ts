@@ -73,12 +73,13 @@ const COMMANDS_WITH_TARGETS = [
   'settle',
 ];
 
-/** Turns `--node` options back into the operands that supplied them, if none of their nodes is omitted. */
+/** Replaces the `--node` options of a target with that target, if the call includes all of its nodes. */
 function withTargets(call: CommandCall): Required<CommandCall> {
   const { name, operands = [], options = [] } = call;
   const isWhole = ({ target }: GivenOption): boolean =>
+    target !== undefined &&
     COMMANDS_WITH_TARGETS.includes(name) &&
-    options.filter((other) => other.target === target).length === target?.nodes;
+    options.filter((other) => other.target === target).length === target.nodes;
   const targets = new Set(options.filter(isWhole).flatMap(({ target }) => target?.text ?? []));
   return {
     name,

@@ -5,7 +5,7 @@
  */
 import { larger, smaller } from '../../basics/bigints.js';
 import type { Interruptible } from '../../basics/interruptible.js';
-import { addTo } from '../../basics/lists.js';
+import { addTo, itemAt } from '../../basics/lists.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { isCommittedBeyond, type AssessmentRequest } from '../model/assessment-request.js';
 import type { Span, VersionOutline } from '../model/choice.js';
@@ -50,8 +50,8 @@ export function* classifyRuns<V extends VersionOutline>(
     [],
   );
   const rivalries = spans.map(runsByVersion);
-  const groups = spans.flatMap((span) =>
-    runsByVersion(span).map((runs) => ({ offset: span.first, runs })),
+  const groups = spans.flatMap(({ first: offset }, at) =>
+    itemAt(rivalries, at).map((runs) => ({ offset, runs })),
   );
   const proven = withSharingRuns(starts, groups, 'first record');
   const related = withSharingRuns(starts, groups, 'any record');
@@ -136,8 +136,8 @@ function undisputedRuns(
 }
 
 /**
- * The runs that contradict a proven record. Only the same source or a replica with the same history
- * can disprove a run, and not against more sources or against the operator's preference.
+ * Returns the runs that contradict a proven record of their own source, or of a replica with the same
+ * history. A version that more sources hold is exempt, and no replica can disprove the preferred node.
  */
 function contradictedRuns(
   outline: Outline,

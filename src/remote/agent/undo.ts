@@ -54,7 +54,7 @@ export function undo(agent: Agent, request: Requests['undo']): Promise<Responses
 function recordPlanUndo(disk: Disk, { copies, quarantine }: PlannedRoot, run: RunRecord): void {
   const changed = copies.filter(({ state }) => state !== 'before');
   const undone = changed.map((copy) => {
-    const entry = copy.marker?.entry ?? latestEntry(disk, copy, quarantine);
+    const entry = entryToUndo(disk, copy, quarantine);
     return { entry, manifest: readManifest(disk, entry) };
   });
   if (undone.length > 0) recordUndo(disk, quarantine, run, undone);
@@ -69,7 +69,7 @@ export function undoCopy(
 ): void {
   const { directory, logRoot, plan } = copy;
   if (copy.state !== 'before') {
-    const entry = copy.marker?.entry ?? latestEntry(disk, copy, quarantine);
+    const entry = entryToUndo(disk, copy, quarantine);
     // The plan determines the location, because the volume may have been mounted elsewhere.
     const manifest = { ...readManifest(disk, entry), directory, logRoot };
     restoreEntry(disk, entry, manifest, options);
@@ -91,7 +91,9 @@ function entriesOf(disk: Disk, copy: PlannedCopy, quarantine: string): string[] 
   );
 }
 
-function latestEntry(disk: Disk, copy: PlannedCopy, quarantine: string): string {
+/** Returns the entry of the interrupted change, or else the latest complete one. */
+function entryToUndo(disk: Disk, copy: PlannedCopy, quarantine: string): string {
+  if (copy.marker) return copy.marker.entry;
   const entry = entriesOf(disk, copy, quarantine).findLast((path) =>
     pathExists(disk, join(path, MANIFEST_NAME)),
   );
