@@ -46,7 +46,7 @@ export default {
       comment:
         'Shared code belongs in src/engine. Only the cluster workflows build on other commands.',
       severity: 'error',
-      from: { path: '^src/operations/(?!diagnose/|report/|plan/|apply/)([^/]+)/' },
+      from: { path: '^src/operations/(?!diagnose/|report/|plan/|apply/|hosts/)([^/]+)/' },
       to: { path: '^src/operations/', pathNot: '^src/operations/$1/' },
     },
     ...POLICY_LAYERS.map((folder, at) => ({

@@ -1,4 +1,4 @@
-import type { FileHolder, NamedProcess } from '../disk/file-holders.js';
+import { mayBeNode, type FileHolder, type NamedProcess } from '../disk/file-holders.js';
 import { volatileQuarantine } from '../engine/quarantine/quarantine-durability.js';
 import type { RepairListener } from '../operations/repair/repair.js';
 import type { SettleListener } from '../operations/settle/settle.js';
@@ -12,8 +12,10 @@ const MAX_LISTED_PROCESSES = 3;
 /** Warns about processes whose open files could not be checked. */
 export function warnOfUncheckedProcesses(
   { output }: Context,
-  processes: readonly NamedProcess[],
+  unseen: readonly NamedProcess[],
 ): void {
+  // An operator cannot act on a report about any other program.
+  const processes = unseen.filter(mayBeNode);
   if (processes.length === 0) return;
   const names = processes.map(({ pid, name }) => `${pid} (${name})`);
   const list = shortList(names, MAX_LISTED_PROCESSES);

@@ -92,12 +92,22 @@ export function remoteNodesError(
   );
 }
 
-/** `MALACHI_CLUSTER` applies to every command, but `explain` needs it only for a segment name. */
+/** Whether to read the cluster file. `MALACHI_CLUSTER` is set for all commands, but some do not need it. */
 function needsClusterFile(command: Command): boolean {
   if (command.getOptionValue('url') !== undefined) return false;
-  if (command.getOptionValueSource('cluster') !== 'env' || command.name() !== 'explain')
-    return true;
-  return command.args.length === 1 && parseSegmentName(itemAt(command.args, 0)) !== null;
+  if (command.getOptionValueSource('cluster') !== 'env') return true;
+  const { args } = command;
+  switch (command.name()) {
+    case 'explain':
+      return args.length === 1 && parseSegmentName(itemAt(args, 0)) !== null;
+    case 'dump':
+      return args.length === 0;
+    // The environment must not decide where backups are deleted.
+    case 'quarantine':
+      return false;
+    default:
+      return true;
+  }
 }
 
 /**

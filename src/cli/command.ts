@@ -19,6 +19,8 @@ export interface CommandSpec<Table extends OptionTable = OptionTable> extends Gu
    * operands precede the targets.
    */
   readonly takesTargets?: true | ((context: Context, operands: readonly string[]) => number);
+  /** The command takes paths, which replace the nodes of a cluster file. */
+  readonly takesPaths?: true;
   /** @param operand the first positional argument; an array if the argument is variadic. */
   run(
     context: Context,
@@ -36,6 +38,7 @@ export class MalachiCommand extends Command {
   readonly reachesHosts: boolean;
   /** Returns the operands that name nodes. They come last. */
   readonly targets: () => string[];
+  readonly hasPaths: () => boolean;
 
   constructor(name: string, spec: CommandSpec, context: Context, program: Command) {
     super(name);
@@ -63,6 +66,8 @@ export class MalachiCommand extends Command {
               ? this.registeredArguments.length - 1
               : takesTargets(context, this.args),
           );
+    this.hasPaths = () =>
+      spec.takesPaths === true && this.args.length >= this.registeredArguments.length;
     for (const option of Object.values(spec.options)) this.addOption(option);
     addClusterOption(this);
     this.addHelpText('after', () => guideText(spec, this.createHelp()));

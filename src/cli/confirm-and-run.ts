@@ -29,6 +29,8 @@ interface PreviewableRun<End> {
   readonly logPaths?: readonly string[];
   /** Collects the backups of the run. The output ends with its undo command. */
   readonly currentRun?: CurrentRun;
+  /** The result itself includes the undo command. */
+  readonly printsUndo?: true;
   readonly run: (apply: boolean) => Printable<End> | Promise<Printable<End>>;
   /** Counts the planned changes. */
   readonly changes: (preview: End) => number;
@@ -52,7 +54,8 @@ export async function confirmAndRun<End extends WithProblems>(
 ): Promise<End | null> {
   const { quarantine, nodes = [] } = options;
   const { writes = options.apply, logPaths = nodes.map(({ root }) => root) } = command;
-  if (options.apply && typeof quarantine === 'string')
+  // Hosts check their own quarantines.
+  if (options.apply && typeof quarantine === 'string' && context.hosts.size === 0)
     warnOfVolatileQuarantine(context, quarantine, logPaths);
   if (options.apply && !options.yes) await confirm(context, options, command);
 
@@ -72,7 +75,7 @@ export async function confirmAndRun<End extends WithProblems>(
   }
   release?.();
   const run = command.currentRun?.result().run;
-  if (run && !options.json) await result?.result(undoText(run));
+  if (run && !options.json && !command.printsUndo) await result?.result(undoText(run));
   await result?.writeTo(context.output);
   if (!end) return null;
   if (!writes && command.changes(end) > 0) context.raise(1);

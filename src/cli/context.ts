@@ -8,6 +8,7 @@ import type { Progress } from '../engine/runtime/progress.js';
 import type { Output } from '../output/output.js';
 import type { CommandCall } from '../policy/common/command-call.js';
 import { ProgressLine } from '../output/progress.js';
+import type { HostFailure } from '../remote/transport/hosts.js';
 import type { Style } from '../output/style.js';
 import type { ProgressOptions, RunnerOptions } from './options/common.js';
 
@@ -32,6 +33,8 @@ export class Context {
   isMetadataImplicit = false;
   /** How to reach the remote nodes of the cluster file. Empty if every node is local. */
   hosts: ReadonlyMap<string, HostAccess> = new Map();
+  /** The targets whose hosts did not answer. */
+  failedHosts: readonly HostFailure[] = [];
   /** The cluster file's quarantine as it is written, unless the command line overrides it. */
   remoteQuarantine: string | null = null;
   readonly #cleanUps: (() => void)[] = [];

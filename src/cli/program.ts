@@ -48,11 +48,13 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
       context.call = { ...context.call, name: command.name(), operands };
       if (command.opts<Partial<OutputOptions>>().quiet === true) context.output.silence();
       await context.bufferPipes(documentsOf(context.call));
-      await applyCluster(context, command, targets.length > 0);
+      const hasPaths = command instanceof MalachiCommand && command.hasPaths();
+      await applyCluster(context, command, targets.length > 0 || hasPaths);
       const documents = documentsOf(context.call).flatMap(
         (path) => statOf(context.disk, path) ?? [],
       );
       boundHeap(sumOf(documents, ({ size }) => size));
+      context.originalCall = { ...context.call, operands: command.args };
       nameDocuments(context, command.opts<Partial<OutputOptions>>());
       await resolveInputs(context, command, targets);
     });
@@ -101,7 +103,6 @@ function nameDocuments(context: Context, { json = false }: Partial<OutputOptions
   const { call, newNames } = namePipedInputs(context.disk, context.call, (path) =>
     context.isPipe(path),
   );
-  context.originalCall = context.call;
   context.call = call;
   if (newNames.length === 0 || json) return;
   const names = newNames.join(' and ');

@@ -89,7 +89,11 @@ async function runAndReport(output: Output, work: () => Promise<void>): Promise<
       // Commander has already printed the help, version or usage error.
       return error.exitCode === 0
         ? null
-        : { code: 'EINVALID', message: withoutPrefix(error.message), exitCode: 2 };
+        : {
+            code: 'EINVALID',
+            message: withoutPrefix(error.message).replaceAll('\n', ' '),
+            exitCode: 2,
+          };
     }
     if (!(error instanceof MalachiError)) return reportUnexpected(output, error);
     for (const line of error instanceof MultipleErrors ? error.messages : [error.message])

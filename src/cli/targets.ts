@@ -6,31 +6,22 @@ import type { EventEmitter } from 'node:events';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { pathExists } from '../disk/durable.js';
 import { requireNoArchive } from '../engine/archive/archive-kind.js';
 import { namedRoot, namedRootsBelow } from '../engine/cluster/named-roots.js';
 import type { NodeRoot } from '../engine/cluster/nodes.js';
 import { nodeOfVolume } from '../engine/cluster/volumes.js';
 import { InvalidInputError } from '../errors.js';
-import type { RemoteTarget } from '../operations/plan/locate-nodes.js';
+import { remoteTargetOf } from './places.js';
 import { reachesHosts } from './cluster.js';
 import { statOf, type Context } from './context.js';
 import { HOST_OPTIONS } from './options/hosts.js';
 import { readOptions } from './options/kinds.js';
 import { PROGRESS_OPTIONS } from './options/common.js';
 import { snapshotOf } from './options/nodes.js';
-
-/** As for `scp`, a colon before the first slash separates the host. */
-const REMOTE_TARGET = /^((?:[^/:@\s]+@)?(?:\[[\da-f:]+\]|[^/:@\s[]+)):(.*)$/is;
-
-function parseRemoteTarget(text: string): RemoteTarget | null {
-  const [, host, path] = REMOTE_TARGET.exec(text) ?? [];
-  if (host === undefined || path === undefined || host.startsWith('-')) return null;
-  return { text, ssh: host.replace(/[[\]]/g, ''), path: path === '' ? '.' : path };
-}
+import { sentenceList } from '../basics/counting.js';
 
 /**
- * Asks each remote target for its nodes. A local path that exists takes precedence.
+ * Asks each remote target for its nodes.
  *
  * @returns the local targets.
  */
@@ -40,22 +31,21 @@ export async function addRemoteTargets(
   targets: readonly string[],
 ): Promise<string[]> {
   const unique = [...new Set(targets)];
-  const remote = unique.flatMap(
-    (text) => (pathExists(context.disk, text) ? null : parseRemoteTarget(text)) ?? [],
-  );
+  const remote = unique.flatMap((text) => remoteTargetOf(context, text) ?? []);
   const [first] = remote;
   if (!first) return unique;
   if (!reachesHosts(command))
     throw new InvalidInputError(
-      `${command.name()}: expected a local directory, found the remote target ${first.text}. Use malachi diagnose --plan-out and malachi apply, or run this command on that host`,
+      `${command.name()}: expected a local directory, found the remote target ${first.text}. To repair other hosts, use malachi diagnose --plan-out and malachi apply`,
     );
   const { controllerOf } = await import('./remote/controller.js');
-  const { locateNodes } = await import('../operations/plan/locate-nodes.js');
+  const { locateNodes } = await import('../operations/hosts/locate-nodes.js');
   const controller = controllerOf(
     context,
     readOptions({ ...HOST_OPTIONS, ...PROGRESS_OPTIONS }, command.opts()),
   );
-  const nodes = await locateNodes(controller, remote);
+  const { nodes, failures } = await locateNodes(controller, remote);
+  context.failedHosts = failures;
   context.hosts = new Map(nodes.map(({ node, access }) => [node, access]));
   for (const { text } of remote)
     addNodes(
@@ -77,22 +67,22 @@ export async function addLocalTargets(
   const { disk, output } = context;
   for (const path of directories) requireDirectory(context, path);
   const snapshot = await snapshotOf(disk, command.opts<{ metadata?: string[] }>().metadata ?? []);
+  const inferred: NodeRoot[] = [];
   for (const directory of directories) {
     const ownRoot = namedRoot(disk, directory, snapshot, hostname());
     const roots = ownRoot
       ? [ownRoot]
       : namedRootsBelow(disk, directory, snapshot, (text) => output.note(text));
-    const inferred = roots.filter(
-      ({ node, root }) => nodeOfVolume(disk, join(root, '..')) !== node,
+    inferred.push(
+      ...roots.filter(({ node, root }) => nodeOfVolume(disk, join(root, '..')) !== node),
     );
-    if (inferred.length > 0)
-      output.note(
-        ownRoot
-          ? `Assuming node name ${ownRoot.node}. Override with --node NAME=LOG_DIR.`
-          : `Node names inferred from directory names: ${inferred.map(({ node, root }) => `${node} is ${root}`).join(', ')}.`,
-      );
     addNodes(context, command, directory, roots);
   }
+  const names = sentenceList(inferred.map(({ node }) => node));
+  if (inferred.length > 0)
+    output.note(
+      `Assuming node ${inferred.length === 1 ? 'name' : 'names'} ${names}. Override with --node NAME=LOG_DIR.`,
+    );
 }
 
 function requireDirectory({ disk }: Context, path: string): void {
@@ -117,5 +107,7 @@ function addNodes(
   }));
   // Emit the option event so that the value is parsed and validated like a typed one.
   for (const { value } of added) (command as Command & EventEmitter).emit('option:node', value);
-  context.call = { ...context.call, options: [...options, ...added] };
+  // Suggested commands also repeat a target whose host failed.
+  const given = added.length > 0 ? added : [{ flag: '--node', target: { text, nodes: 1 } }];
+  context.call = { ...context.call, options: [...options, ...given] };
 }

@@ -1,17 +1,15 @@
 import { basename, join, resolve } from 'node:path';
 import type { Snapshot } from '../control-plane/snapshot.js';
-import { emptyRoots } from '../engine/cluster/empty-roots.js';
+import { emptyRoots, emptyRootText } from '../engine/cluster/empty-roots.js';
 import type { NodeRoot } from '../engine/cluster/nodes.js';
 import { compareClusters } from '../engine/cluster/one-cluster.js';
 import { LOG_DIRECTORY, nodeOfVolume } from '../engine/cluster/volumes.js';
 import type { Context } from './context.js';
 
 /** Warns about empty log directories, which are treated as nodes that lost all their data. */
-export function warnOfEmptyLogDirs({ disk, output }: Context, nodes: readonly NodeRoot[]): void {
-  for (const { node, root } of emptyRoots(disk, nodes)) {
-    const question = 'is this the log directory, and is its volume mounted?';
-    output.note(`${node}: no copy was found below ${root}: ${question}`);
-  }
+export function warnOfEmptyLogDirs(context: Context, nodes: readonly NodeRoot[]): void {
+  const localNodes = nodes.filter(({ node }) => !context.hosts.has(node));
+  for (const node of emptyRoots(context.disk, localNodes)) context.output.note(emptyRootText(node));
 }
 
 /** Warns if the Raft directory beside a log directory names another node than `--node` does. */

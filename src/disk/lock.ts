@@ -33,6 +33,12 @@ export function lockLogRoot(
   return takeLock(disk, root, LOCK_PREFIX, self);
 }
 
+/** Fails as `lockLogRoot` would, without taking the lock. */
+export function requireUnlocked(disk: Disk, root: string): void {
+  for (const lock of listLocks(disk, root, LOCK_PREFIX))
+    refuseIfHeld(disk, root, lock, currentProcess(disk));
+}
+
 /** Locks a single file. The lock is stored in the same directory. */
 export function lockFile(disk: Disk, path: string): LogRootLock {
   return takeLock(disk, dirname(path), `.${basename(path)}.lock.`, currentProcess(disk));

@@ -15,6 +15,7 @@ import { isLocalFileSystem, storageKind } from './file-systems.js';
 import { askInterpreter, childProcess } from './interpreter.js';
 
 const { O_RDONLY, O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
+const { W_OK, X_OK } = fs.constants;
 
 const FLAGS: Record<OpenMode, number> = {
   read: O_RDONLY | O_NONBLOCK,
@@ -70,6 +71,7 @@ export const nodeDisk: Disk = {
   removeDirectory: (path) => withStorageError(path, () => fs.rmdirSync(path)),
   freeBytes: (path) => withStorageError(path, () => freeBytes(path)),
   isLocal: (path) => withStorageError(path, () => isLocalFileSystem(path)),
+  checkWritable: (path) => withStorageError(path, () => fs.accessSync(path, W_OK | X_OK)),
   storageKind: (path) => withStorageError(path, () => storageKind(path)),
   whoHolds: (paths, by) =>
     paths[0] === undefined

@@ -48,8 +48,8 @@ export class FilesOfRoot {
 
   /** @param path as the other process sees it. A container can mount the volume anywhere. */
   has(path: string, stat: () => FileStat | null): boolean {
-    if (path.startsWith(this.#root)) return true;
     const openFile = stat();
+    if (path.startsWith(this.#root)) return !this.#isOtherFile(path, openFile);
     if (openFile?.kind !== 'file') return false;
     if (this.#identities.has(openFile.identity)) return true;
     const names = path.split('/');
@@ -59,6 +59,13 @@ export class FilesOfRoot {
       const inRoot = names.slice(-depth).join('/');
       return this.#stat(this.#root + inRoot)?.identity === openFile.identity;
     });
+  }
+
+  /** A process in another mount namespace can have a different volume at the same path. */
+  #isOtherFile(path: string, openFile: FileStat | null): boolean {
+    // A deleted file has no path to compare, so it counts.
+    if (!openFile || openFile.linkCount === 0) return false;
+    return this.#stat(path)?.identity !== openFile.identity;
   }
 
   #stat(path: string): FileStat | null {

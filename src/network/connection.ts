@@ -51,6 +51,8 @@ class ChildConnection implements Connection {
   readonly #idleTimer: NodeJS.Timeout;
   #isActive = false;
   #isEstablished = false;
+  /** The host cannot send while the consumer, such as a pager, is busy. */
+  #isConsuming = false;
   #stderr = '';
   #timedOut = false;
   #startError: string | null = null;
@@ -72,7 +74,7 @@ class ChildConnection implements Connection {
         // Long synchronous work in this process delays I/O, so let pending data arrive first.
         this.#isActive = false;
         setTimeout(() => {
-          if (this.#isActive) return;
+          if (this.#isActive || (this.#isConsuming && this.#isEstablished)) return;
           this.#timedOut = true;
           this.kill();
         }, 50).unref();
@@ -101,8 +103,10 @@ class ChildConnection implements Connection {
   async *output(): AsyncGenerator<Buffer> {
     try {
       for await (const chunk of this.#child.stdout) {
-        if (this.#isEstablished) this.#touch();
+        this.#isConsuming = true;
         yield chunk as Buffer;
+        this.#isConsuming = false;
+        if (this.#isEstablished) this.#touch();
       }
     } catch (error) {
       if (!this.#child.stdout.destroyed) throw error;

@@ -59,30 +59,21 @@ const INPUTS = [
   '--ignore-format',
 ];
 
-/**
- * Returns the command that verifies a `settle` run. A saved plan can be applied without metadata;
- * in that case a dry run of the same plan reports the remaining work.
- */
-export function verifySettleCommandLine(call: CommandCall): string {
-  if (hasOption(call, '--metadata')) {
-    return renderCommand({ name: 'plan-overrun', options: inputsOf(call, INPUTS) });
-  }
-  return renderCommand(withoutOptions(call, ['--apply', '--yes']));
-}
-
 /** Returns a command that verifies records, not just sizes; `null` if the call has no --node. */
 export function verifyRecordsCommandLine(call: CommandCall): string | null {
   const options = inputsOf(call, ['--metadata', '--node', '--ignore-format']);
   if (!hasOption(call, '--node')) return null;
-  return hasOption(call, '--metadata')
-    ? renderCommand({ name: 'compare', options })
-    : inspectCommandLine(call);
+  return renderCommand({ name: 'compare', options });
 }
 
 /** Returns the `inspect` command that shows corruption in the call's log directories. */
 export function inspectCommandLine(call: CommandCall): string {
   const options = [...inputsOf(call, ['--ignore-format']), { flag: '--only-findings' }];
-  return renderCommand({ name: 'inspect', operands: rootsOf(call), options });
+  const nodes = inputsOf(call, ['--node']);
+  // A target or a cluster file may be on another host.
+  return nodes.some(({ target, cluster }) => target ?? cluster)
+    ? renderCommand({ name: 'inspect', options: [...nodes, ...options] })
+    : renderCommand({ name: 'inspect', operands: rootsOf(call), options });
 }
 
 function rootsOf(call: CommandCall): string[] {
@@ -114,8 +105,11 @@ export function withDonors(call: CommandCall, nodes: readonly string[]): Command
 }
 
 /** Returns the `diagnose` command for the same inputs, covering all segments. */
-export function diagnoseCommandLine(call: CommandCall): string {
-  return renderCommand({ name: 'diagnose', options: inputsOf(call) });
+export function diagnoseCommandLine(
+  call: CommandCall,
+  options: readonly GivenOption[] = [],
+): string {
+  return renderCommand({ name: 'diagnose', options: [...inputsOf(call), ...options] });
 }
 
 /**

@@ -2,6 +2,7 @@ import type { SingleBar } from 'cli-progress';
 import { monotonicMs } from '../engine/runtime/monotonic.js';
 import type { Progress, ProgressUnit } from '../engine/runtime/progress.js';
 import { itemAt } from '../basics/lists.js';
+import { safeText } from '../basics/safe-text.js';
 import { bytesInUnits, number } from './words.js';
 
 const SHOWN_AFTER_MS = 500;
@@ -17,6 +18,7 @@ export class ProgressLine implements Progress {
   #total: number | null = 0;
   #unit: ProgressUnit = 'bytes';
   #done = 0;
+  #label = '';
   #startedAt = 0;
   /** Time spent in completed phases. */
   #spentMs = 0;
@@ -34,12 +36,17 @@ export class ProgressLine implements Progress {
     this.#total = total;
     this.#unit = unit;
     this.#done = 0;
+    this.#label = '';
     this.#startedAt = monotonicMs();
     this.#timer = setTimeout(() => void this.#show(), Math.max(0, SHOWN_AFTER_MS - this.#spentMs));
   }
 
   know(total: number): void {
     if (this.#depth === 1) this.#total = total;
+  }
+
+  describe(text: string): void {
+    if (this.#depth === 1) this.#label = safeText(text);
   }
 
   advance(amount: number): void {
@@ -92,7 +99,7 @@ export class ProgressLine implements Progress {
   #text(width: number): string {
     const elapsedMs = monotonicMs() - this.#startedAt;
     const state = { done: this.#done, total: this.#total, unit: this.#unit, elapsedMs };
-    return progressText(state, width);
+    return progressText({ ...state, label: this.#label }, width);
   }
 }
 
@@ -102,6 +109,8 @@ interface ProgressState {
   readonly total: number | null;
   readonly unit: ProgressUnit;
   readonly elapsedMs: number;
+  /** The phase, and the hosts that are still working. */
+  readonly label?: string;
 }
 
 const BAR_WIDTH = 24;
@@ -113,25 +122,33 @@ const BAR_WIDTH = 24;
  * @param width terminal width in columns.
  */
 export function progressText(state: ProgressState, width: number): string {
-  const { done, total, unit, elapsedMs } = state;
+  const { done, total, unit, elapsedMs, label = '' } = state;
   const amount = (value: number): string =>
     unit === 'bytes' ? bytesInUnits(value) : number(Math.round(value));
   const unitName = unit === 'bytes' ? '' : ` ${unit}`;
   const perMs = elapsedMs > 0 ? done / elapsedMs : 0;
   const rate = `${amount(perMs * 1000)}/s`;
-  if (total === null) return widest([[`${amount(done)}${unitName}`, rate]], width);
+  if (total === null)
+    return widest(
+      done === 0 && label !== ''
+        ? [[label, `${Math.floor(elapsedMs / 1000)} s`]]
+        : [[label, `${amount(done)}${unitName}`, rate]],
+      width,
+    );
 
   const part = total > 0 ? Math.min(1, done / total) : 1;
   const full = Math.floor(part * BAR_WIDTH);
   const bar = `[${'#'.repeat(full)}${'.'.repeat(BAR_WIDTH - full)}]`;
   const percent = `${Math.floor(part * 100)}%`;
   const amounts = `${amount(Math.min(done, total))} of ${amount(total)}${unitName}`;
-  const restText = perMs > 0 ? `${Math.ceil(Math.max(0, total - done) / perMs / 1000)} s left` : '';
+  const restText =
+    perMs > 0 && done < total ? `${Math.ceil((total - done) / perMs / 1000)} s left` : '';
   return widest(
     [
-      [`${bar} ${percent}`, amounts, rate, restText],
-      [percent, amounts, rate, restText],
-      [percent, restText],
+      [label, `${bar} ${percent}`, amounts, rate, restText],
+      [label, percent, amounts, rate, restText],
+      [label, percent, amounts, restText],
+      [label, percent, restText],
       [percent],
     ],
     width,

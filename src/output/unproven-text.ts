@@ -31,9 +31,7 @@ export function renderUnproven(entries: readonly SegmentUnproven[], view: Unprov
   const closing = [
     ...(rest > 0 ? [`And ${number(rest)} more with unproven records: see --json.`] : []),
     ...(entries.length > 0
-      ? [
-          'Unproven records are intact, but may belong to another segment. See "malachi explain unproven".',
-        ]
+      ? ['Unproven records may belong to another segment: see "malachi explain unproven".']
       : []),
   ];
   return shown.map((entry) => renderEntry(entry, view)).join('') + paragraphs(closing, view.style);

@@ -238,7 +238,8 @@ export type ListedCopy = v.InferOutput<typeof listedCopy>;
 export type CopyProgress = Responses['check']['states'][number];
 
 export const requestHead = v.object({
-  kind: v.picklist(Object.keys(REQUESTS) as RequestKind[]),
+  /** A key of `REQUESTS`, or the name of a procedure. */
+  kind: v.string(),
   target,
   /** How long the agent waits for the controller's next block. */
   timeoutSeconds: v.number(),

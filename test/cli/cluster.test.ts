@@ -60,7 +60,7 @@ test('command-line options override the cluster file', () => {
   const diagnosed = malachi(['diagnose', '.', '--cluster', 'etc/cluster.json'], { cwd });
   expect([diagnosed.status, diagnosed.stderr]).toEqual([
     1,
-    expect.stringMatching(/^Node names inferred /),
+    expect.stringMatching(/^Assuming node names malachi@n1, /),
   ]);
 });
 

@@ -146,7 +146,7 @@ test('prevents loss on restart with a placeholder and offers earlier backups as 
     parseResult<JsonResult>(malachi([...args, '--json'], { cwd }).stdout).steps;
   const start = steps().find(({ kind }) => kind === 'start');
   expect(start?.loses).toEqual([]);
-  expect(malachi(args, { cwd }).stdout.replaceAll(/\s+/g, ' ')).toContain(
+  expect(malachi([...args, '--steps'], { cwd }).stdout.replaceAll(/\s+/g, ' ')).toContain(
     'DATA LOSS: after steps 1 to 3, replace 1 unrecoverable record of bills-r0-s2 with an empty placeholder so that 11 later records become readable.',
   );
 

@@ -57,16 +57,12 @@ describe.each(NAMES)('in a directory named %j', (name) => {
     const metadata = jsonText({ topics: [topicJson('events', [sealed])] });
     writeFileSync(join(cwd, `${name}.json`), metadata);
     const inputs = ['--metadata', `${name}.json`, '--node', `n1=${name}`];
-    const [settling = '', reading = ''] = run(cwd, ['plan-overrun', ...inputs]);
-    expect([runCommandLine(reading, cwd).status, runCommandLine(reading, cwd).stderr]).toEqual([
-      1,
-      '',
-    ]);
+    const settling = only(run(cwd, ['plan-overrun', ...inputs]));
     const planned = runCommandLine(settling, cwd);
     expect([planned.status, planned.stderr]).toEqual([1, '']);
     const applied = runCommandLine(only(suggestedCommands(planned.stdout)), cwd);
     expect([applied.status, applied.stderr]).toEqual([0, '']);
-    const [check = '', , undo = ''] = suggestedCommands(applied.stdout);
+    const [undo = '', check = ''] = suggestedCommands(applied.stdout);
     expect(runCommandLine(check, cwd).status).toBe(0);
     expect(runCommandLine(undo, cwd).status).toBe(0);
     expect(readTree(join(cwd, name))).toEqual(before);

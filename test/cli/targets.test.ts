@@ -1,27 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { bin, malachi } from '../helpers/cli/cli.js';
-import { tempCopy } from '../helpers/disk/temp.js';
 import { readTree } from '../helpers/disk/tree.js';
-import { goldenCase } from '../helpers/raft/volumes.js';
-
-const LOG = 'log/orders-r0-s0/00000000000000000000.log';
-const REMOTE = ['n1:copy/n1', 'n2:copy/n2/log', 'root@n3:copy/n3'];
-
-/** Real volumes in `copy/`, and an `ssh` that runs its command on this machine. */
-function volumes() {
-  const cwd = dirname(tempCopy(goldenCase('clean')));
-  mkdirSync(join(cwd, 'bin'));
-  const script = (name: string, text: string): void =>
-    writeFileSync(join(cwd, 'bin', name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
-  script('ssh', '[ "$1" = -T ] || exit 255\nshift 2\nexec sh -c "$*"');
-  script('malachi', `exec "${process.execPath}" "${bin}" "$@"`);
-  const environment = { PATH: `${join(cwd, 'bin')}:${process.env['PATH']}` };
-  const run = (...words: string[]) => malachi(words, { cwd, environment });
-  return { cwd, script, run, at: (path: string) => join(cwd, 'copy', path) };
-}
+import { LOG, REMOTE, volumes } from '../helpers/remote/ssh-volumes.js';
 
 describe('local targets', () => {
   test.each([[['copy']], [['copy/n1', 'copy/n2/log', 'copy/n3']]])(
@@ -137,7 +119,7 @@ describe('remote targets', () => {
 });
 
 test.each([
-  ['settle n1:copy/n1', 'found the remote target'],
+  ['repair n1:copy/n1', 'found the remote target'],
   ['diagnose n1:copy/n1 other:copy/n1', 'expected one volume of n1@127.0.0.1'],
   ['diagnose n1:nowhere', 'no such directory'],
   ['diagnose backup.tar.gz', 'found an archive'],

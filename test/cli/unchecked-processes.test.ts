@@ -6,17 +6,17 @@ import type { Context } from '../../src/cli/context.js';
 function notes(processes: number): string[] {
   const lines: string[] = [];
   const output = { note: (line: string) => void lines.push(line) };
-  const names = Array.from({ length: processes }, (_, n) => ({ pid: n + 2, name: `kworker/${n}` }));
-  warnOfUncheckedProcesses({ output } as unknown as Context, names);
+  const names = Array.from({ length: processes }, (_, n) => ({ pid: n + 2, name: 'beam.smp' }));
+  warnOfUncheckedProcesses({ output } as unknown as Context, [...names, { pid: 1, name: 'init' }]);
   return lines;
 }
 
-test('reports any number of inaccessible processes in one line', () => {
+test('reports the inaccessible processes that may be nodes in one line', () => {
   expect(notes(0)).toEqual([]);
   expect(notes(1)).toEqual([
-    'Process 2 (kworker/0) could not be checked for open files. This matters only if a node is running.',
+    'Process 2 (beam.smp) could not be checked for open files. This matters only if a node is running.',
   ]);
   expect(notes(85)).toEqual([
-    'Processes 2 (kworker/0), 3 (kworker/1), 4 (kworker/2) and 82 more could not be checked for open files. This matters only if a node is running.',
+    'Processes 2 (beam.smp), 3 (beam.smp), 4 (beam.smp) and 82 more could not be checked for open files. This matters only if a node is running.',
   ]);
 });

@@ -3,7 +3,6 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   applyCommandLine,
-  verifySettleCommandLine,
   nextBatchLine,
   settleCommandLine,
 } from '../../src/output/command-line.js';
@@ -68,18 +67,7 @@ test('follow-up commands change only the necessary flags', () => {
   );
 });
 
-test('settle and its verification command reuse the planning inputs', () => {
-  const applied = [...options, { flag: '--apply' }, { flag: '--yes' }];
-  expect(verifySettleCommandLine({ name: 'settle', options: applied })).toBe(
-    'malachi plan-overrun --node a=/x --metadata m --partial',
-  );
-  const followed = [
-    { flag: '--plan', value: 'p' },
-    { flag: '--node', value: 'a=/x' },
-  ];
-  expect(
-    verifySettleCommandLine({ name: 'settle', options: [...followed, { flag: '--apply' }] }),
-  ).toBe('malachi settle --plan p --node a=/x');
+test('settle reuses the planning inputs', () => {
   expect(settleCommandLine({ name: 'plan-overrun', options })).toBe(
     'malachi settle --node a=/x --metadata m --after a --partial',
   );

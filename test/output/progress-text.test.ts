@@ -11,7 +11,8 @@ test.each([
   [80, '[######..................] 25%  25.0 MiB of 100.0 MiB  25.0 MiB/s  3 s left'],
   [76, '[######..................] 25%  25.0 MiB of 100.0 MiB  25.0 MiB/s  3 s left'],
   [75, '25%  25.0 MiB of 100.0 MiB  25.0 MiB/s  3 s left'],
-  [40, '25%  3 s left'],
+  [40, '25%  25.0 MiB of 100.0 MiB  3 s left'],
+  [30, '25%  3 s left'],
   [10, '25%'],
   [3, '25'],
 ])('fits progress into %i columns', (width, text) => {
@@ -20,13 +21,27 @@ test.each([
 
 test.each([
   ['nothing done yet', { ...some, done: 0 }, `${bar(0)} 0%  0 B of 100.0 MiB  0 B/s`],
-  ['all done', { ...some, done: 100 * MIB }, '100%  100.0 MiB of 100.0 MiB  100.0 MiB/s  0 s left'],
+  [
+    'all done',
+    { ...some, done: 100 * MIB },
+    `${bar(24)} 100%  100.0 MiB of 100.0 MiB  100.0 MiB/s`,
+  ],
   [
     'more than the total',
     { ...some, done: 200 * MIB },
-    '100%  100.0 MiB of 100.0 MiB  200.0 MiB/s  0 s left',
+    `${bar(24)} 100%  100.0 MiB of 100.0 MiB  200.0 MiB/s`,
   ],
   ['nothing to do', { ...some, done: 0, total: 0 }, `${bar(24)} 100%  0 B of 0 B  0 B/s`],
+  [
+    'a phase',
+    { ...some, label: 'Scanning n3 (2/3 done)' },
+    'Scanning n3 (2/3 done)  25%  25.0 MiB of 100.0 MiB  25.0 MiB/s  3 s left',
+  ],
+  [
+    'a silent host',
+    { ...some, done: 0, total: null, label: 'Scanning n3 (2/3 done)' },
+    'Scanning n3 (2/3 done)  1 s',
+  ],
   ['no total', { ...some, total: null }, '25.0 MiB  25.0 MiB/s'],
   [
     'copies',

@@ -107,7 +107,7 @@ test('caps progress at the total', async () => {
   await advanceTime(1000);
   line.advance(5000);
   await advanceTime(200);
-  expect(shown(written())).toMatch(/100% {2}1000 B of 1000 B .* 0 s left$/);
+  expect(shown(written())).toMatch(/100% {2}1000 B of 1000 B {2}[^ ]+ KiB\/s$/);
   line.end();
 });
 

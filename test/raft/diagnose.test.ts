@@ -81,7 +81,7 @@ describe('volumes', () => {
   test('the steps rebuild an empty volume and explain its first start', () => {
     const { run, text, diagnose, follow, page, remove } = volumes('killed');
     for (const path of ['log', 'ra']) remove(path, ['n3']);
-    expect(run('diagnose .').stderr).toContain('directory names: n3@127.0.0.1 is n3/log.');
+    expect(run('diagnose .').stderr).toContain('Assuming node name n3@127.0.0.1.');
     const first = diagnose();
     expect(first.steps).toMatchObject([{ layout: 'no_log_directory' }, { kind: 'diagnose' }]);
     follow(first.steps);
@@ -282,7 +282,7 @@ test.each([
   for (const volume of VOLUMES) flip(at(firstLog(volume)), 100);
   const result = diagnose();
   expect(result).toMatchObject({ summary: { lost_records: lost } });
-  expect(page().includes('DATA LOSS')).toBe(lost > 0);
+  expect(page('v --steps').includes('DATA LOSS')).toBe(lost > 0);
   follow(result.steps);
   expect(page()).toMatch(/^Healthy/);
 });
@@ -293,5 +293,5 @@ test('warns about a legal hold before the steps that change the topic', () => {
   expect(diagnose()).not.toHaveProperty('legal_holds');
   flip(at(firstLog('n1')), 100);
   expect(diagnose()).toMatchObject({ legal_holds: ['orders'] });
-  expect(page()).toMatch(/orders is under legal hold.*Recovery steps/);
+  expect(page()).toMatch(/orders is under legal hold.*Plan the repair/);
 });

@@ -124,3 +124,11 @@ test('plans, applies and undoes with targets instead of a cluster file', () => {
   cluster.run(0, restore);
   cluster.assertOriginal();
 });
+
+test('inspects, searches, settles and undoes through ssh', () => {
+  const targets = HOSTS.map((host) => `${destination(host)}:/var/lib/malachi`).join(' ');
+  assert.match(cluster.run(1, `inspect ${targets} --only-findings`), /:\/var\/lib\/malachi\/log\//);
+  assert.match(cluster.run(1, `compare ${targets}`), /--plan-out plan\.json/);
+  assert.match(cluster.run(1, `plan-overrun ${targets}`), /compared with the sealed size/);
+  cluster.assertOriginal();
+});

@@ -1,3 +1,4 @@
+import type { Problem } from '../../engine/runtime/problem.js';
 import { InvalidInputError } from '../../errors.js';
 import { reportProblems, printResult, streamedResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
@@ -5,6 +6,7 @@ import type { Context } from '../context.js';
 import { warnOfUnknownNodes, warnOfMixedClusters, warnOfEmptyLogDirs } from '../warnings.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS, onlyFindingsOption } from '../options/common.js';
 import { flagOption, type ValuesOf } from '../options/kinds.js';
+import { HOST_OPTIONS } from '../options/hosts.js';
 import { CLUSTER_OPTIONS, snapshotOf } from '../options/nodes.js';
 
 const OPTIONS = {
@@ -12,6 +14,7 @@ const OPTIONS = {
   copies: flagOption('--copies', 'show each copy'),
   onlyFindings: onlyFindingsOption('segments'),
   ignoreFormat: IGNORE_FORMAT,
+  ...HOST_OPTIONS,
   ...RUNNER_OPTIONS,
 };
 type Options = ValuesOf<typeof OPTIONS>;
@@ -22,6 +25,7 @@ export const compareCommand: CommandSpec<typeof OPTIONS> = {
     'Compares the replicas of each segment with each other, byte for byte, and with the ' +
     'metadata. Nothing is changed.',
   takesTargets: true,
+  reachesHosts: true,
   options: OPTIONS,
   notes: [
     'Each segment gets the first verdict that applies: damaged, trailing_garbage, missing, ' +
@@ -32,6 +36,7 @@ export const compareCommand: CommandSpec<typeof OPTIONS> = {
       'JSON output).',
   ],
   examples: [
+    '$ malachi compare n{1,2,3}:/var/lib/malachi --only-findings',
     '$ malachi compare --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2 \\',
     '    --metadata events.json --copies',
     "$ malachi compare … --json | jq '.segments[] | select(.nodes != [])'",
@@ -40,27 +45,43 @@ export const compareCommand: CommandSpec<typeof OPTIONS> = {
     0: 'all copies match each other and the metadata',
     1: 'copies differ or need settling, there is nothing to compare, or the metadata or a replica was not given',
     2: 'invalid input, or node names that appear in no replica set',
-    3: 'a copy could not be read',
+    3: 'a copy could not be read, or a host could not be reached',
     4: 'unknown log directory format',
   },
   run: runCompare,
 };
 
 async function runCompare(context: Context, options: Options): Promise<void> {
-  const { compareStream } = await import('../../operations/compare/compare.js');
-  const { isSound } = await import('../../operations/compare/compared-segment.js');
-  const { nodes, inventories, ignoreFormat, copies, onlyFindings } = options;
-  if (nodes.length + inventories.length === 0) {
+  if (options.nodes.length + options.inventories.length === 0) {
     throw new InvalidInputError(
       'compare: expected a --node NAME=LOG_DIR or an --inventory, found neither',
     );
   }
+  if (context.hosts.size === 0) return printComparison(context, options, []);
+  const { withHostSurvey } = await import('../remote/diagnose.js');
+  await withHostSurvey(context, options, ({ nodes, inventories = [], metadata }, failures) =>
+    printComparison(context, { ...options, nodes, inventories, metadata }, failures),
+  );
+}
+
+async function printComparison(
+  context: Context,
+  options: Options,
+  hostErrors: readonly Problem[],
+): Promise<void> {
+  const { compareStream } = await import('../../operations/compare/compare.js');
+  const { isSound } = await import('../../operations/compare/compared-segment.js');
+  const { nodes, inventories, ignoreFormat, copies, onlyFindings } = options;
   const snapshot = await snapshotOf(context.disk, options.metadata);
   const progress = context.progress(options);
   const md5 = options.json || copies;
   const request = { inventories, ignoreFormat, onlyLooks: true, progress, md5 };
   const stream = compareStream(context.disk, nodes, snapshot, request, context.runner(options));
-  const result = streamedResult(stream, {
+  async function* withHostErrors(): typeof stream {
+    const end = yield* stream;
+    return { ...end, errors: [...end.errors, ...hostErrors] };
+  }
+  const result = streamedResult(withHostErrors(), {
     list: 'segments',
     page: async ({ call, style }) => {
       const { ComparisonPage } = await import('../../output/compare/compare-page.js');
@@ -71,6 +92,7 @@ async function runCompare(context: Context, options: Options): Promise<void> {
         copies,
         hasMetadata: snapshot !== null,
         isUncertain,
+        hasAgents: context.hosts.size > 0,
         run: stampOf(new Date()),
       };
       return new ComparisonPage(detail, call, style);

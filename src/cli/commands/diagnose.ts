@@ -21,6 +21,10 @@ import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS, requireCluster } from '../options/n
 const OPTIONS = {
   ...CLUSTER_OPTIONS,
   copies: flagOption('--copies', 'list every copy instead of grouping similar ones'),
+  showsSteps: flagOption(
+    '--steps',
+    'for local nodes: print the individual recovery commands instead of offering a plan',
+  ),
   ignoreFormat: IGNORE_FORMAT,
   ...DIAGNOSIS_OPTIONS,
   planOut: textOption('--plan-out <file>', 'write a repair plan for malachi apply'),
@@ -85,11 +89,14 @@ const PLAN_FLAGS = [
   '--staging-size',
 ];
 
+/** Options that answer a question of an earlier diagnosis. */
+const ANSWER_FLAGS = ['--prefer', '--fill-lost', '--discard-unproven'];
+
 export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
-  summary: 'find problems and print the recovery steps',
+  summary: 'find problems and plan the recovery',
   description:
-    'Checks every copy of every segment, reports the problems found, and prints the recovery ' +
-    'commands in the order to run them. With --plan-out, writes a plan that malachi apply carries ' +
+    'Checks every copy of every segment, reports the problems found, and says what to do ' +
+    'next. With --plan-out, writes a plan that malachi apply carries ' +
     'out in one step. No log directory is changed.',
   takesTargets: true,
   options: OPTIONS,
@@ -102,7 +109,7 @@ export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi diagnose n{1,2,3}:/var/lib/malachi --plan-out plan.json',
     '$ malachi diagnose … --plan-out plan.json --donor backup.tar.gz',
     '$ malachi diagnose /mnt/volumes                       # all nodes stopped',
-    "$ malachi diagnose /var/lib/malachi/data              # this host's node",
+    "$ malachi diagnose /var/lib/malachi                   # this host's node",
     '$ malachi diagnose --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2 \\',
     '    --metadata topics.json',
     '$ malachi diagnose /mnt/nodes --metadata topics.json  # contains n1, n2, n3',
@@ -142,10 +149,15 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
           ),
         };
   if (!diagnosis.summary.isHealthy) context.raise(1);
-  if (!isRemote) warnOfEmptyLogDirs(context, request.nodes);
+  warnOfEmptyLogDirs(context, request.nodes);
+  const { offeringPlan } = await import('../../operations/plan/plan-commands.js');
+  const usesSteps = options.showsSteps || isRemote || options.planOut !== null;
+  const shown = usesSteps ? diagnosis : offeringPlan(diagnosis, request);
+  const isFollowUp = inputsOf(context.call, ANSWER_FLAGS).length > 0;
+  const view = { copies: options.copies, isFresh: isRemote, isFollowUp };
   const result = completeResult(
     diagnosis,
-    (_, { style }) => renderDiagnosis(diagnosis, options, style, renderPlan?.(style)),
+    (_, { style }) => renderDiagnosis(shown, view, style, renderPlan?.(style)),
     () => ({ ...diagnosisDocument(diagnosis), ...fields }),
   );
   await printResult(context, options, result);

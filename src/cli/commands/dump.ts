@@ -1,8 +1,7 @@
 import { Argument } from 'commander';
 import { InvalidInputError } from '../../errors.js';
-import type { DumpEnd, dumpSteps } from '../../operations/dump/dump.js';
-import type { RecordFilter } from '../../operations/dump/record-filter.js';
-import type { DumpRenderer } from '../../output/pages/dump.js';
+import type { DumpEnd } from '../../operations/dump/dump.js';
+import { recordFilterOf } from '../../operations/dump/record-filter.js';
 import { ResultWriter } from '../../output/result-writer.js';
 import { reportProblems } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
@@ -17,6 +16,12 @@ import {
   type ValuesOf,
 } from '../options/kinds.js';
 import { parseOffset, parseTime, integerParser } from '../options/parsers.js';
+import { HOST_OPTIONS } from '../options/hosts.js';
+import { NODES } from '../options/nodes.js';
+import { hasRemotePath, openPlaces, requirePaths } from '../places.js';
+import type { DumpedRecords } from '../../operations/dump/dump-file.js';
+import type { DumpScope } from '../../operations/dump/select-files.js';
+import type { RenderCall } from '../../output/salvage-line.js';
 import { VALUE_FORMS } from '../../format/frame/record-json.js';
 
 const OPTIONS = {
@@ -44,6 +49,8 @@ const OPTIONS = {
   format: choiceOption('--format <format>', 'how to show records', ['table', 'ndjson']),
   value: choiceOption('--value <form>', 'how to show values', VALUE_FORMS),
   ignoreFormat: IGNORE_FORMAT,
+  nodes: NODES,
+  ...HOST_OPTIONS,
 };
 type Options = ValuesOf<typeof OPTIONS>;
 
@@ -53,9 +60,11 @@ export const dumpCommand: CommandSpec<typeof OPTIONS> = {
     'Prints the records that match all filters, in offset order. A log directory is read by ' +
     'topic, range and segment, and each record is shown with its segment. Nothing is changed.',
   argument: new Argument(
-    '<path>',
-    'a .log file, a segment or log directory, a quarantine or one of its entries',
+    '[path...]',
+    'a .log file, a segment or log directory, a volume, a quarantine or one of its entries; or [USER@]HOST:PATH',
   ),
+  takesPaths: true,
+  reachesHosts: true,
   options: OPTIONS,
   notes: [
     'A time is ISO 8601 (2026-01-31 or 2026-01-31T09:30:00+01:00; UTC if it has no zone) or ' +
@@ -70,7 +79,7 @@ export const dumpCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi dump data/events-r0-s3 --reverse --limit 10',
     '$ malachi dump data/events-r0-s3 --from-offset 1200 --format ndjson',
     '$ malachi dump data/events-r0-s3 --format ndjson | jq -r .value.data',
-    '$ malachi dump data --topic orders --key order-131',
+    '$ malachi dump n{1,2,3}:/var/lib/malachi --topic orders --key order-131',
     '$ malachi dump data --since 2026-01-31T09:00Z --until 2026-01-31T09:05Z',
   ],
   exitCodes: {
@@ -79,97 +88,96 @@ export const dumpCommand: CommandSpec<typeof OPTIONS> = {
       'files are not contiguous, or a file is corrupt and its records after the corruption are ' +
       'not shown (with --limit, only corruption found before the limit is reached counts)',
     2: 'invalid input',
-    3: 'a file could not be read',
+    3: 'a file could not be read, or a host could not be reached',
     4: 'unknown log directory format',
   },
   run: runDump,
 };
 
-async function runDump(context: Context, options: Options, path: string): Promise<void> {
-  const filter = filterOf(options);
-  const { selectFiles } = await import('../../operations/dump/select-files.js');
-  const { dumpSteps } = await import('../../operations/dump/dump.js');
-  const {
-    DumpRenderer,
-    INCOMPLETE_SEARCH,
-    describeDamage,
-    isIncomplete,
-    nextAfterDamage,
-    topicNotes,
-  } = await import('../../output/pages/dump.js');
+/** The selected files, on this host or on others. */
+interface RecordSource {
+  readonly scope: DumpScope;
+  readonly hasFiles: boolean;
+  readonly render?: RenderCall;
+  /** Returns the summary, or `null` if `write` returned `false`. */
+  dump(write: (records: DumpedRecords) => Promise<boolean>): Promise<DumpEnd | null>;
+}
+
+async function runDump(context: Context, options: Options, paths: string[]): Promise<void> {
+  requirePaths('dump', paths, options.nodes);
+  requireTimeRange(options);
+  const pages = await import('../../output/pages/dump.js');
   const { gapLine } = await import('../../output/gap-text.js');
-
-  const { disk, output } = context;
-
-  const target = selectFiles(disk, path, options);
-  const { labels } = target;
-  const isSearch = labels !== null || filter !== undefined || options.topics.length > 0;
+  const { output } = context;
+  const [path, ...others] = paths;
+  const source = await (path !== undefined &&
+  others.length + options.nodes.length === 0 &&
+  !hasRemotePath(context, paths)
+    ? localSource(context, options, path)
+    : hostSource(context, options, paths));
+  const { labels, problems } = source.scope;
+  const isSearch = labels !== null || !!recordFilterOf(options) || options.topics.length > 0;
   const format = options.json ? 'json' : options.format;
   const style = await context.style(options);
-  const renderer = new DumpRenderer(format, options.value, style, { labels, isSearch });
+  const renderer = new pages.DumpRenderer(format, options.value, style, { labels, isSearch });
   const writer = new ResultWriter(output);
 
-  const steps = dumpSteps(disk, target.files, {
-    ...options,
-    filter,
-    limit: options.limit ?? Infinity,
-    progress: context.streamingProgress(options),
+  const dump = await source.dump(async (records) => {
+    for (const chunk of renderer.records(records)) if (writer.add(chunk)) await writer.flush();
+    return !output.readerGone;
   });
-  const dump = await writeRecords(steps, renderer, writer, output);
   if (!dump) return;
-  const end = { ...dump, errors: [...target.problems, ...dump.errors] };
+  const end = { ...dump, errors: [...problems, ...dump.errors] };
   await writer.write(renderer.end(end));
   await writer.flush();
   if (end.damages.length + end.gaps.length > 0) context.raise(1);
   const salvageDirectory = await context.salvageDirectory();
   for (const damage of end.damages) {
-    output.error(describeDamage(damage));
-    output.note(nextAfterDamage(damage, salvageDirectory));
+    output.error(pages.describeDamage(damage));
+    output.note(pages.nextAfterDamage(damage, salvageDirectory, source.render));
   }
   for (const gap of end.gaps) output.error(gapLine(gap));
   reportProblems(context, end.errors);
-  for (const note of topicNotes(target)) output.note(note);
-  if (isSearch && target.files.length > 0 && isIncomplete(end)) output.note(INCOMPLETE_SEARCH);
+  for (const note of pages.topicNotes(source.scope)) output.note(note);
+  if (isSearch && source.hasFiles && pages.isIncomplete(end)) output.note(pages.INCOMPLETE_SEARCH);
 }
 
-function filterOf({ keys, since, until }: Options): RecordFilter | undefined {
+function requireTimeRange({ since, until }: Options): void {
   if (since !== null && until !== null && since >= until)
     throw new InvalidInputError(
       since > until
         ? '--since is later than --until, so no record can match'
         : '--since equals --until, which is exclusive, so no record can match',
     );
-  if (keys.length === 0 && since === null && until === null) return undefined;
-  // Tables show a binary key as 0xHEX.
-  const bytesOf = (key: string): Buffer[] => [
-    Buffer.from(key),
-    ...(/^0x([\da-f]{2})+$/i.test(key) ? [Buffer.from(key.slice(2), 'hex')] : []),
-  ];
-  return { keys: keys.length === 0 ? null : keys.flatMap(bytesOf), since, until };
 }
 
-/** Streams the records. Returns the summary, or `null` if the reader closed the pipe. */
-async function writeRecords(
-  steps: ReturnType<typeof dumpSteps>,
-  renderer: DumpRenderer,
-  writer: ResultWriter,
-  output: Context['output'],
-): Promise<DumpEnd | null> {
-  const { yieldToEventLoop } = await import('../../engine/runtime/event-loop.js');
-  try {
-    for (;;) {
-      const step = steps.next();
-      if (step.done === true) return step.value;
-      if (typeof step.value === 'object') {
-        for (const chunk of renderer.records(step.value)) {
-          if (writer.add(chunk)) await writer.flush();
-        }
-      }
-      if (output.readerGone) return null;
-      await yieldToEventLoop();
-    }
-  } finally {
-    // Always close the file and clear the progress line.
-    steps.return({ records: 0, damages: [], gaps: [], errors: [] });
-  }
+async function localSource(
+  context: Context,
+  options: Options,
+  path: string,
+): Promise<RecordSource> {
+  const { selectFiles } = await import('../../operations/dump/select-files.js');
+  const { dumpSteps, forEachGroup } = await import('../../operations/dump/dump.js');
+  const scope = selectFiles(context.disk, path, options);
+  const steps = dumpSteps(context.disk, scope.files, {
+    ...options,
+    filter: recordFilterOf(options),
+    limit: options.limit ?? Infinity,
+    progress: context.streamingProgress(options),
+  });
+  return { scope, hasFiles: scope.files.length > 0, dump: (write) => forEachGroup(steps, write) };
+}
+
+async function hostSource(
+  context: Context,
+  options: Options,
+  paths: readonly string[],
+): Promise<RecordSource> {
+  const { dumpHosts, selectOnHosts } = await import('../../operations/hosts/dump-hosts.js');
+  const { controller, places, render } = await openPlaces(context, options, paths);
+  const { topics, ignoreFormat, keys, since, until, fromOffset, reverse, limit } = options;
+  const request = { topics, ignoreFormat, keys, since, until, fromOffset, reverse, limit };
+  const scope = await selectOnHosts(controller, places, request);
+  const hasFiles = scope.labels === null || scope.labels.size > 0;
+  return { scope, hasFiles, render, dump: (write) => dumpHosts(scope.places, request, write) };
 }

@@ -8,6 +8,9 @@ import {
   RUNNER_OPTIONS,
   onlyFindingsOption,
 } from '../options/common.js';
+import { HOST_OPTIONS } from '../options/hosts.js';
+import { NODES } from '../options/nodes.js';
+import { hasRemotePath, openPlaces, requirePaths } from '../places.js';
 import { flagOption, type ValuesOf } from '../options/kinds.js';
 
 const OPTIONS = {
@@ -20,6 +23,8 @@ const OPTIONS = {
   byTopic: flagOption('--by-topic', 'total the records and bytes of each topic'),
   onlyFindings: onlyFindingsOption('files'),
   ignoreFormat: IGNORE_FORMAT,
+  nodes: NODES,
+  ...HOST_OPTIONS,
   ...RUNNER_OPTIONS,
 };
 type Options = ValuesOf<typeof OPTIONS>;
@@ -29,7 +34,12 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
   description:
     'Scans segment files the way a node does at startup. Reports what the node would do to ' +
     'each file and which records are still recoverable. Nothing is changed.',
-  argument: new Argument('<path...>', 'a .log file, a segment directory or a log directory'),
+  argument: new Argument(
+    '[path...]',
+    'a .log file, a segment or log directory, a volume or a directory of volumes; or [USER@]HOST:PATH',
+  ),
+  takesPaths: true,
+  reachesHosts: true,
   options: OPTIONS,
   notes: [
     'A file given directly may have any name ending in .log. If the name is not a base ' +
@@ -38,7 +48,8 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
       'The totals count every replica given, and exclude records after corruption.',
   ],
   examples: [
-    '$ malachi inspect /var/lib/malachi/data          # all segments of a node',
+    '$ malachi inspect /var/lib/malachi               # all segments of a node',
+    '$ malachi inspect n{1,2,3}:/var/lib/malachi --only-findings',
     '$ malachi inspect data/events-r0-s3 --map --hex  # one segment in detail',
     '$ malachi inspect data --by-topic                # size of each topic',
     '$ malachi inspect data/*/00000000000000000000.log --json | jq .summary',
@@ -47,21 +58,21 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
     0: 'every file is clean or has a blank tail',
     1: 'a torn write, corruption (rot), a bad or stale index, wrong offsets, or gaps',
     2: 'invalid input',
-    3: 'a file could not be read',
+    3: 'a file could not be read, or a host could not be reached',
     4: 'unknown log directory format',
   },
   run: runInspect,
 };
 
 async function runInspect(context: Context, options: Options, paths: string[]): Promise<void> {
-  const { inspectStream, hasFinding } = await import('../../operations/inspect/inspect.js');
-  const request = { ...options, rules: options.release ?? undefined };
-  const stream = inspectStream(context.disk, paths, request, context.runner(options));
+  requirePaths('inspect', paths, options.nodes);
+  const { hasFinding } = await import('../../operations/inspect/inspect.js');
+  const { stream, render } = await startInspection(context, options, paths);
   const result = streamedResult(stream, {
     list: 'files',
     page: async ({ style }) => {
       const { InspectionPage } = await import('../../output/pages/inspect.js');
-      return new InspectionPage(style, await context.salvageDirectory(), !options.byTopic);
+      return new InspectionPage(style, await context.salvageDirectory(), !options.byTopic, render);
     },
     isShown: (file) => !options.onlyFindings || hasFinding(file),
     exitCodes: (file) => [hasFinding(file) ? 1 : 0],
@@ -70,4 +81,17 @@ async function runInspect(context: Context, options: Options, paths: string[]): 
   if (!end) return;
   if (end.gaps.length > 0) context.raise(1);
   reportProblems(context, end.errors);
+}
+
+async function startInspection(context: Context, options: Options, paths: readonly string[]) {
+  const { preallocBytes, map, hex, byTopic, ignoreFormat, release, nodes } = options;
+  const request = { preallocBytes, map, hex, byTopic, ignoreFormat, rules: release ?? undefined };
+  if (!hasRemotePath(context, paths)) {
+    const { inspectStream } = await import('../../operations/inspect/inspect.js');
+    const all = [...paths, ...nodes.map(({ root }) => root)];
+    return { stream: inspectStream(context.disk, all, request, context.runner(options)) };
+  }
+  const { inspectHosts } = await import('../../operations/hosts/inspect-hosts.js');
+  const { controller, places, render } = await openPlaces(context, options, paths);
+  return { stream: inspectHosts(controller, places, request), render };
 }

@@ -6,10 +6,12 @@ import type { Context } from '../context.js';
 import { warnOfEmptyLogDirs } from '../warnings.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
 import { listOption, type ValuesOf } from '../options/kinds.js';
+import { HOST_OPTIONS } from '../options/hosts.js';
 import { OVERRUN_OPTIONS } from '../options/overrun.js';
 
 const OPTIONS = {
   ...OVERRUN_OPTIONS,
+  ...HOST_OPTIONS,
   ...PROGRESS_OPTIONS,
   down: listOption(
     '--down <node>',
@@ -26,8 +28,10 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
     'seal_at calls for the copies that overrun it. Run malachi settle to carry out the plan. ' +
     'No segment file is opened and nothing is changed.',
   takesTargets: true,
+  reachesHosts: true,
   options: OPTIONS,
   examples: [
+    '$ malachi plan-overrun n{1,2,3}:/var/lib/malachi',
     '$ malachi plan-overrun --metadata topics.json --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2',
     '$ malachi plan-overrun --metadata events.json --metadata audit.json \\',
     '    --inventory n1.json --inventory n2.json --json > plan.json',
@@ -38,7 +42,7 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
     0: 'every measured copy matches its sealed size',
     1: 'unsettled or short copies, orphaned fences',
     2: 'invalid input',
-    3: 'a copy could not be measured',
+    3: 'a copy could not be measured, or a host could not be reached',
     4: 'unknown log directory format',
   },
   run: runPlanOverrun,
@@ -51,7 +55,7 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
   const { disk, output } = context;
   const { snapshot, answer } = await overrunPlanFromInputs(
     disk,
-    options,
+    context.hosts.size > 0 ? await measureRemotely(context, options) : options,
     context.progress(options),
   );
   const keepUp = options.down.length > 0 ? await requiredNodes(snapshot, options.down) : undefined;
@@ -63,6 +67,14 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
   for (const key of unknownCopies(snapshot, options.failed)) {
     output.note(`--failed ${key}: the metadata has no such replica`);
   }
+}
+
+async function measureRemotely(context: Context, options: Options) {
+  const { measureHosts } = await import('../../operations/hosts/measure-hosts.js');
+  const { controllerOf } = await import('../remote/controller.js');
+  const { hosts, failedHosts } = context;
+  const request = { ...options, hosts, failedHosts };
+  return (await measureHosts(controllerOf(context, options), request)).inputs;
 }
 
 /** @throws InvalidInputError if a node appears in no replica set, which suggests a typo. */

@@ -12,6 +12,8 @@ import { HOST_OPTIONS } from '../options/hosts.js';
 import { listOption, type ValuesOf } from '../options/kinds.js';
 import { NODES } from '../options/nodes.js';
 import { confirmAndRun } from '../confirm-and-run.js';
+import { requirePaths } from '../places.js';
+import { hostQuarantines, namesNodes } from '../quarantine/host-quarantines.js';
 import { startRun } from '../quarantine/start-run.js';
 
 const OPTIONS = {
@@ -36,8 +38,8 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
     'sidecar indexes and markers are restored exactly, provided that the copy has not changed ' +
     'since. This is a dry run unless --apply is given.',
   argument: new Argument(
-    '<entry...>',
-    'a plan and its targets, quarantine entries, or a quarantine directory to restore all of its entries',
+    '[entry...]',
+    'a plan and its targets, targets with --run, quarantine entries, or a quarantine directory to restore all of its entries',
   ),
   options: OPTIONS,
   reachesHosts: true,
@@ -54,7 +56,8 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
       'or a cluster file. With --node, nothing outside the given directories is changed.',
   ],
   examples: [
-    '$ malachi restore plan.json --cluster cluster.json --apply',
+    '$ malachi restore plan.json n{1,2,3}:/var/lib/malachi --apply',
+    '$ malachi restore n{1,2,3}:/var/lib/malachi --run 20260101-120000-5f3a9c --apply',
     '$ malachi restore malachi-quarantine --run 20260101-120000-5f3a9c --apply',
     '$ malachi restore malachi-quarantine/malachi@n3.events-r0-s1.123-164.20260101T120000.000Z',
     '$ malachi restore malachi-quarantine --apply    # undo all changes',
@@ -80,7 +83,8 @@ async function runRestore(context: Context, options: Options): Promise<void> {
     const { runPlanCommand } = await import('../remote/run-plan.js');
     return runPlanCommand(context, options, 'undo', path);
   }
-  if (context.hosts.size > 0)
+  requirePaths('restore', entries, options.nodes);
+  if (context.hosts.size > 0 && entries.length > 0)
     throw remoteNodesError('restore ENTRY', 'the cluster file', context.hosts);
   const { restoreEntries } = await import('../../operations/restore/restore-entries.js');
   const { renderRestoration } = await import('../../output/pages/restore.js');
@@ -97,9 +101,20 @@ async function runRestore(context: Context, options: Options): Promise<void> {
     onRelocated: (recordedRoot: string, currentRoot: string) =>
       output.note(`Using ${currentRoot} for entries that were made in ${recordedRoot}.`),
   };
+  const isCluster = entries.length === 0 || namesNodes(context, entries);
+  if (isCluster && options.runs.length === 0)
+    throw new InvalidInputError(
+      'restore: expected a plan or --run ID for these nodes (see malachi quarantine list)',
+    );
+  const restore = async (apply: boolean) => {
+    if (!isCluster) return restoreEntries(disk, entries, { ...request, apply });
+    const { runs, assumeUnused, ignoreFormat, record } = request;
+    const nodes = entries.length > 0 ? [] : options.nodes;
+    const quarantines = await hostQuarantines(context, { ...options, nodes }, entries);
+    return quarantines.restore({ runs, assumeUnused, ignoreFormat, record, apply });
+  };
   const result = await confirmAndRun(context, options, {
-    run: async (apply) =>
-      completeResult(await restoreEntries(disk, entries, { ...request, apply }), renderRestoration),
+    run: async (apply) => completeResult(await restore(apply), renderRestoration),
     changes: ({ results }) => results.filter(({ files }) => files.length > 0).length,
     question: (changes) =>
       `The node must be stopped. Restore ${count(changes, 'entry', 'entries')}?`,
@@ -114,7 +129,7 @@ async function runRestore(context: Context, options: Options): Promise<void> {
   }
 }
 
-/** A quarantine entry is a directory. Only a plan can be restored on remote hosts. */
+/** A quarantine entry is a directory. With a cluster file's hosts, the operand can only be a plan. */
 function isPlanFile({ disk, hosts }: Context, path: string): boolean {
   const kind = statOf(disk, path)?.kind;
   if (kind === undefined) return hosts.size > 0 || extname(path) === '.json';

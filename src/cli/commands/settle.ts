@@ -1,3 +1,4 @@
+import type { SettleRequest } from '../../operations/settle/settle.js';
 import { InvalidInputError } from '../../errors.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import { inputsOf } from '../../output/command-line.js';
@@ -11,6 +12,7 @@ import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/cha
 import { RUNNER_OPTIONS } from '../options/common.js';
 import { flagOption, textOption, type ValuesOf } from '../options/kinds.js';
 import { TRUST_METADATA, requireNodes } from '../options/nodes.js';
+import { HOST_OPTIONS } from '../options/hosts.js';
 import { OVERRUN_OPTIONS } from '../options/overrun.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { startRun } from '../quarantine/start-run.js';
@@ -30,6 +32,7 @@ const OPTIONS = {
   ...OVERRUN_OPTIONS,
   ...applyOptions('change the copies'),
   ...QUARANTINE_OPTIONS,
+  ...HOST_OPTIONS,
   ...RUNNER_OPTIONS,
   plan: textOption(
     '--plan <file>',
@@ -47,21 +50,23 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
     'Truncates copies that are longer than the sealed length in the metadata, and fences them ' +
     'against further writes (seal_at). This is a dry run unless --apply is given.',
   takesTargets: true,
+  reachesHosts: true,
   options: OPTIONS,
   notes: [
     'Stop the given nodes first. Truncated data is backed up to the quarantine; use malachi ' +
-      'restore to undo.',
+      'restore to undo. On a remote host, a relative --quarantine starts beside the log directory.',
   ],
   examples: [
-    '$ malachi settle --metadata topics.json --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2',
+    '$ malachi settle n{1,2,3}:/var/lib/malachi    # dry run',
+    '$ malachi settle n{1,2,3}:/var/lib/malachi --apply',
     '$ malachi settle --metadata topics.json --node malachi@n1=/mnt/n1 … --all --apply',
-    '$ malachi settle --plan plan.json --node malachi@n1=/var/lib/malachi/data --apply',
+    '$ malachi settle --plan plan.json --node malachi@n1=/var/lib/malachi/log --apply',
   ],
   exitCodes: {
     0: 'all copies are settled',
     1: 'short or corrupt copies, orphaned fences, or copies still to settle',
     2: 'invalid input',
-    3: 'I/O or system error',
+    3: 'I/O or system error, or a host could not be reached',
     4: 'refused: a file is open, the log directory is locked, or the plan or metadata is stale',
   },
   run: runSettle,
@@ -75,7 +80,6 @@ async function runSettle(context: Context, options: Options): Promise<void> {
       `${planning.flag}: cannot be combined with --plan, which already defines the batch`,
     );
   }
-  const { settle } = await import('../../operations/settle/settle.js');
   const { renderSettling } = await import('../../output/pages/settle.js');
   const currentRun = startRun(context, {
     nodes: options.nodes,
@@ -83,12 +87,11 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     metadata: [...options.metadata, ...(options.plan === null ? [] : [options.plan])],
   });
   const request = { ...options, run: currentRun, inputs: options, assumeUnused: options.yes };
-  const listener = listenerFor(context, options);
   const end = await confirmAndRun(context, options, {
     currentRun,
+    printsUndo: true,
     run: async (apply) => {
-      const result = await settle(context.disk, { ...request, apply }, listener);
-      warnOfEmptyLogDirs(context, options.nodes);
+      const result = await settleAnywhere(context, options, { ...request, apply });
       return completeResult(result, renderSettling);
     },
     changes: ({ results }) => results.filter(({ changedFiles }) => changedFiles > 0).length,
@@ -99,4 +102,21 @@ async function runSettle(context: Context, options: Options): Promise<void> {
   if (!end) return;
   const problems = end.results.flatMap(({ error }) => error ?? []);
   reportProblems(context, problems);
+}
+
+async function settleAnywhere(context: Context, options: Options, request: SettleRequest) {
+  const { disk, hosts, failedHosts } = context;
+  const listener = listenerFor(context, options);
+  if (hosts.size === 0) {
+    const { settle } = await import('../../operations/settle/settle.js');
+    const result = await settle(disk, request, listener);
+    warnOfEmptyLogDirs(context, options.nodes);
+    return result;
+  }
+  const { settleHosts } = await import('../../operations/hosts/settle-hosts.js');
+  const { controllerOf } = await import('../remote/controller.js');
+  const inputs = { ...options, hosts, failedHosts };
+  const remoteQuarantine = options.quarantine && (context.remoteQuarantine ?? options.quarantine);
+  const controller = controllerOf(context, options);
+  return settleHosts(controller, { ...request, inputs, remoteQuarantine }, listener);
 }

@@ -37,7 +37,7 @@ export function describeBackup({ quarantine }: QuarantineOptions): string {
 
 export const PLAN_QUARANTINE = defaultOption(
   '--quarantine <dir>',
-  "directory for a plan's backups; on a remote host, a relative path starts beside the log directory",
+  'directory of the backups; on a remote host, a relative path starts beside the log directory',
   String,
   './malachi-quarantine',
 );

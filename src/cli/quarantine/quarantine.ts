@@ -5,9 +5,12 @@ import { count } from '../../output/words.js';
 import type { CommandSpec } from '../command.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import type { Context } from '../context.js';
-import { applyOptions } from '../options/changing.js';
-import { OUTPUT_OPTIONS } from '../options/common.js';
+import { PLAN_QUARANTINE, applyOptions } from '../options/changing.js';
+import { PROGRESS_OPTIONS } from '../options/common.js';
 import { flagOption, listOption, parsedOption, type ValuesOf } from '../options/kinds.js';
+import { HOST_OPTIONS } from '../options/hosts.js';
+import { NODES } from '../options/nodes.js';
+import { hostQuarantines, namesNodes } from './host-quarantines.js';
 import { parseSeconds } from '../options/parsers.js';
 import { completeResult, printResult, reportProblems } from '../print-result.js';
 
@@ -21,27 +24,36 @@ const OPTIONS = {
   topics: listOption('--topic <name>', 'select the entries of exactly this topic', String),
   ...applyOptions('prune: delete the selected entries'),
   yes: flagOption('-y, --yes', 'do not prompt'),
-  ...OUTPUT_OPTIONS,
+  nodes: NODES,
+  planQuarantine: PLAN_QUARANTINE,
+  ...HOST_OPTIONS,
+  ...PROGRESS_OPTIONS,
 };
 type Options = ValuesOf<typeof OPTIONS>;
 
 export const quarantineCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'list past runs, or prune their backups',
   description:
-    'list shows the runs that have backups in a local quarantine, oldest first: time, user, ' +
+    'list shows the runs that have backups in a quarantine, oldest first: time, user, ' +
     'host, command line and sources. prune deletes the selected backups permanently, and is a ' +
     'dry run unless --apply is given.',
   subcommands: ['list', 'prune'],
-  argument: new Argument('[dir]', 'the quarantine (default: ./malachi-quarantine)'),
+  argument: new Argument(
+    '[dir...]',
+    'a quarantine (default: ./malachi-quarantine), or the volumes whose backups to use; or [USER@]HOST:PATH',
+  ),
+  takesPaths: true,
+  reachesHosts: true,
   options: OPTIONS,
   notes: [
     'prune needs --older-than, --run or --topic. An entry must match each of the options given. ' +
       'Quarantined records outlive a purge of their topic until you prune them.',
     'prune keeps an entry if its copy has an interrupted change or its log directory cannot be ' +
-      'checked. The nodes can be running. For remote nodes, run this command on each host.',
+      'checked. The nodes can be running. MALACHI_CLUSTER is ignored.',
   ],
   examples: [
     '$ malachi quarantine list',
+    '$ malachi quarantine list n{1,2,3}:/var/lib/malachi',
     '$ malachi quarantine prune --older-than 30d    # dry run',
     '$ malachi quarantine prune /var/backups/quarantine --topic orders --apply',
   ],
@@ -49,15 +61,26 @@ export const quarantineCommand: CommandSpec<typeof OPTIONS> = {
     0: 'the runs were listed, or every selected entry was deleted',
     1: 'a dry run found entries to delete',
     2: 'invalid input, an unknown run or an invalid manifest',
-    3: 'I/O or system error',
+    3: 'I/O or system error, or a host could not be reached',
     4: 'refused: an entry may still be needed or contains other files, or a log directory is locked',
   },
   run: runQuarantine,
 };
 
 async function runQuarantine(context: Context, options: Options): Promise<void> {
-  const [action, directory = './malachi-quarantine'] = context.call.operands ?? [];
-  await (action === 'list' ? runList : runPrune)(context, options, directory);
+  const [action, ...operands] = context.call.operands ?? [];
+  await (action === 'list' ? runList : runPrune)(context, options, operands);
+}
+
+/** Returns the quarantine, if the operands name exactly one on this host. */
+function soleQuarantine(context: Context, options: Options, operands: readonly string[]) {
+  const isSole =
+    operands.length <= 1 && options.nodes.length === 0 && !namesNodes(context, operands);
+  return isSole ? (operands[0] ?? options.planQuarantine) : null;
+}
+
+function selectionOf({ olderThanSeconds, runs, topics }: Options) {
+  return { olderThanSeconds, runs, topics };
 }
 
 /** `malachi.quarantine/1` identifies the stored manifests, so each action has its own schema. */
@@ -65,28 +88,40 @@ function documentOf(action: string): (result: object) => object {
   return (result) => ({ schema: schemaOf(`quarantine-${action}`), ...result });
 }
 
-async function runList(context: Context, options: Options, directory: string): Promise<void> {
+async function runList(
+  context: Context,
+  options: Options,
+  operands: readonly string[],
+): Promise<void> {
   if (options.apply) throw new InvalidInputError('--apply: expected quarantine prune, found list');
   const { listRuns } = await import('../../operations/quarantine/list-runs.js');
   const { renderRunList } = await import('../../output/pages/quarantine.js');
-  const list = await listRuns(context.disk, directory, options);
+  const directory = soleQuarantine(context, options, operands);
+  const list = await (directory === null
+    ? (await hostQuarantines(context, options, operands)).list(selectionOf(options))
+    : listRuns(context.disk, directory, options));
   await printResult(context, options, completeResult(list, renderRunList, documentOf('list')));
   reportProblems(context, list.errors);
 }
 
-async function runPrune(context: Context, options: Options, directory: string): Promise<void> {
+async function runPrune(
+  context: Context,
+  options: Options,
+  operands: readonly string[],
+): Promise<void> {
   if (options.olderThanSeconds === null && options.runs.length + options.topics.length === 0)
     throw new InvalidInputError('quarantine prune: expected --older-than, --run or --topic');
   const { prune } = await import('../../operations/quarantine/prune.js');
   const { renderPruning } = await import('../../output/pages/quarantine.js');
-  const request = { ...options, onInterrupt: context.onInterrupt };
+  const directory = soleQuarantine(context, options, operands);
+  const run = async (apply: boolean) => {
+    const request = { ...selectionOf(options), apply };
+    return directory === null
+      ? (await hostQuarantines(context, options, operands)).prune(request)
+      : prune(context.disk, directory, { ...request, onInterrupt: context.onInterrupt });
+  };
   await confirmAndRun(context, options, {
-    run: async (apply) =>
-      completeResult(
-        await prune(context.disk, directory, { ...request, apply }),
-        renderPruning,
-        documentOf('prune'),
-      ),
+    run: async (apply) => completeResult(await run(apply), renderPruning, documentOf('prune')),
     changes: ({ pruned, partlyPruned }) => pruned.length + partlyPruned.length,
     question: (entries) => `Permanently delete ${count(entries, 'entry', 'entries')}?`,
   });

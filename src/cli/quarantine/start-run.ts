@@ -1,11 +1,18 @@
 import { CurrentRun } from '../../engine/quarantine/current-run.js';
 import { maskPassword, newRunRecord, type RunInputs } from '../../engine/quarantine/run-record.js';
-import { restoreOptions } from '../../output/command-line.js';
+import { restoreOptions, inputsOf } from '../../output/command-line.js';
 import { renderCommand, commandArgv } from '../../policy/common/command-call.js';
 import type { Context } from '../context.js';
 
 /** Starts the record of a writing command. The environment and cluster file are not recorded. */
-export function startRun({ call, originalCall = call }: Context, inputs: RunInputs): CurrentRun {
+export function startRun(
+  { call, originalCall = call, hosts }: Context,
+  inputs: RunInputs,
+): CurrentRun {
   const command = renderCommand(commandArgv(originalCall).map(maskPassword));
-  return new CurrentRun(newRunRecord(command, inputs), restoreOptions(call));
+  const options =
+    hosts.size > 0
+      ? inputsOf(call, ['--node', '--quarantine', '--ignore-format'])
+      : restoreOptions(call);
+  return new CurrentRun(newRunRecord(command, inputs), options);
 }

@@ -4,11 +4,15 @@ import type { CommandSpec } from '../command.js';
 import { buildVersion } from '../version.js';
 import { InvalidInputError } from '../../errors.js';
 
+async function loadProcedures() {
+  return (await import('../../operations/hosts/procedures.js')).PROCEDURES;
+}
+
 export const agentCommand: CommandSpec = {
   summary: 'answer a controller on another host (internal)',
   description:
-    'Answers one request on standard input and output. diagnose, report, apply and restore run ' +
-    'this command on the "hosts" of a cluster file. Do not run it yourself.',
+    'Answers one request on standard input and output. Other commands run it on the host of ' +
+    'a HOST:PATH target, and on the "hosts" of a cluster file. Do not run it yourself.',
   options: {},
   examples: ['$ ssh root@n1 malachi agent    # run by the controller for {"ssh": "root@n1"}'],
   exitCodes: {
@@ -21,7 +25,8 @@ export const agentCommand: CommandSpec = {
       throw new InvalidInputError('agent: expected a request from malachi, found a terminal');
     const version = buildVersion(disk);
     try {
-      await serve({ disk, version, jobs: availableParallelism(), onInterrupt, input, output });
+      const jobs = availableParallelism();
+      await serve({ disk, version, jobs, onInterrupt, loadProcedures, input, output });
     } finally {
       input.destroy();
     }

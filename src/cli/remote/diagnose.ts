@@ -9,17 +9,20 @@ import {
   sourceSentences,
 } from '../../output/plan/plan-review.js';
 import { planDocument } from '../../output/plan/plan-run-page.js';
+import type { PlanText } from '../../output/diagnosis/diagnosis-page.js';
 import { paragraphs } from '../../output/prose.js';
 import type { Style } from '../../output/style.js';
 import { createPlan, type PlannedDiagnosis } from '../../operations/plan/create-plan.js';
 import { diagnoseHosts, withInventories } from '../../operations/plan/diagnose-hosts.js';
 import type { PlanChoices } from '../../policy/plan/plan.js';
-import type { ClusterRequest } from '../../operations/plan/survey-hosts.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import { surveyHosts, type ClusterRequest } from '../../operations/plan/survey-hosts.js';
 import type { Context } from '../context.js';
 import type { RunnerOptions } from '../options/common.js';
 import type { HostOptions } from '../options/hosts.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
 import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
+import { withScratch } from '../../operations/plan/scratch.js';
 
 interface Options
   extends Omit<ClusterRequest, 'hosts'>, Required<PlanChoices>, HostOptions, RunnerOptions {
@@ -32,7 +35,7 @@ interface Options
 export interface DiagnosisWithPlan {
   readonly diagnosis: Diagnosis;
   /** Text that precedes the recovery steps. */
-  readonly renderPlan?: (style: Style) => string;
+  readonly renderPlan?: (style: Style) => PlanText;
   /** Additional JSON fields. */
   readonly fields?: object;
 }
@@ -43,8 +46,26 @@ export function withHostInventories<Result extends { readonly diagnosis: Diagnos
   options: Omit<ClusterRequest, 'hosts'> & HostOptions & RunnerOptions,
   operation: (request: DiagnoseRequest) => Promise<Result>,
 ): Promise<Result> {
-  const cluster = { ...options, hosts: context.hosts, md5: true };
+  const cluster = { ...clusterOf(context, options), md5: true };
   return withInventories(controllerOf(context, options), cluster, operation);
+}
+
+/** Like `withHostInventories`, for an operation that makes no diagnosis. */
+export function withHostSurvey(
+  context: Context,
+  options: Omit<ClusterRequest, 'hosts'> & HostOptions & RunnerOptions,
+  operation: (request: DiagnoseRequest, hostErrors: readonly Problem[]) => Promise<void>,
+): Promise<void> {
+  const controller = controllerOf(context, options);
+  const cluster = { ...clusterOf(context, options), md5: true };
+  return withScratch(controller, null, async (scratch) => {
+    const { request } = await surveyHosts(controller, cluster, scratch, false);
+    await operation(request, request.hosts?.failures.map(({ problem }) => problem) ?? []);
+  });
+}
+
+function clusterOf<T>({ hosts, failedHosts }: Context, options: T) {
+  return { ...options, hosts, failedHosts };
 }
 
 export async function diagnoseWithPlan(
@@ -57,7 +78,7 @@ export async function diagnoseWithPlan(
     splice: reconstructs || options.splice,
   };
   const controller = controllerOf(context, options);
-  const cluster = { ...options, hosts: context.hosts };
+  const cluster = clusterOf(context, options);
   if (out === null) return { diagnosis: await diagnoseHosts(controller, cluster) };
   if (out === '-' || options.running)
     throw new InvalidInputError(
@@ -73,7 +94,10 @@ export async function diagnoseWithPlan(
   });
   return {
     diagnosis: result.diagnosis,
-    renderPlan: (style) => renderPlan(result, out, style),
+    renderPlan: (style) => ({
+      text: renderPlan(result, out, style),
+      resolves: (name) => result.plan?.unresolved.every(({ segment }) => segment !== name) === true,
+    }),
     fields: { plan: result.plan && planDocument(result.plan, out) },
   };
 }
@@ -96,7 +120,13 @@ function renderPlan(
     ...(previousPlan
       ? [`The previous plan is now ${previousPlan}. Keep it to undo its changes.`]
       : []),
-    ...sourceSentences(plan),
+    // The operator has accepted the loss in these segments.
+    ...sourceSentences({
+      ...plan,
+      notReconstructed: (plan.notReconstructed ?? []).filter(
+        ({ segment }) => !plan.options.fillLost.includes(segment),
+      ),
+    }),
     ...protectedGroupSentences(plan),
   ];
   const open = diagnosis.segments.filter(({ segment }) =>

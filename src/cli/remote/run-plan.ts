@@ -1,5 +1,4 @@
 /* The parts that `apply` and `restore PLAN` share. */
-import { resolve } from 'node:path';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { inputsOf } from '../../output/command-line.js';
 import { countPending, planRunDocument, renderPlanRun } from '../../output/plan/plan-run-page.js';
@@ -15,6 +14,8 @@ import type { HostOptions } from '../options/hosts.js';
 import { completeResult } from '../print-result.js';
 import { startRun } from '../quarantine/start-run.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
+import { MultipleErrors } from '../../errors.js';
+import { quarantineLocations } from '../places.js';
 
 export interface PlanRunOptions extends ApplyOptions, HostOptions, ProgressOptions {
   readonly nodes: readonly NodeRoot[];
@@ -32,6 +33,8 @@ export async function runPlanCommand(
 ): Promise<void> {
   const { nodes, planQuarantine, metadata = [], copies = false, confirmedVolumes = [] } = options;
   const plan = readPlanFile(context.disk, path);
+  if (context.failedHosts.length > 0)
+    throw new MultipleErrors(context.failedHosts.map(({ problem }) => problem));
   // The prompt follows a review, which warns about each doubtful volume.
   const confirmsAll = options.yes || canPrompt();
   const { record } = startRun(context, planRunInputs(path, plan, nodes));
@@ -44,10 +47,7 @@ export async function runPlanCommand(
     hosts: context.hosts,
     metadata,
     hasExplicitMetadata: hasExplicitMetadata(context),
-    quarantine: {
-      local: resolve(planQuarantine),
-      remote: context.remoteQuarantine ?? planQuarantine,
-    },
+    quarantine: quarantineLocations(context, planQuarantine),
     confirmedVolumes: confirmsAll ? plan.nodes.map(({ node }) => node) : confirmedVolumes,
     assumeUnused: options.yes,
     inputs: inputsOf(context.call),

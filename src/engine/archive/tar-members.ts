@@ -125,6 +125,15 @@ function invalidMap(name: string): ArchiveError {
   );
 }
 
+/** Twice the largest size at which Malachi rolls a log file by default. Nodes roll at 64 MiB. */
+const MAX_FILE_BYTES = 2 * 1024 ** 3;
+
+function oversized(name: string, size: number): ArchiveError {
+  return new ArchiveError(
+    `${name}: expected a log file of at most 2 GiB, found ${size} bytes. If that size is correct, extract the archive and pass the directory`,
+  );
+}
+
 const ZERO_BLOCK = Buffer.alloc(TAR_BLOCK_BYTES);
 const TYPE_POSITION = 156;
 /** GNU tar's types for a sparse file and a volume label. A label has no magic number. */
@@ -260,6 +269,7 @@ async function readMember(
         ? await readPaxMap(name, pax, nextDataBlock)
         : { size: storedBytes, numbers: [0, storedBytes] });
     const { size, extents } = layoutOf(name, map, leftBytes);
+    if (size > MAX_FILE_BYTES) throw oversized(name, size);
     for (const { position, bytes } of extents) {
       for (let done = 0; done < bytes;) {
         const piece = await stream.read(bytes - done);

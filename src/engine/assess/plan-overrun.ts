@@ -8,7 +8,7 @@ import type { SealContext } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, isExpected, orNull } from '../../errors.js';
 import { sealContextOf } from '../../policy/metadata/check-seal.js';
 import {
   planOverrun,
@@ -18,13 +18,14 @@ import {
 import { problemsOf, type RootOptions } from '../copies/root-listing.js';
 import { readMetadata, withNamedFile } from '../cluster/metadata.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
-import { requireOneCluster } from '../cluster/one-cluster.js';
+import { requireOneCluster, type ClusterInput } from '../cluster/one-cluster.js';
 import type { Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
 import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
 import { blockedByUncertainty } from '../../policy/seal/skipped-copies.js';
 import { refusalText } from '../../policy/metadata/staleness.js';
 import { metadataProblem } from '../cluster/cluster-files.js';
+import { readSettlingMarker } from '../commit/intent-markers.js';
 
 export interface OverrunInputs extends RootOptions {
   /** Paths of metadata snapshots. */
@@ -38,6 +39,18 @@ export interface OverrunInputs extends RootOptions {
   readonly partial: boolean;
   /** Copies that the Malachi server has marked as failed. */
   readonly failed: readonly CopyKey[];
+  /** Nodes that were measured on their own hosts, and the errors of the hosts that failed. */
+  readonly measured?: {
+    readonly nodes: readonly MeasuredNode[];
+    readonly clusters: readonly ClusterInput[];
+    readonly errors: readonly Problem[];
+  };
+}
+
+export interface MeasuredNode extends NodeCopies {
+  /** The copies with an interrupted settle, and the end in each marker; `null` if it is unreadable. */
+  readonly settling: readonly { readonly segment: string; readonly endOffset: bigint | null }[];
+  readonly errors: readonly Problem[];
 }
 
 export interface OverrunPlanResult extends OverrunPlan {
@@ -47,11 +60,11 @@ export interface OverrunPlanResult extends OverrunPlan {
   readonly errors: readonly Problem[];
 }
 
-interface Measured {
+export interface Measured {
   /** The complete metadata; `snapshot` has only the selected segments. */
   readonly metadata: Snapshot;
   readonly snapshot: Snapshot;
-  readonly supplied: readonly NodeCopies[];
+  readonly supplied: readonly (NodeCopies & Partial<Pick<MeasuredNode, 'settling'>>)[];
   readonly errors: readonly Problem[];
 }
 
@@ -97,12 +110,13 @@ export async function measureInputs(
   inputs: OverrunInputs,
   progress?: Progress,
 ): Promise<Measured> {
+  const { measured = { nodes: [], clusters: [], errors: [] } } = inputs;
   if (inputs.metadata.length === 0) {
     throw new InvalidInputError(
       'expected a --metadata, found none: run "malachi metadata" to fetch it from a running node',
     );
   }
-  if (inputs.nodes.length + inputs.inventories.length === 0) {
+  if (inputs.nodes.length + inputs.inventories.length + measured.nodes.length === 0) {
     throw new InvalidInputError('expected a --node or an --inventory, found neither');
   }
   const metadata = readMetadata(disk, inputs.metadata);
@@ -112,30 +126,44 @@ export async function measureInputs(
     return { name, ...withNamedFile(name, read) };
   });
   checkNodeRoots(disk, inputs.nodes, { ...ANY_FORMAT, onlyLooks: true });
-  requireOneCluster(disk, inputs.nodes, inventories);
-  const remoteNodes = inventories.flatMap(({ nodes }) => nodes);
+  requireOneCluster(disk, inputs.nodes, [...measured.clusters, ...inventories]);
+  const remoteNodes = [...measured.nodes, ...inventories.flatMap(({ nodes }) => nodes)];
   validateNodeNames(
     snapshot,
     [...inputs.nodes, ...remoteNodes].map(({ node }) => node),
   );
 
-  const localNodes: (NodeCopies & { readonly errors: readonly Problem[] })[] = [];
-  for (const { node, root } of inputs.nodes) {
-    const copies = new Map<string, MeasuredCopy | null>();
-    const end = await measureRoot(disk, root, inputs, progress, (segment, copy) => {
-      // Share the metadata's string between nodes to save memory: there may be a million copies.
-      copies.set(metadata.byName.get(segment)?.name ?? segment, copy);
-    });
-    localNodes.push({ node, copies, ...end });
-  }
+  const localNodes: MeasuredNode[] = [];
+  for (const node of inputs.nodes)
+    localNodes.push(await measureNode(disk, node, inputs, progress, metadata));
   const supplied = [...localNodes, ...remoteNodes].map((node) =>
     snapshot === metadata ? node : { ...node, copies: listedCopies(node, snapshot) },
   );
   const errors = [
-    ...localNodes.flatMap((node) => node.errors),
+    ...[...localNodes, ...measured.nodes].flatMap((node) => node.errors),
     ...inventories.flatMap(({ problems }) => problems),
   ];
-  return { metadata, snapshot, supplied, errors: problemsOf(inputs.segments ?? [], errors) };
+  const relevant = problemsOf(inputs.segments ?? [], errors);
+  return { metadata, snapshot, supplied, errors: [...relevant, ...measured.errors] };
+}
+
+/** @param metadata shares its segment names between nodes to save memory: there may be a million copies. */
+export async function measureNode(
+  disk: Disk,
+  { node, root }: NodeRoot,
+  options: RootOptions,
+  progress?: Progress,
+  metadata?: Snapshot,
+): Promise<MeasuredNode> {
+  const copies = new Map<string, MeasuredCopy | null>();
+  const settling: MeasuredNode['settling'][number][] = [];
+  const end = await measureRoot(disk, root, options, progress, (segment, copy, directory) => {
+    copies.set(metadata?.byName.get(segment)?.name ?? segment, copy);
+    if (copy?.unfinished !== 'settle') return;
+    const marker = orNull(() => readSettlingMarker(disk, directory), isExpected);
+    settling.push({ segment, endOffset: marker?.endOffset ?? null });
+  });
+  return { node, copies, settling, ...end };
 }
 
 /** Restricts a snapshot to the named segments. The node list stays complete. */

@@ -20,3 +20,7 @@ export function emptyRoots(disk: Disk, nodes: readonly NodeRoot[]): NodeRoot[] {
     }
   });
 }
+
+export function emptyRootText({ node, root }: NodeRoot): string {
+  return `${node}: no copy was found below ${root}: is this the log directory, and is its volume mounted?`;
+}

@@ -1,4 +1,4 @@
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
@@ -9,7 +9,7 @@ import { LOG_DIRECTORY, nodeOfVolume } from './volumes.js';
 
 /**
  * Infers which node owns a log directory or volume. The volume's Raft directory names the node.
- * Without one, matches the metadata's nodes against the directory name,
+ * Without one, matches the metadata's nodes against the names of the directory and its parent,
  * then against the host name, and finally accepts a single-node cluster's only node.
  *
  * @returns `null` if the path is not a log directory.
@@ -30,7 +30,9 @@ export function namedRoot(
   const nodes = [...snapshot.nodes].sort();
   const nodesNamed = (name: string): string[] =>
     nodes.filter((node) => shortName(node) === shortName(name));
-  const candidates = [nodesNamed(basename(disk.realPath(directory))), nodesNamed(host), nodes];
+  const path = disk.realPath(directory);
+  const names = [basename(path), basename(dirname(path)), host];
+  const candidates = [...names.map(nodesNamed), nodes];
   const node = candidates.find(({ length }) => length === 1)?.[0];
   if (node !== undefined) return { node, root: directory };
   throw new InvalidInputError(

@@ -14,6 +14,7 @@ import {
 import type { VolumeFix } from '../../policy/runbook/volume-steps.js';
 import { nodeDirectoriesIn } from '../raft/sibling-directories.js';
 import type { NodeRoot } from './nodes.js';
+import { directoriesIn, looksLikeLogRoot } from '../copies/roots-below.js';
 
 export const LOG_DIRECTORY = 'log';
 
@@ -25,6 +26,21 @@ function raftDirectoriesOn(disk: Disk, volume: string): string[] {
 export function nodeOfVolume(disk: Disk, volume: string): string | null {
   const [path, ...others] = raftDirectoriesOn(disk, volume);
   return path !== undefined && others.length === 0 ? basename(path) : null;
+}
+
+/**
+ * Finds the log directories at a path, which can be a log directory, a volume or a parent of these.
+ * `node` is `null` if no Raft directory names the owner.
+ */
+export function nodesAt(disk: Disk, path: string): { node: string | null; root: string }[] {
+  const nodeAt = (directory: string) => {
+    if (looksLikeLogRoot(disk, directory))
+      return [{ node: nodeOfVolume(disk, join(directory, '..')), root: directory }];
+    const [node, root] = [nodeOfVolume(disk, directory), join(directory, LOG_DIRECTORY)];
+    return node !== null || looksLikeLogRoot(disk, root) ? [{ node, root }] : [];
+  };
+  const own = nodeAt(path);
+  return own.length > 0 ? own : directoriesIn(disk, path).flatMap(nodeAt);
 }
 
 function raftDirectoryOf(disk: Disk, { node, root }: NodeRoot): string | undefined {

@@ -33,6 +33,15 @@ export class CurrentRun {
     this.#ids.add(id);
   }
 
+  /** Registers a run with backups on another host. `restore` finds them from its options. */
+  addRun(id: string): void {
+    this.#ids.add(id);
+  }
+
+  get ids(): string[] {
+    return [...this.#ids];
+  }
+
   /** Records this run in the entry of an interrupted change, before the change is resumed. */
   resume(disk: Disk, entry: string): void {
     const text = `${JSON.stringify(runDocument(this.record), null, 2)}\n`;

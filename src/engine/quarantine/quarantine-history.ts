@@ -139,16 +139,21 @@ function readEntry(
   return { entry, operation, createdAt, node, segment, directory, bytes, plan, creator, resumedBy };
 }
 
+export function runIdsOf({ entries, undos }: History): Set<string> {
+  return new Set([...entries.flatMap(runsOf), ...undos.map(({ run }) => run)].map(({ id }) => id));
+}
+
 /** @throws InvalidInputError if one of the runs is not recorded. */
-export function requireRuns({ entries, undos, errors }: History, ids: readonly string[]): void {
-  const storedIds = new Set(
-    [...entries.flatMap(runsOf), ...undos.map(({ run }) => run)].map(({ id }) => id),
-  );
+export function requireRuns(history: History, ids: readonly string[]): void {
+  const storedIds = runIdsOf(history);
   const missingId = ids.find((id) => !storedIds.has(id));
   // An unreadable entry may record the run. Its own error is more useful.
-  if (missingId === undefined || errors.length > 0) return;
-  throw new InvalidInputError(
-    `--run ${missingId}: expected a run in the quarantine, found none with this ID (see malachi quarantine list)`,
+  if (missingId !== undefined && history.errors.length === 0) throw unknownRun(missingId);
+}
+
+export function unknownRun(id: string): InvalidInputError {
+  return new InvalidInputError(
+    `--run ${id}: expected a run in the quarantine, found none with this ID (see malachi quarantine list)`,
   );
 }
 

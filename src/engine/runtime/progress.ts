@@ -13,6 +13,8 @@ export interface Progress {
   advance(amount: number): void;
   /** Ends the innermost task. */
   end(): void;
+  /** Says what the outermost task is doing, such as `Scanning n1, n2`. */
+  describe?(text: string): void;
 }
 
 /** Sums the known sizes. */

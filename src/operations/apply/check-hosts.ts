@@ -14,6 +14,7 @@ import {
   onEachHost,
   openHosts,
   problemsAmong,
+  valuesAmong,
   type ClusterHosts,
   type HostOutcome,
 } from '../../remote/transport/hosts.js';
@@ -75,25 +76,32 @@ export async function checkHosts(
       body: { id: plan.id, plan: itemAt(plan.nodes, index), quarantine, assumeUnused },
     };
   });
-  const checks = await onEachHost(controller, items, async ({ host, body }) => {
-    const { states, ...response } = await host.request('check', {
-      ...body,
-      goal,
-      dryRun: !apply,
-      readsRaft,
-    });
-    const copies = changedCopies(body.plan);
-    if (states.length !== copies.length) throw protocolError('the wrong number of copies');
-    const target = goal === 'apply' ? 'after' : 'before';
-    const unfinished = states.filter((state) => state !== target).length;
-    const untouched = copies.filter((_, index) => states[index] === 'before');
-    return { ...response, host, body, unfinished, untouched };
-  });
-  const hosts = checks.flatMap((outcome) => (outcome.ok ? outcome.value : []));
+  const checks = await onEachHost(
+    controller,
+    { label: 'Checking' },
+    items,
+    async ({ host, body }) => {
+      const { states, ...response } = await host.request('check', {
+        ...body,
+        goal,
+        dryRun: !apply,
+        readsRaft,
+      });
+      const copies = changedCopies(body.plan);
+      if (states.length !== copies.length) throw protocolError('the wrong number of copies');
+      const target = goal === 'apply' ? 'after' : 'before';
+      const unfinished = states.filter((state) => state !== target).length;
+      const untouched = copies.filter((_, index) => states[index] === 'before');
+      return { ...response, host, body, unfinished, untouched };
+    },
+  );
+  const hosts = valuesAmong(checks);
   const errors: Problem[] = problemsAmong(checks);
   if (goal === 'apply' && errors.length === 0) {
     const current = loadMetadata(controller, metadata, hosts);
-    for (const host of hosts) warnOfVolatileQuarantine(controller, host);
+    for (const { host, quarantine, volatileQuarantine, unfinished } of hosts)
+      if (unfinished > 0)
+        warnOfVolatileQuarantine(controller, host, quarantine, volatileQuarantine);
     warnOfLegalHolds(controller, current, hosts);
     errors.push(...refusals(request, current, hosts));
   }
@@ -128,9 +136,15 @@ function metadataPaths(
 
 const VOLATILE = { memory: 'in memory', container: "in a container's writable layer" };
 
-function warnOfVolatileQuarantine({ note }: Controller, checked: CheckedHost): void {
-  const { host, quarantine, volatileQuarantine: kind, unfinished } = checked;
-  if (kind && unfinished > 0)
+export type VolatileKind = keyof typeof VOLATILE;
+
+export function warnOfVolatileQuarantine(
+  { note }: Controller,
+  host: Host,
+  quarantine: string,
+  kind: VolatileKind | null,
+): void {
+  if (kind)
     note(
       `Warning: on ${host.target.node}, the quarantine ${quarantine} is ${VOLATILE[kind]} and will not survive a restart. Put it on the volume.`,
     );

@@ -9,10 +9,15 @@ import type { Problem } from '../../engine/runtime/problem.js';
 import { isExpected } from '../../errors.js';
 import type { Diagnosis } from '../diagnose/diagnose.js';
 import { optionsOf, type GivenOption } from '../../policy/common/command-call.js';
-import { blocksToSend, bytesToSend, changedCopies } from '../../policy/plan/copy-files.js';
+import { blocksToSend, changedCopies } from '../../policy/plan/copy-files.js';
 import type { ClusterPlan, CopyPlan, NodeRun } from '../../policy/plan/plan.js';
 import type { Controller } from '../../remote/transport/host.js';
-import { onEachHost, problemsAmong, type HostOutcome } from '../../remote/transport/hosts.js';
+import {
+  onEachHost,
+  problemsAmong,
+  type HostOutcome,
+  type Phase,
+} from '../../remote/transport/hosts.js';
 import { BlockReader, blockFileOf } from '../plan/block-file.js';
 import {
   checkHosts,
@@ -42,12 +47,15 @@ export async function runPlan(controller: Controller, request: PlanRunRequest): 
     checks.map((outcome, index) =>
       nodeRun(itemAt(plan.nodes, index).node, outcome, changes[index]),
     );
+  if (errors.length === 0 && goal === 'apply') verifyBlocks(controller, path, hosts);
   if (errors.length > 0 || !request.apply)
     return { plan, applied: false, nodes: nodesAfter([]), diagnosis: null, errors };
 
   const changes = await (goal === 'apply'
     ? install(controller, request, hosts)
-    : onEachHost(controller, hosts, (host) => undo(host, request)));
+    : onEachHost(controller, changePhase('Restoring', hosts), hosts, (host) =>
+        undo(host, request),
+      ));
   const result = { plan, applied: true, nodes: nodesAfter(changes), diagnosis: null };
   const failures = problemsAmong(changes);
   if (goal === 'undo' || failures.length > 0) return { ...result, errors: failures };
@@ -80,6 +88,17 @@ export function planRunInputs(
   };
 }
 
+/** A damaged file must not stop the run halfway. */
+function verifyBlocks({ disk }: Controller, path: string, hosts: readonly CheckedHost[]): void {
+  const store = new BlockReader(disk, blockFileOf(path));
+  try {
+    const blocks = hosts.flatMap(({ untouched }) => untouched.flatMap(blocksToSend));
+    for (const block of new Map(blocks.map((one) => [one.sha256, one])).values()) store.read(block);
+  } finally {
+    store.close();
+  }
+}
+
 async function install(
   controller: Controller,
   { path, run }: PlanRunRequest,
@@ -87,25 +106,22 @@ async function install(
 ): Promise<HostOutcome<number>[]> {
   const store = new BlockReader(controller.disk, blockFileOf(path));
   function* blocksFor(copies: readonly CopyPlan[]): Generator<Uint8Array> {
-    for (const block of copies.flatMap(blocksToSend)) {
-      yield store.read(block);
-      controller.progress?.advance(block.bytes);
-    }
+    for (const block of copies.flatMap(blocksToSend)) yield store.read(block);
   }
   try {
-    // Verify the data first, so that a damaged file does not stop the run halfway.
-    const blocks = hosts.flatMap(({ untouched }) => untouched.flatMap(blocksToSend));
-    for (const block of new Map(blocks.map((one) => [one.sha256, one])).values()) store.read(block);
     const send = async ({ host, body, untouched }: CheckedHost): Promise<number> => {
       if (changedCopies(body.plan).length === 0) return 0;
       const request = { ...body, run, pending: untouched.map((copy) => copy.path) };
       return (await host.request('install', request, { send: blocksFor(untouched) })).changedCopies;
     };
-    const totalBytes = sumOf(hosts, ({ untouched }) => bytesToSend(untouched));
-    return await onEachHost(controller, hosts, send, totalBytes);
+    return await onEachHost(controller, changePhase('Repairing', hosts), hosts, send);
   } finally {
     store.close();
   }
+}
+
+function changePhase(label: string, hosts: readonly CheckedHost[]): Phase {
+  return { label, total: sumOf(hosts, ({ unfinished }) => unfinished), unit: 'copies' };
 }
 
 async function undo({ host, body }: CheckedHost, { run }: PlanRunRequest): Promise<number> {

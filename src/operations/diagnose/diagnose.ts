@@ -135,11 +135,13 @@ export function conclude(
   );
   const segments = (backfill ? diagnoses.map(withBackfills) : diagnoses).sort(compareSeverity);
   const { fileless } = cluster.placement;
+  const failures = request.hosts?.failures ?? [];
   const errors = uniqueProblems([
     ...comparison.errors,
     ...problems,
     ...cluster.problems,
     ...faultProblems(start?.findings ?? []),
+    ...failures.map(({ problem }) => problem),
   ]);
   const total = comparison.summary.segments;
   const consumerGroups = consumerGaps(snapshot, repairPreviews, staleness, request.segments);
@@ -218,6 +220,7 @@ function stepInputs(
       ...errors.map(({ message }) => message),
     ],
     hasAgents: hosts !== undefined,
+    failedHosts: hosts?.failures.map(({ name }) => name) ?? [],
     snapshot,
     consumerGroups,
     usesRaftState: raft !== null,

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import type { InventoryHead } from '../../control-plane/inventory-head.js';
 import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { HostFailure } from '../../remote/transport/hosts.js';
 import type { Disk } from '../../disk/disk.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
 import { mergeRanges, type SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
@@ -38,6 +39,8 @@ export interface HostFacts {
   readonly raftDirectories: readonly string[];
   readonly raftNodes: ReadonlyMap<string, RaftNode>;
   readonly volumeFixes: readonly VolumeFix[];
+  /** The hosts that did not answer. */
+  readonly failures: readonly HostFailure[];
 }
 
 export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'drawn'> {

@@ -18,6 +18,7 @@ import {
   type DumpOptions,
   type FileDamage,
 } from './dump-file.js';
+import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 
 export interface DumpEnd {
   readonly records: number;
@@ -51,6 +52,25 @@ export function* dumpSteps(
     return yield* dumpCopies(disk, copies, options);
   } finally {
     progress?.end();
+  }
+}
+
+export const NOTHING_DUMPED: DumpEnd = { records: 0, damages: [], gaps: [], errors: [] };
+
+/** Runs a dump, handling signals between steps. Stops and returns `null` if `use` returns `false`. */
+export async function forEachGroup(
+  steps: ReturnType<typeof dumpSteps>,
+  use: (records: DumpedRecords) => Promise<boolean>,
+): Promise<DumpEnd | null> {
+  try {
+    for (let step = steps.next(); ; step = steps.next()) {
+      if (step.done === true) return step.value;
+      if (typeof step.value === 'object' && !(await use(step.value))) return null;
+      await yieldToEventLoop();
+    }
+  } finally {
+    // Always close the file and clear the progress line.
+    steps.return(NOTHING_DUMPED);
   }
 }
 

@@ -36,3 +36,19 @@ function fieldEquals(source: ByteSource, field: StoredField, expected: Uint8Arra
   }
   return true;
 }
+
+/** A filter as the operator gives it. */
+export interface RecordQuery extends Omit<RecordFilter, 'keys'> {
+  /** Empty for no condition. Tables show a binary key as `0xHEX`, which also matches those bytes. */
+  readonly keys: readonly string[];
+}
+
+/** Returns `undefined` if every record matches. */
+export function recordFilterOf({ keys, since, until }: RecordQuery): RecordFilter | undefined {
+  if (keys.length === 0 && since === null && until === null) return undefined;
+  const bytesOf = (key: string): Buffer[] => [
+    Buffer.from(key),
+    ...(/^0x([\da-f]{2})+$/i.test(key) ? [Buffer.from(key.slice(2), 'hex')] : []),
+  ];
+  return { keys: keys.length === 0 ? null : keys.flatMap(bytesOf), since, until };
+}

@@ -15,7 +15,10 @@ export interface SelectionOptions extends TargetOptions {
 }
 
 /** The files that `dump` reads, ordered by topic, range, segment, directory and offset. */
-export interface FileSelection extends CopyTargets {
+export interface FileSelection extends CopyTargets, DumpScope {}
+
+/** What a dump covers and what it leaves out. */
+export interface DumpScope extends Pick<CopyTargets, 'problems'> {
   /** A distinct label for each segment directory; `null` for a single file or segment. */
   readonly labels: ReadonlyMap<string, string> | null;
   /** Requested topics that have no log file. */

@@ -87,15 +87,7 @@ export async function* inspectStream(
   const findGaps = gapsOfDirectories((gap) => gaps.push(gap));
   const errors: Problem[] = [];
   const topics = options.byTopic === true ? new TopicTotals() : null;
-  const summary = {
-    files: 0,
-    records: 0,
-    fileBytes: 0,
-    validBytes: 0,
-    clean: 0,
-    blank: 0,
-    ...countsOf(FILE_FINDING_KEYS),
-  };
+  const summary = emptySummary();
   for await (const [target, outcome] of runEach(runner, inspectJob, targets.files, jobOf)) {
     findGaps(target, outcome.ok ? outcome.value.report : null);
     if (!outcome.ok) {
@@ -120,6 +112,11 @@ export async function* inspectStream(
     ...(topics && { topics: topics.sorted() }),
     summary: { ...summary, gaps: gaps.length },
   };
+}
+
+export function emptySummary(): Record<keyof InspectSummary, number> {
+  const totals = { files: 0, records: 0, fileBytes: 0, validBytes: 0 };
+  return { ...totals, clean: 0, blank: 0, ...countsOf(FILE_FINDING_KEYS), gaps: 0 };
 }
 
 /** Returns a gap detector. Files must arrive grouped by directory and in offset order. */

@@ -2,13 +2,10 @@
 import { autoRunner } from '../../jobs/auto-runner.js';
 import { diagnose, type Diagnosis } from '../diagnose/diagnose.js';
 import type { DiagnoseRequest } from '../diagnose/survey.js';
-import { stepsWithPlan } from '../../policy/plan/plan-steps.js';
 import type { Controller } from '../../remote/transport/host.js';
-import { planCommands } from './plan-commands.js';
 import { withScratch } from './scratch.js';
 import { surveyHosts, type ClusterRequest } from './survey-hosts.js';
-
-const NO_CHOICES = { prefer: [], fillLost: [], trustMetadata: [], healBits: true, splice: true };
+import { offeringPlan } from './plan-commands.js';
 
 /**
  * Takes every host's inventory and runs `operation`, which diagnoses from them. No record leaves
@@ -21,16 +18,14 @@ export function withInventories<Result extends { readonly diagnosis: Diagnosis }
   controller: Controller,
   cluster: ClusterRequest,
   operation: (request: DiagnoseRequest) => Promise<Result>,
-  out = 'plan.json',
+  out?: string,
 ): Promise<Result> {
   return withScratch(controller, null, async (scratch) => {
-    const { request } = await surveyHosts(controller, cluster, scratch, false);
-    const result = await operation(
-      cluster.hosts.size > 0 ? { ...request, resurvey: resurveyor(controller, cluster) } : request,
-    );
-    const commands = planCommands({ ...cluster, out, choices: NO_CHOICES });
-    const steps = stepsWithPlan(result.diagnosis.steps, commands, null);
-    return { ...result, diagnosis: { ...result.diagnosis, steps } };
+    const { request, hosts } = await surveyHosts(controller, cluster, scratch, false);
+    const nodes = hosts.map(({ host }) => host.target);
+    const resurvey = resurveyor(controller, { ...cluster, nodes, failedHosts: undefined });
+    const result = await operation(cluster.hosts.size > 0 ? { ...request, resurvey } : request);
+    return { ...result, diagnosis: offeringPlan(result.diagnosis, cluster, out) };
   });
 }
 

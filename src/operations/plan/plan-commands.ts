@@ -1,6 +1,6 @@
 import { optionsOf, type CommandCall, type GivenOption } from '../../policy/common/command-call.js';
-import { inputsOfRequest } from '../diagnose/diagnose.js';
-import type { PlanCommands } from '../../policy/plan/plan-steps.js';
+import { inputsOfRequest, type Diagnosis } from '../diagnose/diagnose.js';
+import { stepsWithPlan, type PlanCommands } from '../../policy/plan/plan-steps.js';
 import { reconstructionOptions } from '../../policy/plan/actions.js';
 import type { ClusterPlan, PlanChoices } from '../../policy/plan/plan.js';
 import type { ClusterRequest } from './survey-hosts.js';
@@ -53,6 +53,25 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
     }),
     apply: plan ? [apply([]), apply([...confirmations(plan), { flag: '--apply' }])] : [],
   };
+}
+
+const DEFAULT_PLAN = 'plan.json';
+const NO_CHOICES = { prefer: [], fillLost: [], trustMetadata: [], healBits: true, splice: true };
+
+/**
+ * Replaces the steps that change copies with the step that creates a plan. Steps that need the operator
+ * to carry files between hosts stay as they are, because a plan cannot use inventory files.
+ */
+export function offeringPlan(
+  diagnosis: Diagnosis,
+  cluster: Omit<ClusterRequest, 'hosts'> & Partial<Pick<ClusterRequest, 'hosts'>>,
+  out = DEFAULT_PLAN,
+): Diagnosis {
+  const { hosts = new Map(), inventories = [] } = cluster;
+  const isManual = inventories.length > 0 || diagnosis.steps.some(({ fetch }) => fetch);
+  if (hosts.size === 0 && isManual) return diagnosis;
+  const commands = planCommands({ ...cluster, hosts, out, choices: NO_CHOICES });
+  return { ...diagnosis, steps: stepsWithPlan(diagnosis.steps, commands, null) };
 }
 
 /** The options that confirm the volumes that the plan doubts. */

@@ -138,7 +138,7 @@ function listHosts(
   { hosts }: HostSurvey,
   segments: string[],
 ): Promise<ListedHost[]> {
-  return onEveryHost(controller, hosts, async ({ host, stamp }) => {
+  return onEveryHost(controller, { label: 'Listing' }, hosts, async ({ host, stamp }) => {
     const listing = await host.request('list', { segments });
     if (listing.stamp !== stamp)
       throw new RefusedError(

@@ -4,7 +4,7 @@
  * the current batch are on disk. The others are empty and exist in memory.
  */
 import { basename, dirname, join } from 'node:path';
-import { addTo, groupBy, itemAt } from '../../basics/lists.js';
+import { addTo, groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import type { Disk, FileStat } from '../../disk/disk.js';
 import {
   createFile,
@@ -114,11 +114,16 @@ export class Staging {
       }
     }
     const requests = [...sources].map(([host, blocks]) => ({ host, blocks }));
-    await onEveryHost(this.#controller, requests, ({ host, blocks }) =>
-      this.#fetch(host, blocks, (sha256, bytes) => {
-        for (const { file, position } of destinations.get(sha256) ?? [])
-          this.#withFile(file, 'write', (fd) => writeFully(this.disk, fd, bytes, position));
-      }),
+    const total = sumOf(requests, ({ blocks }) => sumOf(blocks, ({ bytes }) => bytes));
+    await onEveryHost(
+      this.#controller,
+      { label: 'Fetching from', total },
+      requests,
+      ({ host, blocks }) =>
+        this.#fetch(host, blocks, (sha256, bytes) => {
+          for (const { file, position } of destinations.get(sha256) ?? [])
+            this.#withFile(file, 'write', (fd) => writeFully(this.disk, fd, bytes, position));
+        }),
     );
   }
 
@@ -194,7 +199,10 @@ export class Staging {
         return { path, name, blocks: group.map(({ index }) => index) };
       },
     );
-    const remaining = blocks.values();
+    let remaining = blocks.values();
+    const restart = (): void => {
+      remaining = blocks.values();
+    };
     const receive = (bytes: Uint8Array): void => {
       const { value: block } = remaining.next();
       if (!block) throw protocolError('more blocks than were requested');
@@ -206,7 +214,7 @@ export class Staging {
       store(block.sha256, bytes);
       this.#controller.progress?.advance(bytes.length);
     };
-    await host.request('read', { files }, { receive });
+    await host.request('read', { files }, { receive, restart });
     if (remaining.next().done !== true) throw protocolError('fewer blocks than were requested');
   }
 

@@ -2,18 +2,28 @@
 import { join } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import { writeFully } from '../../disk/durable.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, MultipleErrors } from '../../errors.js';
 import { newHashKey } from '../../format/digest/keyed-hash.js';
 import type { DiagnoseRequest, HostFacts } from '../diagnose/survey.js';
 import { algorithmOf } from '../../policy/digests/range-hash.js';
 import type { Responses } from '../../remote/messages.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
-import { onEveryHost, openHosts, type ClusterHosts } from '../../remote/transport/hosts.js';
+import {
+  onReachableHosts,
+  openHosts,
+  type ClusterHosts,
+  type HostFailure,
+} from '../../remote/transport/hosts.js';
 import { loadMetadata, type ClusterMetadata } from './cluster-metadata.js';
 import { protocolError } from '../../remote/transport/frames.js';
+import { shortName } from '../../engine/cluster/named-roots.js';
 
 /** Like a request to `diagnose`, but the nodes in `hosts` are on other machines. */
-export type ClusterRequest = Omit<DiagnoseRequest, 'hosts'> & Pick<ClusterHosts, 'hosts'>;
+export interface ClusterRequest
+  extends Omit<DiagnoseRequest, 'hosts'>, Pick<ClusterHosts, 'hosts'> {
+  /** Hosts that have already failed. If this is set, further failures are reported instead of thrown. */
+  readonly failedHosts?: readonly HostFailure[] | undefined;
+}
 
 export type SurveyedHost = Responses['inventory'] & { readonly host: Host };
 
@@ -35,7 +45,7 @@ export interface HostSurvey {
  */
 export async function surveyHosts(
   controller: Controller,
-  { hosts: access, ...request }: ClusterRequest,
+  { hosts: access, failedHosts, ...request }: ClusterRequest,
   scratch: string,
   stamps: boolean,
   scope?: { readonly segments: readonly string[]; readonly readsRaft: boolean },
@@ -53,7 +63,7 @@ export async function surveyHosts(
     inventory: join(scratch, `inventory-${index}.json`),
   }));
   const hashing = request.md5 === true ? {} : { key: newHashKey() };
-  const hosts = await onEveryHost(controller, items, async ({ host, inventory }) => {
+  const survey = async ({ host, inventory }: (typeof items)[number]) => {
     const fd = disk.open(inventory, 'create');
     let position = 0;
     const receive = (bytes: Uint8Array): void => {
@@ -62,25 +72,33 @@ export async function surveyHosts(
       writeFully(disk, fd, bytes, position);
       position += bytes.length;
     };
+    const restart = (): void => disk.truncate(fd, (position = 0));
     try {
       const body = { records: isRemote, readsRaft: isRemote, stamps, ...hashing, ...scope };
-      return { ...(await host.request('inventory', body, { receive })), host };
+      return { ...(await host.request('inventory', body, { receive, restart })), host, inventory };
     } finally {
       disk.close(fd);
     }
-  });
+  };
+  const phase = { label: isRemote ? 'Scanning' : 'Listing' };
+  const { values: hosts, failures } = await onReachableHosts(controller, phase, items, survey);
+  if (failures.length > 0 && !(failedHosts && isRemote))
+    throw new MultipleErrors(failures.map(({ problem }) => problem));
+  const isLost = ({ name }: HostFailure): boolean =>
+    request.without?.some((node) => shortName(node) === shortName(name)) === true;
+  const allFailures = [...(failedHosts ?? []).filter((one) => !isLost(one)), ...failures];
   requireSeparateVolumes(hosts);
   const metadata = loadMetadata(controller, request.metadata, hosts, isRemote ? [] : nodes);
   const remote = isRemote && {
     nodes: [],
-    inventories: items.map(({ inventory }) => inventory),
-    hosts: { ...factsOf(hosts, metadata), algorithm: algorithmOf(hashing) },
+    inventories: hosts.map(({ inventory }) => inventory),
+    hosts: { ...factsOf(hosts, metadata), algorithm: algorithmOf(hashing), failures: allFailures },
   };
   return { hosts, metadata, request: { ...request, ...remote, metadata: metadata.paths } };
 }
 
 /** One directory counted twice would hide a replica that was never checked. */
-function requireSeparateVolumes(hosts: readonly SurveyedHost[]): void {
+export function requireSeparateVolumes(hosts: readonly SurveyedHost[]): void {
   for (const [first, second] of groupBy(hosts, ({ identity }) => identity).values()) {
     if (first && second)
       throw new InvalidInputError(
@@ -92,7 +110,7 @@ function requireSeparateVolumes(hosts: readonly SurveyedHost[]): void {
 function factsOf(
   hosts: readonly SurveyedHost[],
   { raftDirectories, raftNodes }: ClusterMetadata,
-): Omit<HostFacts, 'algorithm'> {
+): Omit<HostFacts, 'algorithm' | 'failures'> {
   const nodesWhere = (predicate: (host: SurveyedHost) => boolean): string[] =>
     hosts.filter(predicate).map(({ host }) => host.target.node);
   const sign = (['hasRaftState', 'hasIncarnation'] as const).find((key) =>

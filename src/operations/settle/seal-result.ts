@@ -70,10 +70,22 @@ export function failedResult(
   copy: CopyToSeal,
   { code, message, exitCode }: Omit<Problem, 'path'>,
 ): SealResult {
+  const { directory, segment } = copy;
   // Errors on a file descriptor carry no path, so add the directory.
-  const text = message.includes(copy.segment) ? message : `${copy.directory}: ${message}`;
+  const text = message.includes(segment) ? message : `${directory}: ${message}`;
+  return {
+    ...unknownResult(copy, { code, message: text, exitCode }),
+    // Ignore secondary errors, which would hide the original error.
+    fenced: orNull(() => pathExists(disk, join(directory, FENCE_MARKER)), isExpected),
+    quarantine: orNull(() => readSettlingMarker(disk, directory), isExpected)?.quarantine ?? null,
+  };
+}
 
-  const { directory } = copy;
+/** The result for a copy about which only the error is known, as when its host fails. */
+export function unknownResult(
+  copy: Pick<CopyToSeal, 'replica' | 'segment' | 'seal'>,
+  { code, message, exitCode }: Omit<Problem, 'path'>,
+): SealResult {
   return {
     ...headOf(copy),
     outcome: failureOf({ code, exitCode }),
@@ -82,17 +94,16 @@ export function failedResult(
     droppedBytes: null,
     byteSize: null,
     changedFiles: 0,
-    // Ignore secondary errors, which would hide the original error.
-    fenced: orNull(() => pathExists(disk, join(directory, FENCE_MARKER)), isExpected),
-    quarantine: orNull(() => readSettlingMarker(disk, directory), isExpected)?.quarantine ?? null,
+    fenced: null,
+    quarantine: null,
     cut: null,
     reason: null,
-    error: { code, message: text },
+    error: { code, message },
   };
 }
 
 function headOf(
-  copy: CopyToSeal,
+  copy: Pick<CopyToSeal, 'replica' | 'segment' | 'seal'>,
 ): Pick<SealResult, 'replica' | 'segment' | 'startOffset' | 'endOffset'> {
   const { replica, segment, seal } = copy;
   return { replica, segment, startOffset: seal.startOffset, endOffset: seal.endOffset };

@@ -1,6 +1,5 @@
 import { groupBy } from '../../basics/lists.js';
 import { renderCopyKey, copyName } from '../../control-plane/copy-key.js';
-import type { NodeCopies } from '../../control-plane/inventory.js';
 import {
   parseOverrunPlan,
   type PlannedAction,
@@ -9,7 +8,7 @@ import {
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
-import { InvalidInputError, isExpected, orNull, RefusedError } from '../../errors.js';
+import { InvalidInputError } from '../../errors.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import {
@@ -19,27 +18,33 @@ import {
 } from '../../policy/seal/seal-standing.js';
 import { sealOf } from '../../policy/seal/seal-decision.js';
 import { findUnreached } from '../../policy/seal/unreached-segments.js';
-import { RootListing } from '../../engine/copies/root-listing.js';
-import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
 import type { CopyToSeal } from './plan-copy.js';
 import type { SealResult } from './seal-result.js';
-import { readSettlingMarker } from '../../engine/commit/intent-markers.js';
 import { readMetadata, readText } from '../../engine/cluster/metadata.js';
 import {
   measureInputs,
   planMeasured,
   type OverrunPlanResult,
   type OverrunInputs,
+  type Measured,
 } from '../../engine/assess/plan-overrun.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import type { NodeAccess } from '../../engine/commit/write-session.js';
 import { endOffset } from '../../control-plane/listed-segment.js';
 
-/** One copy to settle. If `blocker` is set, the copy is rejected without being read. */
+/** A reason to reject a copy without reading it. */
+export type Blocker = Omit<Problem, 'path'>;
+
+/** A copy to settle whose directory has not been located yet. */
+export type PendingCopy = Omit<CopyToSeal, 'logRoot' | 'directory'>;
+
+/** One copy to settle, as plain data. */
 export interface WorkItem {
-  readonly copy: CopyToSeal;
-  readonly blocker: Omit<Problem, 'path'> | null;
+  readonly copy: PendingCopy;
+  /** Newer metadata contradicts the saved plan. */
+  readonly conflict?: Blocker | null;
+  /** The seal may be stale. */
+  readonly doubt?: Blocker;
 }
 
 /** Findings about copies that this run does not change. */
@@ -61,6 +66,8 @@ export interface CopiesOfNode {
 export interface BatchCounts {
   /** Cursor for the next batch; `null` if this batch is empty. */
   readonly nextAfter: string | null;
+  /** The batch reaches the end of the list, but leaves out earlier copies. */
+  readonly isLast?: true;
   /** Number of copies left for later batches. */
   readonly remaining: number;
   /** Number of copies compared with their seal; `null` with a saved plan. */
@@ -83,22 +90,20 @@ export interface SettleWork {
   readonly errors: readonly Problem[];
 }
 
-type AccessByNode = ReadonlyMap<string, NodeAccess>;
-
-/** A copy to settle whose directory has not been located yet. */
-type PendingCopy = Omit<CopyToSeal, 'logRoot' | 'directory'>;
+/** The nodes whose copies can be selected, and whether each passed the access checks. */
+export type AccessByNode = ReadonlyMap<string, boolean>;
 
 /**
  * Selects the copies of a saved plan that are on the given nodes.
  *
  * @throws InvalidInputError if the plan is invalid or only covers other nodes.
  */
-export async function workFromOverrunPlan(
+export function workFromOverrunPlan(
   disk: Disk,
   planPath: string,
-  metadata: readonly string[],
+  { metadata, measured }: OverrunInputs,
   accessByNode: AccessByNode,
-): Promise<SettleWork> {
+): SettleWork {
   const batch = parseOverrunPlan({ name: planPath, text: readText(disk, planPath) });
   const elsewhere = copiesElsewhere(batch.actions, accessByNode);
   if (batch.actions.length > 0 && !batch.actions.some(({ replica }) => accessByNode.has(replica))) {
@@ -110,11 +115,9 @@ export async function workFromOverrunPlan(
   }
   const snapshot = metadata.length > 0 ? readMetadata(disk, metadata) : null;
   const ownActions = batch.actions.filter(({ replica }) => accessByNode.has(replica));
-  const items = (await locate(disk, accessByNode, ownActions.map(plannedCopy))).map(
-    ({ copy, blocker }) => {
-      return { copy, blocker: (snapshot && metadataConflict(copy, snapshot)) ?? blocker };
-    },
-  );
+  const items = ownActions
+    .map(plannedCopy)
+    .map((copy) => ({ copy, conflict: snapshot && metadataConflict(copy, snapshot) }));
   const { nextAfter, remaining } = batch;
   return {
     items,
@@ -124,7 +127,7 @@ export async function workFromOverrunPlan(
     counts: { nextAfter, remaining: Number(remaining), measured: null, waiting: 0 },
     findings: { shortCopies: null, orphanedFences: null, unowned: unownedIn(snapshot), elsewhere },
     unreached: null,
-    errors: [],
+    errors: measured?.errors ?? [],
   };
 }
 
@@ -161,13 +164,10 @@ export async function workFromInputs(
   const measurement = await measureInputs(disk, inputs, progress);
   const { snapshot, supplied } = measurement;
   const failedKeys = new Set(inputs.failed.map(renderCopyKey));
-  const marked = interruptedCopies(snapshot, supplied, accessByNode).filter(
+  const unfinished = interruptedCopies(snapshot, supplied, accessByNode).filter(
     (copy) => !failedKeys.has(copyName(copy)),
   );
-  const unfinishedItems = (await locate(disk, accessByNode, marked)).filter(({ copy }) =>
-    isUnfinished(disk, copy),
-  );
-  const unfinishedKeys = new Set(unfinishedItems.map(({ copy }) => copyName(copy)));
+  const unfinishedKeys = new Set(unfinished.map(copyName));
   // If some actions will be filtered out, plan all of them and apply the batch size afterwards.
   const plansAll = all || unfinishedKeys.size > 0 || supplied.length > accessByNode.size;
   const batchSize = plansAll ? Number.MAX_SAFE_INTEGER : inputs.batchSize;
@@ -176,21 +176,21 @@ export async function workFromInputs(
     ...result.actions.filter((action) => !unfinishedKeys.has(copyName(action))),
     ...(dropRot ? result.confirmed : []),
   ].filter(({ replica }) => accessByNode.has(replica));
-  const batchCopies = (all ? ownCopies : ownCopies.slice(0, inputs.batchSize)).flatMap(
+  const batch = (all ? ownCopies : ownCopies.slice(0, inputs.batchSize)).flatMap(
     (copy: PlannedAction | CopyName) =>
       'storedBytes' in copy ? plannedCopy(copy) : sealedCopy(snapshot, copy),
   );
-  const batch = await locate(disk, accessByNode, batchCopies);
   const last = batch.at(-1);
   return {
-    items: [...unfinishedItems, ...batch],
+    items: [...unfinished, ...batch].map((copy) => ({ copy })),
     metadata: measurement.metadata,
     plannedSeals: [],
     activeSegments: snapshot.segments.flatMap(({ state, name }) =>
       state === 'active' ? name : [],
     ),
     counts: {
-      nextAfter: last ? copyName(last.copy) : null,
+      nextAfter: last ? copyName(last) : null,
+      ...(result.isLast && { isLast: true }),
       remaining: result.remaining + ownCopies.length - batch.length,
       measured: result.measured,
       waiting: inputs.partial ? 0 : waitingSegments(result),
@@ -243,55 +243,30 @@ function sealedCopy(snapshot: Snapshot, { replica, segment }: CopyName): Pending
   return [{ replica, segment, seal: sealOf(listing), plannedBytes: null }];
 }
 
-/** Lists the copies that contain the intent marker of an interrupted settle. */
+/** Lists the copies with an interrupted settle. An invalid intent marker is handled when the copy is read. */
 function interruptedCopies(
   snapshot: Snapshot,
-  nodes: readonly NodeCopies[],
+  nodes: Measured['supplied'],
   accessByNode: AccessByNode,
 ): PendingCopy[] {
-  const marked: PendingCopy[] = [];
-  for (const { node: replica, copies } of nodes) {
-    if (accessByNode.get(replica)?.accessError !== null) continue;
-    for (const [segment, copy] of copies) {
-      if (copy?.unfinished === 'settle') marked.push(...sealedCopy(snapshot, { replica, segment }));
-    }
-  }
-  return marked;
+  return nodes.flatMap(({ node: replica, settling = [] }) =>
+    (accessByNode.get(replica) === true ? settling : []).flatMap(({ segment, endOffset }) =>
+      sealedCopy(snapshot, { replica, segment }).filter(
+        ({ seal }) => endOffset === null || endOffset === seal.endOffset,
+      ),
+    ),
+  );
 }
 
-/** Finds each copy's directory and any error that prevents settling the copy. */
-async function locate(
-  disk: Disk,
-  accessByNode: AccessByNode,
-  copies: readonly PendingCopy[],
-): Promise<WorkItem[]> {
-  const items = new Map<PendingCopy, WorkItem>();
-  for (const { node, realRoot: logRoot, accessError } of accessByNode.values()) {
-    const ownCopies = copies.filter(({ replica }) => replica === node);
-    if (ownCopies.length === 0) continue;
-    const listing = await RootListing.of(disk, logRoot, ANY_FORMAT);
-    for (const pending of ownCopies) {
-      const copy = { logRoot, directory: listing.directoryOf(pending.segment), ...pending };
-      const problem = listing.obstacleOf(pending.segment);
-      // A duplicate copy is a refusal (exit 4), not an I/O failure (exit 3).
-      const exitCode = problem?.code === 'EDUPLICATE' ? 4 : 3;
-      items.set(pending, { copy, blocker: accessError ?? (problem && { ...problem, exitCode }) });
-    }
-  }
-  return copies.flatMap((copy) => items.get(copy) ?? []);
-}
-
-/** An unreadable or invalid intent marker counts too: it is handled when the copy is read. */
-function isUnfinished(disk: Disk, { directory, seal }: CopyToSeal): boolean {
-  const note = orNull(() => readSettlingMarker(disk, directory), isExpected);
-  return note === null || note.endOffset === seal.endOffset;
+export function refusal(code: string, message: string): Blocker {
+  return { code, message, exitCode: 4 };
 }
 
 /** Returns an error if newer metadata contradicts a planned action. */
 function metadataConflict(
-  { segment, replica, seal }: CopyToSeal,
+  { segment, replica, seal }: PendingCopy,
   snapshot: Snapshot,
-): RefusedError | null {
+): Blocker | null {
   const listing = snapshot.byName.get(segment);
   const difference = !listing
     ? 'does not list the segment'
@@ -305,7 +280,7 @@ function metadataConflict(
             ? `does not list ${replica} in its replica set`
             : null;
   if (difference === null) return null;
-  return new RefusedError(
+  return refusal(
     'EOUTDATED',
     `${segment}: refused, planned as sealed from ${seal.startOffset} to ${seal.endOffset} with ` +
       `${seal.byteSize} bytes, but the metadata ${difference}: plan again`,

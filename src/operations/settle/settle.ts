@@ -1,40 +1,41 @@
 /*
  * `malachi settle` removes overruns. It locks the log directories, selects copies from the metadata
- * or a saved plan, and rejects seals that may be stale. Jobs read the copies; the calling thread
- * then quarantines the overrun, truncates and fences one copy at a time.
+ * or a saved plan, and rejects seals that may be stale. seal-copies.ts then quarantines each
+ * overrun, and truncates and fences the copy.
  */
 import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/seal/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
-import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
-import { clearLeftovers } from '../../engine/commit/leftovers.js';
 import { checkNodeRoots } from '../../engine/cluster/nodes.js';
-import type { CopyToSeal } from './plan-copy.js';
-import { settleJob, type SettleInput } from './settle-job.js';
-import type { Job } from '../../engine/runtime/job-queue.js';
-import { inProcessRunner, type JobRunner } from '../../engine/runtime/jobs.js';
 import type { OverrunInputs } from '../../engine/assess/plan-overrun.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import { totalBytes, withProgress, type Progress } from '../../engine/runtime/progress.js';
-import type { CurrentRun, UndoableRun } from '../../engine/quarantine/current-run.js';
+import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
-import { sealAsPlanned } from './seal-at.js';
-import { failedResult, type SealResult } from './seal-result.js';
+import {
+  sealCopies,
+  type SealedCopies,
+  type SealOptions,
+  type SealServices,
+} from './seal-copies.js';
+import type { SealResult } from './seal-result.js';
 import {
   workFromInputs,
   workFromOverrunPlan,
+  refusal,
   type OverrunFindings,
   type SettleWork,
   type BatchCounts,
+  type AccessByNode,
+  type PendingCopy,
+  type WorkItem,
 } from './settle-work.js';
 import {
   WriteSession,
   type SessionListener,
   type NodeAccess,
 } from '../../engine/commit/write-session.js';
-import { RefusedError } from '../../errors.js';
-import { MetadataCheck } from '../../policy/metadata/check-metadata.js';
+import { MetadataCheck, type ClusterFiles } from '../../policy/metadata/check-metadata.js';
 import { checkSeal } from '../../policy/metadata/check-seal.js';
 import {
   STALENESS_TEXT,
@@ -46,20 +47,13 @@ import { RootListing } from '../../engine/copies/root-listing.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
 import { clusterFiles, metadataProblem } from '../../engine/cluster/cluster-files.js';
 
-export interface SettleRequest {
+export interface SettleRequest extends SealOptions {
   readonly inputs: OverrunInputs;
   /** Path of a saved plan to follow, instead of planning now. */
   readonly plan: string | null;
   /** Segments to change even if their metadata looks stale. */
   readonly trustMetadata?: readonly string[] | undefined;
-  readonly apply: boolean;
   readonly all: boolean;
-  readonly dropRot: boolean;
-  /** Unresolved path of the quarantine for truncated data; `null` disables the backup. */
-  readonly quarantine: string | null;
-  /** The run to record in the quarantine. */
-  readonly run?: CurrentRun | undefined;
-  readonly assumeUnused: boolean;
 }
 
 export interface SettleResult extends OverrunFindings, BatchCounts {
@@ -75,12 +69,9 @@ export interface SettleResult extends OverrunFindings, BatchCounts {
 }
 
 /** Callbacks and services supplied by the caller. */
-export interface SettleListener extends SessionListener {
+export interface SettleListener extends SessionListener, SealServices {
   /** Called before a topic under legal hold is changed. */
   readonly legalHold?: (topic: string) => void;
-  readonly progress?: Progress | undefined;
-  /** Runs the read jobs. Defaults to the calling thread. */
-  readonly runner?: JobRunner;
 }
 
 /**
@@ -104,108 +95,87 @@ export async function settle(
 
   const session = new WriteSession(disk, listener);
   try {
-    const accessByNode = session.acquire(nodes, { apply, assumeUnused, ignoreFormat });
-    const planned =
-      request.plan === null
-        ? await workFromInputs(disk, inputs, accessByNode, {
-            ...request,
-            progress: listener.progress,
-          })
-        : await workFromOverrunPlan(disk, request.plan, inputs.metadata, accessByNode);
-    const work = await guardWork(
-      disk,
-      planned,
-      accessByNode.values(),
-      request.trustMetadata,
-      listener.legalHold,
-    );
-    const results = await sealAll(disk, work, { ...request, quarantine }, listener);
-
-    const errors = [...work.errors];
-    for (const { copy, blocker } of work.items) {
-      if (!blocker) clearLeftovers(disk, copy, request, errors);
-    }
-    const head = { applied: apply, results, ...work.counts, ...work.findings };
-    const unreachedSegments = work.unreached?.(results) ?? null;
-    const summary = countsOf(
-      SEAL_OUTCOMES,
-      results.map(({ outcome }) => outcome),
-    );
-    return { ...head, unreached: unreachedSegments, summary, errors, ...request.run?.result() };
+    const access = session.acquire(nodes, { apply, assumeUnused, ignoreFormat });
+    const cluster: SettleCluster = {
+      nodes: new Map([...access].map(([node, { accessError }]) => [node, accessError === null])),
+      withFiles: async (check) => check(await localFiles(disk, access.values())),
+      seal: (items) => sealCopies(disk, access, items, { ...request, quarantine }, listener),
+    };
+    return await settleCluster(disk, request, cluster, listener);
   } finally {
     session.close();
   }
 }
 
-async function sealAll(
-  disk: Disk,
-  { items }: SettleWork,
-  options: SettleRequest,
-  { progress, runner = inProcessRunner(disk, progress) }: SettleListener,
-): Promise<SealResult[]> {
-  const results: SealResult[] = [];
-  const jobs = items
-    .filter(({ blocker }) => !blocker)
-    .map(({ copy }) => jobOf(copy, options.dropRot));
-  await withProgress(progress, totalBytes(jobs), 'bytes', async () => {
-    const outcomes = runner.run(settleJob, jobs);
-    try {
-      for (const { copy, blocker } of items) {
-        await yieldToEventLoop();
-        const outcome = blocker ? null : (await outcomes.next()).value;
-        const problem = blocker ?? (outcome?.ok === false ? outcome.problem : null);
-        if (problem) results.push(failedResult(disk, copy, problem));
-        if (problem || outcome?.ok !== true) continue;
-        results.push(sealAsPlanned(disk, copy, outcome.value, options));
-      }
-    } finally {
-      await outcomes.return();
-    }
-  });
-  return results;
+async function localFiles(disk: Disk, nodes: Iterable<NodeAccess>): Promise<ClusterFiles> {
+  const listings = new Map<string, RootListing>();
+  for (const { node, realRoot, readable } of nodes) {
+    if (readable) listings.set(node, await RootListing.of(disk, realRoot, ANY_FORMAT));
+  }
+  return clusterFiles(disk, listings);
 }
 
-/** Progress weight of a copy whose size is unknown. */
-const UNMEASURED_BYTES = 0n;
+/** The nodes of one run, on this host or on others. */
+export interface SettleCluster {
+  readonly nodes: AccessByNode;
+  /** @param check must be pure, because it may be repeated. */
+  withFiles<T>(check: (files: ClusterFiles) => T): Promise<T>;
+  seal(items: readonly WorkItem[]): Promise<SealedCopies>;
+}
 
-function jobOf(copy: CopyToSeal, dropRot: boolean): Job<SettleInput> {
-  const bytes = Number(copy.plannedBytes ?? UNMEASURED_BYTES);
-  return { path: copy.directory, bytes, input: { copy, dropRot } };
+/** Selects a batch, checks it against the files and has the cluster settle it. */
+export async function settleCluster(
+  disk: Disk,
+  request: SettleRequest,
+  cluster: SettleCluster,
+  { progress, legalHold }: SettleListener,
+): Promise<SettleResult> {
+  const { inputs, plan, apply, trustMetadata } = request;
+  const planned =
+    plan === null
+      ? await workFromInputs(disk, inputs, cluster.nodes, { ...request, progress })
+      : workFromOverrunPlan(disk, plan, inputs, cluster.nodes);
+  const work = await cluster.withFiles((files) => guardWork(planned, files, trustMetadata));
+  for (const { copy } of work.items) {
+    const entry = work.metadata?.byName.get(copy.segment);
+    if (entry?.legalHold) legalHold?.(entry.topic);
+  }
+  const { results, errors } = await cluster.seal(work.items);
+  const outcomes = results.map(({ outcome }) => outcome);
+  return {
+    applied: apply,
+    results,
+    ...work.counts,
+    ...work.findings,
+    unreached: work.unreached?.(results) ?? null,
+    summary: countsOf(SEAL_OUTCOMES, outcomes),
+    errors: [...work.errors, ...errors],
+    ...request.run?.result(),
+  };
 }
 
 /**
  * Refuses copies whose recorded seal may be stale, and reports active segments that may have been
  * sealed after the metadata was saved.
  */
-async function guardWork(
-  disk: Disk,
+function guardWork(
   work: SettleWork,
-  nodes: Iterable<NodeAccess>,
+  files: ClusterFiles,
   trusted: readonly string[] = [],
-  onLegalHold?: (topic: string) => void,
-): Promise<SettleWork> {
-  const listings = new Map<string, RootListing>();
-  for (const { node, realRoot, readable } of nodes) {
-    if (readable) listings.set(node, await RootListing.of(disk, realRoot, ANY_FORMAT));
-  }
-  const files = clusterFiles(disk, listings);
+): SettleWork {
   const check = work.metadata && new MetadataCheck(work.metadata, files);
   const planned = new Map(work.plannedSeals.map((context) => [context.segment, context]));
-  const doubtAbout = ({ segment, seal }: CopyToSeal): StalenessReason | null => {
+  const doubtAbout = ({ segment, seal }: PendingCopy): StalenessReason | null => {
     if (isTrusted(segment, trusted, work.metadata)) return null;
     if (check) return check.stalenessOf(segment);
     const context = planned.get(segment);
     return context ? checkSeal(seal, context, files.copiesOf) : null;
   };
   const items = work.items.map((item) => {
-    const doubt = item.blocker ? null : doubtAbout(item.copy);
-    const entry = work.metadata?.byName.get(item.copy.segment);
-    if (entry?.legalHold) onLegalHold?.(entry.topic);
-    if (doubt === null) return item;
-    return {
-      ...item,
-      blocker: new RefusedError('EMETADATA', refusalText(item.copy.segment, doubt, work.metadata)),
-    };
+    const reason = item.conflict ? null : doubtAbout(item.copy);
+    if (reason === null) return item;
+    const text = refusalText(item.copy.segment, reason, work.metadata);
+    return { ...item, doubt: refusal('EMETADATA', text) };
   });
   const rolled = work.activeSegments
     .filter(

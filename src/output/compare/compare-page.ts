@@ -22,6 +22,7 @@ import {
   repairCommandLine,
   settleCommandLine,
   withDonors,
+  diagnoseCommandLine,
 } from '../command-line.js';
 import { VERDICT_TERMS } from '../explanations/comparing.js';
 import type { Page } from '../page.js';
@@ -79,6 +80,8 @@ export interface CompareReportOptions {
   readonly hasMetadata: boolean;
   /** Whether the Raft state does not prove a segment's metadata. */
   readonly isUncertain?: (segment: string) => boolean;
+  /** The nodes are on other hosts, where only a plan can repair them. */
+  readonly hasAgents?: boolean;
   /** Unique run ID, used in the file names of exported ranges. */
   readonly run: string;
 }
@@ -123,8 +126,9 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
       ...placeholderLines(this.#placeholders).map(safeText),
     ];
     for (const line of lines) text += listEntry('', line, style, 2);
-    text += nextText(result, notes, this.#call, style);
-    text += renderExportSteps({ pieces: result.pieces, run: this.#options.run }, this.#call, style);
+    const { hasAgents = false, run } = this.#options;
+    text += nextText(result, notes, this.#call, style, hasAgents);
+    if (!hasAgents) text += renderExportSteps({ pieces: result.pieces, run }, this.#call, style);
     const alarm = unreachedText(result.unreached, style);
     if (alarm !== '') text += `\n${alarm}`;
     const closing = renderCompareSummary(
@@ -190,10 +194,16 @@ function nextText(
   notes: SegmentNotes,
   call: CommandCall,
   style: Style,
+  hasAgents: boolean,
 ): string {
   const { unknownNodes, summary } = result;
   const isFound = (verdict: CompareVerdict): boolean =>
     summary.verdicts[verdict] > (verdict === 'lagging' ? notes.activeLagging : 0);
+  if (hasAgents) {
+    const needsPlan = notes.needsSettle || [...REPAIRABLE, ...CORRUPT_VERDICTS].some(isFound);
+    const line = diagnoseCommandLine(call, [{ flag: '--plan-out', value: 'plan.json' }]);
+    return suggestCommand('To plan a repair', needsPlan ? line : null, style);
+  }
   const metadataLine =
     summary.control === 'unavailable' ? renderCommand(metadataCall([...notes.nodes])) : null;
   const callWithDonors = withDonors(call, unknownNodes);

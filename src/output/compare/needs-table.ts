@@ -30,7 +30,7 @@ export class NeedsTable {
   }
 
   /** @param isUncertain the Raft state does not prove the seal, so no command acts on it. */
-  add({ segment, seal, control }: ComparedSegment, isUncertain: boolean): void {
+  add({ segment, seal, control, copies }: ComparedSegment, isUncertain: boolean): void {
     const length = control?.length ?? null;
     if (!seal || length === null || seal.good.length === seal.copies.size) return;
     for (const [node, copy] of seal.copies) {
@@ -40,7 +40,11 @@ export class NeedsTable {
       this.#needs.add(need);
       const text = `${isInDoubt ? 'possibly ' : ''}${labelOf(copy.standing)}`;
       const standing = { text, paint: paintNeed(need, this.#style) };
-      const records = recordsOfSeal(copy.records, length);
+      const stored = copy.standing === 'good_after_settle' ? copies.get(node)?.records : null;
+      const records = recordsOfSeal(
+        typeof stored === 'number' ? BigInt(stored) : copy.records,
+        length,
+      );
       this.#table.add([segment, node, records, standing, needText(need, seal)]);
     }
   }

@@ -18,8 +18,10 @@ const COLUMNS: readonly Column[] = [
   { head: 'TO DO', nodes: true },
 ];
 
-/** Above this count, similar copies share a row so that the steps fit on the first screen. */
+/** Above this count, the copies of a segment share a row if all are alike. */
 const SHOWN_COPIES = 8;
+/** Above this count, similar copies of different segments share a row too. */
+const SHOWN_ROWS = 20;
 
 interface AffectedCopy {
   readonly segment: string;
@@ -39,21 +41,35 @@ interface AffectedCopy {
 export function renderCopies(diagnosis: Diagnosis, showAll: boolean, style: Style): string {
   const copies = affectedCopies(diagnosis);
   if (copies.length === 0) return '';
+  const isShort = showAll || copies.length <= SHOWN_COPIES;
+  const bySegment = isShort ? copies.map((one) => [one]) : groupedBySegment(copies, diagnosis);
   const groups =
-    showAll || copies.length <= SHOWN_COPIES
-      ? copies.map((one) => [one])
+    isShort || bySegment.length <= SHOWN_ROWS
+      ? bySegment
       : groupBy(copies, ({ state, action, copy }) => `${action} ${state} ${copy.node}`).values();
   const rows = [...groups].map((group) => rowOf(group, showAll, style));
   return `${renderTable(COLUMNS, rows, style)}\n`;
 }
 
+function groupedBySegment(copies: readonly AffectedCopy[], { segments }: Diagnosis) {
+  const totals = new Map(segments.map(({ segment, copies }) => [segment, copies.length]));
+  const keyOf = ({ records, state, action }: AffectedCopy): string =>
+    `${records} ${state} ${action}`;
+  return [...groupBy(copies, ({ segment }) => segment)].flatMap(([segment, group]) =>
+    group.length === totals.get(segment) && new Set(group.map(keyOf)).size === 1
+      ? [group]
+      : group.map((one) => [one]),
+  );
+}
+
+/** @param group copies of one segment, or of one node. */
 function rowOf(group: readonly AffectedCopy[], showAll: boolean, style: Style): Row {
   const { segment, copy, records, state, action } = itemAt(group, 0);
-  const more = group.length > 1 ? ` and ${number(group.length - 1)} more` : '';
+  const others = group.filter((one) => one.segment !== segment).length;
   return [
-    `${segment}${more}`,
-    copy.node,
-    group.every((other) => other.records === records) ? records : '…',
+    others > 0 ? `${segment} and ${number(others)} more` : segment,
+    others === 0 && group.length > 1 ? `all ${group.length}` : copy.node,
+    group.every((other) => other.records === records) ? records : 'various',
     { text: state, paint: paintNeed(copy.need, style) },
     showAll && copy.need === 'repair' && copy.from.length > 0
       ? `repair from ${copy.from.join(', ')}`
@@ -70,7 +86,10 @@ export function affectedCopies({ segments, uncertainSegments, steps }: Diagnosis
       .map((copy) => ({
         segment,
         copy,
-        records: recordsOfSeal(copy.records, control?.length),
+        records: recordsOfSeal(
+          copy.records && copy.records + (copy.overrunRecords ?? 0n),
+          control?.length,
+        ),
         state: stateLabel(shownState(copy), uncertain.has(segment)),
         action: actionOf(copy, hasPlan && lost.length > 0),
       })),

@@ -12,31 +12,55 @@ import { healthyStartSentences } from './start-text.js';
 import { shownStep, stepDocument, stepsTitle, withPrerequisites } from './step-text.js';
 import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
 import { renderUnproven } from '../unproven-text.js';
+import { lacksPrimary } from '../../policy/findings/segments.js';
 
 export interface DiagnosisView {
   /** Show one row per copy instead of grouping similar copies. */
   readonly copies: boolean;
+  /** Agents took the inventories just now, so their age is of no interest. */
+  readonly isFresh?: boolean;
+  /** The operator is answering an earlier diagnosis, and has seen its copies. */
+  readonly isFollowUp?: boolean;
+}
+
+/** The part of the output that describes a plan. */
+export interface PlanText {
+  readonly text: string;
+  /** Whether the plan deals with a segment, so that its risks need no description. */
+  readonly resolves: (segment: string) => boolean;
 }
 
 /** Renders the text output of `diagnose`: headline, affected copies, losses and recovery steps. */
 export function renderDiagnosis(
-  diagnosis: Diagnosis,
-  view: DiagnosisView,
+  complete: Diagnosis,
+  { copies, isFresh, isFollowUp }: DiagnosisView,
   style: Style,
-  planText = '',
+  plan?: PlanText,
 ): string {
-  const { steps } = diagnosis;
+  const diagnosis = withoutUnreachable(complete);
+  const segments = diagnosis.segments.filter(
+    (one) => plan?.resolves(one.segment) !== true || lacksPrimary(one),
+  );
   return [
     `${headline(diagnosis, style)}\n`,
-    ageText(diagnosis, style),
-    renderCopies(diagnosis, view.copies, style),
-    renderLosses(diagnosis, style, planText !== ''),
+    isFresh ? '' : ageText(diagnosis, style),
+    isFollowUp && !copies ? '' : renderCopies(diagnosis, copies, style),
+    renderLosses({ ...diagnosis, segments }, style, plan !== undefined),
     // A plan lists them itself.
-    planText === '' ? renderOwnUnproven(diagnosis, style) : '',
+    plan ? '' : renderOwnUnproven(diagnosis, style),
     paragraphs([...remarksOf(diagnosis), ...healthyStartSentences(diagnosis)], style),
-    planText,
-    renderSteps(steps, style),
+    plan?.text,
+    renderSteps(diagnosis.steps, style),
   ].join('');
+}
+
+/** Omits the copies on hosts that did not answer. They would bury the findings on the others. */
+function withoutUnreachable(diagnosis: Diagnosis): Diagnosis {
+  if (!diagnosis.steps.some(({ unreachable }) => unreachable)) return diagnosis;
+  const segments = diagnosis.segments
+    .map((one) => ({ ...one, copies: one.copies.filter(({ status }) => status !== null) }))
+    .filter(({ copies }) => copies.some(({ need }) => need !== 'nothing'));
+  return { ...diagnosis, segments };
 }
 
 function headline(diagnosis: Diagnosis, { chalk }: Style): string {
@@ -83,10 +107,16 @@ export function renderSteps(steps: readonly Step[], style: Style): string {
 }
 
 function renderStep(step: Step, steps: number, style: Style): string {
-  const { text, commands, choices } = shownStep(step);
-  const indent = `${steps}. `.length;
+  // `--apply` shows the review itself.
+  const shown = step.viaPlan === 'apply' ? { ...step, commands: step.commands.slice(-1) } : step;
+  const { text, commands, choices } = shownStep(shown);
+  const indent = steps > 1 ? `${steps}. `.length : 0;
   return [
-    listEntry(`${step.number}.`.padEnd(indent), safeText(withPrerequisites(step, text)), style),
+    listEntry(
+      steps > 1 ? `${step.number}.`.padEnd(indent) : '',
+      safeText(withPrerequisites(step, text)),
+      style,
+    ),
     indented(commands, indent + 2),
     ...choices.map(
       (choice) => paragraphs([choice.text], style, indent) + indented(choice.commands, indent + 2),

@@ -4,6 +4,7 @@ import { count, number } from '../../basics/counting.js';
 import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 import { scopeOfLoss } from '../../policy/findings/segments.js';
 import { raftVerdict, startWarning } from './start-text.js';
+import { shortList } from '../words.js';
 
 /** The summary line of a diagnosis or report. The sentences have no final period. */
 export interface Headline {
@@ -13,11 +14,13 @@ export interface Headline {
   readonly loss?: string;
 }
 
+const MAX_LISTED_HOSTS = 3;
+
 export function headlineOf(diagnosis: Diagnosis): Headline {
   const { summary, segments } = diagnosis;
   const total = count(summary.segments, 'segment');
   if (segments.length === 0) return clusterHeadline(diagnosis, total);
-  const verdict = `${number(segments.length)} of ${total} ${segments.length === 1 ? 'needs' : 'need'} attention${startWarning(diagnosis)}`;
+  const verdict = `${number(segments.length)} of ${total} ${segments.length === 1 ? 'needs' : 'need'} attention${failedHostsText(diagnosis) ?? startWarning(diagnosis)}`;
   if (summary.lostRecords === 0n)
     return {
       tone: 'bad',
@@ -40,6 +43,8 @@ export function headlineText({ verdict, loss }: Headline): string {
 function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
   const { summary, steps, kept, errors, notKnown, activeWithoutFiles, rangeGaps } = diagnosis;
   const inconclusive = (verdict: string): Headline => ({ tone: 'unknown', verdict });
+  const failed = failedHostsText(diagnosis);
+  if (failed !== null) return inconclusive(`No corruption was found in ${total}${failed}`);
   const raft = raftVerdict(diagnosis);
   if (raft !== null) return { tone: 'bad', verdict: `No corruption in ${total}, but ${raft}` };
   if (rangeGaps)
@@ -77,6 +82,11 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
   if (errors.length === 0 && steps.length > 0)
     return inconclusive(`No corruption in ${total}; whether any records are missing is not known`);
   return inconclusive(`No problems found in ${total}${errorSuffix(errors)}`);
+}
+
+function failedHostsText({ steps }: Diagnosis): string | null {
+  const step = steps.find(({ unreachable }) => unreachable);
+  return step ? `, and ${shortList(step.nodes, MAX_LISTED_HOSTS)} could not be checked` : null;
 }
 
 function errorSuffix(errors: Diagnosis['errors']): string {

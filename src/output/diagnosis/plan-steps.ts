@@ -20,10 +20,8 @@ export function unprovenRemark({ unprovenRecords }: Pick<Step, 'unprovenRecords'
 export const PLAN_STEP_TEXT: Readonly<
   Record<NonNullable<Step['viaPlan']>, (words: Phrases, step: Step) => string>
 > = {
-  create: () =>
-    'Plan the repair. This fetches the affected segments and changes nothing on the hosts.',
-  apply: ({ segments, nodes }) =>
-    `Review the plan, then apply it. It repairs ${segments} on ${nodes}, verifies the cluster and says when to start the nodes.`,
+  create: () => 'Plan the repair, with the nodes stopped. This changes no log directory.',
+  apply: () => 'Apply the plan. To review it first, omit --apply.',
   prefer: ({ segments }, { suspects, conflictCause }) =>
     conflictCause
       ? `The plan leaves ${segments} unresolved. Choose whether to keep the records that the commands below show: ${CAUSE_TEXT[conflictCause]}.`
@@ -35,12 +33,12 @@ export const PLAN_STEP_TEXT: Readonly<
   fill: ({ segments }, { lostRecords, keptRecords, purgedRecords, ...step }) =>
     `The plan leaves ${segments} unresolved: ` +
     (lostRecords || !purgedRecords
-      ? `${lostRecords ? count(lostRecords, 'record is', 'records are') : 'records are'} not intact on any replica. Look for a backup first, and pass it with --donor. `
+      ? `${lostRecords ? count(lostRecords, 'record is', 'records are') : 'records are'} not intact on any replica. Pass any backup with --donor. `
       : 'purged records are corrupt on every replica. ') +
-    `Planning again with --fill-lost inserts empty placeholders${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.${unprovenRemark(step)}`,
+    `${lostRecords || !purgedRecords ? 'Otherwise' : 'Planning again with'} --fill-lost inserts empty placeholders${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.${unprovenRemark(step)}`,
   trust: ({ segments }) => `The plan leaves ${segments} unchanged: the metadata may be stale.`,
-  add_nodes: ({ nodes }) =>
-    `Add ${nodes} to the cluster file. A node that was not checked may have the only copy of some records.`,
+  add_nodes: ({ nodes }, { unreachable }) =>
+    `${unreachable ? `Restore access to ${nodes}: see the error below` : `Add ${nodes} to the targets or the cluster file`}. A node that was not checked may have the only copy of some records.`,
 };
 
 export function usesPlan(steps: readonly Step[]): boolean {

@@ -265,15 +265,20 @@ export function stepDocument(step: Step): object {
 /** The heading of the steps, which says how long the nodes must remain stopped. */
 export function stepsTitle(steps: readonly Step[]): string {
   const start = steps.find(({ kind }) => kind === 'start');
-  if (start && start.number > 1)
-    return `Recovery steps (keep the nodes stopped until step ${start.number})`;
+  const needsRunningNode = ({ kind, commands }: Step): boolean =>
+    kind === 'stop' ||
+    commands.some((call) => isCall(call, 'metadata') && hasOption(call, '--url'));
+  const live = steps
+    .filter(({ number }) => !start || number < start.number)
+    .findLast(needsRunningNode);
+  const keep = `${live ? `after step ${live.number}, ` : ''}keep the nodes stopped`;
+  if (start && start.number > (live?.number ?? 0) + 1)
+    return `Recovery steps (${keep} until step ${start.number})`;
   const needsStoppedNodes = ({ kind, raftAction, cause }: Step): boolean =>
     raftAction === 'keep_stopped'
       ? cause !== 'running'
       : ['repair', 'settle', 'fill'].includes(kind);
-  return steps.some(needsStoppedNodes)
-    ? 'Recovery steps (keep the nodes stopped)'
-    : 'Recovery steps';
+  return steps.some(needsStoppedNodes) ? `Recovery steps (${keep})` : 'Recovery steps';
 }
 
 /** Prepends a phrase. A data loss label stays at the start of the text. */

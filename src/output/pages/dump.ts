@@ -1,11 +1,11 @@
 import { dirname } from 'node:path';
 import type { DumpEnd } from '../../operations/dump/dump.js';
 import type { DumpedRecords, FileDamage } from '../../operations/dump/dump-file.js';
-import type { FileSelection } from '../../operations/dump/select-files.js';
+import type { DumpScope } from '../../operations/dump/select-files.js';
 import { renderJson } from '../../basics/json-output.js';
 import { recordColumns, recordLine, recordTableHead, type RecordColumns } from '../record-table.js';
 import { quoted, safeText } from '../../basics/safe-text.js';
-import { salvageLine } from '../salvage-line.js';
+import { salvageLine, type RenderCall } from '../salvage-line.js';
 import type { Style } from '../style.js';
 import { count, number } from '../words.js';
 import { renderCommand } from '../../policy/common/command-call.js';
@@ -15,14 +15,14 @@ import { recordJson, type ValueForm } from '../../format/frame/record-json.js';
 export type DumpFormat = 'table' | 'ndjson' | 'json';
 
 /** How a search differs from a plain dump of one file or segment. */
-export interface DumpScope {
+export interface DumpLayout {
   /** Labels of the segment directories. If present, each record is shown with its segment. */
-  readonly labels: FileSelection['labels'];
+  readonly labels: DumpScope['labels'];
   /** A log directory was given, or a filter. */
   readonly isSearch: boolean;
 }
 
-const PLAIN_DUMP: DumpScope = { labels: null, isSearch: false };
+const PLAIN_DUMP: DumpLayout = { labels: null, isSearch: false };
 const SEGMENT_HEAD = 'SEGMENT';
 
 /** Streams the output of `dump` one record at a time. */
@@ -30,7 +30,7 @@ export class DumpRenderer {
   readonly #format: DumpFormat;
   readonly #form: ValueForm;
   readonly #style: Style;
-  readonly #scope: DumpScope;
+  readonly #scope: DumpLayout;
   /** Width of the segment column; 0 for none. A terminal gets a heading per segment instead. */
   readonly #segmentWidth: number = 0;
   #records = 0;
@@ -116,7 +116,7 @@ export const INCOMPLETE_SEARCH =
   'The search is incomplete: the data reported above could not be searched.';
 
 /** Explains why `--topic` may have selected less than the user expects. */
-export function topicNotes({ absentTopics, unidentified }: FileSelection): string[] {
+export function topicNotes({ absentTopics, unidentified }: DumpScope): string[] {
   return [
     ...absentTopics.map((topic) => `Found no log files of topic ${topic}.`),
     ...unidentified.map((path) => `${path}: not searched: the name does not identify a topic.`),
@@ -148,7 +148,8 @@ function afterCorruptionText({ beyond }: FileDamage): string {
 export function nextAfterDamage(
   { path, beyond }: FileDamage,
   salvageDirectory: () => string,
+  render: RenderCall = renderCommand,
 ): string {
   const canSalvage = beyond !== null && beyond.newFrames > 0;
-  return `  Next: ${canSalvage ? salvageLine(path, salvageDirectory) : renderCommand({ name: 'inspect', operands: [path] })}`;
+  return `  Next: ${canSalvage ? salvageLine(path, salvageDirectory, render) : render({ name: 'inspect', operands: [path] })}`;
 }

@@ -7,7 +7,7 @@ import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { gapText } from '../../policy/findings/logs.js';
 import { paragraph, indented } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
-import { salvageLine } from '../salvage-line.js';
+import { salvageLine, type RenderCall } from '../salvage-line.js';
 import { proseColumns, type Style } from '../style.js';
 import { wrap } from '../words.js';
 import { renderCommand } from '../../policy/common/command-call.js';
@@ -30,6 +30,7 @@ export function renderFinding(
   file: FileReport,
   style: Style,
   salvageDirectory: () => string,
+  render: RenderCall = renderCommand,
 ): string {
   const paint = paintState(file.classification, style);
   const findings = findingsIn(file);
@@ -53,9 +54,9 @@ export function renderFinding(
     ),
   );
   // Commands are not wrapped, so that they can be pasted.
-  if (canSalvage) lines.push(`Next: ${salvageLine(file.path, salvageDirectory)}`);
+  if (canSalvage) lines.push(`Next: ${salvageLine(file.path, salvageDirectory, render)}`);
   if (findings.some((kind) => kind.remedy(file) === 'reindex'))
-    lines.push(`Next: ${renderCommand({ name: 'reindex', operands: [file.path] })}`);
+    lines.push(`Next: ${render({ name: 'reindex', operands: [file.path] })}`);
   return `${paint(heading)} ${style.chalk.bold(safeText(file.path))}\n${indented(lines)}`;
 }
 
@@ -78,8 +79,8 @@ export function needsIntactCopy(file: FileReport): boolean {
 /** Renders repair instructions, printed once for all affected files. */
 export function renderRepairAdvice(style: Style): string {
   const text =
-    'Repair: stop the nodes, then rebuild the corrupt copies from intact records on other replicas. To preview: ' +
-    'malachi repair --node NAME=LOG_DIR --node NAME=LOG_DIR --metadata FILE. Add --apply to write the changes. ' +
-    'If no other copy is available, malachi salvage extracts the intact records. More: malachi explain rot.';
+    'Repair: stop the nodes, then rebuild the corrupt copies from intact records on other replicas: ' +
+    'run malachi diagnose with the volumes of all nodes and --plan-out plan.json. ' +
+    'If no other copy is available, use malachi salvage to extract the intact records. More: malachi explain rot.';
   return `${paragraph(text, style)}\n`;
 }

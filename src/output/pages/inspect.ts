@@ -16,6 +16,7 @@ import {
   renderRepairAdvice,
   needsIntactCopy,
 } from './inspect-finding.js';
+import type { RenderCall } from '../salvage-line.js';
 import { RootTables } from './root-tables.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
@@ -42,6 +43,7 @@ const TOPIC_COLUMNS: readonly Column[] = [
 export class InspectionPage {
   readonly #style: Style;
   readonly #salvageDirectory: () => string;
+  readonly #render: RenderCall | undefined;
   readonly #tables: RootTables<FileReport> | null;
   readonly #mapped: FileReport[] = [];
   readonly #placeholders: PlaceholderRange[] = [];
@@ -52,7 +54,13 @@ export class InspectionPage {
    * @param salvageDirectory returns the directory for salvaged files.
    * @param listsFiles whether to print a row for each file.
    */
-  constructor(style: Style, salvageDirectory: () => string, listsFiles = true) {
+  constructor(
+    style: Style,
+    salvageDirectory: () => string,
+    listsFiles = true,
+    render?: RenderCall,
+  ) {
+    this.#render = render;
     this.#style = style;
     this.#salvageDirectory = salvageDirectory;
     this.#tables = listsFiles ? new RootTables(COLUMNS, (file) => rowOf(file, style), style) : null;
@@ -63,7 +71,7 @@ export class InspectionPage {
     for (const range of file.filled ?? [])
       this.#placeholders.push({ segment: file.segment, ...range });
     if (hasFinding(file) || file.otherRules) {
-      this.#findings += `${renderFinding(file, this.#style, this.#salvageDirectory)}${hexView(file, this.#style)}\n`;
+      this.#findings += `${renderFinding(file, this.#style, this.#salvageDirectory, this.#render)}${hexView(file, this.#style)}\n`;
       this.#needsIntactCopy ||= needsIntactCopy(file);
     }
     return this.#tables ? this.#tables.add(file) : '';

@@ -42,16 +42,17 @@ const REASONS: Readonly<Record<SkipReason, Legend>> = {
   failed: { summary: 'the copy is marked as failed' },
 };
 
-/** Text output of `plan-overrun`: the batch and its cursor, then the excluded copies. */
+/** Text output of `plan-overrun`: the totals, the batch and its cursor, the excluded copies and the next command. */
 export function renderOverrunPlan(batch: OverrunPlanResult, { call, style }: RunView): string {
   const sections = [
+    renderSummary(batch, style),
     unreachedText(batch.unreached, style),
     renderBatch(batch, call, style),
     renderShort(batch, style),
     renderFences(batch.orphanedFences, style),
     renderConfirmed(batch.confirmed, style),
     renderSkipped(batch, style),
-    renderSummary(batch, style) + sizesText(batch, call, style),
+    nextText(batch, call, style),
   ];
   return joinSections(sections);
 }
@@ -80,7 +81,7 @@ function renderBatch(batch: OverrunPlanResult, call: CommandCall, style: Style):
         ? paragraph(`${sum}, and is the last batch.`, style)
         : suggestCommand(`${sum}. Next batch`, nextBatchLine(call, nextAfter), style);
   const table = section(style.chalk.yellow(title), ACTION_COLUMNS, rows, style);
-  return table + legend + wrapAroundText(batch, style) + rest + settlingText(call, style);
+  return table + legend + wrapAroundText(batch, style) + rest;
 }
 
 /** The cursor is circular, so without this notice paging with --after would seem endless. */
@@ -97,7 +98,8 @@ function wrapAroundText({ after, actions }: OverrunPlanResult, style: Style): st
 
 function settlingText(call: CommandCall, style: Style): string {
   const line = settleCommandLine(call);
-  if (line !== null) return suggestCommand('To settle them, first as a dry run', line, style);
+  if (line !== null)
+    return suggestCommand('To settle the overrun copies, first as a dry run', line, style);
   return paragraph(
     'To settle: save the plan (--json > plan.json), and on each host run ' +
       'malachi settle --plan plan.json --node NAME=LOG_DIR, first without --apply.',
@@ -154,11 +156,12 @@ function renderSkipped({ skipped }: OverrunPlanResult, style: Style): string {
   return section(style.chalk.dim('Skipped'), SKIP_COLUMNS, rows, style) + paragraphs(legend, style);
 }
 
-/** Warns that a matching size does not prove that the records are intact. */
-function sizesText({ measured }: OverrunPlanResult, call: CommandCall, style: Style): string {
-  if (measured === 0) return '';
-  const line = verifyRecordsCommandLine(call);
+/** Also warns that a matching size does not prove that the records are intact. */
+function nextText(batch: OverrunPlanResult, call: CommandCall, style: Style): string {
+  if (batch.measured === 0) return '';
   const text = 'Only sizes were checked: a copy of the correct size can still be corrupt.';
+  if (batch.actions.length > 0) return paragraph(text, style) + settlingText(call, style);
+  const line = verifyRecordsCommandLine(call);
   if (line === null)
     return paragraph(`${text} Run malachi inspect on each host to verify the records.`, style);
   return suggestCommand(`${text} To verify the records`, line, style);

@@ -14,17 +14,14 @@ import {
   beforeStartText,
   noBackupWarning,
   outcomesText,
+  undoText,
 } from './change-lines.js';
 import { outcomeLabel } from '../labels.js';
 import { sumOf } from '../../basics/lists.js';
 import { offsetsText } from '../../basics/counting.js';
-import {
-  verifySettleCommandLine,
-  nextBatchLine,
-  verifyRecordsCommandLine,
-  METADATA_LINE,
-} from '../command-line.js';
+import { nextBatchLine, METADATA_LINE } from '../command-line.js';
 import { unreachedText } from './seal-lines.js';
+import { hasOption } from '../../policy/common/command-call.js';
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
@@ -40,14 +37,24 @@ function painter(outcome: SealOutcome, style: Style): (text: string) => string {
   return outcome === 'short' || outcome === 'stale' ? yellow : red;
 }
 
-/** Text output of `settle`: a table of outcomes, details for each copy, and next steps. */
+/** Text output of `settle`: the totals, each copy, unresolved problems and one next command. */
 export function renderSettling(result: SettleResult, view: RunView): string {
   const { results, applied } = result;
   const run = { ...view, applied };
   const rows = results.map((copy) => rowOf(copy, run));
-  const table = rows.length === 0 ? '' : renderTable(COLUMNS, rows, view.style);
-  const details = results.map((copy) => detailsText(copy, run)).join('');
-  return dryRunBanner(run) + joinSections([table, details, renderSettleSummary(result, run)]);
+  const summary = results.length === 0 ? 'Nothing to settle.' : summaryLine(result, run);
+  return (
+    dryRunBanner(run) +
+    joinSections([
+      unreachedText(result.unreached ?? [], view.style) + paragraph(summary, view.style),
+      rows.length === 0 ? '' : renderTable(COLUMNS, rows, view.style),
+      results.map((copy) => detailsText(copy, run)).join(''),
+      caveatsText(result, run) +
+        sizesText(result, view.style) +
+        (result.run ? undoText(result.run) : '') +
+        nextText(result, run),
+    ])
+  );
 }
 
 function rowOf(copy: SealResult, { applied, style }: ChangeView): Row {
@@ -85,35 +92,30 @@ function truncationLines(
   return [`${truncate} ${cut.firstFile} at byte ${number(cut.position)}${laterFiles}${total}.`];
 }
 
-/** Renders the totals of `settle`, unresolved problems, and commands to apply or verify. */
-function renderSettleSummary(result: SettleResult, view: ChangeView): string {
-  const { applied, results } = result;
-  const { style, willPrompt, quarantineDisabled } = view;
-  const hasChanges = results.some(({ changedFiles }) => changedFiles > 0);
-  const hasTruncation = results.some(({ cut }) => cut);
-  const summary = results.length === 0 ? 'Nothing to settle.' : summaryLine(result, view);
-  const warning =
-    hasTruncation && quarantineDisabled ? [noBackupWarning('the truncated data')] : [];
-  let text =
-    unreachedText(result.unreached ?? [], style) +
+function caveatsText(result: SettleResult, { style, quarantineDisabled }: ChangeView): string {
+  const isUnprotected = quarantineDisabled && result.results.some(({ cut }) => cut);
+  return (
     unownedText(result, style) +
-    [summary, ...warning].map((line) => paragraph(line, style)).join('') +
-    unresolvedText(result, view);
-  if (!willPrompt && (!applied || result.remaining > 0)) text += sizesText(result, view);
-  if (!applied) return text + applyText(view, hasChanges);
-  if (hasChanges) text += suggestCommand('To verify', verifySettleCommandLine(view.call), style);
-  return text + nextText(result, view);
+    (isUnprotected ? paragraph(noBackupWarning('the truncated data'), style) : '') +
+    unresolvedText(result, style)
+  );
 }
 
 /** Outcomes that need --apply to take effect. The other outcomes are findings. */
 const SETTLED_OUTCOMES: readonly SealOutcome[] = ['trimmed', 'fenced', 'confirmed'];
 
-function summaryLine({ results, remaining, summary }: SettleResult, view: ChangeView): string {
-  const head = count(results.length, 'copy', 'copies');
-  const restText =
-    remaining > 0 ? `; ${count(remaining, 'copy is', 'copies are')} left for a later batch` : '';
-  return `${head}${outcomesText(SEAL_OUTCOMES, SETTLED_OUTCOMES, summary, view)}${restText}.`;
+function summaryLine(result: SettleResult, view: ChangeView): string {
+  const { results, remaining, summary, isLast } = result;
+  const outcomes = outcomesText(SEAL_OUTCOMES, SETTLED_OUTCOMES, summary, view);
+  const head = `${count(results.length, 'copy', 'copies')}${outcomes}`;
+  if (remaining === 0) return `${head}.${hasOption(view.call, '--after') ? ` ${LAST_BATCH}` : ''}`;
+  const rest = count(remaining, 'copy is', 'copies are');
+  return isLast
+    ? `${head}. ${LAST_BATCH} Before --after, ${rest} not settled.`
+    : `${head}; ${rest} left for a later batch.`;
 }
+
+const LAST_BATCH = 'This is the last batch.';
 
 function unownedText({ unowned, results, applied }: SettleResult, style: Style): string {
   const truncatedSegments = new Set(
@@ -129,37 +131,40 @@ function unownedText({ unowned, results, applied }: SettleResult, style: Style):
   return suggestCommand(text, METADATA_LINE, style);
 }
 
-function nextText({ measured, remaining, nextAfter }: SettleResult, view: RunView): string {
-  if (remaining === 0) return beforeStartText(view);
-  if (nextAfter === null) return '';
+function nextText(result: SettleResult, view: ChangeView): string {
+  const { applied, results, measured, remaining, nextAfter, isLast } = result;
+  const { call, style, willPrompt } = view;
+  if (willPrompt) return '';
+  const hasNextBatch = remaining > 0 && !isLast && nextAfter !== null;
+  if (!applied && results.some(({ changedFiles }) => changedFiles > 0))
+    return applyText(view, true);
+  if (!hasNextBatch) return beforeStartText(view);
   return measured === null
     ? `For the next batch, plan again with --after ${shellWord(nextAfter)}.\n`
-    : suggestCommand('Next batch', nextBatchLine(view.call, nextAfter), view.style);
+    : suggestCommand('Next batch', nextBatchLine(call, nextAfter), style);
 }
 
 /** Warns that copies matching the sealed size were not read. */
-function sizesText({ measured, results }: SettleResult, { call, style }: RunView): string {
+function sizesText({ measured, results }: SettleResult, style: Style): string {
   if (measured === null || measured <= results.length) return '';
   const which = results.length === 0 ? '' : ' for the other copies';
-  const text = `Only sizes were checked${which}: a copy of the correct size can still be corrupt. To verify the records`;
-  return suggestCommand(text, verifyRecordsCommandLine(call), style);
+  const text = `Only sizes were checked${which}: a copy of the correct size can still be corrupt.`;
+  return paragraph(text, style);
 }
 
 /** Lists the problems that this run could not address and that still need attention. */
 function unresolvedText(
   { waiting, shortCopies, orphanedFences, elsewhere }: SettleResult,
-  { call, style }: RunView,
+  style: Style,
 ): string {
   let text = '';
   const findings: string[] = [];
   if (shortCopies) findings.push(count(shortCopies, 'short copy', 'short copies'));
   if (orphanedFences) findings.push(count(orphanedFences, 'orphaned fence'));
-  if (findings.length > 0) {
-    const line = `Found ${sentenceList(findings)}, which settle cannot fix. For details`;
-    text += suggestCommand(line, verifySettleCommandLine(call), style);
-  }
+  if (findings.length > 0)
+    text += paragraph(`Found ${sentenceList(findings)}, which settle cannot fix.`, style);
   if (waiting > 0) {
-    const line = `Skipped ${count(waiting, 'segment')} with a replica whose node was not given. Add it with --node, or use --partial.`;
+    const line = `Skipped ${count(waiting, 'segment')} with a replica whose node was not given. Add that node, or use --partial.`;
     text += paragraph(line, style);
   }
   if (elsewhere.length > 0) {

@@ -1,14 +1,12 @@
 /* Describes a plan for review: the data that it gives up first, then the changes on each node. */
 import { count, number, offsetRangesText, sentenceList } from '../../basics/counting.js';
-import { groupBy, sumOf } from '../../basics/lists.js';
+import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import {
-  bytesToSend,
   changedCopies,
   countChangedCopies,
   segmentOf,
-  writtenFiles,
   bytesToStore,
 } from '../../policy/plan/copy-files.js';
 import {
@@ -64,12 +62,12 @@ export function renderReview(plan: ClusterPlan, view: ReviewView): string {
   const isShort = copies || countChangedCopies(plan) <= MAX_ROWS;
   const rows = Math.max(MIN_ROWS_PER_NODE, Math.floor(MAX_ROWS / changed.length));
   return joinSections([
-    paragraph(style.chalk.bold(`Plan ${plan.id} ${planSummary(plan)}.`), style),
-    renderLosses(plan, view),
-    renderPlanUnproven(plan, view),
-    paragraphs(consumerSentences(plan.consumerGroups), style),
-    ...changed.map((node) => renderNode(node, filled, isShort ? Infinity : rows, style)),
-    paragraphs([...sourceSentences(plan), ...unresolvedSentences(plan)], style),
+    paragraph(style.chalk.bold(`Plan ${plan.id} ${planSummary(plan)}.`), style) +
+      renderLosses(plan, view) +
+      renderPlanUnproven(plan, view) +
+      paragraphs([...consumerSentences(plan.consumerGroups), ...sourceSentences(plan)], style),
+    renderChanges(changed, filled, isShort ? Infinity : rows, style) +
+      paragraphs(unresolvedSentences(plan), style),
   ]);
 }
 
@@ -89,10 +87,7 @@ export function renderLosses(plan: ClusterPlan, view: ReviewView): string {
     const more = `${count(rest.length, 'more loss', 'more losses')}${total}. To list all, add --copies to malachi apply.`;
     lines.push(paragraph(`${label} ${more}`, style));
   }
-  return (
-    lines.join('') +
-    paragraphs([...discardSentences(plan, view), 'The quarantine keeps the original files.'], style)
-  );
+  return lines.join('') + paragraphs(discardSentences(plan, view), style);
 }
 
 /** Lists the overruns, and says where the discarded records are. */
@@ -114,20 +109,26 @@ function discardSentences(
   ];
 }
 
-/** @param isApplied the copies no longer have the dropped records. */
 export function renderPlanUnproven(
   { unproven = [], nodes }: ClusterPlan,
   { style, copies }: ReviewView,
-  isApplied = false,
 ): string {
-  const placeOf = ({ segment, kept }: SegmentUnproven, name: string): RecordsPlace | null => {
+  const placeOf = ({ segment }: SegmentUnproven, name: string): RecordsPlace | null => {
     const node = nodes.find((one) => one.node === name);
     const copy = node?.copies.find((one) => segmentOf(one) === segment);
-    return node && copy && (kept || !isApplied)
-      ? { path: join(node.root, copy.path), isRemote: node.remote }
-      : null;
+    return node && copy ? { path: join(node.root, copy.path), isRemote: node.remote } : null;
   };
   return renderUnproven(unproven, { style, placeOf, showsAll: copies });
+}
+
+/** Recalls what the review listed, once the plan is applied. */
+export function unprovenSentences({ unproven = [] }: ClusterPlan): string[] {
+  return [...groupBy(unproven, ({ kept }) => kept)].map(([kept, entries]) => {
+    const places = entries.map(
+      ({ segment, offsets }) => `${offsetRangesText(offsets)} of ${segment}`,
+    );
+    return `${kept ? 'Kept' : 'Dropped'} unproven records: ${listOf(places)}.`;
+  });
 }
 
 function lossText({ segment, kind, nodes, offsets, reason }: PlannedLoss): string {
@@ -141,53 +142,63 @@ function lossText({ segment, kind, nodes, offsets, reason }: PlannedLoss): strin
 
 const COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', flexible: true },
+  { head: 'COPY', nodes: true },
   { head: 'CHANGE' },
   { head: 'RECORDS COPIED', align: 'right' },
   { head: 'OVERRUN', align: 'right' },
-  { head: 'NEW FILES', align: 'right' },
 ];
 
 const VOLUME_WARNINGS = {
-  empty: 'Warning: this log directory is empty. Check that the right volume is mounted.',
-  swapped: 'Warning: this log directory seems to belong to another node. Check the mounts.',
+  empty: 'this log directory is empty. Check that the right volume is mounted.',
+  swapped: 'this log directory seems to belong to another node. Check the mounts.',
 };
 
 /** @param filled the segments that receive placeholders. */
-function renderNode(
-  plan: NodePlan,
+function renderChanges(
+  nodes: readonly NodePlan[],
   filled: ReadonlySet<string>,
-  maxRows: number,
+  maxRowsPerNode: number,
   style: Style,
 ): string {
-  const { node, root, volumeDoubt } = plan;
-  const copies = changedCopies(plan);
-  const actions = [...groupBy(copies, ({ action }) => action)].map(
-    ([action, group]) => `${number(group.length)} to ${action}`,
+  const rows = nodes.flatMap((plan) =>
+    changedCopies(plan)
+      .slice(0, maxRowsPerNode)
+      .map((copy) => rowOf(plan.node, copy, filled.has(segmentOf(copy)))),
   );
-  const summary = `${count(copies.length, 'copy', 'copies')}: ${sentenceList(actions)}. ${bytesInUnits(bytesToSend(copies))} to transfer. Needs up to ${bytesInUnits(bytesToStore(copies))} of free space, including the backups.`;
-  const rest = copies.length - maxRows;
+  const rest = sumOf(nodes, (plan) => changedCopies(plan).length) - rows.length;
+  // A change that is the same on every node needs only one row.
+  const merged = [...groupBy(rows, (row) => row.toSpliced(1, 1).join()).values()].flatMap(
+    (group) =>
+      group.length === nodes.length && group.length > 2
+        ? [itemAt(group, 0).with(1, `all ${group.length}`)]
+        : group,
+  );
   return [
-    `${style.chalk.bold(safeText(node))}: ${safeText(root)}\n`,
-    paragraphs([summary, ...(volumeDoubt ? [VOLUME_WARNINGS[volumeDoubt]] : [])], style),
-    renderTable(
-      COLUMNS,
-      copies.slice(0, maxRows).map((copy) => rowOf(copy, filled.has(segmentOf(copy)))),
-      style,
-    ),
+    rows.length > 0 ? renderTable(COLUMNS, merged, style) : '',
     rest > 0 ? `And ${number(rest)} more. Add --copies to list them.\n` : '',
+    paragraphs(nodes.flatMap(nodeSentences), style),
   ].join('');
 }
 
-function rowOf(copy: CopyPlan, isFilled: boolean): string[] {
+/** The space includes the backups. */
+function nodeSentences(plan: NodePlan): string[] {
+  const { node, root, volumeDoubt } = plan;
+  const space = bytesInUnits(bytesToStore(changedCopies(plan)));
+  return [
+    `${node}: ${root} needs up to ${space} of free space.`,
+    ...(volumeDoubt ? [`Warning: ${VOLUME_WARNINGS[volumeDoubt]}`] : []),
+  ];
+}
+
+function rowOf(node: string, copy: CopyPlan, isFilled: boolean): string[] {
   const { action, copiedRecords, overrunRecords } = copy;
   const amount = (records: bigint): string => (records > 0n ? number(records) : '-');
-  const written = bytesInUnits(sumOf(writtenFiles(copy), ({ bytes }) => bytes));
   return [
     segmentOf(copy),
+    node,
     isFilled ? `${action}, placeholders` : action,
     amount(copiedRecords),
     amount(overrunRecords),
-    written,
   ];
 }
 

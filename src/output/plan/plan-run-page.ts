@@ -18,8 +18,9 @@ import { numberOr } from '../words.js';
 import {
   renderLosses,
   renderReview,
+  planSummary,
   unresolvedSentences,
-  renderPlanUnproven,
+  unprovenSentences,
   sourceSentences,
 } from './plan-review.js';
 
@@ -76,11 +77,11 @@ function renderDryRun(run: PlanRun, view: PlanRunView): string {
       ? `Undoing plan ${plan.id} restores ${count(pending, 'copy', 'copies')}.`
       : `Already applied to ${number(total - pending)} of ${count(total, 'copy', 'copies')}.`;
   const line = applyCommandLine(call, goal === 'apply' ? confirmations(plan) : []);
-  return joinSections([
-    body,
+  return (
+    body +
     (goal === 'undo' || pending < total ? paragraph(progress, style) : '') +
-      suggestCommand('To apply', pending > 0 && !willPrompt ? line : null, style),
-  ]);
+    suggestCommand('To apply', pending > 0 && !willPrompt ? line : null, style)
+  );
 }
 
 /** The nodes that the plan changes, with their number of planned copies. */
@@ -112,7 +113,7 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
   const changed = changedNodes(run);
   const outcome = nodes.some(hasFailed)
     ? `Plan ${plan.id} is only partly applied. ${RESUME}`
-    : `Applied plan ${plan.id}${changed.length === 0 ? ', which changes nothing' : ''}.`;
+    : `Applied plan ${plan.id}, which ${planSummary(plan)}.`;
   const backups = [...groupBy(changed, ({ quarantine }) => quarantine)].map(([path, group]) => {
     const owners =
       group.length > 1 && group.length === changed.length
@@ -121,23 +122,25 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
     return `Backups of ${owners}: ${path}`;
   });
   const undoable = undoableRun(run, view);
+  const isComplete = !nodes.some(hasFailed);
+  const sources = sourceSentences({ ...plan, notReconstructed: [] });
   return joinSections([
-    renderLosses(plan, view),
-    renderPlanUnproven(plan, view, true),
-    nodeTable(run, 'CHANGED NOW', view),
-    paragraphs(
-      [
-        outcome,
-        ...sourceSentences(plan),
-        ...unresolvedSentences(plan),
-        ...(backups.length > MAX_BACKUP_PATHS ? [BACKUPS] : backups),
-      ],
-      style,
-    ),
+    paragraphs([outcome], style) +
+      (isComplete ? '' : nodeTable(run, 'CHANGED NOW', view)) +
+      renderLosses({ ...plan, overruns: [] }, view) +
+      paragraphs(
+        [
+          ...sources,
+          ...unprovenSentences(plan),
+          ...unresolvedSentences(plan),
+          ...(backups.length > MAX_BACKUP_PATHS ? [BACKUPS] : backups),
+        ],
+        style,
+      ) +
+      (undoable ? undoText(undoable) : ''),
     diagnosis
-      ? renderDiagnosis(diagnosis, view, style)
-      : paragraphs(nodes.some(hasFailed) ? [] : [NOT_VERIFIED], style),
-    undoable ? undoText(undoable) : '',
+      ? renderDiagnosis(diagnosis, { ...view, isFresh: true }, style)
+      : paragraphs(isComplete ? [NOT_VERIFIED] : [], style),
   ]);
 }
 

@@ -32,6 +32,8 @@ export interface CopyDiagnosis extends CopyNeed {
    * an unsealed segment; `null` if unknown.
    */
   readonly records: bigint | null;
+  /** The records after the sealed length; absent if there are none or they were not counted. */
+  readonly overrunRecords?: bigint;
   readonly state: CopyState;
   /** The copy is `damaged` only because another replica has different records. */
   readonly diverged?: true;
@@ -102,6 +104,7 @@ export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): S
     return {
       ...baseDiagnosis(node, facts.copies.get(node), state, need),
       ...(isDiverged && { diverged: true }),
+      ...(state === 'good_after_settle' && overrunOf(facts, node)),
       swept,
       unfinished,
       orphanedFence: isOrphanedFence(facts, node),
@@ -160,6 +163,12 @@ export function intactOffsetsIn(copies: readonly CopyDiagnosis[]): OffsetRange[]
   return mergeRanges(
     copies.flatMap(({ readable, behindDamage }) => [...readable, ...behindDamage]),
   );
+}
+
+function overrunOf({ copies, control }: ComparedFacts, node: string) {
+  const [copy, length] = [copies.get(node), control?.length ?? null];
+  const extra = copy && isMeasured(copy) && length !== null ? BigInt(copy.records) - length : 0n;
+  return extra > 0n ? { overrunRecords: extra } : {};
 }
 
 /** @param copy `undefined` if the copy was not supplied. */

@@ -66,6 +66,7 @@ const COMMANDS_WITH_TARGETS = [
   'apply',
   'compare',
   'diagnose',
+  'inspect',
   'plan-overrun',
   'repair',
   'report',

@@ -266,7 +266,7 @@ const OPEN_QUESTIONS: Readonly<Record<NotKnown['what'], string>> = {
   byte_size: 'match the sealed size. Repair and settle check this',
   damaged_end: 'together contain every record of a corrupt tail. Run "malachi repair" to check',
   keeps_up:
-    'are keeping up. Rerun "malachi inventory --records" on one lagging node only. If that node is reported again, stop the nodes and diagnose them',
+    'are keeping up. Check again later. If the same node is reported, stop the nodes and diagnose them',
 };
 
 export function notKnownOf(segment: string, { notKnown }: SegmentLosses): SegmentNotKnown[] {

@@ -40,7 +40,8 @@ const TRANSFERS: readonly StepKind[] = ['salvage', 'copy', 'unpack', 'heal'];
 const CLOSING: readonly StepKind[] = ['diagnose', 'start', 'seal', 'check'];
 
 /** Whether the operator must first do something that changes the files or their location. */
-export function preventsPlanning({ kind, layout }: Step): boolean {
+export function preventsPlanning({ kind, layout, unreachable }: Step): boolean {
+  if (unreachable) return true;
   return kind === 'stop' || kind === 'finish' || (layout !== undefined && layout !== 'markers');
 }
 

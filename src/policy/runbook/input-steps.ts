@@ -254,7 +254,11 @@ export function diagnoseStep(
     const files = absentNodes
       .filter((node) => !lostNodes.includes(node) && !inputs.hasAgents)
       .map((node) => inventoryFile(node, inputs));
-    const inputOptions = inputsWith(files);
+    // A target without a node is one whose host failed. It is dropped once no node is missing.
+    const inputOptions = inputsWith(files).filter(
+      ({ target, value }) =>
+        !target || value !== undefined || lostNodes.length < Math.max(1, absentNodes.length),
+    );
     const options = [
       ...(files.length > 0 ? withExplicitNodes(inputOptions) : inputOptions),
       ...optionsOf('--inventory', files),

@@ -86,6 +86,8 @@ export interface StepInputs extends BackupLocation {
   readonly isRemote: boolean;
   /** The hosts are reached through agents, so no step takes an inventory. */
   readonly hasAgents: boolean;
+  /** The nodes or SSH destinations that did not answer. */
+  readonly failedHosts?: readonly string[];
   /** Transfer full copies instead of only the missing records. */
   readonly wholeCopies: boolean;
   /** Let the nodes backfill missing copies of sealed segments. */

@@ -103,6 +103,8 @@ export interface Step {
    * operator must make a choice (`prefer`, `fill`, `trust`) or `add_nodes` to the cluster file.
    */
   readonly viaPlan?: 'create' | 'apply' | 'prefer' | 'fill' | 'trust' | 'add_nodes';
+  /** For `add_nodes`: the nodes were given, but their hosts did not answer. */
+  readonly unreachable?: true;
   /** What is wrong with a log directory, for a step that corrects it. */
   readonly layout?: 'misplaced' | 'markers' | 'no_log_directory' | 'wrong_owner';
   /** What a step does about damaged or missing Raft state. */

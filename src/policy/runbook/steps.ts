@@ -80,7 +80,12 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
     );
   };
   const runbook = { steps, inputs, diagnoses, deferred: new Set(diagnoses.filter(isDeferred)) };
-  const { swapped, badMarkers } = inputs;
+  const { swapped, badMarkers, failedHosts = [] } = inputs;
+  // Any other advice would rest on a part of the cluster.
+  if (failedHosts.length > 0) {
+    steps.add('look', { viaPlan: 'add_nodes', unreachable: true, nodes: failedHosts });
+    return addDiagnosis(runbook, 'diagnose', runningFlags(inputs));
+  }
   if (swapped.length > 0) steps.add('volume', { nodes: swapped.map(({ node }) => node), swapped });
   if (badMarkers.length > 0) steps.add('look', { layout: 'markers', obstacles: badMarkers });
   addVolumeFixes(steps, inputs.volumeFixes, inputs.hasAgents);

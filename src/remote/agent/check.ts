@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { sumOf, groupBy } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { requireFreeSpace } from '../../disk/durable.js';
@@ -31,6 +31,9 @@ import {
 import { undoCopy } from './undo.js';
 import { copyOfEntry, entryPrefix } from '../../engine/quarantine/quarantine-name.js';
 import { entriesIn, readManifest } from '../../engine/quarantine/quarantine-manifest.js';
+import { requireUnlocked } from '../../disk/lock.js';
+import { requireUnused } from '../../disk/in-use.js';
+import { resolveRoot } from './root-state.js';
 
 const UNCHANGED = 'nothing was changed';
 
@@ -45,6 +48,8 @@ export function check(agent: Agent, request: Requests['check']): Promise<Respons
       if (goal === 'apply') requireResumable(disk, copy);
       else undoCopy(disk, copy, quarantine, { apply: false, assumeUnused });
     }
+    if (copies.some(({ state }) => state !== (goal === 'apply' ? 'after' : 'before')))
+      requireWritableCopies(disk, planned);
     if (goal === 'apply') {
       requireOwnChanges(disk, planned);
       requireRoom(disk, planned, dryRun);
@@ -56,7 +61,16 @@ export function check(agent: Agent, request: Requests['check']): Promise<Respons
       raft: readsRaft ? readOwnRaft(agent) : [],
     };
   };
-  return dryRun ? inspect() : withLock(agent, assumeUnused, inspect);
+  if (!dryRun) return withLock(agent, assumeUnused, inspect);
+  requireUnlocked(disk, resolveRoot(agent));
+  requireUnused(disk, { root: resolve(agent.target.root) }, assumeUnused);
+  return inspect();
+}
+
+/** The lock is created in the log directory, and new files in each copy or its parent. */
+function requireWritableCopies(disk: Disk, { root, copies }: PlannedRoot): void {
+  const directories = copies.map(({ directory }) => existingAncestor(disk, directory));
+  for (const directory of new Set([root, ...directories])) disk.checkWritable?.(directory);
 }
 
 /**
@@ -110,7 +124,7 @@ function requireRoom(disk: Disk, { root, quarantine, copies }: PlannedRoot, dryR
     UNCHANGED,
   );
   if (!isSameDevice) requireFreeSpace(disk, backups, backupBytes, 'for the quarantine', UNCHANGED);
-  if (!dryRun) requireWritable(disk, backups, quarantine);
+  requireWritable(disk, backups, quarantine, dryRun);
 }
 
 /** The quarantine does not store blank tails. */
@@ -120,9 +134,12 @@ function bytesToBackUp(disk: Disk, { directory, plan }: PlannedCopy): number {
   );
 }
 
-function requireWritable(disk: Disk, directory: string, quarantine: string): void {
+/** Permissions do not show every obstacle, so a real run also creates a directory. */
+function requireWritable(disk: Disk, directory: string, quarantine: string, dryRun: boolean): void {
   const probe = join(directory, `.malachi-probe-${randomBytes(6).toString('hex')}`);
   try {
+    disk.checkWritable?.(directory);
+    if (dryRun) return;
     disk.makeDirectory(probe);
     disk.removeDirectory(probe);
   } catch (error) {

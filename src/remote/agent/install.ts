@@ -50,6 +50,7 @@ export function install(agent: Agent, request: Requests['install']): Promise<Res
         requireInstalled(disk, copy);
       }
       if (copy.plan.after === null) removeIfEmpty(disk, copy.directory);
+      if (copy.state !== 'after') agent.advance(1);
     }
     return { changedCopies: copies.filter(({ state }) => state !== 'after').length };
   });

@@ -23,7 +23,8 @@ import {
   encodeProgress,
   protocolError,
 } from '../transport/frames.js';
-import { advanceOnly } from '../transport/host.js';
+import type { Procedure } from './agent.js';
+import { sharedProgress } from '../transport/host.js';
 import { handleRequest } from './handlers.js';
 
 export interface AgentProcess {
@@ -31,6 +32,7 @@ export interface AgentProcess {
   readonly version: string;
   readonly jobs: number;
   readonly onInterrupt: OnInterrupt;
+  readonly loadProcedures: () => Promise<readonly Procedure<never, unknown>[]>;
   readonly input: AsyncIterable<Buffer>;
   readonly output: { result(bytes: Uint8Array): Promise<void>; readonly readerGone: boolean };
 }
@@ -61,15 +63,16 @@ async function answer(host: AgentProcess, reader: FrameReader): Promise<unknown>
   const frame = await reader.next();
   if (frame?.type !== 'message') throw disconnected();
   const { kind, target, timeoutSeconds, body } = validated(requestHead, frame.value, protocolError);
-  const schema: GenericSchema<unknown, Requests[RequestKind]> = REQUESTS[kind];
   const beat = heartbeat(output);
   const disk = withHeartbeat(host.disk, beat);
+  const sendTotal = (total: number): void => void output.result(encodeProgress(total, 'total'));
   const agent = {
     disk,
     target,
     version,
     onInterrupt,
-    runner: autoRunner(disk, jobs, advanceOnly(beat)),
+    runner: autoRunner(disk, jobs, sharedProgress(beat, sendTotal)),
+    advance: beat,
     send: async (bytes: Uint8Array) => {
       await output.result(encodeBlock(bytes));
       if (output.readerGone) throw disconnected();
@@ -81,7 +84,17 @@ async function answer(host: AgentProcess, reader: FrameReader): Promise<unknown>
       return next.bytes;
     },
   };
+  if (!isRequestKind(kind)) {
+    const procedure = (await host.loadProcedures()).find(({ name }) => name === kind);
+    if (!procedure) throw protocolError('an unknown request');
+    return procedure.run(agent, body as never);
+  }
+  const schema: GenericSchema<unknown, Requests[RequestKind]> = REQUESTS[kind];
   return handleRequest(agent, kind, validated(schema, body, protocolError));
+}
+
+function isRequestKind(kind: string): kind is RequestKind {
+  return Object.hasOwn(REQUESTS, kind);
 }
 
 function disconnected(): StorageError {

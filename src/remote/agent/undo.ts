@@ -39,6 +39,7 @@ export function undo(agent: Agent, request: Requests['undo']): Promise<Responses
       undoCopy(disk, copy, quarantine, { apply: true, assumeUnused });
       // The backups are redundant now. Removing them at once frees space for the next copy.
       for (const entry of entriesOf(disk, copy, quarantine)) removeTree(disk, entry);
+      if (copy.state !== 'before') agent.advance(1);
       await yieldToEventLoop();
     }
     restoreLayout(disk, planned, plan);

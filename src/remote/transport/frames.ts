@@ -6,7 +6,7 @@
 import { StorageError } from '../../errors.js';
 
 const GREETING = 'malachi-agent ';
-const PROTOCOL = 2;
+const PROTOCOL = 3;
 const COMMIT = /\+[\da-f]+/;
 const HEADER_BYTES = 5;
 const MAX_NOISE_BYTES = 1024 * 1024;
@@ -14,13 +14,13 @@ const MAX_QUOTED_BYTES = 200;
 const MAX_FRAME_BYTES = 256 * 1024 * 1024;
 const BIGINT_KEY = '$bigint';
 
-const TYPES = { message: 0x4a, block: 0x42, progress: 0x50 } as const;
+const TYPES = { message: 0x4a, block: 0x42, progress: 0x50, total: 0x54 } as const;
 
 export type Frame =
   | { readonly type: 'message'; readonly value: unknown }
   | { readonly type: 'block'; readonly bytes: Buffer }
-  /** The bytes processed since the last such frame. Also serves as a heartbeat. */
-  | { readonly type: 'progress'; readonly amount: number };
+  /** The work done since the last such frame, which is also a heartbeat, or the total work. */
+  | { readonly type: 'progress' | 'total'; readonly amount: number };
 
 export function buildId(version: string): string {
   return `${version} (protocol ${PROTOCOL})`;
@@ -42,14 +42,19 @@ export function encodeBlock(bytes: Uint8Array): Buffer {
 }
 
 export function encodeMessage(value: unknown): Buffer {
+  return encode(TYPES.message, encodeJson(value));
+}
+
+/** JSON that preserves bigints. */
+export function encodeJson(value: unknown): Buffer {
   const text = JSON.stringify(value, (_, part: unknown) =>
     typeof part === 'bigint' ? { [BIGINT_KEY]: String(part) } : part,
   );
-  return encode(TYPES.message, Buffer.from(text));
+  return Buffer.from(text);
 }
 
-export function encodeProgress(amount: number): Buffer {
-  return encode(TYPES.progress, Buffer.from(String(amount)));
+export function encodeProgress(amount: number, type: 'progress' | 'total' = 'progress'): Buffer {
+  return encode(TYPES[type], Buffer.from(String(amount)));
 }
 
 function encode(type: number, payload: Uint8Array): Buffer {
@@ -104,10 +109,10 @@ export class FrameReader {
     if (!(await this.#fill(length))) return null;
     const payload = this.#take(length);
     if (type === TYPES.block) return { type: 'block', bytes: payload };
-    const value = parseMessage(payload);
+    const value = decodeJson(payload);
     if (type === TYPES.message) return { type: 'message', value };
     if (typeof value !== 'number') throw protocolError('invalid progress');
-    return { type: 'progress', amount: value };
+    return { type: type === TYPES.total ? 'total' : 'progress', amount: value };
   }
 
   async #fill(bytes: number): Promise<boolean> {
@@ -135,9 +140,10 @@ export class FrameReader {
   }
 }
 
-function parseMessage(payload: Buffer): unknown {
+/** @throws StorageError `EPROTO` */
+export function decodeJson(payload: Uint8Array): unknown {
   try {
-    return JSON.parse(payload.toString('utf8'), (_, part: unknown) =>
+    return JSON.parse(new TextDecoder().decode(payload), (_, part: unknown) =>
       typeof part === 'object' && part !== null && BIGINT_KEY in part
         ? BigInt(String(part[BIGINT_KEY]))
         : part,

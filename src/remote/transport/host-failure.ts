@@ -18,6 +18,14 @@ const NOT_RUNNABLE = [126, 127];
 const NO_AGENT = /executable file\b.* not found|malachi: (no such file|unknown command)/i;
 const WANTS_PASSWORD = /password is required|read the password|no tty present|askpass/i;
 
+const RESET = /connection (reset|closed)|closed by remote host|broken pipe/i;
+
+/** Whether the connection broke, as opposed to a timeout, a refusal or an error of the agent. */
+export function wasDropped({ noise, stderr, timedOut }: Failure): boolean {
+  if (timedOut) return false;
+  return noise === null ? !stderr.includes('malachi: ') : RESET.test(stderr);
+}
+
 export function describeFailure(failure: Failure, { version, timeoutSeconds }: Controller): string {
   const { argv, noise, status, signal, stderr, timedOut, startError } = failure;
   const command = `"${renderCommand(argv)}"`;

@@ -2,6 +2,7 @@ import type { Disk } from '../../disk/disk.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import type { connect } from '../../network/connection.js';
+import type { Procedure } from '../agent/agent.js';
 import type { RequestKind, Requests, Responses, Target } from '../messages.js';
 
 /** The binary data that accompanies a request. */
@@ -9,19 +10,31 @@ export interface Transfer {
   /** Blocks to send to the host. The iterator advances only as the host accepts them. */
   readonly send?: Iterable<Uint8Array>;
   /** Called with each block from the host. The buffer is valid only during the call. */
-  readonly receive?: (bytes: Uint8Array) => void;
+  readonly receive?: (bytes: Uint8Array) => void | Promise<void>;
+  /** Discards the received blocks before a retry. Without it, only a request that received none is retried. */
+  readonly restart?: () => void;
 }
 
 /** One node's log directory, on this machine or on another. */
 export interface Host {
   readonly target: Target;
   readonly isRemote: boolean;
+  /** The SSH destination or, without one, the node. */
+  readonly name: string;
+  /** Receives the total work of the current request, once the host knows it. */
+  onTotal?: ((amount: number) => void) | undefined;
   /** @throws MalachiError with the host's own error, or `EHOST` if the connection failed. */
   request<Kind extends RequestKind>(
     kind: Kind,
     body: Requests[Kind],
     transfer?: Transfer,
   ): Promise<Responses[Kind]>;
+  /** Like `request`, for an operation that runs on the host. */
+  call<Input, Output>(
+    procedure: Procedure<Input, Output>,
+    input: Input,
+    transfer?: Transfer,
+  ): Promise<Output>;
   /** Converts a `malachi` command into one that runs on this host when typed on the controller. */
   commandLine(command: readonly string[]): string[];
 }
@@ -44,8 +57,10 @@ export interface Controller {
   readonly note: (text: string) => void;
 }
 
-/** Progress for work that runs beside other work, and therefore cannot own the phases or totals. */
-export function advanceOnly(advance: (amount: number) => void): Progress {
-  const ignore = (): void => undefined;
-  return { begin: ignore, know: ignore, end: ignore, advance };
+/** Progress for work that runs beside other work, and therefore cannot own the phases. Counts only bytes. */
+export function sharedProgress(
+  advance: (amount: number) => void,
+  know: (total: number) => void,
+): Progress {
+  return { begin: () => undefined, know, end: () => undefined, advance };
 }

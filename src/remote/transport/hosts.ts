@@ -2,9 +2,9 @@ import pLimit from 'p-limit';
 import type { HostAccess } from '../../control-plane/cluster-file.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import { withProgress } from '../../engine/runtime/progress.js';
+import { withProgress, type ProgressUnit } from '../../engine/runtime/progress.js';
 import { MultipleErrors, isExpected } from '../../errors.js';
-import { advanceOnly, type Controller, type Host } from './host.js';
+import { sharedProgress, type Controller, type Host, type Transfer } from './host.js';
 import { remoteHost } from './remote-host.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { autoRunner } from '../../jobs/auto-runner.js';
@@ -12,6 +12,8 @@ import type { Agent } from '../agent/agent.js';
 import { handleRequest } from '../agent/handlers.js';
 import type { Target } from '../messages.js';
 import { protocolError } from './frames.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
+import { shortName } from '../../engine/cluster/named-roots.js';
 
 /** A cluster's log directories, and how to reach those that are on other machines. */
 export interface ClusterHosts {
@@ -29,38 +31,86 @@ export function openHosts(controller: Controller, cluster: ClusterHosts): Host[]
   });
 }
 
+/** How a `HOST:PATH` target is reached. */
+export function sshAccess(ssh: string): HostAccess & { readonly ssh: string } {
+  return { ssh, program: 'malachi', raDir: null };
+}
+
+export type HostProblem = Problem & { readonly exitCode: 2 | 3 | 4 };
+
 export type HostOutcome<T> =
-  | { readonly ok: true; readonly value: T }
-  | { readonly ok: false; readonly problem: Problem & { readonly exitCode: 2 | 3 | 4 } };
+  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly problem: HostProblem };
+
+/** What the progress line shows. Without a total, it shows the sum that the hosts report. */
+export interface Phase {
+  /** Precedes the names of the hosts that are still working, such as `Scanning`. */
+  readonly label: string;
+  readonly total?: number;
+  readonly unit?: ProgressUnit;
+}
 
 /**
  * Runs `work` for each item, on a bounded number of hosts at once. A failure does not stop the
  * other hosts.
  *
- * @param totalBytes for the progress line; `null` if unknown.
  * @returns the outcomes, in the order of the items.
  */
 export function onEachHost<Item extends { readonly host: Host }, T>(
   { parallel, progress }: Controller,
+  { label, total, unit = 'bytes' }: Phase,
   items: readonly Item[],
   work: (item: Item) => Promise<T>,
-  totalBytes: number | null = null,
 ): Promise<HostOutcome<T>[]> {
+  const pending = new Set(items);
+  const totals = new Map<Item, number>();
+  const update = (): void => {
+    const names = new Set([...pending].map(({ host }) => shortName(host.name)));
+    const done = `${items.length - pending.size}/${items.length} done`;
+    progress?.describe?.(`${label} ${hostList([...names])} (${done})`);
+    if (total === undefined && totals.size > 0 && [...pending].every((item) => totals.has(item)))
+      progress?.know(sumOf([...totals.values()], (amount) => amount));
+  };
   const attempt = async (item: Item): Promise<HostOutcome<T>> => {
+    item.host.onTotal = (amount) => {
+      totals.set(item, amount);
+      update();
+    };
     try {
       return { ok: true, value: await work(item) };
     } catch (error) {
-      if (!isExpected(error)) throw error;
-      const { node, root: path } = item.host.target;
-      const { code, exitCode } = error;
-      return { ok: false, problem: { path, code, exitCode, message: `${node}: ${error.message}` } };
+      return { ok: false, problem: hostProblem(item.host, error) };
+    } finally {
+      item.host.onTotal = undefined;
+      pending.delete(item);
+      update();
     }
   };
-  return withProgress(progress, totalBytes, 'bytes', () => pLimit(parallel).map(items, attempt));
+  return withProgress(progress, total ?? null, unit, () => {
+    update();
+    return pLimit(parallel).map(items, attempt);
+  });
 }
 
-export function problemsAmong<T>(outcomes: readonly HostOutcome<T>[]) {
+const MAX_LISTED_HOSTS = 3;
+
+function hostList(names: readonly string[]): string {
+  const rest = names.length - MAX_LISTED_HOSTS;
+  return names.slice(0, MAX_LISTED_HOSTS).join(', ') + (rest > 0 ? ` +${rest}` : '');
+}
+
+/** Attributes an expected error to a host. Rethrows any other error. */
+export function hostProblem({ target: { node, root } }: Host, error: unknown): HostProblem {
+  if (!isExpected(error)) throw error;
+  const { code, exitCode } = error;
+  return { path: root, code, exitCode, message: `${node}: ${error.message}` };
+}
+
+export function problemsAmong<T>(outcomes: readonly HostOutcome<T>[]): HostProblem[] {
   return outcomes.flatMap((outcome) => (outcome.ok ? [] : outcome.problem));
+}
+
+export function valuesAmong<T>(outcomes: readonly HostOutcome<T>[]): T[] {
+  return outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
 }
 
 /** Like `onEachHost`. @throws MultipleErrors with one error for each host that failed. */
@@ -70,38 +120,68 @@ export async function onEveryHost<Item extends { readonly host: Host }, T>(
   const outcomes = await onEachHost(...call);
   const problems = problemsAmong(outcomes);
   if (problems.length > 0) throw new MultipleErrors(problems);
-  return outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
+  return valuesAmong(outcomes);
+}
+
+/** A host that could not answer. The results of the other hosts are still useful. */
+export interface HostFailure {
+  /** The node, or the SSH destination if the node is not known. */
+  readonly name: string;
+  readonly problem: HostProblem;
+}
+
+/**
+ * Like `onEveryHost`, but continues without the hosts that cannot be reached or read.
+ *
+ * @throws MultipleErrors if every host fails, or if a host refuses or rejects the input.
+ */
+export async function onReachableHosts<Item extends { readonly host: Host }, T>(
+  ...call: Parameters<typeof onEachHost<Item, T>>
+): Promise<{ readonly values: T[]; readonly failures: HostFailure[] }> {
+  const outcomes = await onEachHost(...call);
+  const [values, problems] = [valuesAmong(outcomes), problemsAmong(outcomes)];
+  if (problems.some(({ exitCode }) => exitCode !== 3 || values.length === 0))
+    throw new MultipleErrors(problems);
+  const failures = outcomes.flatMap((outcome, index) =>
+    outcome.ok ? [] : { name: itemAt(call[2], index).host.target.node, problem: outcome.problem },
+  );
+  return { values, failures };
 }
 
 /** Runs the agent's handlers in this process. */
 export function localHost(controller: Controller, target: Target): Host {
   const { disk, version, jobs, onInterrupt, progress } = controller;
-  const counter = advanceOnly((bytes) => progress?.advance(bytes));
+  const advance = (amount: number): void => progress?.advance(amount);
+  const counter = sharedProgress(advance, (total) => host.onTotal?.(total));
   const runner = autoRunner(disk, jobs, counter);
-  return {
+  const agentOf = ({ send = [], receive }: Transfer = {}): Agent => {
+    const blocks = send[Symbol.iterator]();
+    return {
+      disk,
+      target,
+      version,
+      runner,
+      onInterrupt,
+      advance,
+      send: async (bytes) => {
+        await receive?.(bytes);
+        await yieldToEventLoop();
+      },
+      receive: async () => {
+        await yieldToEventLoop();
+        const block = blocks.next();
+        if (block.done === true) throw protocolError('a block is missing');
+        return block.value;
+      },
+    };
+  };
+  const host: Host = {
     target,
     isRemote: false,
+    name: target.node,
     commandLine: (command) => [...command],
-    request: (kind, body, { send = [], receive } = {}) => {
-      const blocks = send[Symbol.iterator]();
-      const agent: Agent = {
-        disk,
-        target,
-        version,
-        runner,
-        onInterrupt,
-        send: async (bytes) => {
-          receive?.(bytes);
-          await yieldToEventLoop();
-        },
-        receive: async () => {
-          await yieldToEventLoop();
-          const block = blocks.next();
-          if (block.done === true) throw protocolError('a block is missing');
-          return block.value;
-        },
-      };
-      return handleRequest(agent, kind, body);
-    },
+    request: (kind, body, transfer) => handleRequest(agentOf(transfer), kind, body),
+    call: (procedure, input, transfer) => procedure.run(agentOf(transfer), input),
   };
+  return host;
 }

@@ -3,6 +3,8 @@
  * because ssh splits its arguments again and other prefixes do not.
  */
 import { basename } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Procedure } from '../agent/agent.js';
 import type { GenericSchema } from 'valibot';
 import type { HostAccess } from '../../control-plane/cluster-file.js';
 import { InvalidInputError, RefusedError, StorageError, type MalachiError } from '../../errors.js';
@@ -26,9 +28,15 @@ import {
 } from './frames.js';
 import type { Controller, Host, Transfer } from './host.js';
 import { shellWord } from '../../basics/safe-text.js';
-import { describeFailure } from './host-failure.js';
+import { describeFailure, wasDropped, type Failure } from './host-failure.js';
 
 const SCHEMAS: { [Kind in RequestKind]: GenericSchema<unknown, Responses[Kind]> } = RESPONSES;
+/** A repeated write would depend on how far the first one got. The operator resumes it instead. */
+const WRITING_REQUESTS: readonly RequestKind[] = ['install', 'undo'];
+const MAX_ATTEMPTS = 3;
+/** The first retry is immediate. */
+const RETRY_DELAY_MS = 500;
+
 export function remoteHost(controller: Controller, target: Target, access: HostAccess): Host {
   const { version, timeoutSeconds, onInterrupt } = controller;
   // ssh passes its arguments to a shell, also when it is part of a prefix.
@@ -47,25 +55,57 @@ export function remoteHost(controller: Controller, target: Target, access: HostA
     0,
     ...('ssh' in access ? ['-T'] : []),
   );
-  return {
+  const attempt = async (request: Buffer, transfer: Transfer): Promise<Response> => {
+    const connection = controller.connect(argv, timeoutSeconds);
+    const unregister = onInterrupt(() => connection.kill());
+    try {
+      connection.send(outgoing(version, request, transfer));
+      return await readResponse(controller, connection, transfer, host);
+    } finally {
+      await connection.close();
+      unregister();
+    }
+  };
+  const exchange = async (
+    kind: string,
+    body: unknown,
+    isIdempotent: boolean,
+    transfer: Transfer = {},
+  ): Promise<unknown> => {
+    const request = encodeMessage({ kind, target, timeoutSeconds, body });
+    for (let attempts = 1; ; attempts++) {
+      const response = await attempt(request, transfer);
+      if ('result' in response) return response.result;
+      const failure = { ...response.end, argv };
+      const canRepeat = isIdempotent && (!response.hasBlocks || transfer.restart !== undefined);
+      if (!canRepeat || !wasDropped(failure) || attempts === MAX_ATTEMPTS)
+        throw hostError(describeFailure(failure, controller));
+      controller.note(`${target.node}: the connection was lost. Retrying.`);
+      await sleep(RETRY_DELAY_MS * (attempts - 1));
+      transfer.restart?.();
+    }
+  };
+  const host: Host = {
     target,
     isRemote: true,
+    name: 'ssh' in access ? access.ssh : target.node,
     commandLine,
-    request: async (kind, body, transfer = {}) => {
-      const connection = controller.connect(argv, timeoutSeconds);
-      const unregister = onInterrupt(() => connection.kill());
-      try {
-        const request = encodeMessage({ kind, target, timeoutSeconds, body });
-        connection.send(outgoing(version, request, transfer));
-        const result = await readResponse(controller, connection, argv, transfer);
-        return validated(SCHEMAS[kind], result, protocolError);
-      } finally {
-        await connection.close();
-        unregister();
-      }
+    request: async (kind, body, transfer) => {
+      const result = await exchange(kind, body, !WRITING_REQUESTS.includes(kind), transfer);
+      return validated(SCHEMAS[kind], result, protocolError);
     },
+    call: <Input, Output>(
+      { name, isReadOnly }: Procedure<Input, Output>,
+      input: Input,
+      transfer?: Transfer,
+    ) => exchange(name, input, isReadOnly, transfer) as Promise<Output>,
   };
+  return host;
 }
+
+type Response =
+  | { readonly result: unknown }
+  | { readonly end: Omit<Failure, 'argv'>; readonly hasBlocks: boolean };
 
 function* outgoing(version: string, request: Buffer, { send = [] }: Transfer): Generator<Buffer> {
   yield Buffer.concat([encodeGreeting(version), request]);
@@ -75,9 +115,9 @@ function* outgoing(version: string, request: Buffer, { send = [] }: Transfer): G
 async function readResponse(
   controller: Controller,
   connection: Connection,
-  argv: readonly string[],
   { receive }: Transfer,
-): Promise<unknown> {
+  host: Host,
+): Promise<Response> {
   const { version, progress } = controller;
   const reader = new FrameReader(connection.output());
   const greeting = await reader.greeting();
@@ -90,19 +130,24 @@ async function readResponse(
       `the host has malachi ${greeting}, but this is ${buildId(version)}. Install malachi ${version} on that host`,
     );
   if (greeting !== null) connection.establish?.();
+  let hasBlocks = false;
   while (greeting !== null) {
     const frame = await reader.next();
     if (!frame) break;
-    if (frame.type === 'progress') progress?.advance(frame.amount);
-    else if (frame.type === 'message') {
+    if (frame.type === 'message') {
       const response = validated(responseHead, frame.value, protocolError);
       if ('error' in response) throw errorOf(response.error);
-      return response.result;
-    } else if (receive) receive(frame.bytes);
-    else throw protocolError('an unexpected block');
+      return response;
+    }
+    if (frame.type === 'block') {
+      if (!receive) throw protocolError('an unexpected block');
+      hasBlocks = true;
+      await receive(frame.bytes);
+    } else if (frame.type === 'total') host.onTotal?.(frame.amount);
+    else progress?.advance(frame.amount);
   }
   const noise = greeting === null ? reader.noise() : null;
-  throw hostError(describeFailure({ ...(await connection.close()), argv, noise }, controller));
+  return { end: { ...(await connection.close()), noise }, hasBlocks };
 }
 
 function hostError(message: string): StorageError {

@@ -72,7 +72,7 @@ export function SegmentLabel({ row, overview }: RowProps): JSX.Element {
   const loss = overview.lostRecords.find(({ segment }) => segment === row.name);
   return (
     <>
-      <StateMark state={loss && state.tone === 'lost' ? { ...state, word: 'data loss' } : state} />
+      <StateMark state={state} />
       {loss && <span class="held"> {number(loss.records)} unrecoverable</span>}
     </>
   );

@@ -21,7 +21,7 @@ describe.each(['log directories', 'inventories'])('from %s', (source) => {
     const [worst] = diagnose(cluster.cwd, inputs).segments;
     expect(worst).toMatchObject({ segment: 't-r0-s1', at_risk: [{ first: 10, last: 19 }] });
     expect(worst?.copies[0]).toMatchObject({ node: 'malachi@n1', need: 'repair' });
-    expect(cluster.text('diagnose', inputs)).toMatch(
+    expect(cluster.text('diagnose', [...inputs, '--steps'])).toMatch(
       /DO NOT START malachi@n1 .* start all nodes together. Do not wait for one node/,
     );
   });
@@ -46,7 +46,7 @@ describe.each(['log directories', 'inventories'])('from %s', (source) => {
     const cluster = new SmallCluster();
     for (const node of NODES) cluster.write(node, 1, recordsOf(14, 20), 14);
     const inputs = inputsOf(cluster);
-    expect(cluster.text('diagnose', inputs)).toContain(
+    expect(cluster.text('diagnose', [...inputs, '--steps'])).toContain(
       '4 unrecoverable records of t-r0-s1 with empty placeholders so that 6 later records',
     );
     expect(cluster.text('compare', inputs)).toContain('Not passed');
@@ -134,7 +134,8 @@ test('resyncs without an unavailable replica only after the operator excludes it
   const asking = diagnose(cluster.cwd, threeNodes.slice(0, 4));
   expect(kindsOf(asking)).not.toContain('repair');
   const again = asking.steps.at(-1)?.choices?.[0]?.commands;
-  cluster.run(/malachi repair .*/.exec(cluster.run(again)) ?? []);
+  const planning = cluster.run(/malachi diagnose .*/.exec(cluster.run(again)) ?? []);
+  cluster.run(/malachi apply .*/.exec(planning) ?? []);
   expect(readFileSync(cluster.log('n1', 1))).toEqual(recordsOf(10, 20));
   expect(cluster.run(again)).toMatch(
     /^Healthy.*Records stored only on malachi@n3 could not be checked/s,

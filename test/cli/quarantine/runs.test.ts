@@ -12,9 +12,9 @@ import { CurrentRun } from '../../../src/engine/quarantine/current-run.js';
 import { newRunRecord } from '../../../src/engine/quarantine/run-record.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 
-/** Runs the command on the last line of the output. */
+/** Runs the undo command in the output. */
 async function undo(cluster: Incident, stdout: string): Promise<void> {
-  const words = /\n {2}malachi (restore .*)\n$/.exec(stdout)?.[1]?.split(' ') ?? [];
+  const words = /\n {2}malachi (restore .*)\n/.exec(stdout)?.[1]?.split(' ') ?? [];
   expect(await cluster.run(...words)).toMatchObject({ exitCode: 0, stderr: '' });
 }
 
@@ -168,10 +168,9 @@ test("a plan's entries record the controller's run, and its undo leaves only a r
   const applied = run(apply);
   const { runs } = JSON.parse(run('quarantine list --json')) as { runs: { id: string }[] };
   expect(runs).toMatchObject([{ command: `malachi ${apply}`, plan: readdirSync(quarantine)[0] }]);
-  expect(applied.split('\n').slice(-3, -1)).toEqual([
-    `To undo run ${runs[0]?.id}, before any node starts:`,
-    `  malachi ${restore}`,
-  ]);
+  expect(applied).toContain(
+    `To undo run ${runs[0]?.id}, before any node starts:\n  malachi ${restore}\n`,
+  );
   run(restore);
   const history = run('quarantine list --json');
   expect(schemaViolations(history)).toEqual([]);

@@ -39,7 +39,7 @@ test('exits 2 for a path that is neither a quarantine nor an entry', () => {
   const cwd = settled();
   const expected = 'expected a quarantine entry, a directory with a manifest.json';
   for (const [path, found] of [
-    ['n1', 'found none in it'],
+    ['n1/events-r0-s1', 'found none in it'],
     ['nowhere', 'found nothing'],
   ] as const) {
     const { status, stderr } = malachi(['restore', path], { cwd });

@@ -46,9 +46,10 @@ describe('short copies and orphaned fences, with nothing to settle', () => {
     expect(status).toBe(1);
     const copies = short.length === 1 ? '1 short copy' : `${short.length} short copies`;
     expect(stdout).toContain(`Found ${copies} and `);
-    const next = /^ {2}malachi (plan-overrun .*)$/m.exec(stdout)?.[1]?.split(' ') ?? [];
-    const named = malachi(next.map((word) => word.replaceAll("'", ''))).stdout;
-    for (const [replica, segment] of short) expect(named).toContain(`${segment}/${replica}`);
+    const next = /^ {2}malachi (diagnose .*)$/m.exec(stdout)?.[1]?.split(' ') ?? [];
+    const named = malachi([...next.map((word) => word.replaceAll("'", '')), '--copies']).stdout;
+    for (const [replica, segment] of short)
+      expect(named).toMatch(new RegExp(`^${segment} +${replica} `, 'm'));
   });
 });
 
@@ -86,18 +87,18 @@ describe('a saved plan', () => {
   });
 });
 
-test('prints verify and undo commands after --apply', () => {
+test('prints the undo command and ends with the next batch', () => {
   const cluster = tempCopy(clusterRoot);
   const cwd = tempDirectory();
   const given = ['--metadata', metadataPath, ...nodesOf(cluster)];
+  const original = malachi(['plan-overrun', ...given, '--json'], { cwd }).stdout;
   const { stdout } = malachi(['settle', ...given, '--batch-size', '2', '--apply'], { cwd });
   const commands = [...stdout.matchAll(/^ {2}malachi (.*)$/gm)].map(([, words = '']) =>
     words.split(' ').map((word) => word.replaceAll("'", '')),
   );
   const restore = commands.find(([name]) => name === 'restore') ?? [];
   expect(malachi([...restore, '--apply'], { cwd }).stdout).toContain('Restored');
-  const check = commands.filter(([name]) => name === 'plan-overrun').at(-1) ?? [];
-  expect(malachi([...check, '--json'], { cwd }).stdout).toBe(
-    malachi(['plan-overrun', ...given, '--json'], { cwd }).stdout,
-  );
+  expect(commands.map(([name]) => name)).toEqual(['restore', 'settle']);
+  const check = ['plan-overrun', ...given];
+  expect(malachi([...check, '--json'], { cwd }).stdout).toBe(original);
 });

@@ -68,11 +68,11 @@ describe('a SETTLED marker written by the server', () => {
 
   test('does not make diagnose repeat the settle step forever', () => {
     const { root, given } = settledByNode();
-    const { stdout } = malachi(['diagnose', ...given]);
+    const { stdout } = malachi(['diagnose', ...given, '--steps']);
     const step = /malachi (settle .*--apply)/.exec(stdout)?.[1] ?? '';
     expect(step).toContain('--drop-rot');
     malachi([...step.split(' '), '--quarantine', join(root, 'kept')]);
-    expect(malachi(['diagnose', ...given]).stdout).not.toContain('malachi settle');
+    expect(malachi(['diagnose', ...given, '--steps']).stdout).not.toContain('malachi settle');
     expect(readdirSync(join(root, 'kept'))).toHaveLength(2);
   });
 });

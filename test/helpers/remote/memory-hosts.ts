@@ -13,6 +13,7 @@ import { createPlan, type PlanRequest } from '../../../src/operations/plan/creat
 import { readPlanFile } from '../../../src/operations/plan/plan-file.js';
 import { runPlan } from '../../../src/operations/apply/run-plan.js';
 import type { Controller } from '../../../src/remote/transport/host.js';
+import { PROCEDURES } from '../../../src/operations/hosts/procedures.js';
 import { CrashError } from '../disk/faulty-disk.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 import { tempDirectory } from '../disk/temp.js';
@@ -136,6 +137,7 @@ export class MemoryHosts {
       version: '1.0.0',
       jobs: 1,
       onInterrupt: () => () => undefined,
+      loadProcedures: () => Promise.resolve(PROCEDURES),
       input,
       output: {
         readerGone: false,

@@ -110,7 +110,7 @@ test('ignores a stray batch whose offsets belong in a later file', async () => {
 describe('a corrupt last batch', () => {
   test('labels the repair step as data loss even if the header is destroyed', async () => {
     const { diagnosisText } = batchCluster(null, joined(X, wiped(Y, 0)));
-    expect(await diagnosisText()).toContain('3. DATA LOSS:');
+    expect(await diagnosisText('--steps')).toContain('3. DATA LOSS:');
   });
 
   test.each([
@@ -129,7 +129,7 @@ describe('a corrupt last batch', () => {
 
   test('labels the repair step as data loss, and explains it once for all replicas', async () => {
     const { diagnosisText } = batchCluster(null, joined(X, wiped(Y)), joined(X, wiped(Y)));
-    const text = (await diagnosisText()).replaceAll(/\s+/g, ' ');
+    const text = (await diagnosisText('--steps')).replaceAll(/\s+/g, ' ');
     expect(text).toMatch(/3\. DATA LOSS: [^.]*truncate at least 500 records in corrupt batches/);
     expect(text.match(/the repair truncates/g)).toHaveLength(1);
   });

@@ -77,7 +77,7 @@ test('offers to discard unproven records that do not add up to the sealed size',
     [concat(records(0, 2), Buffer.alloc(100, 1), ...foreign), records(0, 3)],
     [sealed(5)],
   );
-  expect(await cluster.text('diagnose')).toContain('--discard-unproven t-r0-s0');
+  expect(await cluster.text('diagnose', '--steps')).toContain('--discard-unproven t-r0-s0');
   await cluster.repair(...SEGMENT, '--discard-unproven', 't-r0-s0', '--fill-lost');
   expect(cluster.layouts()).toEqual(['ooo__', 'ooo__']);
 });

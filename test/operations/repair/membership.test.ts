@@ -129,7 +129,10 @@ test.each(['diagnose', 'repair'])(
   '%s claims no divergence if an earlier segment has the only version',
   async (name) => {
     const old = records(0, 30, 'deleted', LONG_AGO);
-    const text = await setUp([EMPTY, EMPTY, old]).text(name);
+    const text = await setUp([EMPTY, EMPTY, old]).text(
+      name,
+      ...(name === 'diagnose' ? ['--steps'] : []),
+    );
     expect(text).toMatch(/records.* only on malachi@n3, in files that may belong to an earlier/);
     expect(text).not.toMatch(/differ|diverge|versions/);
     const good = records(0, 5);

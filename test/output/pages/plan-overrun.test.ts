@@ -67,15 +67,17 @@ test('shell-quotes the next cursor', () => {
     nextAfter,
   };
   expect(renderOverrunPlan(plan, { call, style })).toContain(
-    "This batch covers 1 of 2 copies. Next batch:\n  malachi plan-overrun --node 'o'\\''neil@n1=/x' --after 'events-r0-s1/o'\\''neil@n1'\n" +
-      "To settle them, first as a dry run:\n  malachi settle --node 'o'\\''neil@n1=/x'\n",
+    "This batch covers 1 of 2 copies. Next batch:\n  malachi plan-overrun --node 'o'\\''neil@n1=/x' --after 'events-r0-s1/o'\\''neil@n1'\n",
+  );
+  expect(renderOverrunPlan(plan, { call, style })).toContain(
+    "To settle the overrun copies, first as a dry run:\n  malachi settle --node 'o'\\''neil@n1=/x'\n",
   );
 });
 
 test('summarizes an empty plan, including paths that could not be measured', () => {
   expect(renderOverrunPlan({ ...nothing, measured: 3 }, { call, style })).toBe(
-    '3 copies compared with the sealed size.\nOnly sizes were checked: a copy of the correct size can still be corrupt. To\nverify ' +
-      'the records:\n  malachi inspect /x --only-findings\n',
+    '3 copies compared with the sealed size.\n\nOnly sizes were checked: a copy of the correct size can still be corrupt. To\nverify ' +
+      "the records:\n  malachi compare --node 'o'\\''neil@n1=/x'\n",
   );
   const problem = { path: '/x', code: 'EACCES', message: 'no', exitCode: 3 } as const;
   expect(renderOverrunPlan({ ...nothing, errors: [problem] }, { call, style })).toBe(

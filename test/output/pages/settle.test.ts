@@ -116,9 +116,10 @@ describe('settle output', () => {
     const idle = resultWith([{ ...trimmed, changedFiles: 0 }]);
     expect(renderSettling(idle, { call, style })).not.toContain('To apply');
     expect(renderSettling(resultWith([]), { call, style })).toBe(
-      'Dry run: nothing was changed.\n\nNothing to settle.\n' +
-        'Only sizes were checked: a copy of the correct size can still be corrupt. To\n' +
-        "verify the records:\n  malachi compare --metadata 'my topics.json' --node malachi@n1=/mnt/n1\n",
+      'Dry run: nothing was changed.\n\nNothing to settle.\n\n' +
+        'Only sizes were checked: a copy of the correct size can still be corrupt.\n' +
+        'Before starting any node, check for remaining problems:\n' +
+        "  malachi diagnose --metadata 'my topics.json' --node malachi@n1=/mnt/n1\n",
     );
   });
 
@@ -132,15 +133,12 @@ describe('settle output', () => {
     const options = [...inputs, { flag: '--after', value: 'a-r0-s0/n' }, { flag: '--apply' }];
     const appliedCall = { ...call, options };
     const text = renderSettling(applied, { call: appliedCall, style });
+    expect(text).toMatch(/^1 copy: 1 truncated; 7 copies are left for a later batch\.\n/);
     const wanted = [
-      '1 copy: 1 truncated; 7 copies are left for a later batch.',
-      'Skipped 2 segments with a replica whose node was not given. Add it with --node,',
-      'or use --partial.',
+      'Skipped 2 segments with a replica whose node was not given. Add that node, or',
+      'use --partial.',
       'Only sizes were checked for the other copies: a copy of the correct size can',
-      'still be corrupt. To verify the records:',
-      "  malachi compare --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
-      'To verify:',
-      "  malachi plan-overrun --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
+      'still be corrupt.',
       'Next batch:',
       "  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply --after events-r0-s1/malachi@n3",
     ];
@@ -153,8 +151,7 @@ describe('settle output', () => {
     const followed = { name: 'settle', options };
     const text = renderSettling(applied, { call: followed, style });
     expect(text).toContain(
-      'To verify:\n  malachi settle --plan plan.json\n' +
-        'For the next batch, plan again with --after events-r0-s1/malachi@n3.\n',
+      'For the next batch, plan again with --after events-r0-s1/malachi@n3.\n',
     );
   });
 
@@ -174,14 +171,13 @@ describe('settle output', () => {
       'Dry run: nothing was changed.',
       '',
       'Nothing to settle.',
-      'Found 1,200 short copies and 1 orphaned fence, which settle cannot fix. For',
-      'details:',
-      "  malachi plan-overrun --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
+      '',
+      'Found 1,200 short copies and 1 orphaned fence, which settle cannot fix.',
       '5 planned copies are on nodes that were not given: 4 on malachi@n1 and 1 on',
       'malachi@n3. Settle them on their hosts.',
-      'Only sizes were checked: a copy of the correct size can still be corrupt. To',
-      'verify the records:',
-      "  malachi compare --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
+      'Only sizes were checked: a copy of the correct size can still be corrupt.',
+      'Before starting any node, check for remaining problems:',
+      "  malachi diagnose --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
       '',
     ]);
   });
@@ -189,7 +185,7 @@ describe('settle output', () => {
   test('warns of permanent loss in a dry run without a quarantine', () => {
     const dry = renderSettling(resultWith([trimmed]), { call, style, quarantineDisabled: true });
     expect(dry).toContain(
-      '1 copy: 1 would be truncated.\nDATA LOSS: quarantine is disabled, so the truncated data cannot be restored.\n',
+      '\nDATA LOSS: quarantine is disabled, so the truncated data cannot be restored.\n',
     );
     const asking = renderSettling(resultWith([trimmed]), { call, style, willPrompt: true });
     expect(asking).not.toContain('To apply');

@@ -5,7 +5,12 @@ import { shortName } from '../../engine/cluster/named-roots.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { InvalidInputError } from '../../errors.js';
 import type { Controller } from '../../remote/transport/host.js';
-import { onEveryHost } from '../../remote/transport/hosts.js';
+import {
+  onEveryHost,
+  onReachableHosts,
+  sshAccess,
+  type HostFailure,
+} from '../../remote/transport/hosts.js';
 import { remoteHost } from '../../remote/transport/remote-host.js';
 
 export interface RemoteTarget {
@@ -20,27 +25,33 @@ export interface LocatedNode extends NodeRoot {
   readonly access: HostAccess & { readonly ssh: string };
 }
 
+const CONTACT = { label: 'Contacting' };
+
 type Volume = Omit<LocatedNode, 'node'> & { readonly node: string | null };
 
-/** @throws MultipleErrors if hosts fail; InvalidInputError if a node cannot be named, or is found twice. */
+/** @throws MultipleErrors if no host answers; InvalidInputError if a node cannot be named, or is found twice. */
 export async function locateNodes(
   controller: Controller,
   targets: readonly RemoteTarget[],
-): Promise<LocatedNode[]> {
+): Promise<{ readonly nodes: LocatedNode[]; readonly failures: HostFailure[] }> {
   const items = targets.map(({ text, ssh, path }) => {
-    const place = { target: text, root: path, access: { ssh, program: 'malachi', raDir: null } };
+    const place = { target: text, root: path, access: sshAccess(ssh) };
     return { ...place, host: hostOf(controller, { ...place, node: ssh }) };
   });
-  const volumes = await onEveryHost(controller, items, async ({ host, target, access }) =>
-    (await host.request('locate', {})).map((volume): Volume => ({ ...volume, target, access })),
+  const { values, failures } = await onReachableHosts(
+    controller,
+    CONTACT,
+    items,
+    async ({ host, target, access }) =>
+      (await host.request('locate', {})).map((volume): Volume => ({ ...volume, target, access })),
   );
-  const nodes = await withNames(controller, volumes.flat());
+  const nodes = await withNames(controller, values.flat(), failures.length === 0);
   for (const [node, [first, second]] of groupBy(nodes, (one) => one.node))
     if (first && second)
       throw new InvalidInputError(
         `expected one volume of ${node}, found one at ${first.target} and one at ${second.target}`,
       );
-  return nodes;
+  return { nodes, failures };
 }
 
 function hostOf(controller: Controller, { node, root, access }: LocatedNode) {
@@ -51,12 +62,13 @@ function hostOf(controller: Controller, { node, root, access }: LocatedNode) {
 async function withNames(
   controller: Controller,
   volumes: readonly Volume[],
+  hasAllVolumes: boolean,
 ): Promise<LocatedNode[]> {
   const named = volumes.filter((volume): volume is LocatedNode => volume.node !== null);
   if (named.length === volumes.length) return named;
   const items = named.map((node) => ({ host: hostOf(controller, node) }));
   const request = { records: false, readsRaft: true, stamps: false };
-  const states = await onEveryHost(controller, items, ({ host }) =>
+  const states = await onEveryHost(controller, CONTACT, items, ({ host }) =>
     host.request('inventory', request),
   );
   const members = states.flatMap(({ raft }) => raft).flatMap(({ state }) => state.members);
@@ -66,7 +78,7 @@ async function withNames(
   return volumes.map((volume): LocatedNode => {
     if (volume.node !== null) return { ...volume, node: volume.node };
     const namesakes = unclaimed.filter((name) => shortName(name) === shortName(volume.access.ssh));
-    const others = volumes.length - named.length === 1 ? unclaimed : [];
+    const others = hasAllVolumes && volumes.length - named.length === 1 ? unclaimed : [];
     const node = [namesakes, others].find(({ length }) => length === 1)?.[0];
     if (node === undefined)
       throw new InvalidInputError(

@@ -1,0 +1,71 @@
+/* `inspect` on several hosts at once. Only the reports cross the network. */
+import { readAnswer, type AnswerStream } from '../../engine/runtime/stream.js';
+import type { FileReport } from '../../engine/reading/inspect-file.js';
+import { ownPath, type Procedure } from '../../remote/agent/agent.js';
+import { decodeJson, encodeJson } from '../../remote/transport/frames.js';
+import type { Controller } from '../../remote/transport/host.js';
+import { onEachHost, problemsAmong, valuesAmong } from '../../remote/transport/hosts.js';
+import {
+  emptySummary,
+  inspectStream,
+  type InspectionEnd,
+  type InspectOptions,
+} from '../inspect/inspect.js';
+import { TopicTotals } from '../inspect/topic-totals.js';
+import { gapOn, pathOn, problemOn, type Place } from './places.js';
+
+const REPORTS_PER_BLOCK = 256;
+
+export const inspectProcedure: Procedure<InspectOptions, InspectionEnd> = {
+  name: 'inspect',
+  isReadOnly: true,
+  run: async (agent, options) => {
+    const reports: FileReport[] = [];
+    const flush = () => agent.send(encodeJson(reports.splice(0)));
+    const stream = inspectStream(agent.disk, [ownPath(agent)], options, agent.runner);
+    const end = await readAnswer(stream, async (report) => {
+      if (reports.push(report) === REPORTS_PER_BLOCK) await flush();
+    });
+    await flush();
+    return end;
+  },
+};
+
+/** Like `inspectStream`, in the order of the places. A host that fails is reported in `errors`. */
+export async function* inspectHosts(
+  controller: Controller,
+  places: readonly Place[],
+  { byTopic, ...options }: InspectOptions,
+): AnswerStream<FileReport, InspectionEnd> {
+  const outcomes = await onEachHost(controller, { label: 'Scanning' }, places, async ({ host }) => {
+    // The reports stay encoded until they are printed, which takes far less memory.
+    const blocks: Buffer[] = [];
+    const end = await host.call(inspectProcedure, options, {
+      receive: (bytes) => void blocks.push(Buffer.from(bytes)),
+      restart: () => void blocks.splice(0),
+    });
+    return { host, blocks, end };
+  });
+  const results = valuesAmong(outcomes);
+  const topics = new TopicTotals();
+  const summary = emptySummary();
+  for (const { host, blocks, end } of results) {
+    for (const block of blocks)
+      for (const report of decodeJson(block) as FileReport[]) {
+        const located = { ...report, path: pathOn(host, report.path) };
+        topics.add(located);
+        yield located;
+      }
+    for (const key of Object.keys(summary) as (keyof typeof summary)[])
+      summary[key] += end.summary[key];
+  }
+  return {
+    gaps: results.flatMap(({ host, end }) => end.gaps.map((gap) => gapOn(host, gap))),
+    errors: [
+      ...results.flatMap(({ host, end }) => end.errors.map((error) => problemOn(host, error))),
+      ...problemsAmong(outcomes),
+    ],
+    ...(byTopic === true && { topics: topics.sorted() }),
+    summary,
+  };
+}

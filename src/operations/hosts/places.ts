@@ -1,0 +1,34 @@
+/*
+ * A place is a path on a host, for commands that need no node name. Paths in results get the prefix
+ * `HOST:`, because hosts usually have the same layout.
+ */
+import type { Problem } from '../../engine/runtime/problem.js';
+import { commandArgv, type Command, type CommandCall } from '../../policy/common/command-call.js';
+import type { Host } from '../../remote/transport/host.js';
+
+/** The path is `host.target.root`. */
+export interface Place {
+  readonly host: Host;
+}
+
+export function pathOn({ isRemote, name }: Host, path: string): string {
+  return isRemote ? `${name}:${path}` : path;
+}
+
+export function problemOn(host: Host, problem: Problem): Problem {
+  const message = host.isRemote ? `${host.name}: ${problem.message}` : problem.message;
+  return { ...problem, path: pathOn(host, problem.path), message };
+}
+
+export function gapOn<Gap extends Record<'after' | 'before', string>>(host: Host, gap: Gap): Gap {
+  return { ...gap, after: pathOn(host, gap.after), before: pathOn(host, gap.before) };
+}
+
+/** Makes a command run on the host of its operand, if that is a remote path. */
+export function commandOnHost(places: readonly Place[], call: CommandCall): Command {
+  const [path, ...others] = call.operands ?? [];
+  const place = places.find(({ host }) => host.isRemote && path?.startsWith(pathOn(host, '')));
+  if (!place || path === undefined) return call;
+  const operands = [path.slice(pathOn(place.host, '').length), ...others];
+  return place.host.commandLine(commandArgv({ ...call, operands }));
+}

@@ -1,0 +1,25 @@
+import type { Procedure } from '../../remote/agent/agent.js';
+import { dumpProcedure, selectProcedure } from './dump-hosts.js';
+import { inspectProcedure } from './inspect-hosts.js';
+import { measureProcedure, probeProcedure } from './measure-hosts.js';
+import {
+  findProcedure,
+  listRunsProcedure,
+  pruneProcedure,
+  restoreProcedure,
+} from './quarantine-hosts.js';
+import { sealProcedure } from './settle-hosts.js';
+
+/** The operations that `malachi agent` runs for a controller. */
+export const PROCEDURES: readonly Procedure<never, unknown>[] = [
+  inspectProcedure,
+  selectProcedure,
+  dumpProcedure,
+  measureProcedure,
+  probeProcedure,
+  sealProcedure,
+  findProcedure,
+  listRunsProcedure,
+  pruneProcedure,
+  restoreProcedure,
+];

@@ -1,0 +1,128 @@
+/*
+ * `settle` on other hosts. The controller selects the batch exactly as for local nodes. Each host then
+ * locks its log directory and settles its copies, unless their size has changed since it was measured.
+ */
+import { dirname, resolve } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
+import { WriteSession } from '../../engine/commit/write-session.js';
+import { CurrentRun } from '../../engine/quarantine/current-run.js';
+import { volatileQuarantine } from '../../engine/quarantine/quarantine-durability.js';
+import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
+import type { RunRecord } from '../../engine/quarantine/run-record.js';
+import type { Procedure } from '../../remote/agent/agent.js';
+import type { Controller } from '../../remote/transport/host.js';
+import { onEachHost } from '../../remote/transport/hosts.js';
+import { warnOfVolatileQuarantine, type VolatileKind } from '../apply/check-hosts.js';
+import { sealCopies, type SealedCopies, type SealOptions } from '../settle/seal-copies.js';
+import { unknownResult, type SealResult } from '../settle/seal-result.js';
+import type { WorkItem } from '../settle/settle-work.js';
+import {
+  settleCluster,
+  type SettleListener,
+  type SettleRequest,
+  type SettleResult,
+} from '../settle/settle.js';
+import {
+  measureHosts,
+  withHostFiles,
+  type HostOverrunInputs,
+  type MeasuredHost,
+} from './measure-hosts.js';
+
+interface SealInput extends Omit<SealOptions, 'run'> {
+  readonly items: readonly WorkItem[];
+  readonly run: RunRecord | null;
+}
+
+interface SealOutput extends SealedCopies {
+  /** The runs that have backups on this host. */
+  readonly runIds: readonly string[];
+  readonly quarantine: string | null;
+  readonly volatileKind: VolatileKind | null;
+}
+
+export const sealProcedure: Procedure<SealInput, SealOutput> = {
+  name: 'seal',
+  isReadOnly: false,
+  run: async (agent, { items, ...input }) => {
+    const { disk, target } = agent;
+    const root = disk.realPath(target.root);
+    const quarantine =
+      input.quarantine && resolveQuarantine(disk, resolve(dirname(root), input.quarantine), [root]);
+    const run = input.run ? new CurrentRun(input.run) : undefined;
+    const session = new WriteSession(disk, agent);
+    try {
+      const access = session.acquire([target], { ...target, ...input });
+      const sealed = await sealCopies(disk, access, items, { ...input, quarantine, run }, agent);
+      const volatileKind =
+        quarantine === null ? null : volatileQuarantine(disk, quarantine, [root]);
+      return { ...sealed, runIds: run?.ids ?? [], quarantine, volatileKind };
+    } finally {
+      session.close();
+    }
+  },
+};
+
+export interface HostSettleRequest extends SettleRequest {
+  readonly inputs: HostOverrunInputs;
+  /** Replaces `quarantine` on other hosts. A relative path starts beside the log directory. */
+  readonly remoteQuarantine: string | null;
+}
+
+export async function settleHosts(
+  controller: Controller,
+  request: HostSettleRequest,
+  { legalHold }: SettleListener,
+): Promise<SettleResult> {
+  const { inputs, hosts } = await measureHosts(controller, request.inputs, request.plan === null);
+  return settleCluster(
+    controller.disk,
+    { ...request, inputs },
+    {
+      nodes: new Map(hosts.map(({ node }) => [node, true])),
+      withFiles: (check) => withHostFiles(controller, hosts, check),
+      seal: (items) => sealOnHosts(controller, request, hosts, items),
+    },
+    { ...(legalHold && { legalHold }) },
+  );
+}
+
+async function sealOnHosts(
+  controller: Controller,
+  request: HostSettleRequest,
+  hosts: readonly MeasuredHost[],
+  allItems: readonly WorkItem[],
+): Promise<SealedCopies> {
+  const { apply, dropRot, assumeUnused, quarantine: local, remoteQuarantine, run } = request;
+  const batches = hosts
+    .map(({ host, node }) => ({
+      host,
+      items: allItems.filter(({ copy }) => copy.replica === node),
+    }))
+    .filter(({ items }) => items.length > 0);
+  const phase = { label: apply ? 'Settling' : 'Reading' };
+  const outcomes = await onEachHost(controller, phase, batches, async ({ host, items }) => {
+    const quarantine = host.isRemote ? remoteQuarantine : local && resolve(local);
+    const input = { items, apply, dropRot, assumeUnused, quarantine, run: run?.record ?? null };
+    const output = await host.call({ ...sealProcedure, isReadOnly: !apply }, input);
+    for (const id of output.runIds) run?.addRun(id);
+    if (apply && output.quarantine !== null)
+      warnOfVolatileQuarantine(controller, host, output.quarantine, output.volatileKind);
+    return output;
+  });
+  const results = new Map<WorkItem, SealResult>();
+  const errors = outcomes.flatMap((outcome, index) => {
+    const { host, items } = itemAt(batches, index);
+    const located = <T extends { readonly message: string }>(error: T): T => ({
+      ...error,
+      message: `${host.target.node}: ${error.message}`,
+    });
+    for (const [at, item] of items.entries()) {
+      const result = outcome.ok ? itemAt(outcome.value.results, at) : null;
+      if (result) results.set(item, { ...result, error: result.error && located(result.error) });
+      else if (!outcome.ok) results.set(item, unknownResult(item.copy, outcome.problem));
+    }
+    return outcome.ok ? outcome.value.errors.map(located) : [];
+  });
+  return { results: allItems.flatMap((item) => results.get(item) ?? []), errors };
+}
