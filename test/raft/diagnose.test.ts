@@ -53,7 +53,7 @@ function volumes(name: string) {
   return {
     ...base,
     diagnose,
-    page: () => run('diagnose .').stdout.replace(/\s+/g, ' '),
+    page: (options = '') => run(`diagnose . ${options}`.trim()).stdout.replace(/\s+/g, ' '),
     remove: (path: string, from = VOLUMES) =>
       from.forEach((volume) => rmSync(at(`${volume}/${path}`), { recursive: true })),
     /** Runs the commands that change files. Never contacts a node. */
@@ -282,7 +282,7 @@ test.each([
   for (const volume of VOLUMES) flip(at(firstLog(volume)), 100);
   const result = diagnose();
   expect(result).toMatchObject({ summary: { lost_records: lost } });
-  expect(page('v --steps').includes('DATA LOSS')).toBe(lost > 0);
+  expect(page('--steps').includes('DATA LOSS')).toBe(lost > 0);
   follow(result.steps);
   expect(page()).toMatch(/^Healthy/);
 });

@@ -54,7 +54,7 @@ test('plans, reviews, applies and undoes through a prefix that prints a banner',
   const review = run('apply', 'plan.json');
   expect(review).toMatchObject({
     status: 1,
-    stdout: expect.stringMatching(/^Dry run.*orders-r2-s0 +truncate +- +2 /s) as string,
+    stdout: expect.stringMatching(/^Dry run.*orders-r2-s0 +malachi@n1 +truncate +- +2 /s) as string,
   });
   expect(readTree(join(directory, 'n1'))).toEqual(original);
   const applied = run('apply', 'plan.json', '--apply');
@@ -117,7 +117,7 @@ test.each([
   expect(exitCode).toBe(3);
 });
 
-test.each(['repair', 'settle', 'compare', 'inventory', 'plan-overrun'])(
+test.each(['repair', 'inventory'])(
   '%s rejects remote nodes instead of opening their paths here',
   async (command) => {
     const { exitCode, stderr } = await runInProcess([command, '--cluster', withHost(AGENT).file]);

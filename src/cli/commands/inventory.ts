@@ -56,10 +56,10 @@ export const inventoryCommand: CommandSpec<typeof OPTIONS> = {
     'record digests for comparing replicas. The output is always JSON. Nothing is changed.',
   options: OPTIONS,
   examples: [
-    '$ malachi inventory --node malachi@n1=/var/lib/malachi/data > n1.json',
+    '$ malachi inventory --node malachi@n1=/var/lib/malachi/log > n1.json',
     '$ malachi plan-overrun --metadata topics.json --inventory n1.json --inventory n2.json',
     '$ malachi inventory --records --max-rate 50MiB \\',
-    '    --node malachi@n1=/var/lib/malachi/data > n1.json',
+    '    --node malachi@n1=/var/lib/malachi/log > n1.json',
     '$ malachi compare --metadata topics.json --inventory n1.json --inventory n2.json',
   ],
   exitCodes: {

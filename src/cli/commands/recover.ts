@@ -46,7 +46,7 @@ export const recoverCommand: CommandSpec<typeof OPTIONS> = {
       'undo.',
   ],
   examples: [
-    '$ malachi recover /var/lib/malachi/data    # dry run',
+    '$ malachi recover /var/lib/malachi/log    # dry run',
     '$ malachi recover data/events-r0-s3 --apply',
     '$ malachi recover data --prealloc-bytes 67108864 --apply',
   ],

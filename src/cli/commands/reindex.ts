@@ -34,7 +34,7 @@ export const reindexCommand: CommandSpec<typeof OPTIONS> = {
       '--index-interval would change it.',
   ],
   examples: [
-    '$ malachi reindex /var/lib/malachi/data    # list bad indexes',
+    '$ malachi reindex /var/lib/malachi/log    # list bad indexes',
     '$ malachi reindex data/events-r0-s3 --apply',
     '$ malachi reindex data --index-interval 1024 --apply',
   ],

@@ -66,7 +66,7 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
     0: 'restored, or already in the original state',
     1: 'a dry run found entries to restore',
     2: 'no quarantine entry or no such run was found',
-    3: 'I/O or system error',
+    3: 'I/O or system error, or a host could not be reached',
     4:
       'refused: the copy has changed since the backup, a file is open, or the log directory is ' +
       'locked',

@@ -81,7 +81,7 @@ export const scrubCommand: CommandSpec<typeof OPTIONS> = {
       'replaced during the read is not.',
   ],
   examples: [
-    '$ malachi scrub --node malachi@n1=/var/lib/malachi/data \\',
+    '$ malachi scrub --node malachi@n1=/var/lib/malachi/log \\',
     '    --state /var/lib/malachi-scrub/n1.state',
     '$ malachi scrub --node malachi@n1=data --state n1.state --max-rate 20MiB \\',
     '    --max-time 30m --metadata topics.json --metrics n1.prom',

@@ -60,7 +60,7 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi settle n{1,2,3}:/var/lib/malachi    # dry run',
     '$ malachi settle n{1,2,3}:/var/lib/malachi --apply',
     '$ malachi settle --metadata topics.json --node malachi@n1=/mnt/n1 … --all --apply',
-    '$ malachi settle --plan plan.json --node malachi@n1=/var/lib/malachi/log --apply',
+    '$ malachi settle --plan batch.json --node malachi@n1=/var/lib/malachi/log --apply',
   ],
   exitCodes: {
     0: 'all copies are settled',

@@ -20,7 +20,10 @@ export const OVERRUN_OPTIONS = {
     'skip segments with fewer replicas than this (default: skip none)',
     integerParser(1),
   ),
-  partial: flagOption('--partial', 'include segments with a replica on a node that was not given'),
+  partial: flagOption(
+    '--partial',
+    'include segments with a replica on a node that was not given or cannot be reached',
+  ),
   failed: listOption(
     '--failed <segment/node>',
     'exclude this copy because its node has marked it as failed',

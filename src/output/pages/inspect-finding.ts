@@ -81,6 +81,6 @@ export function renderRepairAdvice(style: Style): string {
   const text =
     'Repair: stop the nodes, then rebuild the corrupt copies from intact records on other replicas: ' +
     'run malachi diagnose with the volumes of all nodes and --plan-out plan.json. ' +
-    'If no other copy is available, use malachi salvage to extract the intact records. More: malachi explain rot.';
+    'If no other copy is available, extract the intact records with the salvage command. More: malachi explain rot.';
   return `${paragraph(text, style)}\n`;
 }

@@ -101,8 +101,8 @@ function settlingText(call: CommandCall, style: Style): string {
   if (line !== null)
     return suggestCommand('To settle the overrun copies, first as a dry run', line, style);
   return paragraph(
-    'To settle: save the plan (--json > plan.json), and on each host run ' +
-      'malachi settle --plan plan.json --node NAME=LOG_DIR, first without --apply.',
+    'To settle: save the plan (--json > batch.json), and on each host run ' +
+      'malachi settle --plan batch.json --node NAME=LOG_DIR, first without --apply.',
     style,
   );
 }

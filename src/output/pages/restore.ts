@@ -49,6 +49,7 @@ function renderSummary({ applied, results, errors }: RestoreResult, view: Change
   const copies = `${count(directories.size, 'copy', 'copies')}, ${count(bytes, 'byte')} of log data`;
   const failures =
     errors.length > 0 ? `; ${count(errors.length, 'entry', 'entries')} could not be restored` : '';
-  if (applied) return `Restored ${copies}${failures}.\n`;
+  if (applied)
+    return `Restored ${copies}${failures}.\n${changes.length > 0 ? 'Run malachi diagnose before starting any node.\n' : ''}`;
   return `Would restore ${copies}${failures}.\n${applyText(view, changes.length > 0)}`;
 }

@@ -42,7 +42,12 @@ export function renderSettling(result: SettleResult, view: RunView): string {
   const { results, applied } = result;
   const run = { ...view, applied };
   const rows = results.map((copy) => rowOf(copy, run));
-  const summary = results.length === 0 ? 'Nothing to settle.' : summaryLine(result, run);
+  const summary =
+    results.length === 0
+      ? result.waiting > 0
+        ? 'Nothing can be settled yet.'
+        : 'Nothing to settle.'
+      : summaryLine(result, run);
   return (
     dryRunBanner(run) +
     joinSections([
@@ -164,7 +169,7 @@ function unresolvedText(
   if (findings.length > 0)
     text += paragraph(`Found ${sentenceList(findings)}, which settle cannot fix.`, style);
   if (waiting > 0) {
-    const line = `Skipped ${count(waiting, 'segment')} with a replica whose node was not given. Add that node, or use --partial.`;
+    const line = `Skipped ${count(waiting, 'segment')} with a replica whose node was not checked. Add or reach that node, or use --partial.`;
     text += paragraph(line, style);
   }
   if (elsewhere.length > 0) {

@@ -70,7 +70,7 @@ describe.each([
   test.each([0, 8192])('at byte %i is repaired, and restored as filler', (position) => {
     const { run, read } = clusterWithBadSector(position, format);
     const original = read();
-    expect(run(1, 'diagnose', ...CLUSTER).stdout).toContain('malachi repair');
+    expect(run(1, 'diagnose', '--steps', ...CLUSTER).stdout).toContain('malachi repair');
     expect(run(0, 'repair', ...CLUSTER, ...APPLY).stdout).toContain('bad sectors');
     expect(read()).toEqual(original);
     const { stdout } = run(0, 'restore', 'malachi-quarantine', '--json', ...APPLY);
@@ -100,7 +100,7 @@ describe.each([
       ...format,
       copies: { 'a@n2': { count: 500 } },
     });
-    expect(run(1, 'diagnose', ...CLUSTER).stdout).toContain(`malachi ${truncate}`);
+    expect(run(1, 'diagnose', '--steps', ...CLUSTER).stdout).toContain(`malachi ${truncate}`);
     run(0, truncate, ...CLUSTER, ...APPLY);
     expect(read()).toEqual(readFileSync(join(cwd, LOG.replace('n2', 'n1'))));
   });
@@ -112,14 +112,14 @@ test('repair rebuilds a sidecar index that has a bad sector', () => {
     { copies: { 'a@n2': { sealed: true } } },
     LOG.replace('.log', '.idx'),
   );
-  expect(run(1, 'diagnose', ...CLUSTER).stdout).toContain('malachi repair');
+  expect(run(1, 'diagnose', '--steps', ...CLUSTER).stdout).toContain('malachi repair');
   run(0, 'repair', ...CLUSTER, ...APPLY);
   run(0, 'diagnose', ...CLUSTER);
 });
 
 test('diagnose backs up a file that has a bad sector with dd', () => {
   const { run } = clusterWithBadSector(8192, { replica_set: ['a@n2'] });
-  expect(run(1, 'diagnose', ...METADATA, '--node', 'a@n2=n2').stdout).toMatch(
+  expect(run(1, 'diagnose', '--steps', ...METADATA, '--node', 'a@n2=n2').stdout).toMatch(
     /dd .*n2\/t-r0-s0\/0+\.log.*conv=noerror.*cp -a/s,
   );
 });

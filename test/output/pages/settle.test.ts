@@ -135,8 +135,8 @@ describe('settle output', () => {
     const text = renderSettling(applied, { call: appliedCall, style });
     expect(text).toMatch(/^1 copy: 1 truncated; 7 copies are left for a later batch\.\n/);
     const wanted = [
-      'Skipped 2 segments with a replica whose node was not given. Add that node, or',
-      'use --partial.',
+      'Skipped 2 segments with a replica whose node was not checked. Add or reach that',
+      'node, or use --partial.',
       'Only sizes were checked for the other copies: a copy of the correct size can',
       'still be corrupt.',
       'Next batch:',

@@ -146,7 +146,7 @@ test.each([
     for (const volume of VOLUMES) remove(join(root, volume, 'ra'));
     for (const volume of empty) pathsBelow(join(root, volume, 'log'), /^[^/]+$/).forEach(remove);
     expect(startsOf(diagnose('v --metadata saved.json'))).toEqual(starts);
-    expect(page('v --metadata saved.json')).toMatch(text);
+    expect(page('v --metadata saved.json --steps')).toMatch(text);
   },
 );
 
