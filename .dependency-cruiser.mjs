@@ -14,6 +14,7 @@ const POLICY_LAYERS = [
   'start',
   'runbook',
   'plan',
+  'rebuild',
   'sequence',
   'scrub',
 ];

@@ -25,8 +25,8 @@ export interface Member extends MemberConfig, MemberProgress {
 
 export const isIntact = ({ faults }: Member): boolean => faults.length === 0;
 
-const MAX_CONFIG_BYTES = 64 * 1024;
-const SNAPSHOT_DIRECTORIES = ['snapshots', 'checkpoints', 'recovery_checkpoint'];
+export const MAX_CONFIG_BYTES = 64 * 1024;
+export const SNAPSHOT_DIRECTORIES = ['snapshots', 'checkpoints', 'recovery_checkpoint'];
 
 /** The faults that say nothing about the contents of a file. */
 const accessFaults = new WeakSet<RaftFault>();

@@ -311,7 +311,7 @@ function nodeOf(directory: string, checks: readonly LogCheck[]): string {
 /* Finds the files that stop `ra` from booting although every readable entry is intact. */
 
 /** `ra` creates this file at its first start, together with a WAL. */
-const START_MARKER = 'segment_name_upgrade_marker';
+export const START_MARKER = 'segment_name_upgrade_marker';
 /** A uid ends with 12 random characters, so two distinct uids do not share half of them. */
 const MAX_UID_ERRORS = 6;
 
@@ -398,7 +398,7 @@ function readTables(disk: Disk, directory: string): NodeTables {
   };
 }
 
-function readTable(disk: Disk, path: string, isValid: (row: DetsRow) => boolean) {
+export function readTable(disk: Disk, path: string, isValid: (row: DetsRow) => boolean) {
   const faults: RaftFault[] = [];
   const bytes = orFault(path, faults, () =>
     unlessMissing(() => readSmallFile(disk, path, MAX_DETS_BYTES)),
@@ -410,13 +410,13 @@ function readTable(disk: Disk, path: string, isValid: (row: DetsRow) => boolean)
 }
 
 /** `{group, uid}` */
-function isNamesRow([group, uid, ...rest]: DetsRow): boolean {
+export function isNamesRow([group, uid, ...rest]: DetsRow): boolean {
   const text = textOf(uid);
   return typeof group === 'string' && text !== null && UID.test(text) && rest.length === 0;
 }
 
 /** `{uid, term, voted_for, applied}` */
-function isMetaRow(row: DetsRow): boolean {
+export function isMetaRow(row: DetsRow): boolean {
   const [uid, term, , applied] = row;
   const isCounter = (item: MaybeTerm) => item === 'undefined' || unsignedOf(item) !== null;
   return row.length === 4 && textOf(uid) !== null && isCounter(term) && isCounter(applied);

@@ -1,5 +1,5 @@
 /* Parses a member's `config` file: one Erlang map, as text. The file has no checksum. */
-import { elementsOf, fieldOf, pairsOf, textOf, type MaybeTerm } from './term-access.js';
+import { elementsOf, fieldOf, keyOf, pairsOf, textOf, type MaybeTerm } from './term-access.js';
 import { RaftFormatError, type Term } from './term.js';
 
 export interface MemberConfig {
@@ -122,4 +122,32 @@ function scalar(token: string): Term {
   if (/^-?\d+$/.test(token)) return BigInt(token);
   if (token.startsWith("'")) return token.slice(1, -1);
   return /^[a-z]/.test(token) ? token : null;
+}
+
+const MEMBER_KEYS = ['id', 'uid', 'initial_members'];
+
+/** A string that is equal for the configurations of all members of a group. */
+export function sharedSettings(bytes: Buffer): string {
+  const canonical = (term: Term): string => {
+    const pairs = pairsOf(term)?.filter(([key]) => !MEMBER_KEYS.some((name) => name === key));
+    if (pairs)
+      return `#{${pairs
+        .map((pair) => pair.map(canonical).join('=>'))
+        .sort()
+        .join()}}`;
+    const items = Array.isArray(term) ? term : elementsOf(term);
+    return items.length > 0 ? `{${items.map(canonical).join()}}` : keyOf(term);
+  };
+  return canonical(parseTerm(bytes.toString('latin1')));
+}
+
+const ID_FIELD = /(?<![\w'])(id\s*=>\s*\{[^,]+,)[^}]+\}/;
+
+/** Adapts a valid configuration to another member of its group, and keeps every other key. */
+export function configFor(bytes: Buffer, oldUid: string, uid: string, node: string): Buffer {
+  const text = bytes
+    .toString('latin1')
+    .replaceAll(`"${oldUid}"`, `"${uid}"`)
+    .replace(ID_FIELD, (_, start: string) => `${start}'${node.replace(/['\\]/g, '\\$&')}'}`);
+  return Buffer.from(text, 'latin1');
 }

@@ -4,7 +4,7 @@ import CRC32 from 'crc-32';
 import { crc32 } from '../frame/crc32.js';
 import { isAllZero, type ByteSource } from '../scan/byte-source.js';
 import { writtenEnd } from '../scan/written-end.js';
-import { MAX_TERM_BYTES, RaftFormatError } from './term.js';
+import { MAX_TERM_BYTES, RaftFormatError, UnsupportedVersionError } from './term.js';
 
 /** Receives the entries of one member. */
 export interface EntrySink {
@@ -13,8 +13,14 @@ export interface EntrySink {
 }
 
 const WINDOW_BYTES = 1024 * 1024;
-const WAL = { magic: 'RAWA', headerBytes: 5, cut: 0x800000, known: 0x400000, fixedBytes: 24 };
-const SEGMENT_HEADER_BYTES = 8;
+export const WAL = {
+  magic: 'RAWA',
+  headerBytes: 5,
+  cut: 0x800000,
+  known: 0x400000,
+  fixedBytes: 24,
+};
+export const SEGMENT_HEADER_BYTES = 8;
 const NO_BYTES = Buffer.alloc(0);
 const SMALL_TUPLE = 104;
 const DOLLAR = 36;
@@ -23,7 +29,7 @@ const DOLLAR = 36;
 let sharedBuffer: Buffer | null = null;
 
 /** A sliding buffer over a file. */
-class Window {
+export class Window {
   bytes: Buffer;
   readonly #source: ByteSource;
   #start = 0;
@@ -60,13 +66,13 @@ class Window {
 }
 
 /** The caller checks the bounds. The argument checks of `readUInt32BE` cost more than the read. */
-function readU32(bytes: Buffer, at: number): number {
+export function readU32(bytes: Buffer, at: number): number {
   const high = ((bytes[at] as number) << 8) | (bytes[at + 1] as number);
   const low = ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number);
   return ((high << 16) | low) >>> 0;
 }
 
-function readIndex(bytes: Buffer, at: number): number {
+export function readIndex(bytes: Buffer, at: number): number {
   const high = readU32(bytes, at);
   const low = readU32(bytes, at + 4);
   // Without the multiplication, the result stays a small integer and is not allocated.
@@ -79,7 +85,7 @@ export function readVersion(header: Buffer, magic: string, bytes: number, newest
     throw new RaftFormatError(`expected a ${magic} header`);
   const version = header.readUIntBE(4, bytes);
   if (version < 1 || version > newest)
-    throw new RaftFormatError(`file version ${version} is not supported`);
+    throw new UnsupportedVersionError(`file version ${version} is not supported`);
   return version;
 }
 
@@ -135,11 +141,11 @@ export function scanWal(
 }
 
 /** Most entries are so short that a native call costs more than the checksum. */
-function entryCrc32(bytes: Buffer): number {
+export function entryCrc32(bytes: Buffer): number {
   return bytes.length < 256 ? CRC32.buf(bytes) >>> 0 : crc32(bytes);
 }
 
-function adler32(bytes: Buffer, start: number, end: number): number {
+export function adler32(bytes: Buffer, start: number, end: number): number {
   return ADLER32.buf(bytes.subarray(start, end)) >>> 0;
 }
 

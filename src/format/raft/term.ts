@@ -18,12 +18,14 @@ export type Term =
 
 export class RaftFormatError extends Error {}
 
+export class UnsupportedVersionError extends RaftFormatError {}
+
 export const MAX_TERM_BYTES = 128 * 1024 * 1024;
 const MAX_DEPTH = 64;
 const MAX_ELEMENTS = 10_000_000;
 
-const VERSION = 131;
-const TAG = {
+export const TERM_VERSION = 131;
+export const TAG = {
   float: 70,
   compressed: 80,
   pid: 88,
@@ -52,7 +54,7 @@ export class TermReader {
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
-    if (this.#uint(1) !== VERSION) throw new RaftFormatError('not an Erlang term');
+    if (this.#uint(1) !== TERM_VERSION) throw new RaftFormatError('not an Erlang term');
     if (bytes[1] !== TAG.compressed) return;
     try {
       this.#bytes = inflateSync(bytes.subarray(6), { maxOutputLength: MAX_TERM_BYTES });

@@ -7,6 +7,7 @@ import {
   type FileContents,
   type NodePlan,
   type PlanContents,
+  type PlannedGroup,
 } from './plan.js';
 
 /** Space for a copy's directory, its intent marker and the manifest of its quarantine entry. */
@@ -21,7 +22,7 @@ export interface Block {
   readonly bytes: number;
 }
 
-export function blocksOf({ bytes, blocks = [] }: FileContents): Block[] {
+export function blocksOf({ bytes, blocks = [] }: Pick<FileContents, 'bytes' | 'blocks'>): Block[] {
   return blocks.map((sha256, index) => {
     const position = index * BLOCK_BYTES;
     return { sha256, position, bytes: Math.min(BLOCK_BYTES, bytes - position) };
@@ -101,6 +102,20 @@ export function countChangedCopies({ nodes }: Pick<PlanContents, 'nodes'>): numb
   return sumOf(nodes, (node) => changedCopies(node).length);
 }
 
+/** The number of copies that a plan changes on a node, plus one if it replaces the Raft directory. */
+export function countChanges(plan: Pick<NodePlan, 'copies' | 'raft'>): number {
+  return changedCopies(plan).length + (plan.raft?.after ? 1 : 0);
+}
+
+export function rebuiltNodes({ nodes }: Pick<PlanContents, 'nodes'>): string[] {
+  return nodes.flatMap(({ node, raft }) => (raft?.after ? node : []));
+}
+
+/** Whether entries can be missing from a group without a trace. */
+export function lacksMajority({ survivors, voters }: PlannedGroup): boolean {
+  return 2 * survivors.length < voters.length;
+}
+
 export function segmentOf({ path }: Pick<CopyPlan, 'path'>): string {
   return basename(path);
 }
@@ -108,7 +123,8 @@ export function segmentOf({ path }: Pick<CopyPlan, 'path'>): string {
 /** Whether a newer plan shows that no change of an older plan was made. */
 export function isUnapplied(older: PlanContents, newer: PlanContents): boolean {
   return older.nodes.every((nodePlan) => {
-    const copies = newer.nodes.find(({ node }) => node === nodePlan.node)?.copies;
+    const { copies, raft } = newer.nodes.find(({ node }) => node === nodePlan.node) ?? {};
+    if (nodePlan.raft?.after && raft?.before !== nodePlan.raft.before) return false;
     const current = new Map(copies?.map(({ path, before }) => [path, before]));
     return changedCopies(nodePlan).every(({ path, before }) => {
       const files = current.get(path);

@@ -34,6 +34,45 @@ export interface CopyPlan {
   readonly after: readonly FileContents[] | null;
 }
 
+export interface RaftFile {
+  /** Relative to the Raft directory. */
+  readonly path: string;
+  readonly bytes: number;
+  readonly blocks: readonly string[];
+}
+
+/** A Raft directory, with parents before their children. */
+export interface RaftTree {
+  readonly directories: readonly string[];
+  readonly files: readonly RaftFile[];
+}
+
+export interface RaftPlan {
+  /** The digest of `ra/<node>`; `null` if it does not exist. */
+  readonly before: string | null;
+  /** The directory that replaces it; `null` if the plan only depends on it. */
+  readonly after: RaftTree | null;
+  /** `ra/` exists before the plan is applied. */
+  readonly hasParent: boolean;
+  /** For new files that replace no old ones. */
+  readonly owner: { readonly ownerId: number; readonly groupId: number };
+}
+
+export interface PlannedGroup {
+  readonly group: string;
+  /** The index of the last entry. */
+  readonly entries: number;
+  /** The last entries, which were not known to be committed and become so. */
+  readonly uncommitted: number;
+  /** The nodes that supply the entries. */
+  readonly sources: readonly string[];
+  readonly voters: readonly string[];
+  /** The voters whose logs survive to their end. */
+  readonly survivors: readonly string[];
+  /** Unrelated histories that the operator chose to discard. */
+  readonly dropped: readonly { readonly nodes: readonly string[]; readonly commands: number }[];
+}
+
 export const VOLUME_DOUBTS = ['empty', 'swapped'] as const;
 
 export interface NodePlan {
@@ -55,6 +94,10 @@ export interface NodePlan {
   /** The shard directories that exist before the plan is applied. */
   readonly shards: readonly string[];
   readonly copies: readonly CopyPlan[];
+  /** Only in a plan that rebuilds the Raft state. */
+  readonly raft?: RaftPlan | undefined;
+  /** The log directory does not exist yet. */
+  readonly createsRoot?: true | undefined;
 }
 
 export const LOSS_KINDS = ['placeholders', 'discarded', 'removed'] as const;
@@ -115,9 +158,15 @@ export interface PlanChoices {
   readonly splice?: boolean;
   /** Segments whose unproven records are dropped. */
   readonly discardUnproven?: readonly string[] | undefined;
+  readonly rebuildRaft?: boolean;
+  /** Members, as `NODE` or `NODE/UID`, whose history is kept if a Raft group has several. */
+  readonly raftHistory?: readonly string[];
 }
 
-export interface PlanOptions extends Omit<PlanChoices, 'healBits' | 'splice'> {
+export interface PlanOptions extends Omit<
+  PlanChoices,
+  'healBits' | 'splice' | 'rebuildRaft' | 'raftHistory'
+> {
   /** Absolute paths of the backups that were read. Applying the plan does not need them. */
   readonly donors: readonly string[];
   readonly without: readonly string[];
@@ -153,6 +202,8 @@ export interface PlanContents {
   readonly donated?: readonly NodeOffsets[] | undefined;
   /** The number of records in `<plan>.discarded`. */
   readonly discardedRecords?: bigint | undefined;
+  /** Only in a plan that rebuilds the Raft state. */
+  readonly raftGroups?: readonly PlannedGroup[] | undefined;
   readonly nodes: readonly NodePlan[];
 }
 
@@ -168,7 +219,7 @@ export interface ClusterPlan extends PlanContents {
 /** One node's part in applying or undoing a plan. */
 export interface NodeRun {
   readonly node: string;
-  /** The copies that were not in the target state at the start; `null` if the check failed. */
+  /** The copies and Raft directories that were not in the target state at the start; `null` if the check failed. */
   readonly pendingCopies: number | null;
   /** `null` if the host failed while it was changing copies. */
   readonly changedCopies: number | null;

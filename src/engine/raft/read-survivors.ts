@@ -1,0 +1,139 @@
+/* Reads whatever is intact in one `ra/<node>` directory, including the members that it no longer uses. */
+import { basename, dirname, join } from 'node:path';
+import { SurvivingLog } from '../../control-plane/raft/surviving-log.js';
+import type { Disk } from '../../disk/disk.js';
+import { pathExists, realDirectory } from '../../disk/durable.js';
+import { readSmallFile, withFile } from '../../disk/file-source.js';
+import { hasCode, isMediaError, isMissing } from '../../errors.js';
+import { parseConfig, sharedSettings } from '../../format/raft/config.js';
+import { salvageSegment, salvageWal, type SalvageSink } from '../../format/raft/salvage-log.js';
+import { textOf } from '../../format/raft/term-access.js';
+import { RaftFormatError, UnsupportedVersionError } from '../../format/raft/term.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import {
+  refuseRebuild,
+  type Survivor,
+  type SurvivingSnapshot,
+} from '../../policy/rebuild/histories.js';
+import { MAX_CONFIG_BYTES, pathsIn, readRaftSnapshot } from './member-directory.js';
+import { START_MARKER, isMetaRow, isNamesRow, readTable } from './node-directory.js';
+
+/** @throws RefusedError `ERAFT` for an unknown file version or a member of no known group; StorageError. */
+export function readSurvivors(disk: Disk, node: string, directory: string): Survivor[] {
+  if (pathExists(disk, join(directory, 'snapshot_store')))
+    throw refuseRebuild(`${node} has a shared snapshot store, which is not supported`);
+  const rowsOf = (name: string, isValid: typeof isNamesRow) =>
+    readTable(disk, join(directory, name), isValid).rows;
+  const groups = new Map(
+    rowsOf('names.dets', isNamesRow).map(([group, uid]) => [String(textOf(uid)), group as string]),
+  );
+  const progress = new Map(rowsOf('meta.dets', isMetaRow).map((row) => [textOf(row[0]), row]));
+  const homes = pathsIn(disk, directory).filter((path) => realDirectory(disk, path) !== null);
+  const members = [...new Set([...homes.map((home) => basename(home)), ...groups.keys()])].map(
+    (uid) => {
+      const home = join(directory, uid);
+      const config = readOwnConfig(disk, node, home);
+      const [, term = 0, , applied = 0] = (progress.get(uid) ?? []).map((column) =>
+        typeof column === 'bigint' && Number.isSafeInteger(Number(column) + 1) ? Number(column) : 0,
+      );
+      const snapshots = pathsIn(disk, join(home, 'snapshots'));
+      const group = config?.group ?? groups.get(uid);
+      return {
+        node,
+        uid,
+        group,
+        config,
+        term,
+        applied: Math.max(applied, ...snapshots.map(indexInName)),
+        isRegistered: group === groups.get(uid),
+        snapshot: newestSnapshot(disk, node, snapshots),
+        log: new SurvivingLog(term),
+      };
+    },
+  );
+  for (const { uid, log, snapshot } of members)
+    for (const path of pathsIn(disk, join(directory, uid), '.segment')) {
+      log.enterFile(path);
+      salvageFile(disk, { node, uid, snapshot }, path, new Map([[uid, log]]));
+    }
+  const logs = new Map(members.map(({ uid, log }) => [uid, log]));
+  const wals = pathsIn(disk, directory, '.wal');
+  for (const path of wals) {
+    for (const log of logs.values()) log.enterFile(path);
+    salvageFile(disk, { node, uid: '', snapshot: null }, path, logs);
+  }
+  const hasLostWal =
+    pathExists(disk, join(directory, START_MARKER)) &&
+    wals.every((path) => disk.stat(path).size === 0);
+  if (hasLostWal) for (const log of logs.values()) log.hole();
+  // A corrupt row of names.dets can name a member that never existed.
+  return members.flatMap(({ group, ...member }) =>
+    group === undefined ? [] : { ...member, group },
+  );
+}
+
+/** Passes the intact entries of a segment or WAL to the sinks, which are keyed by uid. */
+export function salvageFile(
+  disk: Disk,
+  { node, uid, snapshot }: Pick<Survivor, 'node' | 'uid' | 'snapshot'>,
+  path: string,
+  sinks: ReadonlyMap<string, SalvageSink>,
+): void {
+  const sink = sinks.get(uid);
+  try {
+    withFile(disk, path, (file) => {
+      const source = new TolerantSource(file);
+      if (path.endsWith('.wal')) salvageWal(source, sinks);
+      else if (sink) salvageSegment(source, snapshot?.index ?? 0, sink);
+    });
+  } catch (error) {
+    throw error instanceof RaftFormatError ? unsupported(node, path, error) : error;
+  }
+}
+
+function unsupported(node: string, path: string, { message }: RaftFormatError): Error {
+  const name = join(basename(dirname(path)), basename(path));
+  return refuseRebuild(
+    `${node}: ${name}: ${message}. Upgrade malachi or, if the file is corrupt, move it aside`,
+  );
+}
+
+/** Returns `null` if the file is missing or corrupt. */
+function unlessCorrupt<T>(node: string, path: string, read: () => T): T | null {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof UnsupportedVersionError) throw unsupported(node, path, error);
+    const isDamage = [isMissing, isMediaError, hasCode('EFBIG')].some((matches) => matches(error));
+    if (isDamage || error instanceof RaftFormatError) return null;
+    throw error;
+  }
+}
+
+function readOwnConfig(disk: Disk, node: string, home: string) {
+  const path = join(home, 'config');
+  return unlessCorrupt(node, path, () => {
+    const bytes = readSmallFile(disk, path, MAX_CONFIG_BYTES);
+    const { config, fault } = parseConfig(bytes, basename(home));
+    if (fault !== null || config.node !== node) return null;
+    return { ...config, bytes, settings: sharedSettings(bytes) };
+  });
+}
+
+/** Even a corrupt snapshot shows, by its name, how far the member had applied the log. */
+function indexInName(directory: string): number {
+  return parseInt(/_([\dA-F]{16})$/i.exec(directory)?.[1] ?? '0', 16);
+}
+
+function newestSnapshot(
+  disk: Disk,
+  node: string,
+  directories: readonly string[],
+): SurvivingSnapshot | null {
+  for (const directory of directories.toSorted((a, b) => indexInName(b) - indexInName(a))) {
+    const path = join(directory, 'snapshot.dat');
+    const header = unlessCorrupt(node, path, () => readRaftSnapshot(disk, path).header);
+    if (header) return { ...header, directory };
+  }
+  return null;
+}

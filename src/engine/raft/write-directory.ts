@@ -1,0 +1,174 @@
+/* Writes merged Raft groups as the directories of nodes, in a private staging area. Nothing is synced. */
+import { createHash } from 'node:crypto';
+import { basename, join } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { writeFully } from '../../disk/durable.js';
+import { StorageError } from '../../errors.js';
+import { configFor } from '../../format/raft/config.js';
+import { entryHash } from '../../format/raft/entry-hash.js';
+import {
+  ORIGIN_ENTRY,
+  SlotTable,
+  encodeDets,
+  segmentFileName,
+} from '../../format/raft/new-files.js';
+import type { MergedGroup, Piece } from '../../policy/rebuild/merge-group.js';
+import { SNAPSHOT_DIRECTORIES, pathsIn } from './member-directory.js';
+import { salvageFile } from './read-survivors.js';
+import { itemAt } from '../../basics/lists.js';
+
+const BUFFER_BYTES = 1024 * 1024;
+
+function writeFile(disk: Disk, path: string, bytes: Uint8Array): void {
+  const fd = disk.open(path, 'create');
+  try {
+    writeFully(disk, fd, bytes, 0);
+  } finally {
+    disk.close(fd);
+  }
+}
+
+class SegmentWriter {
+  readonly paths: string[] = [];
+  readonly #disk: Disk;
+  readonly #directory: string;
+  readonly #buffer = Buffer.allocUnsafe(BUFFER_BYTES);
+  #buffered = 0;
+  #file: { readonly fd: number; readonly table: SlotTable; position: number } | null = null;
+
+  constructor(disk: Disk, directory: string) {
+    this.#disk = disk;
+    this.#directory = directory;
+  }
+
+  add(index: number, term: number, entry: Buffer): void {
+    const file = (this.#file ??= this.#open());
+    file.table.add(index, term, entry);
+    if (this.#buffered + entry.length > BUFFER_BYTES) this.#flush();
+    if (entry.length > BUFFER_BYTES) this.#write(entry);
+    else {
+      this.#buffer.set(entry, this.#buffered);
+      this.#buffered += entry.length;
+    }
+    if (file.table.isFull) this.closeFile();
+  }
+
+  closeFile(): void {
+    const file = this.#file;
+    if (!file) return;
+    try {
+      this.#flush();
+      writeFully(this.#disk, file.fd, file.table.bytes, 0);
+    } finally {
+      this.#file = null;
+      this.#disk.close(file.fd);
+    }
+  }
+
+  #open() {
+    const path = join(this.#directory, segmentFileName(this.paths.length + 1));
+    const table = new SlotTable();
+    this.paths.push(path);
+    return { fd: this.#disk.open(path, 'create'), table, position: table.bytes.length };
+  }
+
+  #flush(): void {
+    this.#write(this.#buffer.subarray(0, this.#buffered));
+    this.#buffered = 0;
+  }
+
+  #write(bytes: Buffer): void {
+    if (!this.#file) return;
+    writeFully(this.#disk, this.#file.fd, bytes, this.#file.position);
+    this.#file.position += bytes.length;
+  }
+}
+
+/** Writes a group's log once, for all of its members. Returns the paths of the segment files. */
+export function writeLog(
+  disk: Disk,
+  { snapshot, pieces }: MergedGroup,
+  directory: string,
+): string[] {
+  disk.makeDirectory(directory);
+  const writer = new SegmentWriter(disk, directory);
+  try {
+    if (!snapshot) writer.add(0, 0, ORIGIN_ENTRY);
+    for (let at = 0; at < pieces.length;) at = copyFromFile(disk, pieces, at, writer);
+  } finally {
+    writer.closeFile();
+  }
+  return writer.paths;
+}
+
+/** Copies the consecutive pieces that are in one file. Returns the position of the next piece. */
+function copyFromFile(
+  disk: Disk,
+  pieces: readonly Piece[],
+  start: number,
+  writer: SegmentWriter,
+): number {
+  const {
+    member,
+    run: { path },
+    first,
+  } = itemAt(pieces, start);
+  let [at, next] = [start, first];
+  const entry = (index: number, term: number, bytes: Buffer): void => {
+    const piece = pieces[at];
+    if (index !== next || piece?.member !== member || piece.run.path !== path) return;
+    const { run, last } = piece;
+    if (term !== run.term || entryHash(bytes) !== run.hashes[index - run.first]) return;
+    writer.add(index, term, bytes);
+    if (next++ === last) at++;
+  };
+  salvageFile(disk, member, path, new Map([[member.uid, { entry, hole: () => undefined }]]));
+  const piece = pieces[at];
+  if (at === start || (piece && piece.first !== next))
+    throw new StorageError('ECHANGED', path, `${path} changed while it was read`);
+  return at;
+}
+
+export interface WrittenGroup extends MergedGroup {
+  readonly segments: readonly string[];
+}
+
+/** Creates `ra/<node>`, without a WAL. Segments and snapshots are symbolic links to the shared files. */
+export function writeNodeDirectory(
+  disk: Disk,
+  node: string,
+  groups: readonly WrittenGroup[],
+  directory: string,
+): void {
+  disk.makeDirectory(directory);
+  const members = groups.map((group) => ({ ...group, uid: uidOf(group, node) }));
+  const link = (paths: readonly string[], parent: string): void => {
+    for (const path of paths) disk.symbolicLink(disk.realPath(path), join(parent, basename(path)));
+  };
+  for (const { uid, model, segments, snapshot } of members) {
+    const home = join(directory, uid);
+    for (const name of ['', ...SNAPSHOT_DIRECTORIES]) disk.makeDirectory(join(home, name));
+    writeFile(disk, join(home, 'config'), configFor(model.config.bytes, model.uid, uid, node));
+    link(segments, home);
+    if (!snapshot) continue;
+    const place = join(home, 'snapshots', basename(snapshot.directory));
+    disk.makeDirectory(place);
+    link(pathsIn(disk, snapshot.directory), place);
+  }
+  const names = members.map(({ group, uid }) => [group, Buffer.from(uid)]);
+  const meta = members.map(({ uid, term, applied }) => [
+    Buffer.from(uid),
+    term,
+    'undefined',
+    applied,
+  ]);
+  writeFile(disk, join(directory, 'names.dets'), encodeDets(names));
+  writeFile(disk, join(directory, 'meta.dets'), encodeDets(meta));
+}
+
+/** A new uid is derived from its inputs, so that planning twice gives the same plan. */
+function uidOf({ members, model, group, term }: MergedGroup, node: string): string {
+  const own = members.find((member) => member.node === node && member.config);
+  const digest = createHash('sha256').update(`${model.uid} ${node} ${term}`).digest('hex');
+  return own?.uid ?? (group.replace(/\W/g, '').slice(0, 6) + digest.slice(0, 12)).toUpperCase();
+}

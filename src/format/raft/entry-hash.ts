@@ -1,0 +1,104 @@
+/*
+ * Members encode one entry differently: map keys can be in any order, and atoms have four encodings.
+ * This hash depends only on the term. It allocates nothing, because it runs for every entry.
+ */
+import { RaftFormatError, TAG, TermReader } from './term.js';
+
+const MAX_DEPTH = 64;
+
+let bytes: Buffer = Buffer.alloc(0);
+let at = 0;
+
+/** A 32-bit hash. An entry that cannot be parsed is hashed as bytes. */
+export function entryHash(entry: Buffer): number {
+  try {
+    const isCompressed = entry[1] === TAG.compressed;
+    bytes = isCompressed ? new TermReader(entry).bytes : entry;
+    at = isCompressed ? 0 : 1;
+    return hashTerm(0);
+  } catch (error) {
+    if (!(error instanceof RaftFormatError)) throw error;
+    [bytes, at] = [entry, 0];
+    return hashBytes(0, entry.length);
+  }
+}
+
+function mix(hash: number, value: number): number {
+  const product = Math.imul(hash ^ value, 0x9e3779b1);
+  return product ^ (product >>> 15);
+}
+
+function uint(length: number): number {
+  if (at + length > bytes.length) throw new RaftFormatError('a term is truncated');
+  let value = 0;
+  for (const end = at + length; at < end; at++) value = value * 256 + (bytes[at] as number);
+  return value;
+}
+
+function hashBytes(seed: number, length: number): number {
+  const [data, end] = [bytes, at + length];
+  if (end > data.length) throw new RaftFormatError('a term is truncated');
+  let hash = mix(seed, length);
+  for (let n = at; n < end; n++) hash = Math.imul(hash ^ (data[n] as number), 0x01000193);
+  at = end;
+  return mix(hash, 0);
+}
+
+function hashItems(seed: number, count: number, depth: number): number {
+  let hash = seed;
+  for (let n = 0; n < count; n++) hash = mix(hash, hashTerm(depth + 1));
+  return hash;
+}
+
+function hashTerm(depth: number): number {
+  if (depth > MAX_DEPTH) throw new RaftFormatError('a term is nested too deeply');
+  const tag = uint(1);
+  switch (tag) {
+    case TAG.smallAtom:
+    case TAG.smallLatin1Atom:
+      return hashBytes(TAG.atom, uint(1));
+    case TAG.atom:
+    case TAG.latin1Atom:
+      return hashBytes(TAG.atom, uint(2));
+    case TAG.smallTuple:
+      return hashItems(TAG.tuple, uint(1), depth);
+    case TAG.tuple:
+      return hashItems(tag, uint(4), depth);
+    case TAG.list:
+      return hashItems(tag, uint(4) + 1, depth);
+    case TAG.map: {
+      let sum = 0;
+      for (let pairs = uint(4); pairs > 0; pairs--) sum = (sum + hashItems(tag, 2, depth)) | 0;
+      return mix(tag, sum);
+    }
+    case TAG.pid:
+      return hashBytes(hashTerm(depth + 1), 12);
+    case TAG.reference: {
+      const words = uint(2);
+      return hashBytes(hashTerm(depth + 1), 4 + 4 * words);
+    }
+    default:
+      return hashBytes(tag, scalarBytes(tag));
+  }
+}
+
+function scalarBytes(tag: number): number {
+  switch (tag) {
+    case TAG.byte:
+      return 1;
+    case TAG.integer:
+      return 4;
+    case TAG.bigInteger:
+      return uint(1) + 1;
+    case TAG.binary:
+      return uint(4);
+    case TAG.nil:
+      return 0;
+    case TAG.byteList:
+      return uint(2);
+    case TAG.float:
+      return 8;
+    default:
+      throw new RaftFormatError('an Erlang term has an unsupported type');
+  }
+}

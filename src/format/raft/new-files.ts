@@ -1,0 +1,85 @@
+/* Encodes the files of a new Raft directory. See docs/internals/raft-rebuild.md for the layouts. */
+import { Md5 } from '../digest/md5.js';
+import { SEGMENT_HEADER_BYTES, entryCrc32 } from './log-files.js';
+import { TAG, TERM_VERSION } from './term.js';
+
+/** An atom is a string, and a binary is a buffer. */
+export type Column = string | number | Buffer;
+
+function words(...values: readonly number[]): Buffer {
+  const bytes = Buffer.alloc(4 * values.length);
+  for (const [at, value] of values.entries()) bytes.writeUInt32BE(value, 4 * at);
+  return bytes;
+}
+
+function encodeColumn(value: Column): Buffer {
+  if (typeof value === 'string') {
+    const name = Buffer.from(value);
+    return Buffer.concat([Buffer.of(TAG.smallAtom, name.length), name]);
+  }
+  if (typeof value !== 'number')
+    return Buffer.concat([Buffer.of(TAG.binary), words(value.length), value]);
+  if (value < 2 ** 31) return Buffer.concat([Buffer.of(TAG.integer), words(value)]);
+  const digits = Buffer.alloc(8);
+  digits.writeBigUInt64LE(BigInt(value));
+  return Buffer.concat([Buffer.of(TAG.bigInteger, digits.length, 0), digits]);
+}
+
+/** `ra` starts every log with this entry, at index 0 and term 0. */
+export const ORIGIN_ENTRY = Buffer.concat([Buffer.of(TERM_VERSION), encodeColumn('undefined')]);
+
+const DETS_DATA_START = 1336;
+
+/** The table is marked as not closed, so Erlang builds its hash table when it opens the file. */
+export function encodeDets(rows: readonly (readonly Column[])[]): Buffer {
+  const settings = Buffer.concat([words(1, 9, 256, 256, 1, 0, 0, 256, 2 ** 25, 1, 0)], 156);
+  const md5 = new Md5();
+  md5.update(settings);
+  const header = [words(0, 0x00abcdef, 0), settings, Buffer.from(md5.digest(), 'hex')];
+  const blocks = rows.map((row) => {
+    const head = Buffer.of(TERM_VERSION, TAG.smallTuple, row.length);
+    const term = Buffer.concat([head, ...row.map(encodeColumn)]);
+    const size = 12 + term.length;
+    const padded = 2 ** Math.ceil(Math.log2(size));
+    return Buffer.concat([words(size, 0x12345678, 4 + term.length), term], padded);
+  });
+  return Buffer.concat([Buffer.concat(header, DETS_DATA_START), ...blocks]);
+}
+
+const SLOTS = 4096;
+const SLOT_BYTES = 32;
+
+export function segmentFileName(number: number): string {
+  return `${String(number).padStart(16, '0')}.segment`;
+}
+
+/** The header and slots of a version 2 segment. The entries follow it in the order of their slots. */
+export class SlotTable {
+  readonly bytes = Buffer.alloc(SEGMENT_HEADER_BYTES + SLOTS * SLOT_BYTES);
+  #at = SEGMENT_HEADER_BYTES;
+  #dataEnd = this.bytes.length;
+
+  constructor() {
+    this.bytes.write('RASG');
+    this.bytes.writeUInt16BE(2, 4);
+    this.bytes.writeUInt16BE(SLOTS, 6);
+  }
+
+  get isFull(): boolean {
+    return this.#at === this.bytes.length;
+  }
+
+  add(index: number, term: number, entry: Buffer): void {
+    this.#u64(index);
+    this.#u64(term);
+    this.#u64(this.#dataEnd);
+    this.#at = this.bytes.writeUInt32BE(entry.length, this.#at);
+    this.#at = this.bytes.writeUInt32BE(entryCrc32(entry), this.#at);
+    this.#dataEnd += entry.length;
+  }
+
+  #u64(value: number): void {
+    if (value >= 2 ** 32) this.bytes.writeUInt32BE(Math.floor(value / 2 ** 32), this.#at);
+    this.#at = this.bytes.writeUInt32BE(value >>> 0, this.#at + 4);
+  }
+}

@@ -1,0 +1,131 @@
+/* Reads every intact entry of a Raft log file, including those after corruption. */
+import { isAllZero, type ByteSource } from '../scan/byte-source.js';
+import { writtenEnd } from '../scan/written-end.js';
+import {
+  SEGMENT_HEADER_BYTES,
+  WAL,
+  Window,
+  adler32,
+  entryCrc32,
+  readIndex,
+  readU32,
+  readVersion,
+} from './log-files.js';
+import { MAX_TERM_BYTES, TERM_VERSION } from './term.js';
+
+export interface SalvageSink {
+  /** `bytes` is valid only during the call. */
+  entry(index: number, term: number, bytes: Buffer): void;
+  /** Entries may be missing at this point. */
+  hole(): void;
+}
+
+const SEGMENT_MAGIC = 'RASG';
+
+/**
+ * A segment's checksums do not cover its indexes, so a slot whose index jumps forward is skipped. The
+ * slot count in the header is not trusted either: the table ends where the first entry starts.
+ *
+ * @param floor the index of the member's snapshot. Indexes may jump up to it.
+ * @throws UnsupportedVersionError
+ */
+export function salvageSegment(source: ByteSource, floor: number, sink: SalvageSink): void {
+  const { size } = source;
+  if (size < SEGMENT_HEADER_BYTES) return sink.hole();
+  const window = new Window(source);
+  const header = Buffer.from(window.slice(0, SEGMENT_HEADER_BYTES));
+  const hasMagic = header.toString('latin1', 0, 4) === SEGMENT_MAGIC;
+  if (!hasMagic) sink.hole();
+  const slotBytes = hasMagic && readVersion(header, SEGMENT_MAGIC, 2, 2) === 1 ? 28 : 32;
+  const table = Buffer.from(window.slice(0, Math.min(size, SEGMENT_HEADER_BYTES + 0xffff * 32)));
+  let [tableEnd, dataEnd] = [
+    table.length,
+    SEGMENT_HEADER_BYTES + header.readUInt16BE(6) * slotBytes,
+  ];
+  let [expected, isAfterBlank] = [Infinity, false];
+  for (let at = SEGMENT_HEADER_BYTES; at + slotBytes <= tableEnd; at += slotBytes, expected++) {
+    const position = slotBytes === 28 ? readU32(table, at + 16) : readIndex(table, at + 16);
+    const length = readU32(table, at + slotBytes - 8);
+    if (length === 0 && isAllZero(table.subarray(at, at + slotBytes))) {
+      isAfterBlank = true;
+      continue;
+    }
+    if (isAfterBlank) sink.hole();
+    isAfterBlank = false;
+    const fits = position >= at + slotBytes && position + length <= size;
+    const bytes = fits && length > 0 && length <= MAX_TERM_BYTES && window.slice(position, length);
+    const index = readIndex(table, at);
+    if (!bytes || entryCrc32(bytes) !== readU32(table, at + slotBytes - 4)) {
+      sink.hole();
+      continue;
+    }
+    [tableEnd, dataEnd] = [Math.min(tableEnd, position), position + length];
+    if (index > Math.max(expected, floor + 1)) sink.hole();
+    else {
+      sink.entry(index, readIndex(table, at + 8), bytes);
+      expected = index;
+    }
+  }
+  if (dataEnd < size && writtenEnd(source, dataEnd) > dataEnd) sink.hole();
+}
+
+/** A uid is the name of a directory. */
+const MAX_UID_BYTES = 255;
+
+/**
+ * After corruption, advances byte by byte to the next record with a valid checksum. A torn last record
+ * is no hole.
+ *
+ * @param sinks by uid. The groups share the file, so each sink is told of every hole.
+ * @throws UnsupportedVersionError
+ */
+export function salvageWal(source: ByteSource, sinks: ReadonlyMap<string, SalvageSink>): void {
+  const { size } = source;
+  if (size < WAL.headerBytes) return;
+  const window = new Window(source);
+  const header = window.slice(0, WAL.headerBytes);
+  if (header.toString('latin1', 0, 4) === WAL.magic) readVersion(header, WAL.magic, 1, 1);
+  const writers = new Map<number, SalvageSink | undefined>();
+  const end = Math.min(writtenEnd(source, 0), size - 3 - WAL.fixedBytes);
+  let isAfterCorruption = false;
+  for (let start = WAL.headerBytes; start < end;) {
+    const flags = window.uint(start, 3);
+    const uidBytes = (flags & WAL.known) === 0 ? window.uint(start + 3, 2) : null;
+    const position = start + 3 + (uidBytes === null ? 0 : 2 + uidBytes);
+    const length = Number(uidBytes) > MAX_UID_BYTES ? 0 : intactLength(window, position, size);
+    if (length === 0) {
+      isAfterCorruption = true;
+      start++;
+      continue;
+    }
+    if (isAfterCorruption) for (const sink of sinks.values()) sink.hole();
+    isAfterCorruption = false;
+    const writer = flags % WAL.known;
+    if (uidBytes !== null && !writers.has(writer))
+      writers.set(writer, sinks.get(window.slice(start + 5, uidBytes).toString()));
+    const at = window.load(position + 8, 16 + length);
+    const { bytes } = window;
+    writers
+      .get(writer)
+      ?.entry(
+        readIndex(bytes, at),
+        readIndex(bytes, at + 8),
+        bytes.subarray(at + 16, at + 16 + length),
+      );
+    start = position + WAL.fixedBytes + length;
+  }
+}
+
+/** The length of the entry whose checksum is at `position`; 0 unless the entry is intact. */
+function intactLength(window: Window, position: number, size: number): number {
+  if (position + WAL.fixedBytes >= size) return 0;
+  const head = window.load(position, WAL.fixedBytes + 1);
+  const [checksum, length] = [readU32(window.bytes, head), readU32(window.bytes, head + 4)];
+  const isPlausible =
+    window.bytes[head + WAL.fixedBytes] === TERM_VERSION &&
+    length + 16 <= MAX_TERM_BYTES &&
+    position + WAL.fixedBytes + length <= size;
+  if (!isPlausible) return 0;
+  const at = window.load(position + 8, 16 + length);
+  return adler32(window.bytes, at, at + 16 + length) === checksum ? length : 0;
+}

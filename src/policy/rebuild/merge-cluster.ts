@@ -1,0 +1,77 @@
+/* Merges every Raft group of a cluster, and describes the result without any of its entries. */
+import { sentenceList } from '../../basics/counting.js';
+import { groupBy } from '../../basics/lists.js';
+import { InvalidInputError } from '../../errors.js';
+import type { PlannedGroup } from '../plan/plan.js';
+import {
+  chooseHistory,
+  countCommands,
+  hasCommands,
+  historiesOf,
+  isNamedBy,
+  nodesOf,
+  refuseRebuild,
+  type Survivor,
+} from './histories.js';
+import { mergeGroup, type MergedGroup } from './merge-group.js';
+
+export interface MergeRequest {
+  readonly members: readonly Survivor[];
+  /** The nodes whose volumes were read, and those that the operator has declared lost. */
+  readonly nodes: readonly string[];
+  readonly without: readonly string[];
+  /** The values of `--raft-history`. */
+  readonly choices: readonly string[];
+}
+
+export interface RebuiltGroup extends MergedGroup {
+  readonly summary: PlannedGroup;
+}
+
+/** @throws RefusedError `ERAFT`; InvalidInputError for a choice that names no member. */
+export function mergeCluster({ members, nodes, without, choices }: MergeRequest): RebuiltGroup[] {
+  const typo = choices.find((choice) => !members.some((one) => isNamedBy(choice, one)));
+  if (typo !== undefined)
+    throw new InvalidInputError(
+      `--raft-history ${typo}: expected NODE or NODE/UID of a Raft member`,
+    );
+  if (members.length === 0)
+    throw refuseRebuild(
+      'no node has a Raft member. Check the mounts, or restore the Raft directories from a backup',
+    );
+  const groups = [...groupBy(members, ({ group }) => group)]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, group]) => historiesOf(group))
+    .map((histories) => ({ histories, chosen: chooseHistory(histories, choices) }));
+  const questions = groups.flatMap(({ chosen }) => (typeof chosen === 'string' ? chosen : []));
+  if (questions.length > 0)
+    throw refuseRebuild(
+      `${questions.join('. Also, ')}. Add the option for the history to keep. The others are discarded`,
+    );
+  const merged = groups.flatMap(({ histories, chosen }) => {
+    if (typeof chosen === 'string') return [];
+    const group = mergeGroup(chosen, histories);
+    const dropped = histories
+      .filter((history) => history !== chosen && hasCommands(history))
+      .map((history) => ({ nodes: nodesOf(history), commands: countCommands(history) }));
+    return { ...group, summary: { ...summaryOf(group), dropped } };
+  });
+  const absent = [...new Set(merged.flatMap(({ voters }) => voters))].filter(
+    (node) => !nodes.includes(node) && !without.includes(node),
+  );
+  if (absent.length > 0)
+    throw refuseRebuild(
+      `the volume of ${sentenceList(absent)} was not given, and may have newer entries. Add the volume, even if it is empty. If its disk is permanently lost, add --without NODE`,
+    );
+  return merged;
+}
+
+function summaryOf(merged: MergedGroup): Omit<PlannedGroup, 'dropped'> {
+  const { group, members, snapshot, pieces, lastIndex, committed, voters, survivors } = merged;
+  const sources = [
+    ...pieces.map(({ member }) => member),
+    ...members.filter((one) => snapshot && one.snapshot === snapshot),
+  ];
+  const uncommitted = lastIndex - committed;
+  return { group, entries: lastIndex, uncommitted, sources: nodesOf(sources), voters, survivors };
+}
