@@ -91,7 +91,9 @@ async function resolveInputs(
 ): Promise<void> {
   const resolver = targets.length > 0 ? await import('./targets.js') : null;
   const directories = (await resolver?.addRemoteTargets(context, command, targets)) ?? [];
-  if (command.getOptionValue('raDir') && command.getOptionValue('metadata')) {
+  // A rebuild derives the metadata itself.
+  const readsMetadata = command.getOptionValue('raDir') && !command.getOptionValue('rebuildRaft');
+  if (readsMetadata && command.getOptionValue('metadata')) {
     const { chooseMetadataSource } = await import('./raft/metadata-source.js');
     chooseMetadataSource(context, command, directories);
   }

@@ -7,7 +7,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { requireNoArchive } from '../engine/archive/archive-kind.js';
-import { namedRoot, namedRootsBelow } from '../engine/cluster/named-roots.js';
+import { namedRoot, namedRootsBelow, configuredNodes } from '../engine/cluster/named-roots.js';
 import type { NodeRoot } from '../engine/cluster/nodes.js';
 import { nodeOfVolume } from '../engine/cluster/volumes.js';
 import { InvalidInputError } from '../errors.js';
@@ -66,7 +66,8 @@ export async function addLocalTargets(
   if (directories.length === 0) return;
   const { disk, output } = context;
   for (const path of directories) requireDirectory(context, path);
-  const snapshot = await snapshotOf(disk, command.opts<{ metadata?: string[] }>().metadata ?? []);
+  const { metadata = [] } = command.opts<{ metadata?: string[] }>();
+  const snapshot = (await snapshotOf(disk, metadata)) ?? configuredNodes(disk, directories);
   const inferred: NodeRoot[] = [];
   for (const directory of directories) {
     const ownRoot = namedRoot(disk, directory, snapshot, hostname());

@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { StorageError, hasCode, orNull } from '../errors.js';
 import { readInChunks } from '../format/scan/byte-source.js';
 import { DEFAULT_DIRECTORY_MODE, type Disk } from './disk.js';
-import { writeChunks } from './durable.js';
+import { applyAccess, type FileAccess } from './access.js';
+import { TolerantSource } from '../format/scan/tolerant-source.js';
+import { writeAndClose, writeChunks } from './durable.js';
 import { withFile } from './file-source.js';
 
 /** Creates a private, uniquely named directory in the system's temporary directory, or `parent`. */
@@ -67,4 +69,31 @@ export function removeTree(disk: Disk, path: string): void {
   }
   for (const { name } of disk.readDirectory(path)) removeTree(disk, join(path, name));
   disk.removeDirectory(path);
+}
+
+/** Creates a directory with this owner and these permissions, as far as the current user is allowed. */
+export function makeDirectoryWith(disk: Disk, path: string, access: FileAccess): void {
+  disk.makeDirectory(path);
+  const fd = disk.open(path, 'read');
+  try {
+    applyAccess(disk, fd, access);
+  } finally {
+    disk.close(fd);
+  }
+}
+
+/** Like `cp -a` for files and directories, without their times, and durable. Bad sectors read as filler. */
+export function copyTreeExactly(disk: Disk, from: string, to: string): void {
+  const access = { ...disk.lstat(from), aclSource: from };
+  if (access.kind !== 'directory')
+    return withFile(disk, from, (source) =>
+      writeAndClose(disk, disk.open(to, 'create'), (fd) => {
+        applyAccess(disk, fd, access);
+        writeChunks(disk, fd, readInChunks(new TolerantSource(source), 0, source.size));
+      }),
+    );
+  makeDirectoryWith(disk, to, access);
+  for (const { name } of disk.readDirectory(from))
+    copyTreeExactly(disk, join(from, name), join(to, name));
+  disk.syncDirectory(to);
 }

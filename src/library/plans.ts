@@ -38,6 +38,10 @@ export interface CreatePlanOptions extends Omit<ClusterOptions, 'segments'>, Hos
   readonly fillLost?: OneOrMore;
   /** Segments to repair even if their metadata looks stale. */
   readonly trustMetadata?: OneOrMore;
+  /** Merge the surviving Raft entries, and write a new Raft directory for each node that needs one. */
+  readonly rebuildRaft?: boolean;
+  /** DATA LOSS: members, as `NODE` or `NODE/UID`, whose history is kept if a Raft group has several. */
+  readonly raftHistory?: OneOrMore;
   /** Permanently lost nodes. */
   readonly without?: OneOrMore;
   /** Let the nodes fetch their missing sealed segments after they start. */
@@ -95,7 +99,7 @@ const CREATE_OPTIONS = [
   ...COMMON_OPTIONS,
   ...(['out', 'prefer', 'fillLost', 'trustMetadata', 'without', 'backfill'] as const),
   ...(['donors', 'healBits', 'splice', 'stagingBytes', 'ignoreFormat'] as const),
-  ...(['reconstruct', 'discardUnproven'] as const),
+  ...(['reconstruct', 'discardUnproven', 'rebuildRaft', 'raftHistory'] as const),
 ] satisfies (keyof CreatePlanOptions)[];
 const RUN_OPTIONS = [
   ...COMMON_OPTIONS,
@@ -121,6 +125,8 @@ export async function createPlan(options: CreatePlanOptions): Promise<CreatedPla
       healBits: options.healBits ?? options.reconstruct !== false,
       splice: options.splice ?? options.reconstruct !== false,
       discardUnproven: listOf('discardUnproven', options.discardUnproven),
+      rebuildRaft: options.rebuildRaft === true,
+      raftHistory: listOf('raftHistory', options.raftHistory),
       fillLost: listOf('fillLost', options.fillLost),
       trustMetadata: listOf('trustMetadata', options.trustMetadata),
     },

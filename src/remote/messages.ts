@@ -7,6 +7,7 @@ import {
   names,
   nodeName,
   nodePlan,
+  owner,
   planId,
   sha256,
   shardName,
@@ -120,6 +121,8 @@ export const target = v.object({
   /** The Raft directory; `null` to look beside the log directory. */
   raDir: v.nullable(v.string()),
   ignoreFormat: v.boolean(),
+  /** The log directory may be missing. It then counts as empty, and a plan creates it for this owner. */
+  newRoot: v.optional(owner),
 });
 
 const planned = {
@@ -144,6 +147,9 @@ const runRecord = v.object({
   }),
 });
 
+/** `swapping`: the old Raft directory is set aside. `archiving`: the new one is in place too. */
+const raftProgress = v.picklist(['before', 'swapping', 'archiving', 'after']);
+
 export const REQUESTS = {
   /** Finds the log directories at the target's path, which can also be a volume or a parent of volumes. */
   locate: v.object({}),
@@ -157,6 +163,8 @@ export const REQUESTS = {
     /** Requests keyed digests instead of SHA-256 and MD5. */
     key: v.optional(v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/))),
   }),
+  /** Describes the node's Raft directory. With `sendsFiles`, streams it, including its password hashes. */
+  raft: v.object({ sendsFiles: v.boolean() }),
   /** Lists the files of some segments with the digests of their blocks. */
   list: v.object({ segments: names }),
   /** Streams the requested blocks, in order. */
@@ -170,8 +178,13 @@ export const REQUESTS = {
     dryRun: v.boolean(),
     readsRaft: v.boolean(),
   }),
-  /** Applies the plan. The blocks of the `pending` copies follow the request, in order. */
-  install: v.object({ ...planned, pending: v.array(copyPath), run: v.optional(runRecord) }),
+  /** Applies the plan. The blocks of the `pending` copies follow the request, and then those of a pending Raft directory. */
+  install: v.object({
+    ...planned,
+    pending: v.array(copyPath),
+    raftProgress: v.optional(raftProgress),
+    run: v.optional(runRecord),
+  }),
   undo: v.object({ ...planned, run: v.optional(runRecord) }),
 };
 
@@ -218,9 +231,19 @@ export const RESPONSES = {
     copies: v.array(listedCopy),
   }),
   read: v.object({}),
+  raft: v.object({
+    directory: v.string(),
+    /** `null` if the directory does not exist. */
+    digest: v.nullable(sha256),
+    hasParent: v.boolean(),
+    hasRoot: v.boolean(),
+    owner,
+  }),
   check: v.object({
     /** The state of each copy that the plan changes, in the plan's order. */
     states: v.array(v.picklist(['before', 'after', 'interrupted'])),
+    /** Only if the plan replaces the Raft directory. */
+    raftProgress: v.optional(raftProgress),
     /** The plan's directory in the quarantine. */
     quarantine: v.string(),
     volatileQuarantine: v.nullable(v.picklist(['memory', 'container'])),
@@ -235,6 +258,7 @@ export type Target = v.InferOutput<typeof target>;
 export type Requests = { [Kind in RequestKind]: v.InferOutput<(typeof REQUESTS)[Kind]> };
 export type Responses = { [Kind in RequestKind]: v.InferOutput<(typeof RESPONSES)[Kind]> };
 export type ListedCopy = v.InferOutput<typeof listedCopy>;
+export type RaftProgress = v.InferOutput<typeof raftProgress>;
 export type CopyProgress = Responses['check']['states'][number];
 
 export const requestHead = v.object({

@@ -21,6 +21,7 @@ import {
   type FileContents,
   type NodePlan,
   type PlanContents,
+  type RaftTree,
 } from '../policy/plan/plan.js';
 
 type Schema<T> = v.GenericSchema<unknown, T>;
@@ -93,6 +94,27 @@ const copyFields: Schema<CopyPlan> = v.object({
   after: v.nullable(files),
 });
 
+const treePath = matching(
+  (path) =>
+    path.split('/').every((name) => !['', '.', '..'].includes(name) && !name.includes('\0')),
+  'a path inside the Raft directory',
+);
+
+export const raftTree: Schema<RaftTree> = v.object({
+  directories: v.array(treePath),
+  files: v.array(
+    v.pipe(
+      v.object({ path: treePath, bytes: size, blocks: v.array(sha256) }),
+      v.check(
+        ({ bytes, blocks }) => blocks.length === Math.ceil(bytes / BLOCK_BYTES),
+        'one digest for each block of the file',
+      ),
+    ),
+  ),
+});
+
+export const owner = v.object({ ownerId: size, groupId: size });
+
 export const nodePlan: Schema<NodePlan> = v.object({
   node: nodeName,
   root: v.pipe(v.string(), v.nonEmpty('a path')),
@@ -108,6 +130,15 @@ export const nodePlan: Schema<NodePlan> = v.object({
     ({ path }) => path,
     'copy',
   ),
+  raft: v.optional(
+    v.object({
+      before: v.nullable(sha256),
+      after: v.nullable(raftTree),
+      hasParent: v.boolean(),
+      owner,
+    }),
+  ),
+  createsRoot: v.optional(v.literal(true)),
 });
 
 const segment = matching(isCopyName, 'a segment name');
@@ -157,6 +188,19 @@ export const planContents: Schema<PlanContents> = v.object({
   overruns: v.optional(v.array(v.object({ segment, nodes: names, offsets }))),
   donated: v.optional(v.array(v.object({ segment, nodes: names, offsets }))),
   discardedRecords: v.optional(u64),
+  raftGroups: v.optional(
+    v.array(
+      v.object({
+        group: v.string(),
+        entries: size,
+        uncommitted: size,
+        sources: names,
+        voters: names,
+        survivors: names,
+        dropped: v.array(v.object({ nodes: names, commands: size })),
+      }),
+    ),
+  ),
   nodes: uniqueList(nodePlan, ({ node }) => node, 'node'),
 });
 

@@ -28,6 +28,15 @@ const OPTIONS = {
   ignoreFormat: IGNORE_FORMAT,
   ...DIAGNOSIS_OPTIONS,
   planOut: textOption('--plan-out <file>', 'write a repair plan for malachi apply'),
+  rebuildRaft: flagOption(
+    '--rebuild-raft',
+    'with --plan-out: merge the surviving Raft entries, and write a new Raft directory for each node that needs one',
+  ),
+  raftHistory: listOption(
+    '--raft-history <node[/uid]>',
+    "with --rebuild-raft, DATA LOSS: keep this member's history of a Raft group that has several",
+    String,
+  ),
   donors: listOption(
     '--donor <path>',
     'with --plan-out: take lost records from this backup on the local host (directory, .tar, ' +
@@ -78,6 +87,7 @@ const OPTIONS = {
 type Options = ValuesOf<typeof OPTIONS>;
 
 const PLAN_FLAGS = [
+  '--rebuild-raft',
   '--donor',
   '--prefer',
   '--heal-bits',
@@ -103,10 +113,11 @@ export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
   reachesHosts: true,
   notes: [
     'Nodes under "hosts" in the cluster file are reached through ssh or a command prefix, and need ' +
-      'the same version of malachi. A plan stores record data in FILE.blocks, and the records that it discards in FILE.discarded. Both are readable only by you.',
+      'the same version of malachi. A plan stores record data in FILE.blocks, and the records that it discards in FILE.discarded. Both are readable only by you. With --rebuild-raft, FILE.blocks also contains password hashes.',
   ],
   examples: [
     '$ malachi diagnose n{1,2,3}:/var/lib/malachi --plan-out plan.json',
+    '$ malachi diagnose … --plan-out plan.json --rebuild-raft',
     '$ malachi diagnose … --plan-out plan.json --donor backup.tar.gz',
     '$ malachi diagnose /mnt/volumes                       # all nodes stopped',
     "$ malachi diagnose /var/lib/malachi                   # this host's node",
@@ -122,7 +133,7 @@ export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
     1: 'action is needed, or no metadata was given',
     2: 'invalid input',
     3: 'a copy could not be read, or a host could not be reached',
-    4: 'unknown log directory format, or --plan-out is not a safe path',
+    4: 'unknown log directory format, --plan-out is not a safe path, or the Raft state cannot be rebuilt',
   },
   run: runDiagnose,
 };
@@ -131,6 +142,16 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
   const [planOption] = inputsOf(context.call, PLAN_FLAGS);
   if (planOption && options.planOut === null)
     throw new InvalidInputError(`${planOption.flag}: requires --plan-out FILE`);
+  if (options.showsSteps && (context.hosts.size > 0 || options.planOut !== null))
+    throw new InvalidInputError('--steps: applies only to local nodes, without --plan-out');
+  if (options.raftHistory.length > 0 && !options.rebuildRaft)
+    throw new InvalidInputError('--raft-history: requires --rebuild-raft');
+  if (options.rebuildRaft && options.raDirs.length > 0)
+    throw new InvalidInputError(
+      '--ra-dir: cannot be combined with --rebuild-raft, which uses the Raft directory beside each log directory. For another location, set "ra_dir" under "hosts" in a cluster file',
+    );
+  if (options.rebuildRaft && options.metadata.length > 0)
+    context.output.note('Using the merged Raft state instead of the metadata file.');
   requireCluster('diagnose', options);
   const request = { ...options, inputs: inputsOf(context.call) };
   const { diagnose } = await import('../../operations/diagnose/diagnose.js');

@@ -23,6 +23,7 @@ import type { HostOptions } from '../options/hosts.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
 import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
 import { withScratch } from '../../operations/plan/scratch.js';
+import { renderRaftReview } from '../../output/plan/raft-review.js';
 
 interface Options
   extends Omit<ClusterRequest, 'hosts'>, Required<PlanChoices>, HostOptions, RunnerOptions {
@@ -73,6 +74,7 @@ export async function diagnoseWithPlan(
   options: Options,
 ): Promise<DiagnosisWithPlan> {
   const { planOut: out, prefer, fillLost, trustMetadata, discardUnproven, reconstructs } = options;
+  const { rebuildRaft, raftHistory } = options;
   const methods = {
     healBits: reconstructs || options.healBits,
     splice: reconstructs || options.splice,
@@ -89,7 +91,15 @@ export async function diagnoseWithPlan(
   const result = await createPlan(controller, {
     ...cluster,
     out,
-    choices: { prefer, fillLost, trustMetadata, discardUnproven, ...methods },
+    choices: {
+      prefer,
+      fillLost,
+      trustMetadata,
+      discardUnproven,
+      ...methods,
+      rebuildRaft,
+      raftHistory,
+    },
     hasExplicitMetadata: hasExplicitMetadata(context),
   });
   return {
@@ -137,5 +147,11 @@ function renderPlan(
     kept && plan.options.discardUnproven?.includes(segment) !== true;
   const undecided = open.flatMap(unprovenOf).map((entry) => ({ ...entry, kept: isKept(entry) }));
   const doubts = renderPlanUnproven({ ...plan, unproven: [...unproven, ...undecided] }, view);
-  return paragraphs(lines, style) + renderLosses(plan, view) + doubts + end;
+  return (
+    paragraphs(lines, style) +
+    renderRaftReview(plan, style) +
+    renderLosses(plan, view) +
+    doubts +
+    end
+  );
 }

@@ -1,8 +1,12 @@
 /* The parts that `apply` and `restore PLAN` share. */
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { inputsOf } from '../../output/command-line.js';
-import { countPending, planRunDocument, renderPlanRun } from '../../output/plan/plan-run-page.js';
-import { count } from '../../output/words.js';
+import {
+  countPending,
+  planRunDocument,
+  renderPlanRun,
+  changesText,
+} from '../../output/plan/plan-run-page.js';
 import { readPlanFile } from '../../operations/plan/plan-file.js';
 import { planRunInputs, runPlan, type PlanRun } from '../../operations/apply/run-plan.js';
 import { confirmAndRun } from '../confirm-and-run.js';
@@ -77,7 +81,7 @@ export async function runPlanCommand(
         const loss =
           goal === 'apply' && plan.losses.length > 0 ? 'DATA LOSS is listed above. ' : '';
         const action = goal === 'apply' ? 'Apply' : 'Undo';
-        return `${loss}The nodes must be stopped. ${action} the plan on ${count(countPending(result), 'copy', 'copies')}?`;
+        return `${loss}The nodes must be stopped. ${action} the plan on ${changesText(plan, countPending(result))}?`;
       },
     },
   );

@@ -1,11 +1,13 @@
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import { InvalidInputError, isMissing } from '../../errors.js';
+import { InvalidInputError, isMissing, unlessMissing } from '../../errors.js';
 import { directoriesIn, looksLikeLogRoot } from '../copies/roots-below.js';
 import type { NodeRoot } from './nodes.js';
 import { LOG_DIRECTORY, nodeOfVolume } from './volumes.js';
+import { findRaftDirectories } from '../raft/raft-sources.js';
+import { orFault, pathsIn, readConfig } from '../raft/member-directory.js';
 
 /**
  * Infers which node owns a log directory or volume. The volume's Raft directory names the node.
@@ -18,14 +20,14 @@ import { LOG_DIRECTORY, nodeOfVolume } from './volumes.js';
 export function namedRoot(
   disk: Disk,
   directory: string,
-  snapshot: Snapshot | null,
+  snapshot: Pick<Snapshot, 'nodes'> | null,
   host: string,
 ): NodeRoot | null {
   const isLogRoot = looksLikeLogRoot(disk, directory);
   const owner = nodeOfVolume(disk, isLogRoot ? join(directory, '..') : directory);
   if (owner !== null)
     return { node: owner, root: isLogRoot ? directory : join(directory, LOG_DIRECTORY) };
-  if (!isLogRoot) return null;
+  if (!isLogRoot) return volumeWithoutRaft(disk, directory, snapshot);
   if (!snapshot) return { node: `malachi@${host}`, root: directory };
   const nodes = [...snapshot.nodes].sort();
   const nodesNamed = (name: string): string[] =>
@@ -38,6 +40,20 @@ export function namedRoot(
   throw new InvalidInputError(
     `${directory}: cannot determine which node owns this log directory: use --node NAME=${directory} instead, where NAME is one of ${nodes.join(', ')}`,
   );
+}
+
+/** A volume that has lost its Raft directory, or everything, is known only by its name. */
+function volumeWithoutRaft(
+  disk: Disk,
+  volume: string,
+  snapshot: Pick<Snapshot, 'nodes'> | null,
+): NodeRoot | null {
+  const root = join(volume, LOG_DIRECTORY);
+  const children = unlessMissing(() => directoriesIn(disk, volume));
+  const name = shortName(basename(resolve(volume))).replace(/^data-/, '');
+  const [node, other] = [...(snapshot?.nodes ?? [])].filter((one) => shortName(one) === name);
+  const isVolume = children?.every((path) => path === root || !looksLikeLogRoot(disk, path));
+  return isVolume && node !== undefined && other === undefined ? { node, root } : null;
 }
 
 /** Reduces both `malachi@n1.example.org` and `n1.example.org` to `n1`. */
@@ -56,7 +72,7 @@ export function shortName(name: string): string {
 export function namedRootsBelow(
   disk: Disk,
   directory: string,
-  snapshot: Snapshot | null,
+  snapshot: Pick<Snapshot, 'nodes'> | null,
   warn: (text: string) => void,
 ): NodeRoot[] {
   const paths = listDirectories(disk, directory);
@@ -104,4 +120,16 @@ function listDirectories(disk: Disk, directory: string): string[] {
     if (!isMissing(error)) throw error;
     throw new InvalidInputError(`${directory}: no such file or directory`, 'ENOENT');
   }
+}
+
+/** Without metadata, the configuration files of the Raft members still name the nodes. */
+export function configuredNodes(
+  disk: Disk,
+  directories: readonly string[],
+): Pick<Snapshot, 'nodes'> | null {
+  const voters = directories
+    .flatMap((directory) => findRaftDirectories(disk, [], directory))
+    .flatMap((path) => pathsIn(disk, path))
+    .flatMap((home) => orFault(home, [], () => readConfig(disk, home).config.voters) ?? []);
+  return voters.length > 0 ? { nodes: new Set(voters) } : null;
 }

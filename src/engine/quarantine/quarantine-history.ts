@@ -15,6 +15,7 @@ import { MANIFEST_NAME, readManifest, creatorOf, type Manifest } from './quarant
 import { isEntryName, isPlanDirectory } from './quarantine-name.js';
 import { parseRunFile, type StoredRun } from './run-record.js';
 import { isUndoFileName, parseUndoRecord, type UndoRecord } from './undo-record.js';
+import { RAFT_LABEL, isRaftBackupName, readRaftBackup } from './raft-backup.js';
 
 /** An entry is renamed with this suffix before its files are deleted. */
 export const PRUNED_SUFFIX = '.pruned';
@@ -81,6 +82,12 @@ export async function readHistory(disk: Disk, quarantines: readonly string[]): P
       if (plan === null && isPlanDirectory(name)) await visit(path, name);
       else if (name.endsWith(PRUNED_SUFFIX) && isEntryName(basename(name, PRUNED_SUFFIX)))
         history.partlyPruned.push(path);
+      else if (plan !== null && isRaftBackupName(name))
+        orProblem(path, history.errors, () => {
+          const entry = readRaftEntry(disk, path, plan);
+          if (entry) history.entries.push(entry);
+          else history.unfinished.push(path);
+        });
       else if (isEntryName(name))
         orProblem(path, history.errors, () => {
           const files = disk.readDirectory(path);
@@ -114,6 +121,14 @@ function readUndos(
     );
     return record ? { ...record, ...place, path } : [];
   });
+}
+
+function readRaftEntry(disk: Disk, entry: string, plan: string): StoredEntry | null {
+  const backup = readRaftBackup(disk, entry);
+  if (!backup?.run) return null;
+  const { run, node, directory, bytes } = backup;
+  const facts = { operation: 'repair', createdAt: run.startedAt, segment: RAFT_LABEL };
+  return { ...facts, node, directory, bytes, entry, plan, creator: run, resumedBy: [] };
 }
 
 /** Returns `null` if the entry has no manifest. */

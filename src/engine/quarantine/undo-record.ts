@@ -19,6 +19,16 @@ export interface UndoRecord {
   readonly segments: readonly string[];
 }
 
+export interface UndoneChange {
+  readonly node: string | null;
+  readonly segment: string;
+  readonly runId: string;
+}
+
+export function undoneChangeOf({ entry, manifest }: FoundEntry): UndoneChange {
+  return { node: manifest.node, segment: manifest.segment, runId: creatorOf(entry, manifest).id };
+}
+
 export function isUndoFileName(name: string): boolean {
   return /^restored\.[\w-]+(\..+)?\.json$/.test(name);
 }
@@ -32,13 +42,13 @@ export function recordUndo(
   disk: Disk,
   directory: string,
   run: RunRecord,
-  undone: readonly FoundEntry[],
+  undone: readonly UndoneChange[],
 ): void {
-  const { node } = itemAt(undone, 0).manifest;
+  const { node } = itemAt(undone, 0);
   const document = {
     ...runDocument(run),
-    undid: [...new Set(undone.map(({ entry, manifest }) => creatorOf(entry, manifest).id))],
-    segments: [...new Set(undone.map(({ manifest }) => manifest.segment))],
+    undid: [...new Set(undone.map(({ runId }) => runId))],
+    segments: [...new Set(undone.map(({ segment }) => segment))],
   };
   // Local nodes share the directory of a plan.
   const name = `restored.${run.id}${node === null ? '' : `.${namePart(node)}`}.json`;

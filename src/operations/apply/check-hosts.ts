@@ -68,7 +68,9 @@ export async function checkHosts(
   const { plan, goal, apply, assumeUnused } = request;
   const cluster = clusterOf(request);
   const metadata = metadataPaths(controller, request);
-  const readsRaft = goal === 'apply' && metadata.length === 0 && cluster.hosts.size > 0;
+  // The digests of the Raft directories cover the metadata of a plan that rebuilds them.
+  const readsRaft =
+    goal === 'apply' && !plan.raftGroups && metadata.length === 0 && cluster.hosts.size > 0;
   const items = openHosts(controller, cluster).map((host, index) => {
     const quarantine = request.quarantine[host.isRemote ? 'remote' : 'local'];
     return {
@@ -90,7 +92,8 @@ export async function checkHosts(
       const copies = changedCopies(body.plan);
       if (states.length !== copies.length) throw protocolError('the wrong number of copies');
       const target = goal === 'apply' ? 'after' : 'before';
-      const unfinished = states.filter((state) => state !== target).length;
+      const all = [...states, response.raftProgress ?? target];
+      const unfinished = all.filter((state) => state !== target).length;
       const untouched = copies.filter((_, index) => states[index] === 'before');
       return { ...response, host, body, unfinished, untouched };
     },
@@ -121,13 +124,24 @@ function clusterOf({ plan, nodes, hosts, path }: PlanRunRequest): ClusterHosts {
     );
   });
   const access = [...hosts].filter(([node]) => roots.some((one) => one.node === node));
-  return { nodes: roots, hosts: new Map(access), ignoreFormat: plan.options.ignoreFormat };
+  const newRoots = new Map(
+    plan.nodes.flatMap(({ node, createsRoot, raft }) =>
+      createsRoot && raft ? [[node, raft.owner]] : [],
+    ),
+  );
+  return {
+    nodes: roots,
+    hosts: new Map(access),
+    ignoreFormat: plan.options.ignoreFormat,
+    newRoots,
+  };
 }
 
 function metadataPaths(
   { disk }: Controller,
   { plan, metadata, hasExplicitMetadata }: PlanRunRequest,
 ): readonly string[] {
+  if (plan.raftGroups) return [];
   const { paths, explicit } = plan.metadata;
   const keepsOwn =
     explicit && !hasExplicitMetadata && paths.every((path) => pathExists(disk, path));
@@ -179,11 +193,16 @@ function refusals(
     message,
     exitCode: 4,
   });
-  if (metadataDigest(metadata) !== plan.metadata.sha256)
+  if (!plan.raftGroups && metadataDigest(metadata) !== plan.metadata.sha256)
     return [refusal('EOUTDATED', `${path}: refused, the plan is stale: the metadata has changed`)];
-  return hosts.flatMap(({ body, untouched }) => {
+  return hosts.flatMap(({ body, untouched, raftProgress }) => {
     const { node, root, volumeDoubt } = body.plan;
-    if (!apply || !volumeDoubt || untouched.length === 0 || confirmedVolumes.includes(node))
+    if (
+      !apply ||
+      !volumeDoubt ||
+      (untouched.length === 0 && raftProgress !== 'before') ||
+      confirmedVolumes.includes(node)
+    )
       return [];
     const finding = volumeDoubt === 'empty' ? 'is empty' : 'seems to belong to another node';
     return refusal(

@@ -9,8 +9,8 @@ import type { Problem } from '../../engine/runtime/problem.js';
 import { isExpected } from '../../errors.js';
 import type { Diagnosis } from '../diagnose/diagnose.js';
 import { optionsOf, type GivenOption } from '../../policy/common/command-call.js';
-import { blocksToSend, changedCopies } from '../../policy/plan/copy-files.js';
-import type { ClusterPlan, CopyPlan, NodeRun } from '../../policy/plan/plan.js';
+import { blocksToSend, blocksOf, countChanges, type Block } from '../../policy/plan/copy-files.js';
+import type { ClusterPlan, NodeRun } from '../../policy/plan/plan.js';
 import type { Controller } from '../../remote/transport/host.js';
 import {
   onEachHost,
@@ -26,6 +26,7 @@ import {
   type PlanRunRequest,
 } from './check-hosts.js';
 import { diagnoseHosts } from '../plan/diagnose-hosts.js';
+import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 
 export interface PlanRun {
   readonly plan: ClusterPlan;
@@ -63,7 +64,11 @@ export async function runPlan(controller: Controller, request: PlanRunRequest): 
     const verification = {
       ...cluster,
       ...plan.options,
-      metadata,
+      // Agents read their own Raft state.
+      metadata:
+        plan.raftGroups && cluster.hosts.size === 0
+          ? findRaftDirectories(controller.disk, cluster.nodes)
+          : metadata,
       inputs: inputsOf(request, checked),
     };
     const diagnosis = await diagnoseHosts(controller, verification, path);
@@ -88,11 +93,18 @@ export function planRunInputs(
   };
 }
 
+/** In the order in which the host writes them. */
+function pendingBlocks({ untouched, raftProgress, body }: CheckedHost): Block[] {
+  const needsRaft = raftProgress === 'before' || raftProgress === 'swapping';
+  const raftFiles = needsRaft ? (body.plan.raft?.after?.files ?? []) : [];
+  return [...untouched.flatMap(blocksToSend), ...raftFiles.flatMap(blocksOf)];
+}
+
 /** A damaged file must not stop the run halfway. */
 function verifyBlocks({ disk }: Controller, path: string, hosts: readonly CheckedHost[]): void {
   const store = new BlockReader(disk, blockFileOf(path));
   try {
-    const blocks = hosts.flatMap(({ untouched }) => untouched.flatMap(blocksToSend));
+    const blocks = hosts.flatMap(pendingBlocks);
     for (const block of new Map(blocks.map((one) => [one.sha256, one])).values()) store.read(block);
   } finally {
     store.close();
@@ -105,14 +117,15 @@ async function install(
   hosts: readonly CheckedHost[],
 ): Promise<HostOutcome<number>[]> {
   const store = new BlockReader(controller.disk, blockFileOf(path));
-  function* blocksFor(copies: readonly CopyPlan[]): Generator<Uint8Array> {
-    for (const block of copies.flatMap(blocksToSend)) yield store.read(block);
+  function* blocksFor(host: CheckedHost): Generator<Uint8Array> {
+    for (const block of pendingBlocks(host)) yield store.read(block);
   }
   try {
-    const send = async ({ host, body, untouched }: CheckedHost): Promise<number> => {
-      if (changedCopies(body.plan).length === 0) return 0;
-      const request = { ...body, run, pending: untouched.map((copy) => copy.path) };
-      return (await host.request('install', request, { send: blocksFor(untouched) })).changedCopies;
+    const send = async (checked: CheckedHost): Promise<number> => {
+      const { host, body, untouched, raftProgress } = checked;
+      if (countChanges(body.plan) === 0) return 0;
+      const request = { ...body, run, raftProgress, pending: untouched.map((copy) => copy.path) };
+      return (await host.request('install', request, { send: blocksFor(checked) })).changedCopies;
     };
     return await onEachHost(controller, changePhase('Repairing', hosts), hosts, send);
   } finally {
@@ -125,7 +138,7 @@ function changePhase(label: string, hosts: readonly CheckedHost[]): Phase {
 }
 
 async function undo({ host, body }: CheckedHost, { run }: PlanRunRequest): Promise<number> {
-  if (changedCopies(body.plan).length === 0) return 0;
+  if (countChanges(body.plan) === 0) return 0;
   return (await host.request('undo', { ...body, run })).changedCopies;
 }
 

@@ -17,7 +17,7 @@ import type { DiagnoseRequest, Survey } from './survey.js';
  */
 export function examineStart(
   disk: Disk,
-  { nodes, hosts, without = [] }: DiagnoseRequest,
+  { nodes, hosts, plannedRaft, without = [] }: DiagnoseRequest,
   { raft, ownRaft }: Readonly<Record<'raft' | 'ownRaft', RaftState | null>>,
   cluster: Survey,
 ): StartDecision {
@@ -29,12 +29,12 @@ export function examineStart(
     const isReusable = state && !(running.includes(node) && state.faults.length > 0);
     return isReusable ? state : reading(disk, path).state;
   };
-  const beside = nodes.flatMap((entry) =>
+  const beside = (plannedRaft ? [] : nodes).flatMap((entry) =>
     ownRaftDirectories(disk, entry).map(
       (path) => [entry.node, stateAt(path, basename(path))] as const,
     ),
   );
-  const own = new Map([...beside, ...(hosts?.raftNodes ?? [])]);
+  const own = new Map([...beside, ...(plannedRaft ?? hosts?.raftNodes ?? [])]);
   const ownPaths = [...own.values()].map(({ directory }) => resolve(directory));
   // A directory that was passed as metadata may be a copy, so the node's own one takes precedence.
   const elsewhere = (raft?.nodes ?? []).filter(

@@ -59,6 +59,8 @@ export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'dr
     scope: { readonly segments: readonly string[]; readonly readsRaft: boolean },
     use: (request: DiagnoseRequest) => Promise<T>,
   ) => Promise<T>;
+  /** By node, the Raft state to assume instead of that on disk, because a plan installs it. */
+  readonly plannedRaft?: ReadonlyMap<string, RaftNode>;
   /** Paths of metadata files. */
   readonly metadata: readonly string[];
   readonly ignoreFormat: boolean;

@@ -3,7 +3,12 @@ import { sentenceList } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { pinMetadata, raftMetadataOf, snapshotOf } from '../../engine/cluster/metadata.js';
+import {
+  pinMetadata,
+  raftMetadataOf,
+  snapshotOf,
+  isPinned,
+} from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { compareWithRaft } from '../../engine/raft/compare-file.js';
 import { combineRaftReports, type NodeRaft } from '../../engine/raft/node-report.js';
@@ -49,7 +54,7 @@ export function loadMetadata(
   const current = raft.groups.length > 0 ? snapshotOf(disk, [], raft) : null;
   if (paths.length > 0) {
     // Replays are cached per array. A node may have run while the operator was being asked.
-    const uncached = [...paths];
+    const uncached = isPinned(paths) ? paths : [...paths];
     const { snapshot } = readMetadataWithPositions(disk, uncached, localNodes);
     const loaded = {
       snapshot: withRaftPositions(snapshot, current),

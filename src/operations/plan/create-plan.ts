@@ -9,10 +9,10 @@ import { makeDirectories } from '../../disk/tree.js';
 import { InvalidInputError } from '../../errors.js';
 import { FORMAT_MARKER } from '../../format/layout/names.js';
 import { autoRunner } from '../../jobs/auto-runner.js';
-import { conclude, diagnose, type Diagnosis } from '../diagnose/diagnose.js';
+import { conclude, diagnose, inputsOfRequest, type Diagnosis } from '../diagnose/diagnose.js';
 import { examine, type Examination } from '../diagnose/examine.js';
 import { requiresNewerMetadata } from '../../policy/metadata/staleness.js';
-import { changedCopies, segmentOf } from '../../policy/plan/copy-files.js';
+import { changedCopies, segmentOf, countChanges } from '../../policy/plan/copy-files.js';
 import {
   preventsPlanning,
   stepsWithPlan,
@@ -33,6 +33,13 @@ import { BlockWriter } from './block-file.js';
 import { metadataDigest } from './cluster-metadata.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';
 import { checkPlanPlace, identifyPlan, writePlanFile, type PlanPlace } from './plan-file.js';
+import {
+  rebuildRaft,
+  requireListedSegments,
+  startBeforeRebuild,
+  withRebuild,
+  type RaftRebuild,
+} from './rebuild-raft.js';
 import { withScratch } from './scratch.js';
 import { stageSegments, type StagedCluster } from './stage-segments.js';
 import { dropTrustedDoubts } from './staged-repair.js';
@@ -48,6 +55,7 @@ import type { Staging } from './staging.js';
 import { DiscardedRecords } from './discarded-records.js';
 import type { SegmentUnproven } from '../../policy/model/unproven.js';
 import type { StagedDiagnosis } from './effects.js';
+import { withDirectory } from '../../disk/empty-directories.js';
 
 export interface PlanRequest extends PlanInvocation {
   readonly stagingBytes: number;
@@ -84,7 +92,7 @@ export async function createPlan(
     request.out,
     roots.flatMap((root) => root ?? []),
   );
-  if (request.hosts.size === 0 && roots.includes(null)) {
+  if (request.hosts.size === 0 && roots.includes(null) && !request.choices.rebuildRaft) {
     // The diagnosis says how to create the log directory of a replaced disk.
     const local = { ...request, hosts: undefined };
     return withoutPlan(request, await diagnose(disk, local, autoRunner(disk, jobs, progress)));
@@ -93,9 +101,14 @@ export async function createPlan(
   const lock = lockFile(disk, place.path);
   const unregister = onInterrupt(() => lock.release());
   try {
-    return await withScratch(controller, `${place.path}.malachi-staging`, (scratch) =>
-      planIn(controller, request, place, scratch),
-    );
+    return await withScratch(controller, `${place.path}.malachi-staging`, async (scratch) => {
+      const blocks = new BlockWriter(disk, join(scratch, 'blocks'));
+      try {
+        return await planIn(controller, request, { place, scratch, blocks });
+      } finally {
+        blocks.close();
+      }
+    });
   } finally {
     unregister();
     lock.release();
@@ -108,24 +121,59 @@ function withoutPlan(request: PlanRequest, diagnosis: Diagnosis): PlannedDiagnos
   return { diagnosis: { ...diagnosis, steps }, plan: null, previousPlan: null, unproven: [] };
 }
 
+interface Workspace {
+  readonly place: PlanPlace;
+  readonly scratch: string;
+  readonly blocks: BlockWriter;
+}
+
+/** With a rebuild, the segments are planned as if the new Raft directories were already installed. */
 async function planIn(
   controller: Controller,
   request: PlanRequest,
-  place: PlanPlace,
-  scratch: string,
+  workspace: Workspace,
+): Promise<PlannedDiagnosis> {
+  if (!request.choices.rebuildRaft) return planSegments(controller, request, workspace, null);
+  const rebuild = await rebuildRaft(controller, request, workspace.scratch, workspace.blocks);
+  const nodes = [...rebuild.nodes];
+  const newRoots = new Map(
+    nodes.flatMap(([node, { hasRoot, plan }]) => (hasRoot ? [] : [[node, plan.owner]])),
+  );
+  const plannedRaft = new Map(nodes.flatMap(([node, { state }]) => (state ? [[node, state]] : [])));
+  const disk = request.nodes.reduce((view, { node, root }) => {
+    const owner = request.hosts.has(node) ? undefined : newRoots.get(node);
+    return owner ? withDirectory(view, root, owner) : view;
+  }, controller.disk);
+  const inputs = request.inputs ?? inputsOfRequest({ ...request, metadata: [] });
+  const planned = { ...request, inputs, metadata: rebuild.metadata, newRoots, plannedRaft };
+  const result = await planSegments({ ...controller, disk }, planned, workspace, rebuild);
+  const { start, summary, steps } = result.diagnosis;
+  const diagnosis = {
+    ...result.diagnosis,
+    ...(start && { start: startBeforeRebuild(rebuild, start) }),
+    summary: { ...summary, isHealthy: steps.length === 0 },
+  };
+  return { ...result, diagnosis };
+}
+
+async function planSegments(
+  controller: Controller,
+  request: PlanRequest,
+  { place, scratch, blocks }: Workspace,
+  rebuild: RaftRebuild | null,
 ): Promise<PlannedDiagnosis> {
   const { disk, jobs, progress } = controller;
   const { choices, stagingBytes } = request;
   const survey = await surveyHosts(controller, request, scratch, true);
   const rough = await examine(disk, survey.request, autoRunner(disk, jobs, progress), progress);
   requireKnownChoices(choices, rough);
+  if (rebuild) requireListedSegments(rebuild, rough);
   dropTrustedDoubts(rough, choices);
   const outline = conclude(disk, survey.request, rough);
   if (outline.running.length > 0 || outline.steps.some(preventsPlanning))
     return withoutPlan(request, outline);
 
   const donors = await planDonors(controller, request, rough, outline, scratch);
-  const blocks = new BlockWriter(disk, join(scratch, 'blocks'));
   const discarded = new DiscardedRecords(disk, join(scratch, 'discarded'));
   try {
     const inputs = { survey, examination: rough, diagnosis: outline, scratch, stagingBytes };
@@ -139,7 +187,7 @@ async function planIn(
     const examination = refine(rough, staged);
     const diagnosis = conclude(disk, survey.request, examination);
     const contents = planContentsOf(request, survey, staged, { diagnosis, examination });
-    const plan = identifyPlan(request.out, contents, {
+    const plan = identifyPlan(request.out, rebuild ? withRebuild(contents, rebuild) : contents, {
       createdAt: new Date().toISOString(),
       writtenBy: controller.version,
     });
@@ -151,7 +199,7 @@ async function planIn(
       join(scratch, 'plan'),
     );
     disk.syncDirectory(dirname(place.path));
-    const changed = plan.nodes.filter((node) => changedCopies(node).length > 0);
+    const changed = plan.nodes.filter((node) => countChanges(node) > 0);
     const steps = stepsWithPlan(diagnosis.steps, planCommands(request, plan), {
       changedNodes: changed.map(({ node }) => node),
       changedSegments: [...new Set(changed.flatMap(changedCopies).map(segmentOf))],
@@ -165,7 +213,6 @@ async function planIn(
       unproven: staged.effects.unproven,
     };
   } finally {
-    blocks.close();
     discarded.close();
   }
 }

@@ -20,6 +20,8 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
   const inputs = request.inputs ?? inputsOfRequest(request);
   const planOptions = [
     { flag: '--plan-out', value: out },
+    ...(choices.rebuildRaft ? [{ flag: '--rebuild-raft' }] : []),
+    ...optionsOf('--raft-history', choices.raftHistory ?? []),
     ...optionsOf('--donor', request.donors ?? []),
     ...optionsOf(
       '--prefer',

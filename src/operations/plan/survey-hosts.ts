@@ -20,7 +20,7 @@ import { shortName } from '../../engine/cluster/named-roots.js';
 
 /** Like a request to `diagnose`, but the nodes in `hosts` are on other machines. */
 export interface ClusterRequest
-  extends Omit<DiagnoseRequest, 'hosts'>, Pick<ClusterHosts, 'hosts'> {
+  extends Omit<DiagnoseRequest, 'hosts'>, Pick<ClusterHosts, 'hosts' | 'newRoots'> {
   /** Hosts that have already failed. If this is set, further failures are reported instead of thrown. */
   readonly failedHosts?: readonly HostFailure[] | undefined;
 }
@@ -74,7 +74,13 @@ export async function surveyHosts(
     };
     const restart = (): void => disk.truncate(fd, (position = 0));
     try {
-      const body = { records: isRemote, readsRaft: isRemote, stamps, ...hashing, ...scope };
+      const body = {
+        records: isRemote,
+        readsRaft: isRemote && !request.plannedRaft,
+        stamps,
+        ...hashing,
+        ...scope,
+      };
       return { ...(await host.request('inventory', body, { receive, restart })), host, inventory };
     } finally {
       disk.close(fd);
@@ -84,9 +90,7 @@ export async function surveyHosts(
   const { values: hosts, failures } = await onReachableHosts(controller, phase, items, survey);
   if (failures.length > 0 && !(failedHosts && isRemote))
     throw new MultipleErrors(failures.map(({ problem }) => problem));
-  const isLost = ({ name }: HostFailure): boolean =>
-    request.without?.some((node) => shortName(node) === shortName(name)) === true;
-  const allFailures = [...(failedHosts ?? []).filter((one) => !isLost(one)), ...failures];
+  const allFailures = [...remainingFailures({ ...request, failedHosts }), ...failures];
   requireSeparateVolumes(hosts);
   const metadata = loadMetadata(controller, request.metadata, hosts, isRemote ? [] : nodes);
   const remote = isRemote && {
@@ -95,6 +99,16 @@ export async function surveyHosts(
     hosts: { ...factsOf(hosts, metadata), algorithm: algorithmOf(hashing), failures: allFailures },
   };
   return { hosts, metadata, request: { ...request, ...remote, metadata: metadata.paths } };
+}
+
+/** The hosts that have failed, except those that the operator has declared lost. */
+export function remainingFailures({
+  failedHosts = [],
+  without = [],
+}: Pick<ClusterRequest, 'failedHosts' | 'without'>): HostFailure[] {
+  return failedHosts.filter(({ name }) =>
+    without.every((node) => ![shortName(node), node.split('@')[0]].includes(shortName(name))),
+  );
 }
 
 /** One directory counted twice would hide a replica that was never checked. */

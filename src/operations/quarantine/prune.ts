@@ -24,6 +24,7 @@ import { selectEntries, selectUndos, type Selection } from './select-entries.js'
 import { WriteSession } from '../../engine/commit/write-session.js';
 import { isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
 import { isUndoFileName } from '../../engine/quarantine/undo-record.js';
+import { RAFT_LABEL, removeRaftBackup } from '../../engine/quarantine/raft-backup.js';
 
 export interface PruneRequest extends Selection {
   readonly apply: boolean;
@@ -78,6 +79,10 @@ export async function prune(
       await yieldToEventLoop();
       const { entry, node, segment, directory, bytes, creator } = stored;
       orProblem(entry, errors, () => {
+        if (segment === RAFT_LABEL) {
+          pruneRaftBackup(disk, quarantine, stored, apply);
+          return pruned.push({ entry, runId: creator.id, node, segment, bytes });
+        }
         const root = logRootOfCopy(directory);
         // A missing copy was deleted by its node only if the volume is mounted.
         if (
@@ -95,7 +100,7 @@ export async function prune(
           disk.syncDirectory(dirname(entry));
           remove(entry + PRUNED_SUFFIX, names);
         }
-        pruned.push({ entry, runId: creator.id, node, segment, bytes });
+        return pruned.push({ entry, runId: creator.id, node, segment, bytes });
       });
     }
   } finally {
@@ -108,6 +113,19 @@ export async function prune(
         finishRemoval(disk, quarantine, path);
       });
   return { applied: apply, pruned, partlyPruned, unfinished, errors };
+}
+
+/** A node without its Raft directory may be in the middle of a rebuild or of its undo. */
+function pruneRaftBackup(
+  disk: Disk,
+  quarantine: string,
+  { entry, directory }: StoredEntry,
+  apply: boolean,
+): void {
+  if (!pathExists(disk, directory)) throw uncheckable(entry, directory);
+  if (!apply) return;
+  removeRaftBackup(disk, entry);
+  finishRemoval(disk, quarantine, entry);
 }
 
 /** Makes a removal durable, and removes the directory of a plan once it is empty. */

@@ -43,9 +43,10 @@ import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
 import { directoriesIn } from '../../engine/copies/roots-below.js';
 import { isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
-import { isUndoFileName, recordUndo } from '../../engine/quarantine/undo-record.js';
+import { isUndoFileName, recordUndo, undoneChangeOf } from '../../engine/quarantine/undo-record.js';
 import { restoredView } from './restored-view.js';
 import { isLeftoverFile } from '../../engine/commit/apply-file-changes.js';
+import { RAFT_LABEL, raftBackupsIn } from '../../engine/quarantine/raft-backup.js';
 
 export interface RestoreResult {
   readonly applied: boolean;
@@ -140,7 +141,7 @@ function restoreCopy(
     results.push(restoration);
     const names = new Set(restoration.files.map(({ name }) => name));
     if (apply) {
-      if (record && names.size > 0) recordUndo(disk, entry, record, [backup]);
+      if (record && names.size > 0) recordUndo(disk, entry, record, [undoneChangeOf(backup)]);
       continue;
     }
     if (names.size === 0 && pathExists(disk, manifest.directory))
@@ -171,13 +172,25 @@ async function findEntries(
   runs: readonly string[],
   errors: Problem[],
 ): Promise<string[]> {
-  if (runs.length === 0)
+  if (runs.length === 0) {
+    for (const path of paths) errors.push(...raftBackupsIn(disk, path).map(needsPlan));
     return paths.flatMap((path) => orProblem(path, errors, () => entriesAt(disk, path)) ?? []);
+  }
   const history = await readHistory(disk, paths);
   requireRuns({ ...history, undos: [] }, runs);
   // An unreadable entry may belong to the run.
   errors.push(...history.errors);
-  return [...entriesToUndo(history, runs).map(({ entry }) => entry), ...history.unfinished];
+  const entries = entriesToUndo(history, runs);
+  errors.push(
+    ...entries.flatMap(({ entry, segment }) => (segment === RAFT_LABEL ? needsPlan(entry) : [])),
+  );
+  const copies = entries.flatMap(({ entry, segment }) => (segment === RAFT_LABEL ? [] : entry));
+  return [...copies, ...history.unfinished];
+}
+
+function needsPlan(path: string): Problem {
+  const message = `${path}: refused, a Raft directory is restored only with its plan: use malachi restore PLAN`;
+  return { path, code: 'ERAFT', message, exitCode: 4 };
 }
 
 /** Size of an entry's backup data, all of which is read during verification. */

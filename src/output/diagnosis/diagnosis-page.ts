@@ -103,7 +103,15 @@ function renderOwnUnproven({ segments }: Diagnosis, style: Style): string {
 
 export function renderSteps(steps: readonly Step[], style: Style): string {
   const head = steps.length > 1 ? paragraph(`${stepsTitle(steps)}:`, style) : '';
-  return `${head}${steps.map((step) => renderStep(step, steps.length, style)).join('')}`;
+  // The offer of a rebuild is the next command, so it comes last.
+  const offer = steps.find(({ choices }) => choices?.[0]?.rebuildsRaft);
+  const body = steps.map((step) =>
+    renderStep(step === offer ? { ...step, choices: [] } : step, steps.length, style),
+  );
+  const ending = (offer ? shownStep(offer).choices : []).map(
+    ({ text, commands }) => `\n${paragraphs([text], style)}${indented(commands)}`,
+  );
+  return [head, ...body, ...ending].join('');
 }
 
 function renderStep(step: Step, steps: number, style: Style): string {

@@ -74,7 +74,7 @@ export const RAFT_STEP_TEXT: Readonly<Record<RaftAction, (step: Step) => string>
         ? 'A Raft group has conflicting logs.'
         : `No majority of the nodes is known to have intact and current Raft state${withoutRaftMajority ? ` for ${groupsText(withoutRaftMajority)}` : ''}.`,
       'If a Raft directory is stored elsewhere, mount it or pass it with --ra-dir.',
-      'Otherwise back up every volume and leave it as it is: malachi cannot rebuild Raft state, but malachi dump can read the records.',
+      'Otherwise back up every volume. A plan can rebuild the Raft state of stopped nodes if one member of each group survives, and malachi dump can always read the records.',
     ].join(' '),
 };
 

@@ -8,6 +8,7 @@ import {
   countChangedCopies,
   segmentOf,
   bytesToStore,
+  rebuiltNodes,
 } from '../../policy/plan/copy-files.js';
 import {
   discardedFileOf,
@@ -27,6 +28,7 @@ import { bytesInUnits, firstOf } from '../words.js';
 import { renderUnproven, type RecordsPlace } from '../unproven-text.js';
 import type { SegmentUnproven } from '../../policy/model/unproven.js';
 import { join } from 'node:path';
+import { renderRaftReview } from './raft-review.js';
 
 /** Limits for a plan of hundreds of segments. `--copies` lifts them. */
 const MAX_LOSSES = 20;
@@ -48,9 +50,12 @@ export interface ReviewView {
 /** Such as `changes 9 copies of 7 segments on 3 nodes`. */
 export function planSummary(plan: ClusterPlan): string {
   const nodes = plan.nodes.filter((node) => changedCopies(node).length > 0);
-  if (nodes.length === 0) return 'changes nothing';
+  const rebuilt = rebuiltNodes(plan);
+  const raft = rebuilt.length > 0 ? [`rebuilds the Raft state of ${listOf(rebuilt)}`] : [];
+  if (nodes.length === 0) return raft[0] ?? 'changes nothing';
   const segments = new Set(nodes.flatMap(changedCopies).map(segmentOf)).size;
-  return `changes ${count(countChangedCopies(plan), 'copy', 'copies')} of ${count(segments, 'segment')} on ${count(nodes.length, 'node')}`;
+  const copies = `changes ${count(countChangedCopies(plan), 'copy', 'copies')} of ${count(segments, 'segment')} on ${count(nodes.length, 'node')}`;
+  return [...raft, copies].join(', and ');
 }
 
 export function renderReview(plan: ClusterPlan, view: ReviewView): string {
@@ -66,6 +71,7 @@ export function renderReview(plan: ClusterPlan, view: ReviewView): string {
       renderLosses(plan, view) +
       renderPlanUnproven(plan, view) +
       paragraphs([...consumerSentences(plan.consumerGroups), ...sourceSentences(plan)], style),
+    renderRaftReview(plan, style),
     renderChanges(changed, filled, isShort ? Infinity : rows, style) +
       paragraphs(unresolvedSentences(plan), style),
   ]);

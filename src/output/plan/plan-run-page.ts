@@ -3,10 +3,16 @@ import { count, number } from '../../basics/counting.js';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { commandArgv } from '../../policy/common/command-call.js';
-import { changedCopies, countChangedCopies, segmentOf } from '../../policy/plan/copy-files.js';
+import {
+  changedCopies,
+  segmentOf,
+  countChanges,
+  rebuiltNodes,
+} from '../../policy/plan/copy-files.js';
 import { discardedFileOf, type ClusterPlan, type NodeRun } from '../../policy/plan/plan.js';
 import { confirmations } from '../../operations/plan/plan-commands.js';
 import type { PlanRun } from '../../operations/apply/run-plan.js';
+import { raftWarnings } from './raft-review.js';
 import { applyCommandLine, inputsOf } from '../command-line.js';
 import { diagnosisDocument, renderDiagnosis } from '../diagnosis/diagnosis-page.js';
 import { schemaOf } from '../../basics/json-output.js';
@@ -48,8 +54,13 @@ export function countPending({ nodes }: PlanRun): number {
   );
 }
 
+/** A Raft directory is counted with the copies. */
+export function changesText({ raftGroups }: ClusterPlan, changes: number): string {
+  return raftGroups ? count(changes, 'directory', 'directories') : count(changes, 'copy', 'copies');
+}
+
 export function renderPlanRun(run: PlanRun, view: PlanRunView): string {
-  if (view.goal === 'undo' && countChangedCopies(run.plan) === 0)
+  if (view.goal === 'undo' && sumOf(run.plan.nodes, countChanges) === 0)
     return paragraphs([NOTHING_TO_UNDO], view.style);
   if (run.applied)
     return view.goal === 'apply' ? renderApplied(run, view) : renderUndone(run, view);
@@ -69,13 +80,13 @@ function refusalAdvice({ errors }: PlanRun, { goal }: PlanRunView): string {
 function renderDryRun(run: PlanRun, view: PlanRunView): string {
   const { plan, errors } = run;
   const { goal, call, style, willPrompt } = view;
-  const [pending, total] = [countPending(run), countChangedCopies(plan)];
+  const [pending, total] = [countPending(run), sumOf(plan.nodes, countChanges)];
   const body = goal === 'apply' ? renderReview(plan, view) : nodeTable(run, 'TO RESTORE', view);
   if (errors.length > 0) return joinSections([body, paragraphs([refusalAdvice(run, view)], style)]);
   const progress =
     goal === 'undo'
-      ? `Undoing plan ${plan.id} restores ${count(pending, 'copy', 'copies')}.`
-      : `Already applied to ${number(total - pending)} of ${count(total, 'copy', 'copies')}.`;
+      ? `Undoing plan ${plan.id} restores ${changesText(plan, pending)}.`
+      : `Already applied to ${number(total - pending)} of ${changesText(plan, total)}.`;
   const line = applyCommandLine(call, goal === 'apply' ? confirmations(plan) : []);
   return (
     body +
@@ -87,7 +98,7 @@ function renderDryRun(run: PlanRun, view: PlanRunView): string {
 /** The nodes that the plan changes, with their number of planned copies. */
 function changedNodes({ nodes, plan }: PlanRun): (NodeRun & { readonly planned: number })[] {
   return nodes
-    .map((run, index) => ({ ...run, planned: changedCopies(itemAt(plan.nodes, index)).length }))
+    .map((run, index) => ({ ...run, planned: countChanges(itemAt(plan.nodes, index)) }))
     .filter(({ planned }) => planned > 0);
 }
 
@@ -131,6 +142,7 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
       paragraphs(
         [
           ...sources,
+          ...raftWarnings(plan),
           ...unprovenSentences(plan),
           ...unresolvedSentences(plan),
           ...(backups.length > MAX_BACKUP_PATHS ? [BACKUPS] : backups),
@@ -181,6 +193,7 @@ export function planDocument(plan: ClusterPlan, path: string): object {
   const discarded = discardedRecords
     ? { path: discardedFileOf(path), records: discardedRecords }
     : undefined;
+  const raft = plan.raftGroups && { nodes: rebuiltNodes(plan), groups: plan.raftGroups };
   const account = {
     losses,
     unproven,
@@ -190,7 +203,7 @@ export function planDocument(plan: ClusterPlan, path: string): object {
     reconstructed,
     notReconstructed,
   };
-  return { path, id, createdAt, ...account, unresolved, consumerGroups, changes };
+  return { path, id, createdAt, ...account, unresolved, consumerGroups, changes, raft };
 }
 
 export function planRunDocument(run: PlanRun, identity: RunIdentity, path: string): object {

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { count } from '../../basics/counting.js';
 import { groupBy, sumOf } from '../../basics/lists.js';
 import { optionsOf, type Move } from '../common/command-call.js';
-import { isRaftHealthy, nodesIn } from '../start/decide-start.js';
+import { isRaftHealthy, mayRebuild, nodesIn } from '../start/decide-start.js';
 import type { RaftConflict } from '../start/raft-groups.js';
 import { BACKUP_DIRECTORY } from './backups.js';
 import { backupLocationOn, type StepInputs } from './step-inputs.js';
@@ -86,6 +86,29 @@ function addBackups(steps: StepList, inputs: StepInputs): void {
       ],
     });
   }
+}
+
+/** Adds the offer of a rebuild to the first step that concerns the Raft state or a replaced disk. */
+export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[] {
+  const { start, running, inputOptions, without, absent, isRemote, hasAgents } = inputs;
+  const first = steps.find(
+    ({ raftAction, layout }) => raftAction === 'backup' || layout === 'no_log_directory',
+  );
+  const helps = first?.layout ? nodesIn(start, 'intact').length > 0 : mayRebuild(start);
+  if (!helps || running.length + absent.length > 0 || (isRemote && !hasAgents)) return [...steps];
+  const options = [
+    ...inputOptions.filter(({ flag }) => flag !== '--metadata'),
+    ...optionsOf('--without', without),
+    { flag: '--plan-out', value: 'plan.json' },
+    { flag: '--rebuild-raft' },
+  ];
+  const choice: Choice = {
+    when: 'Instead of these steps, plan a rebuild of the Raft state. The nodes then start together, without special settings',
+    host: null,
+    commands: [{ name: 'diagnose', options }],
+    rebuildsRaft: true,
+  };
+  return steps.map((step) => (step === first ? { ...step, choices: [choice] } : step));
 }
 
 function addCleanup(steps: StepList, inputs: StepInputs): void {

@@ -76,6 +76,8 @@ export interface Choice extends Pick<Step, 'host' | 'commands'> {
   readonly when: string;
   /** For `decide`: the nodes whose records this choice keeps. Preferring any of them has the same result. */
   readonly nodes?: readonly string[];
+  /** The commands plan a rebuild of the Raft state, which replaces all steps. */
+  readonly rebuildsRaft?: true;
 }
 
 /** The reason for a step, for kinds that have several. */

@@ -37,7 +37,7 @@ import {
 } from './step.js';
 import { addReplaySteps, backupCommands } from './backup-steps.js';
 import { isRaftHealthy } from '../start/decide-start.js';
-import { addRaftSteps, addStartSteps, firstStart } from './start-steps.js';
+import { addRaftSteps, addStartSteps, firstStart, offerRebuild } from './start-steps.js';
 import { addMountCheck, addVolumeFixes } from './volume-steps.js';
 import { join } from 'node:path';
 import { smaller } from '../../basics/bigints.js';
@@ -52,7 +52,7 @@ import type { Command, GivenOption } from '../common/command-call.js';
 export function recoverySteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): Step[] {
   const usesRaftState = ({ kind }: Step): boolean =>
     inputs.usesRaftState && (kind === 'retake' || kind === 'metadata');
-  return listSteps(diagnoses, inputs)
+  return offerRebuild(listSteps(diagnoses, inputs), inputs)
     .map((step) => markUnknownRules(step, inputs.snapshot))
     .map((step) =>
       guardStep(usesRaftState(step) ? { raftState: 'used', ...step } : step, inputs.staleness),

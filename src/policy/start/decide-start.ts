@@ -222,3 +222,13 @@ export function isRaftHealthy({ order, findings }: StartDecision): boolean {
 export function nodesIn({ nodes }: StartDecision, state: RaftCondition): string[] {
   return nodes.filter((node) => node.state === state).map(({ node }) => node);
 }
+
+/** Whether `--rebuild-raft` could improve on this decision. It needs every Raft directory that exists. */
+export function mayRebuild(decision: StartDecision): boolean {
+  const { order, nodes, omittedGroups } = decision;
+  return (
+    order.kind !== 'together' &&
+    omittedGroups.length + nodesIn(decision, 'unchecked').length === 0 &&
+    nodes.some(({ state, directory }) => state !== 'missing' && directory !== null)
+  );
+}

@@ -8,6 +8,8 @@ import type { Target } from '../messages.js';
 export interface Agent {
   readonly disk: Disk;
   readonly target: Target;
+  /** The log directory exists only in `disk`'s view. */
+  readonly lacksRoot?: boolean;
   readonly version: string;
   readonly runner: JobRunner;
   readonly onInterrupt: OnInterrupt;

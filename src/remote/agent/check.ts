@@ -28,6 +28,7 @@ import {
   type PlannedCopy,
   type PlannedRoot,
 } from './planned-root.js';
+import { RaftSwap } from './swap-raft.js';
 import { undoCopy } from './undo.js';
 import { copyOfEntry, entryPrefix } from '../../engine/quarantine/quarantine-name.js';
 import { entriesIn, readManifest } from '../../engine/quarantine/quarantine-manifest.js';
@@ -49,26 +50,33 @@ export function check(agent: Agent, request: Requests['check']): Promise<Respons
       else undoCopy(disk, copy, quarantine, { apply: false, assumeUnused });
     }
     if (copies.some(({ state }) => state !== (goal === 'apply' ? 'after' : 'before')))
-      requireWritableCopies(disk, planned);
+      requireWritableCopies(agent, planned);
     if (goal === 'apply') {
       requireOwnChanges(disk, planned);
       requireRoom(disk, planned, dryRun);
     }
+    const swap = request.plan.raft && new RaftSwap(agent, request.plan.raft, quarantine);
+    swap?.check(goal);
+    const raftProgress = request.plan.raft?.after ? swap?.progress : undefined;
+    if (goal === 'apply' && raftProgress && raftProgress !== 'after')
+      requireWritable(disk, existingAncestor(disk, quarantine), quarantine, dryRun);
     return {
+      raftProgress,
       states: copies.map(({ state }) => state),
       quarantine,
       volatileQuarantine: volatileQuarantine(disk, quarantine, [root]),
       raft: readsRaft ? readOwnRaft(agent) : [],
     };
   };
-  if (!dryRun) return withLock(agent, assumeUnused, inspect);
+  if (!dryRun || agent.lacksRoot) return withLock(agent, assumeUnused, inspect);
   requireUnlocked(disk, resolveRoot(agent));
   requireUnused(disk, { root: resolve(agent.target.root) }, assumeUnused);
   return inspect();
 }
 
 /** The lock is created in the log directory, and new files in each copy or its parent. */
-function requireWritableCopies(disk: Disk, { root, copies }: PlannedRoot): void {
+function requireWritableCopies({ disk, lacksRoot }: Agent, { root, copies }: PlannedRoot): void {
+  if (lacksRoot) return disk.checkWritable?.(dirname(root));
   const directories = copies.map(({ directory }) => existingAncestor(disk, directory));
   for (const directory of new Set([root, ...directories])) disk.checkWritable?.(directory);
 }

@@ -5,6 +5,8 @@ import { install } from './install.js';
 import { inventory } from './inventory.js';
 import { list, read } from './list.js';
 import { locate } from './locate.js';
+import { exportRaft } from './raft-place.js';
+import { withDirectory } from '../../disk/empty-directories.js';
 import { undo } from './undo.js';
 
 const HANDLERS: {
@@ -12,12 +14,16 @@ const HANDLERS: {
     agent: Agent,
     request: Requests[Kind],
   ) => Promise<Responses[Kind]>;
-} = { locate, inventory, list, read, check, install, undo };
+} = { locate, inventory, list, read, check, install, undo, raft: exportRaft };
 
 export function handleRequest<Kind extends RequestKind>(
   agent: Agent,
   kind: Kind,
   request: Requests[Kind],
 ): Promise<Responses[Kind]> {
-  return HANDLERS[kind](agent, request);
+  const { root, newRoot } = agent.target;
+  // Only an installation creates the directory.
+  const disk =
+    newRoot && kind !== 'install' ? withDirectory(agent.disk, root, newRoot) : agent.disk;
+  return HANDLERS[kind]({ ...agent, disk, lacksRoot: disk !== agent.disk }, request);
 }

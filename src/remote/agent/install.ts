@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { bestEffort, createForOwner, writeFully } from '../../disk/durable.js';
+import { bestEffort, createForOwner, writeFully, pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { PREPARED_SUFFIX, removeLeftovers } from '../../engine/commit/apply-file-changes.js';
 import {
@@ -30,15 +30,25 @@ import type { FileContents } from '../../policy/plan/plan.js';
 import { hashCopy, readBlock } from '../copy-contents.js';
 import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
+import { RaftSwap } from './swap-raft.js';
 import { comparePlan, stalePlan, withLock, type PlannedCopy } from './planned-root.js';
+import { makeDirectoryWith } from '../../disk/tree.js';
 
 export function install(agent: Agent, request: Requests['install']): Promise<Responses['install']> {
   const { disk } = agent;
   const { assumeUnused, pending } = request;
+  const { root: path, newRoot } = agent.target;
+  if (newRoot && !pathExists(disk, path)) {
+    const { permissions } = disk.stat(dirname(path));
+    makeDirectoryWith(disk, path, { ...newRoot, permissions: permissions & 0o755 });
+    disk.syncDirectory(dirname(path));
+  }
   return withLock(agent, assumeUnused, async () => {
     const { root, quarantine, copies } = await comparePlan(agent, request, 'apply');
     const waiting = copies.flatMap(({ state, plan }) => (state === 'before' ? plan.path : []));
-    if (waiting.join() !== pending.join())
+    const swap = request.plan.raft && new RaftSwap(agent, request.plan.raft, quarantine);
+    const raftProgress = request.plan.raft?.after ? swap?.progress : undefined;
+    if (waiting.join() !== pending.join() || raftProgress !== request.raftProgress)
       throw stalePlan(root, 'another run has changed the files');
     const options = { quarantine, assumeUnused, run: request.run && new CurrentRun(request.run) };
     for (const copy of copies) {
@@ -52,7 +62,10 @@ export function install(agent: Agent, request: Requests['install']): Promise<Res
       if (copy.plan.after === null) removeIfEmpty(disk, copy.directory);
       if (copy.state !== 'after') agent.advance(1);
     }
-    return { changedCopies: copies.filter(({ state }) => state !== 'after').length };
+    // The Raft state comes last, because it allows the node to start.
+    await swap?.install(request.run);
+    const states = [...copies.map(({ state }) => state), raftProgress ?? 'after'];
+    return { changedCopies: states.filter((state) => state !== 'after').length };
   });
 }
 

@@ -70,7 +70,7 @@ function requireOwnVolume({ disk, target: { node, root, raDir } }: Agent): void 
     );
 }
 
-function raftDirectoriesOf({ disk, target }: Agent): string[] {
+export function raftDirectoriesOf({ disk, target }: Agent): string[] {
   const { node, raDir } = target;
   if (raDir === null) return ownRaftDirectories(disk, target);
   if (!pathExists(disk, raDir))

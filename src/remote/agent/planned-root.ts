@@ -57,6 +57,7 @@ export async function withLock<T>(
 ): Promise<T> {
   const { disk, target } = agent;
   resolveRoot(agent);
+  if (agent.lacksRoot) return work();
   for (let attempt = 1; ; attempt++) {
     const session = new WriteSession(disk, agent);
     try {

@@ -14,27 +14,33 @@ import type { WriteOptions } from '../../engine/commit/change-copy.js';
 import { removeIfEmpty } from '../../engine/copies/copy-place.js';
 import { MANIFEST_NAME, readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
-import { RefusedError, StorageError, unlessMissing } from '../../errors.js';
+import { RefusedError, StorageError, unlessMissing, isExpected, orNull } from '../../errors.js';
 import { FORMAT_MARKER } from '../../format/layout/names.js';
 import { restoreEntry } from '../../engine/quarantine/restore-entry.js';
-import { areSameFiles } from '../../policy/plan/copy-files.js';
+import { areSameFiles, countChanges } from '../../policy/plan/copy-files.js';
 import type { NodePlan } from '../../policy/plan/plan.js';
 import { hashCopy } from '../copy-contents.js';
 import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
 import { comparePlan, withLock, type PlannedCopy, type PlannedRoot } from './planned-root.js';
+import { RaftSwap } from './swap-raft.js';
 import { readMarker } from './root-state.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
 import { copyOfEntry, entryPrefix } from '../../engine/quarantine/quarantine-name.js';
-import { recordUndo } from '../../engine/quarantine/undo-record.js';
+import { recordUndo, undoneChangeOf } from '../../engine/quarantine/undo-record.js';
+import { RAFT_LABEL, raftBackupOf, readRaftBackup } from '../../engine/quarantine/raft-backup.js';
 
-export function undo(agent: Agent, request: Requests['undo']): Promise<Responses['undo']> {
+export async function undo(agent: Agent, request: Requests['undo']): Promise<Responses['undo']> {
   const { disk } = agent;
   const { assumeUnused, plan } = request;
-  return withLock(agent, assumeUnused, async () => {
+  const result = await withLock(agent, assumeUnused, async () => {
     const planned = await comparePlan(agent, request, 'undo');
     const { copies, quarantine } = planned;
-    if (request.run) recordPlanUndo(disk, planned, request.run);
+    const swap = plan.raft && new RaftSwap(agent, plan.raft, quarantine);
+    const restoresRaft = swap !== undefined && swap.progress !== 'before';
+    swap?.check('undo');
+    if (request.run) recordPlanUndo(agent, planned, request.run, restoresRaft);
+    swap?.undo();
     for (const copy of copies) {
       undoCopy(disk, copy, quarantine, { apply: true, assumeUnused });
       // The backups are redundant now. Removing them at once frees space for the next copy.
@@ -44,20 +50,33 @@ export function undo(agent: Agent, request: Requests['undo']): Promise<Responses
     }
     restoreLayout(disk, planned, plan);
     // Other nodes on this host, and other runs, may still use these directories.
-    if (copies.length > 0)
+    if (countChanges(plan) > 0)
       for (const directory of [quarantine, dirname(quarantine)])
         bestEffort(() => removeIfEmpty(disk, directory));
-    return { changedCopies: copies.filter(({ state }) => state !== 'before').length };
+    const changed = copies.filter(({ state }) => state !== 'before');
+    return { changedCopies: changed.length + (restoresRaft ? 1 : 0) };
   });
+  // The lock was in the directory.
+  if (plan.createsRoot && !agent.lacksRoot)
+    bestEffort(() => removeIfEmpty(disk, agent.target.root));
+  return result;
 }
 
 /** Runs first, because the undo removes the entries that identify the undone runs. */
-function recordPlanUndo(disk: Disk, { copies, quarantine }: PlannedRoot, run: RunRecord): void {
+function recordPlanUndo(
+  { disk, target: { node } }: Agent,
+  { copies, quarantine }: PlannedRoot,
+  run: RunRecord,
+  restoresRaft: boolean,
+): void {
   const changed = copies.filter(({ state }) => state !== 'before');
   const undone = changed.map((copy) => {
     const entry = entryToUndo(disk, copy, quarantine);
-    return { entry, manifest: readManifest(disk, entry) };
+    return undoneChangeOf({ entry, manifest: readManifest(disk, entry) });
   });
+  const backup =
+    restoresRaft && orNull(() => readRaftBackup(disk, raftBackupOf(quarantine, node)), isExpected);
+  if (backup && backup.run) undone.push({ node, segment: RAFT_LABEL, runId: backup.run.id });
   if (undone.length > 0) recordUndo(disk, quarantine, run, undone);
 }
 

@@ -21,12 +21,20 @@ export interface ClusterHosts {
   /** By node name. A node without an entry is local. */
   readonly hosts: ReadonlyMap<string, HostAccess>;
   readonly ignoreFormat: boolean;
+  /** By node, the owner of a log directory that a plan creates. */
+  readonly newRoots?: ReadonlyMap<string, NonNullable<Target['newRoot']>> | undefined;
 }
 
 export function openHosts(controller: Controller, cluster: ClusterHosts): Host[] {
   return cluster.nodes.map(({ node, root }) => {
     const access = cluster.hosts.get(node);
-    const target = { node, root, raDir: access?.raDir ?? null, ignoreFormat: cluster.ignoreFormat };
+    const target = {
+      node,
+      root,
+      raDir: access?.raDir ?? null,
+      ignoreFormat: cluster.ignoreFormat,
+      newRoot: cluster.newRoots?.get(node),
+    };
     return access ? remoteHost(controller, target, access) : localHost(controller, target);
   });
 }

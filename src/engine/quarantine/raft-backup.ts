@@ -1,0 +1,96 @@
+/*
+ * A plan that rebuilds a Raft directory moves the old one to `<plan>/raft.<node>/state`. The file
+ * `backup.json` beside it records the run. Only `restore PLAN` puts such a backup back.
+ */
+import { dirname, join } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
+import { parseJson } from '../../control-plane/json-node.js';
+import type { Disk } from '../../disk/disk.js';
+import { pathExists, replaceFile } from '../../disk/durable.js';
+import { readSmallFile } from '../../disk/file-source.js';
+import { removeTree } from '../../disk/tree.js';
+import { unlessMissing, isStorageError, orNull } from '../../errors.js';
+import { namePart, isEntryName, isPlanDirectory } from './quarantine-name.js';
+import { makeQuarantine } from './quarantine-place.js';
+import { parseRunRecord, runDocument, type RunRecord } from './run-record.js';
+
+export const RAFT_STATE = 'state';
+/** Stands in for a segment's name in the history. */
+export const RAFT_LABEL = '(Raft state)';
+const RECORD_NAME = 'backup.json';
+const SCHEMA = 'malachi.raft-backup/1';
+const PREFIX = 'raft.';
+const MAX_RECORD_BYTES = 16 * 1024 * 1024;
+
+export interface RaftBackup {
+  readonly run: RunRecord | undefined;
+  readonly node: string;
+  /** The Raft directory that was replaced. */
+  readonly directory: string;
+}
+
+export function raftBackupOf(planQuarantine: string, node: string): string {
+  return join(planQuarantine, PREFIX + namePart(node));
+}
+
+export function isRaftBackupName(name: string): boolean {
+  return name.startsWith(PREFIX) && !isEntryName(name.replace(/\.pruned$/, ''));
+}
+
+/** Creates the entry, for its owner only: the backup contains password hashes. */
+export function recordRaftBackup(
+  disk: Disk,
+  entry: string,
+  { run, node, directory }: RaftBackup,
+): void {
+  makeQuarantine(disk, entry);
+  const document = { schema: SCHEMA, node, directory, run: run ? runDocument(run) : null };
+  replaceFile(
+    disk,
+    join(entry, RECORD_NAME),
+    Buffer.from(`${JSON.stringify(document, null, 2)}\n`),
+  );
+}
+
+/** Returns `null` if the entry has no record. @throws InvalidInputError if the record is invalid. */
+export function readRaftBackup(disk: Disk, entry: string): (RaftBackup & { bytes: number }) | null {
+  const path = join(entry, RECORD_NAME);
+  const text = unlessMissing(() => readSmallFile(disk, path, MAX_RECORD_BYTES).toString());
+  if (text === null) return null;
+  const root = parseJson(path, text).object('an object');
+  if (root.field('schema').value !== SCHEMA) throw root.field('schema').error(`"${SCHEMA}"`);
+  return {
+    run: parseRunRecord(root.field('run')) ?? undefined,
+    node: root.field('node').text('the name of a node'),
+    directory: root.field('directory').text('a path'),
+    bytes: treeBytes(disk, entry),
+  };
+}
+
+function treeBytes(disk: Disk, path: string): number {
+  const { kind, size } = disk.lstat(path);
+  if (kind !== 'directory') return size;
+  return sumOf(disk.readDirectory(path), ({ name }) => treeBytes(disk, join(path, name)));
+}
+
+/** Renames the old directory first, so that an interruption leaves no partial backup. */
+export function removeRaftBackup(disk: Disk, entry: string): void {
+  if (!pathExists(disk, entry)) return;
+  const [state, garbage] = [join(entry, RAFT_STATE), join(entry, `${RAFT_STATE}.tmp`)];
+  unlessMissing(() => removeTree(disk, garbage));
+  unlessMissing(() => disk.rename(state, garbage));
+  disk.syncDirectory(entry);
+  unlessMissing(() => removeTree(disk, garbage));
+  removeTree(disk, entry);
+  disk.syncDirectory(dirname(entry));
+}
+
+/** Lists the Raft backups in a quarantine or in the directory of one plan. */
+export function raftBackupsIn(disk: Disk, directory: string): string[] {
+  const children = orNull(() => disk.readDirectory(directory), isStorageError) ?? [];
+  return children.flatMap(({ name, kind }) => {
+    if (kind !== 'directory') return [];
+    if (isPlanDirectory(name)) return raftBackupsIn(disk, join(directory, name));
+    return isRaftBackupName(name) ? join(directory, name) : [];
+  });
+}

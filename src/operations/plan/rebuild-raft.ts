@@ -1,0 +1,203 @@
+/*
+ * The Raft part of a plan. The nodes' Raft directories are merged on the controller, and a new directory
+ * is staged for each node that needs one. The rest of the plan then works as if they were installed.
+ */
+import { join } from 'node:path';
+import { sentenceList } from '../../basics/counting.js';
+import { faultAt, type RaftNode } from '../../control-plane/raft/node-state.js';
+import type { Disk } from '../../disk/disk.js';
+import { withFile } from '../../disk/file-source.js';
+import { pinMetadata, snapshotOf } from '../../engine/cluster/metadata.js';
+import { combineMembers } from '../../engine/raft/combine-members.js';
+import { readNode, type NodeReading } from '../../engine/raft/node-directory.js';
+import { readSurvivors } from '../../engine/raft/read-survivors.js';
+import { replayGroups } from '../../engine/raft/replay-members.js';
+import {
+  writeLog,
+  writeNodeDirectory,
+  type WrittenGroup,
+} from '../../engine/raft/write-directory.js';
+import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
+import { blocksOf, lacksMajority } from '../../policy/plan/copy-files.js';
+import type { PlanContents, PlannedGroup, RaftFile, RaftPlan } from '../../policy/plan/plan.js';
+import { refuseRebuild, type Survivor } from '../../policy/rebuild/histories.js';
+import { mergeCluster, type RebuiltGroup } from '../../policy/rebuild/merge-cluster.js';
+import { hasMergedLog } from '../../policy/rebuild/merge-group.js';
+import type { StartDecision } from '../../policy/start/decide-start.js';
+import { readBlock } from '../../remote/copy-contents.js';
+import { readTree } from '../../remote/raft-tree.js';
+import type { Controller } from '../../remote/transport/host.js';
+import type { Examination } from '../diagnose/examine.js';
+import type { BlockWriter } from './block-file.js';
+import { fetchRaft, type FetchedRaft } from './fetch-raft.js';
+import type { PlanInvocation } from './plan-commands.js';
+
+export interface RaftRebuild {
+  /** The merged metadata, for operations. */
+  readonly metadata: readonly string[];
+  readonly groups: readonly PlannedGroup[];
+  readonly nodes: ReadonlyMap<string, RebuiltNode>;
+}
+
+export interface RebuiltNode {
+  readonly plan: RaftPlan;
+  /** The state once the plan is applied; `null` for a node without a Raft directory. */
+  readonly state: RaftNode | null;
+  readonly directory: string;
+  readonly hasRoot: boolean;
+}
+
+/** @throws RefusedError `ERAFT` if the result would be a guess; MultipleErrors if hosts fail. */
+export async function rebuildRaft(
+  controller: Controller,
+  request: PlanInvocation,
+  scratch: string,
+  blocks: BlockWriter,
+): Promise<RaftRebuild> {
+  const { disk } = controller;
+  const { without = [], choices } = request;
+  const fetched = await fetchRaft(controller, request, scratch);
+  const members: Survivor[] = [];
+  for (const { node, copy } of fetched) {
+    if (copy !== null) members.push(...readSurvivors(disk, node, copy));
+    await yieldToEventLoop();
+  }
+  const nodes = fetched.map(({ node }) => node);
+  const groups = mergeCluster({ members, nodes, without, choices: choices.raftHistory ?? [] });
+  const readings = soundNodes(disk, fetched, groups);
+  const stage = new RaftStage(disk, scratch, blocks);
+  const rebuilt = new Map<string, RebuiltNode>();
+  for (const { node, directory, digest: before, hasParent, hasRoot, owner } of fetched) {
+    const own = groups.filter(({ voters }) => voters.includes(node));
+    const staged = own.length > 0 && !readings.has(node) ? stage.write(node, own) : null;
+    if (staged) readings.set(node, verified(readNode(disk, staged.directory)));
+    const plan = { before, after: staged?.tree ?? null, hasParent, owner };
+    rebuilt.set(node, { plan, state: readings.get(node)?.state ?? null, directory, hasRoot });
+    await yieldToEventLoop();
+  }
+  const raft = combineMembers([...readings.values()], (each) => replayGroups(disk, each));
+  const [fault] = [...raft.faults, ...raft.conflicts];
+  if (fault) throw refuseRebuild(`the merged state is not usable: ${fault.message}`);
+  const metadata = pinMetadata([scratch], { snapshot: snapshotOf(disk, [], raft), raft });
+  return { metadata, groups: groups.map(({ summary }) => summary), nodes: rebuilt };
+}
+
+/** Reads the nodes that can stay as they are. The groups of a node share its WAL, so none can be kept alone. */
+function soundNodes(
+  disk: Disk,
+  nodes: readonly FetchedRaft[],
+  groups: readonly RebuiltGroup[],
+): Map<string, NodeReading> {
+  const readings = nodes.flatMap(({ node, copy }) => {
+    const own = groups.filter(({ voters }) => voters.includes(node));
+    const hasLogs = own.every((group) =>
+      group.members.some((member) => member.node === node && hasMergedLog(member, group)),
+    );
+    if (copy === null || !hasLogs) return [];
+    const reading = readNode(disk, copy);
+    const { faults, absentMembers, strayFiles, members } = reading.state;
+    const isSound =
+      faults.length + absentMembers.length + strayFiles.length === 0 &&
+      members.every(({ isRegistered }) => isRegistered) &&
+      own.every(({ group, voters }) =>
+        members.some(
+          (one) => one.group === group && one.voters.toSorted().join() === voters.join(),
+        ),
+      );
+    return isSound ? [[node, reading] as const] : [];
+  });
+  return new Map(readings);
+}
+
+function verified(reading: NodeReading): NodeReading {
+  const [fault] = reading.state.faults;
+  if (fault) throw refuseRebuild(`the merged state would not boot: ${fault.message}`);
+  return reading;
+}
+
+/** Writes each group's log once, and stores the blocks of every new directory with the plan. */
+class RaftStage {
+  readonly #disk: Disk;
+  readonly #directory: string;
+  readonly #blocks: BlockWriter;
+  readonly #groups = new Map<RebuiltGroup, WrittenGroup>();
+  readonly #digests = new Map<string, Omit<RaftFile, 'path'>>();
+
+  constructor(disk: Disk, scratch: string, blocks: BlockWriter) {
+    this.#disk = disk;
+    this.#directory = join(scratch, 'rebuilt');
+    this.#blocks = blocks;
+    disk.makeDirectory(this.#directory);
+  }
+
+  write(node: string, groups: readonly RebuiltGroup[]) {
+    const disk = this.#disk;
+    const directory = join(this.#directory, node);
+    writeNodeDirectory(
+      disk,
+      node,
+      groups.map((group) => this.#written(group)),
+      directory,
+    );
+    const tree = readTree(disk, directory, this.#digests);
+    for (const file of tree.files)
+      withFile(disk, join(directory, file.path), (source) => {
+        for (const { sha256, position } of blocksOf(file))
+          this.#blocks.add(sha256, () => readBlock(source, position));
+      });
+    return { directory, tree };
+  }
+
+  #written(group: RebuiltGroup): WrittenGroup {
+    const directory = join(this.#directory, `group-${this.#groups.size}`);
+    const written = this.#groups.get(group) ?? {
+      ...group,
+      segments: writeLog(this.#disk, group, directory),
+    };
+    this.#groups.set(group, written);
+    return written;
+  }
+}
+
+const MAX_NAMES = 3;
+
+/**
+ * Without a majority, the newest entries can be missing without a trace. Segments that the metadata does
+ * not list are such a trace, and the nodes would delete them.
+ */
+export function requireListedSegments({ groups }: RaftRebuild, { review }: Examination): void {
+  const unlisted = [...review.unlisted.keys()].filter((name) => !review.leftovers.has(name));
+  if (unlisted.length === 0 || !groups.some(lacksMajority)) return;
+  const names =
+    unlisted.length > MAX_NAMES
+      ? `${unlisted.length} segments, such as ${unlisted[0]}`
+      : sentenceList(unlisted);
+  throw refuseRebuild(
+    `fewer than half of the members survive, and they do not list ${names}, which the nodes would delete. ` +
+      'The surviving state is probably out of date. Find a newer Raft directory or, if those segments were deleted on purpose, move them out of the log directories',
+  );
+}
+
+/** Until the plan is applied, no node may start. */
+export function startBeforeRebuild({ nodes }: RaftRebuild, planned: StartDecision): StartDecision {
+  const conditions = [...nodes].map(([node, { plan, directory }]) => {
+    if (!plan.after) return { node, state: 'intact' as const, directory, faults: [] };
+    if (plan.before === null)
+      return { node, state: 'missing' as const, directory: null, faults: [] };
+    const faults = [faultAt(directory, 'the directory is damaged, or differs from the merged log')];
+    return { node, state: 'damaged' as const, directory, faults };
+  });
+  if (conditions.every(({ state }) => state === 'intact')) return planned;
+  const order = { kind: 'forbidden', unreadable: [], withoutMajority: [], conflicts: [] } as const;
+  return { ...planned, order, nodes: conditions, findings: [] };
+}
+
+/** The plan needs no metadata source, because it records the digest of every Raft directory. */
+export function withRebuild(contents: PlanContents, rebuild: RaftRebuild): PlanContents {
+  const nodes = contents.nodes.map((node) => {
+    const { plan: raft, hasRoot } = rebuild.nodes.get(node.node) ?? {};
+    return { ...node, raft, ...(hasRoot === false && { createsRoot: true as const }) };
+  });
+  const metadata = { ...contents.metadata, paths: [], explicit: false };
+  return { ...contents, metadata, raftGroups: rebuild.groups, nodes };
+}

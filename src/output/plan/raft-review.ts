@@ -1,0 +1,59 @@
+/* Describes the Raft part of a plan. It names groups and counts entries, but never shows one. */
+import { count, number, sentenceList } from '../../basics/counting.js';
+import { lacksMajority, rebuiltNodes } from '../../policy/plan/copy-files.js';
+import type { ClusterPlan, PlannedGroup } from '../../policy/plan/plan.js';
+import { DATA_LOSS } from '../../policy/runbook/step.js';
+import { paragraphs } from '../prose.js';
+import type { Style } from '../style.js';
+import { renderTable, type Column } from '../table.js';
+import { shortList } from '../words.js';
+
+const COLUMNS: readonly Column[] = [
+  { head: 'RAFT GROUP', flexible: true, title: true },
+  { head: 'ENTRIES', align: 'right' },
+  { head: 'UNCOMMITTED', align: 'right' },
+  { head: 'SOURCE', nodes: true },
+];
+const MAX_NAMES = 3;
+
+/** Empty if the plan has no Raft part. */
+export function renderRaftReview(plan: ClusterPlan, style: Style): string {
+  const { raftGroups: groups } = plan;
+  if (!groups) return '';
+  if (rebuiltNodes(plan).length === 0)
+    return paragraphs(['No Raft directory needs a rebuild.'], style);
+  const rows = groups.map(({ group, entries, uncommitted, sources }) => [
+    group,
+    number(entries),
+    uncommitted > 0 ? number(uncommitted) : '-',
+    sources.join(', '),
+  ]);
+  const hasTail = groups.some(({ uncommitted }) => uncommitted > 0);
+  const tail = hasTail
+    ? ['The uncommitted entries become committed. They may have been acknowledged.']
+    : [];
+  return renderTable(COLUMNS, rows, style) + paragraphs([...tail, ...raftWarnings(plan)], style);
+}
+
+/** The losses and risks of a rebuild. */
+export function raftWarnings({ raftGroups: groups = [], options }: ClusterPlan): string[] {
+  const risky = groups.filter(lacksMajority).map(({ group }) => group);
+  return [
+    ...groups.flatMap(droppedSentences),
+    ...(risky.length > 0
+      ? [
+          `Warning: fewer than half of the members of ${shortList(risky, MAX_NAMES)} survive. Their newest entries, such as new users or consumer offsets, may be missing without a trace.`,
+        ]
+      : []),
+    ...(groups.length > 0 && options.without.length > 0
+      ? [`Never start ${sentenceList(options.without)} with the old disk again.`]
+      : []),
+  ];
+}
+
+function droppedSentences({ group, dropped }: PlannedGroup): string[] {
+  return dropped.map(
+    ({ nodes, commands }) =>
+      `${DATA_LOSS}another history of ${group}, with at least ${count(commands, 'command')}, is discarded on ${sentenceList(nodes)}.`,
+  );
+}

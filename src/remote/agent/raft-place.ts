@@ -1,0 +1,79 @@
+/* Finds the directory that a node boots from, and sends it to a controller that rebuilds the Raft state. */
+import { basename, dirname, join, resolve } from 'node:path';
+import { pathExists } from '../../disk/durable.js';
+import { withFile } from '../../disk/file-source.js';
+import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
+import { runningNodes } from '../../engine/cluster/running-nodes.js';
+import { digestOf } from '../../engine/quarantine/file-pieces.js';
+import { InvalidInputError, RefusedError, unlessMissing } from '../../errors.js';
+import { BLOCK_BYTES } from '../../policy/plan/plan.js';
+import { readBlock } from '../copy-contents.js';
+import type { Requests, Responses } from '../messages.js';
+import { readTree, treeDigest } from '../raft-tree.js';
+import { encodeJson } from '../transport/frames.js';
+import type { Agent } from './agent.js';
+import { raftDirectoriesOf } from './inventory.js';
+
+export interface RaftPlace {
+  /** `ra/<node>`. Neither it nor its parent has to exist. */
+  readonly directory: string;
+  /** Siblings without "@" in their names, so that neither `ra` nor `malachi` takes them for a node's. */
+  readonly staged: string;
+  readonly superseded: string;
+}
+
+export function raftPlaceOf(agent: Agent): RaftPlace {
+  const { disk, target } = agent;
+  const parents = RAFT_DIRECTORY_NAMES.map((name) => resolve(target.root, '..', name));
+  const parent =
+    target.raDir ?? parents.find((path) => pathExists(disk, path)) ?? String(parents[0]);
+  const usual = basename(parent) === target.node ? parent : join(parent, target.node);
+  const directory = resolve(raftDirectoriesOf(agent)[0] ?? usual);
+  const sibling = (role: string): string =>
+    join(dirname(directory), `.malachi-${role}-${digestOf(Buffer.from(target.node)).slice(0, 8)}`);
+  return { directory, staged: sibling('new'), superseded: sibling('old') };
+}
+
+/** With `sendsFiles`, the first block is the tree as JSON, and the blocks of its files follow in order. */
+export async function exportRaft(
+  agent: Agent,
+  { sendsFiles }: Requests['raft'],
+): Promise<Responses['raft']> {
+  const { disk, target } = agent;
+  const volume = unlessMissing(() => disk.stat(dirname(resolve(target.root))));
+  if (!volume)
+    throw new InvalidInputError(
+      `${target.root}: no such directory. Check that the volume is mounted`,
+      'ENOENT',
+    );
+  const { directory, superseded } = raftPlaceOf(agent);
+  const root = unlessMissing(() => disk.stat(target.root));
+  if (root && runningNodes(disk, [target]).length > 0)
+    throw new RefusedError(
+      'EINUSE',
+      'refused, the node is running. Stop all nodes to rebuild the Raft state',
+    );
+  if (pathExists(disk, superseded))
+    throw new RefusedError(
+      'EOUTDATED',
+      `${superseded}: refused, a rebuild was interrupted. Run malachi apply or malachi restore with its plan again`,
+    );
+  const tree = pathExists(disk, directory) ? readTree(disk, directory) : null;
+  if (tree && sendsFiles) await agent.send(encodeJson(tree));
+  const buffer = Buffer.allocUnsafe(BLOCK_BYTES);
+  for (const { path, blocks } of sendsFiles ? (tree?.files ?? []) : [])
+    for (const index of blocks.keys())
+      await agent.send(
+        withFile(disk, join(directory, path), (file) =>
+          readBlock(file, index * BLOCK_BYTES, buffer),
+        ),
+      );
+  const { ownerId, groupId } = tree ? disk.stat(directory) : (root ?? volume);
+  return {
+    directory,
+    digest: tree && treeDigest(tree),
+    hasParent: pathExists(disk, dirname(directory)),
+    hasRoot: root !== null,
+    owner: { ownerId, groupId },
+  };
+}

@@ -1,0 +1,57 @@
+/* Describes a Raft directory by the digests of its blocks, which reveal nothing about its entries. */
+import { join } from 'node:path';
+import type { Disk } from '../disk/disk.js';
+import { pathExists } from '../disk/durable.js';
+import { withFile } from '../disk/file-source.js';
+import { digestOf } from '../engine/quarantine/file-pieces.js';
+import { RefusedError } from '../errors.js';
+import { BLOCK_BYTES, type RaftFile, type RaftTree } from '../policy/plan/plan.js';
+import { readBlock } from './copy-contents.js';
+
+type FileDigests = Omit<RaftFile, 'path'>;
+
+/**
+ * @param linked for a staged directory, whose files may be links: caches their digests by real path.
+ * @throws RefusedError `ELINK` for anything but files and directories.
+ */
+export function readTree(disk: Disk, root: string, linked?: Map<string, FileDigests>): RaftTree {
+  const [directories, files]: [string[], RaftFile[]] = [[], []];
+  const buffer = Buffer.allocUnsafe(BLOCK_BYTES);
+  const hash = (path: string): FileDigests =>
+    withFile(disk, path, (source) => {
+      const blocks: string[] = [];
+      for (let position = 0; position < source.size; position += BLOCK_BYTES)
+        blocks.push(digestOf(readBlock(source, position, buffer)));
+      return { bytes: source.size, blocks };
+    });
+  const visit = (path: string): void => {
+    const full = join(root, path);
+    const { kind } = disk.lstat(full);
+    if (kind === 'directory') {
+      if (path !== '') directories.push(path);
+      for (const { name } of disk.readDirectory(full)) visit(join(path, name));
+    } else if (kind === 'link' && linked) {
+      const real = disk.realPath(full);
+      const digests = linked.get(real) ?? hash(real);
+      linked.set(real, digests);
+      files.push({ path, ...digests });
+    } else if (kind === 'file' && path !== '') files.push({ path, ...hash(full) });
+    else
+      throw new RefusedError(
+        'ELINK',
+        `${full}: refused, a Raft directory to rebuild must contain only files and directories. Replace links with their targets`,
+      );
+  };
+  visit('');
+  return { directories, files };
+}
+
+export function treeDigest({ directories, files }: RaftTree): string {
+  const lines = files.map(({ path, bytes, blocks }) => [path, bytes, blocks]);
+  return digestOf(Buffer.from(JSON.stringify([directories, lines])));
+}
+
+/** `null` if the directory does not exist. */
+export function digestAt(disk: Disk, root: string): string | null {
+  return pathExists(disk, root) ? treeDigest(readTree(disk, root)) : null;
+}
