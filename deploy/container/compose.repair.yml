@@ -1,7 +1,7 @@
 # One repair container per node, as an override of the cluster's Compose file. See
 # docs/containers.md.
 #
-# Replace the volume names with those of your Compose file. Do not declare them here: Compose then
+# The volume names are those of docker-compose.cluster-durable.yml. Do not declare them: Compose then
 # rejects a wrong name instead of creating an empty volume.
 
 x-repair: &repair
@@ -19,12 +19,12 @@ services:
   repair1:
     <<: *repair
     container_name: malachi-repair1
-    volumes: ['malachi1-data:/app/data']
+    volumes: ['malachi-durable-1:/app/data']
   repair2:
     <<: *repair
     container_name: malachi-repair2
-    volumes: ['malachi2-data:/app/data']
+    volumes: ['malachi-durable-2:/app/data']
   repair3:
     <<: *repair
     container_name: malachi-repair3
-    volumes: ['malachi3-data:/app/data']
+    volumes: ['malachi-durable-3:/app/data']

@@ -13,7 +13,11 @@ const manifest = (name) =>
 
 /** Lists the containers of the Compose override. */
 function composeContainers() {
-  const volumes = { 'malachi1-data': 'n1', 'malachi2-data': 'n2', 'malachi3-data': 'n3' };
+  const volumes = {
+    'malachi-durable-1': 'n1',
+    'malachi-durable-2': 'n2',
+    'malachi-durable-3': 'n3',
+  };
   return Object.values(manifest('compose.repair.yml').services).map((service) => {
     assert.equal(service.read_only, true);
     assert.match(service.tmpfs[0], /^\/tmp:/);
@@ -22,7 +26,7 @@ function composeContainers() {
   });
 }
 
-/** Lists the containers of the repair pods, in the namespace `malachi`. */
+/** Lists the containers of the repair pods, in the namespace `default`. */
 function podContainers() {
   const claims = { 'data-malachi-0': 'n1', 'data-malachi-1': 'n2', 'data-malachi-2': 'n3' };
   return manifest('repair-pods.yml').items.map(({ metadata, spec }) => {
@@ -33,7 +37,7 @@ function podContainers() {
     assert.equal(pathOf(volumeWith('emptyDir')), '/tmp');
     const data = volumeWith('persistentVolumeClaim');
     return {
-      name: `malachi.${metadata.name}`,
+      name: `default.${metadata.name}`,
       user: `${spec.securityContext.runAsUser}:${spec.securityContext.runAsGroup}`,
       host: claims[data.persistentVolumeClaim.claimName],
       mountPath: pathOf(data),

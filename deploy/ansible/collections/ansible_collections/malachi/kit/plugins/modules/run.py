@@ -54,13 +54,13 @@ EXAMPLES = r"""
 - name: Take the inventory of a host
   malachi.kit.run:
     command: inventory
-    options: {node: "malachi@n1=/var/lib/malachi/data"}
+    options: {node: "malachi@n1=/var/lib/malachi/log"}
     save_to: inventories/n1.json
 
 - name: Settle the copies of a host whose node is stopped
   malachi.kit.run:
     command: settle
-    options: {plan: plan.json, node: "malachi@n1=/var/lib/malachi/data"}
+    options: {plan: plan.json, node: "malachi@n1=/var/lib/malachi/log"}
     documents: {plan.json: "{{ plan | to_json }}"}
     apply: true
 """
