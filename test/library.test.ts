@@ -22,7 +22,7 @@ function threeNodes() {
 }
 
 test("the manual's example compiles against the package and prints the documented output", () => {
-  const manual = readFileSync(join(fixtures, '../docs/programs.md'), 'utf8');
+  const manual = readFileSync(join(fixtures, '../docs/internals/library.md'), 'utf8');
   const [, example = ''] = /```ts\n(.*?)```/s.exec(manual) ?? [];
   const { problems, emitted } = compile({ 'example.ts': example });
   expect(problems).toEqual({ 'example.ts': [] });

@@ -1,13 +1,14 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { withCurrentOutput } from './helpers/cli/readme.js';
 import { tempDirectory } from './helpers/disk/temp.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const pages = [root, join(root, 'docs')]
+const directories = [root, join(root, 'docs'), join(root, 'docs', 'internals')];
+const pages = directories
   .flatMap((directory) => readdirSync(directory).map((name) => join(directory, name)))
   .filter((path) => path.endsWith('.md') && readFileSync(path, 'utf8').includes('```console'));
 
@@ -25,11 +26,20 @@ test('includes the examples of the recovery runbook', () => {
   expect(pages).toContain(join(root, 'docs', 'recovery.md'));
 });
 
+test("the operator's pages have at most 12,000 words", () => {
+  const words = readdirSync(join(root, 'docs'))
+    .filter((name) => name.endsWith('.md') && name !== 'commands.md')
+    .map((name) => join(root, 'docs', name))
+    .concat(join(root, 'README.md'))
+    .flatMap((path) => readFileSync(path, 'utf8').match(/\S+/g) ?? []);
+  expect(words.length).toBeLessThanOrEqual(12_000);
+});
+
 test.each(
-  [root, join(root, 'docs')].flatMap((directory) =>
+  directories.flatMap((directory) =>
     readdirSync(directory)
       .filter((name) => name.endsWith('.md'))
-      .map((name) => [name, join(directory, name)] as const),
+      .map((name) => [relative(root, join(directory, name)), join(directory, name)] as const),
   ),
 )('%s has no broken links', (_, path) => {
   const text = readFileSync(path, 'utf8');

@@ -16,7 +16,7 @@ export const OUTCOME_TERMS = {
       'checks in about 2 cases per million for a 1 KiB record. A batch of up to 16 MiB is ' +
       'corrected as a whole. Compression adds a second check. Without compression, the risk ' +
       'rises to 1 in 4,096 at 128 KiB, and larger payloads are skipped. So are records over ' +
-      '4 KiB. See docs/healing.md.',
+      '4 KiB. See docs/internals/healing.md.',
     next: REVIEW_ADVICE,
   },
   spliced: {

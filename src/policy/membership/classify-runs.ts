@@ -1,7 +1,7 @@
 /*
  * Decides which intact frames are records of the segment. A valid checksum shows only that a frame is
  * intact: it may come from a misdirected write, or be part of a corrupt record's value. Each run is
- * proven, rejected or unproven. docs/record-verification.md states the rule.
+ * proven, rejected or unproven. docs/internals/record-verification.md states the rule.
  */
 import { larger, smaller } from '../../basics/bigints.js';
 import type { Interruptible } from '../../basics/interruptible.js';

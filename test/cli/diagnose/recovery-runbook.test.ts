@@ -109,7 +109,10 @@ test('the recovery runbook leads from one log directory to a healthy cluster', (
     expect(Buffer.concat(records)).toEqual(recordsOf(10, 20));
   expect(hosts.run()).toMatch(/^Healthy: 2 segments/);
 
-  const manual = readFileSync(new URL('../../../docs/recovery.md', import.meta.url), 'utf8');
+  const manual = readFileSync(
+    new URL('../../../docs/internals/manual-transfer.md', import.meta.url),
+    'utf8',
+  );
   const shown = manual.match(/^n\d\$ malachi (?!metadata).*/gm) ?? [];
   expect(shown.length).toBeGreaterThan(4);
   for (const line of shown) expect(hosts.typed).toContain(line);

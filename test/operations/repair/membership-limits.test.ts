@@ -6,7 +6,7 @@ import { concat, overwrite, record, records } from '../../helpers/ledger/frames.
 import { isQuarantined } from '../../helpers/ledger/ledger.js';
 import { sealed, setUp } from '../../helpers/ledger/one-segment.js';
 
-// Each input has the same bytes as a case that needs another result. See docs/record-verification.md.
+// Each input has the same bytes as a case that needs another result. See docs/internals/record-verification.md.
 
 const SEGMENT = ['--segment', 't-r0-s0'];
 const JUNK = Buffer.alloc(100, 0x55);
