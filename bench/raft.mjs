@@ -1,4 +1,5 @@
 // Compares `malachi metadata --ra-dir` with a loop that only reads and checksums the same entries.
+// With the argument `rebuild`, compares `diagnose --rebuild-raft` with `metadata --ra-dir`.
 import {
   appendFileSync,
   mkdirSync,
@@ -19,6 +20,7 @@ const SLOTS = 4096;
 const ENTRIES_PER_WAL = 256 * SLOTS;
 const ENTRIES_PER_ROLL = 200;
 const ROUNDS = 3;
+const IS_REBUILD = process.argv[2] === 'rebuild';
 const TIME = 1_800_000_000_000;
 
 const bytes = (...parts) => Buffer.concat(parts.map((part) => Buffer.from(part)));
@@ -59,7 +61,8 @@ function entryAt(index) {
   if (index === 1) return bytes([131], tuple(atom('noop'), META, integer(12)));
   if (index === 2) return command('create_topic', TOPIC, integer(8));
   const step = index % ENTRIES_PER_ROLL;
-  if (step !== 3 && step !== 4) return COMMITS[index % COMMITS.length];
+  // A plan would also diagnose every listed segment, so a rebuild is measured without any.
+  if (IS_REBUILD || (step !== 3 && step !== 4)) return COMMITS[index % COMMITS.length];
   const seq = Math.floor(index / ENTRIES_PER_ROLL);
   const id = tuple(RANGE, integer(seq));
   return step === 3
@@ -96,11 +99,14 @@ function appendWal(directory, first, entries) {
   appendFileSync(join(directory, fileName(first / ENTRIES_PER_WAL, 'wal')), Buffer.concat(records));
 }
 
-function writeMember(directory, count, write) {
+/** @param number the member's node in a group of three; by default, the group has one member. */
+function writeMember(directory, count, write, number) {
+  const members = (number ? [1, 2, 3] : [1]).map((n) => `{log,malachi@n${n}}`);
   mkdirSync(join(directory, 'UID'), { recursive: true });
   writeFileSync(
     join(directory, 'UID/config'),
-    `#{id => {log,malachi@n1}, initial_members => [{log,malachi@n1}],
+    `#{id => {log,malachi@n${number ?? 1}}, initial_members => [${members}],
+       uid => <<"UID">>, cluster_name => log, log_init_args => #{uid => <<"UID">>},
        machine => {module,'Elixir.Malachi.Cluster.MetadataMachine',#{}}}.`,
   );
   for (let first = 1; first <= count; first += SLOTS) {
@@ -144,7 +150,52 @@ function check(label, value, limit) {
   if (value > limit) process.exitCode = 1;
 }
 
+/** Three members, of which `damage` spoils some. Only the plan is measured. */
+function measureRebuild(count, damage) {
+  const root = mkdtempSync(join(tmpdir(), 'malachi-bench-'));
+  const volumes = ['n1', 'n2', 'n3'].map((name) => join(root, 'volumes', name));
+  try {
+    for (const [at, volume] of volumes.entries()) {
+      mkdirSync(join(volume, 'log'), { recursive: true });
+      writeFileSync(
+        join(volume, 'log/malachi.format'),
+        'format=1\nwritten_by=0.1.0\nrequires=0.1.0\n',
+      );
+      writeMember(join(volume, `ra/malachi@n${at + 1}`), count, writeSegment, at + 1);
+    }
+    const directories = volumes.flatMap((volume) => ['--ra-dir', join(volume, 'ra')]);
+    const reading = usageOf('metadata', ...directories, '--out', join(root, 'metadata.json'));
+    damage(volumes);
+    const plan = join(root, 'plan.json');
+    const rebuild = usageOf('diagnose', ...volumes, '--plan-out', plan, '--rebuild-raft');
+    const [group] = JSON.parse(readFileSync(plan, 'utf8')).raft_groups;
+    if (group.entries !== count) throw new Error('the merged log is incomplete');
+    return { ...rebuild, readingSeconds: reading.cpuSeconds };
+  } finally {
+    rmSync(root, { recursive: true });
+  }
+}
+
+/** Each member loses another file, so all three directories are read and rewritten. */
+function loseSegments(volumes) {
+  for (const [at, volume] of volumes.entries())
+    rmSync(join(volume, `ra/malachi@n${at + 1}/UID`, fileName(10 * (at + 1), 'segment')));
+}
+
 console.log(MACHINE);
+if (IS_REBUILD) {
+  const [small, large] = [500_000, 5_000_000].map((count) => {
+    const { cpuSeconds, readingSeconds, peakMib } = measureRebuild(count, loseSegments);
+    console.log(
+      `${count} entries: ${cpuSeconds.toFixed(2)} s of CPU, metadata --ra-dir ${readingSeconds.toFixed(2)} s`,
+    );
+    check('ratio to metadata --ra-dir', cpuSeconds / readingSeconds, 3);
+    check('peak MiB', peakMib, 300);
+    return cpuSeconds;
+  });
+  check('time ratio for 10 times the entries', large / small, 12);
+  process.exit();
+}
 for (const [layout, write] of Object.entries({ '.segment': writeSegment, '.wal': appendWal })) {
   const [small, large] = [500_000, 5_000_000].map((count) => {
     const { seconds, bareSeconds, peakMib } = measure(count, write);

@@ -96,7 +96,7 @@ describe('a host that fails', () => {
 
   test('is retried a bounded number of times after a dropped connection', () => {
     const { run, script } = volumes();
-    const dropped = 'malachi agent | head -c 70; exit 255';
+    const dropped = 'malachi agent | head -n 2; exit 255';
     script('ssh', `mkdir once 2>/dev/null && { ${dropped}; }\n${SSH}`);
     expect(run('diagnose', ...REMOTE)).toMatchObject({
       status: 0,

@@ -186,6 +186,9 @@ export class RaftSwap {
   }
 
   #removeStaged(): void {
-    unlessMissing(() => removeTree(this.#disk, this.#place.staged));
+    const { staged } = this.#place;
+    if (!pathExists(this.#disk, staged)) return;
+    removeTree(this.#disk, staged);
+    this.#disk.syncDirectory(dirname(staged));
   }
 }

@@ -1,3 +1,4 @@
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { malachi } from '../../helpers/cli/cli.js';
@@ -37,9 +38,10 @@ test('exits 2 for a file that is not a plan', () => {
 
 test('exits 2 for a path that is neither a quarantine nor an entry', () => {
   const cwd = settled();
+  mkdirSync(join(cwd, 'empty'));
   const expected = 'expected a quarantine entry, a directory with a manifest.json';
   for (const [path, found] of [
-    ['n1/events-r0-s1', 'found none in it'],
+    ['empty', 'found none in it'],
     ['nowhere', 'found nothing'],
   ] as const) {
     const { status, stderr } = malachi(['restore', path], { cwd });

@@ -9,7 +9,7 @@
 
 -define(MACHINES, ['Elixir.Malachi.Cluster.MetadataMachine', 'Elixir.Malachi.Cluster.RingMachine',
                    'Elixir.Malachi.Auth.UserMachine', 'Elixir.Malachi.Auth.LockoutMachine',
-                   'Elixir.Malachi.Auth.AclMachine']).
+                   'Elixir.Malachi.Auth.AclMachine', 'Elixir.Malachi.Cluster.LeaseMachine']).
 -define(JOIN_TIMEOUT_MS, 15000).
 
 start_link() -> ignore.

@@ -1,4 +1,4 @@
-import { readdirSync, rmSync, utimesSync } from 'node:fs';
+import { readdirSync, rmSync, lutimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { itemAt } from '../../../src/basics/lists.js';
 import type { Disk } from '../../../src/disk/disk.js';
@@ -16,9 +16,9 @@ import { NODES, outage } from './outage.js';
 const [N1] = NODES;
 
 /** A simulated power loss rewrites every file, but a plan depends on their modification times. */
-function resetTimes(directory: string): void {
+export function resetTimes(directory: string): void {
   for (const name of readdirSync(directory, { recursive: true, encoding: 'utf8' }))
-    utimesSync(join(directory, name), 1e9, 1e9);
+    lutimesSync(join(directory, name), 1e9, 1e9);
 }
 
 /** Drives the agent of the damaged node directly, which is much faster than a whole run. */

@@ -129,14 +129,14 @@ test.each(['diagnose', 'repair'])(
   '%s claims no divergence if an earlier segment has the only version',
   async (name) => {
     const old = records(0, 30, 'deleted', LONG_AGO);
-    const text = await setUp([EMPTY, EMPTY, old]).text(
-      name,
-      ...(name === 'diagnose' ? ['--steps'] : []),
-    );
+    const steps = name === 'diagnose' ? ['--steps'] : [];
+    const text = await setUp([EMPTY, EMPTY, old]).text(name, ...steps);
     expect(text).toMatch(/records.* only on malachi@n3, in files that may belong to an earlier/);
     expect(text).not.toMatch(/differ|diverge|versions/);
     const good = records(0, 5);
-    expect(await setUp([good, good, old]).text(name)).toMatch(/differ between|have diverged/);
+    expect(await setUp([good, good, old]).text(name, ...steps)).toMatch(
+      /differ between|have diverged/,
+    );
   },
 );
 

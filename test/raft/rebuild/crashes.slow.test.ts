@@ -1,0 +1,78 @@
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { overlay } from '../../../src/disk/overlay.js';
+import { StorageError } from '../../../src/errors.js';
+import { LOSSES } from '../../helpers/disk/crashes.js';
+import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
+import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
+import { readTree } from '../../helpers/disk/tree.js';
+import { resetTimes } from '../../helpers/remote/damaged-host.js';
+import { N1, pathsBelow, remove } from '../../helpers/raft/real-volumes.js';
+import { remoteVolumes } from '../../helpers/raft/rebuild.js';
+
+/** Only n1 needs a new directory. */
+async function oneNode(state: 'damaged' | 'missing', isCrossDevice: boolean) {
+  const { root, hosts, plan } = remoteVolumes('intact');
+  const volume = join(root, 'n1');
+  remove(state === 'missing' ? join(volume, 'ra') : String(pathsBelow(volume, /names\.dets$/)[0]));
+  resetTimes(volume);
+  await plan();
+  const diskOf = (disk: FaultyDisk) =>
+    overlay(withoutProcesses(disk), {
+      copyAccessList: () => undefined,
+      rename: (from, to) => {
+        if (isCrossDevice && from.includes('quarantine') !== to.includes('quarantine'))
+          throw new StorageError('EXDEV', from, 'another file system');
+        disk.rename(from, to);
+      },
+    });
+  /** Returns whether the power failed before the run ended. */
+  const run = async (goal: 'apply' | 'undo', nth = Infinity): Promise<boolean> => {
+    const disk = new FaultyDisk(volume).injectAtChange({ kind: 'crash', when: 'before' }, nth);
+    hosts.disks.set(N1, diskOf(disk));
+    const { errors } = await hosts.run(goal);
+    disk.losePower(LOSSES['unsynced lost']);
+    resetTimes(volume);
+    // The lock of a dead process would be taken over. This process is still alive.
+    pathsBelow(volume, /\.lock\./).forEach(remove);
+    if (nth === Infinity) expect(errors).toEqual([]);
+    return disk.changes >= nth;
+  };
+  const raft = () => [...readTree(volume)].filter(([path]) => path.startsWith('ra'));
+  return { run, raft };
+}
+
+/** Most changes create files in a directory that is not in use yet, so CI samples them. */
+const STEP = Number(process.env['CRASH_STEP'] ?? 7);
+
+test.each([
+  ['damaged', false],
+  ['missing', false],
+  ['damaged', true],
+] as const)(
+  'survives a power loss for %s state (other file system: %s)',
+  async (state, isCrossDevice) => {
+    const { run, raft } = await oneNode(state, isCrossDevice);
+    const before = raft();
+    await run('apply');
+    const after = raft();
+    expect(after).not.toEqual(before);
+    let nth = 1;
+    for (; await run('undo', nth); nth += STEP) {
+      await run('undo');
+      expect(raft(), `undo, change ${nth}`).toEqual(before);
+      await run('apply');
+    }
+    for (nth = 1; await run('apply', nth); nth += STEP) {
+      // An interrupted run can be resumed or undone.
+      if (nth % 2 === 0) {
+        await run('apply');
+        expect(raft(), `apply, change ${nth}`).toEqual(after);
+      }
+      await run('undo');
+      expect(raft(), `apply and undo, change ${nth}`).toEqual(before);
+    }
+    expect(nth).toBeGreaterThan(50);
+  },
+  600_000,
+);

@@ -1,0 +1,126 @@
+/*
+ * Boots rebuilt directories with the real `ra`. Skipped unless RABBITMQ_PREFIX names an installation.
+ * RAFT_SEEDS and RAFT_FIRST select the seeds.
+ */
+import { existsSync, mkdirSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { itemAt } from '../../../src/basics/lists.js';
+import { runInProcess } from '../../helpers/cli/in-process.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+import { readTree } from '../../helpers/disk/tree.js';
+import { nodeDirectories, remove, unpackVolumes } from '../../helpers/raft/real-volumes.js';
+import { intactVolumes } from '../../helpers/raft/rebuild.js';
+import { damageRaftFile } from '../../helpers/real-ra/raft-damage.js';
+import { RABBITMQ_PREFIX, RealRa, type BootReport } from '../../helpers/real-ra/real-ra.js';
+import { randomFrom } from '../../helpers/records/random.js';
+
+const SEEDS = Number(process.env['RAFT_SEEDS'] ?? 6);
+const FIRST = Number(process.env['RAFT_FIRST'] ?? 1);
+const CLUSTERS = ['short', 'sharded', 'snapshot', 'short', 'restarted', 'boot/reflushed'];
+
+/** Returns `refused` if the plan was refused, which must change nothing. */
+async function rebuild(root: string, directories: readonly string[], label = '') {
+  const plan = join(tempDirectory(), 'plan.json');
+  const nodes = directories.flatMap((path) => [
+    '--node',
+    `${basename(path)}=${join(path, '../../log')}`,
+  ]);
+  const before = readTree(root);
+  const { exitCode, stderr } = await runInProcess([
+    'diagnose',
+    ...nodes,
+    '--plan-out',
+    plan,
+    '--rebuild-raft',
+  ]).catch((error: Error & { exitCode: number }) => ({
+    exitCode: error.exitCode,
+    stderr: String(error.stack),
+  }));
+  if (exitCode === 4) {
+    expect(stderr, label).toContain('refused to rebuild the Raft state');
+    expect(readTree(root), label).toEqual(before);
+    return 'refused';
+  }
+  expect(existsSync(plan), `${label} ${stderr}`).toBe(true);
+  const quarantine = join(dirname(plan), 'quarantine');
+  const applied = await runInProcess([
+    'apply',
+    plan,
+    '--quarantine',
+    quarantine,
+    '--apply',
+    '--yes',
+    '--json',
+  ]);
+  expect(JSON.parse(applied.stdout), label).toMatchObject({
+    errors: [],
+    diagnosis: { start_order: 'together' },
+  });
+  return 'rebuilt';
+}
+
+describe.runIf(RABBITMQ_PREFIX)('the real ra applies the same commands after a rebuild', () => {
+  let ra: RealRa;
+  const baselines = new Map<string, BootReport['joined']>();
+  const outcomes = new Map<string, number>();
+  beforeAll(() => void (ra = new RealRa(String(RABBITMQ_PREFIX))));
+  afterAll(() => {
+    ra.close();
+    if (process.env['RAFT_SEEDS']) console.log(Object.fromEntries(outcomes));
+  });
+
+  async function baseline(name: string) {
+    const joined =
+      baselines.get(name) ?? (await ra.boot(nodeDirectories(intactVolumes(name)))).joined;
+    baselines.set(name, joined);
+    expect(Object.keys(joined)).not.toEqual([]);
+    return joined;
+  }
+
+  const GOLDEN = [
+    'two-raft-lost',
+    'volume-lost',
+    'raft-all-corrupt',
+    'raft-names-gone',
+    'raft-users-corrupt',
+    'raft-wal-corrupt',
+    'short',
+    'group-tail',
+    'group-allshort',
+  ];
+  const directoriesOf = (root: string) =>
+    ['n1', 'n2', 'n3'].map((name) => join(root, name, 'ra', `malachi@${name}`));
+
+  test.each(GOLDEN)('%s', async (name) => {
+    const root = unpackVolumes(name, tempDirectory());
+    expect(await rebuild(root, directoriesOf(root))).toBe('rebuilt');
+    expect((await ra.boot(directoriesOf(root))).joined).toEqual(await baseline('short'));
+  });
+
+  test('raft-replaced', async () => {
+    const root = unpackVolumes('raft-replaced', tempDirectory());
+    expect(await rebuild(root, directoriesOf(root))).toBe('rebuilt');
+    const [first, ...others] = Object.values((await ra.boot(directoriesOf(root))).joined);
+    expect(first?.members?.['malachi_log']).toMatchObject({ commands: 33 });
+    expect(others).toEqual([first, first]);
+  });
+
+  test.each(Array.from({ length: SEEDS }, (_, n) => FIRST + n))('seed %i', async (seed) => {
+    const random = randomFrom(Math.imul(seed, 0x9e3779b1) >>> 1);
+    const name = itemAt(CLUSTERS, seed % CLUSTERS.length);
+    const root = intactVolumes(name);
+    const directories = nodeDirectories(root);
+    for (const path of directories) mkdirSync(join(path, '../../log'), { recursive: true });
+    const lost = directories.filter((_, at) => at !== seed % directories.length && random(4) === 0);
+    lost.map(dirname).forEach(remove);
+    const damage = Array.from({ length: 1 + random(4) }, () => damageRaftFile(root, random));
+    const label = `${name} without ${lost.map((path) => basename(path)).join()}: ${damage.join('; ')}`;
+    const outcome = await rebuild(root, directories, label);
+    const key = `${outcome} with ${lost.length} lost`;
+    outcomes.set(key, (outcomes.get(key) ?? 0) + 1);
+    if (outcome === 'refused') return;
+    const { alone, joined } = await ra.boot(directories);
+    expect(joined, `${label} ${JSON.stringify(alone)}`).toEqual(await baseline(name));
+  });
+});
