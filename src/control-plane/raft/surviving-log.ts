@@ -3,7 +3,7 @@
  * memory. The bytes are read again when the merged log is written.
  */
 import { partitionPoint } from '../../basics/search.js';
-import { entryHash } from '../../format/raft/entry-hash.js';
+import type { HashCache } from '../../format/raft/entry-hash.js';
 import { entryKind } from '../../format/raft/log-files.js';
 import type { SalvageSink } from '../../format/raft/salvage-log.js';
 import { votersOf } from '../../format/raft/state-files.js';
@@ -39,9 +39,12 @@ export class SurvivingLog implements SalvageSink {
   #path = '';
   #isInWal = false;
   readonly #savedTerm: number;
+  /** Shared by the members of a group. */
+  readonly cache: HashCache;
 
   /** @param savedTerm the term in `meta.dets`; 0 if unknown. */
-  constructor(savedTerm: number) {
+  constructor(savedTerm: number, cache: HashCache) {
+    this.cache = cache;
     this.#savedTerm = savedTerm;
   }
 
@@ -74,9 +77,10 @@ export class SurvivingLog implements SalvageSink {
     this.#epoch++;
   }
 
-  entry(index: number, term: number, bytes: Buffer): void {
+  entry(index: number, term: number, bytes: Buffer, checksum: number): void {
     if (index === 0) return;
-    const [hash, kind] = [entryHash(bytes), entryKind(bytes)];
+    const hash = this.cache.hashOf(index, bytes, checksum);
+    const kind = entryKind(bytes);
     const run = this.runs.at(-1);
     const continues = run?.term === term && run.first + run.length === index;
     if (continues && kind === 'command' && run.epoch === this.#epoch && run.path === this.#path)

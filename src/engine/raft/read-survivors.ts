@@ -5,6 +5,7 @@ import type { Disk } from '../../disk/disk.js';
 import { pathExists, realDirectory } from '../../disk/durable.js';
 import { readSmallFile, withFile } from '../../disk/file-source.js';
 import { hasCode, isMediaError, isMissing } from '../../errors.js';
+import { HashCache } from '../../format/raft/entry-hash.js';
 import { parseConfig, sharedSettings } from '../../format/raft/config.js';
 import { salvageSegment, salvageWal, type SalvageSink } from '../../format/raft/salvage-log.js';
 import { textOf } from '../../format/raft/term-access.js';
@@ -18,8 +19,16 @@ import {
 import { MAX_CONFIG_BYTES, pathsIn, readRaftSnapshot } from './member-directory.js';
 import { START_MARKER, isMetaRow, isNamesRow, readTable } from './node-directory.js';
 
-/** @throws RefusedError `ERAFT` for an unknown file version or a member of no known group; StorageError. */
-export function readSurvivors(disk: Disk, node: string, directory: string): Survivor[] {
+/**
+ * @param caches by group, shared between the nodes.
+ * @throws RefusedError `ERAFT` for an unknown file version; StorageError.
+ */
+export function readSurvivors(
+  disk: Disk,
+  node: string,
+  directory: string,
+  caches: Map<string | undefined, HashCache>,
+): Survivor[] {
   if (pathExists(disk, join(directory, 'snapshot_store')))
     throw refuseRebuild(`${node} has a shared snapshot store, which is not supported`);
   const rowsOf = (name: string, isValid: typeof isNamesRow) =>
@@ -38,6 +47,8 @@ export function readSurvivors(disk: Disk, node: string, directory: string): Surv
       );
       const snapshots = pathsIn(disk, join(home, 'snapshots'));
       const group = config?.group ?? groups.get(uid);
+      const cache = caches.get(group) ?? new HashCache();
+      caches.set(group, cache);
       return {
         node,
         uid,
@@ -47,7 +58,7 @@ export function readSurvivors(disk: Disk, node: string, directory: string): Surv
         applied: Math.max(applied, ...snapshots.map(indexInName)),
         isRegistered: group === groups.get(uid),
         snapshot: newestSnapshot(disk, node, snapshots),
-        log: new SurvivingLog(term),
+        log: new SurvivingLog(term, cache),
       };
     },
   );

@@ -5,7 +5,6 @@ import type { Disk } from '../../disk/disk.js';
 import { writeFully } from '../../disk/durable.js';
 import { StorageError } from '../../errors.js';
 import { configFor } from '../../format/raft/config.js';
-import { entryHash } from '../../format/raft/entry-hash.js';
 import {
   ORIGIN_ENTRY,
   SlotTable,
@@ -41,9 +40,9 @@ class SegmentWriter {
     this.#directory = directory;
   }
 
-  add(index: number, term: number, entry: Buffer): void {
+  add(index: number, term: number, entry: Buffer, crc?: number): void {
     const file = (this.#file ??= this.#open());
-    file.table.add(index, term, entry);
+    file.table.add(index, term, entry, crc);
     if (this.#buffered + entry.length > BUFFER_BYTES) this.#flush();
     if (entry.length > BUFFER_BYTES) this.#write(entry);
     else {
@@ -113,13 +112,18 @@ function copyFromFile(
     run: { path },
     first,
   } = itemAt(pieces, start);
+  const isWal = path.endsWith('.wal');
   let [at, next] = [start, first];
-  const entry = (index: number, term: number, bytes: Buffer): void => {
+  const entry = (index: number, term: number, bytes: Buffer, checksum: number): void => {
     const piece = pieces[at];
     if (index !== next || piece?.member !== member || piece.run.path !== path) return;
     const { run, last } = piece;
-    if (term !== run.term || entryHash(bytes) !== run.hashes[index - run.first]) return;
-    writer.add(index, term, bytes);
+    if (
+      term !== run.term ||
+      member.log.cache.hashOf(index, bytes, checksum) !== run.hashes[index - run.first]
+    )
+      return;
+    writer.add(index, term, bytes, isWal ? undefined : checksum);
     if (next++ === last) at++;
   };
   salvageFile(disk, member, path, new Map([[member.uid, { entry, hole: () => undefined }]]));

@@ -36,7 +36,8 @@ function uint(length: number): number {
 }
 
 function hashBytes(seed: number, length: number): number {
-  const [data, end] = [bytes, at + length];
+  const data = bytes;
+  const end = at + length;
   if (end > data.length) throw new RaftFormatError('a term is truncated');
   let hash = mix(seed, length);
   for (let n = at; n < end; n++) hash = Math.imul(hash ^ (data[n] as number), 0x01000193);
@@ -100,5 +101,25 @@ function scalarBytes(tag: number): number {
       return 8;
     default:
       throw new RaftFormatError('an Erlang term has an unsupported type');
+  }
+}
+
+const CHUNK_ENTRIES = 4096;
+
+/** Remembers the hash at each index of one group, so that entries with equal checksums are hashed once. */
+export class HashCache {
+  /** Pairs of checksum and hash. */
+  readonly #chunks = new Map<number, Int32Array>();
+
+  hashOf(index: number, entry: Buffer, checksum: number): number {
+    const key = Math.floor(index / CHUNK_ENTRIES);
+    let chunk = this.#chunks.get(key);
+    if (!chunk) this.#chunks.set(key, (chunk = new Int32Array(2 * CHUNK_ENTRIES)));
+    const at = 2 * (index % CHUNK_ENTRIES);
+    if (checksum === 0 || chunk[at] !== (checksum | 0)) {
+      chunk[at] = checksum;
+      chunk[at + 1] = entryHash(entry);
+    }
+    return chunk[at + 1] as number;
   }
 }

@@ -69,12 +69,12 @@ export class SlotTable {
     return this.#at === this.bytes.length;
   }
 
-  add(index: number, term: number, entry: Buffer): void {
+  add(index: number, term: number, entry: Buffer, crc = entryCrc32(entry)): void {
     this.#u64(index);
     this.#u64(term);
     this.#u64(this.#dataEnd);
     this.#at = this.bytes.writeUInt32BE(entry.length, this.#at);
-    this.#at = this.bytes.writeUInt32BE(entryCrc32(entry), this.#at);
+    this.#at = this.bytes.writeUInt32BE(crc, this.#at);
     this.#dataEnd += entry.length;
   }
 

@@ -14,8 +14,8 @@ import {
 import { MAX_TERM_BYTES, TERM_VERSION } from './term.js';
 
 export interface SalvageSink {
-  /** `bytes` is valid only during the call. */
-  entry(index: number, term: number, bytes: Buffer): void;
+  /** `bytes` is valid only during the call. `checksum` is a CRC-32 in a segment, and an Adler-32 in a WAL. */
+  entry(index: number, term: number, bytes: Buffer, checksum: number): void;
   /** Entries may be missing at this point. */
   hole(): void;
 }
@@ -55,14 +55,16 @@ export function salvageSegment(source: ByteSource, floor: number, sink: SalvageS
     const fits = position >= at + slotBytes && position + length <= size;
     const bytes = fits && length > 0 && length <= MAX_TERM_BYTES && window.slice(position, length);
     const index = readIndex(table, at);
-    if (!bytes || entryCrc32(bytes) !== readU32(table, at + slotBytes - 4)) {
+    const checksum = readU32(table, at + slotBytes - 4);
+    if (!bytes || entryCrc32(bytes) !== checksum) {
       sink.hole();
       continue;
     }
-    [tableEnd, dataEnd] = [Math.min(tableEnd, position), position + length];
+    tableEnd = Math.min(tableEnd, position);
+    dataEnd = position + length;
     if (index > Math.max(expected, floor + 1)) sink.hole();
     else {
-      sink.entry(index, readIndex(table, at + 8), bytes);
+      sink.entry(index, readIndex(table, at + 8), bytes, checksum);
       expected = index;
     }
   }
@@ -103,6 +105,7 @@ export function salvageWal(source: ByteSource, sinks: ReadonlyMap<string, Salvag
     const writer = flags % WAL.known;
     if (uidBytes !== null && !writers.has(writer))
       writers.set(writer, sinks.get(window.slice(start + 5, uidBytes).toString()));
+    const checksum = window.uint(position, 4);
     const at = window.load(position + 8, 16 + length);
     const { bytes } = window;
     writers
@@ -111,6 +114,7 @@ export function salvageWal(source: ByteSource, sinks: ReadonlyMap<string, Salvag
         readIndex(bytes, at),
         readIndex(bytes, at + 8),
         bytes.subarray(at + 16, at + 16 + length),
+        checksum,
       );
     start = position + WAL.fixedBytes + length;
   }

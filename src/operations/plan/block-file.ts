@@ -37,7 +37,8 @@ export class BlockWriter {
     const header = Buffer.alloc(HEADER_BYTES);
     header.write(sha256, 'hex');
     header.writeUInt32BE(bytes.length, DIGEST_BYTES);
-    writeFully(this.#disk, this.#fd, Buffer.concat([header, bytes]), this.#size);
+    writeFully(this.#disk, this.#fd, header, this.#size);
+    writeFully(this.#disk, this.#fd, bytes, this.#size + HEADER_BYTES);
     this.#size += HEADER_BYTES + bytes.length;
     this.#stored.add(sha256);
   }

@@ -24,6 +24,7 @@ import { refuseRebuild, type Survivor } from '../../policy/rebuild/histories.js'
 import { mergeCluster, type RebuiltGroup } from '../../policy/rebuild/merge-cluster.js';
 import { hasMergedLog } from '../../policy/rebuild/merge-group.js';
 import type { StartDecision } from '../../policy/start/decide-start.js';
+import type { HashCache } from '../../format/raft/entry-hash.js';
 import { readBlock } from '../../remote/copy-contents.js';
 import { readTree } from '../../remote/raft-tree.js';
 import type { Controller } from '../../remote/transport/host.js';
@@ -58,8 +59,9 @@ export async function rebuildRaft(
   const { without = [], choices } = request;
   const fetched = await fetchRaft(controller, request, scratch);
   const members: Survivor[] = [];
+  const caches = new Map<string | undefined, HashCache>();
   for (const { node, copy } of fetched) {
-    if (copy !== null) members.push(...readSurvivors(disk, node, copy));
+    if (copy !== null) members.push(...readSurvivors(disk, node, copy, caches));
     await yieldToEventLoop();
   }
   const nodes = fetched.map(({ node }) => node);
@@ -70,7 +72,7 @@ export async function rebuildRaft(
   for (const { node, directory, digest: before, hasParent, hasRoot, owner } of fetched) {
     const own = groups.filter(({ voters }) => voters.includes(node));
     const staged = own.length > 0 && !readings.has(node) ? stage.write(node, own) : null;
-    if (staged) readings.set(node, verified(readNode(disk, staged.directory)));
+    if (staged) readings.set(node, staged.reading);
     const plan = { before, after: staged?.tree ?? null, hasParent, owner };
     rebuilt.set(node, { plan, state: readings.get(node)?.state ?? null, directory, hasRoot });
     await yieldToEventLoop();
@@ -121,6 +123,7 @@ class RaftStage {
   readonly #directory: string;
   readonly #blocks: BlockWriter;
   readonly #groups = new Map<RebuiltGroup, WrittenGroup>();
+  readonly #readings = new Map<string, NodeReading>();
   readonly #digests = new Map<string, Omit<RaftFile, 'path'>>();
 
   constructor(disk: Disk, scratch: string, blocks: BlockWriter) {
@@ -145,7 +148,13 @@ class RaftStage {
         for (const { sha256, position } of blocksOf(file))
           this.#blocks.add(sha256, () => readBlock(source, position));
       });
-    return { directory, tree };
+    // Nodes with the same groups share their files, so one reading verifies them all.
+    const key = groups.map(({ group }) => group).join();
+    const reading = this.#readings.get(key) ?? verified(readNode(disk, directory));
+    this.#readings.set(key, reading);
+    const own = <T>(member: T): T => ({ ...member, node });
+    const state = { ...reading.state, node, members: reading.state.members.map(own) };
+    return { tree, reading: { ...reading, state, members: reading.members.map(own) } };
   }
 
   #written(group: RebuiltGroup): WrittenGroup {
