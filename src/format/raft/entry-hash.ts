@@ -6,6 +6,7 @@ import { RaftFormatError, TAG, TermReader } from './term.js';
 
 const MAX_DEPTH = 64;
 
+/** The entry that is being hashed, and the position in it. */
 let bytes: Buffer = Buffer.alloc(0);
 let at = 0;
 
@@ -26,6 +27,11 @@ export function entryHash(entry: Buffer): number {
 function mix(hash: number, value: number): number {
   const product = Math.imul(hash ^ value, 0x9e3779b1);
   return product ^ (product >>> 15);
+}
+
+function byte(): number {
+  if (at >= bytes.length) throw new RaftFormatError('a term is truncated');
+  return bytes[at++] as number;
 }
 
 function uint(length: number): number {
@@ -53,16 +59,16 @@ function hashItems(seed: number, count: number, depth: number): number {
 
 function hashTerm(depth: number): number {
   if (depth > MAX_DEPTH) throw new RaftFormatError('a term is nested too deeply');
-  const tag = uint(1);
+  const tag = byte();
   switch (tag) {
     case TAG.smallAtom:
     case TAG.smallLatin1Atom:
-      return hashBytes(TAG.atom, uint(1));
+      return hashBytes(TAG.atom, byte());
     case TAG.atom:
     case TAG.latin1Atom:
       return hashBytes(TAG.atom, uint(2));
     case TAG.smallTuple:
-      return hashItems(TAG.tuple, uint(1), depth);
+      return hashItems(TAG.tuple, byte(), depth);
     case TAG.tuple:
       return hashItems(tag, uint(4), depth);
     case TAG.list:
