@@ -214,6 +214,7 @@ function toStat(stats: fs.BigIntStats): FileStat {
     size: Number(stats.size),
     mtimeNs: stats.mtimeNs,
     identity: `${stats.dev}:${stats.ino}`,
+    ctimeNs: stats.ctimeNs,
     birthNs: stats.birthtimeNs,
     ownerId: Number(stats.uid),
     groupId: Number(stats.gid),

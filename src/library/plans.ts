@@ -42,6 +42,8 @@ export interface CreatePlanOptions extends Omit<ClusterOptions, 'segments'>, Hos
   readonly rebuildRaft?: boolean;
   /** DATA LOSS: members, as `NODE` or `NODE/UID`, whose history is kept if a Raft group has several. */
   readonly raftHistory?: OneOrMore;
+  /** Check only the size of complete sealed segments that were last written well before the outage. */
+  readonly quick?: boolean;
   /** Permanently lost nodes. */
   readonly without?: OneOrMore;
   /** Let the nodes fetch their missing sealed segments after they start. */
@@ -99,7 +101,7 @@ const CREATE_OPTIONS = [
   ...COMMON_OPTIONS,
   ...(['out', 'prefer', 'fillLost', 'trustMetadata', 'without', 'backfill'] as const),
   ...(['donors', 'healBits', 'splice', 'stagingBytes', 'ignoreFormat'] as const),
-  ...(['reconstruct', 'discardUnproven', 'rebuildRaft', 'raftHistory'] as const),
+  ...(['reconstruct', 'discardUnproven', 'rebuildRaft', 'raftHistory', 'quick'] as const),
 ] satisfies (keyof CreatePlanOptions)[];
 const RUN_OPTIONS = [
   ...COMMON_OPTIONS,
@@ -133,6 +135,7 @@ export async function createPlan(options: CreatePlanOptions): Promise<CreatedPla
     donors: listOf('donors', options.donors),
     without: listOf('without', options.without),
     backfill: options.backfill,
+    quick: options.quick,
     stagingBytes: requireInteger('stagingBytes', stagingBytes, 1),
     hasExplicitMetadata: true,
   });

@@ -160,11 +160,14 @@ export const REQUESTS = {
     stamps: v.boolean(),
     /** Limits the record inventory to these segments. */
     segments: v.optional(v.pipe(names, v.readonly())),
+    except: v.optional(names),
     /** Requests keyed digests instead of SHA-256 and MD5. */
     key: v.optional(v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/))),
   }),
   /** Describes the node's Raft directory. With `sendsFiles`, streams it, including its password hashes. */
   raft: v.object({ sendsFiles: v.boolean() }),
+  /** Measures each copy without reading it. */
+  stamps: v.object({}),
   /** Lists the files of some segments with the digests of their blocks. */
   list: v.object({ segments: names }),
   /** Streams the requested blocks, in order. */
@@ -205,6 +208,8 @@ export const RESPONSES = {
     identity: v.string(),
     /** The fingerprint of all copies, taken before the inventory; `null` unless requested. */
     stamp: v.nullable(sha256),
+    /** Taken with `stamp`: the time of the last change to any copy. */
+    changedAt: v.nullable(u64),
     running: v.boolean(),
     /** The volume has no copy, no marker and no Raft state. */
     isBlank: v.boolean(),
@@ -231,6 +236,12 @@ export const RESPONSES = {
     copies: v.array(listedCopy),
   }),
   read: v.object({}),
+  stamps: v.array(
+    v.tuple([
+      v.string(),
+      v.object({ bytes: v.nullable(u64), modifiedAt: u64, changedAt: v.nullable(u64) }),
+    ]),
+  ),
   raft: v.object({
     directory: v.string(),
     /** `null` if the directory does not exist. */

@@ -138,6 +138,8 @@ export const nodePlan: Schema<NodePlan> = v.object({
       owner,
     }),
   ),
+  changedAt: v.optional(u64),
+  quickCutoff: v.optional(u64),
   createsRoot: v.optional(v.literal(true)),
 });
 
@@ -156,6 +158,7 @@ export const planContents: Schema<PlanContents> = v.object({
     backfill: v.boolean(),
     ignoreFormat: v.boolean(),
     discardUnproven: v.optional(v.array(segment)),
+    quick: v.optional(v.literal(true)),
   }),
   losses: v.array(
     v.object({
@@ -188,6 +191,7 @@ export const planContents: Schema<PlanContents> = v.object({
   overruns: v.optional(v.array(v.object({ segment, nodes: names, offsets }))),
   donated: v.optional(v.array(v.object({ segment, nodes: names, offsets }))),
   discardedRecords: v.optional(u64),
+  recheck: v.optional(names),
   raftGroups: v.optional(
     v.array(
       v.object({

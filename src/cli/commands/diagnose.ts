@@ -21,6 +21,10 @@ import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS, requireCluster } from '../options/n
 const OPTIONS = {
   ...CLUSTER_OPTIONS,
   copies: flagOption('--copies', 'list every copy instead of grouping similar ones'),
+  quick: flagOption(
+    '--quick',
+    'check only the size of sealed segments that are complete and were last written at least 10 minutes before the outage',
+  ),
   showsSteps: flagOption(
     '--steps',
     'for local nodes: print the individual recovery commands instead of offering a plan',
@@ -142,8 +146,10 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
   const [planOption] = inputsOf(context.call, PLAN_FLAGS);
   if (planOption && options.planOut === null)
     throw new InvalidInputError(`${planOption.flag}: requires --plan-out FILE`);
-  if (options.showsSteps && (context.hosts.size > 0 || options.planOut !== null))
-    throw new InvalidInputError('--steps: applies only to local nodes, without --plan-out');
+  if (options.showsSteps && (context.hosts.size > 0 || options.planOut !== null || options.quick))
+    throw new InvalidInputError(
+      '--steps: applies only to local nodes, without --plan-out and --quick',
+    );
   if (options.raftHistory.length > 0 && !options.rebuildRaft)
     throw new InvalidInputError('--raft-history: requires --rebuild-raft');
   if (options.rebuildRaft && options.raDirs.length > 0)
@@ -158,21 +164,21 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
   const { diagnosisDocument, renderDiagnosis } =
     await import('../../output/diagnosis/diagnosis-page.js');
   const isRemote = context.hosts.size > 0;
-  const { diagnosis, renderPlan, fields }: DiagnosisWithPlan =
-    isRemote || options.planOut !== null
-      ? await (await import('../remote/diagnose.js')).diagnoseWithPlan(context, request)
-      : {
-          diagnosis: await diagnose(
-            context.disk,
-            request,
-            context.runner(options),
-            context.progress(options),
-          ),
-        };
+  const usesHosts = isRemote || options.planOut !== null || options.quick;
+  const { diagnosis, renderPlan, fields }: DiagnosisWithPlan = usesHosts
+    ? await (await import('../remote/diagnose.js')).diagnoseWithPlan(context, request)
+    : {
+        diagnosis: await diagnose(
+          context.disk,
+          request,
+          context.runner(options),
+          context.progress(options),
+        ),
+      };
   if (!diagnosis.summary.isHealthy) context.raise(1);
   warnOfEmptyLogDirs(context, request.nodes);
   const { offeringPlan } = await import('../../operations/plan/plan-commands.js');
-  const usesSteps = options.showsSteps || isRemote || options.planOut !== null;
+  const usesSteps = options.showsSteps || usesHosts;
   const shown = usesSteps ? diagnosis : offeringPlan(diagnosis, request);
   const isFollowUp = inputsOf(context.call, ANSWER_FLAGS).length > 0;
   const view = { copies: options.copies, isFresh: isRemote, isFollowUp };

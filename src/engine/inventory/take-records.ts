@@ -35,6 +35,8 @@ export interface RecordsOptions extends RootOptions {
   readonly rule: RangeRule;
   /** Inventory only these segments. Absent or empty means all segments. */
   readonly segments?: readonly string[];
+  /** Segments to leave out. */
+  readonly except?: readonly string[];
   readonly progress?: Progress | undefined;
 }
 
@@ -56,7 +58,9 @@ export async function* takeRecords(
     listings.push(await RootListing.of(disk, node.root, options, options.progress));
   }
   const selection = new Set(options.segments);
-  const isSelected = (segment: string): boolean => selection.size === 0 || selection.has(segment);
+  const excluded = new Set(options.except);
+  const isSelected = (segment: string): boolean =>
+    (selection.size === 0 || selection.has(segment)) && !excluded.has(segment);
   const ahead = new ReadAhead(disk, listings, isSelected);
   for (const [at, node] of nodes.entries()) {
     yield { kind: 'node', node };

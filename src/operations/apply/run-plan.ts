@@ -64,6 +64,7 @@ export async function runPlan(controller: Controller, request: PlanRunRequest): 
     const verification = {
       ...cluster,
       ...plan.options,
+      applied: plan,
       // Agents read their own Raft state.
       metadata:
         plan.raftGroups && cluster.hosts.size === 0

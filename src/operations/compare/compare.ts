@@ -224,12 +224,12 @@ interface ChosenSegment {
 function* chooseSegments(
   nodes: ComparedNodes,
   snapshot: Snapshot | null,
-  { segments, previewOptions, drawn = false, md5 = true }: ListOptions,
+  { segments, except, previewOptions, drawn = false, md5 = true }: ListOptions,
   skip: (segment: UncomparedSegment) => void,
 ): Generator<ChosenSegment> {
   const selection = segments && new Set(segments);
   for (const segment of segmentNames(nodes.segments(), snapshot)) {
-    if (selection?.has(segment) === false) continue;
+    if (selection?.has(segment) === false || except?.has(segment)) continue;
     const entry = snapshot?.byName.get(segment) ?? null;
     const replicas = nodes.expected(segment, entry, snapshot);
     const others = nodes.holders(segment).filter((node) => !replicas.includes(node));

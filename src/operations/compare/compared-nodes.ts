@@ -118,6 +118,8 @@ export interface ListOptions {
   readonly algorithm?: string | undefined;
   /** Names of the segments to compare; all if not given. */
   readonly segments?: readonly string[];
+  /** Segments to leave out. */
+  readonly except?: ReadonlySet<string> | undefined;
   /** Reject any node name that looks like a typo, because recovery steps depend on the names. */
   readonly refusesMisnamed?: boolean;
   /** The findings will not be acted on. See `checkNodeRoots`. */

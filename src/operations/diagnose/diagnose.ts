@@ -95,6 +95,8 @@ export interface Diagnosis extends ClusterNotices {
 export interface DiagnosisSummary {
   readonly segments: number;
   readonly healthy: number;
+  /** Only for a quick diagnosis: the segments in `healthy` that were checked by size only. */
+  readonly sizeOnly?: number;
   /** Records that are not intact on any replica. */
   readonly lostRecords: bigint;
   /** `lostRecords` is a lower bound, because a corrupt tail has an unknown number of records. */
@@ -143,7 +145,8 @@ export function conclude(
     ...faultProblems(start?.findings ?? []),
     ...failures.map(({ problem }) => problem),
   ]);
-  const total = comparison.summary.segments;
+  const total = countSegments(request, comparison);
+  const sizeOnly = request.unread?.sizeOnly ?? null;
   const consumerGroups = consumerGaps(snapshot, repairPreviews, staleness, request.segments);
   const steps = recoverySteps(
     segments,
@@ -177,12 +180,17 @@ export function conclude(
     summary: {
       segments: total,
       healthy: total - segments.length,
+      ...(sizeOnly !== null && { sizeOnly }),
       lostRecords: countOffsets(reported.flatMap(unrecoverableIn)),
       ...(reported.some(({ uncountedLoss }) => uncountedLoss) && { uncountedLoss: true }),
       isHealthy: steps.length === 0,
     },
     errors,
   };
+}
+
+function countSegments({ unread }: DiagnoseRequest, { summary }: Survey['comparison']): number {
+  return summary.segments + (unread ? unread.names.size : 0);
 }
 
 function stepInputs(
@@ -215,7 +223,7 @@ function stepInputs(
         : [],
     start: start ?? NOT_EXAMINED,
     otherFindings: [
-      ...(comparison.summary.segments === 0 ? [NOTHING_CHECKED] : []),
+      ...(countSegments(request, comparison) === 0 ? [NOTHING_CHECKED] : []),
       ...comparison.skipped.map(({ segment }) => `${segment} could not be checked`),
       ...errors.map(({ message }) => message),
     ],

@@ -73,12 +73,7 @@ export async function examine(
       : { snapshot: null, ownRaft: null };
   const outside = safeWorkingDirectory(disk, nodes);
   const problems: Problem[] = raft ? faultProblems(raft.faults) : [];
-  // Steps that run on a node's own host store their backups next to its log directory.
-  const places = new Set([
-    outside,
-    ...nodes.map(({ root }) => relative('.', join(root, '..')) || '.'),
-  ]);
-  const backups = findBackups(disk, [...places], problems);
+  const backups = findBackups(disk, nodes, problems);
   const review = new MetadataReview();
   const firstPass = await survey(disk, review.observe({ ...request, nodes }), {
     snapshot: comparableWith(request, snapshot),
@@ -148,12 +143,11 @@ function safeWorkingDirectory(disk: Disk, nodes: readonly NodeRoot[]): string {
 /**
  * Finds the backups that earlier recovery steps made before a node start could discard records.
  *
- * @param places directories that may contain backups.
  * @returns backup directories by segment.
  */
-function findBackups(
+export function findBackups(
   disk: Disk,
-  places: readonly string[],
+  nodes: readonly NodeRoot[],
   problems: Problem[],
 ): Map<string, string[]> {
   const bySegment = new Map<string, string[]>();
@@ -163,7 +157,12 @@ function findBackups(
         return kind === 'directory' ? join(directory, name) : [];
       }),
     ) ?? [];
-  const backupRoots = places
+  // Steps that run on a node's own host store their backups next to its log directory.
+  const places = new Set([
+    safeWorkingDirectory(disk, nodes),
+    ...nodes.map(({ root }) => relative('.', join(root, '..')) || '.'),
+  ]);
+  const backupRoots = [...places]
     .map((place) => join(place, BACKUP_DIRECTORY))
     .filter((path) => orProblem(path, [], () => pathExists(disk, path)) === true);
   for (const directory of backupRoots

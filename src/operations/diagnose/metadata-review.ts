@@ -25,10 +25,12 @@ export class MetadataReview {
   /** Only unhealthy segments and their successors are stored. */
   readonly #locations = new Map<string, readonly CopyToCompare[]>();
   readonly #populatedNodes = new Set<string>();
+  #unread: ReadonlySet<string> = new Set();
 
   /** Returns the request to pass to the survey. */
   observe(request: DiagnoseRequest): DiagnoseRequest {
     let wasHealthy = true;
+    if (request.unread) this.#unread = request.unread.names;
     return {
       ...request,
       onCompared: (examined, healthy) => {
@@ -53,12 +55,17 @@ export class MetadataReview {
     };
     if (!snapshot || unhealthy.length === 0) return findings;
     const locationsOf = (segment: string) => this.#locations.get(segment) ?? [];
+    const unreadOn = (segment: string): readonly string[] =>
+      (this.#unread.has(segment) && snapshot.byName.get(segment)?.replicaSet) || [];
+    for (const node of [...this.#unread].flatMap(unreadOn)) this.#populatedNodes.add(node);
     const check = new MetadataCheck(snapshot, {
       segments: this.#locations.keys(),
-      copiesOf: (segment) =>
-        locationsOf(segment)
+      copiesOf: (segment) => [
+        ...locationsOf(segment)
           .filter(exists)
           .map((copy) => probeCopy(disk, copy.node, directoriesOf([copy])[0] ?? null)),
+        ...unreadOn(segment).map((node) => probeCopy(disk, node, null)),
+      ],
       missingOn: (segment) =>
         locationsOf(segment).flatMap(({ node, place }) =>
           place.kind === 'missing' && this.#populatedNodes.has(node) ? node : [],

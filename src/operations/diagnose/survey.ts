@@ -43,6 +43,13 @@ export interface HostFacts {
   readonly failures: readonly HostFailure[];
 }
 
+/** Sealed segments that count as healthy without being read. Every replica has a copy of the sealed size. */
+export interface UnreadSegments {
+  readonly names: ReadonlySet<string>;
+  /** How many of them were never read; `null` unless the diagnosis is a quick one. */
+  readonly sizeOnly: number | null;
+}
+
 export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'drawn'> {
   readonly nodes: readonly NodeRoot[];
   /** Paths of record-level inventories, for nodes on other hosts. */
@@ -61,6 +68,7 @@ export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'dr
   ) => Promise<T>;
   /** By node, the Raft state to assume instead of that on disk, because a plan installs it. */
   readonly plannedRaft?: ReadonlyMap<string, RaftNode>;
+  readonly unread?: UnreadSegments | undefined;
   /** Paths of metadata files. */
   readonly metadata: readonly string[];
   readonly ignoreFormat: boolean;
@@ -156,6 +164,10 @@ export async function survey(
   );
 
   const nodes = suppliedNodes(roots, heads);
+  for (const name of request.unread?.names ?? [])
+    presence.addUnread(
+      snapshot?.byName.get(name)?.replicaSet.filter((node) => nodes.has(node)) ?? [],
+    );
   const bareNodes = [
     ...emptyRoots(disk, roots),
     ...heads.flatMap((head) => head.nodes.filter(({ isEmpty }) => isEmpty)),
@@ -193,6 +205,7 @@ function listOptions(
     inventories,
     algorithm: request.hosts?.algorithm,
     refusesMisnamed: true,
+    except: request.unread?.names,
     ...(segments && { segments }),
     onInventories: (inventoryHeads) => {
       heads.push(...inventoryHeads);
@@ -275,6 +288,13 @@ class Presence {
       if (status === 'missing')
         this.#lacking.set(node, !healthy || this.#lacking.get(node) === true);
       else this.#holding.add(node);
+    }
+  }
+
+  addUnread(nodes: readonly string[]): void {
+    for (const node of nodes) {
+      this.copyCounts.set(node, (this.copyCounts.get(node) ?? 0) + 1);
+      this.#holding.add(node);
     }
   }
 

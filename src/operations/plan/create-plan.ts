@@ -40,6 +40,7 @@ import {
   withRebuild,
   type RaftRebuild,
 } from './rebuild-raft.js';
+import { segmentsToRecheck } from './unread-segments.js';
 import { withScratch } from './scratch.js';
 import { stageSegments, type StagedCluster } from './stage-segments.js';
 import { dropTrustedDoubts } from './staged-repair.js';
@@ -240,6 +241,7 @@ function planContentsOf(
       without,
       backfill,
       ignoreFormat,
+      ...(request.quick && { quick: true }),
       ...(choices.discardUnproven?.length && { discardUnproven: choices.discardUnproven }),
     },
     losses: effects.losses,
@@ -251,6 +253,7 @@ function planContentsOf(
     overruns: effects.overruns,
     donated: effects.donated,
     discardedRecords: effects.discardedRecords,
+    recheck: segmentsToRecheck(diagnosis, examination),
     nodes: nodePlans(survey, staged, diagnosis),
   };
 }
@@ -264,7 +267,7 @@ function doubtedSegments({ review }: Examination): string[] {
 }
 
 function nodePlans(
-  { hosts }: HostSurvey,
+  { hosts, unread }: HostSurvey,
   { staging, copies: plans }: StagedCluster,
   { steps }: Diagnosis,
 ): NodePlan[] {
@@ -272,7 +275,7 @@ function nodePlans(
   return staging.nodes.map(({ node, root: stagedRoot, listing }) => {
     const { root, host, fingerprint, layout, format, shards } = listing;
     const copies = plans.get(node) ?? [];
-    const isBlank = hosts.some((one) => one.host === host && one.isBlank);
+    const { isBlank, changedAt } = hosts.find((one) => one.host === host) ?? {};
     const doubt = isBlank ? 'empty' : swapped.includes(node) ? 'swapped' : null;
     return {
       node,
@@ -285,6 +288,8 @@ function nodePlans(
       upgradesFormat: readMarker(staging.disk, stagedRoot, FORMAT_MARKER) !== format,
       shards,
       copies,
+      changedAt: changedAt ?? undefined,
+      quickCutoff: unread?.cutoffs.get(node),
     };
   });
 }

@@ -35,6 +35,7 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
     ...optionsOf('--trust-metadata', choices.trustMetadata),
   ];
   const cluster = [...inputs, ...optionsOf('--without', without)];
+  if (request.quick === true) cluster.push({ flag: '--quick' });
   if (backfill === true) cluster.push({ flag: '--backfill' });
   // Of the inputs, `apply` needs only those that say how to reach the hosts.
   const clusterFile = inputs.filter(

@@ -1,12 +1,13 @@
 /* Collects what a diagnosis needs from every host, in one round trip each. */
 import { join } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
+import type { Disk } from '../../disk/disk.js';
 import { writeFully } from '../../disk/durable.js';
 import { InvalidInputError, MultipleErrors } from '../../errors.js';
 import { newHashKey } from '../../format/digest/keyed-hash.js';
 import type { DiagnoseRequest, HostFacts } from '../diagnose/survey.js';
 import { algorithmOf } from '../../policy/digests/range-hash.js';
-import type { Responses } from '../../remote/messages.js';
+import type { Requests, Responses } from '../../remote/messages.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import {
   onReachableHosts,
@@ -14,13 +15,17 @@ import {
   type ClusterHosts,
   type HostFailure,
 } from '../../remote/transport/hosts.js';
+import { selectUnread, type ReadingShortcuts, type UnreadSelection } from './unread-segments.js';
 import { loadMetadata, type ClusterMetadata } from './cluster-metadata.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import { shortName } from '../../engine/cluster/named-roots.js';
 
 /** Like a request to `diagnose`, but the nodes in `hosts` are on other machines. */
 export interface ClusterRequest
-  extends Omit<DiagnoseRequest, 'hosts'>, Pick<ClusterHosts, 'hosts' | 'newRoots'> {
+  extends
+    Omit<DiagnoseRequest, 'hosts'>,
+    Pick<ClusterHosts, 'hosts' | 'newRoots'>,
+    ReadingShortcuts {
   /** Hosts that have already failed. If this is set, further failures are reported instead of thrown. */
   readonly failedHosts?: readonly HostFailure[] | undefined;
 }
@@ -32,6 +37,7 @@ export interface HostSurvey {
   readonly metadata: ClusterMetadata;
   /** Diagnoses the cluster. Valid while the scratch directory exists. */
   readonly request: DiagnoseRequest;
+  readonly unread?: UnreadSelection | undefined;
 }
 
 /**
@@ -54,7 +60,7 @@ export async function surveyHosts(
   const isRemote = access.size > 0;
   if (request.inventories?.length)
     throw new InvalidInputError(
-      '--inventory: cannot be combined with --plan-out or remote hosts. List every node under "nodes" and "hosts" in a cluster file',
+      '--inventory: cannot be combined with --plan-out, --quick or remote hosts. List every node under "nodes" and "hosts" in a cluster file',
     );
   // The operator has declared these hosts lost.
   const nodes = request.nodes.filter(({ node }) => !isRemote || !request.without?.includes(node));
@@ -63,42 +69,74 @@ export async function surveyHosts(
     inventory: join(scratch, `inventory-${index}.json`),
   }));
   const hashing = request.md5 === true ? {} : { key: newHashKey() };
-  const survey = async ({ host, inventory }: (typeof items)[number]) => {
-    const fd = disk.open(inventory, 'create');
-    let position = 0;
-    const receive = (bytes: Uint8Array): void => {
-      if (position === 0 && !/^\s*\{/.test(Buffer.from(bytes.subarray(0, 16)).toString()))
-        throw protocolError('the response is not an inventory');
-      writeFully(disk, fd, bytes, position);
-      position += bytes.length;
-    };
-    const restart = (): void => disk.truncate(fd, (position = 0));
-    try {
-      const body = {
-        records: isRemote,
-        readsRaft: isRemote && !request.plannedRaft,
-        stamps,
-        ...hashing,
-        ...scope,
-      };
-      return { ...(await host.request('inventory', body, { receive, restart })), host, inventory };
-    } finally {
-      disk.close(fd);
-    }
+  const failures = remainingFailures({ ...request, failedHosts });
+  const survey = async (some: typeof items, body: Requests['inventory']) => {
+    const phase = { label: body.records ? 'Scanning' : 'Listing' };
+    const outcome = await onReachableHosts(controller, phase, some, async (item) => ({
+      ...(await takeInventory(disk, item, body)),
+      ...item,
+    }));
+    if (outcome.failures.length > 0 && !(failedHosts && isRemote))
+      throw new MultipleErrors(outcome.failures.map(({ problem }) => problem));
+    failures.push(...outcome.failures);
+    return outcome.values;
   };
-  const phase = { label: isRemote ? 'Scanning' : 'Listing' };
-  const { values: hosts, failures } = await onReachableHosts(controller, phase, items, survey);
-  if (failures.length > 0 && !(failedHosts && isRemote))
-    throw new MultipleErrors(failures.map(({ problem }) => problem));
-  const allFailures = [...remainingFailures({ ...request, failedHosts }), ...failures];
+  // Which segments need no reading depends on the metadata, so the records then take a second request.
+  const hasShortcut = !scope && (request.quick === true || request.applied?.recheck !== undefined);
+  const readsRaft = isRemote && !request.plannedRaft;
+  const records = { records: isRemote, ...hashing, ...scope };
+  const hosts = await survey(items, {
+    readsRaft,
+    stamps,
+    ...(hasShortcut ? { records: false } : records),
+  });
   requireSeparateVolumes(hosts);
   const metadata = loadMetadata(controller, request.metadata, hosts, isRemote ? [] : nodes);
+  const { snapshot } = metadata;
+  const unread =
+    hasShortcut && snapshot ? await selectUnread(controller, request, hosts, snapshot) : undefined;
+  const rest = { ...records, readsRaft: false, stamps: false, except: [...(unread?.names ?? [])] };
+  const scanned =
+    hasShortcut && isRemote
+      ? await survey(
+          hosts.map(({ host, inventory }) => ({ host, inventory })),
+          rest,
+        )
+      : hosts;
   const remote = isRemote && {
     nodes: [],
-    inventories: hosts.map(({ inventory }) => inventory),
-    hosts: { ...factsOf(hosts, metadata), algorithm: algorithmOf(hashing), failures: allFailures },
+    inventories: scanned.map(({ inventory }) => inventory),
+    hosts: { ...factsOf(hosts, metadata), algorithm: algorithmOf(hashing), failures },
   };
-  return { hosts, metadata, request: { ...request, ...remote, metadata: metadata.paths } };
+  return {
+    hosts,
+    metadata,
+    unread,
+    request: { ...request, ...remote, unread, metadata: metadata.paths },
+  };
+}
+
+/** Saves the host's record inventory, if one is requested, as the file `inventory`. */
+async function takeInventory(
+  disk: Disk,
+  { host, inventory }: { readonly host: Host; readonly inventory: string },
+  body: Requests['inventory'],
+): Promise<Responses['inventory']> {
+  if (!body.records) return host.request('inventory', body);
+  const fd = disk.open(inventory, 'create');
+  let position = 0;
+  const receive = (bytes: Uint8Array): void => {
+    if (position === 0 && !/^\s*\{/.test(Buffer.from(bytes.subarray(0, 16)).toString()))
+      throw protocolError('the response is not an inventory');
+    writeFully(disk, fd, bytes, position);
+    position += bytes.length;
+  };
+  const restart = (): void => disk.truncate(fd, (position = 0));
+  try {
+    return await host.request('inventory', body, { receive, restart });
+  } finally {
+    disk.close(fd);
+  }
 }
 
 /** The hosts that have failed, except those that the operator has declared lost. */

@@ -74,7 +74,11 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
     return inconclusive(
       `No corruption in ${total}; the copies agree, but replication lag is not known`,
     );
-  if (summary.isHealthy) return { tone: 'good', verdict: `Healthy: ${total}, nothing to do` };
+  if (summary.isHealthy)
+    return {
+      tone: 'good',
+      verdict: `Healthy${summary.sizeOnly ? ' as far as checked' : ''}: ${total}, nothing to do`,
+    };
   if (summary.segments === 0)
     return { tone: 'bad', verdict: 'No segment copies were found, so nothing was checked' };
   if (steps.some(({ kind }) => kind === 'volume'))

@@ -18,12 +18,19 @@ const MAX_LISTED_BACKUPS = 3;
 /** Informational notes, shown whether or not the cluster is healthy. */
 export function remarksOf(diagnosis: Diagnosis): string[] {
   return [
+    ...sizeOnlyRemarks(diagnosis),
     ...noticeSentences(diagnosis),
     ...pastLossRemarks(diagnosis),
     ...leftoverRemarks(diagnosis),
     ...nodeRemarks(diagnosis),
     ...backfillRemarks(diagnosis),
   ];
+}
+
+function sizeOnlyRemarks({ summary: { sizeOnly } }: Diagnosis): string[] {
+  if (sizeOnly === undefined) return [];
+  const advice = sizeOnly > 0 ? ' Run malachi scrub once the nodes are running.' : '';
+  return [`${count(sizeOnly, 'segment was', 'segments were')} checked by size only.${advice}`];
 }
 
 function leftoverRemarks({ leftovers, earlierBackups }: Diagnosis): string[] {

@@ -96,6 +96,10 @@ export interface NodePlan {
   readonly copies: readonly CopyPlan[];
   /** Only in a plan that rebuilds the Raft state. */
   readonly raft?: RaftPlan | undefined;
+  /** By the host's clock, in nanoseconds: a copy that changed later must be read again after `apply`. */
+  readonly changedAt?: bigint | undefined;
+  /** In a quick plan: sealed copies that were last modified before this time were not read. */
+  readonly quickCutoff?: bigint | undefined;
   /** The log directory does not exist yet. */
   readonly createsRoot?: true | undefined;
 }
@@ -172,6 +176,7 @@ export interface PlanOptions extends Omit<
   readonly without: readonly string[];
   readonly backfill: boolean;
   readonly ignoreFormat: boolean;
+  readonly quick?: true | undefined;
 }
 
 export interface PlanMetadata {
@@ -202,6 +207,8 @@ export interface PlanContents {
   readonly donated?: readonly NodeOffsets[] | undefined;
   /** The number of records in `<plan>.discarded`. */
   readonly discardedRecords?: bigint | undefined;
+  /** The segments with findings. The verification reads these, and any that have changed. */
+  readonly recheck?: readonly string[] | undefined;
   /** Only in a plan that rebuilds the Raft state. */
   readonly raftGroups?: readonly PlannedGroup[] | undefined;
   readonly nodes: readonly NodePlan[];

@@ -7,6 +7,7 @@ import { list, read } from './list.js';
 import { locate } from './locate.js';
 import { exportRaft } from './raft-place.js';
 import { withDirectory } from '../../disk/empty-directories.js';
+import { stamps } from './stamps.js';
 import { undo } from './undo.js';
 
 const HANDLERS: {
@@ -14,7 +15,7 @@ const HANDLERS: {
     agent: Agent,
     request: Requests[Kind],
   ) => Promise<Responses[Kind]>;
-} = { locate, inventory, list, read, check, install, undo, raft: exportRaft };
+} = { locate, inventory, list, read, check, install, undo, raft: exportRaft, stamps };
 
 export function handleRequest<Kind extends RequestKind>(
   agent: Agent,

@@ -10,7 +10,7 @@ import {
   nodesWithoutRaftState,
   volumeFixes,
 } from '../../engine/cluster/volumes.js';
-import { takeRecords } from '../../engine/inventory/take-records.js';
+import { takeRecords, type RecordsOptions } from '../../engine/inventory/take-records.js';
 import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
 import { reportRaftNode, type NodeRaft } from '../../engine/raft/node-report.js';
 import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
@@ -29,12 +29,12 @@ const ROOT_USER = 0;
 
 export async function inventory(
   agent: Agent,
-  { records, readsRaft, stamps, key, segments = [] }: Requests['inventory'],
+  { records, readsRaft, stamps, key, segments = [], except = [] }: Requests['inventory'],
 ): Promise<Responses['inventory']> {
   const { disk, target } = agent;
   const root = resolveRoot(agent);
   requireOwnVolume(agent);
-  const stamp = stamps ? (await RootState.of(agent, root)).fingerprint() : null;
+  const state = stamps ? await RootState.of(agent, root) : null;
   const { identity, ownerId, groupId } = disk.stat(root);
   const { host, bootId } = currentProcess(disk);
   const hasRaftState = raftDirectoriesOf(agent).length > 0;
@@ -44,7 +44,8 @@ export async function inventory(
   const running = runningNodes(disk, [target]).length > 0;
   const response = {
     identity: `${host} ${bootId} ${identity}`,
-    stamp,
+    stamp: state && state.fingerprint(),
+    changedAt: state && state.changedAt,
     running,
     isBlank:
       !(hasRaftState || hasCluster || hasIncarnation) && emptyRoots(disk, [target]).length > 0,
@@ -56,7 +57,7 @@ export async function inventory(
     expectedOwner: volumeFixes(disk, [target])[0]?.owner ?? null,
     raft: readsRaft ? readOwnRaft(agent, running) : [],
   };
-  if (records) await sendInventory(agent, root, key, segments);
+  if (records) await sendInventory(agent, root, key, { segments, except });
   return response;
 }
 
@@ -93,7 +94,7 @@ async function sendInventory(
   agent: Agent,
   root: string,
   key: string | undefined,
-  segments: readonly string[],
+  selection: Pick<RecordsOptions, 'segments' | 'except'>,
 ): Promise<void> {
   const { disk, target, version, runner } = agent;
   const nodes = [{ node: target.node, root }];
@@ -101,7 +102,7 @@ async function sendInventory(
   const { cluster } = compareClusters(disk, nodes);
   const rule = { ...DEFAULT_RANGE_RULE, ...(key !== undefined && { key }) };
   let text = page.start({ takenAt: Date.now(), cluster, host: hostname(), version, ...rule });
-  for await (const part of takeRecords(disk, nodes, { ...target, rule, segments }, runner)) {
+  for await (const part of takeRecords(disk, nodes, { ...target, rule, ...selection }, runner)) {
     text += page.part(part);
     if (text.length < BLOCK_BYTES) continue;
     await agent.send(Buffer.from(text));

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { join, relative } from 'node:path';
-import type { Disk } from '../../disk/disk.js';
+import type { Disk, FileStat } from '../../disk/disk.js';
 import { realDirectory } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { checkNodeRoots } from '../../engine/cluster/nodes.js';
@@ -58,6 +58,14 @@ export class RootState {
     return new RootState(agent.disk, listing);
   }
 
+  /** The time of the last change to any copy. A copy with a later time has changed since. */
+  get changedAt(): bigint {
+    let latest = 0n;
+    for (const { changedAt } of this.#stamps.values())
+      if (changedAt !== null && changedAt > latest) latest = changedAt;
+    return latest;
+  }
+
   get paths(): string[] {
     return [...this.#stamps.keys()];
   }
@@ -72,7 +80,7 @@ export class RootState {
     return this.#digest('sizes', except);
   }
 
-  #digest(detail: keyof Stamp, except: readonly { readonly path: string }[]): string {
+  #digest(detail: Detail, except: readonly { readonly path: string }[]): string {
     const omitted = new Set(except.map(({ path }) => path));
     const hash = createHash('sha256').update(this.#markers);
     for (const path of this.paths.filter((one) => !omitted.has(one)).sort())
@@ -82,10 +90,23 @@ export class RootState {
 }
 
 /** The names and sizes of a copy's files, with and without their modification times. */
-type Stamp = Readonly<Record<'sizes' | 'withTimes', string>>;
+interface Stamp extends Readonly<Record<Detail, string>> {
+  readonly changedAt: bigint | null;
+}
+type Detail = 'sizes' | 'withTimes';
+
+/** `null` if the disk does not record the times of changes. */
+export function latestChange(stats: readonly FileStat[]): bigint | null {
+  let latest = 0n;
+  for (const { ctimeNs } of stats) {
+    if (ctimeNs === undefined) return null;
+    if (ctimeNs > latest) latest = ctimeNs;
+  }
+  return latest;
+}
 
 function unreadable({ code }: { readonly code: string }): Stamp {
-  return { sizes: code, withTimes: code };
+  return { sizes: code, withTimes: code, changedAt: null };
 }
 
 function stampOf(disk: Disk, directory: string): Stamp {
@@ -94,11 +115,13 @@ function stampOf(disk: Disk, directory: string): Stamp {
       .readDirectory(directory)
       .filter(({ name }) => isCopyFileName(name) || INTENT_MARKERS.has(name))
       .map(({ name }) => {
-        const { size, mtimeNs } = disk.stat(join(directory, name));
-        return { sizes: `${name} ${size}`, withTimes: `${name} ${size} ${mtimeNs}` };
+        const stat = disk.stat(join(directory, name));
+        const { size, mtimeNs } = stat;
+        return { stat, sizes: `${name} ${size}`, withTimes: `${name} ${size} ${mtimeNs}` };
       });
-    const joined = (detail: keyof Stamp): string => stamps.map((stamp) => stamp[detail]).join('/');
-    return { sizes: joined('sizes'), withTimes: joined('withTimes') };
+    const joined = (detail: Detail): string => stamps.map((stamp) => stamp[detail]).join('/');
+    const changedAt = latestChange([disk.stat(directory), ...stamps.map(({ stat }) => stat)]);
+    return { sizes: joined('sizes'), withTimes: joined('withTimes'), changedAt };
   } catch (error) {
     if (isStorageError(error)) return unreadable(error);
     throw error;

@@ -1,0 +1,78 @@
+/* Selects the segments that a quick diagnosis, or the verification of a plan, does not read. */
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { ClusterPlan } from '../../policy/plan/plan.js';
+import {
+  quickCutoff,
+  segmentsOfSealedSize,
+  type CopyStamp,
+} from '../../policy/plan/unread-segments.js';
+import type { Controller, Host } from '../../remote/transport/host.js';
+import { onEveryHost } from '../../remote/transport/hosts.js';
+import type { Diagnosis } from '../diagnose/diagnose.js';
+import { findBackups, type Examination } from '../diagnose/examine.js';
+import type { DiagnoseRequest, UnreadSegments } from '../diagnose/survey.js';
+
+export interface ReadingShortcuts {
+  readonly quick?: boolean | undefined;
+  /** A plan that has just been applied. What it found intact and has not changed since is not read again. */
+  readonly applied?: ClusterPlan | undefined;
+}
+
+export interface UnreadSelection extends UnreadSegments {
+  /** For a quick diagnosis: by node, the time before which a copy counts as old. */
+  readonly cutoffs: ReadonlyMap<string, bigint>;
+}
+
+export async function selectUnread(
+  controller: Controller,
+  { applied, without = [], nodes }: ReadingShortcuts & Pick<DiagnoseRequest, 'without' | 'nodes'>,
+  hosts: readonly { readonly host: Host }[],
+  snapshot: Snapshot,
+): Promise<UnreadSelection> {
+  const stamps = new Map(
+    await onEveryHost(controller, { label: 'Measuring' }, hosts, async ({ host }) => {
+      const copies = new Map<string, CopyStamp>(await host.request('stamps', {}));
+      return [host.target.node, copies] as const;
+    }),
+  );
+  const planned = new Map(applied?.nodes.map((one) => [one.node, one]));
+  const cutoffs = new Map(
+    [...stamps].map(([node, copies]) => [
+      node,
+      applied ? (planned.get(node)?.quickCutoff ?? 0n) : quickCutoff(copies.values()),
+    ]),
+  );
+  const isOld = (node: string, { modifiedAt }: CopyStamp): boolean =>
+    modifiedAt < (cutoffs.get(node) ?? 0n);
+  const isUnchanged = (node: string, { changedAt }: CopyStamp): boolean => {
+    const scanned = planned.get(node)?.changedAt;
+    return changedAt !== null && scanned !== undefined && changedAt <= scanned;
+  };
+  // A backup is compared with the records of its segment.
+  const localNodes = nodes.filter(({ node }) =>
+    hosts.some(({ host }) => host.target.node === node && !host.isRemote),
+  );
+  const needed = new Set([
+    ...findBackups(controller.disk, localNodes, []).keys(),
+    ...(applied?.recheck ?? []),
+  ]);
+  const select = (isTrusted: typeof isOld): string[] =>
+    segmentsOfSealedSize(snapshot, stamps, without, isTrusted).filter((name) => !needed.has(name));
+  const names = new Set(select(applied ? isUnchanged : isOld));
+  const isQuick = !applied || applied.options.quick === true;
+  const sizeOnly = isQuick ? select(isOld).filter((name) => names.has(name)).length : null;
+  return { names, sizeOnly, cutoffs };
+}
+
+/** The segments that the verification must read even if they are unchanged, so that it reports them again. */
+export function segmentsToRecheck(
+  { segments, filled, errors, leftovers = [], notKnown = [] }: Diagnosis,
+  { snapshot }: Examination,
+): string[] {
+  const names = [
+    ...[...segments, ...filled, ...notKnown].map(({ segment }) => segment),
+    ...leftovers,
+    ...errors.flatMap(({ path }) => path.split('/')),
+  ];
+  return [...new Set(names)].filter((name) => snapshot?.byName.has(name)).sort();
+}
