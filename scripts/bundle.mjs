@@ -47,6 +47,7 @@ const NODES = [
 /** Widely used modules, split out so that commands need not load the whole COMPARE chunk. */
 const COPIES = [
   'format/healing/heal-bits',
+  'format/frame/frame-chain',
   'engine/cluster/running-nodes',
   'engine/copies/copy-directory',
   'engine/copies/copy-targets',

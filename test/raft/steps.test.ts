@@ -123,7 +123,8 @@ describe('without a majority of the Raft state', () => {
       'without_raft_majority',
       expect.arrayContaining(['malachi_log']),
     );
-    expect(JSON.stringify(steps)).not.toMatch(/"choices"|ADOPT_ORPHANED_LOG_DIR=true/);
+    expect(steps.flatMap(({ choices = [] }) => choices)).toMatchObject([{ rebuilds_raft: true }]);
+    expect(JSON.stringify(steps)).not.toContain('ADOPT_ORPHANED_LOG_DIR=true');
   });
 
   test("an old leader's disk alone is not reported as healthy", () => {

@@ -62,7 +62,16 @@ test('moves no healthy record, and each other block at most once in each directi
   expect(traffic(hosts).length - planning).toBeLessThan(7 * BLOCK_BYTES);
   expect(traffic(hosts).includes(HEALTHY_VALUE)).toBe(false);
   const requests = hosts.exchanges.filter(({ node }) => node === N1).map(({ kind }) => kind);
-  expect(requests).toEqual(['inventory', 'list', 'read', 'check', 'install', 'inventory']);
+  expect(requests).toEqual([
+    'inventory',
+    'list',
+    'read',
+    'check',
+    'install',
+    'inventory',
+    'stamps',
+    'inventory',
+  ]);
 });
 
 test('a diagnosis without a plan fetches no record, and leads to the plan', async () => {

@@ -38,7 +38,7 @@ const OPTIONS = {
   ),
   raftHistory: listOption(
     '--raft-history <node[/uid]>',
-    "with --rebuild-raft, DATA LOSS: keep this member's history of a Raft group that has several",
+    "with --rebuild-raft, DATA LOSS: keep this member's history of a Raft group that has several, or accept its possibly incomplete log",
     String,
   ),
   donors: listOption(

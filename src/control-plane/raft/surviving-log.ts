@@ -35,6 +35,7 @@ export class SurvivingLog implements SalvageSink {
   readonly runs: Run[] = [];
   /** The time of the first entry, in epoch milliseconds. */
   startedAt: bigint | null = null;
+  isTorn = false;
   #epoch = 0;
   #path = '';
   #isInWal = false;
@@ -75,6 +76,10 @@ export class SurvivingLog implements SalvageSink {
 
   hole(): void {
     this.#epoch++;
+  }
+
+  tear(): void {
+    this.isTorn = true;
   }
 
   entry(index: number, term: number, bytes: Buffer, checksum: number): void {

@@ -100,7 +100,10 @@ export async function readHistory(disk: Disk, quarantines: readonly string[]): P
   };
   for (const path of quarantines) {
     if (realDirectory(disk, path) === null)
-      throw new InvalidInputError(`${path}: expected a quarantine, found no directory`, 'ENOENT');
+      throw new InvalidInputError(
+        `${path}: expected a quarantine, found no directory. Give its path, or the volumes of the nodes`,
+        'ENOENT',
+      );
     await visit(path, null);
   }
   return history;

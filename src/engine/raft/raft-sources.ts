@@ -68,7 +68,7 @@ export function raftWarnings({
     ...uncertainties.map(({ group, message }) => `Uncertain in group ${group}: ${message}.`),
     ...(minority
       ? [
-          `No majority of the ${minority.voters.length} members of group ${minority.name} could be read in full, so the metadata may be out of date. Add the other nodes' Raft directories.`,
+          `No majority of the ${minority.voters.length} members of group ${minority.name} could be read in full, so the metadata may be out of date. Add any other Raft directory that exists.`,
         ]
       : []),
   ];

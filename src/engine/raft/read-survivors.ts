@@ -14,6 +14,7 @@ import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import {
   refuseRebuild,
   type Survivor,
+  type SurvivingMember,
   type SurvivingSnapshot,
 } from '../../policy/rebuild/histories.js';
 import { MAX_CONFIG_BYTES, pathsIn, readRaftSnapshot } from './member-directory.js';
@@ -28,7 +29,7 @@ export function readSurvivors(
   node: string,
   directory: string,
   caches: Map<string | undefined, HashCache>,
-): Survivor[] {
+): SurvivingMember[] {
   if (pathExists(disk, join(directory, 'snapshot_store')))
     throw refuseRebuild(`${node} has a shared snapshot store, which is not supported`);
   const rowsOf = (name: string, isValid: typeof isNamesRow) =>
@@ -77,10 +78,7 @@ export function readSurvivors(
     pathExists(disk, join(directory, START_MARKER)) &&
     wals.every((path) => disk.stat(path).size === 0);
   if (hasLostWal) for (const log of logs.values()) log.hole();
-  // A corrupt row of names.dets can name a member that never existed.
-  return members.flatMap(({ group, ...member }) =>
-    group === undefined ? [] : { ...member, group },
-  );
+  return members;
 }
 
 /** Passes the intact entries of a segment or WAL to the sinks, which are keyed by uid. */

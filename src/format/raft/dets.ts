@@ -36,6 +36,8 @@ const MIN_SLOTS = 256;
 const MAX_ROW_BYTES = 4096;
 const MAX_COLUMNS = 4;
 const MAX_ROWS = 100_000;
+const MAX_BLOCK_ROWS = 10_000;
+const REPAIR_CHUNK_BYTES = 8192;
 const COMPRESSED = 80;
 
 export function parseDets(bytes: Buffer): DetsTable {
@@ -87,10 +89,11 @@ function indexedRows(bytes: Buffer): DetsRow[] {
     const [size, start] = [u32(bytes, pair), u32(bytes, pair + 4)];
     if (size === 0 && start === 0) continue;
     check(u32(bytes, start) === size && u32(bytes, start + 4) === MAGIC.block);
-    const first = rows.length;
-    readBlock(bytes, start, rows);
+    const block = readBlock(bytes, start);
+    rows.push(...block);
+    check(rows.length <= MAX_ROWS);
     // A row with a corrupt key is listed, but cannot be looked up.
-    for (const [key] of slots === MIN_SLOTS ? rows.slice(first) : [])
+    for (const [key] of slots === MIN_SLOTS ? block : [])
       check(typeof key !== 'string' || atomHash(key) % MIN_SLOTS === slot);
     extents.push({ start, bytes: 2 ** Math.ceil(Math.log2(size)) });
   }
@@ -130,8 +133,11 @@ function scannedRows(bytes: Buffer): DetsRow[] {
   const rows: DetsRow[] = [];
   let at = bytes.indexOf(BLOCK_MAGIC, 4);
   for (; at >= 0 && rows.length < MAX_ROWS; at = bytes.indexOf(BLOCK_MAGIC, at + 4)) {
+    // Erlang stops at a block that could be valid, but ends after the file.
+    const size = u32(bytes, at - 4);
+    if (at - 4 + size > bytes.length && size <= REPAIR_CHUNK_BYTES) break;
     try {
-      readBlock(bytes, at - 4, rows);
+      rows.push(...readBlock(bytes, at - 4));
     } catch (error) {
       if (!(error instanceof RaftFormatError)) throw error;
     }
@@ -139,18 +145,21 @@ function scannedRows(bytes: Buffer): DetsRow[] {
   return rows;
 }
 
-function readBlock(bytes: Buffer, start: number, rows: DetsRow[]): void {
+/** One corrupt row makes the whole block unusable. */
+function readBlock(bytes: Buffer, start: number): DetsRow[] {
+  const rows: DetsRow[] = [];
   const end = start + u32(bytes, start);
   for (let at = start + 8; at < end; at += u32(bytes, at)) {
     const size = u32(bytes, at);
     check(size > 4 && size <= MAX_ROW_BYTES && at + size <= Math.min(end, bytes.length));
-    check(bytes[at + 5] !== COMPRESSED && rows.length < MAX_ROWS);
+    check(bytes[at + 5] !== COMPRESSED && rows.length < MAX_BLOCK_ROWS);
     const term = decodeTerm(bytes.subarray(at + 4, at + size));
     const row = elementsOf(term);
     // Erlang refuses an atom that is not valid UTF-8.
     check(row.length > 0 && !keyOf(term).includes('\uFFFD'));
     rows.push(row.slice(0, MAX_COLUMNS + 1).map((item) => (isNested(item) ? null : item)));
   }
+  return rows;
 }
 
 /** Nested terms are not needed, and keeping them could exhaust the memory. */

@@ -20,6 +20,8 @@ export interface SalvageSink {
   entry(index: number, term: number, bytes: Buffer, checksum: number): void;
   /** Entries may be missing at this point. */
   hole(): void;
+  /** The file ends with an incomplete record, as it can after a crash. */
+  tear?(): void;
 }
 
 const SEGMENT_MAGIC = 'RASG';
@@ -125,6 +127,7 @@ export function salvageWal(source: ByteSource, sinks: ReadonlyMap<string, Salvag
   const writers = new Map<number, SalvageSink | undefined>();
   const end = Math.min(writtenEnd(source, 0), size - 3 - WAL.fixedBytes);
   let isAfterCorruption = false;
+  let intactEnd: number = WAL.headerBytes;
   for (let start = WAL.headerBytes; start < end;) {
     const flags = window.uint(start, 3);
     const uidBytes = (flags & WAL.known) === 0 ? window.uint(start + 3, 2) : null;
@@ -151,8 +154,9 @@ export function salvageWal(source: ByteSource, sinks: ReadonlyMap<string, Salvag
         bytes.subarray(at + 16, at + 16 + length),
         checksum,
       );
-    start = position + WAL.fixedBytes + length;
+    start = intactEnd = position + WAL.fixedBytes + length;
   }
+  if (intactEnd < size) for (const sink of sinks.values()) sink.tear?.();
 }
 
 /** The length of the entry whose checksum is at `position`; 0 unless the entry is intact. */

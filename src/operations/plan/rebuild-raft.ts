@@ -20,7 +20,7 @@ import {
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { blocksOf, lacksMajority } from '../../policy/plan/copy-files.js';
 import type { PlanContents, PlannedGroup, RaftFile, RaftPlan } from '../../policy/plan/plan.js';
-import { refuseRebuild, type Survivor } from '../../policy/rebuild/histories.js';
+import { refuseRebuild, type SurvivingMember } from '../../policy/rebuild/histories.js';
 import { mergeCluster, type RebuiltGroup } from '../../policy/rebuild/merge-cluster.js';
 import { hasMergedLog } from '../../policy/rebuild/merge-group.js';
 import type { StartDecision } from '../../policy/start/decide-start.js';
@@ -58,7 +58,7 @@ export async function rebuildRaft(
   const { disk } = controller;
   const { without = [], choices } = request;
   const fetched = await fetchRaft(controller, request, scratch);
-  const members: Survivor[] = [];
+  const members: SurvivingMember[] = [];
   const caches = new Map<string | undefined, HashCache>();
   for (const { node, copy } of fetched) {
     if (copy !== null) members.push(...readSurvivors(disk, node, copy, caches));
@@ -80,6 +80,10 @@ export async function rebuildRaft(
   const raft = combineMembers([...readings.values()], (each) => replayGroups(disk, each));
   const [fault] = [...raft.faults, ...raft.conflicts];
   if (fault) throw refuseRebuild(`the merged state is not usable: ${fault.message}`);
+  if (raft.groups.length === 0)
+    throw refuseRebuild(
+      'no surviving group stores topics. Restore the Raft directories from a backup',
+    );
   const metadata = pinMetadata([scratch], { snapshot: snapshotOf(disk, [], raft), raft });
   return { metadata, groups: groups.map(({ summary }) => summary), nodes: rebuilt };
 }

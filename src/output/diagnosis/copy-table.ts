@@ -43,11 +43,11 @@ export function renderCopies(diagnosis: Diagnosis, showAll: boolean, style: Styl
   if (copies.length === 0) return '';
   const isShort = showAll || copies.length <= SHOWN_COPIES;
   const bySegment = isShort ? copies.map((one) => [one]) : groupedBySegment(copies, diagnosis);
-  const groups =
-    isShort || bySegment.length <= SHOWN_ROWS
-      ? bySegment
-      : groupBy(copies, ({ state, action, copy }) => `${action} ${state} ${copy.node}`).values();
-  const rows = [...groups].map((group) => rowOf(group, showAll, style));
+  const byNode = groupBy(copies, ({ state, action, copy }) => `${action} ${state} ${copy.node}`);
+  const isListed = isShort || (bySegment.length <= SHOWN_ROWS && byNode.size > 1);
+  const rows = [...(isListed ? bySegment : byNode.values())].map((group) =>
+    rowOf(group, showAll, style),
+  );
   return `${renderTable(COLUMNS, rows, style)}\n`;
 }
 

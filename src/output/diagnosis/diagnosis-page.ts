@@ -8,7 +8,7 @@ import type { Style } from '../style.js';
 import { renderCopies } from './copy-table.js';
 import { headlineOf } from './headline.js';
 import { remarksOf, ageSentence, lossSentences } from './remarks.js';
-import { healthyStartSentences } from './start-text.js';
+import { healthyStartSentences, startBan } from './start-text.js';
 import { shownStep, stepDocument, stepsTitle, withPrerequisites } from './step-text.js';
 import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
 import { renderUnproven } from '../unproven-text.js';
@@ -102,14 +102,18 @@ function renderOwnUnproven({ segments }: Diagnosis, style: Style): string {
 }
 
 export function renderSteps(steps: readonly Step[], style: Style): string {
-  const head = steps.length > 1 ? paragraph(`${stepsTitle(steps)}:`, style) : '';
   // The offer of a rebuild is the next command, so it comes last.
   const offer = steps.find(({ choices }) => choices?.[0]?.rebuildsRaft);
-  const body = steps.map((step) =>
-    renderStep(step === offer ? { ...step, choices: [] } : step, steps.length, style),
-  );
   const ending = (offer ? shownStep(offer).choices : []).map(
     ({ text, commands }) => `\n${paragraphs([text], style)}${indented(commands)}`,
+  );
+  const ban = steps.find(({ raftAction }) => raftAction === 'keep_stopped');
+  // The other steps would not lead to a start.
+  if (offer && ban && !ban.choices && steps.every(({ kind }) => kind !== 'volume'))
+    return [paragraphs([startBan(ban)], style), ...ending].join('');
+  const head = steps.length > 1 ? paragraph(`${stepsTitle(steps)}:`, style) : '';
+  const body = steps.map((step) =>
+    renderStep(step === offer ? { ...step, choices: [] } : step, steps.length, style),
   );
   return [head, ...body, ...ending].join('');
 }

@@ -66,17 +66,21 @@ export const RAFT_STEP_TEXT: Readonly<Record<RaftAction, (step: Step) => string>
     `Do not set ${ADOPT}. Move the state of the other name aside.`,
   move_aside: ({ nodes }) =>
     `Move the damaged Raft state of ${namesOf(nodes)} aside. If the node is running, stop it first.`,
-  keep_stopped: ({ withoutRaftMajority, choices, cause }) =>
-    [
-      `Do not start or restart any node, and do not set ${ADOPT}: the cluster could lose its metadata and then delete every segment.`,
-      ...(cause === 'running' ? ['Do not stop a running node either.'] : []),
-      choices
-        ? 'A Raft group has conflicting logs.'
-        : `No majority of the nodes is known to have intact and current Raft state${withoutRaftMajority ? ` for ${groupsText(withoutRaftMajority)}` : ''}.`,
-      'If a Raft directory is stored elsewhere, mount it or pass it with --ra-dir.',
-      'Otherwise back up every volume. A plan can rebuild the Raft state of stopped nodes if one member of each group survives, and malachi dump can always read the records.',
-    ].join(' '),
+  keep_stopped: (step) =>
+    `${startBan(step)} Otherwise back up every volume. A plan can rebuild the Raft state of stopped nodes if one member of each group survives, and malachi dump can always read the records.`,
 };
+
+/** Why no node may start. */
+export function startBan({ withoutRaftMajority, choices, cause }: Step): string {
+  return [
+    `Do not start or restart any node, and do not set ${ADOPT}: the cluster could lose its metadata and then delete every segment.`,
+    ...(cause === 'running' ? ['Do not stop a running node either.'] : []),
+    choices
+      ? 'A Raft group has conflicting logs.'
+      : `No majority of the nodes is known to have intact and current Raft state${withoutRaftMajority ? ` for ${groupsText(withoutRaftMajority)}` : ''}.`,
+    'If a Raft directory is stored elsewhere, mount it or pass it with --ra-dir.',
+  ].join(' ');
+}
 
 function groupsText(groups: readonly string[]): string {
   return groups.length === 1 ? `group ${groups.join()}` : count(groups.length, 'group');

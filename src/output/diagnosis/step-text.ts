@@ -209,7 +209,7 @@ function startLossSentences({ loses = [] }: Step): string[] {
 export function excludedNodeWarnings(nodes: readonly string[]): string[] {
   if (nodes.length === 0) return [];
   return [
-    `Records stored only on ${sentenceList(nodes)} could not be checked. Before starting an excluded node, run diagnose with its log directory, even if that is empty.`,
+    `Records stored only on ${sentenceList(nodes)} could not be checked, and the cluster has fewer replicas until the disk is replaced. Before starting an excluded node, run diagnose with its log directory, even if that is empty.`,
   ];
 }
 

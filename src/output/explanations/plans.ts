@@ -29,6 +29,24 @@ export const plans: ExplanationGroup = {
         'the final diagnosis says so. Until then, "malachi restore PLAN --apply" undoes the plan.',
     },
     {
+      term: 'quick',
+      summary: 'a diagnosis that checks old sealed segments by size only',
+      what:
+        'With --quick, a sealed segment is not read if every copy has the sealed size and was last ' +
+        'written well before the outage. Corruption in such a segment is not found.',
+      next: 'Use it after a crash or a power cut, not after a disk fault. Run "malachi scrub" once the nodes are up.',
+    },
+    {
+      term: 'rebuild',
+      aliases: ['rebuild-raft', 'raft-history'],
+      summary: 'a plan that writes new Raft directories from the surviving entries',
+      what:
+        '"malachi diagnose --plan-out FILE --rebuild-raft" merges the surviving entries of each Raft ' +
+        'group. Applying the plan replaces the Raft directory of each node that needs it, and moves ' +
+        'the old directory to the quarantine. A gap or an unchosen history stops the rebuild.',
+      next: 'Give the volumes of all nodes, including empty ones. Protect FILE.blocks: it contains password hashes.',
+    },
+    {
       term: 'hosts',
       aliases: ['ssh', 'exec', 'remote host', 'controller'],
       summary: 'the cluster file key that says how to reach remote nodes',
@@ -43,7 +61,7 @@ export const plans: ExplanationGroup = {
       term: 'agent',
       summary: 'the process that serves one request on a remote host',
       what:
-        'diagnose, report, apply and restore run "malachi agent" through the ssh destination or ' +
+        'A command with remote targets runs "malachi agent" through the ssh destination or ' +
         'command prefix of each host. The agent uses standard input and output, opens no port, ' +
         'and exits after one request.',
       next: 'Nothing. Do not run the agent yourself.',

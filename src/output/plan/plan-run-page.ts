@@ -105,7 +105,7 @@ function changedNodes({ nodes, plan }: PlanRun): (NodeRun & { readonly planned: 
 function nodeTable(run: PlanRun, head: string, { style }: PlanRunView): string {
   const columns: Column[] = [
     { head: 'NODE', flexible: true },
-    { head: 'COPIES IN PLAN', align: 'right' },
+    { head: run.plan.raftGroups ? 'DIRECTORIES IN PLAN' : 'COPIES IN PLAN', align: 'right' },
     { head, align: 'right' },
   ];
   const rows = changedNodes(run).map(({ node, planned, changedCopies, pendingCopies }) => [
@@ -176,7 +176,7 @@ function renderUndone(run: PlanRun, view: PlanRunView): string {
     );
   const outcome = nodes.some(hasFailed)
     ? `Plan ${plan.id} is only partly undone. ${RESUME}`
-    : `Undid plan ${plan.id}. The copies are as they were before this plan, and its backups were removed. Run malachi diagnose before starting any node.`;
+    : `Undid plan ${plan.id}. The copies${rebuiltNodes(plan).length > 0 ? ' and the Raft state' : ''} are as they were before this plan, and its backups were removed. Run malachi diagnose before starting any node.`;
   return joinSections([nodeTable(run, 'RESTORED', view), paragraphs([outcome], view.style)]);
 }
 

@@ -6,7 +6,6 @@ import { DATA_LOSS } from '../../policy/runbook/step.js';
 import { paragraphs } from '../prose.js';
 import type { Style } from '../style.js';
 import { renderTable, type Column } from '../table.js';
-import { shortList } from '../words.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'RAFT GROUP', flexible: true, title: true },
@@ -14,7 +13,6 @@ const COLUMNS: readonly Column[] = [
   { head: 'UNCOMMITTED', align: 'right' },
   { head: 'SOURCE', nodes: true },
 ];
-const MAX_NAMES = 3;
 
 /** Empty if the plan has no Raft part. */
 export function renderRaftReview(plan: ClusterPlan, style: Style): string {
@@ -42,7 +40,7 @@ export function raftWarnings({ raftGroups: groups = [], options }: ClusterPlan):
     ...groups.flatMap(droppedSentences),
     ...(risky.length > 0
       ? [
-          `Warning: fewer than half of the members of ${shortList(risky, MAX_NAMES)} survive. Their newest entries, such as new users or consumer offsets, may be missing without a trace.`,
+          `Warning: fewer than half of the members of ${risky.length === groups.length ? 'each Raft group' : sentenceList(risky)} survive. The newest entries, such as new topics, users or consumer offsets, may be lost, and this cannot be detected.`,
         ]
       : []),
     ...(groups.length > 0 && options.without.length > 0

@@ -35,6 +35,9 @@ export interface Survivor {
   } | null;
 }
 
+/** The group is `undefined` if neither `config` nor `names.dets` gives it. */
+export type SurvivingMember = Omit<Survivor, 'group'> & { readonly group: string | undefined };
+
 export type History = readonly Survivor[];
 
 export function refuseRebuild(reason: string): RefusedError {
@@ -42,7 +45,10 @@ export function refuseRebuild(reason: string): RefusedError {
 }
 
 /** Equal terms prove nothing: `ra` appends to an unrelated log whose terms happen to match. */
-export function relationOf(a: Survivor, b: Survivor): 'shared' | 'contradictory' | 'unknown' {
+export function relationOf(
+  a: SurvivingMember,
+  b: SurvivingMember,
+): 'shared' | 'contradictory' | 'unknown' {
   let isShared = false;
   for (const { x, y, first, last } of overlaps(a.log.runs, b.log.runs)) {
     const isSame = x.term === y.term && haveSameEntries(x, y, first, last);
@@ -51,7 +57,7 @@ export function relationOf(a: Survivor, b: Survivor): 'shared' | 'contradictory'
       return 'contradictory';
     isShared ||= isSame;
   }
-  const hasSnapshotOf = ({ snapshot }: Survivor, other: Survivor): boolean =>
+  const hasSnapshotOf = ({ snapshot }: SurvivingMember, other: SurvivingMember): boolean =>
     snapshot !== null &&
     snapshot.term ===
       (other.snapshot?.index === snapshot.index ? other.snapshot : other.log.runAt(snapshot.index))
@@ -76,11 +82,11 @@ export function historiesOf(members: readonly Survivor[]): History[] {
 }
 
 /** The commands of the longest log, not counting those in a snapshot. */
-export function countCommands(history: History): number {
+export function countCommands(history: readonly SurvivingMember[]): number {
   return Math.max(...history.map(({ log }) => sumOf(log.runs, ({ commands }) => commands)));
 }
 
-export function hasCommands(history: History): boolean {
+export function hasCommands(history: readonly SurvivingMember[]): boolean {
   return countCommands(history) > 0 || history.some(({ snapshot }) => snapshot);
 }
 

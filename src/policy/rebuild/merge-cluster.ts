@@ -11,12 +11,14 @@ import {
   isNamedBy,
   nodesOf,
   refuseRebuild,
+  relationOf,
   type Survivor,
+  type SurvivingMember,
 } from './histories.js';
 import { mergeGroup, type MergedGroup } from './merge-group.js';
 
 export interface MergeRequest {
-  readonly members: readonly Survivor[];
+  readonly members: readonly SurvivingMember[];
   /** The nodes whose volumes were read, and those that the operator has declared lost. */
   readonly nodes: readonly string[];
   readonly without: readonly string[];
@@ -29,7 +31,9 @@ export interface RebuiltGroup extends MergedGroup {
 }
 
 /** @throws RefusedError `ERAFT`; InvalidInputError for a choice that names no member. */
-export function mergeCluster({ members, nodes, without, choices }: MergeRequest): RebuiltGroup[] {
+export function mergeCluster(request: MergeRequest): RebuiltGroup[] {
+  const { nodes, without, choices } = request;
+  const members = namedMembers(request.members);
   const typo = choices.find((choice) => !members.some((one) => isNamedBy(choice, one)));
   if (typo !== undefined)
     throw new InvalidInputError(
@@ -51,6 +55,7 @@ export function mergeCluster({ members, nodes, without, choices }: MergeRequest)
   const merged = groups.flatMap(({ histories, chosen }) => {
     if (typeof chosen === 'string') return [];
     const group = mergeGroup(chosen, histories);
+    requireKnownEnd(group, choices);
     const dropped = histories
       .filter((history) => history !== chosen && hasCommands(history))
       .map((history) => ({ nodes: nodesOf(history), commands: countCommands(history) }));
@@ -64,6 +69,37 @@ export function mergeCluster({ members, nodes, without, choices }: MergeRequest)
       `the volume of ${sentenceList(absent)} was not given, and may have newer entries. Add the volume, even if it is empty. If its disk is permanently lost, add --without NODE`,
     );
   return merged;
+}
+
+/** A member of an unknown group can be left out only if a named member has the same history. */
+function namedMembers(members: readonly SurvivingMember[]): Survivor[] {
+  const named = members.filter((one): one is Survivor => one.group !== undefined);
+  const orphan = members.find(
+    (one) =>
+      one.group === undefined &&
+      hasCommands([one]) &&
+      named.every((other) => relationOf(one, other) !== 'shared'),
+  );
+  if (orphan)
+    throw refuseRebuild(
+      `${orphan.node}/${orphan.uid} has entries, but neither its config file nor names.dets gives its group. Restore either file from a backup or, if the member is obsolete, move its directory aside`,
+    );
+  return named;
+}
+
+/** Without a majority, a member's own files are the only evidence that its log is complete. */
+function requireKnownEnd(
+  { group, members, voters }: MergedGroup,
+  choices: readonly string[],
+): void {
+  const nodes = nodesOf(members);
+  const isAccepted = members.some((one) => choices.some((choice) => isNamedBy(choice, one)));
+  const hasKnownEnd = members.some(({ term, log }) => term > 0 && !log.isTorn && !log.endsInDamage);
+  if (2 * nodes.length > voters.length || hasKnownEnd || isAccepted) return;
+  throw refuseRebuild(
+    `group ${group} survives only on ${sentenceList(nodes)}, where the end of the log or meta.dets is damaged, so entries may be missing. ` +
+      `Find another Raft directory, or accept the log as it is with --raft-history ${nodes[0]}`,
+  );
 }
 
 function summaryOf(merged: MergedGroup): Omit<PlannedGroup, 'dropped'> {

@@ -95,7 +95,9 @@ export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[]
     ({ raftAction, layout }) => raftAction === 'backup' || layout === 'no_log_directory',
   );
   const helps = first?.layout ? nodesIn(start, 'intact').length > 0 : mayRebuild(start);
-  if (!helps || running.length + absent.length > 0 || (isRemote && !hasAgents)) return [...steps];
+  const blank = steps.flatMap(({ layout, nodes }) => (layout === 'no_log_directory' ? nodes : []));
+  const isComplete = absent.every((node) => blank.includes(node));
+  if (!helps || running.length > 0 || !isComplete || (isRemote && !hasAgents)) return [...steps];
   const options = [
     ...inputOptions.filter(({ flag }) => flag !== '--metadata'),
     ...optionsOf('--without', without),
@@ -103,7 +105,10 @@ export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[]
     { flag: '--rebuild-raft' },
   ];
   const choice: Choice = {
-    when: 'Instead of these steps, plan a rebuild of the Raft state. The nodes then start together, without special settings',
+    when:
+      start.order.kind === 'forbidden' && !first?.layout
+        ? 'Otherwise plan a rebuild from the surviving Raft state. Its review shows any risk, and applying it backs up the old state'
+        : 'Instead of all these steps, you can plan a rebuild of the Raft state. The nodes then start together, without special settings',
     host: null,
     commands: [{ name: 'diagnose', options }],
     rebuildsRaft: true,

@@ -16,7 +16,7 @@ export function resolveRoot({ disk, target }: Agent): string {
   const root = realDirectory(disk, target.root);
   if (root === null)
     throw new InvalidInputError(
-      `${target.root}: expected the log directory, found no directory. Check that the volume is mounted. If the disk was replaced, create the directory as the node's user`,
+      `${target.root}: expected the log directory, found no directory. Check that the volume is mounted. If the disk was replaced, diagnose with --plan-out plan.json --rebuild-raft: that plan creates the directory`,
       'ENOENT',
     );
   checkNodeRoots(disk, [{ node: target.node, root }], target);

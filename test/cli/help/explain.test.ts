@@ -201,6 +201,7 @@ describe('coverage of the terms in the output', () => {
     const inner = [
       'EPIPE',
       'ESRCH',
+      'EXDEV',
       'EINVAL',
       'EAGAIN',
       'ENOTSUP',

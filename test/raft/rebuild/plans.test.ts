@@ -1,4 +1,4 @@
-import { chmodSync, cpSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chmodSync, cpSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { entryHash } from '../../../src/format/raft/entry-hash.js';
@@ -101,6 +101,11 @@ describe('refuses to guess', () => {
       /do not list orders-r0-s6/,
     ],
     [
+      'entries of an unknown group',
+      (root) => pathsBelow(root, /names\.dets$|ELIXIR\w+\/config$/).forEach(remove),
+      /has entries, but neither its config file nor names\.dets gives its group/,
+    ],
+    [
       'a group without a member',
       (root) => pathsBelow(root, /MALACH\w+$/).forEach(remove),
       /group malachi_log/,
@@ -114,6 +119,17 @@ describe('refuses to guess', () => {
       message: expect.stringMatching(reason) as string,
     });
     expect(readTree(root)).toEqual(damaged);
+  });
+
+  test.each<[string, RegExp, (path: string) => void]>([
+    ['without meta.dets', /meta\.dets$/, remove],
+    ['with a torn WAL', /\.wal$/, (path) => appendFileSync(path, Buffer.alloc(100))],
+  ])('about a lone survivor %s, until the operator accepts its log', async (_, files, damage) => {
+    const { root, plan } = remoteVolumes('two-raft-lost');
+    pathsBelow(root, files).forEach((path) => damage(path));
+    await expect(plan()).rejects.toThrow(`as it is with --raft-history ${N1}`);
+    const accepted = await plan([N1]);
+    expect(accepted.plan && rebuiltNodes(accepted.plan)).toContain(N2);
   });
 
   test('about a member whose volume was not given', async () => {
@@ -142,6 +158,14 @@ describe('refuses to guess', () => {
     });
     expect((await hosts.run('apply')).diagnosis?.summary.isHealthy).toBe(true);
   });
+});
+
+test('offers the rebuild for a volume without a log directory', async () => {
+  const { stdout } = await runInProcess([
+    'diagnose',
+    unpackVolumes('volume-lost', tempDirectory()),
+  ]);
+  expect(stdout).toMatch(/--plan-out plan\.json --rebuild-raft\n$/);
 });
 
 test('offers the rebuild, and shows no password hash anywhere', async () => {

@@ -17,6 +17,8 @@ import { randomFrom } from '../../helpers/records/random.js';
 
 const SEEDS = Number(process.env['RAFT_SEEDS'] ?? 6);
 const FIRST = Number(process.env['RAFT_FIRST'] ?? 1);
+/** A block of names.dets that Erlang skips, two groups without a name, and a log without a known end. */
+const REGRESSIONS = [1261, 1535, 1781, 1708];
 const CLUSTERS = ['short', 'sharded', 'snapshot', 'short', 'restarted', 'boot/reflushed'];
 
 /** Returns `refused` if the plan was refused, which must change nothing. */
@@ -106,7 +108,8 @@ describe.runIf(RABBITMQ_PREFIX)('the real ra applies the same commands after a r
     expect(others).toEqual([first, first]);
   });
 
-  test.each(Array.from({ length: SEEDS }, (_, n) => FIRST + n))('seed %i', async (seed) => {
+  const seeds = Array.from({ length: SEEDS }, (_, n) => FIRST + n);
+  test.each([...new Set([...REGRESSIONS, ...seeds])])('seed %i', async (seed) => {
     const random = randomFrom(Math.imul(seed, 0x9e3779b1) >>> 1);
     const name = itemAt(CLUSTERS, seed % CLUSTERS.length);
     const root = intactVolumes(name);
