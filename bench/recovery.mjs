@@ -18,8 +18,16 @@ const VALUE_BYTES = 1024;
 /** The records that each host lacks at the end of every active segment. */
 const LAG = [0, 5, 10];
 const YESTERDAY = Date.now() / 1000 - 86_400;
-/** Counts the bytes in each direction. `$0` is the file for the counts. */
-const COUNTER = 'exec 3>>"$0"; tee >(wc -c >&3) | "$@" | tee >(wc -c >&3)';
+/** Makes the controller report the bytes that pass through the pipes of its agents. */
+const COUNTER = `
+  import processes from 'node:child_process';
+  import { appendFileSync } from 'node:fs';
+  const { spawn } = processes;
+  processes.spawn = (...call) => {
+    const child = spawn(...call);
+    return child.on('close', () => appendFileSync('traffic', child.stdin.bytesWritten + child.stdout.bytesRead + ' '));
+  };`;
+const counter = `--import=data:text/javascript,${encodeURIComponent(COUNTER)}`;
 
 function writeSegment(directory, topic, seq, mib, state) {
   const count = Math.round((mib * MIB) / VALUE_BYTES);
@@ -69,7 +77,7 @@ function writeCluster(directory) {
       topic(`new${at}`, [writeSegment(directory, `new${at}`, 0, ACTIVE_MIB, 'active')]),
     ),
   ];
-  const exec = ['bash', '-c', COUNTER, join(directory, 'traffic'), process.execPath];
+  const exec = [process.execPath];
   const byNode = (value) => Object.fromEntries(HOSTS.map((host, at) => [NODES[at], value(host)]));
   const cluster = {
     nodes: byNode((host) => join(directory, host, 'log')),
@@ -93,6 +101,7 @@ function recover(...options) {
     timed([
       process.execPath,
       reporter,
+      counter,
       bin,
       ...words,
       '--cluster',
@@ -108,11 +117,10 @@ function recover(...options) {
   ];
   const sent = fs
     .readFileSync('traffic', 'utf8')
-    .split('\n')
+    .split(' ')
     .reduce((sum, line) => sum + Number(line), 0);
   const result = {
-    // The counter reads the traffic twice more than a real connection would.
-    read: bytesRead() - before - 2 * sent,
+    read: bytesRead() - before,
     sent,
     cpu: runs[0].cpu + runs[1].cpu,
     elapsed: runs[0].elapsed + runs[1].elapsed,
@@ -132,7 +140,7 @@ function report(
 ) {
   console.log(`${title}: ${elapsed.toFixed(1)} s, controller ${peakMib.toFixed(0)} MiB`);
   console.log(
-    `  read ${(read / size).toFixed(1)} times ${sizeName}, CPU ${(cpu / base).toFixed(1)} times ${baseName}`,
+    `  read ${(read / size).toFixed(1)} times ${sizeName}, CPU ${cpu.toFixed(1)} s or ${(cpu / base).toFixed(1)} times ${baseName}`,
   );
   console.log(`  sent ${inMib(sent)}, backed up ${inMib(backups)}, plan ${inMib(plan)}`);
 }
@@ -142,7 +150,9 @@ withDirectory((directory) => {
   writeCluster(directory);
   const [cluster, active, disk] = ['n?/log', 'n?/log/new*', 'n1/log'].map(bytesOf);
   console.log(`${MACHINE}; cluster ${inMib(cluster)}, active copies ${inMib(active)}`);
-  const cat = [timed(['bash', '-c', 'find n?/log -name "*.log" -exec cat {} +']).cpu, 'cat'];
+  // The first run fills the page cache.
+  const catAll = () => timed(['bash', '-c', 'sync; find n?/log -name "*.log" -exec cat {} +']).cpu;
+  const cat = [Math.min(catAll(), catAll()), 'cat'];
   report('Power cut', recover(), [cluster, 'the cluster'], cat);
   timed(
     [

@@ -15,7 +15,7 @@ export interface ConnectionEnd {
 /** A byte stream to a process on another host. Tests replace it to inject faults. */
 export interface Connection {
   /** Writes the chunks in the background, with backpressure, and then closes the input. */
-  send(chunks: Iterator<Uint8Array>): void;
+  send(chunks: AsyncIterable<Uint8Array>): void;
   /** Ends early, without an error, if the connection is lost. */
   output(): AsyncIterable<Buffer>;
   /** Output counts as activity from now on. Until then it may be a banner that never ends. */
@@ -83,21 +83,20 @@ class ChildConnection implements Connection {
     );
   }
 
-  send(chunks: Iterator<Uint8Array>): void {
+  send(chunks: AsyncIterable<Uint8Array>): void {
     const { stdin } = this.#child;
-    const writeNext = (failure?: Error | null): void => {
-      if (failure || stdin.destroyed) return;
-      this.#touch();
-      try {
-        const chunk = chunks.next();
-        if (chunk.done === true) stdin.end();
-        else stdin.write(chunk.value, (error) => setImmediate(writeNext, error));
-      } catch (error) {
-        this.#sendError = error as Error;
-        stdin.end();
+    const writeAll = async (): Promise<void> => {
+      for await (const chunk of chunks) {
+        const failure = await new Promise((resolve) =>
+          stdin.write(chunk, (error) => setImmediate(resolve, error)),
+        );
+        if (failure || stdin.destroyed) return;
+        this.#touch();
       }
     };
-    writeNext();
+    void writeAll()
+      .catch((error: Error) => (this.#sendError = error))
+      .finally(() => stdin.end());
   }
 
   async *output(): AsyncGenerator<Buffer> {

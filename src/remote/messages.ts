@@ -14,6 +14,7 @@ import {
   size,
   u64,
 } from './plan-schema.js';
+import type { DigestedCopy, SourceQuery } from '../policy/plan/prefix-copies.js';
 import type { NodeRaft } from '../engine/raft/node-report.js';
 
 const faults = v.array(v.object({ path: v.string(), message: v.string() }));
@@ -150,6 +151,12 @@ const runRecord = v.object({
 /** `swapping`: the old Raft directory is set aside. `archiving`: the new one is in place too. */
 const raftProgress = v.picklist(['before', 'swapping', 'archiving', 'after']);
 
+const sourceQuery: v.GenericSchema<unknown, SourceQuery> = v.object({
+  prefixes: v.array(v.object({ name: fileName, bytes: size })),
+  isSealed: v.boolean(),
+  hasManifests: v.boolean(),
+});
+
 export const REQUESTS = {
   /** Finds the log directories at the target's path, which can also be a volume or a parent of volumes. */
   locate: v.object({}),
@@ -169,10 +176,24 @@ export const REQUESTS = {
   /** Measures each copy without reading it. */
   stamps: v.object({}),
   /** Lists the files of some segments with the digests of their blocks. */
-  list: v.object({ segments: names }),
-  /** Streams the requested blocks, in order. */
+  list: v.object({
+    segments: names,
+    /** Further segments whose copies the plan lists. The fingerprint omits them too. */
+    planned: names,
+  }),
+  /** Hashes some copies. For a source, also streams the indexes and manifests that its files should have. */
+  digest: v.object({
+    copies: v.array(v.object({ segment: v.string(), asSource: v.nullable(sourceQuery) })),
+  }),
+  /** Streams the requested ranges in order, each divided into blocks. */
   read: v.object({
-    files: v.array(v.object({ path: copyPath, name: fileName, blocks: v.array(size) })),
+    files: v.array(
+      v.object({
+        path: copyPath,
+        name: fileName,
+        ranges: v.array(v.object({ position: size, bytes: size })),
+      }),
+    ),
   }),
   /** Verifies that the plan can be applied or undone. A dry run takes no lock. */
   check: v.object({
@@ -195,7 +216,24 @@ const listedCopy = v.object({
   path: copyPath,
   /** A `linked` copy can supply records, but must not be changed. */
   access: v.picklist(['writable', 'linked', 'unreadable']),
+  stamp: v.optional(sha256),
   files,
+});
+
+const prefix = { bytes: size, sha256 };
+const digestedCopy: v.GenericSchema<unknown, DigestedCopy> = v.object({
+  path: copyPath,
+  isLinked: v.boolean(),
+  stamp: v.optional(sha256),
+  files: v.array(
+    v.object({
+      name: fileName,
+      ...prefix,
+      data: v.object(prefix),
+      prefixes: v.array(v.object(prefix)),
+    }),
+  ),
+  derived: files,
 });
 
 const changed = v.object({ changedCopies: size });
@@ -235,6 +273,10 @@ export const RESPONSES = {
     directories: v.array(copyPath),
     copies: v.array(listedCopy),
   }),
+  digest: v.object({
+    isSharded: v.boolean(),
+    copies: v.array(v.tuple([v.string(), digestedCopy])),
+  }),
   read: v.object({}),
   stamps: v.array(
     v.tuple([
@@ -260,7 +302,11 @@ export const RESPONSES = {
     volatileQuarantine: v.nullable(v.picklist(['memory', 'container'])),
     raft: v.array(nodeRaft),
   }),
-  install: changed,
+  install: v.object({
+    ...changed.entries,
+    /** By segment, the time of the last change to each copy that was read back. */
+    verified: v.array(v.tuple([v.string(), v.nullable(u64)])),
+  }),
   undo: changed,
 };
 

@@ -66,7 +66,13 @@ export function isCopyFileName(name: string): boolean {
 export const fileName = matching(isCopyFileName, 'the name of a segment file');
 
 const file = v.pipe(
-  v.object({ name: fileName, bytes: size, sha256, blocks: v.optional(v.array(sha256)) }),
+  v.object({
+    name: fileName,
+    bytes: size,
+    sha256,
+    blocks: v.optional(v.array(sha256)),
+    source: v.optional(v.object({ node: nodeName, path: copyPath, position: size })),
+  }),
   v.check(
     ({ bytes, blocks }) => !blocks || blocks.length === Math.ceil(bytes / BLOCK_BYTES),
     'one digest for each block of the file',
@@ -81,7 +87,9 @@ function isInstallable(copy: CopyPlan): boolean {
   return (
     changed.length > 0 &&
     changed.every(({ name }) => parseCopyFileName(name) !== null) &&
-    writtenFiles(copy).every(({ blocks }) => blocks)
+    writtenFiles(copy).every(({ bytes, blocks, source }) =>
+      source ? source.position <= bytes : blocks,
+    )
   );
 }
 
@@ -92,6 +100,7 @@ const copyFields: Schema<CopyPlan> = v.object({
   overrunRecords: u64,
   before: v.nullable(files),
   after: v.nullable(files),
+  stamp: v.optional(sha256),
 });
 
 const treePath = matching(
@@ -205,8 +214,22 @@ export const planContents: Schema<PlanContents> = v.object({
       }),
     ),
   ),
-  nodes: uniqueList(nodePlan, ({ node }) => node, 'node'),
+  nodes: v.pipe(
+    uniqueList(nodePlan, ({ node }) => node, 'node'),
+    v.check(hasOwnSources, 'sources that the plan lists and does not change'),
+  ),
 });
+
+function hasOwnSources(nodes: NodePlan[]): boolean {
+  const unchanged = new Set(
+    nodes.flatMap(({ node, copies }) =>
+      copies.flatMap(({ path, action }) => (action === 'none' ? `${node} ${path}` : [])),
+    ),
+  );
+  return nodes
+    .flatMap(({ copies }) => copies.flatMap(writtenFiles))
+    .every(({ source }) => !source || unchanged.has(`${source.node} ${source.path}`));
+}
 
 /**
  * Validates a value.

@@ -54,16 +54,17 @@ const volumesAt = (directory: string): MemoryHosts =>
 test('moves no healthy record, and each other block at most once in each direction', async () => {
   const hosts = hostsOf(outage({ valueBytes: 200_000 }));
   await hosts.plan();
-  // Three segments of five blocks, one corrupt block, and an overrun that touches three blocks.
-  expect(traffic(hosts).length).toBeLessThan(19 * BLOCK_BYTES);
+  // Two segments of five blocks, one corrupt block, and an overrun that touches three blocks.
+  expect(traffic(hosts).length).toBeLessThan(14 * BLOCK_BYTES);
   const planning = traffic(hosts).length;
   await hosts.run('apply');
-  // One corrupt block, the new end of the overrun copy, and the missing copy.
-  expect(traffic(hosts).length - planning).toBeLessThan(7 * BLOCK_BYTES);
+  // One corrupt block, the new end of the overrun copy, and the missing copy from and to a host.
+  expect(traffic(hosts).length - planning).toBeLessThan(12 * BLOCK_BYTES);
   expect(traffic(hosts).includes(HEALTHY_VALUE)).toBe(false);
   const requests = hosts.exchanges.filter(({ node }) => node === N1).map(({ kind }) => kind);
   expect(requests).toEqual([
     'inventory',
+    'digest',
     'list',
     'read',
     'check',

@@ -31,7 +31,7 @@ test('shows every segment to the engine, but stores only the current batch', asy
     raDir: null,
     ignoreFormat: false,
   });
-  const listing = await host.request('list', { segments: ['t-r0-s0'] });
+  const listing = await host.request('list', { planned: [], segments: ['t-r0-s0'] });
   const directories = [...listing.directories, 'shard_3/other-r0-s0'];
   const scratch = tempDirectory();
   const staging = new Staging(controller, scratch, [{ ...listing, directories, host }]);

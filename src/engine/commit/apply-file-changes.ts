@@ -43,6 +43,9 @@ export function applyFileChanges(
         disk.rename(path + PREPARED_SUFFIX, path);
         disk.syncDirectory(directory);
         break;
+      case 'append':
+        appendPrepared(disk, path, step.keepBytes, step.bytes);
+        break;
       case 'remove':
         removeIfExists(disk, path);
         isPending = true;
@@ -73,7 +76,19 @@ export function removeLeftovers(disk: Disk, directory: string): void {
     disk.unlink(join(directory, name));
 }
 
-function restoreFile(disk: Disk, path: string, { leftBytes, piecePath, sizeBytes }: PutBack): void {
+/** The prepared file stays until the change is complete. It identifies a partly appended end. */
+function appendPrepared(disk: Disk, path: string, keepBytes: number, sizeBytes: number): void {
+  withFile(disk, path + PREPARED_SUFFIX, (prepared) =>
+    writeAndClose(disk, disk.open(path, 'write'), (fd) => {
+      copyRange(disk, prepared, keepBytes, sizeBytes, fd, keepBytes);
+      disk.truncate(fd, sizeBytes);
+    }),
+  );
+}
+
+function restoreFile(disk: Disk, path: string, step: PutBack): void {
+  const { leftBytes, piecePath, sizeBytes } = step;
+  if (step.isAppended) return truncateFile(disk, path, leftBytes, sizeBytes);
   const write = (fd: number): void => {
     if (piecePath !== null)
       withFile(disk, piecePath, (piece) => copyRange(disk, piece, 0, piece.size, fd, leftBytes));

@@ -89,7 +89,7 @@ export function changeCopy(
     if (copy.bringsBatches === true) allowBatches(disk, logRoot);
     if (changes.length > 0) writeIntentMarker(disk, directory, copy, entry);
   } catch (error) {
-    const hasReadyFiles = changes.some(({ kind }) => kind === 'replace');
+    const hasReadyFiles = changes.some(({ kind }) => kind === 'replace' || kind === 'append');
     if (hasReadyFiles && isExpected(error)) discardPreparedFiles(disk, directory);
     throw error;
   }

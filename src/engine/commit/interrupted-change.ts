@@ -2,6 +2,7 @@ import { basename, isAbsolute, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
+import { withFile } from '../../disk/file-source.js';
 import {
   RefusedError,
   isExpected,
@@ -14,10 +15,16 @@ import { copyFileOf } from '../../format/layout/names.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import { listForChange } from '../copies/copy-directory.js';
 import type { CopyPlace } from '../copies/copy-targets.js';
-import { hasDigest } from '../quarantine/file-pieces.js';
-import { fileStates, requireIntactEntry, type FileStates } from '../quarantine/file-states.js';
+import { digestJoined, hasDigest } from '../quarantine/file-pieces.js';
+import {
+  fileStates,
+  requireIntactEntry,
+  type FileState,
+  type FileStates,
+} from '../quarantine/file-states.js';
 import { planFiles, requireSidecarSizes, stateAfter } from '../quarantine/quarantine-entry.js';
 import {
+  isUntouched,
   readManifest,
   type Manifest,
   type ManifestFile,
@@ -99,9 +106,7 @@ export function resumeInterruptedRepair(
   const work =
     checkRepairIntent(disk, copy, typeof options.quarantine === 'string') ??
     checkResumable(disk, copy, isInvalidEntryError, (_, states) =>
-      [...states]
-        .filter(([, state]) => state === 'as_it_was' || state === 'between')
-        .map(([file]) => preparedChange(disk, directory, file)),
+      [...states].flatMap(([file, state]) => remainingChange(disk, directory, file, state) ?? []),
     );
   const { changes = [], entry = NO_ENTRY } = work?.outcome === 'finished' ? work : {};
   if (options.apply) finishChange(disk, copy, changes, entry === NO_ENTRY ? null : entry, options);
@@ -182,6 +187,30 @@ function ownManifest(disk: Disk, entry: string, copy: MarkedCopy): Manifest {
 /** Whether the backup has no other hard link through which it could be truncated or modified. */
 function hasIndependentBackup(disk: Disk, entry: string, { before }: ManifestFile): boolean {
   return !before?.piece || disk.lstat(join(entry, before.piece.file)).linkCount === 1;
+}
+
+/** A change in place is repeated even if it looks complete, because it may not be durable yet. */
+function remainingChange(
+  disk: Disk,
+  directory: string,
+  file: ManifestFile,
+  state: FileState,
+): FileChange | null {
+  const { name, before, after } = file;
+  const isPending = state === 'as_it_was' || state === 'between';
+  if (!before || !after || before.leftBytes === 0 || isUntouched(file))
+    return isPending ? preparedChange(disk, directory, file) : null;
+  const { leftBytes: keepBytes, leftSha256: keptSha256 } = before;
+  if (keptSha256 === undefined) return { kind: 'cut', name, keepBytes, sizeBytes: after.bytes };
+  const path = join(directory, name);
+  const digest = unlessMissing(() =>
+    withFile(disk, path + PREPARED_SUFFIX, (tail) =>
+      withFile(disk, path, (head) => digestJoined(head, keepBytes, tail)),
+    ),
+  );
+  if (digest === after.sha256) return { kind: 'append', name, keepBytes, keptSha256, ...after };
+  if (isPending) throw cannotResume(`the prepared end of ${name} is missing or has changed`);
+  return null;
 }
 
 function preparedChange(disk: Disk, directory: string, { name, after }: ManifestFile): FileChange {

@@ -13,7 +13,11 @@ import { copyRange } from '../quarantine/file-pieces.js';
 
 /** Whether a step modifies an existing file instead of replacing or removing it. */
 export function isInPlace(step: ChangeStep): boolean {
-  return step.kind === 'cut' || (step.kind === 'put_back' && step.leftBytes > 0);
+  return (
+    step.kind === 'cut' ||
+    step.kind === 'append' ||
+    (step.kind === 'put_back' && step.leftBytes > 0)
+  );
 }
 
 /** Atomically replaces a hard-linked file with a copy that has the same owner and permissions. */

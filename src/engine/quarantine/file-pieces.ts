@@ -15,6 +15,14 @@ export function digestPadded(source: ByteSource, keepBytes: number, sizeBytes = 
   return hash.digest('hex');
 }
 
+/** The digest of `keepBytes` bytes of one file, followed by the later bytes of another. */
+export function digestJoined(head: ByteSource, keepBytes: number, tail: ByteSource): string {
+  const hash = createHash('sha256');
+  for (const piece of readInChunks(head, 0, keepBytes)) hash.update(piece);
+  for (const piece of readInChunks(tail, keepBytes, tail.size)) hash.update(piece);
+  return hash.digest('hex');
+}
+
 /** The size of a file, and the SHA-256 of its bytes. */
 export interface Digested {
   readonly bytes: number;

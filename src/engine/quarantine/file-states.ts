@@ -1,12 +1,13 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
-import { RefusedError } from '../../errors.js';
+import { RefusedError, unlessMissing } from '../../errors.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { copyFileOf } from '../../format/layout/names.js';
 import { readInChunks, readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { runToEnd } from '../../format/scan/walk.js';
+import { PREPARED_SUFFIX } from '../commit/apply-file-changes.js';
 import type { PresentFile } from '../copies/copy-directory.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import { digestPadded, hasDigest, matchesDigest, type Digested } from './file-pieces.js';
@@ -65,16 +66,18 @@ export function fileStates(
   const presentNames = new Set(presentFiles.map(({ name }) => name));
   const states = new Map<ManifestFile, FileState>();
   for (const file of manifest.files) {
-    const state = presentNames.has(file.name)
-      ? withFile(disk, join(manifest.directory, file.name), (source) =>
-          stateOfPresent(
+    const { name, before, after } = file;
+    const path = join(manifest.directory, name);
+    const stateOf = (source: ByteSource): FileState | null =>
+      before?.leftSha256 !== undefined && after
+        ? stateOfAppended(disk, path, before, after, source)
+        : stateOfPresent(
             disk,
             entry,
             file,
-            file.before?.piece?.holes ? new TolerantSource(source) : source,
-          ),
-        )
-      : stateOfAbsent(file);
+            before?.piece?.holes ? new TolerantSource(source) : source,
+          );
+    const state = presentNames.has(name) ? withFile(disk, path, stateOf) : stateOfAbsent(file);
     if (state === null) throw changed(manifest, `${file.name} was modified or removed`);
     states.set(file, state);
   }
@@ -124,6 +127,33 @@ function stateOfPresent(
     source.size <= Math.max(before.bytes, after.bytes) &&
     matchesBackup(disk, entry, before, source, readableBytes(source, baseOffset));
   return isPartlyRestored ? 'between' : null;
+}
+
+/** Only the prepared file can tell an interrupted append from records that a node has written since. */
+function stateOfAppended(
+  disk: Disk,
+  path: string,
+  { bytes, leftBytes, leftSha256 }: FileBefore,
+  after: Digested,
+  source: ByteSource,
+): FileState | null {
+  if (matchesDigest(source, after)) return 'as_left';
+  if (source.size < leftBytes || digestPadded(source, leftBytes) !== leftSha256) return null;
+  const end = writtenEnd(source, leftBytes);
+  if (end === leftBytes) return source.size === bytes ? 'as_it_was' : 'between';
+  const isPartOf = (prepared: ByteSource): boolean => {
+    let position = leftBytes;
+    for (const chunk of readInChunks(source, leftBytes, end)) {
+      const wanted = readBytes(prepared, position, chunk.length);
+      if (!chunk.every((byte, at) => byte === 0 || byte === wanted[at])) return false;
+      position += chunk.length;
+    }
+    return true;
+  };
+  const isPartlyAppended = unlessMissing(() =>
+    withFile(disk, path + PREPARED_SUFFIX, (file) => end <= file.size && isPartOf(file)),
+  );
+  return isPartlyAppended ? 'between' : null;
 }
 
 /**

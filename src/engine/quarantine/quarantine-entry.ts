@@ -44,6 +44,8 @@ export interface CopyToBackUp {
   readonly directory: string;
   readonly presentFiles: readonly PresentFile[];
   readonly changes: readonly FileChange[];
+  /** The files after the change, if they are known. This saves reading them. */
+  readonly after?: readonly (Digested & { readonly name: string })[] | null;
   /** The command created the copy's directory, so a restore removes it. */
   readonly directoryMade?: boolean;
 }
@@ -125,12 +127,14 @@ interface FileBackup {
   readonly change: FileChange | null;
   readonly leftBytes: number;
   readonly keepTo: number;
+  readonly after?: Digested | undefined;
 }
 
 export function planFiles(
   disk: Disk,
-  { directory, presentFiles, changes }: CopyToBackUp,
+  { directory, presentFiles, changes, after }: CopyToBackUp,
 ): FileBackup[] {
+  const digests = new Map(after?.map(({ name, bytes, sha256 }) => [name, { bytes, sha256 }]));
   const changeOf = new Map(changes.map((change) => [change.name, change]));
   const fileOf = new Map(presentFiles.map((file) => [file.name, file]));
   const names = [...new Set([...fileOf.keys(), ...changeOf.keys()])].sort();
@@ -144,21 +148,22 @@ export function planFiles(
       file.sizeBytes === leftBytes
         ? leftBytes
         : withFile(disk, path, (source) => writtenEnd(new TolerantSource(source), leftBytes));
-    return { name, path, file, change, leftBytes, keepTo };
+    return { name, path, file, change, leftBytes, keepTo, after: digests.get(name) };
   });
 }
 
 function leftInPlace(file: PresentFile, change: FileChange | null): number {
   if (change === null) return file.sizeBytes;
-  return change.kind === 'cut' ? change.keepBytes : 0;
+  return change.kind === 'cut' || change.kind === 'append' ? change.keepBytes : 0;
 }
 
 function backUpFile(disk: Disk, entry: string, backup: FileBackup): ManifestFile {
-  const { name, file, leftBytes, keepTo } = backup;
+  const { name, file, change, leftBytes, keepTo } = backup;
   const piece = keepTo > leftBytes ? backUpRange(disk, entry, backup) : null;
   const before = file && {
     bytes: file.sizeBytes,
     leftBytes,
+    ...(change?.kind === 'append' && { leftSha256: change.keptSha256 }),
     piece,
     blankBytes: file.sizeBytes - keepTo,
   };
@@ -180,10 +185,15 @@ function backUpRange(disk: Disk, entry: string, backup: FileBackup): BackupPiece
 }
 
 /** Returns a file's size and digest after the change; `null` if the file is removed. */
-export function stateAfter(disk: Disk, { path, change, leftBytes }: FileBackup): Digested | null {
+export function stateAfter(
+  disk: Disk,
+  { path, change, leftBytes, after }: FileBackup,
+): Digested | null {
+  if (after) return after;
   switch (change?.kind) {
     case 'remove':
       return null;
+    case 'append':
     case 'replace':
       return { bytes: change.bytes, sha256: change.sha256 };
     case 'write':

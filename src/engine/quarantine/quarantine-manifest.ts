@@ -35,6 +35,8 @@ export interface FileBefore {
   readonly bytes: number;
   /** The length of the prefix that the change leaves in place. */
   readonly leftBytes: number;
+  /** The digest of that prefix. Only present if the change appends to it. */
+  readonly leftSha256?: string | undefined;
   /** The backup of the bytes after the prefix; `null` if there were none or all were zero. */
   readonly piece: BackupPiece | null;
   /** The number of trailing zeros, which are not copied. */
@@ -111,6 +113,7 @@ export function renderManifest(manifest: Manifest): string {
       before: before && {
         bytes: before.bytes,
         left_bytes: before.leftBytes,
+        left_sha256: before.leftSha256,
         piece: before.piece,
         blank_bytes: before.blankBytes,
       },
@@ -234,7 +237,11 @@ function parseBefore(node: JsonNode, name: string): FileBefore {
   const keptEnd = piece ? leftBytes + piece.bytes : leftBytes;
   const sum = keptEnd + blankBytes;
   if (bytes !== sum) throw node.field('bytes').error(`the ${sum} bytes of its parts`);
-  return { bytes, leftBytes, piece, blankBytes };
+  if (!node.has('left_sha256')) return { bytes, leftBytes, piece, blankBytes };
+  if (piece || leftBytes === 0)
+    throw node.error('left_sha256 only for a file that was appended to');
+  const leftSha256 = node.field('left_sha256').text('a checksum');
+  return { bytes, leftBytes, leftSha256, piece, blankBytes };
 }
 
 function parsePiece(piece: JsonNode, name: string, leftBytes: number): BackupPiece {

@@ -104,7 +104,8 @@ function undoOf(entry: string, { name, before }: ManifestFile): FileUndo {
   if (!before) return { kind: 'remove', name };
   const { leftBytes, piece, bytes } = before;
   const piecePath = piece && join(entry, piece.file);
-  return { kind: 'put_back', name, leftBytes, piecePath, sizeBytes: bytes };
+  const isAppended = before.leftSha256 !== undefined;
+  return { kind: 'put_back', name, leftBytes, isAppended, piecePath, sizeBytes: bytes };
 }
 
 /**
@@ -159,7 +160,8 @@ function describe(file: ManifestFile, state: FileState | undefined): RestoredFil
   const { name, before, after } = file;
   if (!before) return { name, change: 'removed', bytes: null };
   const isThere = after !== null || state === 'between';
-  const change = before.leftBytes > 0 ? 'extended' : isThere ? 'replaced' : 'created';
+  const wasCut = before.leftBytes > 0 && before.leftSha256 === undefined;
+  const change = wasCut ? 'extended' : isThere ? 'replaced' : 'created';
   const holes = before.piece?.holes;
   return {
     name,

@@ -9,7 +9,7 @@ import type { Problem } from '../../engine/runtime/problem.js';
 import { isExpected } from '../../errors.js';
 import type { Diagnosis } from '../diagnose/diagnose.js';
 import { optionsOf, type GivenOption } from '../../policy/common/command-call.js';
-import { blocksToSend, blocksOf, countChanges, type Block } from '../../policy/plan/copy-files.js';
+import { countChanges } from '../../policy/plan/copy-files.js';
 import type { ClusterPlan, NodeRun } from '../../policy/plan/plan.js';
 import type { Controller } from '../../remote/transport/host.js';
 import {
@@ -25,6 +25,7 @@ import {
   type CheckedHost,
   type PlanRunRequest,
 } from './check-hosts.js';
+import { isBlock, outgoingBlocks, pendingParts } from './outgoing-blocks.js';
 import { diagnoseHosts } from '../plan/diagnose-hosts.js';
 import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 
@@ -52,8 +53,9 @@ export async function runPlan(controller: Controller, request: PlanRunRequest): 
   if (errors.length > 0 || !request.apply)
     return { plan, applied: false, nodes: nodesAfter([]), diagnosis: null, errors };
 
+  const verified = new Map<string, ReadonlyMap<string, bigint | null>>();
   const changes = await (goal === 'apply'
-    ? install(controller, request, hosts)
+    ? install(controller, request, hosts, verified)
     : onEachHost(controller, changePhase('Restoring', hosts), hosts, (host) =>
         undo(host, request),
       ));
@@ -65,6 +67,7 @@ export async function runPlan(controller: Controller, request: PlanRunRequest): 
       ...cluster,
       ...plan.options,
       applied: plan,
+      verified,
       // Agents read their own Raft state.
       metadata:
         plan.raftGroups && cluster.hosts.size === 0
@@ -94,41 +97,40 @@ export function planRunInputs(
   };
 }
 
-/** In the order in which the host writes them. */
-function pendingBlocks({ untouched, raftProgress, body }: CheckedHost): Block[] {
-  const needsRaft = raftProgress === 'before' || raftProgress === 'swapping';
-  const raftFiles = needsRaft ? (body.plan.raft?.after?.files ?? []) : [];
-  return [...untouched.flatMap(blocksToSend), ...raftFiles.flatMap(blocksOf)];
-}
-
 /** A damaged file must not stop the run halfway. */
 function verifyBlocks({ disk }: Controller, path: string, hosts: readonly CheckedHost[]): void {
   const store = new BlockReader(disk, blockFileOf(path));
   try {
-    const blocks = hosts.flatMap(pendingBlocks);
+    const blocks = hosts.flatMap(pendingParts).filter(isBlock);
     for (const block of new Map(blocks.map((one) => [one.sha256, one])).values()) store.read(block);
   } finally {
     store.close();
   }
 }
 
+/** @param verified receives, by node, the copies that were read back. */
 async function install(
   controller: Controller,
   { path, run }: PlanRunRequest,
   hosts: readonly CheckedHost[],
+  verified: Map<string, ReadonlyMap<string, bigint | null>>,
 ): Promise<HostOutcome<number>[]> {
   const store = new BlockReader(controller.disk, blockFileOf(path));
-  function* blocksFor(host: CheckedHost): Generator<Uint8Array> {
-    for (const block of pendingBlocks(host)) yield store.read(block);
-  }
+  const installOn = async (checked: CheckedHost): Promise<number> => {
+    const { host, body, untouched, raftProgress } = checked;
+    if (countChanges(body.plan) === 0) return 0;
+    const request = { ...body, run, raftProgress, pending: untouched.map((copy) => copy.path) };
+    const send = outgoingBlocks(checked, hosts, store);
+    try {
+      const response = await host.request('install', request, { send });
+      verified.set(host.target.node, new Map(response.verified));
+      return response.changedCopies;
+    } finally {
+      await send.return(undefined);
+    }
+  };
   try {
-    const send = async (checked: CheckedHost): Promise<number> => {
-      const { host, body, untouched, raftProgress } = checked;
-      if (countChanges(body.plan) === 0) return 0;
-      const request = { ...body, run, raftProgress, pending: untouched.map((copy) => copy.path) };
-      return (await host.request('install', request, { send: blocksFor(checked) })).changedCopies;
-    };
-    return await onEachHost(controller, changePhase('Repairing', hosts), hosts, send);
+    return await onEachHost(controller, changePhase('Repairing', hosts), hosts, installOn);
   } finally {
     store.close();
   }

@@ -253,7 +253,7 @@ function planContentsOf(
     overruns: effects.overruns,
     donated: effects.donated,
     discardedRecords: effects.discardedRecords,
-    recheck: segmentsToRecheck(diagnosis, examination),
+    recheck: segmentsToRecheck(diagnosis, examination, staged.completed),
     nodes: nodePlans(survey, staged, diagnosis),
   };
 }
@@ -382,6 +382,11 @@ function refine(examination: Examination, staged: StagedCluster): Examination {
         repairPreviews.set(segment, { ...preview, lost, unsure, endBeforeCommit });
     }
   }
+  // The bytes have shown that these copies agree.
+  for (const segment of staged.completed) {
+    const preview = repairPreviews.get(segment);
+    if (preview) repairPreviews.set(segment, { ...preview, unsure: [], notKnown: [] });
+  }
   const donorPaths = new Set(
     [...donors.values()]
       .flat()
@@ -444,9 +449,9 @@ function plannedConsumerGroups(
 function unresolvedSegments(
   { segments }: Diagnosis,
   { review }: Examination,
-  { batches }: StagedCluster,
+  { batches, completed }: StagedCluster,
 ): UnresolvedSegment[] {
-  const staged = new Set(batches.flatMap((batch) => batch.segments));
+  const staged = new Set([...completed, ...batches.flatMap((batch) => batch.segments)]);
   return [
     ...segments.filter(({ segment }) => !staged.has(segment)),
     ...batches.flatMap(({ last }) => last.diagnosis.segments),

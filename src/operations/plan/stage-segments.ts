@@ -3,7 +3,7 @@
  * questions that inventories leave open, and repairing them there yields the files of a plan.
  */
 import { join } from 'node:path';
-import { sumOf } from '../../basics/lists.js';
+import { addTo, sumOf } from '../../basics/lists.js';
 import { requireFreeSpace } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import type { Donor } from '../../engine/donors/donors.js';
@@ -21,12 +21,19 @@ import {
   writtenFiles,
 } from '../../policy/plan/copy-files.js';
 import { needsStaging } from '../../policy/plan/plan-steps.js';
-import type { CopyPlan, FileContents, PlanChoices } from '../../policy/plan/plan.js';
+import type { CopyPlan, PlanChoices } from '../../policy/plan/plan.js';
 import { hashCopy, readBlock } from '../../remote/copy-contents.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { onEveryHost } from '../../remote/transport/hosts.js';
 import type { BlockWriter } from './block-file.js';
 import { Effects, NO_EFFECT, type StagedDiagnosis } from './effects.js';
+import { contentsOf } from '../../policy/plan/prefix-copies.js';
+import {
+  planPrefixCopies,
+  provePrefixes,
+  segmentsOn,
+  type ProvenSegment,
+} from './prefix-segments.js';
 import { diagnoseStaged, repairStaged } from './staged-repair.js';
 import { Staging, type ListedHost, type StagedNode } from './staging.js';
 import type { HostSurvey } from './survey-hosts.js';
@@ -59,6 +66,8 @@ export interface StagedCluster extends Pick<StagingRequest, 'donors'> {
   readonly staging: Staging;
   readonly batches: readonly StagedBatch[];
   readonly effects: Effects;
+  /** The segments that are completed from an intact copy instead of being staged. */
+  readonly completed: ReadonlySet<string>;
   /** By node. */
   readonly copies: ReadonlyMap<string, readonly CopyPlan[]>;
 }
@@ -75,10 +84,14 @@ export async function stageSegments(
   const { staleness, unlisted } = examination.review;
   const unhealthy = request.diagnosis.segments.filter(needsStaging).map(({ segment }) => segment);
   // A healthy segment only has donors if they might replace its placeholders.
-  const segments = [...new Set([...unhealthy, ...donors.keys()])].filter(
+  const affected = [...new Set([...unhealthy, ...donors.keys()])].filter(
     (name) => isCopyName(name) && !staleness.has(name) && !unlisted.has(name),
   );
-  const staging = new Staging(controller, scratch, await listHosts(controller, survey, segments));
+  const proven = await provePrefixes(controller, request, withoutQuestions(request, affected));
+  const completed = new Set(proven.map(({ segment }) => segment));
+  const segments = affected.filter((name) => !completed.has(name));
+  const listings = await listHosts(controller, survey, segments, proven);
+  const staging = new Staging(controller, scratch, listings);
   const { disk, nodes } = staging;
   const bytesOf = (segment: string): number =>
     stagingBytes(
@@ -98,7 +111,7 @@ export async function stageSegments(
   const roots = nodes.map(({ node, root }) => ({ node, root }));
   const runner = autoRunner(disk, controller.jobs);
   const effects = new Effects();
-  const copies = new Map(nodes.map(({ node }) => [node, [] as CopyPlan[]]));
+  const copies = await planPrefixCopies(staging, proven);
   const batches: StagedBatch[] = [];
   for (const { segments: batch, bytes } of work) {
     requireRoom(bytes, 'for staging');
@@ -111,12 +124,24 @@ export async function stageSegments(
       const plans = planCopies(staging, node, batch, effects);
       requireRoom(bytesToSend(plans), "for the plan's data");
       for (const plan of plans) saveBlocks(staging, join(node.root, plan.path), plan, blocks);
-      copies.get(node.node)?.push(...plans);
+      for (const plan of plans) addTo(copies, node.node, plan);
     }
     await saveDiscarded(request, staging, batch, effects);
     staging.unload(batch);
   }
-  return { staging, batches, effects, copies, donors };
+  return { staging, batches, effects, copies, donors, completed };
+}
+
+/** Omits the segments for which the repair engine has more to consider than the replicas. */
+function withoutQuestions(
+  { choices, donors, diagnosis }: StagingRequest,
+  segments: readonly string[],
+): Set<string> {
+  const questioned = new Set([
+    ...[...choices.prefer, ...(diagnosis.consumerGroups ?? [])].map(({ segment }) => segment),
+    ...donors.keys(),
+  ]);
+  return new Set(segments.filter((name) => !questioned.has(name)));
 }
 
 async function saveDiscarded(
@@ -137,15 +162,21 @@ function listHosts(
   controller: Controller,
   { hosts }: HostSurvey,
   segments: string[],
+  proven: readonly ProvenSegment[],
 ): Promise<ListedHost[]> {
   return onEveryHost(controller, { label: 'Listing' }, hosts, async ({ host, stamp }) => {
-    const listing = await host.request('list', { segments });
+    const planned = segmentsOn(host.target.node, proven);
+    const listing = await host.request('list', { segments, planned });
     if (listing.stamp !== stamp)
       throw new RefusedError(
         'EOUTDATED',
         `${listing.root}: files changed during the diagnosis. Stop the node and run the command again`,
       );
-    return { ...listing, host, directories: segments.length > 0 ? listing.directories : [] };
+    return {
+      ...listing,
+      host,
+      directories: segments.length + proven.length > 0 ? listing.directories : [],
+    };
   });
 }
 
@@ -173,21 +204,17 @@ function planCopies(
   return [...staging.locate(node, segments)].flatMap(([segment, path]): CopyPlan[] => {
     const listed = node.copies.get(segment);
     if (listed?.access === 'unreadable') return [];
-    const before = listed ? listed.files : null;
+    const { files: before = null, stamp } = listed ?? {};
     const after = hashCopy(staging.disk, join(node.root, path), true);
     if (areSameFiles(before, after)) {
-      const files = before && before.map(withoutBlocks);
-      return files ? [{ path, ...NO_EFFECT, before: files, after: files }] : [];
+      const files = before && before.map(contentsOf);
+      return files ? [{ path, ...NO_EFFECT, before: files, after: files, stamp }] : [];
     }
     const effect = effects.of(segment, node.node);
     const change = effect.action === 'none' ? 'repair' : effect.action;
     const action = !before ? 'create' : !after ? 'remove' : change;
-    return [{ path, ...effect, action, before, after }];
+    return [{ path, ...effect, action, before, after, stamp }];
   });
-}
-
-function withoutBlocks({ name, bytes, sha256 }: FileContents): FileContents {
-  return { name, bytes, sha256 };
 }
 
 function saveBlocks(

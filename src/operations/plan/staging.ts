@@ -40,10 +40,10 @@ export interface StagedNode extends NodeRoot {
 interface WantedBlock {
   readonly sha256: string;
   readonly bytes: number;
-  /** The file to read it from, relative to the log directory, and its index there. */
+  /** The file to read it from, relative to the log directory, and its position there. */
   readonly path: string;
   readonly name: string;
-  readonly index: number;
+  readonly position: number;
 }
 
 /** Preallocated tails consist of such blocks. They are neither fetched nor stored. */
@@ -105,9 +105,9 @@ export class Staging {
           const file = join(directory, contents.name);
           if (matchesLogGlob(contents.name)) this.#originals.add(file, supersededOf(node, segment));
           this.#withFile(file, 'create', (fd) => this.disk.truncate(fd, contents.bytes));
-          for (const [index, { sha256, position, bytes }] of blocksOf(contents).entries()) {
+          for (const { sha256, position, bytes } of blocksOf(contents)) {
             if (sha256 === BLANK_BLOCK) continue;
-            const source = { sha256, bytes, path: copy.path, name: contents.name, index };
+            const source = { sha256, bytes, path: copy.path, name: contents.name, position };
             if (!destinations.has(sha256)) addTo(sources, node.listing.host, source);
             addTo(destinations, sha256, { file, position });
           }
@@ -197,7 +197,7 @@ export class Staging {
     const files = [...groupBy(blocks, ({ path, name }) => join(path, name)).values()].map(
       (group) => {
         const { path, name } = itemAt(group, 0);
-        return { path, name, blocks: group.map(({ index }) => index) };
+        return { path, name, ranges: group.map(({ position, bytes }) => ({ position, bytes })) };
       },
     );
     let remaining = blocks.values();

@@ -16,6 +16,8 @@ export interface ReadingShortcuts {
   readonly quick?: boolean | undefined;
   /** A plan that has just been applied. What it found intact and has not changed since is not read again. */
   readonly applied?: ClusterPlan | undefined;
+  /** By node and segment: when each copy that was just compared with that plan last changed. */
+  readonly verified?: ReadonlyMap<string, ReadonlyMap<string, bigint | null>> | undefined;
 }
 
 export interface UnreadSelection extends UnreadSegments {
@@ -25,7 +27,12 @@ export interface UnreadSelection extends UnreadSegments {
 
 export async function selectUnread(
   controller: Controller,
-  { applied, without = [], nodes }: ReadingShortcuts & Pick<DiagnoseRequest, 'without' | 'nodes'>,
+  {
+    applied,
+    verified,
+    without = [],
+    nodes,
+  }: ReadingShortcuts & Pick<DiagnoseRequest, 'without' | 'nodes'>,
   hosts: readonly { readonly host: Host }[],
   snapshot: Snapshot,
 ): Promise<UnreadSelection> {
@@ -44,7 +51,8 @@ export async function selectUnread(
   );
   const isOld = (node: string, { modifiedAt }: CopyStamp): boolean =>
     modifiedAt < (cutoffs.get(node) ?? 0n);
-  const isUnchanged = (node: string, { changedAt }: CopyStamp): boolean => {
+  const isUnchanged = (node: string, { changedAt }: CopyStamp, segment: string): boolean => {
+    if (changedAt !== null && changedAt === verified?.get(node)?.get(segment)) return true;
     const scanned = planned.get(node)?.changedAt;
     return changedAt !== null && scanned !== undefined && changedAt <= scanned;
   };
@@ -56,7 +64,7 @@ export async function selectUnread(
     ...findBackups(controller.disk, localNodes, []).keys(),
     ...(applied?.recheck ?? []),
   ]);
-  const select = (isTrusted: typeof isOld): string[] =>
+  const select = (isTrusted: typeof isUnchanged): string[] =>
     segmentsOfSealedSize(snapshot, stamps, without, isTrusted).filter((name) => !needed.has(name));
   const names = new Set(select(applied ? isUnchanged : isOld));
   const isQuick = !applied || applied.options.quick === true;
@@ -64,13 +72,19 @@ export async function selectUnread(
   return { names, sizeOnly, cutoffs };
 }
 
-/** The segments that the verification must read even if they are unchanged, so that it reports them again. */
+/**
+ * The segments that the verification must read even if they are unchanged, so that it reports them again.
+ *
+ * @param completed segments whose copies all become identical to an intact one.
+ */
 export function segmentsToRecheck(
   { segments, filled, errors, leftovers = [], notKnown = [] }: Diagnosis,
   { snapshot }: Examination,
+  completed: ReadonlySet<string>,
 ): string[] {
   const names = [
-    ...[...segments, ...filled, ...notKnown].map(({ segment }) => segment),
+    ...[...segments, ...notKnown].flatMap(({ segment }) => (completed.has(segment) ? [] : segment)),
+    ...filled.map(({ segment }) => segment),
     ...leftovers,
     ...errors.flatMap(({ path }) => path.split('/')),
   ];

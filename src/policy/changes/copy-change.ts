@@ -9,6 +9,15 @@ export type FileChange =
       readonly keepBytes: number;
       readonly sizeBytes: number;
     }
+  /** Continue a log file that has only zeros after `keepBytes` with the same range of a prepared file. */
+  | {
+      readonly kind: 'append';
+      readonly name: string;
+      readonly keepBytes: number;
+      readonly keptSha256: string;
+      readonly bytes: number;
+      readonly sha256: string;
+    }
   | { readonly kind: 'remove'; readonly name: string }
   /** Rename a prepared file to `name`, replacing any existing file. */
   | {
@@ -27,6 +36,8 @@ export interface PutBack {
   readonly name: string;
   /** Length of the prefix that was left in place. If 0, the file is recreated. */
   readonly leftBytes: number;
+  /** The change appended bytes after the prefix. They are removed. */
+  readonly isAppended?: boolean;
   readonly piecePath: string | null;
   readonly sizeBytes: number;
 }
@@ -64,7 +75,15 @@ const UNDO_PHASE = { unfence: 0, unsealFiles: 1, removeLogs: 2, putBack: 3 } as 
  */
 export function orderChanges(changes: readonly FileChange[]): FileChange[] {
   const truncatedLogs = logsAmong(changes.filter(({ kind }) => kind === 'cut'));
-  const newLogs = logsAmong(changes.filter(({ kind }) => kind === 'replace'));
+  // A prepared index is installed after its log has changed, so the old index must go first.
+  const newLogs = new Set(
+    changes.flatMap(({ kind, name }) => {
+      const file = copyFileOf(name);
+      const isNew =
+        file.kind === 'log' || (file.kind === 'sidecar' && truncatedLogs.has(file.baseOffset));
+      return isNew && (kind === 'replace' || kind === 'append') ? [file.baseOffset] : [];
+    }),
+  );
   return sortedBy([...staleFileRemovals(changes, newLogs), ...changes], (change) =>
     rankOf(change, truncatedLogs, newLogs),
   );
@@ -95,7 +114,7 @@ export function orderUndoing<T extends FileUndo>(undoing: readonly T[]): T[] {
 /** Prepends the removal of stale manifests and indexes to steps sorted by `orderUndoing`. */
 export function undoSteps(undoing: readonly FileUndo[]): FileUndo[] {
   const newLogs = logsAmong(
-    undoing.filter((undo) => undo.kind === 'remove' || undo.leftBytes === 0),
+    undoing.filter((undo) => undo.kind === 'remove' || undo.leftBytes === 0 || undo.isAppended),
   );
   return [...staleFileRemovals(undoing, newLogs), ...undoing];
 }
@@ -137,6 +156,7 @@ function rankOf(change: FileChange, truncatedLogs: Logs, newLogs: Logs): Rank {
         : [PHASE.removeFiles, -position, kind];
     case 'cut':
       return [PHASE.truncateLogs, -position, 0];
+    case 'append':
     case 'replace':
       return file.kind === 'log' ? [PHASE.replaceLogs, -position, 0] : sealing;
     case 'write':

@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
+import { parseLogName } from '../../format/layout/names.js';
 import type { FileChange } from '../changes/copy-change.js';
 import {
   BLOCK_BYTES,
@@ -20,6 +21,13 @@ export interface Block {
   readonly sha256: string;
   readonly position: number;
   readonly bytes: number;
+}
+
+/** Bytes of a file on another node. */
+export interface SourceRange extends Omit<Block, 'sha256'> {
+  readonly node: string;
+  readonly path: string;
+  readonly name: string;
 }
 
 export function blocksOf({ bytes, blocks = [] }: Pick<FileContents, 'bytes' | 'blocks'>): Block[] {
@@ -46,25 +54,26 @@ export function writtenFiles({ before, after }: BeforeAndAfter): FileContents[] 
   return differingFiles(after, before);
 }
 
-/** The files that are replaced or removed, and therefore backed up. */
+/** The files that are changed or removed. */
 export function supersededFiles({ before, after }: BeforeAndAfter): FileContents[] {
   return differingFiles(before, after);
 }
 
-/** Uses only replacements and removals, because an interrupted repair can resume only those. */
-export function fileChangesOf(copy: BeforeAndAfter): FileChange[] {
+export function removalsOf(copy: BeforeAndAfter): FileChange[] {
   const remaining = new Set(copy.after?.map(({ name }) => name));
-  return [
-    ...writtenFiles(copy).map(({ name, bytes, sha256 }): FileChange => ({
-      kind: 'replace',
-      name,
-      bytes,
-      sha256,
-    })),
-    ...supersededFiles(copy).flatMap(({ name }): FileChange[] =>
-      remaining.has(name) ? [] : [{ kind: 'remove', name }],
-    ),
-  ];
+  return supersededFiles(copy).flatMap(({ name }) =>
+    remaining.has(name) ? [] : { kind: 'remove', name },
+  );
+}
+
+/** The length of the start that the plan shows a new log file to share with the old one. */
+export function retainedBytes({ before }: BeforeAndAfter, file: FileContents): number {
+  const old = before?.find(({ name }) => name === file.name && parseLogName(name) !== null);
+  if (!old) return 0;
+  if (file.source) return file.source.position;
+  return (
+    blocksOf(file).find(({ sha256 }, at) => sha256 !== old.blocks?.[at])?.position ?? file.bytes
+  );
 }
 
 /** Locates each block that the copy has before the change. */
@@ -76,22 +85,42 @@ export function ownBlocks({ before }: BeforeAndAfter): Map<string, Block & { nam
   );
 }
 
-/** The blocks that the host must receive for this copy, in the order in which it writes them. */
-export function blocksToSend(copy: BeforeAndAfter): Block[] {
+/** What the host must receive for this copy, in the order in which it writes it. */
+export function partsToSend(copy: BeforeAndAfter): (Block | SourceRange)[] {
   const own = ownBlocks(copy);
-  return writtenFiles(copy)
-    .flatMap(blocksOf)
-    .filter(({ sha256 }) => !own.has(sha256));
+  return writtenFiles(copy).flatMap((file): (Block | SourceRange)[] => {
+    if (!file.source) return blocksOf(file).filter(({ sha256 }) => !own.has(sha256));
+    const position = retainedBytes(copy, file);
+    const bytes = file.bytes - position;
+    return bytes > 0 ? [{ ...file.source, name: file.name, position, bytes }] : [];
+  });
 }
 
 export function bytesToSend(copies: readonly BeforeAndAfter[]): number {
-  return sumOf(copies.flatMap(blocksToSend), ({ bytes }) => bytes);
+  return sumOf(copies.flatMap(partsToSend), ({ bytes }) => bytes);
 }
 
-/** An upper bound for the space that a host needs: the new files, and backups of the old ones. */
+/** An upper bound for the bytes that the host writes. An appended range is prepared first. */
+export function bytesToWrite(copy: BeforeAndAfter): number {
+  return sumOf(writtenFiles(copy), (file) =>
+    isAppended(file) ? 2 * (file.bytes - retainedBytes(copy, file)) : file.bytes,
+  );
+}
+
+/** The old files that may need a backup. */
+export function replacedFiles(copy: BeforeAndAfter): FileContents[] {
+  const appended = new Set(copy.after?.filter(isAppended).map(({ name }) => name));
+  return supersededFiles(copy).filter(({ name }) => !appended.has(name));
+}
+
+function isAppended({ source }: FileContents): boolean {
+  return source !== undefined && source.position > 0;
+}
+
+/** An upper bound for the space that a host needs: the new bytes, and backups of the old ones. */
 export function bytesToStore(copies: readonly BeforeAndAfter[]): number {
-  const files = copies.flatMap((copy) => [...writtenFiles(copy), ...supersededFiles(copy)]);
-  return sumOf(files, ({ bytes }) => bytes) + copies.length * COPY_OVERHEAD_BYTES;
+  const backups = sumOf(copies.flatMap(replacedFiles), ({ bytes }) => bytes);
+  return sumOf(copies, bytesToWrite) + backups + copies.length * COPY_OVERHEAD_BYTES;
 }
 
 export function changedCopies({ copies }: Pick<NodePlan, 'copies'>): CopyPlan[] {

@@ -1,7 +1,7 @@
 /*
  * A cluster plan lists the files of each affected copy before and after a repair, by digest. It
  * contains no commands and no records. Files are divided into blocks, so that a host receives only
- * the blocks that its copy lacks.
+ * the blocks that its copy lacks, or refer to a byte range on another node.
  */
 import type { OffsetRange } from '../common/offset-ranges.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
@@ -16,6 +16,14 @@ export interface FileContents {
   readonly sha256: string;
   /** The SHA-256 of each block. Only present for files that are transferred or replaced. */
   readonly blocks?: readonly string[] | undefined;
+  /** Instead of `blocks`: the bytes from `position` on are those of the same file in another node's copy. */
+  readonly source?: FileSource | undefined;
+}
+
+interface FileSource {
+  readonly node: string;
+  readonly path: string;
+  readonly position: number;
 }
 
 export const COPY_ACTIONS = ['none', 'repair', 'create', 'truncate', 'remove'] as const;
@@ -32,6 +40,8 @@ export interface CopyPlan {
   /** Sorted by name; `null` if the directory does not exist. */
   readonly before: readonly FileContents[] | null;
   readonly after: readonly FileContents[] | null;
+  /** Covers the inodes, sizes and times of `before`. While it matches, the files need not be read again. */
+  readonly stamp?: string | undefined;
 }
 
 export interface RaftFile {

@@ -29,7 +29,7 @@ export function segmentsOfSealedSize(
   { segments, positions }: Snapshot,
   nodes: ReadonlyMap<string, ReadonlyMap<string, CopyStamp>>,
   without: readonly string[],
-  isTrusted: (node: string, copy: CopyStamp) => boolean,
+  isTrusted: (node: string, copy: CopyStamp, segment: string) => boolean,
 ): string[] {
   return segments.flatMap((entry) => {
     const { name, replicaSet, uncertain } = entry;
@@ -43,7 +43,7 @@ export function segmentsOfSealedSize(
     const isComplete = holders.length > 0 && holders.length === replicas.length;
     const areSound = holders.every(
       ({ node, copy }) =>
-        replicas.includes(node) && copy.bytes === entry.byteSize && isTrusted(node, copy),
+        replicas.includes(node) && copy.bytes === entry.byteSize && isTrusted(node, copy, name),
     );
     return isComplete && areSound ? name : [];
   });

@@ -87,17 +87,19 @@ function namedMembers(members: readonly SurvivingMember[]): Survivor[] {
   return named;
 }
 
-/** Without a majority, a member's own files are the only evidence that its log is complete. */
+/** Both `meta.dets` and an undamaged end suggest that a log is complete. If a member is lost, both must. */
 function requireKnownEnd(
   { group, members, voters }: MergedGroup,
   choices: readonly string[],
 ): void {
   const nodes = nodesOf(members);
-  const isAccepted = members.some((one) => choices.some((choice) => isNamedBy(choice, one)));
-  const hasKnownEnd = members.some(({ term, log }) => term > 0 && !log.isTorn && !log.endsInDamage);
-  if (2 * nodes.length > voters.length || hasKnownEnd || isAccepted) return;
+  const neededSigns = voters.every((node) => nodes.includes(node)) ? 1 : 2;
+  const isComplete = ({ term, log }: Survivor): boolean =>
+    Number(term > 0) + Number(!log.isTorn && !log.endsInDamage) >= neededSigns;
+  const isAccepted = (member: Survivor): boolean => choices.some((one) => isNamedBy(one, member));
+  if (members.some((member) => isComplete(member) || isAccepted(member))) return;
   throw refuseRebuild(
-    `group ${group} survives only on ${sentenceList(nodes)}, where the end of the log or meta.dets is damaged, so entries may be missing. ` +
+    `group ${group} may have lost its newest entries: the end of the log or meta.dets is damaged on ${sentenceList(nodes)}, and no other member survives. ` +
       `Find another Raft directory, or accept the log as it is with --raft-history ${nodes[0]}`,
   );
 }

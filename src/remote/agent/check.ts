@@ -11,11 +11,7 @@ import {
 import { StorageError, isExpected, orNull } from '../../errors.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
-import {
-  supersededFiles,
-  writtenFiles,
-  COPY_OVERHEAD_BYTES,
-} from '../../policy/plan/copy-files.js';
+import { bytesToWrite, replacedFiles, COPY_OVERHEAD_BYTES } from '../../policy/plan/copy-files.js';
 import type { FileContents } from '../../policy/plan/plan.js';
 import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
@@ -120,9 +116,9 @@ function requireRoom(disk: Disk, { root, quarantine, copies }: PlannedRoot, dryR
   for (const copy of pending) {
     const backup = COPY_OVERHEAD_BYTES + bytesToBackUp(disk, copy);
     backupBytes += backup;
-    growth += bytesOf(writtenFiles(copy.plan)) + (isSameDevice ? backup : 0);
+    growth += bytesToWrite(copy.plan) + (isSameDevice ? backup : 0);
     peak = Math.max(peak, growth);
-    growth -= bytesOf(supersededFiles(copy.plan));
+    growth -= bytesOf(replacedFiles(copy.plan));
   }
   requireFreeSpace(
     disk,
@@ -137,7 +133,7 @@ function requireRoom(disk: Disk, { root, quarantine, copies }: PlannedRoot, dryR
 
 /** The quarantine does not store blank tails. */
 function bytesToBackUp(disk: Disk, { directory, plan }: PlannedCopy): number {
-  return sumOf(supersededFiles(plan), ({ name }) =>
+  return sumOf(replacedFiles(plan), ({ name }) =>
     withFile(disk, join(directory, name), (file) => writtenEnd(new TolerantSource(file), 0)),
   );
 }

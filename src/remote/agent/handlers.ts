@@ -1,6 +1,7 @@
 import type { RequestKind, Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
 import { check } from './check.js';
+import { digest } from './digest.js';
 import { install } from './install.js';
 import { inventory } from './inventory.js';
 import { list, read } from './list.js';
@@ -15,7 +16,7 @@ const HANDLERS: {
     agent: Agent,
     request: Requests[Kind],
   ) => Promise<Responses[Kind]>;
-} = { locate, inventory, list, read, check, install, undo, raft: exportRaft, stamps };
+} = { locate, inventory, list, digest, read, check, install, undo, raft: exportRaft, stamps };
 
 export function handleRequest<Kind extends RequestKind>(
   agent: Agent,

@@ -1,14 +1,11 @@
 /*
- * Installs the files of a plan. Each new file is built from the copy's own blocks and from received
- * blocks, and is verified against the plan. `changeCopy` then backs up and replaces the old files,
- * exactly as for a local repair.
+ * Installs the files of a plan. Each new file is prepared and verified. `changeCopy` then backs up and
+ * changes the old files, exactly as for a local repair.
  */
-import { createHash } from 'node:crypto';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { bestEffort, createForOwner, writeFully, pathExists } from '../../disk/durable.js';
-import { withFile } from '../../disk/file-source.js';
-import { PREPARED_SUFFIX, removeLeftovers } from '../../engine/commit/apply-file-changes.js';
+import { bestEffort, pathExists } from '../../disk/durable.js';
+import { removeLeftovers } from '../../engine/commit/apply-file-changes.js';
 import {
   changeCopy,
   discardPreparedFiles,
@@ -19,17 +16,12 @@ import { makeIfMissing, removeIfEmpty } from '../../engine/copies/copy-place.js'
 import { CurrentRun } from '../../engine/quarantine/current-run.js';
 import { orDiscard } from '../../engine/runtime/interrupt.js';
 import { RefusedError, StorageError } from '../../errors.js';
-import {
-  areSameFiles,
-  blocksOf,
-  fileChangesOf,
-  ownBlocks,
-  writtenFiles,
-} from '../../policy/plan/copy-files.js';
-import type { FileContents } from '../../policy/plan/plan.js';
-import { hashCopy, readBlock } from '../copy-contents.js';
+import { areSameFiles, removalsOf, writtenFiles } from '../../policy/plan/copy-files.js';
+import { hashCopy } from '../copy-contents.js';
 import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
+import { prepareFile } from './prepare-file.js';
+import { lastChangeOf } from './root-state.js';
 import { RaftSwap } from './swap-raft.js';
 import { comparePlan, stalePlan, withLock, type PlannedCopy } from './planned-root.js';
 import { makeDirectoryWith } from '../../disk/tree.js';
@@ -44,13 +36,14 @@ export function install(agent: Agent, request: Requests['install']): Promise<Res
     disk.syncDirectory(dirname(path));
   }
   return withLock(agent, assumeUnused, async () => {
-    const { root, quarantine, copies } = await comparePlan(agent, request, 'apply');
+    const { root, quarantine, copies } = await comparePlan(agent, request, 'apply', true);
     const waiting = copies.flatMap(({ state, plan }) => (state === 'before' ? plan.path : []));
     const swap = request.plan.raft && new RaftSwap(agent, request.plan.raft, quarantine);
     const raftProgress = request.plan.raft?.after ? swap?.progress : undefined;
     if (waiting.join() !== pending.join() || raftProgress !== request.raftProgress)
       throw stalePlan(root, 'another run has changed the files');
     const options = { quarantine, assumeUnused, run: request.run && new CurrentRun(request.run) };
+    const verified: Responses['install']['verified'] = [];
     for (const copy of copies) {
       if (copy.state === 'before')
         await installCopy(agent, copy, options, request.plan.upgradesFormat);
@@ -60,12 +53,13 @@ export function install(agent: Agent, request: Requests['install']): Promise<Res
         requireInstalled(disk, copy);
       }
       if (copy.plan.after === null) removeIfEmpty(disk, copy.directory);
+      else verified.push([copy.segment, lastChangeOf(disk, copy.directory)]);
       if (copy.state !== 'after') agent.advance(1);
     }
     // The Raft state comes last, because it allows the node to start.
     await swap?.install(request.run);
     const states = [...copies.map(({ state }) => state), raftProgress ?? 'after'];
-    return { changedCopies: states.filter((state) => state !== 'after').length };
+    return { changedCopies: states.filter((state) => state !== 'after').length, verified };
   });
 }
 
@@ -100,45 +94,19 @@ async function installCopy(
     makeIfMissing(disk, dirname(directory));
     makeIfMissing(disk, directory);
     removeLeftovers(disk, directory);
-    for (const file of writtenFiles(plan)) await prepareFile(agent, copy, file);
+    const changes = removalsOf(plan);
+    for (const file of writtenFiles(plan)) changes.push(await prepareFile(agent, copy, file));
     disk.syncDirectory(directory);
     const change = {
       ...copy,
       operation: 'repair',
-      changes: fileChangesOf(plan),
+      changes,
+      after: plan.after,
       directoryMade: plan.before === null,
       bringsBatches,
     } as const;
     changeCopy(disk, change, options, () => requireInstalled(disk, copy));
   });
-}
-
-async function prepareFile(agent: Agent, copy: PlannedCopy, file: FileContents): Promise<void> {
-  const { disk } = agent;
-  const path = join(copy.directory, file.name);
-  const own = ownBlocks(copy.plan);
-  const hash = createHash('sha256');
-  const fd = createForOwner(disk, path + PREPARED_SUFFIX, path);
-  try {
-    for (const { sha256, position, bytes } of blocksOf(file)) {
-      const local = own.get(sha256);
-      const block = local
-        ? withFile(disk, join(copy.directory, local.name), (old) => readBlock(old, local.position))
-        : await agent.receive();
-      if (block.length !== bytes) throw wrongContents(path);
-      hash.update(block);
-      writeFully(disk, fd, block, position);
-    }
-    if (hash.digest('hex') !== file.sha256) throw wrongContents(path);
-    disk.sync(fd);
-  } finally {
-    disk.close(fd);
-  }
-}
-
-function wrongContents(path: string): StorageError {
-  const message = `${path}: the new contents do not match the plan, so the copy was not changed`;
-  return new StorageError('ECHANGED', path, message);
 }
 
 /** Reads the copy back. */

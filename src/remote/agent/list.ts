@@ -4,12 +4,13 @@ import { FileSource } from '../../disk/file-source.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { isStorageError, orNull } from '../../errors.js';
 import { FORMAT_MARKER, isCopyName, isShardName } from '../../format/layout/names.js';
+import { prefixSource } from '../../format/scan/byte-source.js';
 import { BLOCK_BYTES } from '../../policy/plan/plan.js';
 import { hashCopy, readBlock } from '../copy-contents.js';
 import type { ListedCopy, Requests, Responses } from '../messages.js';
 import { isCopyFileName } from '../plan-schema.js';
 import type { Agent } from './agent.js';
-import { RootState, readMarker, resolveRoot } from './root-state.js';
+import { RootState, copyStamp, readMarker, resolveRoot } from './root-state.js';
 
 export async function list(agent: Agent, request: Requests['list']): Promise<Responses['list']> {
   const { disk } = agent;
@@ -25,7 +26,11 @@ export async function list(agent: Agent, request: Requests['list']): Promise<Res
     copies.push(copy ?? { path, access: 'unreadable', files: [] });
     await yieldToEventLoop();
   }
-  const readable = copies.filter(({ access }) => access !== 'unreadable');
+  const planned = new Set(request.planned);
+  const readable = [
+    ...copies.filter(({ access }) => access !== 'unreadable'),
+    ...directories.flatMap((path) => (planned.has(basename(path)) ? { path } : [])),
+  ];
   return {
     root,
     stamp: state.fingerprint(),
@@ -40,20 +45,29 @@ export async function list(agent: Agent, request: Requests['list']): Promise<Res
 
 function listCopy(disk: Disk, root: string, path: string): ListedCopy | null {
   const directory = join(root, path);
+  const stamp = copyStamp(disk, directory);
   const files = hashCopy(disk, directory, true);
-  const isLinked =
+  return files && { path, access: isLinked(disk, directory) ? 'linked' : 'writable', stamp, files };
+}
+
+export function isLinked(disk: Disk, directory: string): boolean {
+  return (
     disk.realPath(directory) !== directory ||
-    disk.readDirectory(directory).some(({ name, kind }) => kind === 'link' && isCopyFileName(name));
-  return files && { path, access: isLinked ? 'linked' : 'writable', files };
+    disk.readDirectory(directory).some(({ name, kind }) => kind === 'link' && isCopyFileName(name))
+  );
 }
 
 export async function read(agent: Agent, { files }: Requests['read']): Promise<Responses['read']> {
   const root = resolveRoot(agent);
   const buffer = Buffer.allocUnsafe(BLOCK_BYTES);
-  for (const { path, name, blocks } of files) {
+  for (const { path, name, ranges } of files) {
     const source = FileSource.open(agent.disk, join(root, path, name));
     try {
-      for (const index of blocks) await agent.send(readBlock(source, index * BLOCK_BYTES, buffer));
+      for (const { position, bytes } of ranges) {
+        const range = prefixSource(source, Math.min(source.size, position + bytes));
+        for (let at = position; at < position + bytes; at += BLOCK_BYTES)
+          await agent.send(readBlock(range, at, buffer));
+      }
     } finally {
       source.close();
     }

@@ -21,7 +21,7 @@ import type { CopyPlan } from '../../policy/plan/plan.js';
 import { hashCopy } from '../copy-contents.js';
 import type { CopyProgress, Requests } from '../messages.js';
 import type { Agent } from './agent.js';
-import { RootState, readMarker, resolveRoot } from './root-state.js';
+import { RootState, copyStamp, readMarker, resolveRoot } from './root-state.js';
 import { WriteSession } from '../../engine/commit/write-session.js';
 
 export interface PlannedCopy {
@@ -76,11 +76,15 @@ export function stalePlan(path: string, finding: string): RefusedError {
   return new RefusedError('EOUTDATED', `${path}: refused, the plan is stale: ${finding}`);
 }
 
-/** @throws RefusedError `EOUTDATED` if anything but this plan has changed the log directory. */
+/**
+ * @param wasChecked this run has already read the copies that it changes, so a matching stamp is enough.
+ * @throws RefusedError `EOUTDATED` if anything but this plan has changed the log directory.
+ */
 export async function comparePlan(
   agent: Agent,
   { id, plan, quarantine: location }: Requests['undo'],
   goal: 'apply' | 'undo',
+  wasChecked = false,
 ): Promise<PlannedRoot> {
   const { disk, target } = agent;
   const root = resolveRoot(agent);
@@ -103,19 +107,25 @@ export async function comparePlan(
     const directory = join(root, copy.path);
     await yieldToEventLoop();
     if (copy.action === 'none') {
-      stateOf(agent, directory, copy);
+      stateOf(agent, directory, copy, true);
       continue;
     }
     const place = { node: target.node, segment: segmentOf(copy), logRoot: root, directory };
     const { presentFiles, intentMarkers: markers } = listChangeable(agent, root, directory);
     const marker = markers.length > 0 ? ownMarker(agent, directory, markers, quarantine) : null;
-    const progress = marker ? 'interrupted' : stateOf(agent, directory, copy);
+    const progress = marker ? 'interrupted' : stateOf(agent, directory, copy, wasChecked);
     copies.push({ ...place, plan: copy, presentFiles, state: progress, marker });
   }
   return { root, quarantine, copies };
 }
 
-function stateOf({ disk }: Agent, directory: string, copy: CopyPlan): CopyProgress {
+function stateOf(
+  { disk }: Agent,
+  directory: string,
+  copy: CopyPlan,
+  trustsStamp: boolean,
+): CopyProgress {
+  if (trustsStamp && copy.stamp && copy.stamp === copyStamp(disk, directory)) return 'before';
   const files = hashCopy(disk, directory, false);
   if (areSameFiles(files, copy.before)) return 'before';
   if (copy.action !== 'none' && areSameFiles(files, copy.after)) return 'after';

@@ -105,6 +105,24 @@ export function latestChange(stats: readonly FileStat[]): bigint | null {
   return latest;
 }
 
+/** Changes with every write to a copy; `undefined` if the disk does not record the times of changes. */
+export function copyStamp(disk: Disk, directory: string): string | undefined {
+  const names = unlessMissing(() => disk.readDirectory(directory))?.map(({ name }) => name);
+  if (!names) return undefined;
+  const hash = createHash('sha256');
+  for (const name of names.filter(isCopyFileName)) {
+    const { identity, size, mtimeNs, ctimeNs } = disk.stat(join(directory, name));
+    if (ctimeNs === undefined) return undefined;
+    hash.update(`${name} ${identity} ${size} ${mtimeNs} ${ctimeNs}/`);
+  }
+  return hash.digest('hex');
+}
+
+/** The time of the last change to a copy; `null` if it is unknown. */
+export function lastChangeOf(disk: Disk, directory: string): bigint | null {
+  return stampOf(disk, directory).changedAt;
+}
+
 function unreadable({ code }: { readonly code: string }): Stamp {
   return { sizes: code, withTimes: code, changedAt: null };
 }

@@ -6,7 +6,7 @@
 import { StorageError } from '../../errors.js';
 
 const GREETING = 'malachi-agent ';
-const PROTOCOL = 3;
+const PROTOCOL = 4;
 const COMMIT = /\+[\da-f]+/;
 const HEADER_BYTES = 5;
 const MAX_NOISE_BYTES = 1024 * 1024;

@@ -8,7 +8,7 @@ import type { RequestKind, Requests, Responses, Target } from '../messages.js';
 /** The binary data that accompanies a request. */
 export interface Transfer {
   /** Blocks to send to the host. The iterator advances only as the host accepts them. */
-  readonly send?: Iterable<Uint8Array>;
+  readonly send?: AsyncIterable<Uint8Array>;
   /** Called with each block from the host. The buffer is valid only during the call. */
   readonly receive?: (bytes: Uint8Array) => void | Promise<void>;
   /** Discards the received blocks before a retry. Without it, only a request that received none is retried. */

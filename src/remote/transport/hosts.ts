@@ -162,8 +162,8 @@ export function localHost(controller: Controller, target: Target): Host {
   const advance = (amount: number): void => progress?.advance(amount);
   const counter = sharedProgress(advance, (total) => host.onTotal?.(total));
   const runner = autoRunner(disk, jobs, counter);
-  const agentOf = ({ send = [], receive }: Transfer = {}): Agent => {
-    const blocks = send[Symbol.iterator]();
+  const agentOf = ({ send, receive }: Transfer = {}): Agent => {
+    const blocks = send?.[Symbol.asyncIterator]();
     return {
       disk,
       target,
@@ -177,8 +177,8 @@ export function localHost(controller: Controller, target: Target): Host {
       },
       receive: async () => {
         await yieldToEventLoop();
-        const block = blocks.next();
-        if (block.done === true) throw protocolError('a block is missing');
+        const block = await blocks?.next();
+        if (!block || block.done === true) throw protocolError('a block is missing');
         return block.value;
       },
     };

@@ -107,9 +107,13 @@ type Response =
   | { readonly result: unknown }
   | { readonly end: Omit<Failure, 'argv'>; readonly hasBlocks: boolean };
 
-function* outgoing(version: string, request: Buffer, { send = [] }: Transfer): Generator<Buffer> {
+async function* outgoing(
+  version: string,
+  request: Buffer,
+  { send }: Transfer,
+): AsyncGenerator<Buffer> {
   yield Buffer.concat([encodeGreeting(version), request]);
-  for (const block of send) yield encodeBlock(block);
+  for await (const block of send ?? []) yield encodeBlock(block);
 }
 
 async function readResponse(

@@ -1,10 +1,13 @@
 import { readdirSync, rmSync, lutimesSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { itemAt } from '../../../src/basics/lists.js';
 import type { Disk } from '../../../src/disk/disk.js';
 import { isExpected } from '../../../src/errors.js';
-import { blocksToSend, changedCopies } from '../../../src/policy/plan/copy-files.js';
+import { changedCopies } from '../../../src/policy/plan/copy-files.js';
 import { BlockReader, blockFileOf } from '../../../src/operations/plan/block-file.js';
+import { checkHosts } from '../../../src/operations/apply/check-hosts.js';
+import { outgoingBlocks } from '../../../src/operations/apply/outgoing-blocks.js';
 import { localHost } from '../../../src/remote/transport/hosts.js';
 import type { PowerLoss } from '../disk/durable-image.js';
 import { CrashError, FaultyDisk, type Fault } from '../disk/faulty-disk.js';
@@ -15,6 +18,8 @@ import { NODES, outage } from './outage.js';
 
 const [N1] = NODES;
 
+type TestCluster = Parameters<typeof hostsOf>[0];
+
 /** A simulated power loss rewrites every file, but a plan depends on their modification times. */
 export function resetTimes(directory: string): void {
   for (const name of readdirSync(directory, { recursive: true, encoding: 'utf8' }))
@@ -22,8 +27,7 @@ export function resetTimes(directory: string): void {
 }
 
 /** Drives the agent of the damaged node directly, which is much faster than a whole run. */
-export async function damagedHost() {
-  const cluster = outage({ batches: true });
+export async function damagedHost(cluster: TestCluster = outage({ batches: true })) {
   resetTimes(cluster.directory);
   const hosts = hostsOf(cluster);
   const { plan } = await hosts.plan();
@@ -33,12 +37,14 @@ export async function damagedHost() {
   const volume = join(root, '..');
   const body = { id: plan.id, plan: nodePlan, quarantine: 'quarantine', assumeUnused: false };
   const store = new BlockReader(quietDisk, blockFileOf(hosts.planPath));
-  const blocks = new Map(
-    changedCopies(nodePlan).map((copy) => [
-      copy.path,
-      blocksToSend(copy).map((block) => store.read(block)),
-    ]),
-  );
+  const { hosts: checked } = await checkHosts(hosts.controller, hosts.request('apply'));
+  const blocks = new Map<string, Buffer[]>();
+  for (const copy of changedCopies(nodePlan)) {
+    const parts: Buffer[] = [];
+    const target = { ...itemAt(checked, 0), untouched: [copy] };
+    for await (const part of outgoingBlocks(target, checked, store)) parts.push(Buffer.from(part));
+    blocks.set(copy.path, parts);
+  }
   store.close();
   const hostOn = (disk: Disk) =>
     localHost({ ...hosts.controller, disk }, { node: N1, root, raDir: null, ignoreFormat: false });
@@ -47,7 +53,7 @@ export async function damagedHost() {
   const run = async (goal: 'apply' | 'undo', disk = quietDisk): Promise<void> => {
     const { states } = await check(goal);
     const pending = [...blocks.keys()].filter((_, index) => states[index] === 'before');
-    const send = pending.flatMap((path) => blocks.get(path) ?? []);
+    const send = Readable.from(pending.flatMap((path) => blocks.get(path) ?? []));
     if (goal === 'undo') await hostOn(disk).request('undo', body);
     else await hostOn(disk).request('install', { ...body, pending }, { send });
   };

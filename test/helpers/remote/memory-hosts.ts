@@ -94,8 +94,12 @@ export class MemoryHosts {
   }
 
   run(goal: 'apply' | 'undo', options: Partial<PlanRunRequest> = {}) {
+    return runPlan(this.controller, this.request(goal, options));
+  }
+
+  request(goal: 'apply' | 'undo', options: Partial<PlanRunRequest> = {}): PlanRunRequest {
     const path = options.path ?? this.planPath;
-    return runPlan(this.controller, {
+    return {
       ...this.cluster,
       goal,
       path,
@@ -105,7 +109,7 @@ export class MemoryHosts {
       confirmedVolumes: [],
       assumeUnused: false,
       ...options,
-    });
+    };
   }
 
   /** Everything on the hosts' volumes, including their quarantines. */
@@ -148,18 +152,24 @@ export class MemoryHosts {
         if (!(error instanceof CrashError) && !input.writableEnded) throw error;
       })
       .finally(drop);
+    const sendAll = async (chunks: AsyncIterable<Uint8Array>): Promise<void> => {
+      for await (const chunk of chunks) {
+        exchange.kind ||= String(/"kind":"(\w+)"/.exec(Buffer.from(chunk).toString())?.[1]);
+        pass(input, exchange.sent, this.toHost, chunk);
+      }
+    };
+    let sending = Promise.resolve();
     return {
       send: (chunks) => {
-        for (let chunk = chunks.next(); chunk.done !== true; chunk = chunks.next()) {
-          exchange.kind ||= String(/"kind":"(\w+)"/.exec(Buffer.from(chunk.value).toString())?.[1]);
-          pass(input, exchange.sent, this.toHost, chunk.value);
-        }
+        sending = sendAll(chunks);
+        sending.catch(() => input.end());
       },
       output: () => output,
       kill: drop,
       close: async () => {
         drop();
         await agent;
+        await sending;
         return { status: 255, signal: null, stderr: '', timedOut: false, startError: null };
       },
     };

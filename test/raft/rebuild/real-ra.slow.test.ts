@@ -17,8 +17,8 @@ import { randomFrom } from '../../helpers/records/random.js';
 
 const SEEDS = Number(process.env['RAFT_SEEDS'] ?? 6);
 const FIRST = Number(process.env['RAFT_FIRST'] ?? 1);
-/** A block of names.dets that Erlang skips, two groups without a name, and a log without a known end. */
-const REGRESSIONS = [1261, 1535, 1781, 1708];
+/** A block of names.dets that Erlang skips, two groups without a name, and three logs without a known end. */
+const REGRESSIONS = [1261, 1535, 1781, 1708, 2212, 2669];
 const CLUSTERS = ['short', 'sharded', 'snapshot', 'short', 'restarted', 'boot/reflushed'];
 
 /** Returns `refused` if the plan was refused, which must change nothing. */

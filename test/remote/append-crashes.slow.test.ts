@@ -1,0 +1,45 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { logName } from '../helpers/clusters/log-files.js';
+import { LOSSES } from '../helpers/disk/crashes.js';
+import type { Fault } from '../helpers/disk/faulty-disk.js';
+import { readTree } from '../helpers/disk/tree.js';
+import { damagedHost } from '../helpers/remote/damaged-host.js';
+import { powerCut } from '../helpers/remote/power-cut.js';
+
+/** A write is interrupted halfway. Any other change does not begin. */
+const CRASH: Fault = { kind: 'crash', when: 'halfway' };
+
+describe.each(['process killed', 'unsynced writes lost', 'unsynced truncations lost'] as const)(
+  '%s',
+  (name) => {
+    const loss = LOSSES[name] ?? undefined;
+
+    test.each([
+      ['apply', 'apply'],
+      ['apply', 'undo'],
+      ['undo', 'undo'],
+    ] as const)(
+      'during %s keeps every old record, and %s then completes',
+      async (first, second) => {
+        const cluster = powerCut();
+        const { run, fail, repaired, root } = await damagedHost(cluster);
+        const before = readTree(root);
+        const oldRecords = cluster.segments.map(({ truth }) => Buffer.concat(truth.slice(0, 5)));
+        let nth = 1;
+        for (; ; nth++) {
+          await run(first === 'apply' ? 'undo' : 'apply');
+          if (!(await fail(first, CRASH, nth, loss))) break;
+          for (const [range, bytes] of oldRecords.entries()) {
+            const log = readFileSync(join(cluster.copy(1, range), logName(0)));
+            expect(log.subarray(0, bytes.length), `change ${nth}`).toEqual(bytes);
+          }
+          await run(second);
+          expect(readTree(root), `change ${nth}`).toEqual(second === 'apply' ? repaired : before);
+        }
+        expect(nth).toBeGreaterThan(30);
+      },
+    );
+  },
+);
