@@ -168,7 +168,12 @@ withDirectory((directory) => {
     0,
   );
   report('Power cut, --quick', recover('--quick'), [active, 'the active copies'], cat);
-  execFileSync('bash', ['-c', 'rm -rf n3/log/* n?/malachi-quarantine plan*']);
-  const cp = [timed(['bash', '-c', 'cp -r n1/log copy && sync && rm -r copy']).cpu, 'cp and sync'];
-  report('Replaced disk', recover(), [disk, 'the disk'], cp);
+  execFileSync('bash', [
+    '-c',
+    'mv n3/log old && mkdir n3/log && rm -r n?/malachi-quarantine plan*',
+  ]);
+  const replaced = recover();
+  // Like the recovery, this writes to memory and disk space that were not just in use.
+  const cp = [timed(['bash', '-c', 'cp -r n1/log copy && sync']).cpu, 'cp and sync'];
+  report('Replaced disk', replaced, [disk, 'the disk'], cp);
 });

@@ -39,6 +39,7 @@ test('appends only the missing bytes in place, without staging or backing up a r
   expect(statSync(`${hosts.planPath}.blocks`).size).toBeLessThan(1000);
   expect((await hosts.run('apply')).diagnosis?.summary.isHealthy).toBe(true);
   expect(Math.round(bytesOf(hosts, 'read') / VALUE_BYTES)).toBe(12);
+  expect(hosts.exchanges.filter(({ kind }) => kind === 'read')).toHaveLength(1);
   expect([inodes(), backupsOf(cluster)]).toEqual([before, []]);
   expect((await hosts.run('undo')).errors).toEqual([]);
   expect(hosts.volumes()).toEqual(original);

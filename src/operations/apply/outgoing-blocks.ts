@@ -7,6 +7,8 @@ import {
   type Block,
   type SourceRange,
 } from '../../policy/plan/copy-files.js';
+import { BLOCK_BYTES } from '../../policy/plan/plan.js';
+import { protocolError } from '../../remote/transport/frames.js';
 import { hostProblem } from '../../remote/transport/hosts.js';
 import { relay } from '../../remote/transport/relay.js';
 import type { BlockReader } from '../plan/block-file.js';
@@ -23,22 +25,38 @@ export function isBlock(part: Block | SourceRange): part is Block {
   return 'sha256' in part;
 }
 
-/** Consecutive ranges from one host share a request. The receiver verifies each file. */
+/** The receiver verifies each file. */
 export async function* outgoingBlocks(
   target: CheckedHost,
   hosts: readonly CheckedHost[],
   store: BlockReader,
 ): AsyncGenerator<Uint8Array> {
-  let ranges: SourceRange[] = [];
-  for (const part of pendingParts(target)) {
-    if (ranges.length > 0 && (isBlock(part) || part.node !== ranges[0]?.node)) {
-      yield* readRanges(ranges, hosts);
-      ranges = [];
+  const parts = pendingParts(target);
+  const ranges = parts.flatMap((part) => (isBlock(part) ? [] : part));
+  const received = readInOrder(ranges, hosts);
+  try {
+    for (const part of parts) {
+      if (isBlock(part)) yield store.read(part);
+      for (let at = 0; !isBlock(part) && at < part.bytes; at += BLOCK_BYTES) {
+        const block = await received.next();
+        if (block.done === true) throw protocolError('fewer blocks than were requested');
+        yield block.value;
+      }
     }
-    if (isBlock(part)) yield store.read(part);
-    else ranges.push(part);
+    await received.next();
+  } finally {
+    await received.return(undefined);
   }
-  if (ranges.length > 0) yield* readRanges(ranges, hosts);
+}
+
+/** Consecutive ranges from one host share a request. */
+async function* readInOrder(ranges: readonly SourceRange[], hosts: readonly CheckedHost[]) {
+  let start = 0;
+  for (const [index, { node }] of ranges.entries()) {
+    if (ranges[index + 1]?.node === node) continue;
+    yield* readRanges(ranges.slice(start, index + 1), hosts);
+    start = index + 1;
+  }
 }
 
 async function* readRanges(ranges: readonly SourceRange[], hosts: readonly CheckedHost[]) {
