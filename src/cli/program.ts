@@ -92,7 +92,8 @@ async function resolveInputs(
   const resolver = targets.length > 0 ? await import('./targets.js') : null;
   const directories = (await resolver?.addRemoteTargets(context, command, targets)) ?? [];
   // A rebuild derives the metadata itself.
-  const readsMetadata = command.getOptionValue('raDir') && !command.getOptionValue('rebuildRaft');
+  const readsMetadata =
+    Boolean(command.getOptionValue('raDir')) && !command.getOptionValue('rebuildRaft');
   if (readsMetadata && command.getOptionValue('metadata')) {
     const { chooseMetadataSource } = await import('./raft/metadata-source.js');
     chooseMetadataSource(context, command, directories);

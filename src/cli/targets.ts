@@ -109,6 +109,6 @@ function addNodes(
   // Emit the option event so that the value is parsed and validated like a typed one.
   for (const { value } of added) (command as Command & EventEmitter).emit('option:node', value);
   // Suggested commands also repeat a target whose host failed.
-  const given = added.length > 0 ? added : [{ flag: '--node', target: { text, nodes: 1 } }];
-  context.call = { ...context.call, options: [...options, ...given] };
+  const repeated = added.length > 0 ? added : [{ flag: '--node', target: { text, nodes: 1 } }];
+  context.call = { ...context.call, options: [...options, ...repeated] };
 }

@@ -165,6 +165,8 @@ export const REQUESTS = {
     records: v.boolean(),
     readsRaft: v.boolean(),
     stamps: v.boolean(),
+    /** Measures each copy without reading it. */
+    measures: v.optional(v.boolean()),
     /** Limits the record inventory to these segments. */
     segments: v.optional(v.pipe(names, v.readonly())),
     except: v.optional(names),
@@ -173,8 +175,6 @@ export const REQUESTS = {
   }),
   /** Describes the node's Raft directory. With `sendsFiles`, streams it, including its password hashes. */
   raft: v.object({ sendsFiles: v.boolean() }),
-  /** Measures each copy without reading it. */
-  stamps: v.object({}),
   /** Lists the files of some segments with the digests of their blocks. */
   list: v.object({
     segments: names,
@@ -248,6 +248,13 @@ export const RESPONSES = {
     stamp: v.nullable(sha256),
     /** Taken with `stamp`: the time of the last change to any copy. */
     changedAt: v.nullable(u64),
+    /** By segment. Empty unless requested. */
+    measures: v.array(
+      v.tuple([
+        v.string(),
+        v.object({ bytes: v.nullable(u64), modifiedAt: u64, changedAt: v.nullable(u64) }),
+      ]),
+    ),
     running: v.boolean(),
     /** The volume has no copy, no marker and no Raft state. */
     isBlank: v.boolean(),
@@ -278,12 +285,6 @@ export const RESPONSES = {
     copies: v.array(v.tuple([v.string(), digestedCopy])),
   }),
   read: v.object({}),
-  stamps: v.array(
-    v.tuple([
-      v.string(),
-      v.object({ bytes: v.nullable(u64), modifiedAt: u64, changedAt: v.nullable(u64) }),
-    ]),
-  ),
   raft: v.object({
     directory: v.string(),
     /** `null` if the directory does not exist. */

@@ -70,7 +70,6 @@ test('moves no healthy record, and each other block at most once in each directi
     'check',
     'install',
     'inventory',
-    'stamps',
     'inventory',
   ]);
 });

@@ -130,5 +130,13 @@ test('inspects, searches, settles and undoes through ssh', () => {
   assert.match(cluster.run(1, `inspect ${targets} --only-findings`), /:\/var\/lib\/malachi\/log\//);
   assert.match(cluster.run(1, `compare ${targets}`), /--plan-out plan\.json/);
   assert.match(cluster.run(1, `plan-overrun ${targets}`), /compared with the sealed size/);
-  cluster.assertOriginal();
+  assert.match(cluster.run(0, `dump ${targets} --segment orders-r0-s2 --limit 1`), /OFFSET/);
+
+  const path = logFile(cluster.volumes, 'n3', 'orders-r0-s2');
+  const { size } = fs.statSync(path);
+  fs.appendFileSync(path, Buffer.alloc(4096));
+  const settled = cluster.run(1, `settle ${targets} --apply --yes`);
+  assert.equal(fs.statSync(path).size, size);
+  cluster.run(0, `${/restore .*? --apply/.exec(settled)[0]} --yes`);
+  assert.equal(fs.statSync(path).size, size + 4096);
 });

@@ -55,7 +55,8 @@ export class SurvivingLog implements SalvageSink {
 
   /** Whether corruption follows the last entry, so that later entries may have existed. */
   get endsInDamage(): boolean {
-    return this.#epoch > (this.runs.at(-1)?.epoch ?? 0);
+    const last = this.runs.at(-1);
+    return last ? this.#epoch > last.epoch : this.isDamaged;
   }
 
   get lastIndex(): number {

@@ -144,8 +144,8 @@ function stateOfAppended(
   const isPartOf = (prepared: ByteSource): boolean => {
     let position = leftBytes;
     for (const chunk of readInChunks(source, leftBytes, end)) {
-      const wanted = readBytes(prepared, position, chunk.length);
-      if (!chunk.every((byte, at) => byte === 0 || byte === wanted[at])) return false;
+      const newBytes = readBytes(prepared, position, chunk.length);
+      if (!chunk.every((byte, at) => byte === 0 || byte === newBytes[at])) return false;
       position += chunk.length;
     }
     return true;

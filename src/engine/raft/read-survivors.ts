@@ -12,6 +12,7 @@ import { textOf } from '../../format/raft/term-access.js';
 import { RaftFormatError, UnsupportedVersionError } from '../../format/raft/term.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import {
+  floorOf,
   refuseRebuild,
   type Survivor,
   type SurvivingMember,
@@ -93,7 +94,7 @@ export function salvageFile(
     withFile(disk, path, (file) => {
       const source = new TolerantSource(file);
       if (path.endsWith('.wal')) salvageWal(source, sinks);
-      else if (sink) salvageSegment(source, snapshot?.index ?? 0, sink);
+      else if (sink) salvageSegment(source, floorOf(snapshot), sink);
     });
   } catch (error) {
     throw error instanceof RaftFormatError ? unsupported(node, path, error) : error;

@@ -283,8 +283,7 @@ class Presence {
 
   add({ copies }: ComparedFacts, healthy: boolean): void {
     for (const [node, { status }] of copies) {
-      const earlier = this.copyCounts.get(node);
-      this.copyCounts.set(node, earlier === undefined ? 1 : earlier + 1);
+      this.#count(node);
       if (status === 'missing')
         this.#lacking.set(node, !healthy || this.#lacking.get(node) === true);
       else this.#holding.add(node);
@@ -293,9 +292,14 @@ class Presence {
 
   addUnread(nodes: readonly string[]): void {
     for (const node of nodes) {
-      this.copyCounts.set(node, (this.copyCounts.get(node) ?? 0) + 1);
+      this.#count(node);
       this.#holding.add(node);
     }
+  }
+
+  #count(node: string): void {
+    const earlier = this.copyCounts.get(node);
+    this.copyCounts.set(node, earlier === undefined ? 1 : earlier + 1);
   }
 
   /** Lists the nodes whose volume may not be mounted. */

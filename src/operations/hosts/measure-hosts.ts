@@ -121,11 +121,11 @@ export async function withHostFiles<T>(
   check: (files: ClusterFiles) => T,
 ): Promise<T> {
   const probed = new Map<string, ProbedCopy>();
-  const wanted = new Set<string>();
+  const unprobed = new Set<string>();
   const probeOf = (node: string, segment: string): CopyProbe => {
     const fact = (key: keyof ProbedCopy) => () => {
       const copy = probed.get(`${node}/${segment}`);
-      if (!copy) wanted.add(segment);
+      if (!copy) unprobed.add(segment);
       return copy ? copy[key] : null;
     };
     const [baseOffset, firstTimestamp] = [fact('baseOffset'), fact('firstTimestamp')];
@@ -141,13 +141,13 @@ export async function withHostFiles<T>(
   };
   for (;;) {
     const result = check(files);
-    if (wanted.size === 0) return result;
+    if (unprobed.size === 0) return result;
     await onEveryHost(controller, { label: 'Checking' }, hosts, async ({ host, node, copies }) => {
-      const segments = [...wanted].filter((segment) => copies.has(segment));
+      const segments = [...unprobed].filter((segment) => copies.has(segment));
       const facts = segments.length > 0 ? await host.call(probeProcedure, segments) : [];
       for (const [at, segment] of segments.entries())
         probed.set(`${node}/${segment}`, itemAt(facts, at));
     });
-    wanted.clear();
+    unprobed.clear();
   }
 }

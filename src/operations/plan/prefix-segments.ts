@@ -105,10 +105,10 @@ type WantedCopy = Requests['digest']['copies'][number];
 async function digestCopies(
   controller: Controller,
   { survey: { hosts }, blocks }: ProofRequest,
-  wanted: readonly (WantedCopy & { readonly node: string })[],
+  queries: readonly (WantedCopy & { readonly node: string })[],
 ) {
   const byNode = new Map<string, WantedCopy[]>();
-  for (const { node, ...copy } of wanted) addTo(byNode, node, copy);
+  for (const { node, ...copy } of queries) addTo(byNode, node, copy);
   const items = hosts.flatMap(({ host }) => {
     const copies = byNode.get(host.target.node);
     return copies ? { host, copies } : [];

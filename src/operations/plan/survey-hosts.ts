@@ -88,13 +88,13 @@ export async function surveyHosts(
   const hosts = await survey(items, {
     readsRaft,
     stamps,
-    ...(hasShortcut ? { records: false } : records),
+    ...(hasShortcut ? { records: false, measures: true } : records),
   });
   requireSeparateVolumes(hosts);
   const metadata = loadMetadata(controller, request.metadata, hosts, isRemote ? [] : nodes);
   const { snapshot } = metadata;
   const unread =
-    hasShortcut && snapshot ? await selectUnread(controller, request, hosts, snapshot) : undefined;
+    hasShortcut && snapshot ? selectUnread(controller, request, hosts, snapshot) : undefined;
   const rest = { ...records, readsRaft: false, stamps: false, except: [...(unread?.names ?? [])] };
   const scanned =
     hasShortcut && isRemote

@@ -7,7 +7,7 @@ import {
   type CopyStamp,
 } from '../../policy/plan/unread-segments.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
-import { onEveryHost } from '../../remote/transport/hosts.js';
+import type { Responses } from '../../remote/messages.js';
 import type { Diagnosis } from '../diagnose/diagnose.js';
 import { findBackups, type Examination } from '../diagnose/examine.js';
 import type { DiagnoseRequest, UnreadSegments } from '../diagnose/survey.js';
@@ -22,10 +22,10 @@ export interface ReadingShortcuts {
 
 export interface UnreadSelection extends UnreadSegments {
   /** For a quick diagnosis: by node, the time before which a copy counts as old. */
-  readonly cutoffs: ReadonlyMap<string, bigint>;
+  readonly cutoffs: ReadonlyMap<string, bigint | undefined>;
 }
 
-export async function selectUnread(
+export function selectUnread(
   controller: Controller,
   {
     applied,
@@ -33,24 +33,21 @@ export async function selectUnread(
     without = [],
     nodes,
   }: ReadingShortcuts & Pick<DiagnoseRequest, 'without' | 'nodes'>,
-  hosts: readonly { readonly host: Host }[],
+  hosts: readonly (Pick<Responses['inventory'], 'measures'> & { readonly host: Host })[],
   snapshot: Snapshot,
-): Promise<UnreadSelection> {
-  const stamps = new Map(
-    await onEveryHost(controller, { label: 'Measuring' }, hosts, async ({ host }) => {
-      const copies = new Map<string, CopyStamp>(await host.request('stamps', {}));
-      return [host.target.node, copies] as const;
-    }),
-  );
+): UnreadSelection {
+  const stamps = new Map(hosts.map(({ host, measures }) => [host.target.node, new Map(measures)]));
   const planned = new Map(applied?.nodes.map((one) => [one.node, one]));
   const cutoffs = new Map(
     [...stamps].map(([node, copies]) => [
       node,
-      applied ? (planned.get(node)?.quickCutoff ?? 0n) : quickCutoff(copies.values()),
+      applied ? planned.get(node)?.quickCutoff : quickCutoff(copies.values()),
     ]),
   );
-  const isOld = (node: string, { modifiedAt }: CopyStamp): boolean =>
-    modifiedAt < (cutoffs.get(node) ?? 0n);
+  const isOld = (node: string, { modifiedAt }: CopyStamp): boolean => {
+    const cutoff = cutoffs.get(node);
+    return cutoff !== undefined && modifiedAt < cutoff;
+  };
   const isUnchanged = (node: string, { changedAt }: CopyStamp, segment: string): boolean => {
     if (changedAt !== null && changedAt === verified?.get(node)?.get(segment)) return true;
     const scanned = planned.get(node)?.changedAt;

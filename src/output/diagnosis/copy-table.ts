@@ -87,7 +87,7 @@ export function affectedCopies({ segments, uncertainSegments, steps }: Diagnosis
         segment,
         copy,
         records: recordsOfSeal(
-          copy.records && copy.records + (copy.overrunRecords ?? 0n),
+          copy.records && copy.overrunRecords ? copy.records + copy.overrunRecords : copy.records,
           control?.length,
         ),
         state: stateLabel(shownState(copy), uncertain.has(segment)),

@@ -272,7 +272,7 @@ export function stepsTitle(steps: readonly Step[]): string {
     .filter(({ number }) => !start || number < start.number)
     .findLast(needsRunningNode);
   const keep = `${live ? `after step ${live.number}, ` : ''}keep the nodes stopped`;
-  if (start && start.number > (live?.number ?? 0) + 1)
+  if (start && start.number > (live ? live.number + 1 : 1))
     return `Recovery steps (${keep} until step ${start.number})`;
   const needsStoppedNodes = ({ kind, raftAction, cause }: Step): boolean =>
     raftAction === 'keep_stopped'

@@ -19,6 +19,7 @@ import {
   type UnresolvedSegment,
   type SegmentOffsets,
 } from '../../policy/plan/plan.js';
+import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { DATA_LOSS } from '../../policy/runbook/step.js';
 import { joinSections, paragraph, paragraphs } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
@@ -168,6 +169,7 @@ function renderChanges(
 ): string {
   const rows = nodes.flatMap((plan) =>
     changedCopies(plan)
+      .sort((a, b) => compareUtf8(segmentOf(a), segmentOf(b)))
       .slice(0, maxRowsPerNode)
       .map((copy) => rowOf(plan.node, copy, filled.has(segmentOf(copy)))),
   );

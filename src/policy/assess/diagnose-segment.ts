@@ -74,9 +74,8 @@ export interface SegmentDiagnosis extends SegmentFacts {
 /** Determines the state and required action of every copy. All advice derives from this result. */
 export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): SegmentDiagnosis {
   const { segment, control, verdict, notSupplied } = facts;
-  const { lost, unsure, conflictRecords, differing, notKnown } = preview;
+  const { lost, unsure, conflictRecords, differing, notKnown, endBeforeCommit } = preview;
   const unowned = facts.unowned ? recordsAmong(facts.unowned, facts.copies) : [];
-  const { endBeforeCommit } = preview;
   const lacksTail = endBeforeCommit !== undefined && containsOffset(lost, endBeforeCommit);
   const copies = [...facts.copies.keys(), ...notSupplied].map((node): CopyDiagnosis => {
     const ownState = stateOf(facts, node);

@@ -97,11 +97,11 @@ export function prefixSegmentOf(
     control.state === 'active' && [...holdings.values()].some(({ fenced }) => fenced);
   if (!isUniform || isFenced || others.length === 0) return null;
   if (complete.length + others.length < copies.length) return null;
-  const targets = others.map(({ node, status }) => ({
-    node,
-    exists: status !== 'missing',
-    missingRecords: BigInt(model.records - (holdings.get(node)?.records ?? 0)),
-  }));
+  const targets = others.map(({ node, status }) => {
+    const records = holdings.get(node)?.records;
+    const missingRecords = BigInt(records ? model.records - records : model.records);
+    return { node, exists: status !== 'missing', missingRecords };
+  });
   const lengths = model.files.map(({ valid }) => valid);
   return { segment, source, isSealed: control.state === 'sealed', hasBatches, lengths, targets };
 }

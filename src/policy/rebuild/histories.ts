@@ -40,6 +40,11 @@ export type SurvivingMember = Omit<Survivor, 'group'> & { readonly group: string
 
 export type History = readonly Survivor[];
 
+/** The index after which the log starts. */
+export function floorOf(snapshot: SurvivingSnapshot | null): number {
+  return snapshot ? snapshot.index : 0;
+}
+
 export function refuseRebuild(reason: string): RefusedError {
   return new RefusedError('ERAFT', `refused to rebuild the Raft state: ${reason}`);
 }
@@ -115,11 +120,13 @@ export function chooseHistory(
       history.filter(({ isRegistered, log }) => isRegistered && log.runs.length > 0).length;
     return histories.reduce((a, b) => (weight(b) > weight(a) ? b : a));
   }
-  const named = (list: readonly string[]) =>
+  const historiesNamed = (list: readonly string[]) =>
     used.filter((history) => history.some((one) => list.some((text) => isNamedBy(text, one))));
-  const chosen = [used, named(choices.filter((text) => text.includes('/'))), named(choices)].find(
-    ({ length }) => length === 1,
-  );
+  const chosen = [
+    used,
+    historiesNamed(choices.filter((text) => text.includes('/'))),
+    historiesNamed(choices),
+  ].find(({ length }) => length === 1);
   if (chosen) return itemAt(chosen, 0);
   const { group } = itemAt(itemAt(used, 0), 0);
   return `group ${group} has ${used.length} unrelated histories: ${used.map(describeHistory).join('; or ')}`;

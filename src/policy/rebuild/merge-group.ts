@@ -2,6 +2,7 @@
 import { itemAt } from '../../basics/lists.js';
 import { lastOf, type Run } from '../../control-plane/raft/surviving-log.js';
 import {
+  floorOf,
   hasCommands,
   refuseRebuild,
   relationOf,
@@ -49,7 +50,7 @@ export function mergeGroup(members: History, histories: readonly History[]): Mer
   const [snapshot = null] = members
     .flatMap((one) => one.snapshot ?? [])
     .sort((a, b) => b.index - a.index);
-  const floor = snapshot?.index ?? 0;
+  const floor = floorOf(snapshot);
   const pieces = walkBack(members, snapshot ?? { index: 0, term: 0 }, refuse);
   const lastIndex = pieces.at(-1)?.last ?? floor;
   // A member that has lost its entries still knows how many there were.
@@ -89,7 +90,7 @@ export function mergeGroup(members: History, histories: readonly History[]): Mer
     lastIndex,
     applied,
     committed: Math.max(applied, quorumIndex(voting, pieces, voters.length)),
-    term: 1 + Math.max(pieces.at(-1)?.run.term ?? 0, ...terms),
+    term: 1 + Math.max(...pieces.slice(-1).map(({ run }) => run.term), ...terms),
     voters,
     survivors: [...new Set(complete.map(({ node }) => node))].sort(),
     model,
@@ -155,7 +156,13 @@ function quorumIndex(members: History, pieces: readonly Piece[], voters: number)
     const run = log.runs.findLast(({ term }) => term === pieces.at(-1)?.run.term);
     return run ? lastOf(run) : 0;
   });
-  return ends.sort((a, b) => b - a)[Math.floor(voters / 2)] ?? 0;
+  const quorum = Math.floor(voters / 2) + 1;
+  return ends.length < quorum
+    ? 0
+    : itemAt(
+        ends.sort((a, b) => b - a),
+        quorum - 1,
+      );
 }
 
 /** A configuration has no checksum. `initial_members` differs on a member that joined later. */
@@ -171,7 +178,7 @@ function agreedConfig(members: History, comparesVoters: boolean): MergedGroup['m
 /** Whether `ra` would resume this member with exactly the merged log. */
 export function hasMergedLog(member: Survivor, merged: MergedGroup): boolean {
   const { log, snapshot, config, isRegistered } = member;
-  const floor = snapshot?.index ?? 0;
+  const floor = floorOf(snapshot);
   const hasGap = log.runs.some((run, at) => {
     const previous = log.runs[at - 1];
     return run.first > Math.max(floor, previous ? lastOf(previous) : 0) + 1;

@@ -62,7 +62,7 @@ async function digestCopy(agent: Agent, directory: string, query: SourceQuery | 
     .readDirectory(directory)
     .flatMap(({ name }) => (isCopyFileName(name) ? name : []));
   const lastLog = names.findLast((name) => parseLogName(name) !== null);
-  const wanted = groupBy(query?.prefixes ?? [], ({ name }) => name);
+  const prefixesByName = groupBy(query?.prefixes ?? [], ({ name }) => name);
   const files: DigestedFile[] = [];
   const derived: FileContents[] = [];
   for (const name of names) {
@@ -75,7 +75,7 @@ async function digestCopy(agent: Agent, directory: string, query: SourceQuery | 
     const isSealed = query.isSealed || name !== lastLog;
     const sidecar = isSealed ? new SidecarBuilder(DEFAULT_INDEX_INTERVAL) : undefined;
     const content = isSealed && query.hasManifests ? new FileContent() : undefined;
-    const hash = new PrefixHash((wanted.get(name) ?? []).map(({ bytes }) => bytes));
+    const hash = new PrefixHash((prefixesByName.get(name) ?? []).map(({ bytes }) => bytes));
     const options = {
       baseOffset,
       parse: true,

@@ -8,7 +8,6 @@ import { list, read } from './list.js';
 import { locate } from './locate.js';
 import { exportRaft } from './raft-place.js';
 import { withDirectory } from '../../disk/empty-directories.js';
-import { stamps } from './stamps.js';
 import { undo } from './undo.js';
 
 const HANDLERS: {
@@ -16,7 +15,7 @@ const HANDLERS: {
     agent: Agent,
     request: Requests[Kind],
   ) => Promise<Responses[Kind]>;
-} = { locate, inventory, list, digest, read, check, install, undo, raft: exportRaft, stamps };
+} = { locate, inventory, list, digest, read, check, install, undo, raft: exportRaft };
 
 export function handleRequest<Kind extends RequestKind>(
   agent: Agent,

@@ -21,6 +21,7 @@ import { InventoryPage } from '../../engine/inventory/inventory-page.js';
 import { DEFAULT_RANGE_RULE } from '../../policy/model/digested-range.js';
 import { BLOCK_BYTES } from '../../policy/plan/plan.js';
 import type { Requests, Responses } from '../messages.js';
+import { measureCopies } from './stamps.js';
 import type { Agent } from './agent.js';
 import { RootState, resolveRoot } from './root-state.js';
 import { runningNodes } from '../../engine/cluster/running-nodes.js';
@@ -29,7 +30,7 @@ const ROOT_USER = 0;
 
 export async function inventory(
   agent: Agent,
-  { records, readsRaft, stamps, key, segments = [], except = [] }: Requests['inventory'],
+  { records, readsRaft, stamps, measures, key, segments = [], except = [] }: Requests['inventory'],
 ): Promise<Responses['inventory']> {
   const { disk, target } = agent;
   const root = resolveRoot(agent);
@@ -46,6 +47,7 @@ export async function inventory(
     identity: `${host} ${bootId} ${identity}`,
     stamp: state && state.fingerprint(),
     changedAt: state && state.changedAt,
+    measures: measures ? await measureCopies(agent) : [],
     running,
     isBlank:
       !(hasRaftState || hasCluster || hasIncarnation) && emptyRoots(disk, [target]).length > 0,

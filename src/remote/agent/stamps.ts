@@ -7,19 +7,18 @@ import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { isExpected, orNull } from '../../errors.js';
 import { isShardName, shardOf } from '../../format/layout/names.js';
 import type { CopyStamp } from '../../policy/plan/unread-segments.js';
-import type { Responses } from '../messages.js';
 import type { Agent } from './agent.js';
 import { latestChange, resolveRoot } from './root-state.js';
 
 const UNKNOWN: CopyStamp = { bytes: null, modifiedAt: 0n, changedAt: null };
 
 /** Measures every copy without reading its records. */
-export async function stamps(agent: Agent): Promise<Responses['stamps']> {
+export async function measureCopies(agent: Agent): Promise<[string, CopyStamp][]> {
   const { disk, target } = agent;
   const root = resolveRoot(agent);
   const listing = await RootListing.of(disk, root, target);
   const isSharded = disk.readDirectory(root).some(({ name }) => isShardName(name));
-  const copies: Responses['stamps'] = [];
+  const copies: [string, CopyStamp][] = [];
   for (const segment of listing.segments()) {
     const directory = listing.directoryOf(segment);
     const isUsable =
