@@ -130,7 +130,8 @@ test('inspects, searches, settles and undoes through ssh', () => {
   assert.match(cluster.run(1, `inspect ${targets} --only-findings`), /:\/var\/lib\/malachi\/log\//);
   assert.match(cluster.run(1, `compare ${targets}`), /--plan-out plan\.json/);
   assert.match(cluster.run(1, `plan-overrun ${targets}`), /compared with the sealed size/);
-  assert.match(cluster.run(0, `dump ${targets} --segment orders-r0-s2 --limit 1`), /OFFSET/);
+  const copy = `${destination('n3')}:/var/lib/malachi/log/orders-r0-s2`;
+  assert.match(cluster.run(0, `dump ${copy} --limit 1`), /OFFSET/);
 
   const path = logFile(cluster.volumes, 'n3', 'orders-r0-s2');
   const { size } = fs.statSync(path);

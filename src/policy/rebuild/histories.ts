@@ -122,12 +122,12 @@ export function chooseHistory(
   }
   const historiesNamed = (list: readonly string[]) =>
     used.filter((history) => history.some((one) => list.some((text) => isNamedBy(text, one))));
-  const chosen = [
+  const selection = [
     used,
     historiesNamed(choices.filter((text) => text.includes('/'))),
     historiesNamed(choices),
   ].find(({ length }) => length === 1);
-  if (chosen) return itemAt(chosen, 0);
+  if (selection) return itemAt(selection, 0);
   const { group } = itemAt(itemAt(used, 0), 0);
   return `group ${group} has ${used.length} unrelated histories: ${used.map(describeHistory).join('; or ')}`;
 }
