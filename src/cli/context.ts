@@ -84,6 +84,7 @@ export class Context {
 
   /** Runs the cleanup handlers in reverse order of registration. */
   interrupt(): void {
+    this.#progress?.clear();
     for (const cleanUp of this.#cleanUps.splice(0).reverse()) cleanUp();
   }
 
@@ -116,7 +117,7 @@ export class Context {
     if (!this.#progress) {
       const line = new ProgressLine(stderr);
       this.#progress = line;
-      this.onInterrupt(() => line.clear());
+      this.output.aroundMessage = (print) => line.printAbove(print);
     }
     return this.#progress;
   }

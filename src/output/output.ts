@@ -13,6 +13,8 @@ export class Output {
   #failure: StorageError | null = null;
   #readerGone = false;
   #isEmpty = true;
+  /** Surrounds each message, so that a progress line can make way. */
+  aroundMessage = (print: () => void): void => print();
 
   constructor(stdout: NodeJS.WriteStream, stderr: NodeJS.WriteStream) {
     this.#stdout = stdout;
@@ -72,12 +74,12 @@ export class Output {
       isTTY && !text.startsWith(' ')
         ? [...wrap(safeText(text), width), ...commands.map((words) => `  ${words}`)]
         : [line];
-    this.#stderr.write(`${lines.join('\n')}\n`);
+    this.aroundMessage(() => this.#stderr.write(`${lines.join('\n')}\n`));
   }
 
   /** Prints an escaped one-line error to stderr. */
   error(text: string): void {
-    this.#stderr.write(`malachi: ${safeText(text)}\n`);
+    this.aroundMessage(() => this.#stderr.write(`malachi: ${safeText(text)}\n`));
   }
 
   /** Flushes stdout. @throws StorageError if a write failed, for example with `ENOSPC`. */

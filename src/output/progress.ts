@@ -68,6 +68,13 @@ export class ProgressLine implements Progress {
     process.off('SIGTSTP', this.#stop);
   }
 
+  /** Prints above the line. Otherwise clearing the line would move the cursor back into the text. */
+  printAbove(print: () => void): void {
+    this.#bar?.stop();
+    print();
+    this.#bar?.start(1, 0);
+  }
+
   /** Handles Ctrl-Z: clears the line, suspends the process, and redraws on resume. */
   readonly #stop = (): void => {
     this.#bar?.stop();

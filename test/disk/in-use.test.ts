@@ -7,6 +7,7 @@ import { findFileHolders } from '../../src/disk/file-holders.js';
 import { requireUnused } from '../../src/disk/in-use.js';
 import type { OpenFileCheck, HeldBy, OpenMode } from '../../src/disk/disk.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
+import { FilesOfRoot } from '../../src/disk/watched-files.js';
 import { FaultyDisk } from '../helpers/disk/faulty-disk.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 
@@ -224,3 +225,14 @@ class FakeProcDisk extends FaultyDisk {
     return Buffer.from(target.buffer, target.byteOffset).write(text);
   }
 }
+
+test('does not mistake a file of another mount namespace for the file at the same path', () => {
+  const [root, other] = [tempDirectory(), tempDirectory()];
+  const [own, foreign] = [join(root, 'a.log'), join(other, 'a.log')];
+  for (const path of [own, foreign]) writeFileSync(path, '');
+  const files = new FilesOfRoot(nodeDisk, { root });
+  expect([own, foreign].map((path) => files.has(own, () => nodeDisk.stat(path)))).toEqual([
+    true,
+    false,
+  ]);
+});

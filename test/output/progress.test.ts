@@ -56,6 +56,19 @@ test('shows completed and total bytes, rate and remaining time', async () => {
   line.end();
 });
 
+test('makes way for a message, and never returns to a position before it', async () => {
+  const [save, restore] = ['\u001b7', '\u001b8'];
+  const { line, written } = onTerminal();
+  line.begin(100, 'copies');
+  await advanceTime(1000);
+  let before = '';
+  line.printAbove(() => (before = written()));
+  line.end();
+  const after = written().slice(before.length);
+  expect(shown(before)).toBe('');
+  expect([after.startsWith(save), after.includes(restore)]).toEqual([true, true]);
+});
+
 test('counts copies with and without a known total', async () => {
   const { line, written } = onTerminal();
   line.begin(null, 'copies');

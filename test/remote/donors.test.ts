@@ -15,7 +15,7 @@ import {
   tarOf,
 } from '../helpers/clusters/backups.js';
 import { outage } from '../helpers/remote/outage.js';
-import { hostsOf, quietDisk } from '../helpers/remote/memory-hosts.js';
+import { MemoryHosts, hostsOf, quietDisk } from '../helpers/remote/memory-hosts.js';
 
 let cluster: ReturnType<typeof clusterWithLoss>;
 let planPath = '';
@@ -40,6 +40,16 @@ async function expectApplyRestores(): Promise<void> {
   expect(result).toMatchObject({ exitCode: 0 });
   expect(cluster.logs()).toEqual([INTACT, INTACT, INTACT]);
 }
+
+test('does not blame the backup if the nodes have neither segments nor metadata', async () => {
+  const { roots, copy } = outage();
+  for (const node of [1, 2, 3])
+    for (const range of [0, 1, 2, 3]) rmSync(copy(node, range), { recursive: true, force: true });
+  const donors = [archiveFixture('bsdtar.tar.gz')];
+  await expect(new MemoryHosts(roots).plan({}, { donors })).rejects.toThrow(
+    'neither segments nor metadata',
+  );
+});
 
 test('a record that a donor supplies is neither lost nor filled', async () => {
   const donor = cluster.write('backup.tgz', readFileSync(archiveFixture('bsdtar.tar.gz')));

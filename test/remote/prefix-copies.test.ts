@@ -74,6 +74,17 @@ test('asks for a choice if a shorter copy is not a prefix', async () => {
   expect(plan?.unresolved).toEqual([{ segment: 'orders-r0-s0', reason: 'conflict' }]);
 });
 
+test('calls an intact copy behind if a corrupt one has later records', async () => {
+  const cluster = powerCut();
+  for (const node of [2, 3]) flip(logOf(cluster, node, 0), 30);
+  const { diagnosis } = await hostsOf(cluster).plan();
+  const { copies } = diagnosis.segments.find(({ segment }) => segment === 'orders-r0-s0') ?? {};
+  expect(copies?.find(({ node }) => node === NODES[0])).toMatchObject({
+    state: 'behind',
+    need: 'repair',
+  });
+});
+
 test('changes nothing if a source was modified after planning, even with its old time', async () => {
   const cluster = powerCut();
   resetTimes(cluster.directory);
@@ -108,7 +119,10 @@ test('does not read a sealed copy again after it was verified as a copy of an in
   expect((await hosts.run('apply')).diagnosis?.summary).toMatchObject({ healthy: 4 });
   const inventories = hosts.exchanges.filter(({ kind }) => kind === 'inventory');
   const text = Buffer.concat(inventories.flatMap(({ received }) => received)).toString();
-  expect([text.includes('orders-r1-s0'), text.includes('orders-r3-s0')]).toEqual([true, false]);
+  expect([text.includes(':"orders-r1-s0"'), text.includes(':"orders-r3-s0"')]).toEqual([
+    true,
+    false,
+  ]);
 });
 
 test('neither resumes nor undoes an interrupted append after a node has written to the file', async () => {

@@ -38,7 +38,7 @@ describe('the verification after apply', () => {
     });
     const inventories = hosts.exchanges.filter(({ kind }) => kind === 'inventory');
     const text = Buffer.concat(inventories.flatMap(({ received }) => received)).toString();
-    expect([text.includes('"orders-r0-s5"'), text.includes('"orders-r0-s1"')]).toEqual([
+    expect([text.includes(':"orders-r0-s5"'), text.includes(':"orders-r0-s1"')]).toEqual([
       true,
       false,
     ]);
@@ -75,6 +75,9 @@ describe('a quick diagnosis', () => {
     expect(JSON.parse(json)).toMatchObject({
       summary: { segments: 18, healthy: 17, size_only: SEALED },
     });
+    expect((await runInProcess(['diagnose', root, '--quick'])).stdout).toContain(
+      '--quick --plan-out',
+    );
     await hosts.plan({}, { quick: true });
     expect((await hosts.run('apply')).diagnosis?.summary).toMatchObject({
       isHealthy: true,

@@ -204,7 +204,8 @@ function refusals(
       confirmedVolumes.includes(node)
     )
       return [];
-    const finding = volumeDoubt === 'empty' ? 'is empty' : 'seems to belong to another node';
+    const finding =
+      volumeDoubt === 'empty' ? 'is empty or missing' : 'seems to belong to another node';
     return refusal(
       'EWANTSYES',
       `${node}: refused, ${root} ${finding}. Check that the right volume is mounted, then add --confirm-volume ${node}`,

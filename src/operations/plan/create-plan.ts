@@ -337,6 +337,10 @@ async function planDonors(
     [...diagnosis.segments.filter(mayNeedDonor), ...diagnosis.filled].map(({ segment }) => segment),
   );
   const segments = new Set([...needed, ...(snapshot?.byName.keys() ?? [])]);
+  if (!snapshot && diagnosis.summary.segments === 0)
+    throw new InvalidInputError(
+      '--donor: the nodes have neither segments nor metadata, so it is not known what to restore. Check the mounts, or restore log/ and ra/ of every node from the backup',
+    );
   const donors = await loadDonors(disk, {
     names,
     segments,

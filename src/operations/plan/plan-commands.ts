@@ -19,6 +19,7 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
   const { out, choices, without = [], backfill } = request;
   const inputs = request.inputs ?? inputsOfRequest(request);
   const planOptions = [
+    ...(request.quick ? [{ flag: '--quick' }] : []),
     { flag: '--plan-out', value: out },
     ...(choices.rebuildRaft ? [{ flag: '--rebuild-raft' }] : []),
     ...optionsOf('--raft-history', choices.raftHistory ?? []),
@@ -35,7 +36,6 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
     ...optionsOf('--trust-metadata', choices.trustMetadata),
   ];
   const cluster = [...inputs, ...optionsOf('--without', without)];
-  if (request.quick === true) cluster.push({ flag: '--quick' });
   if (backfill === true) cluster.push({ flag: '--backfill' });
   // Of the inputs, `apply` needs only those that say how to reach the hosts.
   const clusterFile = inputs.filter(

@@ -21,7 +21,7 @@ export const PLAN_STEP_TEXT: Readonly<
   Record<NonNullable<Step['viaPlan']>, (words: Phrases, step: Step) => string>
 > = {
   create: () => 'Plan the repair, with the nodes stopped. This changes no log directory.',
-  apply: () => 'Apply the plan. To review it first, omit --apply.',
+  apply: () => 'Apply the plan before any node starts. To review it first, omit --apply.',
   prefer: ({ segments }, { suspects, conflictCause }) =>
     conflictCause
       ? `The plan leaves ${segments} unresolved. Choose whether to keep the records that the commands below show: ${CAUSE_TEXT[conflictCause]}.`

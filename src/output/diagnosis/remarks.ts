@@ -29,7 +29,10 @@ export function remarksOf(diagnosis: Diagnosis): string[] {
 
 function sizeOnlyRemarks({ summary: { sizeOnly } }: Diagnosis): string[] {
   if (sizeOnly === undefined) return [];
-  const advice = sizeOnly > 0 ? ' Run malachi scrub once the nodes are running.' : '';
+  const advice =
+    sizeOnly > 0
+      ? ' Corruption in them would be missed. Once the nodes are up, diagnose with --running and without --quick, or scrub each node.'
+      : '';
   return [`${count(sizeOnly, 'segment was', 'segments were')} checked by size only.${advice}`];
 }
 

@@ -48,8 +48,8 @@ export function noBackupWarning(loss: string): string {
 }
 
 /** The last lines of a run that has backups. */
-export function undoText({ id, undo }: UndoableRun): string {
-  return `To undo run ${id}, before any node starts:\n${indented([renderCommand(undo)])}`;
+export function undoText({ id, undo }: UndoableRun, subject = `run ${id}`): string {
+  return `To undo ${subject}, before any node starts:\n${indented([renderCommand(undo)])}`;
 }
 
 /**

@@ -70,6 +70,7 @@ export function renderPlanRun(run: PlanRun, view: PlanRunView): string {
 }
 
 function refusalAdvice({ errors }: PlanRun, { goal }: PlanRunView): string {
+  if (errors.every(({ code }) => code === 'EWANTSYES')) return 'A volume needs confirmation.';
   if (!errors.some(({ code }) => code === 'EOUTDATED'))
     return 'Fix the errors below, then run the same command again.';
   return goal === 'apply'
@@ -122,9 +123,12 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
   const { plan, nodes, diagnosis } = run;
   const { style } = view;
   const changed = changedNodes(run);
+  const isRepeat = changed.length > 0 && nodes.every(({ changedCopies }) => changedCopies === 0);
   const outcome = nodes.some(hasFailed)
     ? `Plan ${plan.id} is only partly applied. ${RESUME}`
-    : `Applied plan ${plan.id}, which ${planSummary(plan)}.`;
+    : isRepeat
+      ? `Plan ${plan.id} was already applied. Nothing was changed now.`
+      : `Applied plan ${plan.id}, which ${planSummary(plan)}.`;
   const backups = [...groupBy(changed, ({ quarantine }) => quarantine)].map(([path, group]) => {
     const owners =
       group.length > 1 && group.length === changed.length
@@ -149,7 +153,7 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
         ],
         style,
       ) +
-      (undoable ? undoText(undoable) : ''),
+      (undoable ? undoText(undoable, isRepeat ? 'the plan' : undefined) : ''),
     diagnosis
       ? renderDiagnosis(diagnosis, { ...view, isFresh: true }, style)
       : paragraphs(isComplete ? [NOT_VERIFIED] : [], style),

@@ -19,8 +19,9 @@ export function renderScrub(result: ScrubResult, style: Style): string {
     ...goalLines(result),
   ];
   const prose = lines.map((line) => paragraph(line, style));
-  const next = result.findings.length > 0 ? 'What to do about each: malachi explain KIND\n' : '';
-  return [...findings, ...skips, ...prose, next].join('');
+  const kinds = new Set(result.findings.map(({ kind }) => kind));
+  const next = [...kinds].map((kind) => `What to do: malachi explain ${kind}\n`);
+  return [...findings, ...skips, ...prose, ...next].join('');
 }
 
 function findingText(finding: ScrubFindingResult, style: Style): string {

@@ -96,7 +96,7 @@ export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): S
     // One inventory may not show a mismatch with the seal that the other inventories prove.
     let state: CopyState =
       usual === 'retake' && ownState === 'good_after_settle' ? 'damaged' : ownState;
-    if (lacksTail && state === 'good') state = 'short';
+    if (state === 'good') state = lacksTail ? 'short' : stateOfIntact(facts, copyPreview);
     const isDiverged = copyPreview?.isDiverged === true && state !== 'damaged';
     if (isDiverged || (preview.conflictCause === 'manifest' && state === 'bad_index'))
       state = 'damaged';
@@ -145,6 +145,11 @@ export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): S
     ...(unproven.length > 0 && { unproven }),
     ...(conflictCause && { conflictCause }),
   };
+}
+
+/** The longest readable copy is behind if another has intact records after its corruption. */
+function stateOfIntact({ control }: ComparedFacts, preview: CopyRepairPreview | null): CopyState {
+  return control?.state === 'active' && preview && preview.from.length > 0 ? 'behind' : 'good';
 }
 
 /** The frames after corruption in a copy that are verified records. */

@@ -78,8 +78,8 @@ export const torn: FileFinding = {
   node: 'On restart, the node discards the torn record and everything after it, unless the file is sealed.',
   next:
     'If inspect finds no later records and prints no warning, restarting is safe. "malachi recover --apply" does the same truncation ' +
-    'and quarantines the tail. If inspect warns of a corrupt record or finds later records, do not start the node. Run "malachi repair --node ' +
-    'NAME=LOG_DIR --node NAME=LOG_DIR --metadata FILE", with --heal-bits if no replica has the record. ' +
+    'and quarantines the tail. If inspect warns of a corrupt record or finds later records, do not start the node. Run "malachi diagnose ' +
+    'TARGETS --plan-out plan.json" with the volumes of all nodes, and apply the plan. ' +
     'If there is no other copy, export the intact records with "malachi salvage" (see salvage).',
   holds: ({ classification }) => classification === 'torn',
   describe: (file) => [...describeCorruption(file), ...describeRestart(file)],
@@ -119,7 +119,7 @@ export const rot: FileFinding = {
   what: 'Bytes changed after they were written: a checksum or a frame header is invalid. Earlier records are intact, and later records often are.',
   node: 'On restart, the node preserves the file, serves only the records before the corruption, and refuses appends (damaged_tail).',
   next:
-    'Run "malachi repair --node NAME=LOG_DIR --node NAME=LOG_DIR --metadata FILE". This works even if every replica ' +
+    'Stop the nodes, run "malachi diagnose TARGETS --plan-out plan.json" with all their volumes, and apply the plan. This works even if every replica ' +
     'is corrupt at a different position. If there is no other copy, export the intact records with "malachi salvage" (see salvage).',
   holds: ({ classification }) => classification === 'rot',
   describe: (file) => [...describeCorruption(file), describePreservedTail(file)],

@@ -14,6 +14,7 @@ import {
 import { resumeInterruptedRepair } from '../../engine/commit/interrupted-change.js';
 import { makeIfMissing, removeIfEmpty } from '../../engine/copies/copy-place.js';
 import { CurrentRun } from '../../engine/quarantine/current-run.js';
+import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { orDiscard } from '../../engine/runtime/interrupt.js';
 import { RefusedError, StorageError } from '../../errors.js';
 import { areSameFiles, removalsOf, writtenFiles } from '../../policy/plan/copy-files.js';
@@ -55,6 +56,7 @@ export function install(agent: Agent, request: Requests['install']): Promise<Res
       if (copy.plan.after === null) removeIfEmpty(disk, copy.directory);
       else verified.push([copy.segment, lastChangeOf(disk, copy.directory)]);
       if (copy.state !== 'after') agent.advance(1);
+      await yieldToEventLoop();
     }
     // The Raft state comes last, because it allows the node to start.
     await swap?.install(request.run);

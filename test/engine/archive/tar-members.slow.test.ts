@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
@@ -64,6 +64,13 @@ test.each([
   ['is incomplete', [0, 10, 20]],
 ])('refuses a sparse map that %s', (_, numbers) => {
   expect(() => layoutOf('a.log', { size: 100, numbers }, 10)).toThrow('sparse map of a.log');
+});
+
+test('refuses a member above 2 GiB before it reads the data', async () => {
+  const directory = tempDirectory();
+  execFileSync('truncate', ['-s', '3G', join(directory, LOG)]);
+  const archive = execFileSync('tar', ['-cSf', '-', '-C', directory, LOG]);
+  await expect(read(archive)).rejects.toThrow('expected a log file of at most 2 GiB');
 });
 
 test('reports truncation at any point before the end marker', async () => {
