@@ -54,7 +54,9 @@ test('plans, reviews, applies and undoes through a prefix that prints a banner',
   const review = run('apply', 'plan.json');
   expect(review).toMatchObject({
     status: 1,
-    stdout: expect.stringMatching(/^Dry run.*orders-r2-s0 +malachi@n1 +truncate +- +2 /s) as string,
+    stdout: expect.stringMatching(
+      /^Dry run.*orders-r2-s0 +malachi@n1 +truncate +- +2\n/s,
+    ) as string,
   });
   expect(readTree(join(directory, 'n1'))).toEqual(original);
   const applied = run('apply', 'plan.json', '--apply');

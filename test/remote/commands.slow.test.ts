@@ -102,9 +102,11 @@ describe('a host that fails', () => {
       status: 0,
       stderr: expect.stringContaining('Retrying') as string,
     });
-    script('ssh', dropped);
-    const { status, stderr } = run('inspect', 'n1:copy/n1');
-    expect([status, stderr.match(/Retrying/g)?.length]).toEqual([3, 2]);
+    script('ssh', `printf x >>calls; echo "call $(wc -c <calls)" >&2; ${dropped}`);
+    expect(run('inspect', 'n1:copy/n1')).toMatchObject({
+      status: 3,
+      stderr: expect.stringContaining('call 3') as string,
+    });
   });
 
   test.skipIf(process.getuid?.() === 0)(

@@ -68,8 +68,8 @@ test.each([
 
 test('refuses a member above 2 GiB before it reads the data', async () => {
   const directory = tempDirectory();
-  execFileSync('truncate', ['-s', '3G', join(directory, LOG)]);
-  const archive = execFileSync('tar', ['-cSf', '-', '-C', directory, LOG]);
+  execFileSync('truncate', ['-s', '3G', join(directory, 'a.log')]);
+  const archive = execFileSync('tar', ['-cSf', '-', '-C', directory, 'a.log']);
   await expect(read(archive)).rejects.toThrow('expected a log file of at most 2 GiB');
 });
 
