@@ -3,13 +3,15 @@ import { appendFileSync, existsSync, linkSync, readFileSync, rmSync, statSync } 
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { itemAt } from '../../src/basics/lists.js';
+import { overlay } from '../../src/disk/overlay.js';
 import { changedCopies } from '../../src/policy/plan/copy-files.js';
+import { runInProcess } from '../helpers/cli/in-process.js';
 import { schemaViolations } from '../helpers/cli/schema.js';
 import { frameAt, logName, writeLog } from '../helpers/clusters/log-files.js';
 import { pathsBelow } from '../helpers/raft/real-volumes.js';
 import { flip } from '../helpers/raft/volumes.js';
 import { damagedHost, resetTimes } from '../helpers/remote/damaged-host.js';
-import { hostsOf, type MemoryHosts } from '../helpers/remote/memory-hosts.js';
+import { hostsOf, quietDisk, type MemoryHosts } from '../helpers/remote/memory-hosts.js';
 import { NODES, outage, type Outage } from '../helpers/remote/outage.js';
 import { powerCut } from '../helpers/remote/power-cut.js';
 
@@ -65,6 +67,29 @@ test('changes no other name of a hard-linked file', async () => {
   await hosts.plan();
   expect((await hosts.run('apply')).diagnosis?.summary.isHealthy).toBe(true);
   expect(readFileSync(snapshot)).toEqual(bytes);
+});
+
+test('needs no room for the retained bytes, unless the file is hard-linked', async () => {
+  const cluster = powerCut(VALUE_BYTES);
+  const hosts = hostsOf(cluster);
+  await hosts.plan();
+  hosts.disks.set(NODES[0], overlay(quietDisk, { freeBytes: () => 27 * VALUE_BYTES }));
+  expect((await hosts.run('apply', { apply: false })).errors).toEqual([]);
+  linkSync(logOf(cluster, 1, 0), join(cluster.directory, 'snapshot.log'));
+  expect((await hosts.run('apply', { apply: false })).errors).toMatchObject([{ code: 'ENOSPC' }]);
+});
+
+test('restores appended files from the quarantine, without the plan', async () => {
+  const cluster = powerCut();
+  const hosts = hostsOf(cluster);
+  const original = hosts.logDirectories();
+  await hosts.plan();
+  await hosts.run('apply');
+  const quarantine = join(cluster.directory, 'n1/malachi-quarantine');
+  expect(await runInProcess(['restore', quarantine, '--apply', '--yes'])).toMatchObject({
+    exitCode: 0,
+  });
+  expect(hosts.logDirectories()).toEqual(original);
 });
 
 test('asks for a choice if a shorter copy is not a prefix', async () => {

@@ -109,8 +109,12 @@ export function bytesToWrite(copy: BeforeAndAfter): number {
 
 /** The old files that may need a backup. */
 export function replacedFiles(copy: BeforeAndAfter): FileContents[] {
-  const appended = new Set(copy.after?.filter(isAppended).map(({ name }) => name));
+  const appended = new Set(appendedFiles(copy).map(({ name }) => name));
   return supersededFiles(copy).filter(({ name }) => !appended.has(name));
+}
+
+export function appendedFiles(copy: BeforeAndAfter): FileContents[] {
+  return writtenFiles(copy).filter(isAppended);
 }
 
 function isAppended({ source }: FileContents): boolean {

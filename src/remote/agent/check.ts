@@ -11,7 +11,12 @@ import {
 import { StorageError, isExpected, orNull } from '../../errors.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
-import { bytesToWrite, replacedFiles, COPY_OVERHEAD_BYTES } from '../../policy/plan/copy-files.js';
+import {
+  appendedFiles,
+  bytesToWrite,
+  replacedFiles,
+  COPY_OVERHEAD_BYTES,
+} from '../../policy/plan/copy-files.js';
 import type { FileContents } from '../../policy/plan/plan.js';
 import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
@@ -116,7 +121,7 @@ function requireRoom(disk: Disk, { root, quarantine, copies }: PlannedRoot, dryR
   for (const copy of pending) {
     const backup = COPY_OVERHEAD_BYTES + bytesToBackUp(disk, copy);
     backupBytes += backup;
-    growth += bytesToWrite(copy.plan) + (isSameDevice ? backup : 0);
+    growth += bytesToWrite(copy.plan) + linkedBytes(copy) + (isSameDevice ? backup : 0);
     peak = Math.max(peak, growth);
     growth -= bytesOf(replacedFiles(copy.plan));
   }
@@ -129,6 +134,13 @@ function requireRoom(disk: Disk, { root, quarantine, copies }: PlannedRoot, dryR
   );
   if (!isSameDevice) requireFreeSpace(disk, backups, backupBytes, 'for the quarantine', UNCHANGED);
   requireWritable(disk, backups, quarantine, dryRun);
+}
+
+/** A hard-linked file gets a private copy before anything is appended. */
+function linkedBytes({ plan, presentFiles }: PlannedCopy): number {
+  const appended = new Set(appendedFiles(plan).map(({ name }) => name));
+  const files = presentFiles.filter(({ name, linkCount }) => linkCount > 1 && appended.has(name));
+  return sumOf(files, ({ sizeBytes }) => sizeBytes);
 }
 
 /** The quarantine does not store blank tails. */
