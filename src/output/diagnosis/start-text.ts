@@ -137,8 +137,10 @@ export function healthyStartSentences({
   nodes,
   without,
 }: Diagnosis): string[] {
-  if (!summary.isHealthy || running.length > 0 || !start) return [];
+  if (!summary.isHealthy || !start) return [];
   const unchecked = nodesIn(start, 'unchecked');
+  if (running.length > 0)
+    return unchecked.length > 0 ? [`The Raft state of ${namesOf(unchecked)} was not checked.`] : [];
   return [
     `If the nodes are stopped, start ${without.length > 0 ? `only ${sentenceList(nodes)}` : 'them'} ${TOGETHER}`,
     ...(unchecked.length > 0 ? [assumption(unchecked, nodes)] : []),
