@@ -92,6 +92,24 @@ test('restores appended files from the quarantine, without the plan', async () =
   expect(hosts.logDirectories()).toEqual(original);
 });
 
+test('still warns against an early start after it has refilled an empty log directory', async () => {
+  const { directory, roots, copy } = powerCut();
+  for (const range of [0, 1, 2, 3]) rmSync(copy(3, range), { recursive: true });
+  const plan = join(directory, 'plan.json');
+  const nodes = [...roots].map(([node, root]) => `--node=${node}=${root}`);
+  await runInProcess([
+    'diagnose',
+    ...nodes,
+    '--metadata',
+    join(directory, 'metadata.json'),
+    '--plan-out',
+    plan,
+  ]);
+  const options = ['--quarantine', join(directory, 'q'), '--confirm-volume', NODES[2]];
+  const { stdout } = await runInProcess(['apply', plan, ...options, '--apply', '--yes']);
+  expect(stdout).toMatch(/of malachi@n3 was empty.*Do not start it until/s);
+});
+
 test('asks for a choice if a shorter copy is not a prefix', async () => {
   const cluster = powerCut();
   writeLog(cluster.copy(1, 0), 0, frameAt(0, 'x'.repeat(20)));

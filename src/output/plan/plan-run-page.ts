@@ -12,6 +12,7 @@ import {
 import { discardedFileOf, type ClusterPlan, type NodeRun } from '../../policy/plan/plan.js';
 import { confirmations } from '../../operations/plan/plan-commands.js';
 import type { PlanRun } from '../../operations/apply/run-plan.js';
+import { nodesIn } from '../../policy/start/decide-start.js';
 import { raftWarnings } from './raft-review.js';
 import { applyCommandLine, inputsOf } from '../command-line.js';
 import { diagnosisDocument, renderDiagnosis } from '../diagnosis/diagnosis-page.js';
@@ -155,9 +156,20 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
       ) +
       (undoable ? undoText(undoable, isRepeat ? 'the plan' : undefined) : ''),
     diagnosis
-      ? renderDiagnosis(diagnosis, { ...view, isFresh: true }, style)
+      ? renderDiagnosis(diagnosis, { ...view, isFresh: true }, style) +
+        paragraphs(refilledWarnings(run), style)
       : paragraphs(isComplete ? [NOT_VERIFIED] : [], style),
   ]);
+}
+
+/** The diagnosis can no longer see that a volume was empty, and assumes that it has its Raft state. */
+function refilledWarnings({ plan, diagnosis }: PlanRun): string[] {
+  const unchecked = diagnosis?.start ? nodesIn(diagnosis.start, 'unchecked') : [];
+  return plan.nodes.flatMap(({ node, volumeDoubt }) =>
+    volumeDoubt === 'empty' && unchecked.includes(node)
+      ? `Warning: the log directory of ${node} was empty, so it has probably lost its Raft state too. Do not start it until the other nodes are ready.`
+      : [],
+  );
 }
 
 type RunIdentity = Pick<PlanRunView, 'goal' | 'call' | 'runId'>;
