@@ -19,7 +19,8 @@ export function putLeft(name, place) {
 /** Rewrites the absolute paths stored in manifests and intent markers. */
 export function renamePlace(directory, from, to) {
   for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true })) {
-    if (!entry.isFile() || !/^(manifest\.json|[A-Z]+)$/.test(entry.name)) continue;
+    if (!entry.isFile() || !/^((manifest|backup|run|undo.*)\.json|[A-Z]+)$/.test(entry.name))
+      continue;
     const path = join(entry.parentPath, entry.name);
     const text = readFileSync(path, 'utf8');
     if (text.includes(from)) writeFileSync(path, text.replaceAll(from, to));

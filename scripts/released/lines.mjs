@@ -1,6 +1,7 @@
 // Replays the command lines in `fixtures/released/COMMIT/lines.txt`. Each group of lines starts
 // from a fresh copy of the fixtures.
-import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../source.mjs';
@@ -62,10 +63,16 @@ function wordsOf(line, place) {
 }
 
 function prepare([what, path, ...words], place, run) {
+  if (what === 'unpack') return unpack(join(root, 'fixtures', path), join(place, words[0]));
   const source = { copy: place, fixture: join(root, 'fixtures') }[what];
   if (source) return cpSync(join(source, path), join(place, words[0]), { recursive: true });
   const text = what === 'output' ? run(words, place).stdout : `${words.join(' ')}\n`;
   writeFileSync(join(place, path), text);
+}
+
+export function unpack(archive, directory) {
+  mkdirSync(directory, { recursive: true });
+  execFileSync('tar', ['-xzf', archive, '--no-same-owner'], { cwd: directory });
 }
 
 /** Lists each JSON path with its value types, such as `files[].records: number`. */

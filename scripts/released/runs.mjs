@@ -1,0 +1,72 @@
+// The writing runs whose stored state is recorded in `fixtures/released/COMMIT/runs`.
+import { cpSync, readdirSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from '../source.mjs';
+import { unpack } from './lines.mjs';
+
+const NODES = ['n1', 'n2', 'n3'];
+const fixture = (path) => join(root, 'fixtures', path);
+const count = (paths, pattern) => paths.filter((path) => pattern.test(path)).length;
+
+function halveLog(directory) {
+  const name = readdirSync(directory).findLast((one) => one.endsWith('.log'));
+  truncateSync(join(directory, name), statSync(join(directory, name)).size >> 1);
+}
+
+const CLUSTER = ['--cluster', 'cluster.json'];
+
+/**
+ * `prepare` creates the damaged cluster, and `plan`, `apply` and `undo` are command lines.
+ * `isHalfApplied` recognizes the state to record from the paths that a killed `apply` left.
+ */
+export const RUNS = {
+  // The plan appends byte ranges of intact copies, and truncates overruns, in place.
+  'byte-ranges': {
+    prepare(cwd) {
+      cpSync(fixture('incident'), cwd, { recursive: true });
+      cpSync(fixture('released/place/cluster.json'), join(cwd, 'cluster.json'));
+      for (const copy of ['n1/orders-r0-s0', 'n2/orders-r0-s2']) halveLog(join(cwd, copy));
+    },
+    plan: ['diagnose', ...CLUSTER, '--plan-out', 'plan.json'],
+    apply: ['apply', 'plan.json', ...CLUSTER],
+    undo: ['restore', 'plan.json', ...CLUSTER],
+    isHalfApplied: (paths, sizeOf) =>
+      count(paths, /^n2\/orders-r0-s2\/REPAIRING$/) > 0 &&
+      sizeOf('n2/orders-r0-s2') >= sizeOf('n1/orders-r0-s2'),
+  },
+  'raft-rebuild': {
+    prepare: (cwd) => unpack(fixture('golden-raft/raft-wal-corrupt/volumes.tar.gz'), cwd),
+    plan: ['diagnose', ...NODES, '--plan-out', 'plan.json', '--rebuild-raft'],
+    apply: ['apply', 'plan.json', ...NODES],
+    undo: ['restore', 'plan.json', ...NODES],
+    // Between the two renames, the node has no Raft directory.
+    isHalfApplied: (paths) => count(paths, /^n\d\/ra\/malachi@n\d$/) < NODES.length,
+  },
+  'remote-settle': {
+    prepare(cwd) {
+      for (const node of NODES)
+        cpSync(fixture(`incident/${node}`), join(cwd, node, 'log'), { recursive: true });
+      cpSync(fixture('incident/metadata.json'), join(cwd, 'metadata.json'));
+      const nodes = NODES.map((node) => [`malachi@${node}`, node]);
+      const cluster = {
+        nodes: Object.fromEntries(nodes.map(([node, host]) => [node, `${host}/log`])),
+        hosts: Object.fromEntries(nodes.map(([node, ssh]) => [node, { ssh }])),
+        metadata: ['metadata.json'],
+      };
+      writeFileSync(join(cwd, 'cluster.json'), JSON.stringify(cluster));
+    },
+    plan: ['plan-overrun', '--json', ...CLUSTER],
+    apply: ['settle', '--plan', 'plan.json', ...CLUSTER],
+    undo: ['restore', ...CLUSTER, '--run'],
+    isHalfApplied: (paths) => count(paths, /SETTLING$/) > 0 && count(paths, /manifest.json$/) > 0,
+  },
+};
+
+/** Writes an `ssh` that runs its command on this machine, and a `malachi` that runs `argv`. */
+export function mockHosts(directory, argv) {
+  const script = (name, text) =>
+    writeFileSync(join(directory, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+  script('ssh', 'while [ "${1#-}" != "$1" ]; do shift; done\nshift\nexec sh -c "$*"');
+  script('malachi', `exec ${argv.map((word) => `'${word}'`).join(' ')} "$@"`);
+  return `${directory}:${process.env.PATH}`;
+}

@@ -1,0 +1,63 @@
+import { join, relative } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { PLACE, renamePlace } from '../../scripts/released/left.mjs';
+import { unpack } from '../../scripts/released/lines.mjs';
+import { mockHosts, RUNS } from '../../scripts/released/runs.mjs';
+import { bin, malachi } from '../helpers/cli/cli.js';
+import { fixtures } from '../helpers/clusters/golden.js';
+import { tempDirectory } from '../helpers/disk/temp.js';
+import { contentState } from '../helpers/disk/tree-state.js';
+
+type State = 'unapplied' | 'half-applied' | 'applied';
+
+const contentsOf = (cwd: string): string[] =>
+  ['n1', 'n2', 'n3']
+    .flatMap((node) => [...contentState(join(cwd, node))])
+    .filter(([path]) => !path.includes('malachi-quarantine'))
+    .map(([path, bytes]) => `${relative(cwd, path)} ${bytes}`);
+
+describe.each(Object.entries(RUNS))('a %s run of 82c7f2fc', (name, { apply, undo }) => {
+  function stored(state: State): string {
+    const cwd = tempDirectory();
+    unpack(join(fixtures, 'released/82c7f2fc/runs', `${name}-${state}.tar.gz`), cwd);
+    renamePlace(cwd, PLACE, cwd);
+    return cwd;
+  }
+
+  function run(cwd: string, args: readonly string[]): unknown {
+    const remote = name.startsWith('remote') && {
+      environment: { PATH: mockHosts(tempDirectory(), [process.execPath, bin]) },
+    };
+    const { stdout, stderr } = malachi([...args, '--json'], { cwd, ...remote });
+    const result: unknown = JSON.parse(stdout);
+    expect(result, stderr).toMatchObject({ errors: [] });
+    return result;
+  }
+
+  const change = (cwd: string, args: readonly string[]) => run(cwd, [...args, '--apply', '--yes']);
+
+  function undoAll(cwd: string): void {
+    if (undo.at(-1) !== '--run') return void change(cwd, undo);
+    const list = ['quarantine', 'list', ...undo.slice(1, -1)];
+    const { runs } = run(cwd, list) as { runs: { id: string }[] };
+    for (const { id } of runs) change(cwd, [...undo, id]);
+  }
+
+  test.each<State>(['unapplied', 'half-applied', 'applied'])(
+    'that is %s ends as it did in that release, and can then be undone',
+    (state) => {
+      const [cwd, before] = [stored(state), contentsOf(stored('unapplied'))];
+      change(cwd, apply);
+      expect(contentsOf(cwd)).toEqual(contentsOf(stored('applied')));
+      expect(contentsOf(cwd)).not.toEqual(before);
+      undoAll(cwd);
+      expect(contentsOf(cwd)).toEqual(before);
+    },
+  );
+
+  test.each<State>(['half-applied', 'applied'])('that is %s can be undone', (state) => {
+    const cwd = stored(state);
+    undoAll(cwd);
+    expect(contentsOf(cwd)).toEqual(contentsOf(stored('unapplied')));
+  });
+});
