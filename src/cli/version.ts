@@ -17,7 +17,7 @@ export function buildCommit(disk: Disk): string | null {
   }
 }
 
-/** The version, with the abbreviated commit as build metadata if it is known: `0.2.0+5f0c2a9e`. */
+/** The version, with the abbreviated commit as build metadata if it is known: `0.3.0+5f0c2a9e`. */
 export function buildVersion(disk: Disk): string {
   const commit = buildCommit(disk);
   return packageVersion(disk) + (commit === null ? '' : `+${commit.slice(0, 8)}`);
