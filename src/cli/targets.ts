@@ -7,6 +7,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { requireNoArchive } from '../engine/archive/archive-kind.js';
+import { requireBlankVolume } from '../engine/cluster/blank-volume.js';
 import { namedRoot, namedRootsBelow, configuredNodes } from '../engine/cluster/named-roots.js';
 import type { NodeRoot } from '../engine/cluster/nodes.js';
 import { nodeOfVolume } from '../engine/cluster/volumes.js';
@@ -74,6 +75,7 @@ export async function addLocalTargets(
     const roots = ownRoot
       ? [ownRoot]
       : namedRootsBelow(disk, directory, snapshot, (text) => output.note(text));
+    for (const { root } of roots) requireBlankVolume(disk, root);
     inferred.push(
       ...roots.filter(({ node, root }) => nodeOfVolume(disk, join(root, '..')) !== node),
     );

@@ -264,12 +264,21 @@ export const RESPONSES = {
     hasIncarnation: v.boolean(),
     /** `UID:GID` of the log directory; `null` for root. */
     owner: v.nullable(v.string()),
-    /** The owner that the log directory should have, if it belongs to root by mistake. */
-    expectedOwner: v.nullable(v.string()),
+    volumeFixes: v.array(
+      v.object({
+        path: v.string(),
+        problem: v.picklist(['no_log_directory', 'wrong_owner', 'unwritable_raft']),
+        owner: v.nullable(v.string()),
+      }),
+    ),
+    clusterName: v.nullable(v.string()),
+    hasSegments: v.boolean(),
+    /** The host's own name. */
+    hostname: v.string(),
     raft: v.array(nodeRaft),
   }),
   list: v.object({
-    /** The log directory, with symlinks resolved. */
+    /** The absolute path of the log directory. If that is a link, it is not followed. */
     root: v.string(),
     stamp: sha256,
     /** Like `stamp`, but without the readable copies in `copies`. */

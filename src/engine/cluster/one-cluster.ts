@@ -59,7 +59,8 @@ export function clusterInputAt(disk: Disk, path: string): ClusterInput {
   }
 }
 
-function clusterOf(disk: Disk, root: string): string | null {
+/** The name in a log directory's cluster marker; `null` if it is absent or unreadable. */
+export function clusterOf(disk: Disk, root: string): string | null {
   try {
     const path = join(root, CLUSTER_MARKER);
     const text = documentText(path, readSmallFile(disk, path, MARKER_LIMIT_BYTES));

@@ -3,7 +3,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { raftMetadataOf } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
-import { volumeFixes } from '../../engine/cluster/volumes.js';
+import { volumeFixes } from '../../engine/cluster/ownership.js';
 import { outsideLogRoots } from '../../engine/copies/log-root.js';
 import { readMetadataWithPositions } from '../../engine/raft/raft-positions.js';
 import { faultProblems } from '../../engine/raft/raft-sources.js';
@@ -15,7 +15,7 @@ import { InvalidInputError } from '../../errors.js';
 import type { ComparedFacts } from '../../policy/assess/copy-state.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
 import { BACKUP_DIRECTORY, type BackupRecords } from '../../policy/runbook/backups.js';
-import type { VolumeFix } from '../../policy/runbook/volume-steps.js';
+import { lacksLogDirectory, type VolumeFix } from '../../policy/runbook/volume-steps.js';
 import type { StartDecision } from '../../policy/start/decide-start.js';
 import { MetadataReview, isEarlierBackup, type MetadataFindings } from './metadata-review.js';
 import { examineStart } from './raft-findings.js';
@@ -64,7 +64,7 @@ export async function examine(
   const { metadata, without = [] } = request;
   const fixes = request.hosts?.volumeFixes ?? volumeFixes(disk, request.nodes);
   const nodes = request.nodes.filter(
-    ({ node }) => !fixes.some((fix) => fix.node === node && !fix.exists),
+    ({ node }) => !fixes.some((fix) => fix.node === node && lacksLogDirectory(fix)),
   );
   const raft = raftMetadataOf(disk, metadata);
   const { snapshot, ownRaft } =

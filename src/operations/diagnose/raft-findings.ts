@@ -2,12 +2,13 @@ import { basename, resolve } from 'node:path';
 import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import { raftMetadataOf, readMetadata } from '../../engine/cluster/metadata.js';
-import { nodesWithoutRaftState } from '../../engine/cluster/volumes.js';
+import { logFactsOf, nodesWithoutRaftState } from '../../engine/cluster/volumes.js';
 import { compareWithRaft } from '../../engine/raft/compare-file.js';
 import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
 import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
 import type { RaftMetadata, RaftState } from '../../engine/raft/read-raft.js';
 import { isExpected, orNull } from '../../errors.js';
+import { combineLogFacts } from '../../policy/start/boot-checks.js';
 import { decideStart, type StartDecision } from '../../policy/start/decide-start.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 
@@ -44,6 +45,7 @@ export function examineStart(
   const lost = hosts?.withoutRaftState ?? nodesWithoutRaftState(disk, nodes);
   const isComplete = raft !== null && absent.length + running.length === 0;
   return decideStart({
+    ...combineLogFacts(hosts ? [hosts] : nodes.map((entry) => logFactsOf(disk, entry))),
     nodes: [...cluster.nodes.keys()],
     absent,
     without,

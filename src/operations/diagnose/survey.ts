@@ -26,11 +26,12 @@ import { readAnswer } from '../../engine/runtime/stream.js';
 import type { LocatedSegment } from './recheck.js';
 import { Placement, factsOf, writingNodes } from './observations.js';
 import { RangeGaps, type RangeGap } from '../../policy/metadata/range-gaps.js';
+import type { LogFacts } from '../../policy/start/boot-checks.js';
 import { runningNodes } from '../../engine/cluster/running-nodes.js';
 import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
 
 /** What agents found on their hosts, in addition to the inventories. */
-export interface HostFacts {
+export interface HostFacts extends LogFacts {
   /** The hash algorithm of the inventories. */
   readonly algorithm: string;
   readonly running: readonly string[];

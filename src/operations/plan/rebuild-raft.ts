@@ -201,7 +201,13 @@ export function startBeforeRebuild({ nodes }: RaftRebuild, planned: StartDecisio
     return { node, state: 'damaged' as const, directory, faults };
   });
   if (conditions.every(({ state }) => state === 'intact')) return planned;
-  const order = { kind: 'forbidden', unreadable: [], withoutMajority: [], conflicts: [] } as const;
+  const order = {
+    kind: 'forbidden',
+    unreadable: [],
+    withoutMajority: [],
+    conflicts: [],
+    refusing: [],
+  } as const;
   return { ...planned, order, nodes: conditions, findings: [] };
 }
 

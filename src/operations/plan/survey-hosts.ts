@@ -1,5 +1,6 @@
 /* Collects what a diagnosis needs from every host, in one round trip each. */
 import { join } from 'node:path';
+import { sentenceList } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { writeFully } from '../../disk/durable.js';
@@ -7,6 +8,8 @@ import { InvalidInputError, MultipleErrors } from '../../errors.js';
 import { newHashKey } from '../../format/digest/keyed-hash.js';
 import type { DiagnoseRequest, HostFacts } from '../diagnose/survey.js';
 import { algorithmOf } from '../../policy/digests/range-hash.js';
+import type { VolumeFix } from '../../policy/runbook/volume-steps.js';
+import { combineLogFacts } from '../../policy/start/boot-checks.js';
 import type { Requests, Responses } from '../../remote/messages.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import {
@@ -91,6 +94,7 @@ export async function surveyHosts(
     ...(hasShortcut ? { records: false, measures: true } : records),
   });
   requireSeparateVolumes(hosts);
+  noteOtherHostNames(controller, hosts);
   const metadata = loadMetadata(controller, request.metadata, hosts, isRemote ? [] : nodes);
   const { snapshot } = metadata;
   const unread =
@@ -149,6 +153,19 @@ export function remainingFailures({
   );
 }
 
+/** A node finds its Raft state by its name, which normally contains the name of its host. */
+function noteOtherHostNames({ note }: Controller, hosts: readonly SurveyedHost[]): void {
+  const moved = hosts.flatMap(({ host: { name, target }, hostname, hasRaftState }) =>
+    hasRaftState && [name, hostname].every((one) => shortName(one) !== shortName(target.node))
+      ? `${target.node} (on ${name})`
+      : [],
+  );
+  if (moved.length > 0)
+    note(
+      `The Raft state belongs to ${sentenceList(moved)}. A node finds its state only under that name, whatever its host is called.`,
+    );
+}
+
 /** One directory counted twice would hide a replica that was never checked. */
 export function requireSeparateVolumes(hosts: readonly SurveyedHost[]): void {
   for (const [first, second] of groupBy(hosts, ({ identity }) => identity).values()) {
@@ -169,13 +186,15 @@ function factsOf(
     hosts.some((host) => host[key]),
   );
   const usualOwner = hosts.find(({ owner }) => owner !== null)?.owner ?? null;
-  const volumeFixes = hosts.flatMap(({ host, owner, expectedOwner, isBlank }) => {
-    // A replaced disk has no file that shows the node's user.
-    const wantedOwner = expectedOwner ?? (isBlank && owner === null ? usualOwner : null);
+  const volumeFixes = hosts.flatMap(({ host, owner, volumeFixes: own, isBlank }): VolumeFix[] => {
     const { node, root } = host.target;
-    return wantedOwner === null ? [] : { node, root, exists: true, owner: wantedOwner };
+    // A replaced disk has no file that shows the node's user.
+    if (own.length === 0 && isBlank && owner === null && usualOwner !== null)
+      return [{ node, path: root, problem: 'wrong_owner', owner: usualOwner }];
+    return own.map((fix) => ({ ...fix, node }));
   });
   return {
+    ...combineLogFacts(hosts),
     running: nodesWhere(({ running }) => running),
     withoutRaftState: nodesWhere(
       (host) => host.lacksRaftState || (sign !== undefined && !host[sign]),

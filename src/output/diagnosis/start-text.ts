@@ -1,7 +1,7 @@
 /* Everything that a diagnosis says about starting the nodes. The decision is in policy/start. */
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { RaftAction, Step } from '../../policy/runbook/step.js';
-import { nodesIn } from '../../policy/start/decide-start.js';
+import { nodesIn, strandedNodes } from '../../policy/start/decide-start.js';
 import { count, firstOf, sentenceList, shortList } from '../words.js';
 
 const SHOWN = 3;
@@ -71,13 +71,15 @@ export const RAFT_STEP_TEXT: Readonly<Record<RaftAction, (step: Step) => string>
 };
 
 /** Why no node may start. */
-export function startBan({ withoutRaftMajority, choices, cause }: Step): string {
+export function startBan({ withoutRaftMajority, failsBoot, choices, cause }: Step): string {
   return [
     `Do not start or restart any node, and do not set ${ADOPT}: the cluster could lose its metadata and then delete every segment.`,
     ...(cause === 'running' ? ['Do not stop a running node either.'] : []),
     choices
       ? 'A Raft group has conflicting logs.'
-      : `No majority of the nodes is known to have intact and current Raft state${withoutRaftMajority ? ` for ${groupsText(withoutRaftMajority)}` : ''}.`,
+      : failsBoot && !withoutRaftMajority
+        ? `The Raft groups of ${namesOf(failsBoot)} do not match the log directories.`
+        : `No majority of the nodes is known to have intact and current Raft state${withoutRaftMajority ? ` for ${groupsText(withoutRaftMajority)}` : ''}.`,
     'If a Raft directory is stored elsewhere, mount it or pass it with --ra-dir.',
   ].join(' ');
 }
@@ -103,7 +105,8 @@ export function startWarning({ start }: Diagnosis): string {
 /** Notes on the Raft state, which apply whether or not the steps include a start. */
 export function raftSentences({ start }: Diagnosis): string[] {
   if (!start) return [];
-  const { order, findings, suspects, leftovers, omittedGroups } = start;
+  const { order, findings, suspects, leftovers, omittedGroups, newGroups } = start;
+  const stranded = strandedNodes(start);
   const copies = leftovers.flatMap((one) => one.copies);
   const missing = nodesIn(start, 'missing');
   const faults = findings.map(({ message }) => `Raft state: ${message}.`);
@@ -115,9 +118,19 @@ export function raftSentences({ start }: Diagnosis): string[] {
           `The log directory is empty on ${namesOf(suspects)}. If the Raft state was lost too, no intact majority remains and no node may start. To check, diagnose with --ra-dir for each node.`,
         ]
       : []),
+    ...(stranded.length > 0
+      ? [
+          `The cluster is sharded, and a node without Raft state never rejoins its vnode groups. Only a plan with --rebuild-raft brings back ${namesOf(stranded)}.`,
+        ]
+      : []),
     ...(order.kind === 'staged'
       ? [
           `Starting ${namesOf(order.later)} before the other nodes are ready can erase the metadata. The nodes would then delete every segment.`,
+        ]
+      : []),
+    ...(newGroups.length > 0
+      ? [
+          `Only some nodes have formed the empty Raft group ${namesOf(newGroups)}. This is normal during an upgrade.`,
         ]
       : []),
     ...(copies.length > 0 ? [`Ignored copies of Raft directories: ${namesOf(copies)}.`] : []),

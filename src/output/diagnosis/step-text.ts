@@ -52,9 +52,11 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
       ? `Check that the correct volume is mounted for ${nodes}: it has no log directory. If the disk was replaced, create the directory.`
       : layout === 'wrong_owner'
         ? `Give the log directory of ${nodes} to the node's user. Root owns the directory or some of its contents, so the node could not write to them.`
-        : swapped
-          ? swappedText(swapped)
-          : `Check that the correct volume is mounted for ${nodes}: all copies are missing, or many are corrupt. If the volume is correct, continue. Otherwise mount it and diagnose again.`,
+        : layout === 'unwritable_raft'
+          ? `Give the Raft directory of ${nodes} to the node's user. The node cannot write to some of its files, so it would not start.`
+          : swapped
+            ? swappedText(swapped)
+            : `Check that the correct volume is mounted for ${nodes}: all copies are missing, or many are corrupt. If the volume is correct, continue. Otherwise mount it and diagnose again.`,
   rescue: ({ segments }, step) =>
     step.consumerGroups
       ? rewindText(step)

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { count } from '../../basics/counting.js';
 import { groupBy, sumOf } from '../../basics/lists.js';
 import { optionsOf, type Move } from '../common/command-call.js';
-import { isRaftHealthy, mayRebuild, nodesIn } from '../start/decide-start.js';
+import { isRaftHealthy, mayRebuild, nodesIn, strandedNodes } from '../start/decide-start.js';
 import type { RaftConflict } from '../start/raft-groups.js';
 import { BACKUP_DIRECTORY } from './backups.js';
 import { backupLocationOn, type StepInputs } from './step-inputs.js';
@@ -41,7 +41,7 @@ export function addRaftSteps(steps: StepList, inputs: StepInputs): void {
   addBackups(steps, inputs);
   addCleanup(steps, inputs);
   if (order.kind !== 'forbidden') return;
-  const { withoutMajority, conflicts } = order;
+  const { withoutMajority, conflicts, refusing } = order;
   const missing = nodesIn(inputs.start, 'missing');
   const choices = conflictChoices(conflicts, inputs);
   steps.add('look', {
@@ -51,6 +51,7 @@ export function addRaftSteps(steps: StepList, inputs: StepInputs): void {
     obstacles: findings.map(({ message }) => message),
     ...(missing.length > 0 && { withoutRaftState: missing }),
     ...(withoutMajority.length > 0 && { withoutRaftMajority: withoutMajority }),
+    ...(refusing.length > 0 && { failsBoot: refusing }),
     ...(choices.length > 0 && { choices }),
   });
 }
@@ -108,7 +109,9 @@ export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[]
     when:
       start.order.kind === 'forbidden' && !first?.layout
         ? 'Otherwise plan a rebuild from the surviving Raft state. Its review shows any risk, and applying it backs up the old state'
-        : 'Instead of all these steps, you can plan a rebuild of the Raft state. The nodes then start together, without special settings',
+        : strandedNodes(start).length > 0
+          ? 'Recommended instead of these steps: plan a rebuild of the Raft state, which brings back every node'
+          : 'Instead of all these steps, you can plan a rebuild of the Raft state. The nodes then start together, without special settings',
     host: null,
     commands: [{ name: 'diagnose', options }],
     rebuildsRaft: true,
@@ -161,9 +164,10 @@ function conflictChoices(conflicts: readonly RaftConflict[], inputs: StepInputs)
 
 /** The properties of a step that starts the first nodes. Those without usable Raft state stay stopped. */
 export function firstStart({ start }: StepInputs): Partial<Step> {
-  const unchecked = nodesIn(start, 'unchecked');
+  const [unchecked, stranded] = [nodesIn(start, 'unchecked'), strandedNodes(start)];
   return {
     ...(start.order.kind === 'staged' && { keepStopped: start.order.later }),
+    ...(stranded.length > 0 && { needsRebuild: stranded }),
     ...(unchecked.length > 0 && { assumesRaftState: unchecked }),
     ...((!isRaftHealthy(start) || start.suspects.length > 0) && { reportOnlySweep: true }),
   };
@@ -175,15 +179,16 @@ export function addStartSteps(steps: StepList, inputs: StepInputs, details: Part
   const later = order.kind === 'staged' ? order.later : [];
   const first = [...inputs.nodes.keys()].filter((node) => !later.includes(node));
   const stopped = first.filter((node) => !inputs.running.includes(node));
+  const rejoining = later.filter((node) => !strandedNodes(inputs.start).includes(node));
   addRaftSteps(steps, inputs);
-  for (const { node, directory } of nodes.filter((one) => later.includes(one.node))) {
+  for (const { node, directory } of nodes.filter((one) => rejoining.includes(one.node))) {
     if (directory === null) continue;
     const { host, path } = locate(node, directory);
     const commands = [moveAside(path, dirname(path), 'corrupt', inputs)];
     steps.add('volume', { raftAction: 'move_aside', host, nodes: [node], commands });
   }
   if (stopped.length > 0) steps.add('start', { nodes: stopped, ...details, ...firstStart(inputs) });
-  for (const node of later) {
+  for (const node of rejoining) {
     steps.add('start', {
       ...(!steps.has('start') && details),
       nodes: [node],

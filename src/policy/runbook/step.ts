@@ -107,12 +107,17 @@ export interface Step {
   readonly viaPlan?: 'create' | 'apply' | 'prefer' | 'fill' | 'trust' | 'add_nodes';
   /** For `add_nodes`: the nodes were given, but their hosts did not answer. */
   readonly unreachable?: true;
-  /** What is wrong with a log directory, for a step that corrects it. */
-  readonly layout?: 'misplaced' | 'markers' | 'no_log_directory' | 'wrong_owner';
+  /** What is wrong with a log or Raft directory, for a step that corrects it. */
+  readonly layout?:
+    'misplaced' | 'markers' | 'no_log_directory' | 'wrong_owner' | 'unwritable_raft';
   /** What a step does about damaged or missing Raft state. */
   readonly raftAction?: RaftAction;
   /** For steps that start nodes: the nodes that must not start yet. */
   readonly keepStopped?: readonly string[];
+  /** For steps that start nodes: the nodes that only a rebuild can bring back. They are in `keepStopped`. */
+  readonly needsRebuild?: readonly string[];
+  /** For a step that forbids a start: the nodes that would fail their own boot checks. */
+  readonly failsBoot?: readonly string[];
   /** For `start`: the nodes that must be ready first. */
   readonly waitFor?: readonly string[];
   /** For steps that start nodes: the nodes whose Raft state was not checked. */

@@ -38,7 +38,7 @@ import {
 import { addReplaySteps, backupCommands } from './backup-steps.js';
 import { isRaftHealthy } from '../start/decide-start.js';
 import { addRaftSteps, addStartSteps, firstStart, offerRebuild } from './start-steps.js';
-import { addMountCheck, addVolumeFixes } from './volume-steps.js';
+import { addMountCheck, addVolumeFixes, lacksLogDirectory } from './volume-steps.js';
 import { join } from 'node:path';
 import { smaller } from '../../basics/bigints.js';
 import { UNKNOWN_ROOT, metadataToCopy, stagingDirectoryOf } from '../digests/export-commands.js';
@@ -89,7 +89,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
   if (swapped.length > 0) steps.add('volume', { nodes: swapped.map(({ node }) => node), swapped });
   if (badMarkers.length > 0) steps.add('look', { layout: 'markers', obstacles: badMarkers });
   addVolumeFixes(steps, inputs.volumeFixes, inputs.hasAgents);
-  if (inputs.volumeFixes.some(({ exists }) => !exists)) return addDiagnosis(runbook, 'diagnose');
+  if (inputs.volumeFixes.some(lacksLogDirectory)) return addDiagnosis(runbook, 'diagnose');
   if (isForbidden(inputs)) {
     // The wrong volume also explains missing Raft state.
     addMountCheck(steps, inputs);

@@ -1,12 +1,16 @@
 import type { StepList } from './step.js';
 
-/** A log directory that must be created, or given to the node's user. */
+/** A directory that must be created, or given to the node's user. */
 export interface VolumeFix {
   readonly node: string;
-  readonly root: string;
-  readonly exists: boolean;
+  readonly path: string;
+  readonly problem: 'no_log_directory' | 'wrong_owner' | 'unwritable_raft';
   /** `UID:GID`; `null` if the node runs as root. */
   readonly owner: string | null;
+}
+
+export function lacksLogDirectory({ problem }: VolumeFix): boolean {
+  return problem === 'no_log_directory';
 }
 
 export function addVolumeFixes(
@@ -14,14 +18,15 @@ export function addVolumeFixes(
   fixes: readonly VolumeFix[],
   isRemote: boolean,
 ): void {
-  for (const { node, root, exists, owner } of fixes) {
+  for (const { node, path, problem, owner } of fixes) {
     steps.add('volume', {
       host: isRemote ? node : null,
       nodes: [node],
-      layout: exists ? 'wrong_owner' : 'no_log_directory',
+      layout: problem,
       commands: [
-        ...(exists ? [] : [['mkdir', root]]),
-        ...(owner === null ? [] : [['chown', '-R', owner, root]]),
+        ...(problem === 'no_log_directory' ? [['mkdir', path]] : []),
+        ...(owner === null ? [] : [['chown', '-R', owner, path]]),
+        ...(problem === 'unwritable_raft' ? [['chmod', '-R', 'u+w', path]] : []),
       ],
     });
   }

@@ -7,6 +7,8 @@
  * therefore start after an intact majority is ready.
  */
 import { faultAt, type RaftFault, type RaftNode } from '../../control-plane/raft/node-state.js';
+import { isVnodeGroup } from '../../format/raft/groups.js';
+import { bootRefusals, type LogFacts } from './boot-checks.js';
 import {
   compareGroups,
   type GroupState,
@@ -37,6 +39,8 @@ export type StartOrder =
       readonly kind: 'staged';
       readonly first: readonly string[];
       readonly later: readonly string[];
+      /** Those of `later` that are members of a vnode group. A node never rejoins one, so they stay stopped. */
+      readonly stranded: readonly string[];
     }
   | {
       readonly kind: 'forbidden';
@@ -44,6 +48,8 @@ export type StartOrder =
       readonly unreadable: readonly string[];
       readonly withoutMajority: readonly string[];
       readonly conflicts: readonly RaftConflict[];
+      /** Nodes with undamaged Raft files that would exit, or come up without metadata. */
+      readonly refusing: readonly string[];
     };
 
 /** What a node's Raft directory contains besides its state. */
@@ -57,6 +63,8 @@ export interface StartDecision {
   readonly leftovers: readonly Leftovers[];
   /** Groups that were not checked, because their directories were left out of a copy. */
   readonly omittedGroups: readonly string[];
+  /** Empty groups that only some nodes have formed. They need no action. */
+  readonly newGroups: readonly string[];
   /** Every finding, for the errors of a diagnosis. */
   readonly findings: readonly RaftFault[];
 }
@@ -68,10 +76,11 @@ export const NOT_EXAMINED: StartDecision = {
   suspects: [],
   leftovers: [],
   omittedGroups: [],
+  newGroups: [],
   findings: [],
 };
 
-export interface StartFacts {
+export interface StartFacts extends LogFacts {
   /** The nodes whose log directories were supplied. */
   readonly nodes: readonly string[];
   /** Replica nodes that were not supplied. A later diagnosis checks them. */
@@ -105,7 +114,7 @@ export function decideStart(facts: StartFacts): StartDecision {
 
 function decideOrder(facts: StartFacts): StartDecision {
   const directories = facts.directories.filter(({ isReadable }) => isReadable);
-  const { groups, faults, conflicts, omittedGroups } = compareGroups(directories);
+  const { groups, faults, conflicts, omittedGroups, newGroups } = compareGroups(directories);
   const nodes = facts.nodes.map((node) => conditionOf(node, facts, faults));
   const usable = nodes.filter(({ state }) => state === 'intact' || state === 'unchecked');
   const first = usable.map(({ node }) => node);
@@ -127,11 +136,17 @@ function decideOrder(facts: StartFacts): StartDecision {
     later.length > 0 &&
     !isMajority([...first, ...facts.absent], [...facts.nodes, ...facts.absent, ...facts.without]);
   const unreadable = usable.filter(({ faults }) => faults.length > 0).map(({ node }) => node);
+  const refusals = bootRefusals(bootingDirectories(nodes, facts), directories, facts);
+  const refusing = refusals.map(({ node }) => node);
+  const stranded = later.filter((node) =>
+    groups.some(({ name, voters }) => isVnodeGroup(name) && voters.includes(node)),
+  );
+  const obstacles = [withoutMajority, conflicts, unreadable, refusing];
   const order: StartOrder =
-    withoutMajority.length + conflicts.length + unreadable.length > 0 || isOutnumbered
-      ? { kind: 'forbidden', unreadable, withoutMajority, conflicts }
+    isOutnumbered || obstacles.some(({ length }) => length > 0)
+      ? { kind: 'forbidden', unreadable, withoutMajority, conflicts, refusing }
       : later.length > 0
-        ? { kind: 'staged', first, later }
+        ? { kind: 'staged', first, later, stranded }
         : { kind: 'together' };
   const leftovers = directories.map(({ node, directory, strayFiles, copies, otherNames }) => ({
     node,
@@ -142,11 +157,22 @@ function decideOrder(facts: StartFacts): StartDecision {
   }));
   const findings = [
     ...conflicts,
+    ...refusals,
     ...regressions.map(({ member }) => member),
     ...nodes.flatMap((node) => node.faults),
     ...leftovers.flatMap(leftoverFindings),
   ].map(plain);
-  return { order, nodes, suspects: [], leftovers, omittedGroups, findings };
+  return { order, nodes, suspects: [], leftovers, omittedGroups, newGroups, findings };
+}
+
+/** A running node of a release without `malachi.cluster` may keep its metadata in memory. */
+function bootingDirectories(nodes: readonly NodeCondition[], facts: StartFacts): RaftNode[] {
+  const { directories, running, clusterName } = facts;
+  return directories.filter(
+    ({ node }) =>
+      nodes.some((one) => one.node === node && one.state === 'intact') &&
+      (clusterName !== null || !running.includes(node)),
+  );
 }
 
 function conditionOf(
@@ -223,11 +249,17 @@ export function nodesIn({ nodes }: StartDecision, state: RaftCondition): string[
   return nodes.filter((node) => node.state === state).map(({ node }) => node);
 }
 
+export function strandedNodes({ order }: StartDecision): readonly string[] {
+  return order.kind === 'staged' ? order.stranded : [];
+}
+
 /** Whether `--rebuild-raft` could improve on this decision. It needs every Raft directory that exists. */
 export function mayRebuild(decision: StartDecision): boolean {
   const { order, nodes, omittedGroups } = decision;
   return (
     order.kind !== 'together' &&
+    // A rebuild cannot create a group.
+    !(order.kind === 'forbidden' && order.refusing.length > 0) &&
     omittedGroups.length + nodesIn(decision, 'unchecked').length === 0 &&
     nodes.some(({ state, directory }) => state !== 'missing' && directory !== null)
   );

@@ -11,6 +11,7 @@ import {
   type RaftNode,
 } from '../../control-plane/raft/node-state.js';
 import { METADATA_MACHINE } from '../../format/raft/config.js';
+import { USERS_GROUP, storesTopics } from '../../format/raft/groups.js';
 import { minorityOf } from '../common/minority.js';
 
 export interface NodeFault extends RaftFault {
@@ -40,14 +41,14 @@ export interface GroupComparison {
   readonly conflicts: readonly RaftConflict[];
   /** Groups whose directories were left out when the Raft directories were copied. */
   readonly omittedGroups: readonly string[];
+  /** Groups without topics or commands that some nodes have yet to form, as during an upgrade. */
+  readonly newGroups: readonly string[];
 }
 
 interface Peer extends Omit<MemberState, 'log'> {
   readonly log: MemberLog;
   readonly home: RaftNode;
 }
-
-const USERS_GROUP = 'Elixir.Malachi.LogUsers';
 
 export function compareGroups(nodes: readonly RaftNode[]): GroupComparison {
   const peers = nodes.flatMap((home) =>
@@ -56,6 +57,7 @@ export function compareGroups(nodes: readonly RaftNode[]): GroupComparison {
   const { faults, omittedGroups } = checkAbsentMembers(nodes);
   const groups: GroupState[] = [];
   const conflicts: RaftConflict[] = [];
+  const newGroups: string[] = [];
   for (const [name, members] of groupBy(peers, ({ group }) => group)) {
     const registered = members.filter(({ isRegistered }) => isRegistered);
     const misconfigured = configFaults(registered);
@@ -66,8 +68,12 @@ export function compareGroups(nodes: readonly RaftNode[]): GroupComparison {
     const withoutMember = nodes
       .filter((home) => voters.includes(home.node) && home.members.length > 0 && isSilent(home))
       .filter((home) => !registered.some((member) => member.home === home));
+    faults.push(...misconfigured.values());
+    if (isNewGroup(name, members, withoutMember)) {
+      newGroups.push(name);
+      continue;
+    }
     faults.push(
-      ...misconfigured.values(),
       ...withoutMember.map(({ node, directory }) => ({
         node,
         ...faultAt(join(directory, 'names.dets'), `the file lists no member of ${name}`),
@@ -78,7 +84,20 @@ export function compareGroups(nodes: readonly RaftNode[]): GroupComparison {
     faults.push(...unrelated.faults);
     groups.push({ name, voters, lacking: lackingVoters(registered) });
   }
-  return { groups, faults, conflicts, omittedGroups };
+  return { groups, faults, conflicts, omittedGroups, newGroups };
+}
+
+/** Forming such a group again replaces only empty members, so it needs no start order. */
+function isNewGroup(
+  name: string,
+  members: readonly Peer[],
+  withoutMember: readonly RaftNode[],
+): boolean {
+  return (
+    withoutMember.length > 0 &&
+    !storesTopics(name) &&
+    members.every(({ log, home }) => !log.hasCommands && !withoutMember.includes(home))
+  );
 }
 
 /**
@@ -95,9 +114,8 @@ function checkAbsentMembers(nodes: readonly RaftNode[]) {
     nodes.some((node) => absentOn(node).includes(USERS_GROUP));
   const comparable = nodes.filter((node) => node.members.length > 0 && node.faults.length === 0);
   const outliers = minorityOf(new Map(comparable.map((node) => [node, absentOn(node).join()])));
-  // The groups without topics are named after Elixir modules.
   const isOmitted = (group: string, node: RaftNode): boolean =>
-    isPartialCopy && group.startsWith('Elixir.') && !outliers.includes(node);
+    isPartialCopy && !storesTopics(group) && !outliers.includes(node);
   const faults: NodeFault[] = [];
   const omitted = new Set<string>();
   for (const home of nodes) {

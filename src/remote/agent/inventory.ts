@@ -3,12 +3,13 @@ import { basename, join } from 'node:path';
 import { pathExists } from '../../disk/durable.js';
 import { currentProcess } from '../../disk/process-identity.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
+import { volumeFixes } from '../../engine/cluster/ownership.js';
 import { compareClusters } from '../../engine/cluster/one-cluster.js';
 import {
   LOG_DIRECTORY,
   nodeOfVolume,
   nodesWithoutRaftState,
-  volumeFixes,
+  logFactsOf,
 } from '../../engine/cluster/volumes.js';
 import { takeRecords, type RecordsOptions } from '../../engine/inventory/take-records.js';
 import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
@@ -56,7 +57,9 @@ export async function inventory(
       target.raDir === null ? nodesWithoutRaftState(disk, [target]).length > 0 : !hasRaftState,
     hasIncarnation,
     owner: ownerId === ROOT_USER ? null : `${ownerId}:${groupId}`,
-    expectedOwner: volumeFixes(disk, [target])[0]?.owner ?? null,
+    volumeFixes: volumeFixes(disk, [target]),
+    ...logFactsOf(disk, target),
+    hostname: hostname(),
     raft: readsRaft ? readOwnRaft(agent, running) : [],
   };
   if (records) await sendInventory(agent, root, key, { segments, except });

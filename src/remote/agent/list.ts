@@ -1,4 +1,4 @@
-import { basename, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { FileSource } from '../../disk/file-source.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
@@ -31,8 +31,10 @@ export async function list(agent: Agent, request: Requests['list']): Promise<Res
     ...copies.filter(({ access }) => access !== 'unreadable'),
     ...directories.flatMap((path) => (planned.has(basename(path)) ? { path } : [])),
   ];
+  const named = resolve(agent.target.root);
   return {
-    root,
+    // The Raft directory is beside the link, not beside the directory that it leads to.
+    root: join(disk.realPath(dirname(named)), basename(named)),
     stamp: state.fingerprint(),
     fingerprint: state.fingerprint(readable),
     layout: state.layout(readable),

@@ -1,5 +1,6 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { realDirectory } from '../../disk/durable.js';
+import { requireBlankVolume } from '../../engine/cluster/blank-volume.js';
 import { LOG_DIRECTORY, nodeOfVolume, nodesAt } from '../../engine/cluster/volumes.js';
 import { InvalidInputError } from '../../errors.js';
 import type { Responses } from '../messages.js';
@@ -14,9 +15,8 @@ export function locate(agent: Agent): Promise<Responses['locate']> {
       'ENOENT',
     );
   const nodes = nodesAt(disk, path);
-  // A replaced disk is empty.
+  if (nodes.length > 0) return Promise.resolve(nodes);
   const root = basename(path) === LOG_DIRECTORY ? path : join(path, LOG_DIRECTORY);
-  return Promise.resolve(
-    nodes.length > 0 ? nodes : [{ node: nodeOfVolume(disk, dirname(root)), root }],
-  );
+  requireBlankVolume(disk, root);
+  return Promise.resolve([{ node: nodeOfVolume(disk, dirname(root)), root }]);
 }
