@@ -59,7 +59,7 @@ export interface Disk {
   isLocal(path: string): boolean;
   /** Asks the kernel whether any process, even one hidden from /proc, has one of the files open. */
   whoHolds(paths: readonly string[], by: HeldBy): OpenFileCheck;
-  /** Fails as a write to the directory would, without writing. */
+  /** Fails as a write to the file or directory would, without writing. */
   checkWritable?(path: string): void;
   /** The kind of storage that backs `path`. Used only for warnings. */
   storageKind?(path: string): StorageKind;

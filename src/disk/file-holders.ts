@@ -52,7 +52,7 @@ export function findFileHolders(disk: Disk, watchedFiles: WatchedFiles): Process
   for (const pid of listProcesses(disk)) {
     if (pid === self) continue;
     try {
-      const holder = findHolder(disk, pid, files, watchedFiles.root);
+      const holder = findHolder(disk, pid, files, watchedFiles);
       if (holder) holders.push(holder);
     } catch (error) {
       // Failing to inspect another process is not fatal.
@@ -98,7 +98,12 @@ function listProcesses(disk: Disk): number[] {
 const DEVICE = /^\/dev\/(?:null|zero|u?random|tty|pts\/)/;
 
 /** Returns the process's riskiest use of the files; `null` if it has none open or has exited. */
-function findHolder(disk: Disk, pid: number, files: FilesOfRoot, root: string): FileHolder | null {
+function findHolder(
+  disk: Disk,
+  pid: number,
+  files: FilesOfRoot,
+  watched: WatchedFiles,
+): FileHolder | null {
   const directory = `/proc/${pid}/fd`;
   const descriptors = orNull(() => disk.readDirectory(directory), isGone) ?? [];
   let holder: FileHolder | null = null;
@@ -107,7 +112,7 @@ function findHolder(disk: Disk, pid: number, files: FilesOfRoot, root: string): 
     const path = orNull(() => disk.readLink(link), isGone);
     if (path === null || !path.startsWith('/') || DEVICE.test(path)) continue;
     const stat = (): FileStat | null => statOf(disk, link);
-    const isWal = isRaftWal(disk, root, path, stat);
+    const isWal = isRaftWal(disk, watched, path, stat);
     const isWatched = files.has(path, stat);
     if (!isWal && !isWatched) continue;
     const name = processName(disk, pid);

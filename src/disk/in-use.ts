@@ -66,7 +66,7 @@ export function isNodeRunning(disk: Disk, root: string): boolean {
   const { holders, unseen, visibilityLimit } = findFileHolders(disk, { root });
   if (holders.some(({ role }) => role === 'node' || role === 'writer')) return true;
   return (
-    (visibilityLimit !== null || unseen.length > 0) && checkRaftWals(disk, root).kind === 'held'
+    (visibilityLimit !== null || unseen.length > 0) && checkRaftWals(disk, { root }).kind === 'held'
   );
 }
 
@@ -128,7 +128,7 @@ function blockerFromLeases(
 
 /** The WAL check is cheap, so it is never cached. An open file outranks an unknown result. */
 function findWriters(disk: Disk, watchedFiles: WatchedFiles): OpenFileCheck {
-  const wals = checkRaftWals(disk, watchedFiles.root);
+  const wals = checkRaftWals(disk, watchedFiles);
   if (wals.kind === 'held') return wals;
   const logs = checkLogFiles(disk, watchedFiles);
   return logs.kind === 'free' ? wals : logs;

@@ -71,7 +71,10 @@ export const nodeDisk: Disk = {
   removeDirectory: (path) => withStorageError(path, () => fs.rmdirSync(path)),
   freeBytes: (path) => withStorageError(path, () => freeBytes(path)),
   isLocal: (path) => withStorageError(path, () => isLocalFileSystem(path)),
-  checkWritable: (path) => withStorageError(path, () => fs.accessSync(path, W_OK | X_OK)),
+  checkWritable: (path) =>
+    withStorageError(path, () =>
+      fs.accessSync(path, fs.statSync(path).isDirectory() ? W_OK | X_OK : W_OK),
+    ),
   storageKind: (path) => withStorageError(path, () => storageKind(path)),
   whoHolds: (paths, by) =>
     paths[0] === undefined

@@ -2,6 +2,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { isStorageError, orNull, unlessMissing } from '../errors.js';
 import { isShardName } from '../format/layout/names.js';
 import type { Disk, FileStat, OpenFileCheck } from './disk.js';
+import type { WatchedFiles } from './watched-files.js';
 
 /*
  * An idle node can have every file of its log directory closed, but it always has its Raft
@@ -29,20 +30,24 @@ function raftDirectories(disk: Disk, root: string): string[] {
  */
 export function isRaftWal(
   disk: Disk,
-  root: string,
+  { root, raftDirectories: known = [] }: WatchedFiles,
   path: string,
   stat: () => FileStat | null,
 ): boolean {
   const openFile = path.endsWith(WAL_SUFFIX) ? stat() : null;
   if (!openFile) return false;
-  return raftDirectories(disk, root).some((directory) => {
-    const wal = join(directory, basename(dirname(path)), basename(path));
+  const beside = raftDirectories(disk, root).map((ra) => join(ra, basename(dirname(path))));
+  return [...beside, ...known].some((directory) => {
+    const wal = join(directory, basename(path));
     return orNull(() => disk.stat(wal), isStorageError)?.identity === openFile.identity;
   });
 }
 
 /** Asks the kernel whether any process, visible or not, writes to a Raft WAL beside `root`. */
-export function checkRaftWals(disk: Disk, root: string): OpenFileCheck {
+export function checkRaftWals(
+  disk: Disk,
+  { root, raftDirectories: known = [] }: WatchedFiles,
+): OpenFileCheck {
   const list = (directory: string): string[] =>
     (unlessMissing(() => disk.readDirectory(directory)) ?? []).map(({ name }) =>
       join(directory, name),
@@ -52,9 +57,10 @@ export function checkRaftWals(disk: Disk, root: string): OpenFileCheck {
     const wals = directories
       .flatMap(list)
       .filter((nodeDirectory) => basename(nodeDirectory).includes('@'))
+      .concat(known)
       .flatMap(list)
       .filter((path) => path.endsWith(WAL_SUFFIX));
-    return wals.length === 0 ? { kind: 'free' } : disk.whoHolds(wals, 'writers');
+    return wals.length === 0 ? { kind: 'free' } : disk.whoHolds([...new Set(wals)], 'writers');
   } catch (error) {
     // The Raft directory is often private to the node's user.
     if (!isStorageError(error) || error.code !== 'EACCES') throw error;

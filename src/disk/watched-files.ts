@@ -9,6 +9,8 @@ export interface WatchedFiles {
   readonly root: string;
   /** The copy about to be changed, if known. */
   readonly directory?: string;
+  /** Directories that may hold the node's Raft WAL, in addition to those beside `root`. */
+  readonly raftDirectories?: readonly string[] | undefined;
 }
 
 /** How many entries of a log directory are sampled to find the node's user. */

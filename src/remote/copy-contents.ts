@@ -5,7 +5,7 @@ import { withFile } from '../disk/file-source.js';
 import { digestOf } from '../engine/quarantine/file-pieces.js';
 import { unlessMissing } from '../errors.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
-import { TolerantSource } from '../format/scan/tolerant-source.js';
+import { readBlock } from '../engine/reading/read-block.js';
 import { BLOCK_BYTES, type FileContents } from '../policy/plan/plan.js';
 import { isCopyFileName } from './plan-schema.js';
 
@@ -36,15 +36,4 @@ export function hashCopy(
       .filter(({ name }) => isCopyFileName(name))
       .map(({ name }) => withFile(disk, join(directory, name), (file) => hashFile(name, file)))
   );
-}
-
-/** Reads the block at `position` into `buffer`. The result is empty beyond the end of the file. */
-export function readBlock(
-  source: ByteSource,
-  position: number,
-  buffer = Buffer.allocUnsafe(BLOCK_BYTES),
-): Buffer {
-  const block = buffer.subarray(0, Math.max(0, Math.min(BLOCK_BYTES, source.size - position)));
-  if (block.length > 0) new TolerantSource(source).readInto(block, position);
-  return block;
 }

@@ -307,6 +307,10 @@ export const RESPONSES = {
     states: v.array(v.picklist(['before', 'after', 'interrupted'])),
     /** Only if the plan replaces the Raft directory. */
     raftProgress: v.optional(raftProgress),
+    /** The log directory, with symlinks resolved. */
+    root: v.string(),
+    /** A change of the plan was made, but its backup is not in this quarantine. */
+    lacksBackups: v.boolean(),
     /** The plan's directory in the quarantine. */
     quarantine: v.string(),
     volatileQuarantine: v.nullable(v.picklist(['memory', 'container'])),
@@ -317,7 +321,11 @@ export const RESPONSES = {
     /** By segment, the time of the last change to each copy that was read back. */
     verified: v.array(v.tuple([v.string(), v.nullable(u64)])),
   }),
-  undo: changed,
+  undo: v.object({
+    ...changed.entries,
+    /** The backups that were used but not removed, because they came from other paths. */
+    keptBackups: size,
+  }),
 };
 
 export type RequestKind = keyof typeof REQUESTS;
@@ -325,7 +333,6 @@ export type Target = v.InferOutput<typeof target>;
 export type Requests = { [Kind in RequestKind]: v.InferOutput<(typeof REQUESTS)[Kind]> };
 export type Responses = { [Kind in RequestKind]: v.InferOutput<(typeof RESPONSES)[Kind]> };
 export type ListedCopy = v.InferOutput<typeof listedCopy>;
-export type RaftProgress = v.InferOutput<typeof raftProgress>;
 export type CopyProgress = Responses['check']['states'][number];
 
 export const requestHead = v.object({

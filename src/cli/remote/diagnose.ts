@@ -128,7 +128,9 @@ function renderPlan(
   const lines = [
     `Wrote ${out}. The plan ${planSummary(plan)}.`,
     ...(previousPlan
-      ? [`The previous plan is now ${previousPlan}. Keep it to undo its changes.`]
+      ? [
+          `The previous plan is now ${previousPlan}. Keep it to undo its changes, with any .discarded file.`,
+        ]
       : []),
     // The operator has accepted the loss in these segments.
     ...sourceSentences({

@@ -12,8 +12,7 @@
  */
 import type { Disk } from '../../disk/disk.js';
 import { bestEffort } from '../../disk/durable.js';
-import { requireUnused } from '../../disk/in-use.js';
-import { RefusedError, isExpected } from '../../errors.js';
+import { isExpected } from '../../errors.js';
 import {
   orderChanges,
   undoSteps,
@@ -21,7 +20,7 @@ import {
   type FileChange,
   type FileUndo,
 } from '../../policy/changes/copy-change.js';
-import { isSameListing, listForChange } from '../copies/copy-directory.js';
+import { listForChange } from '../copies/copy-directory.js';
 import { allowBatches } from '../copies/root-release.js';
 import type { CurrentRun } from '../quarantine/current-run.js';
 import { discardEntry, quarantineCopy, type CopyToBackUp } from '../quarantine/quarantine-entry.js';
@@ -34,6 +33,13 @@ import {
   writeIntentMarker,
   type Intent,
 } from './intent-markers.js';
+import {
+  finalCheck,
+  requireSameListing,
+  type InUseOptions,
+  type ListedDirectory,
+} from './final-check.js';
+import { requireWritableSteps } from './writable.js';
 
 /** A copy and its file listing at the time of the assessment. */
 type ListedCopy = Pick<CopyToBackUp, 'logRoot' | 'directory' | 'presentFiles'>;
@@ -45,11 +51,6 @@ export type CopyChange = CopyToBackUp &
     /** The change writes batch frames, so the log directory's format must allow them. */
     readonly bringsBatches?: boolean;
   };
-
-export interface InUseOptions {
-  /** Proceed even if the check for open files is unavailable. */
-  readonly assumeUnused: boolean;
-}
 
 export interface WriteOptions extends InUseOptions {
   /** `false` for a dry run. */
@@ -81,6 +82,7 @@ export function changeCopy(
   const { directory, logRoot, changes, begun } = copy;
   let entry = begun?.outcome === 'finished' ? begun.entry : null;
   try {
+    requireWritableSteps(disk, directory, changes);
     requireSpaceForLinkedFiles(disk, copy, changes);
     if (entry === null && changes.length > 0 && options.quarantine !== null)
       entry = backUp(disk, copy, options.quarantine, options);
@@ -151,7 +153,7 @@ function finish(
 function backUp(disk: Disk, copy: CopyChange, quarantine: string, options: ChangeOptions): string {
   const sinceSeen = performance.now() - (unusedSince.get(copy.logRoot) ?? -Infinity);
   if (sinceSeen > RECENT_CHECK_MS) requireUntouched(disk, copy, options);
-  else requireSameListing(disk, copy);
+  else requireSameListing(listedCopy(disk, copy));
   let entry: string | null = null;
   try {
     entry = quarantineCopy(disk, quarantine, copy, new Date(), options.run?.record);
@@ -173,21 +175,23 @@ const unusedSince = new Map<string, number>();
 const RECENT_CHECK_MS = 1000;
 
 /**
- * Guards every write to a copy. Checks for open files first and compares the listing second, so the
- * comparison also catches a process that writes between the two checks.
+ * Guards every write to a copy.
  *
  * @throws RefusedError `EINUSE`, `EUNCHECKED`, `EOUTDATED`
  */
 export function requireUntouched(disk: Disk, copy: ListedCopy, options: InUseOptions): void {
-  requireUnused(disk, { root: copy.logRoot, directory: copy.directory }, options.assumeUnused);
+  finalCheck(
+    disk,
+    { root: copy.logRoot, directory: copy.directory },
+    listedCopy(disk, copy),
+    options,
+  );
   unusedSince.set(copy.logRoot, performance.now());
-  requireSameListing(disk, copy);
 }
 
-function requireSameListing(disk: Disk, { logRoot, directory, presentFiles }: ListedCopy): void {
-  if (isSameListing(presentFiles, listForChange(disk, logRoot, directory))) return;
-  const reason = 'the copy changed after it was read: stop the node and run the command again';
-  throw new RefusedError('EOUTDATED', `${directory}: refused, ${reason}`);
+function listedCopy(disk: Disk, { logRoot, directory, presentFiles }: ListedCopy): ListedDirectory {
+  const list = () => listForChange(disk, logRoot, directory);
+  return { path: directory, noun: 'copy', files: presentFiles, list };
 }
 
 /** Maps the error that prevented a change to the outcome reported for the copy. */

@@ -9,6 +9,7 @@ import { isShardName } from '../../format/layout/names.js';
 import type { NodeRoot } from '../cluster/nodes.js';
 import { checkFormat } from '../copies/log-root.js';
 import type { OnInterrupt } from '../runtime/interrupt.js';
+import type { WatchedFiles } from '../../disk/watched-files.js';
 
 /** The result of the access checks on a node's log directory. */
 export interface NodeAccess extends NodeRoot {
@@ -37,6 +38,22 @@ export interface SessionListener {
   readonly reading?: (processes: readonly FileHolder[]) => void;
 }
 
+/** For each locked log directory, by its real path: the paths by which its node was given. */
+const sessionPaths = new Map<string, WatchedFiles>();
+
+/**
+ * Adds what the session that holds the lock knows about the node. The real path of a log directory
+ * does not lead to the Raft WAL if the directory is a link, or if the Raft state is stored elsewhere.
+ */
+export function withSessionPaths(watched: WatchedFiles): WatchedFiles {
+  const { root, raftDirectories = [] } = sessionPaths.get(watched.root) ?? { root: watched.root };
+  return {
+    ...watched,
+    root,
+    raftDirectories: [...raftDirectories, ...(watched.raftDirectories ?? [])],
+  };
+}
+
 /** Holds the locks of one command until `close` is called or the process is interrupted. */
 export class WriteSession {
   readonly #disk: Disk;
@@ -62,12 +79,15 @@ export class WriteSession {
   }
 
   /** Checks each log directory and, with `apply`, locks it. A failure affects only that node. */
-  acquire(nodes: readonly NodeRoot[], options: NodeAccessOptions): Map<string, NodeAccess> {
+  acquire(
+    nodes: readonly (NodeRoot & Pick<WatchedFiles, 'raftDirectories'>)[],
+    options: NodeAccessOptions,
+  ): Map<string, NodeAccess> {
     const disk = this.#disk;
     const unseen = new Map<number, NamedProcess>();
     const reading = new Map<number, FileHolder>();
     const accessByNode = new Map<string, NodeAccess>();
-    for (const { node, root } of nodes) {
+    for (const { node, root, raftDirectories } of nodes) {
       let realRoot = root;
       let readable = false;
       const accessError = orError(() => {
@@ -76,7 +96,9 @@ export class WriteSession {
         readable = true;
         if (!options.apply) return null;
         this.lock(lockedRoot(realRoot));
-        const bystanders = requireUnused(disk, { root: resolve(root) }, options.assumeUnused);
+        const watched = { root: resolve(root), raftDirectories };
+        if (lockedRoot(realRoot) === realRoot) sessionPaths.set(realRoot, watched);
+        const bystanders = requireUnused(disk, watched, options.assumeUnused);
         for (const bystander of bystanders.unseen) unseen.set(bystander.pid, bystander);
         for (const bystander of bystanders.reading) reading.set(bystander.pid, bystander);
         return null;
@@ -96,7 +118,11 @@ export class WriteSession {
   }
 
   #release(): void {
-    for (const lock of this.#locks.values()) if (!(lock instanceof MalachiError)) lock.release();
+    for (const [root, lock] of this.#locks) {
+      if (lock instanceof MalachiError) continue;
+      sessionPaths.delete(root);
+      lock.release();
+    }
     this.#locks.clear();
   }
 }

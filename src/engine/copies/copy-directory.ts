@@ -99,8 +99,8 @@ function requireRealDirectory(disk: Disk, root: string, directory: string): void
 }
 
 /** Compares two listings by name, inode, size and modification time. */
-export function isSameListing(then: readonly PresentFile[], now: readonly PresentFile[]): boolean {
-  const render = (files: readonly PresentFile[]): string =>
+export function isSameListing(then: readonly ListedFile[], now: readonly ListedFile[]): boolean {
+  const render = (files: readonly ListedFile[]): string =>
     files
       .map(({ name, identity, sizeBytes, mtimeNs }) =>
         [name, identity, sizeBytes, mtimeNs].join(' '),
@@ -108,3 +108,6 @@ export function isSameListing(then: readonly PresentFile[], now: readonly Presen
       .join('\n');
   return render(then) === render(now);
 }
+
+/** The facts that show whether a file was replaced or written to. */
+export type ListedFile = Pick<PresentFile, 'name' | 'identity' | 'sizeBytes' | 'mtimeNs'>;

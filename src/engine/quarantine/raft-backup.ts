@@ -9,10 +9,12 @@ import type { Disk } from '../../disk/disk.js';
 import { pathExists, replaceFile } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { removeTree } from '../../disk/tree.js';
-import { unlessMissing, isStorageError, orNull } from '../../errors.js';
+import { unlessMissing, isExpected, isStorageError, orNull } from '../../errors.js';
 import { namePart, isEntryName, isPlanDirectory } from './quarantine-name.js';
 import { makeQuarantine } from './quarantine-place.js';
 import { parseRunRecord, runDocument, type RunRecord } from './run-record.js';
+import { isOrigin, originPath } from './backup-origin.js';
+import { digestOf } from './file-pieces.js';
 
 export const RAFT_STATE = 'state';
 /** Stands in for a segment's name in the history. */
@@ -27,10 +29,36 @@ export interface RaftBackup {
   readonly node: string;
   /** The Raft directory that was replaced. */
   readonly directory: string;
+  /** The log directory whose lock protects the backup. Version 0.2.0 did not record it. */
+  readonly logRoot: string | null;
 }
 
-export function raftBackupOf(planQuarantine: string, node: string): string {
-  return join(planQuarantine, PREFIX + namePart(node));
+export interface RaftBackups {
+  /** The entry of the directory. It may not exist. */
+  readonly own: string;
+  /** The entries of the same node at other paths. */
+  readonly others: readonly string[];
+}
+
+/** Finds a node's entries in the directory of a plan. A second Raft directory gets a name with a suffix. */
+export function findRaftBackups(
+  disk: Disk,
+  planQuarantine: string,
+  node: string,
+  directory: string,
+): RaftBackups {
+  const usual = join(planQuarantine, PREFIX + namePart(node));
+  const suffixed = `${usual}~${digestOf(Buffer.from(originPath(disk, directory))).slice(0, 8)}`;
+  const entries = raftBackupsIn(disk, planQuarantine).filter(
+    (entry) => entry.replace(/~[\da-f]{8}$/, '') === usual,
+  );
+  const others = entries.filter((entry) => {
+    const record = orNull(() => readRaftBackup(disk, entry), isExpected);
+    if (record) return !isOrigin(disk, record.directory, directory);
+    return entry !== suffixed && (entry !== usual || pathExists(disk, join(entry, RAFT_STATE)));
+  });
+  const own = entries.find((entry) => !others.includes(entry));
+  return { own: own ?? (entries.includes(usual) ? suffixed : usual), others };
 }
 
 export function isRaftBackupName(name: string): boolean {
@@ -41,10 +69,16 @@ export function isRaftBackupName(name: string): boolean {
 export function recordRaftBackup(
   disk: Disk,
   entry: string,
-  { run, node, directory }: RaftBackup,
+  { run, node, directory, logRoot }: RaftBackup,
 ): void {
   makeQuarantine(disk, entry);
-  const document = { schema: SCHEMA, node, directory, run: run ? runDocument(run) : null };
+  const document = {
+    schema: SCHEMA,
+    node,
+    directory: originPath(disk, directory),
+    log_root: logRoot,
+    run: run ? runDocument(run) : null,
+  };
   replaceFile(
     disk,
     join(entry, RECORD_NAME),
@@ -63,6 +97,7 @@ export function readRaftBackup(disk: Disk, entry: string): (RaftBackup & { bytes
     run: parseRunRecord(root.field('run')) ?? undefined,
     node: root.field('node').text('the name of a node'),
     directory: root.field('directory').text('a path'),
+    logRoot: root.has('log_root') ? root.field('log_root').text('a path') : null,
     bytes: treeBytes(disk, entry),
   };
 }

@@ -4,7 +4,7 @@ import type { Disk } from '../../disk/disk.js';
 import { pathExists, requireFreeSpace } from '../../disk/durable.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
 import { parseLogName } from '../../format/layout/names.js';
-import { orderUndoing, type FileUndo } from '../../policy/changes/copy-change.js';
+import { orderUndoing, undoSteps, type FileUndo } from '../../policy/changes/copy-change.js';
 import { undoChange, type WriteOptions } from '../commit/change-copy.js';
 import { listForChange, type PresentFile } from '../copies/copy-directory.js';
 import { removeIfEmpty, makeIfMissing } from '../copies/copy-place.js';
@@ -19,6 +19,7 @@ import {
 } from './quarantine-manifest.js';
 import { removeIntentMarkers, interruptedOperations } from '../commit/intent-markers.js';
 import { existingAncestor } from './quarantine-durability.js';
+import { requireWritable, requireWritableSteps } from '../commit/writable.js';
 
 /** A file that is restored, or removed because it did not exist before the change. */
 export interface RestoredFile {
@@ -64,6 +65,8 @@ export function restoreEntry(
   const undoing = orderUndoing(
     files.map((file) => ({ ...undoOf(entry, file), report: describe(file, states.get(file)) })),
   );
+  if (undoing.length > 0) requireWritable(disk, existingAncestor(disk, directory));
+  requireWritableSteps(disk, directory, undoSteps(undoing));
   const neededBytes = spaceNeeded(files, presentFiles);
   if (options.apply && leavesNothing(manifest)) makeIfMissing(disk, directory);
   if (neededBytes > 0)

@@ -1,6 +1,8 @@
 /* Checks every host against a plan before any of them is changed. */
+import { dirname } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { pathExists } from '../../disk/durable.js';
+import { shellWord } from '../../basics/safe-text.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { InvalidInputError } from '../../errors.js';
@@ -19,6 +21,7 @@ import {
   type HostOutcome,
 } from '../../remote/transport/hosts.js';
 import { loadMetadata, metadataDigest, type ClusterMetadata } from '../plan/cluster-metadata.js';
+import { isSamePlace, readAppliedPlaces, type AppliedPlace } from '../plan/applied-file.js';
 
 export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
   readonly goal: 'apply' | 'undo';
@@ -107,7 +110,10 @@ export async function checkHosts(
         warnOfVolatileQuarantine(controller, host, quarantine, volatileQuarantine);
     warnOfLegalHolds(controller, current, hosts);
     errors.push(...refusals(request, current, hosts));
+    if (errors.length === 0) errors.push(...splitBackups(controller, request, hosts));
   }
+  if (goal === 'undo' && errors.some(({ code }) => code === 'ENOCOPY'))
+    noteQuarantines(controller, request);
   return { cluster, metadata, checks, hosts, errors };
 }
 
@@ -179,6 +185,51 @@ function warnOfLegalHolds(
     note(
       `Warning: topic ${topic} is under legal hold. Check that changing its files is permitted, and keep the quarantine.`,
     );
+}
+
+export function appliedPlaceOf(
+  { hosts }: PlanRunRequest,
+  {
+    body: {
+      plan: { node },
+    },
+    root,
+    quarantine,
+  }: CheckedHost,
+): AppliedPlace {
+  const access = hosts.get(node);
+  const via = !access ? [] : 'ssh' in access ? [access.ssh] : [...access.exec];
+  return { node, via, root, quarantine };
+}
+
+/** An undo reads one quarantine, so a plan must not be resumed with another. */
+function splitBackups(
+  { disk }: Controller,
+  request: PlanRunRequest,
+  hosts: readonly CheckedHost[],
+): Problem[] {
+  if (hosts.every(({ unfinished }) => unfinished === 0)) return [];
+  const recorded = readAppliedPlaces(disk, request.path, request.plan.id) ?? [];
+  return hosts
+    .filter(({ lacksBackups }) => lacksBackups)
+    .map((host) => {
+      const place = appliedPlaceOf(request, host);
+      const { node, quarantine } = place;
+      const earlier = recorded.find(
+        (one) => isSamePlace(one, place) && one.quarantine !== quarantine,
+      );
+      const advice = earlier
+        ? `Resume with --quarantine ${shellWord(dirname(earlier.quarantine))}`
+        : 'Resume with the quarantine of the first run';
+      const message = `${node}: refused, the plan is partly applied, but its backups are not in ${quarantine}, so it could not be undone. ${advice}. If the backups are gone, create a new plan`;
+      return { path: quarantine, code: 'ENOCOPY', message, exitCode: 4 };
+    });
+}
+
+function noteQuarantines({ disk, note }: Controller, { path, plan }: PlanRunRequest): void {
+  const places = readAppliedPlaces(disk, path, plan.id) ?? [];
+  for (const quarantine of new Set(places.map((place) => dirname(place.quarantine))))
+    note(`The plan was applied with the quarantine ${quarantine}.`);
 }
 
 /** The reasons not to apply the plan that no single host can see. */

@@ -20,6 +20,7 @@ import {
 } from '../../remote/transport/hosts.js';
 import { BlockReader, blockFileOf } from '../plan/block-file.js';
 import {
+  appliedPlaceOf,
   checkHosts,
   type CheckedCluster,
   type CheckedHost,
@@ -28,6 +29,8 @@ import {
 import { isBlock, outgoingBlocks, pendingParts } from './outgoing-blocks.js';
 import { diagnoseHosts } from '../plan/diagnose-hosts.js';
 import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
+import { recordAppliedPlaces } from '../plan/applied-file.js';
+import { count } from '../../basics/counting.js';
 
 export interface PlanRun {
   readonly plan: ClusterPlan;
@@ -53,12 +56,21 @@ export async function runPlan(controller: Controller, request: PlanRunRequest): 
   if (errors.length > 0 || !request.apply)
     return { plan, applied: false, nodes: nodesAfter([]), diagnosis: null, errors };
 
+  const record = (changed: readonly CheckedHost[]): void =>
+    recordAppliedPlaces(
+      controller.disk,
+      { path, id: plan.id },
+      goal,
+      changed.map((host) => appliedPlaceOf(request, host)),
+    );
+  if (goal === 'apply') record(hosts.filter(({ unfinished }) => unfinished > 0));
   const verified = new Map<string, ReadonlyMap<string, bigint | null>>();
   const changes = await (goal === 'apply'
     ? install(controller, request, hosts, verified)
     : onEachHost(controller, changePhase('Restoring', hosts), hosts, (host) =>
-        undo(host, request),
+        undo(controller, host, request),
       ));
+  if (goal === 'undo') record(hosts.filter((_, index) => changes[index]?.ok));
   const result = { plan, applied: true, nodes: nodesAfter(changes), diagnosis: null };
   const failures = problemsAmong(changes);
   if (goal === 'undo' || failures.length > 0) return { ...result, errors: failures };
@@ -140,9 +152,18 @@ function changePhase(label: string, hosts: readonly CheckedHost[]): Phase {
   return { label, total: sumOf(hosts, ({ unfinished }) => unfinished), unit: 'copies' };
 }
 
-async function undo({ host, body }: CheckedHost, { run }: PlanRunRequest): Promise<number> {
+async function undo(
+  { note }: Controller,
+  { host, body, quarantine }: CheckedHost,
+  { run }: PlanRunRequest,
+): Promise<number> {
   if (countChanges(body.plan) === 0) return 0;
-  return (await host.request('undo', { ...body, run })).changedCopies;
+  const { changedCopies, keptBackups } = await host.request('undo', { ...body, run });
+  if (keptBackups > 0)
+    note(
+      `${host.target.node}: kept ${count(keptBackups, 'backup')} in ${quarantine} that came from another path.`,
+    );
+  return changedCopies;
 }
 
 function nodeRun(

@@ -188,14 +188,14 @@ async function planSegments(
     const examination = refine(rough, staged);
     const diagnosis = conclude(disk, survey.request, examination);
     const contents = planContentsOf(request, survey, staged, { diagnosis, examination });
-    const plan = identifyPlan(request.out, rebuild ? withRebuild(contents, rebuild) : contents, {
+    const draft = identifyPlan(request.out, rebuild ? withRebuild(contents, rebuild) : contents, {
       createdAt: new Date().toISOString(),
       writtenBy: controller.version,
     });
-    const previousPlan = writePlanFile(
-      disk,
+    const { plan, previousPlan } = writePlanFile(
+      controller,
       place,
-      plan,
+      draft,
       { blocks, discarded },
       join(scratch, 'plan'),
     );

@@ -2,6 +2,7 @@
  * Finds the records that a plan discards by comparing the superseded log files with the repaired
  * copies, and saves them beside the plan. The file contains records, so only its owner can read it.
  */
+import { createHash } from 'node:crypto';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { quoted } from '../../basics/safe-text.js';
@@ -22,6 +23,9 @@ import { cursorAt } from '../../policy/runs/span-records.js';
 import type { Version } from '../../policy/runs/span.js';
 import { findVersions } from '../../policy/runs/versions.js';
 import { isPlaceholderVersion } from '../../policy/repair/insert-placeholders.js';
+import { withFile } from '../../disk/file-source.js';
+import { copyRange } from '../../engine/quarantine/file-pieces.js';
+import { readInChunks, type ByteSource } from '../../format/scan/byte-source.js';
 
 /** A copy of a segment in the staging area. */
 export interface StagedCopy {
@@ -82,6 +86,30 @@ export class DiscardedRecords {
     }
   }
 
+  /** Removes the records that another file of discarded records has. Returns their number. */
+  omitRecordsOf(other: string): number {
+    const disk = this.#disk;
+    this.#flush();
+    if (this.#size === 0) return 0;
+    const saved = new Set<string>();
+    withFile(disk, other, (file) => {
+      for (const { digest } of linesOf(file)) saved.add(digest);
+    });
+    let [size, omitted] = [0, 0];
+    withFile(disk, this.path, (file) => {
+      for (const { start, end, digest } of linesOf(file)) {
+        if (saved.has(digest)) omitted++;
+        else {
+          if (size < start) copyRange(disk, file, start, end, this.#fd, size);
+          size += end - start;
+        }
+      }
+    });
+    disk.truncate(this.#fd, size);
+    this.#size = size;
+    return omitted;
+  }
+
   /** Makes the file durable. Returns whether it has any record. */
   finish(): boolean {
     this.#flush();
@@ -112,6 +140,24 @@ export class DiscardedRecords {
     writeFully(this.#disk, this.#fd, bytes, this.#size);
     this.#size += bytes.length;
     this.#pending = '';
+  }
+}
+
+/** A line can be larger than memory, so it is represented by its digest. */
+function* linesOf(file: ByteSource): Generator<{ start: number; end: number; digest: string }> {
+  let [start, position, hash] = [0, 0, createHash('sha256')];
+  for (const chunk of readInChunks(file, 0, file.size)) {
+    let from = 0;
+    for (let to; (to = chunk.indexOf(0x0a, from) + 1) > 0; from = to) {
+      yield {
+        start,
+        end: position + to,
+        digest: hash.update(chunk.subarray(from, to)).digest('base64'),
+      };
+      [start, hash] = [position + to, createHash('sha256')];
+    }
+    hash.update(chunk.subarray(from));
+    position += chunk.length;
   }
 }
 

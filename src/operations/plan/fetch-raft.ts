@@ -7,7 +7,7 @@ import { MultipleErrors, RefusedError, unlessMissing } from '../../errors.js';
 import { blocksOf } from '../../policy/plan/copy-files.js';
 import type { Responses } from '../../remote/messages.js';
 import { raftTree, validated } from '../../remote/plan-schema.js';
-import { digestAt } from '../../remote/raft-tree.js';
+import { digestAt } from '../../engine/raft/raft-tree.js';
 import { decodeJson, protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEveryHost, openHosts } from '../../remote/transport/hosts.js';

@@ -1,13 +1,14 @@
-import { extname } from 'node:path';
+import { basename, dirname, extname } from 'node:path';
 import { isObject, parseJson } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
-import { removeIfExists, writeAndClose, writeFully } from '../../disk/durable.js';
+import { pathExists, removeIfExists, writeAndClose, writeFully } from '../../disk/durable.js';
 import { readText } from '../../engine/cluster/metadata.js';
 import { checkOutputPlace, type OutputPlace } from '../../engine/output-files/output-place.js';
 import { digestOf } from '../../engine/quarantine/file-pieces.js';
 import {
   InvalidInputError,
   RefusedError,
+  isExpected,
   isInvalidInput,
   orNull,
   unlessMissing,
@@ -18,6 +19,9 @@ import { PLAN_SCHEMA, discardedFileOf, type ClusterPlan } from '../../policy/pla
 import { planContents, validated } from '../../remote/plan-schema.js';
 import { blockFileOf, type BlockWriter } from './block-file.js';
 import type { DiscardedRecords } from './discarded-records.js';
+import { appliedFileOf, readAppliedPlaces } from './applied-file.js';
+import { count } from '../../basics/counting.js';
+import type { Controller } from '../../remote/transport/host.js';
 
 const ID_CHARACTERS = 16;
 
@@ -90,34 +94,86 @@ export function checkPlanPlace(disk: Disk, path: string, logRoots: readonly stri
   return { ...place, previous };
 }
 
+export interface StoredPlan {
+  readonly plan: ClusterPlan;
+  /** The new name of the previous plan if it may have been applied, because an undo needs it. */
+  readonly previousPlan: string | null;
+}
+
 /**
- * Stores a plan, its blocks and its discarded records. The plan is renamed into place last.
+ * Stores a plan, its blocks and its discarded records. The plan is renamed into place last. Records that
+ * an earlier plan of this name has saved are omitted, so that no record is produced twice.
  *
  * @param temporary an unused path on the same file system.
- * @returns the new name of the previous plan if it may have been applied, because an undo needs it.
  */
 export function writePlanFile(
-  disk: Disk,
+  { disk, note }: Pick<Controller, 'disk' | 'note'>,
   { path, previous }: PlanPlace,
-  plan: ClusterPlan,
+  draft: ClusterPlan,
   { blocks, discarded }: { readonly blocks: BlockWriter; readonly discarded: DiscardedRecords },
   temporary: string,
-): string | null {
+): StoredPlan {
+  let plan = draft;
+  const omitSaved = (earlier: ClusterPlan, at: string, finalPath = at): void => {
+    if (!pathExists(disk, discardedFileOf(at)) || !isBegunHere(disk, at, earlier, plan)) return;
+    const omitted = discarded.omitRecordsOf(discardedFileOf(at));
+    if (omitted === 0 || plan.discardedRecords === undefined) return;
+    const discardedRecords = plan.discardedRecords - BigInt(omitted);
+    const { createdAt, writtenBy } = plan;
+    const origin = { createdAt, ...(writtenBy !== undefined && { writtenBy }) };
+    plan = identifyPlan(path, { ...plan, discardedRecords }, origin);
+    note(
+      `${discardedFileOf(finalPath)} already has ${count(omitted, 'record')} that the new plan discards. No record is saved twice, so keep that file.`,
+    );
+  };
+  for (const kept of plan.discardedRecords ? keptPlans(disk, path) : [])
+    omitSaved(kept.plan, kept.path);
+  const isNeeded =
+    previous &&
+    previous.id !== plan.id &&
+    (Boolean(readAppliedPlaces(disk, path, previous.id)?.length) || !isUnapplied(previous, plan));
+  const keptAs = isNeeded ? keptPath(path, previous.id) : null;
+  if (previous && keptAs !== null) omitSaved(previous, path, keptAs);
+
   writeAndClose(disk, disk.open(temporary, 'create', 0o666), (fd) =>
     writeFully(disk, fd, Buffer.from(renderJson('plan', plan)), 0),
   );
   const [hasBlocks, hasDiscarded] = [blocks.finish(), discarded.finish()];
-  const isNeeded = previous && previous.id !== plan.id && !isUnapplied(previous, plan);
-  const stem = path.slice(0, path.length - extname(path).length);
-  const keptAs = isNeeded ? `${stem}.${previous.id}${extname(path)}` : null;
   if (keptAs !== null) {
     unlessMissing(() => disk.rename(discardedFileOf(path), discardedFileOf(keptAs)));
     disk.rename(path, keptAs);
-  }
+    unlessMissing(() => disk.rename(appliedFileOf(path), appliedFileOf(keptAs)));
+    disk.syncDirectory(dirname(path));
+  } else if (previous?.id !== plan.id) removeIfExists(disk, appliedFileOf(path));
   if (hasDiscarded) disk.rename(discarded.path, discardedFileOf(path));
   else removeIfExists(disk, discardedFileOf(path));
   if (hasBlocks) disk.rename(blocks.path, blockFileOf(path));
   else removeIfExists(disk, blockFileOf(path));
   disk.rename(temporary, path);
-  return keptAs;
+  return { plan, previousPlan: keptAs };
+}
+
+function keptPath(path: string, id: string): string {
+  return `${path.slice(0, path.length - extname(path).length)}.${id}${extname(path)}`;
+}
+
+/** The earlier plans of this name that have discarded records. */
+function keptPlans(disk: Disk, path: string): { path: string; plan: ClusterPlan }[] {
+  return disk.readDirectory(dirname(path)).flatMap(({ name }) => {
+    const id = /.*\.([\da-f]{16})\./.exec(name)?.[1];
+    if (id === undefined) return [];
+    const kept = keptPath(path, id);
+    if (name !== basename(discardedFileOf(kept))) return [];
+    const plan = orNull(() => readPlanFile(disk, kept), isExpected);
+    return plan ? { path: kept, plan } : [];
+  });
+}
+
+/** Whether an earlier plan was, or may have been, applied to the log directories of a new one. */
+function isBegunHere(disk: Disk, path: string, earlier: ClusterPlan, plan: ClusterPlan): boolean {
+  const places =
+    readAppliedPlaces(disk, path, earlier.id) ?? (isUnapplied(earlier, plan) ? [] : earlier.nodes);
+  return places.some(({ node, root }) =>
+    plan.nodes.some((one) => one.node === node && one.root === root),
+  );
 }

@@ -25,8 +25,8 @@ import { mergeCluster, type RebuiltGroup } from '../../policy/rebuild/merge-clus
 import { hasMergedLog } from '../../policy/rebuild/merge-group.js';
 import type { StartDecision } from '../../policy/start/decide-start.js';
 import type { HashCache } from '../../format/raft/entry-hash.js';
-import { readBlock } from '../../remote/copy-contents.js';
-import { readTree } from '../../remote/raft-tree.js';
+import { readBlock } from '../../engine/reading/read-block.js';
+import { readTree } from '../../engine/raft/raft-tree.js';
 import type { Controller } from '../../remote/transport/host.js';
 import type { Examination } from '../diagnose/examine.js';
 import type { BlockWriter } from './block-file.js';

@@ -22,7 +22,8 @@ import {
 } from '../../policy/plan/copy-files.js';
 import { needsStaging } from '../../policy/plan/plan-steps.js';
 import type { CopyPlan, PlanChoices } from '../../policy/plan/plan.js';
-import { hashCopy, readBlock } from '../../remote/copy-contents.js';
+import { hashCopy } from '../../remote/copy-contents.js';
+import { readBlock } from '../../engine/reading/read-block.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { onEveryHost } from '../../remote/transport/hosts.js';
 import type { BlockWriter } from './block-file.js';

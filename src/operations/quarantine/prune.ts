@@ -4,9 +4,9 @@
  */
 import { basename, dirname, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { TEMPORARY_SUFFIX, bestEffort, pathExists } from '../../disk/durable.js';
-import { RefusedError, unlessMissing } from '../../errors.js';
-import { INTENT_MARKERS, parseCopyFileName } from '../../format/layout/names.js';
+import { TEMPORARY_SUFFIX, bestEffort, pathExists, realDirectory } from '../../disk/durable.js';
+import { RefusedError, isStorageError, orNull, unlessMissing } from '../../errors.js';
+import { FORMAT_MARKER, INTENT_MARKERS, parseCopyFileName } from '../../format/layout/names.js';
 import { removeIfEmpty } from '../../engine/copies/copy-place.js';
 import { logRootOfCopy, isMounted } from '../../engine/copies/log-root.js';
 import {
@@ -24,7 +24,12 @@ import { selectEntries, selectUndos, type Selection } from './select-entries.js'
 import { WriteSession } from '../../engine/commit/write-session.js';
 import { isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
 import { isUndoFileName } from '../../engine/quarantine/undo-record.js';
-import { RAFT_LABEL, removeRaftBackup } from '../../engine/quarantine/raft-backup.js';
+import {
+  RAFT_LABEL,
+  readRaftBackup,
+  removeRaftBackup,
+} from '../../engine/quarantine/raft-backup.js';
+import { directoriesIn } from '../../engine/copies/roots-below.js';
 
 export interface PruneRequest extends Selection {
   readonly apply: boolean;
@@ -80,7 +85,7 @@ export async function prune(
       const { entry, node, segment, directory, bytes, creator } = stored;
       orProblem(entry, errors, () => {
         if (segment === RAFT_LABEL) {
-          pruneRaftBackup(disk, quarantine, stored, apply);
+          pruneRaftBackup(disk, quarantine, stored, apply ? session : null);
           return pruned.push({ entry, runId: creator.id, node, segment, bytes });
         }
         const root = logRootOfCopy(directory);
@@ -115,17 +120,41 @@ export async function prune(
   return { applied: apply, pruned, partlyPruned, unfinished, errors };
 }
 
-/** A node without its Raft directory may be in the middle of a rebuild or of its undo. */
+/**
+ * A node without its Raft directory may be in the middle of a rebuild or of its undo.
+ *
+ * @param session `null` for a dry run.
+ */
 function pruneRaftBackup(
   disk: Disk,
   quarantine: string,
-  { entry, directory }: StoredEntry,
-  apply: boolean,
+  stored: StoredEntry,
+  session: WriteSession | null,
 ): void {
+  const { entry, directory } = stored;
+  for (const root of logRootsOfRaftBackup(disk, stored)) session?.lock(root);
   if (!pathExists(disk, directory)) throw uncheckable(entry, directory);
-  if (!apply) return;
+  if (!session) return;
   removeRaftBackup(disk, entry);
   finishRemoval(disk, quarantine, entry);
+}
+
+/** An entry of version 0.2.0 has no log directory, so every likely one is returned. */
+function logRootsOfRaftBackup(
+  disk: Disk,
+  { entry, node, directory, creator }: StoredEntry,
+): string[] {
+  const recorded = readRaftBackup(disk, entry)?.logRoot;
+  const prefix = `${node}=`;
+  const replicas = creator.sources?.replicas.filter((text) => text.startsWith(prefix)) ?? [];
+  const beside = (): string[] =>
+    (orNull(() => directoriesIn(disk, dirname(dirname(directory))), isStorageError) ?? []).filter(
+      (path) => orNull(() => pathExists(disk, join(path, FORMAT_MARKER)), isStorageError),
+    );
+  const paths = recorded
+    ? [recorded]
+    : [...replicas.map((text) => text.slice(prefix.length)), ...beside()];
+  return paths.flatMap((path) => orNull(() => realDirectory(disk, path), isStorageError) ?? []);
 }
 
 /** Makes a removal durable, and removes the directory of a plan once it is empty. */

@@ -192,7 +192,7 @@ function renderUndone(run: PlanRun, view: PlanRunView): string {
     );
   const outcome = nodes.some(hasFailed)
     ? `Plan ${plan.id} is only partly undone. ${RESUME}`
-    : `Undid plan ${plan.id}. The copies${rebuiltNodes(plan).length > 0 ? ' and the Raft state' : ''} are as they were before this plan, and its backups were removed. Run malachi diagnose before starting any node.`;
+    : `Undid plan ${plan.id}. The copies${rebuiltNodes(plan).length > 0 ? ' and the Raft state' : ''} are as they were before this plan, and their backups were removed. Run malachi diagnose before starting any node.`;
   return joinSections([nodeTable(run, 'RESTORED', view), paragraphs([outcome], view.style)]);
 }
 

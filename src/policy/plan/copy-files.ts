@@ -156,7 +156,9 @@ export function segmentOf({ path }: Pick<CopyPlan, 'path'>): string {
 /** Whether a newer plan shows that no change of an older plan was made. */
 export function isUnapplied(older: PlanContents, newer: PlanContents): boolean {
   return older.nodes.every((nodePlan) => {
-    const { copies, raft } = newer.nodes.find(({ node }) => node === nodePlan.node) ?? {};
+    const { copies, raft, root } = newer.nodes.find(({ node }) => node === nodePlan.node) ?? {};
+    // A copy of a volume says nothing about the volume.
+    if (countChanges(nodePlan) > 0 && root !== nodePlan.root) return false;
     if (nodePlan.raft?.after && raft?.before !== nodePlan.raft.before) return false;
     const current = new Map(copies?.map(({ path, before }) => [path, before]));
     return changedCopies(nodePlan).every(({ path, before }) => {

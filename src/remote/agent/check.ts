@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { sumOf, groupBy } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { requireFreeSpace } from '../../disk/durable.js';
@@ -15,6 +15,8 @@ import {
   appendedFiles,
   bytesToWrite,
   replacedFiles,
+  supersededFiles,
+  writtenFiles,
   COPY_OVERHEAD_BYTES,
 } from '../../policy/plan/copy-files.js';
 import type { FileContents } from '../../policy/plan/plan.js';
@@ -24,18 +26,26 @@ import { requireResumable } from './install.js';
 import { readOwnRaft } from './inventory.js';
 import {
   comparePlan,
+  watchedFilesOf,
   withLock,
   stalePlan,
   type PlannedCopy,
   type PlannedRoot,
 } from './planned-root.js';
-import { RaftSwap } from './swap-raft.js';
+import { compareRaft } from './planned-raft.js';
 import { undoCopy } from './undo.js';
 import { copyOfEntry, entryPrefix } from '../../engine/quarantine/quarantine-name.js';
 import { entriesIn, readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import { requireUnlocked } from '../../disk/lock.js';
 import { requireUnused } from '../../disk/in-use.js';
 import { resolveRoot } from './root-state.js';
+import {
+  requireReplaceable,
+  requireWritable,
+  requireWritableInPlace,
+} from '../../engine/commit/writable.js';
+import { findCopyBackups } from '../../engine/quarantine/backup-origin.js';
+import { parseLogName } from '../../format/layout/names.js';
 
 const UNCHANGED = 'nothing was changed';
 
@@ -50,45 +60,73 @@ export function check(agent: Agent, request: Requests['check']): Promise<Respons
       if (goal === 'apply') requireResumable(disk, copy);
       else undoCopy(disk, copy, quarantine, { apply: false, assumeUnused });
     }
-    if (copies.some(({ state }) => state !== (goal === 'apply' ? 'after' : 'before')))
-      requireWritableCopies(agent, planned);
-    if (goal === 'apply') {
-      requireOwnChanges(disk, planned);
-      requireRoom(disk, planned, dryRun);
-    }
-    const swap = request.plan.raft && new RaftSwap(agent, request.plan.raft, quarantine);
-    swap?.check(goal);
-    const raftProgress = request.plan.raft?.after ? swap?.progress : undefined;
-    if (goal === 'apply' && raftProgress && raftProgress !== 'after')
-      requireWritable(disk, existingAncestor(disk, quarantine), quarantine, dryRun);
+    const raft = compareRaft(agent, request.plan.raft, planned, request);
+    const target = goal === 'apply' ? 'after' : 'before';
+    const changesRaft = raft !== undefined && raft.progress !== target;
+    if (changesRaft || copies.some(({ state }) => state !== target))
+      requireWritableCopies(agent, planned, goal);
+    const lacksBackups = goal === 'apply' && checkOwnChanges(disk, planned);
+    if (goal === 'apply') requireRoom(disk, planned, dryRun);
+    // Without a log directory there is no lock, so nothing may be written.
+    raft?.check(goal, dryRun || agent.lacksRoot === true);
+    if (goal === 'apply' && changesRaft)
+      requireUsableQuarantine(disk, existingAncestor(disk, quarantine), quarantine, dryRun);
     return {
-      raftProgress,
+      root,
+      raftProgress: raft?.progress,
+      lacksBackups: lacksBackups || raft?.lacksBackup === true,
       states: copies.map(({ state }) => state),
       quarantine,
       volatileQuarantine: volatileQuarantine(disk, quarantine, [root]),
       raft: readsRaft ? readOwnRaft(agent) : [],
     };
   };
-  if (!dryRun || agent.lacksRoot) return withLock(agent, assumeUnused, inspect);
+  if (!dryRun && !agent.lacksRoot) return withLock(agent, assumeUnused, inspect);
   requireUnlocked(disk, resolveRoot(agent));
-  requireUnused(disk, { root: resolve(agent.target.root) }, assumeUnused);
+  requireUnused(disk, watchedFilesOf(agent), assumeUnused);
   return inspect();
 }
 
 /** The lock is created in the log directory, and new files in each copy or its parent. */
-function requireWritableCopies({ disk, lacksRoot }: Agent, { root, copies }: PlannedRoot): void {
-  if (lacksRoot) return disk.checkWritable?.(dirname(root));
-  const directories = copies.map(({ directory }) => existingAncestor(disk, directory));
-  for (const directory of new Set([root, ...directories])) disk.checkWritable?.(directory);
+function requireWritableCopies(
+  { disk, lacksRoot }: Agent,
+  { root, quarantine, copies }: PlannedRoot,
+  goal: 'apply' | 'undo',
+): void {
+  if (lacksRoot) return requireWritable(disk, dirname(root));
+  const directories = copies.flatMap(({ directory, plan }) => [
+    existingAncestor(disk, directory),
+    ...(plan.before && plan.after ? [] : [dirname(directory)]),
+  ]);
+  for (const directory of new Set([root, ...directories])) requireWritable(disk, directory);
+  for (const copy of copies) {
+    if (goal === 'apply' && copy.state === 'before') requireWritableFiles(disk, copy);
+    if (goal === 'apply') continue;
+    // An undo removes the backups.
+    for (const entry of findCopyBackups(disk, quarantine, copy).own)
+      for (const path of [quarantine, entry]) requireWritable(disk, path);
+  }
+}
+
+/** Only the new bytes show whether other files can change in place. They are replaced if they are read-only. */
+function requireWritableFiles(disk: Disk, { directory, plan }: PlannedCopy): void {
+  for (const { name } of supersededFiles(plan)) requireReplaceable(disk, join(directory, name));
+  const truncated = plan.action === 'truncate' ? writtenFiles(plan) : [];
+  const logs = truncated.filter(({ name, bytes }) => bytes > 0 && parseLogName(name) !== null);
+  for (const { name } of [...appendedFiles(plan), ...logs])
+    requireWritableInPlace(disk, join(directory, name));
 }
 
 /**
  * Refuses a plan if another run has already made one of its changes. That run has the only backup, so
  * the plan could not be undone.
+ *
+ * @returns whether a copy was changed and has no backup in this quarantine.
  */
-function requireOwnChanges(disk: Disk, { quarantine, copies }: PlannedRoot): void {
+function checkOwnChanges(disk: Disk, { quarantine, copies }: PlannedRoot): boolean {
   const done = copies.filter(({ state }) => state === 'after');
-  if (done.length === 0) return;
+  if (done.length === 0) return false;
+  let lacksBackups = false;
   const entries = entriesIn(disk, dirname(quarantine));
   const byCopy = groupBy(entries, (entry) => copyOfEntry(basename(entry)));
   for (const copy of done) {
@@ -106,7 +144,9 @@ function requireOwnChanges(disk: Disk, { quarantine, copies }: PlannedRoot): voi
     });
     if (other !== undefined)
       throw stalePlan(copy.directory, `another run has changed the copy (see ${other})`);
+    lacksBackups = true;
   }
+  return lacksBackups;
 }
 
 /** Copies are changed one at a time, so only one copy's old and new files exist together. */
@@ -133,7 +173,7 @@ function requireRoom(disk: Disk, { root, quarantine, copies }: PlannedRoot, dryR
     UNCHANGED,
   );
   if (!isSameDevice) requireFreeSpace(disk, backups, backupBytes, 'for the quarantine', UNCHANGED);
-  requireWritable(disk, backups, quarantine, dryRun);
+  requireUsableQuarantine(disk, backups, quarantine, dryRun);
 }
 
 /** A hard-linked file gets a private copy before anything is appended. */
@@ -151,7 +191,12 @@ function bytesToBackUp(disk: Disk, { directory, plan }: PlannedCopy): number {
 }
 
 /** Permissions do not show every obstacle, so a real run also creates a directory. */
-function requireWritable(disk: Disk, directory: string, quarantine: string, dryRun: boolean): void {
+function requireUsableQuarantine(
+  disk: Disk,
+  directory: string,
+  quarantine: string,
+  dryRun: boolean,
+): void {
   const probe = join(directory, `.malachi-probe-${randomBytes(6).toString('hex')}`);
   try {
     disk.checkWritable?.(directory);

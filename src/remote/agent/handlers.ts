@@ -23,8 +23,10 @@ export function handleRequest<Kind extends RequestKind>(
   request: Requests[Kind],
 ): Promise<Responses[Kind]> {
   const { root, newRoot } = agent.target;
-  // Only an installation creates the directory.
+  // A request that writes creates the directory, which holds the lock.
   const disk =
-    newRoot && kind !== 'install' ? withDirectory(agent.disk, root, newRoot) : agent.disk;
+    newRoot && kind !== 'install' && kind !== 'undo'
+      ? withDirectory(agent.disk, root, newRoot)
+      : agent.disk;
   return HANDLERS[kind]({ ...agent, disk, lacksRoot: disk !== agent.disk }, request);
 }

@@ -4,7 +4,7 @@
  */
 import { dirname } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { bestEffort, pathExists } from '../../disk/durable.js';
+import { bestEffort } from '../../disk/durable.js';
 import { removeLeftovers } from '../../engine/commit/apply-file-changes.js';
 import {
   changeCopy,
@@ -23,24 +23,20 @@ import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
 import { prepareFile } from './prepare-file.js';
 import { lastChangeOf } from './root-state.js';
-import { RaftSwap } from './swap-raft.js';
-import { comparePlan, stalePlan, withLock, type PlannedCopy } from './planned-root.js';
-import { makeDirectoryWith } from '../../disk/tree.js';
+import { compareRaft } from './planned-raft.js';
+import { comparePlan, makeNewRoot, stalePlan, withLock, type PlannedCopy } from './planned-root.js';
+import { requireWritableSteps } from '../../engine/commit/writable.js';
 
 export function install(agent: Agent, request: Requests['install']): Promise<Responses['install']> {
   const { disk } = agent;
   const { assumeUnused, pending } = request;
-  const { root: path, newRoot } = agent.target;
-  if (newRoot && !pathExists(disk, path)) {
-    const { permissions } = disk.stat(dirname(path));
-    makeDirectoryWith(disk, path, { ...newRoot, permissions: permissions & 0o755 });
-    disk.syncDirectory(dirname(path));
-  }
+  makeNewRoot(agent, assumeUnused);
   return withLock(agent, assumeUnused, async () => {
-    const { root, quarantine, copies } = await comparePlan(agent, request, 'apply', true);
+    const planned = await comparePlan(agent, request, 'apply', true);
+    const { root, quarantine, copies } = planned;
     const waiting = copies.flatMap(({ state, plan }) => (state === 'before' ? plan.path : []));
-    const swap = request.plan.raft && new RaftSwap(agent, request.plan.raft, quarantine);
-    const raftProgress = request.plan.raft?.after ? swap?.progress : undefined;
+    const raft = compareRaft(agent, request.plan.raft, planned, request);
+    const raftProgress = raft?.progress;
     if (waiting.join() !== pending.join() || raftProgress !== request.raftProgress)
       throw stalePlan(root, 'another run has changed the files');
     const options = { quarantine, assumeUnused, run: request.run && new CurrentRun(request.run) };
@@ -59,7 +55,7 @@ export function install(agent: Agent, request: Requests['install']): Promise<Res
       await yieldToEventLoop();
     }
     // The Raft state comes last, because it allows the node to start.
-    await swap?.install(request.run);
+    await raft?.install(request.run);
     const states = [...copies.map(({ state }) => state), raftProgress ?? 'after'];
     return { changedCopies: states.filter((state) => state !== 'after').length, verified };
   });
@@ -72,7 +68,7 @@ export function requireResumable(disk: Disk, copy: PlannedCopy): void {
     copy.marker.operation === 'repair'
       ? resumeInterruptedRepair(disk, copy, { apply: false, assumeUnused: false })
       : null;
-  if (work?.outcome === 'finished') return;
+  if (work?.outcome === 'finished') return requireWritableSteps(disk, copy.directory, work.changes);
   const reason = work ? `the change cannot resume (${work.reason})` : 'an undo was interrupted';
   throw new RefusedError(
     'EOUTDATED',

@@ -23,6 +23,10 @@ import type { CopyProgress, Requests } from '../messages.js';
 import type { Agent } from './agent.js';
 import { RootState, copyStamp, readMarker, resolveRoot } from './root-state.js';
 import { WriteSession } from '../../engine/commit/write-session.js';
+import { withDirectory } from '../../disk/empty-directories.js';
+import { requireUnused } from '../../disk/in-use.js';
+import { makeDirectoryWith } from '../../disk/tree.js';
+import type { WatchedFiles } from '../../disk/watched-files.js';
 
 export interface PlannedCopy {
   readonly plan: CopyPlan;
@@ -49,6 +53,22 @@ export interface PlannedRoot {
 const LOCK_ATTEMPTS = 50;
 const LOCK_RETRY_MS = 100;
 
+/** The files that show whether the node is running. */
+export function watchedFilesOf({ target: { node, root, raDir } }: Agent): WatchedFiles {
+  return { root: resolve(root), raftDirectories: raDir === null ? [] : [raDir, join(raDir, node)] };
+}
+
+/** Creates the log directory if the plan says that it is new, unless the node is running. */
+export function makeNewRoot(agent: Agent, assumeUnused: boolean): void {
+  const { disk } = agent;
+  const { root, newRoot } = agent.target;
+  if (!newRoot || pathExists(disk, root)) return;
+  requireUnused(withDirectory(disk, root, newRoot), watchedFilesOf(agent), assumeUnused);
+  const { permissions } = disk.stat(dirname(root));
+  makeDirectoryWith(disk, root, { ...newRoot, permissions: permissions & 0o755 });
+  disk.syncDirectory(dirname(root));
+}
+
 /** Runs `work` with the log directory locked and no node running. */
 export async function withLock<T>(
   agent: Agent,
@@ -57,11 +77,14 @@ export async function withLock<T>(
 ): Promise<T> {
   const { disk, target } = agent;
   resolveRoot(agent);
-  if (agent.lacksRoot) return work();
   for (let attempt = 1; ; attempt++) {
     const session = new WriteSession(disk, agent);
     try {
-      const access = session.acquire([target], { ...target, apply: true, assumeUnused });
+      const access = session.acquire([{ ...target, ...watchedFilesOf(agent) }], {
+        ...target,
+        apply: true,
+        assumeUnused,
+      });
       const obstacle = access.get(target.node)?.accessError;
       if (!obstacle) return await work();
       if (obstacle.code !== 'ELOCKED' || attempt === LOCK_ATTEMPTS) throw obstacle;

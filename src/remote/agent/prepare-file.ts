@@ -17,9 +17,10 @@ import { writtenEnd } from '../../format/scan/written-end.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import { blocksOf, ownBlocks, retainedBytes } from '../../policy/plan/copy-files.js';
 import { BLOCK_BYTES, type FileContents } from '../../policy/plan/plan.js';
-import { readBlock } from '../copy-contents.js';
+import { readBlock } from '../../engine/reading/read-block.js';
 import type { Agent } from './agent.js';
 import type { PlannedCopy } from './planned-root.js';
+import { canWriteInPlace } from '../../engine/commit/writable.js';
 
 /** The start that a new file shares with the old one. */
 interface SharedStart {
@@ -46,8 +47,9 @@ export async function prepareFile(
     opened = hasOldLog ? FileSource.open(disk, path) : null;
     const old = opened && new TolerantSource(opened);
     const { keepBytes, keptSha256, isRestBlank } = await writeEnd(agent, copy, file, old, fd);
-    // A file with a bad sector is worth replacing.
-    const mayStay = old !== null && keepBytes > 0 && old.holes.length === 0;
+    // A file with a bad sector is worth replacing, and a read-only file has to be replaced.
+    const mayStay =
+      old !== null && keepBytes > 0 && old.holes.length === 0 && canWriteInPlace(disk, path);
     if (mayStay && isRestBlank) return { kind: 'cut', name, keepBytes, sizeBytes: bytes };
     const appends = mayStay && writtenEnd(old, keepBytes) === keepBytes;
     if (old && !appends) copyRange(disk, old, 0, retainedBytes(copy.plan, file), fd, 0);

@@ -12,9 +12,9 @@ import { removeTree } from '../../disk/tree.js';
 import { removeLeftovers } from '../../engine/commit/apply-file-changes.js';
 import type { WriteOptions } from '../../engine/commit/change-copy.js';
 import { removeIfEmpty } from '../../engine/copies/copy-place.js';
-import { MANIFEST_NAME, readManifest } from '../../engine/quarantine/quarantine-manifest.js';
+import { readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
-import { RefusedError, StorageError, unlessMissing, isExpected, orNull } from '../../errors.js';
+import { RefusedError, StorageError, isExpected, orNull } from '../../errors.js';
 import { FORMAT_MARKER } from '../../format/layout/names.js';
 import { restoreEntry } from '../../engine/quarantine/restore-entry.js';
 import { areSameFiles, countChanges } from '../../policy/plan/copy-files.js';
@@ -22,29 +22,39 @@ import type { NodePlan } from '../../policy/plan/plan.js';
 import { hashCopy } from '../copy-contents.js';
 import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
-import { comparePlan, withLock, type PlannedCopy, type PlannedRoot } from './planned-root.js';
-import { RaftSwap } from './swap-raft.js';
+import {
+  comparePlan,
+  makeNewRoot,
+  withLock,
+  type PlannedCopy,
+  type PlannedRoot,
+} from './planned-root.js';
+import { compareRaft } from './planned-raft.js';
 import { readMarker } from './root-state.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
-import { copyOfEntry, entryPrefix } from '../../engine/quarantine/quarantine-name.js';
+import { findCopyBackups } from '../../engine/quarantine/backup-origin.js';
 import { recordUndo, undoneChangeOf } from '../../engine/quarantine/undo-record.js';
-import { RAFT_LABEL, raftBackupOf, readRaftBackup } from '../../engine/quarantine/raft-backup.js';
+import { RAFT_LABEL, readRaftBackup } from '../../engine/quarantine/raft-backup.js';
 
 export async function undo(agent: Agent, request: Requests['undo']): Promise<Responses['undo']> {
   const { disk } = agent;
   const { assumeUnused, plan } = request;
+  makeNewRoot(agent, assumeUnused);
   const result = await withLock(agent, assumeUnused, async () => {
     const planned = await comparePlan(agent, request, 'undo');
     const { copies, quarantine } = planned;
-    const swap = plan.raft && new RaftSwap(agent, plan.raft, quarantine);
-    const restoresRaft = swap !== undefined && swap.progress !== 'before';
-    swap?.check('undo');
-    if (request.run) recordPlanUndo(agent, planned, request.run, restoresRaft);
-    swap?.undo();
+    const raft = compareRaft(agent, plan.raft, planned, request);
+    const restoresRaft = raft !== undefined && raft.progress !== 'before';
+    raft?.check('undo', true);
+    const raftEntry = restoresRaft ? raft.entry : null;
+    const changed = copies.filter(({ state }) => state !== 'before');
+    const entries = changed.map((copy) => entryToUndo(disk, copy, quarantine));
+    if (request.run) recordPlanUndo(agent, quarantine, request.run, entries, raftEntry);
+    raft?.undo();
     for (const copy of copies) {
       undoCopy(disk, copy, quarantine, { apply: true, assumeUnused });
       // The backups are redundant now. Removing them at once frees space for the next copy.
-      for (const entry of entriesOf(disk, copy, quarantine)) removeTree(disk, entry);
+      for (const entry of findCopyBackups(disk, quarantine, copy).own) removeTree(disk, entry);
       if (copy.state !== 'before') agent.advance(1);
       await yieldToEventLoop();
     }
@@ -53,29 +63,29 @@ export async function undo(agent: Agent, request: Requests['undo']): Promise<Res
     if (countChanges(plan) > 0)
       for (const directory of [quarantine, dirname(quarantine)])
         bestEffort(() => removeIfEmpty(disk, directory));
-    const changed = copies.filter(({ state }) => state !== 'before');
-    return { changedCopies: changed.length + (restoresRaft ? 1 : 0) };
+    const used = raftEntry === null ? entries : [...entries, raftEntry];
+    return {
+      changedCopies: used.length,
+      keptBackups: used.filter((entry) => pathExists(disk, entry)).length,
+    };
   });
   // The lock was in the directory.
-  if (plan.createsRoot && !agent.lacksRoot)
-    bestEffort(() => removeIfEmpty(disk, agent.target.root));
+  if (plan.createsRoot) bestEffort(() => removeIfEmpty(disk, agent.target.root));
   return result;
 }
 
 /** Runs first, because the undo removes the entries that identify the undone runs. */
 function recordPlanUndo(
   { disk, target: { node } }: Agent,
-  { copies, quarantine }: PlannedRoot,
+  quarantine: string,
   run: RunRecord,
-  restoresRaft: boolean,
+  entries: readonly string[],
+  raftEntry: string | null,
 ): void {
-  const changed = copies.filter(({ state }) => state !== 'before');
-  const undone = changed.map((copy) => {
-    const entry = entryToUndo(disk, copy, quarantine);
-    return undoneChangeOf({ entry, manifest: readManifest(disk, entry) });
-  });
-  const backup =
-    restoresRaft && orNull(() => readRaftBackup(disk, raftBackupOf(quarantine, node)), isExpected);
+  const undone = entries.map((entry) =>
+    undoneChangeOf({ entry, manifest: readManifest(disk, entry) }),
+  );
+  const backup = raftEntry !== null && orNull(() => readRaftBackup(disk, raftEntry), isExpected);
   if (backup && backup.run) undone.push({ node, segment: RAFT_LABEL, runId: backup.run.id });
   if (undone.length > 0) recordUndo(disk, quarantine, run, undone);
 }
@@ -103,20 +113,10 @@ export function undoCopy(
   throw new StorageError('ECHANGED', directory, message);
 }
 
-/** Oldest first. Includes entries whose backup was interrupted. */
-function entriesOf(disk: Disk, copy: PlannedCopy, quarantine: string): string[] {
-  const prefix = entryPrefix(copy);
-  return (unlessMissing(() => disk.readDirectory(quarantine)) ?? []).flatMap(({ name }) =>
-    copyOfEntry(name) === prefix ? join(quarantine, name) : [],
-  );
-}
-
 /** Returns the entry of the interrupted change, or else the latest complete one. */
 function entryToUndo(disk: Disk, copy: PlannedCopy, quarantine: string): string {
   if (copy.marker) return copy.marker.entry;
-  const entry = entriesOf(disk, copy, quarantine).findLast((path) =>
-    pathExists(disk, join(path, MANIFEST_NAME)),
-  );
+  const entry = findCopyBackups(disk, quarantine, copy).usable.at(-1);
   if (entry !== undefined) return entry;
   throw new RefusedError(
     'ENOCOPY',

@@ -1,12 +1,12 @@
 /* Describes a Raft directory by the digests of its blocks, which reveal nothing about its entries. */
 import { join } from 'node:path';
-import type { Disk } from '../disk/disk.js';
-import { pathExists } from '../disk/durable.js';
-import { withFile } from '../disk/file-source.js';
-import { digestOf } from '../engine/quarantine/file-pieces.js';
-import { RefusedError } from '../errors.js';
-import { BLOCK_BYTES, type RaftFile, type RaftTree } from '../policy/plan/plan.js';
-import { readBlock } from './copy-contents.js';
+import type { Disk } from '../../disk/disk.js';
+import { pathExists } from '../../disk/durable.js';
+import { withFile } from '../../disk/file-source.js';
+import { digestOf } from '../quarantine/file-pieces.js';
+import { RefusedError } from '../../errors.js';
+import { BLOCK_BYTES, type RaftFile, type RaftTree } from '../../policy/plan/plan.js';
+import { readBlock } from '../reading/read-block.js';
 
 type FileDigests = Omit<RaftFile, 'path'>;
 

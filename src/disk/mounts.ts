@@ -1,0 +1,82 @@
+/* Predicts from the mount table, without writing, that a directory cannot be renamed. */
+import { join } from 'node:path';
+import { isStorageError, orNull } from '../errors.js';
+import type { Disk } from './disk.js';
+import { readProcFile } from './process-identity.js';
+
+interface Mount {
+  readonly path: string;
+  readonly type: string;
+  /** The options of the file system. */
+  readonly options: readonly string[];
+}
+
+const MOUNT_TABLE = '/proc/self/mountinfo';
+const REDIRECT_DEFAULT = '/sys/module/overlay/parameters/redirect_dir';
+
+/** The table reports a size of zero, and each read returns at most a page. */
+function readMountTable(disk: Disk): string {
+  const fd = disk.open(MOUNT_TABLE, 'read');
+  try {
+    const chunks: Buffer[] = [];
+    for (let position = 0; ;) {
+      const chunk = Buffer.alloc(4096);
+      const bytes = disk.read(fd, chunk, position);
+      if (bytes === 0) return Buffer.concat(chunks).toString();
+      chunks.push(chunk.subarray(0, bytes));
+      position += bytes;
+    }
+  } finally {
+    disk.close(fd);
+  }
+}
+
+/** Later mounts hide earlier ones. Empty if the system has no mount table. */
+function readMounts(disk: Disk): Mount[] {
+  const lines = orNull(() => readMountTable(disk), isStorageError)?.split('\n') ?? [];
+  return lines.flatMap((line) => {
+    const [, path, type, options] = /^(?:\S+ ){4}(\S+) .* - (\S+) \S* (\S+)$/.exec(line) ?? [];
+    if (path === undefined || type === undefined || options === undefined) return [];
+    const unescape = (_: string, octal: string) => String.fromCharCode(Number.parseInt(octal, 8));
+    return { path: path.replaceAll(/\\([0-7]{3})/g, unescape), type, options: options.split(',') };
+  });
+}
+
+function contains(directory: string, path: string): boolean {
+  return join(path, '/').startsWith(join(directory, '/'));
+}
+
+/** The last mount on an ancestor is the visible one, whatever its depth. */
+function mountOf(mounts: readonly Mount[], realPath: string): Mount | undefined {
+  return mounts.findLast(({ path }) => contains(path, realPath));
+}
+
+/** Returns a mount point at or below a directory, or `null`. */
+export function mountPointIn(disk: Disk, directory: string): string | null {
+  const realPath = disk.realPath(directory);
+  return readMounts(disk).find(({ path }) => contains(realPath, path))?.path ?? null;
+}
+
+/**
+ * Whether a directory is known to come from a lower layer of an overlay file system that cannot
+ * rename such directories. A container cannot see the layers, so the evidence is indirect.
+ */
+export function isPinnedByOverlay(disk: Disk, directory: string): boolean {
+  const mount = mountOf(readMounts(disk), disk.realPath(directory));
+  if (mount?.type !== 'overlay') return false;
+  const option = mount.options.find((text) => text.startsWith('redirect_dir='));
+  const byDefault = () => orNull(() => readProcFile(disk, REDIRECT_DEFAULT), isStorageError);
+  if (option ? option === 'redirect_dir=on' : byDefault()?.trim() !== 'N') return false;
+  const { birthNs, linkCount } = disk.stat(directory);
+  // The mount point shows the upper layer, and nothing in that layer is older than the layer.
+  if (birthNs > 0n && birthNs < disk.stat(mount.path).birthNs) return true;
+  // A directory that is merged from several layers has one link. On Btrfs, every directory has.
+  return (
+    linkCount === 1 &&
+    disk
+      .readDirectory(directory)
+      .some(
+        ({ name, kind }) => kind === 'directory' && disk.stat(join(directory, name)).linkCount > 1,
+      )
+  );
+}

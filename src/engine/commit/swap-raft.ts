@@ -1,0 +1,273 @@
+/*
+ * Replaces, creates or moves aside a Raft directory, and puts it back. The caller holds the log
+ * directory's lock.
+ *
+ * 1. Build the new directory beside the old one, and verify it.
+ * 2. Make the final check for a running node and for changed files.
+ * 3. Swap the directories by two renames.
+ * 4. Move the old directory to its backup path.
+ *
+ * There is no journal. `staged` is always disposable, and `superseded` and the backup are always complete,
+ * so the directories that exist show how far an interrupted run got.
+ */
+import { dirname, join } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { bestEffort, pathExists } from '../../disk/durable.js';
+import { isPinnedByOverlay, mountPointIn } from '../../disk/mounts.js';
+import { copyTreeExactly, removeTree } from '../../disk/tree.js';
+import {
+  RefusedError,
+  StorageError,
+  hasCode,
+  isExpected,
+  isStorageError,
+  orNull,
+  unlessMissing,
+} from '../../errors.js';
+import type { ListedFile } from '../copies/copy-directory.js';
+import { existingAncestor } from '../quarantine/quarantine-durability.js';
+import { digestAt } from '../raft/raft-tree.js';
+import {
+  finalCheck,
+  requireSameListing,
+  type InUseOptions,
+  type ListedDirectory,
+} from './final-check.js';
+import { requireWritable } from './writable.js';
+
+export interface RaftChange {
+  /** The log directory of the node that must not be running. */
+  readonly logRoot: string;
+  readonly directory: string;
+  /** Unused paths beside `directory`, which must be the same in every run. */
+  readonly staged: string;
+  readonly superseded: string;
+  /** Where the old directory is kept. */
+  readonly backup: string;
+  /** The digests of `directory` before and after the change; `null` if it does not exist then. */
+  readonly before: string | null;
+  readonly after: string | null;
+}
+
+/** `swapping`: the old directory is set aside. `archiving`: the new one is in place too. */
+export type SwapProgress = 'before' | 'swapping' | 'archiving' | 'after';
+
+/** Derives the progress from the digests of `directory` and `superseded`; `null` if neither run explains them. */
+export function swapProgress(
+  { before, after }: Pick<RaftChange, 'before' | 'after'>,
+  current: string | null,
+  old: string | null,
+): SwapProgress | null {
+  if (old === null) return current === before ? 'before' : current === after ? 'after' : null;
+  if (old !== before) return null;
+  return current === after ? 'archiving' : current === null ? 'swapping' : null;
+}
+
+export class RaftSwap {
+  readonly progress: SwapProgress;
+  readonly #disk: Disk;
+  readonly #change: RaftChange;
+  readonly #options: InUseOptions;
+  /** `directory` as it was when `progress` was determined. */
+  readonly #listed: ListedDirectory;
+
+  /** @throws RefusedError `EOUTDATED` if anything but this change has modified the directory. */
+  constructor(disk: Disk, change: RaftChange, options: InUseOptions) {
+    this.#disk = disk;
+    this.#change = change;
+    this.#options = options;
+    const { directory, superseded } = change;
+    this.#listed = listed(disk, directory);
+    const progress = swapProgress(change, digestAt(disk, directory), digestAt(disk, superseded));
+    if (progress === null)
+      throw new RefusedError(
+        'EOUTDATED',
+        `${directory}: refused, the plan is stale: the Raft state has changed since the plan was made`,
+      );
+    this.progress = progress;
+  }
+
+  /** Finds every reason why the swap or its undo would stop halfway. A dry run writes nothing. */
+  check(goal: 'apply' | 'undo', dryRun: boolean): void {
+    const [disk, { directory, superseded, backup }] = [this.#disk, this.#change];
+    if (this.progress === (goal === 'apply' ? 'after' : 'before')) return;
+    this.#finalCheck();
+    const movesCurrent = goal === 'undo' || this.progress === 'before';
+    const trees = [...(movesCurrent ? [directory] : []), superseded];
+    const moved = trees.filter((path) => pathExists(disk, path));
+    for (const path of moved) requireNoMountPoint(disk, path);
+    requireWritable(disk, existingAncestor(disk, dirname(directory)));
+    for (const path of [...moved, backup]) requireRemovable(disk, path);
+    if (!moved.includes(directory)) return;
+    if (!dryRun) this.#probeRename();
+    else if (isPinnedByOverlay(disk, directory)) throw notRenamable(directory, 'EXDEV');
+  }
+
+  /**
+   * @param prepare creates the parent of `backup` and, if it is given a path, the new directory there.
+   * @throws RefusedError `EINUSE`, `EUNCHECKED`, `EOUTDATED`: the directory is unchanged.
+   */
+  async install(prepare: (staged: string | null) => Promise<void>): Promise<void> {
+    const [disk, { directory, staged, superseded, after }] = [this.#disk, this.#change];
+    this.#removeStaged();
+    if (this.progress === 'after') return;
+    const builds = this.progress !== 'archiving' && after !== null;
+    try {
+      await prepare(builds ? staged : null);
+      if (builds) this.#verify(staged, after);
+      this.#finalCheck();
+    } catch (error) {
+      if (isExpected(error)) bestEffort(() => this.#removeStaged());
+      throw error;
+    }
+    if (this.progress === 'before' && pathExists(disk, directory))
+      this.#rename(directory, superseded);
+    if (builds) this.#rename(staged, directory);
+    this.#archive();
+  }
+
+  /**
+   * @param source an intact backup, if the undo needs one. Any path but `backup` is left unchanged.
+   * @throws RefusedError `EINUSE`, `EUNCHECKED`, `EOUTDATED`: the directory is unchanged.
+   */
+  undo(source = this.#change.backup): void {
+    const [disk, { directory, staged, superseded, backup, before }] = [this.#disk, this.#change];
+    this.#removeStaged();
+    if (this.progress === 'before') return;
+    const fetches = this.progress === 'after' && before !== null;
+    if (fetches && source === backup) this.#transfer(backup, superseded, staged);
+    else if (fetches) this.#copy(source, superseded, staged);
+    try {
+      this.#finalCheck();
+    } catch (error) {
+      if (fetches && isExpected(error))
+        bestEffort(() => (source === backup ? this.#archive() : this.#discard(superseded)));
+      throw error;
+    }
+    if (pathExists(disk, directory)) this.#rename(directory, staged);
+    if (pathExists(disk, superseded)) this.#rename(superseded, directory);
+    this.#removeStaged();
+  }
+
+  #finalCheck(): void {
+    const { logRoot: root, directory, superseded } = this.#change;
+    const watched = { root, raftDirectories: [directory, superseded] };
+    finalCheck(this.#disk, watched, this.#listed, this.#options);
+  }
+
+  /** Moves `superseded`, if it exists, to the backup path. */
+  #archive(): void {
+    const [disk, { superseded, backup, before }] = [this.#disk, this.#change];
+    if (!pathExists(disk, superseded)) return;
+    const [old, temporary] = [listed(disk, superseded), `${backup}.tmp`];
+    if (digestAt(disk, backup) !== before) {
+      unlessMissing(() => removeTree(disk, backup));
+      this.#transfer(superseded, backup, temporary);
+    }
+    if (!pathExists(disk, superseded)) return;
+    requireSameListing(old);
+    this.#discard(superseded);
+  }
+
+  /**
+   * Renames the directory onto one that is not empty, which always fails. The kernel reports any other
+   * obstacle first.
+   */
+  #probeRename(): void {
+    const [disk, { directory, staged }] = [this.#disk, this.#change];
+    this.#removeStaged();
+    disk.makeDirectory(staged);
+    disk.makeDirectory(join(staged, 'probe'));
+    try {
+      orNull(() => disk.rename(directory, staged), hasCode('ENOTEMPTY', 'EEXIST'));
+    } catch (error) {
+      if (!isStorageError(error)) throw error;
+      this.#removeStaged();
+      throw hasCode('EXDEV', 'EBUSY', 'EPERM')(error) ? notRenamable(directory, error.code) : error;
+    }
+    this.#removeStaged();
+  }
+
+  /** Moves the old directory. Across file systems, makes a verified copy and leaves the source. */
+  #transfer(from: string, to: string, temporary: string): void {
+    if (orNull(() => this.#rename(from, to), hasCode('EXDEV')) === null)
+      this.#copy(from, to, temporary);
+  }
+
+  #copy(from: string, to: string, temporary: string): void {
+    unlessMissing(() => removeTree(this.#disk, temporary));
+    copyTreeExactly(this.#disk, from, temporary);
+    this.#verify(temporary, this.#change.before);
+    this.#rename(temporary, to);
+  }
+
+  #verify(path: string, digest: string | null): void {
+    if (digestAt(this.#disk, path) === digest) return;
+    const message = `${path} does not match the plan after writing: check the disk`;
+    throw new StorageError('ECHANGED', path, message);
+  }
+
+  #rename(from: string, to: string): void {
+    this.#disk.rename(from, to);
+    for (const parent of new Set([dirname(to), dirname(from)])) this.#disk.syncDirectory(parent);
+  }
+
+  /** Renames a directory before removing it, so that no partial directory keeps its name. */
+  #discard(path: string): void {
+    this.#rename(path, this.#change.staged);
+    this.#removeStaged();
+  }
+
+  #removeStaged(): void {
+    const { staged } = this.#change;
+    if (!pathExists(this.#disk, staged)) return;
+    removeTree(this.#disk, staged);
+    this.#disk.syncDirectory(dirname(staged));
+  }
+}
+
+function listed(disk: Disk, path: string): ListedDirectory {
+  const list = (): ListedFile[] => listTree(disk, path);
+  return { path, noun: 'Raft directory', files: list(), list };
+}
+
+/** Lists a directory and everything in it. Empty if it does not exist. */
+function listTree(disk: Disk, path: string): (ListedFile & { isDirectory: boolean })[] {
+  const stat = unlessMissing(() => disk.lstat(path));
+  if (!stat) return [];
+  const { kind, identity, size, mtimeNs } = stat;
+  if (kind !== 'directory')
+    return [{ name: path, identity, sizeBytes: size, mtimeNs, isDirectory: false }];
+  // An overlay file system does not keep the inode numbers of directories.
+  return [
+    { name: path, identity: '', sizeBytes: 0, mtimeNs: 0n, isDirectory: true },
+    ...disk.readDirectory(path).flatMap(({ name }) => listTree(disk, join(path, name))),
+  ];
+}
+
+function requireRemovable(disk: Disk, path: string): void {
+  for (const { name, isDirectory } of listTree(disk, path))
+    if (isDirectory) requireWritable(disk, name);
+}
+
+function requireNoMountPoint(disk: Disk, directory: string): void {
+  const deviceOf = (path: string) => disk.stat(path).identity.split(':')[0];
+  const isOtherDevice = deviceOf(directory) !== deviceOf(dirname(directory));
+  const mountPoint = isOtherDevice ? directory : mountPointIn(disk, directory);
+  if (mountPoint === null) return;
+  throw new RefusedError(
+    'ERAFT',
+    `${mountPoint}: refused, a mount point cannot be replaced. Mount ${dirname(directory)} instead`,
+  );
+}
+
+function notRenamable(directory: string, code: string): RefusedError {
+  const advice =
+    code === 'EXDEV'
+      ? 'It is in a lower layer of an overlay file system, such as a container image. Copy the data to a volume and create a new plan'
+      : 'Check that it is not a mount point or immutable, and run the command as its owner';
+  return new RefusedError(
+    'ERAFT',
+    `${directory}: refused, the directory cannot be renamed (${code}). ${advice}`,
+  );
+}

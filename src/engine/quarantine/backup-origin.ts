@@ -1,0 +1,53 @@
+/*
+ * A backup belongs to the directory that it came from. One plan can be applied to a cluster and to a
+ * copy of it, with one quarantine. An undo may read any backup that matches its digests, because a volume
+ * can move, but removes only the backups of its own directories.
+ */
+import { dirname, join, relative } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { pathExists } from '../../disk/durable.js';
+import { isExpected, orNull, unlessMissing } from '../../errors.js';
+import { existingAncestor } from './quarantine-durability.js';
+import { MANIFEST_NAME, readManifest } from './quarantine-manifest.js';
+import { copyOfEntry, entryPrefix } from './quarantine-name.js';
+
+/** Resolves the links in the parents of a directory. None of them has to exist. */
+export function originPath(disk: Disk, directory: string): string {
+  const ancestor = existingAncestor(disk, dirname(directory));
+  return join(disk.realPath(ancestor), relative(ancestor, directory));
+}
+
+/** Whether the path in a backup leads to `directory`. */
+export function isOrigin(disk: Disk, recorded: string, directory: string): boolean {
+  return (
+    recorded === directory ||
+    orNull(() => originPath(disk, recorded), isExpected) === originPath(disk, directory)
+  );
+}
+
+export interface CopyBackups {
+  /** The complete entries, with the best one for an undo last. */
+  readonly usable: readonly string[];
+  /** The entries that an undo of the copy makes redundant. */
+  readonly own: readonly string[];
+}
+
+/** Finds the entries with a copy's node and segment in the directory of a plan. */
+export function findCopyBackups(
+  disk: Disk,
+  planQuarantine: string,
+  copy: Record<'node' | 'segment' | 'directory', string>,
+): CopyBackups {
+  const prefix = entryPrefix(copy);
+  const entries = (unlessMissing(() => disk.readDirectory(planQuarantine)) ?? []).flatMap(
+    ({ name }) => (copyOfEntry(name) === prefix ? join(planQuarantine, name) : []),
+  );
+  const complete = entries.filter((entry) => pathExists(disk, join(entry, MANIFEST_NAME)));
+  const own = complete.filter((entry) => {
+    const manifest = orNull(() => readManifest(disk, entry), isExpected);
+    return manifest !== null && isOrigin(disk, manifest.directory, copy.directory);
+  });
+  const others = complete.filter((entry) => !own.includes(entry));
+  // An interrupted backup does not say where it came from.
+  return { usable: [...others, ...own], own: others.length === 0 ? entries : own };
+}

@@ -1,0 +1,199 @@
+/* A node's Raft directory in a plan: finds its paths and its backup, and receives the new files. */
+import { dirname, join } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
+import { applyAccess, type FileAccess } from '../../disk/access.js';
+import type { Disk } from '../../disk/disk.js';
+import { bestEffort, pathExists, requireFreeSpace, writeFully } from '../../disk/durable.js';
+import { makeDirectoryWith } from '../../disk/tree.js';
+import type { InUseOptions } from '../../engine/commit/final-check.js';
+import { RaftSwap, type RaftChange, type SwapProgress } from '../../engine/commit/swap-raft.js';
+import { requireWritable } from '../../engine/commit/writable.js';
+import { removeIfEmpty } from '../../engine/copies/copy-place.js';
+import { existingAncestor } from '../../engine/quarantine/quarantine-durability.js';
+import {
+  RAFT_STATE,
+  findRaftBackups,
+  recordRaftBackup,
+  removeRaftBackup,
+  type RaftBackups,
+} from '../../engine/quarantine/raft-backup.js';
+import type { RunRecord } from '../../engine/quarantine/run-record.js';
+import { digestAt, treeDigest } from '../../engine/raft/raft-tree.js';
+import { RefusedError, isExpected, unlessMissing } from '../../errors.js';
+import { blocksOf } from '../../policy/plan/copy-files.js';
+import type { RaftPlan, RaftTree } from '../../policy/plan/plan.js';
+import type { Agent } from './agent.js';
+import { stalePlan, type PlannedRoot } from './planned-root.js';
+import { raftPlaceOf } from './raft-place.js';
+
+/**
+ * Returns `undefined` unless the plan replaces the Raft directory.
+ *
+ * @throws RefusedError `EOUTDATED` if anything but this plan has changed the directory.
+ */
+export function compareRaft(
+  agent: Agent,
+  plan: RaftPlan | undefined,
+  { root, quarantine }: PlannedRoot,
+  options: InUseOptions,
+): PlannedRaft | undefined {
+  if (!plan) return undefined;
+  const { before, after } = plan;
+  if (after) return new PlannedRaft(agent, { ...plan, after }, root, quarantine, options);
+  const { directory, superseded } = raftPlaceOf(agent);
+  if (!pathExists(agent.disk, superseded) && digestAt(agent.disk, directory) === before)
+    return undefined;
+  throw stalePlan(directory, 'the Raft state has changed since the plan was made');
+}
+
+type Replacement = RaftPlan & { readonly after: RaftTree };
+
+export class PlannedRaft {
+  readonly progress: SwapProgress;
+  readonly #agent: Agent;
+  readonly #disk: Disk;
+  readonly #plan: Replacement;
+  readonly #entries: RaftBackups;
+  readonly #change: RaftChange;
+  readonly #swap: RaftSwap;
+  #intactEntry: string | null | undefined;
+
+  constructor(
+    agent: Agent,
+    plan: Replacement,
+    logRoot: string,
+    quarantine: string,
+    options: InUseOptions,
+  ) {
+    const { disk, target } = agent;
+    const place = raftPlaceOf(agent);
+    this.#agent = agent;
+    this.#disk = disk;
+    this.#plan = plan;
+    this.#entries = findRaftBackups(disk, quarantine, target.node, place.directory);
+    this.#change = {
+      ...place,
+      logRoot,
+      backup: join(this.#entries.own, RAFT_STATE),
+      before: plan.before,
+      after: treeDigest(plan.after),
+    };
+    this.#swap = new RaftSwap(disk, this.#change, options);
+    this.progress = this.#swap.progress;
+  }
+
+  /** The quarantine entry that describes the change. */
+  get entry(): string {
+    const { own, others } = this.#entries;
+    return this.#entryWithBackup() ?? (pathExists(this.#disk, own) ? own : (others[0] ?? own));
+  }
+
+  /** The directory was replaced, but the old one is not in this quarantine. */
+  get lacksBackup(): boolean {
+    return this.#needsBackup() && this.#entryWithBackup() === null;
+  }
+
+  /** Finds every reason to refuse. A dry run writes nothing. */
+  check(goal: 'apply' | 'undo', dryRun: boolean): void {
+    const [disk, { directory }] = [this.#disk, this.#change];
+    if (this.progress === (goal === 'apply' ? 'after' : 'before')) return;
+    if (goal === 'undo') this.#requireBackup();
+    this.#swap.check(goal, dryRun);
+    const { own } = this.#entries;
+    if (pathExists(disk, own)) for (const path of [own, dirname(own)]) requireWritable(disk, path);
+    if (goal === 'undo') return;
+    const bytes = sumOf(this.#plan.after.files, (file) => file.bytes);
+    const parent = existingAncestor(disk, dirname(directory));
+    requireFreeSpace(disk, parent, bytes, 'for the Raft directory', 'nothing was changed');
+  }
+
+  /** Receives the blocks of the new files, unless the new directory is already in place. */
+  async install(run: RunRecord | undefined): Promise<void> {
+    const [disk, { directory, superseded, backup, logRoot }] = [this.#disk, this.#change];
+    const { node } = this.#agent.target;
+    try {
+      await this.#swap.install(async (staged) => {
+        recordRaftBackup(disk, this.#entries.own, { run, node, directory, logRoot });
+        if (staged !== null) await this.#build(staged);
+      });
+    } catch (error) {
+      const isUnchanged = () => !pathExists(disk, superseded) && !pathExists(disk, backup);
+      if (isExpected(error) && error.exitCode === 4 && this.progress === 'before')
+        bestEffort(() => isUnchanged() && this.#removeTraces());
+      throw error;
+    }
+  }
+
+  undo(): void {
+    this.#requireBackup();
+    this.#swap.undo(join(this.entry, RAFT_STATE));
+    this.#removeTraces();
+  }
+
+  #removeTraces(): void {
+    const [disk, { directory }] = [this.#disk, this.#change];
+    if (!this.#plan.hasParent) bestEffort(() => removeIfEmpty(disk, dirname(directory)));
+    removeRaftBackup(disk, this.#entries.own);
+  }
+
+  #needsBackup(): boolean {
+    return this.progress === 'after' && this.#plan.before !== null;
+  }
+
+  /** Prefers the directory's own entry. If the volume was moved, its entry has the old path. */
+  #entryWithBackup(): string | null {
+    if (!this.#needsBackup()) return null;
+    const { own, others } = this.#entries;
+    const isIntact = (entry: string): boolean =>
+      digestAt(this.#disk, join(entry, RAFT_STATE)) === this.#plan.before;
+    return (this.#intactEntry ??= [own, ...others].find(isIntact) ?? null);
+  }
+
+  #requireBackup(): void {
+    if (!this.lacksBackup) return;
+    throw new RefusedError(
+      'ENOCOPY',
+      `${this.#change.directory}: refused, ${this.#entries.own} has no intact backup of this directory: use the same quarantine as for apply. A pruned plan cannot be undone`,
+    );
+  }
+
+  async #build(staged: string): Promise<void> {
+    const [disk, tree] = [this.#disk, this.#plan.after];
+    const parent = dirname(staged);
+    const accessOf = this.#accessRule();
+    if (!pathExists(disk, parent)) {
+      makeDirectoryWith(disk, parent, accessOf('', 'directory'));
+      disk.syncDirectory(dirname(parent));
+    }
+    const directories = ['', ...tree.directories];
+    for (const path of directories)
+      makeDirectoryWith(disk, join(staged, path), accessOf(path, 'directory'));
+    for (const file of tree.files) {
+      const fd = disk.open(join(staged, file.path), 'create');
+      try {
+        applyAccess(disk, fd, accessOf(file.path, 'file'));
+        for (const { position } of blocksOf(file))
+          writeFully(disk, fd, await this.#agent.receive(), position);
+        disk.sync(fd);
+      } finally {
+        disk.close(fd);
+      }
+    }
+    for (const path of directories) disk.syncDirectory(join(staged, path));
+  }
+
+  /** A path keeps its owner and permissions. A new path gets those of its neighbours, or is private. */
+  #accessRule(): (path: string, kind: 'file' | 'directory') => FileAccess {
+    const disk = this.#disk;
+    const old = this.progress === 'swapping' ? this.#change.superseded : this.#change.directory;
+    const { owner } = this.#plan;
+    return (path, kind) => {
+      const names = kind === 'directory' ? [path, ''] : [path, 'names.dets', 'meta.dets'];
+      for (const aclSource of names.map((name) => join(old, name))) {
+        const stat = unlessMissing(() => disk.lstat(aclSource));
+        if (stat?.kind === kind) return { ...stat, aclSource };
+      }
+      return { ...owner, permissions: kind === 'directory' ? 0o700 : 0o600 };
+    };
+  }
+}
