@@ -1,0 +1,69 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { lockLogRoot } from '../../src/disk/lock.js';
+import { nodeDisk } from '../../src/disk/node-disk.js';
+import { settleHosts } from '../../src/operations/hosts/settle-hosts.js';
+import { TIMESTAMP, framesOf, writeLog } from '../helpers/clusters/log-files.js';
+import { NODES, jsonText, sealedJson, topicJson } from '../helpers/clusters/snapshots.js';
+import { tempDirectory } from '../helpers/disk/temp.js';
+import { hostsOf, type MemoryHosts } from '../helpers/remote/memory-hosts.js';
+
+const DAY_MS = 86_400_000n;
+
+/** Every host has 8 records of a segment that was sealed at 5. */
+function overruns(sealedAt: bigint): MemoryHosts {
+  const directory = tempDirectory();
+  const roots = new Map(NODES.map((node, at) => [node, join(directory, `n${at + 1}`, 'log')]));
+  for (const root of roots.values()) writeLog(join(root, 'orders-r0-s0'), 0, framesOf(0, 8));
+  const seal = {
+    length: 5,
+    byte_size: framesOf(0, 5).length,
+    sealed_at: sealedAt,
+    replica_set: NODES,
+  };
+  const topics = [topicJson('orders', [sealedJson(0, seal)])];
+  writeFileSync(join(directory, 'metadata.json'), jsonText({ topics }));
+  return hostsOf({ roots, directory });
+}
+
+/** Returns, for each host, whether its files changed, and the code of its error. */
+async function settle(hosts: MemoryHosts) {
+  const before = hosts.logDirectories();
+  const batch = { batchSize: 10, after: null, replicationFactor: null, partial: false, failed: [] };
+  const inputs = { ...hosts.cluster, ...batch, inventories: [], failedHosts: [] };
+  const how = { plan: null, all: true, apply: true, dropRot: false, assumeUnused: false };
+  const request = { ...how, inputs, quarantine: null, remoteQuarantine: 'quarantine' };
+  const { results } = await settleHosts(hosts.controller, request, {
+    onInterrupt: () => () => undefined,
+  });
+  return hosts.logDirectories().map((tree, at) => ({
+    isChanged: [...tree].join() !== [...(before[at] ?? [])].join(),
+    code: results.find(({ replica }) => replica === NODES[at])?.error?.code,
+  }));
+}
+
+const SETTLED = { isChanged: true, code: undefined };
+
+test.each([0, 2])(
+  'leaves the log directory of host %i alone while it is locked',
+  async (locked) => {
+    const hosts = overruns(TIMESTAMP + DAY_MS);
+    const lock = lockLogRoot(nodeDisk, String([...hosts.roots.values()][locked]));
+    onTestFinished(() => lock.release());
+    expect(await settle(hosts)).toEqual(
+      NODES.map((_, at) => (at === locked ? { isChanged: false, code: 'ELOCKED' } : SETTLED)),
+    );
+  },
+);
+
+test.each([
+  ['truncates records that precede the seal', DAY_MS, SETTLED],
+  [
+    'refuses to truncate a topic that was recreated after the seal',
+    -DAY_MS,
+    { isChanged: false, code: 'EMETADATA' },
+  ],
+])('%s', async (_, delay, outcome) => {
+  expect(await settle(overruns(TIMESTAMP + delay))).toEqual(NODES.map(() => outcome));
+});
