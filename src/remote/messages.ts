@@ -252,7 +252,12 @@ export const RESPONSES = {
     measures: v.array(
       v.tuple([
         v.string(),
-        v.object({ bytes: v.nullable(u64), modifiedAt: u64, changedAt: v.nullable(u64) }),
+        v.object({
+          bytes: v.nullable(u64),
+          createdAt: v.nullable(u64),
+          modifiedAt: u64,
+          changedAt: v.nullable(u64),
+        }),
       ]),
     ),
     running: v.boolean(),

@@ -15,6 +15,8 @@ import {
   BLOCK_BYTES,
   COPY_ACTIONS,
   LOSS_KINDS,
+  SEGMENT_FLAGS,
+  type PlanAdvice,
   UNRESOLVED_REASONS,
   VOLUME_DOUBTS,
   type CopyPlan,
@@ -217,6 +219,23 @@ export const planContents: Schema<PlanContents> = v.object({
   nodes: v.pipe(
     uniqueList(nodePlan, ({ node }) => node, 'node'),
     v.check(hasOwnSources, 'sources that the plan lists and does not change'),
+  ),
+});
+
+export const planAdvice: Schema<PlanAdvice> = v.object({
+  alternatives: v.optional(
+    v.array(
+      v.object({
+        segment,
+        nodes: names,
+        offsets,
+        needsPlaceholders: v.boolean(),
+        command: v.string(),
+      }),
+    ),
+  ),
+  ineffectiveOptions: v.optional(
+    v.array(v.object({ flag: v.picklist(SEGMENT_FLAGS), segment, node: v.optional(nodeName) })),
   ),
 });
 

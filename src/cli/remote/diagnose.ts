@@ -8,6 +8,7 @@ import {
   renderPlanUnproven,
   sourceSentences,
 } from '../../output/plan/plan-review.js';
+import { renderAdvice } from '../../output/plan/plan-advice.js';
 import { planDocument } from '../../output/plan/plan-run-page.js';
 import type { PlanText } from '../../output/diagnosis/diagnosis-page.js';
 import { paragraphs } from '../../output/prose.js';
@@ -154,6 +155,7 @@ function renderPlan(
     renderRaftReview(plan, style) +
     renderLosses(plan, view) +
     doubts +
+    renderAdvice(plan, style) +
     end
   );
 }

@@ -85,7 +85,8 @@ export function* assessReadCopiesSteps(
   const assessment = yield* mapPositions(steps, () => bytesRead);
   const { bytesOf } = evidence;
   // The assessment only selects among the catalogue's runs, so they still have their positions.
-  const outline = { ...(assessment.outline as Catalogue), defaultFormat: task.defaultFormat };
+  const defaultFormat = formatInManifests(catalogue) ?? task.defaultFormat;
+  const outline = { ...(assessment.outline as Catalogue), defaultFormat };
   const { bounds, absent, endBeforeCommit } = assessment;
   const result = {
     startOffset: bounds && bounds.first,
@@ -110,4 +111,10 @@ export function* assessReadCopiesSteps(
     problems,
   };
   return { outline, assessment, result };
+}
+
+/** A manifest still shows the format of a file that has no readable frame. */
+function formatInManifests({ files }: Catalogue): RepairTask['defaultFormat'] {
+  const manifest = files.find((file) => file.manifest)?.manifest;
+  return manifest && (manifest.isBatch ? 'batch' : 'record');
 }

@@ -29,6 +29,7 @@ export interface RepairPreviewInput extends SegmentTarget {
   readonly kept: readonly string[];
   /** The operator's donors. Unlike `kept`, they always take part. */
   readonly donors?: readonly Donor[] | undefined;
+  readonly prefer?: string | undefined;
   readonly unproven?: UnprovenChoice | undefined;
   readonly reconstruction?: ReconstructionOptions | undefined;
 }
@@ -52,7 +53,7 @@ export function* previewRepairSteps(
     ...input,
     copies,
     donors: input.donors ?? [],
-    prefer: null,
+    prefer: input.prefer ?? null,
     reconstruction: input.reconstruction ?? NO_RECONSTRUCTION,
     out: null,
   };
@@ -85,13 +86,14 @@ export function* previewRepairSteps(
 function* alternativeOptions(
   disk: Disk,
   { copies, conflictRecords, missing }: SegmentRebuild,
-  { segment, kept, donors = [] }: RepairPreviewInput,
+  { segment, kept, donors = [], prefer: chosen }: RepairPreviewInput,
 ): Generator<[Partial<RepairTask>, GivenOption[]]> {
   const prefer = nodeToPrefer({
     copies: copies.flatMap(({ assessment }) => assessment ?? []),
     conflictRecords,
   });
-  if (prefer !== null) yield [{ prefer }, [{ flag: '--prefer', value: prefer }]];
+  if (prefer !== null && chosen === undefined)
+    yield [{ prefer }, [{ flag: '--prefer', value: prefer }]];
   if (missing.length === 0 || kept.length === 0) return;
   const backups = kept.flatMap((path) => resolveDonors(disk, path, new Set([segment])));
   yield [{ donors: [...donors, ...backups] }, kept.map((value) => ({ flag: '--donor', value }))];

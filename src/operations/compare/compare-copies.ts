@@ -57,7 +57,7 @@ export interface CopiesToCompare extends Pick<CopiesToRead, 'cachedListings' | '
    */
   readonly previewOptions?: Pick<
     RepairPreviewInput,
-    'kept' | 'donors' | 'unproven' | 'reconstruction'
+    'kept' | 'donors' | 'unproven' | 'prefer' | 'reconstruction'
   > & {
     readonly isUnlisted: boolean;
   };

@@ -266,6 +266,7 @@ function* chooseSegments(
         previewOptions: {
           kept: previewOptions.kept.get(segment) ?? [],
           donors: previewOptions.donors?.get(segment),
+          prefer: previewOptions.prefer?.get(segment),
           unproven: unprovenChoice(segment, previewOptions.discardUnproven),
           reconstruction: previewOptions.reconstruction,
           isUnlisted: isUnlisted(segment, snapshot),

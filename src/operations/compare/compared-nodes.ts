@@ -133,6 +133,7 @@ export interface ListOptions {
     /** Backup directories by segment. */
     readonly kept: ReadonlyMap<string, readonly string[]>;
     readonly donors?: ReadonlyMap<string, readonly Donor[]> | undefined;
+    readonly prefer?: ReadonlyMap<string, string>;
     readonly discardUnproven?: readonly string[] | undefined;
     readonly reconstruction?: ReconstructionOptions | undefined;
   };

@@ -87,6 +87,8 @@ export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'dr
   readonly donorsBySegment?: ReadonlyMap<string, readonly Donor[]>;
   /** The choices of a plan, which the repair previews of local copies assume. The printed commands do not include them. */
   readonly assumed?: {
+    /** The preferred node, by segment. */
+    readonly prefer?: ReadonlyMap<string, string>;
     readonly discardUnproven?: readonly string[] | undefined;
     readonly reconstruction?: ReconstructionOptions;
   };

@@ -27,10 +27,12 @@ import type {
   PlanContents,
   UnresolvedSegment,
 } from '../../policy/plan/plan.js';
+import { segmentOptions } from '../../policy/plan/segment-options.js';
 import { readMarker } from '../../remote/agent/root-state.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { BlockWriter } from './block-file.js';
 import { metadataDigest } from './cluster-metadata.js';
+import { planAdvice } from './plan-advice.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';
 import { checkPlanPlace, identifyPlan, writePlanFile, type PlanPlace } from './plan-file.js';
 import {
@@ -169,7 +171,7 @@ async function planSegments(
   const rough = await examine(disk, survey.request, autoRunner(disk, jobs, progress), progress);
   requireKnownChoices(choices, rough);
   if (rebuild) requireListedSegments(rebuild, rough);
-  dropTrustedDoubts(rough, choices);
+  const trusted = dropTrustedDoubts(rough, choices);
   const outline = conclude(disk, survey.request, rough);
   if (outline.running.length > 0 || outline.steps.some(preventsPlanning))
     return withoutPlan(request, outline);
@@ -187,7 +189,10 @@ async function planSegments(
     });
     const examination = refine(rough, staged);
     const diagnosis = conclude(disk, survey.request, examination);
-    const contents = planContentsOf(request, survey, staged, { diagnosis, examination });
+    const contents = {
+      ...planContentsOf(request, survey, staged, { diagnosis, examination }),
+      ...planAdvice(request, staged, trusted),
+    };
     const draft = identifyPlan(request.out, rebuild ? withRebuild(contents, rebuild) : contents, {
       createdAt: new Date().toISOString(),
       writtenBy: controller.version,
@@ -296,18 +301,9 @@ function nodePlans(
 
 /** A typo must not silently leave a segment unresolved. */
 function requireKnownChoices(choices: PlanChoices, { snapshot, cluster }: Examination): void {
-  const named = {
-    '--prefer': choices.prefer.map(({ segment }) => segment),
-    '--fill-lost': choices.fillLost,
-    '--trust-metadata': choices.trustMetadata,
-    '--discard-unproven': choices.discardUnproven ?? [],
-  };
-  for (const [flag, segments] of Object.entries(named)) {
-    const unlisted = segments.find((segment) => !snapshot?.byName.has(segment));
-    if (unlisted !== undefined)
-      throw new InvalidInputError(
-        `${flag} ${unlisted}: expected a segment that the metadata lists`,
-      );
+  for (const { flag, segment } of segmentOptions(choices)) {
+    if (!snapshot?.byName.has(segment))
+      throw new InvalidInputError(`${flag} ${segment}: expected a segment that the metadata lists`);
   }
   for (const { segment, node } of choices.prefer) {
     if (!cluster.nodes.has(node))

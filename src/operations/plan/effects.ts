@@ -39,6 +39,8 @@ export class Effects {
   readonly donated: NodeOffsets[] = [];
   readonly unproven: SegmentUnproven[] = [];
   discardedRecords = 0n;
+  /** Intact records that are dropped although no seal excludes them. Each entry has one node. */
+  readonly dropped: NodeOffsets[] = [];
   readonly #overruns: NodeOffsets[] = [];
   /** By segment, the result of the last attempt. */
   readonly #notReconstructed = new Map<string, readonly OffsetRange[]>();
@@ -91,6 +93,7 @@ export class Effects {
       const offsets = subtractRanges(discarded, overrun);
       const reason = this.#rejected.get(`${segment}/${node}`);
       if (overrun.length > 0) this.#overruns.push({ ...place, offsets: overrun });
+      if (offsets.length > 0) this.dropped.push({ ...place, offsets });
       if (reason !== undefined && offsets.length > 0)
         this.#losses.push({ ...place, kind: 'discarded', offsets, reason });
     }

@@ -16,7 +16,7 @@ import {
 import { jsonLine, renderJson } from '../../basics/json-output.js';
 import { isUnapplied } from '../../policy/plan/copy-files.js';
 import { PLAN_SCHEMA, discardedFileOf, type ClusterPlan } from '../../policy/plan/plan.js';
-import { planContents, validated } from '../../remote/plan-schema.js';
+import { planAdvice, planContents, validated } from '../../remote/plan-schema.js';
 import { blockFileOf, type BlockWriter } from './block-file.js';
 import type { DiscardedRecords } from './discarded-records.js';
 import { appliedFileOf, readAppliedPlaces } from './applied-file.js';
@@ -32,13 +32,10 @@ export function identifyPlan(
   origin: Pick<ClusterPlan, 'createdAt' | 'writtenBy'>,
   advice = '',
 ): ClusterPlan {
-  const contents = validated(
-    planContents,
-    value,
-    (text) => new InvalidInputError(`${name}: ${text}${advice}`),
-  );
+  const invalid = (text: string) => new InvalidInputError(`${name}: ${text}${advice}`);
+  const contents = validated(planContents, value, invalid);
   const id = digestOf(Buffer.from(jsonLine(contents))).slice(0, ID_CHARACTERS);
-  return { id, ...origin, ...contents };
+  return { id, ...origin, ...validated(planAdvice, value, invalid), ...contents };
 }
 
 /** @throws InvalidInputError if the file is not a plan, or was edited. */

@@ -3,7 +3,7 @@
  * questions that inventories leave open, and repairing them there yields the files of a plan.
  */
 import { join } from 'node:path';
-import { addTo, sumOf } from '../../basics/lists.js';
+import { addTo, groupBy, sumOf } from '../../basics/lists.js';
 import { requireFreeSpace } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import type { Donor } from '../../engine/donors/donors.js';
@@ -21,7 +21,13 @@ import {
   writtenFiles,
 } from '../../policy/plan/copy-files.js';
 import { needsStaging } from '../../policy/plan/plan-steps.js';
-import type { CopyPlan, PlanChoices } from '../../policy/plan/plan.js';
+import type {
+  CopyPlan,
+  KeepingChoice,
+  PlanChoices,
+  SegmentOption,
+} from '../../policy/plan/plan.js';
+import { formatNeighbours, segmentOptions } from '../../policy/plan/segment-options.js';
 import { hashCopy } from '../../remote/copy-contents.js';
 import { readBlock } from '../../engine/reading/read-block.js';
 import type { Controller } from '../../remote/transport/host.js';
@@ -35,7 +41,8 @@ import {
   segmentsOn,
   type ProvenSegment,
 } from './prefix-segments.js';
-import { diagnoseStaged, repairStaged } from './staged-repair.js';
+import { diagnoseStaged, repairStaged, type StagedRun } from './staged-repair.js';
+import { effectiveOptions, keepingChoices } from './try-options.js';
 import { Staging, type ListedHost, type StagedNode } from './staging.js';
 import type { HostSurvey } from './survey-hosts.js';
 import type { DiscardedRecords } from './discarded-records.js';
@@ -61,6 +68,9 @@ export interface StagedBatch {
   readonly first: StagedDiagnosis;
   /** What remains after the repairs. */
   readonly last: StagedDiagnosis;
+  /** The operator's options that changed the result. */
+  readonly effective: readonly SegmentOption[];
+  readonly keeping: readonly KeepingChoice[];
 }
 
 export interface StagedCluster extends Pick<StagingRequest, 'donors'> {
@@ -85,7 +95,7 @@ export async function stageSegments(
   const { staleness, unlisted } = examination.review;
   const unhealthy = request.diagnosis.segments.filter(needsStaging).map(({ segment }) => segment);
   // A healthy segment only has donors if they might replace its placeholders.
-  const affected = [...new Set([...unhealthy, ...donors.keys()])].filter(
+  const affected = [...new Set([...unhealthy, ...donors.keys(), ...namedSegments(request)])].filter(
     (name) => isCopyName(name) && !staleness.has(name) && !unlisted.has(name),
   );
   const proven = await provePrefixes(controller, request, withoutQuestions(request, affected));
@@ -116,11 +126,13 @@ export async function stageSegments(
   const batches: StagedBatch[] = [];
   for (const { segments: batch, bytes } of work) {
     requireRoom(bytes, 'for staging');
-    await staging.load(batch);
+    const loaded = withNeighbours(request, batch);
+    await staging.load(loaded);
     const staged = { nodes: roots, segments: batch, metadata, ignoreFormat, without, backfill };
     const run = { staging, request: { ...staged, donorsBySegment: donors }, choices, runner };
     const first = await diagnoseStaged(run);
-    batches.push({ segments: batch, first, last: await repairStaged(run, first, effects) });
+    const effective = await findEffectiveOptions(run, first, batch);
+    const last = await repairStaged(run, first, effects);
     for (const node of nodes) {
       const plans = planCopies(staging, node, batch, effects);
       requireRoom(bytesToSend(plans), "for the plan's data");
@@ -128,18 +140,68 @@ export async function stageSegments(
       for (const plan of plans) addTo(copies, node.node, plan);
     }
     await saveDiscarded(request, staging, batch, effects);
-    staging.unload(batch);
+    staging.unload(loaded);
+    const keeping = await findKeepingChoices(run, first, batch, effects);
+    batches.push({ segments: batch, first, last, effective, keeping });
   }
   return { staging, batches, effects, copies, donors, completed };
 }
 
-/** Omits the segments for which the repair engine has more to consider than the replicas. */
-function withoutQuestions(
-  { choices, donors, diagnosis }: StagingRequest,
+/** `--trust-metadata` alone leaves a segment to the usual repair. */
+function namedSegments(request: StagingRequest): string[] {
+  const named = segmentOptions(request.choices).flatMap(({ flag, segment }) =>
+    flag === '--trust-metadata' ? [] : segment,
+  );
+  return withNeighbours(request, named);
+}
+
+function withNeighbours(
+  { choices, diagnosis, examination }: StagingRequest,
   segments: readonly string[],
-): Set<string> {
+): string[] {
+  const neighbours = segments
+    .filter((segment) => choices.fillLost.includes(segment))
+    .flatMap((segment) => formatNeighbours(segment, diagnosis.segments, examination.snapshot));
+  return [...new Set([...segments, ...neighbours])];
+}
+
+async function findEffectiveOptions(
+  run: StagedRun,
+  first: Awaited<ReturnType<typeof diagnoseStaged>>,
+  segments: readonly string[],
+): Promise<SegmentOption[]> {
+  const options = first.trusted.map((segment): SegmentOption => ({
+    flag: '--trust-metadata',
+    segment,
+  }));
+  for (const segment of segments) options.push(...(await effectiveOptions(run, first, segment)));
+  return options;
+}
+
+/** Stages each segment that loses intact records again, as it is on the hosts. */
+async function findKeepingChoices(
+  run: StagedRun,
+  first: StagedDiagnosis,
+  segments: readonly string[],
+  effects: Effects,
+): Promise<KeepingChoice[]> {
+  const dropped = groupBy(effects.dropped, ({ segment }) => segment);
+  const lossy = segments.filter((segment) => dropped.has(segment));
+  if (lossy.length === 0) return [];
+  const choices: KeepingChoice[] = [];
+  await run.staging.load(lossy);
+  for (const segment of lossy)
+    choices.push(...(await keepingChoices(run, first, segment, dropped.get(segment) ?? [])));
+  run.staging.unload(lossy);
+  return choices;
+}
+
+/** Omits the segments for which the repair engine has more to consider than the replicas. */
+function withoutQuestions(request: StagingRequest, segments: readonly string[]): Set<string> {
+  const { donors, diagnosis } = request;
   const questioned = new Set([
-    ...[...choices.prefer, ...(diagnosis.consumerGroups ?? [])].map(({ segment }) => segment),
+    ...namedSegments(request),
+    ...(diagnosis.consumerGroups ?? []).map(({ segment }) => segment),
     ...donors.keys(),
   ]);
   return new Set(segments.filter((name) => !questioned.has(name)));

@@ -10,9 +10,16 @@ import { examine, type Examination } from '../diagnose/examine.js';
 import type { DiagnoseRequest } from '../diagnose/survey.js';
 import { repair } from '../repair/repair.js';
 import { settle } from '../settle/settle.js';
-import { hasOption, optionsOf, valuesOf } from '../../policy/common/command-call.js';
-import { stagedActions, type StagedAction } from '../../policy/plan/actions.js';
-import type { PlanChoices } from '../../policy/plan/plan.js';
+import {
+  hasOption,
+  optionsOf,
+  valuesOf,
+  type CommandCall,
+} from '../../policy/common/command-call.js';
+import { chosenRepair, stagedActions, type StagedAction } from '../../policy/plan/actions.js';
+import type { PlanChoices, SegmentOption } from '../../policy/plan/plan.js';
+import { repairOptions } from '../../policy/plan/segment-options.js';
+import type { RepairResult } from '../repair/repair-result.js';
 import type { Effects, StagedDiagnosis } from './effects.js';
 import type { Staging } from './staging.js';
 import { isTrusted } from '../../policy/metadata/staleness.js';
@@ -28,29 +35,36 @@ export interface StagedRun {
   readonly runner: JobRunner;
 }
 
-/** @param reconstructs whether records that can be reconstructed count as available. */
+/** @param first the diagnosis before the repairs. With it, this one assumes what they were allowed to do. */
 export async function diagnoseStaged(
   run: StagedRun,
-  reconstructs = false,
-): Promise<StagedDiagnosis> {
+  first?: StagedDiagnosis,
+): Promise<StagedDiagnosis & { readonly trusted: readonly string[] }> {
   const { staging, runner, choices } = run;
   const { discardUnproven, healBits = false, splice = false } = choices;
+  // A conflict stays visible until it is repaired, so that its other choices are still offered.
+  const undisputed = choices.prefer.filter(({ segment }) =>
+    first?.diagnosis.segments.some((one) => one.segment === segment && one.conflictRecords === 0n),
+  );
   const assumed = {
     discardUnproven,
-    ...(reconstructs && { reconstruction: { healBits, splice } }),
+    prefer: new Map(undisputed.map(({ segment, node }) => [segment, node])),
+    ...(first && { reconstruction: { healBits, splice } }),
   };
   const request = { ...run.request, assumed };
   const examination = await examine(staging.disk, request, runner);
-  dropTrustedDoubts(examination, choices);
-  return { examination, diagnosis: conclude(staging.disk, request, examination) };
+  const trusted = dropTrustedDoubts(examination, choices);
+  return { trusted, examination, diagnosis: conclude(staging.disk, request, examination) };
 }
 
+/** Returns the segments that had such a doubt. */
 export function dropTrustedDoubts(
   { review, snapshot }: Examination,
   { trustMetadata }: PlanChoices,
-): void {
-  for (const segment of trustMetadata)
-    if (isTrusted(segment, trustMetadata, snapshot)) review.staleness.delete(segment);
+): string[] {
+  return trustMetadata.filter(
+    (segment) => isTrusted(segment, trustMetadata, snapshot) && review.staleness.delete(segment),
+  );
 }
 
 /**
@@ -65,17 +79,37 @@ export async function repairStaged(
   effects: Effects,
 ): Promise<StagedDiagnosis> {
   let latest = (await replacePlaceholders(run, first, effects)) ? await diagnoseStaged(run) : first;
+  let segments = run.request.segments ?? [];
   for (let pass = 0; pass < MAX_PASSES; pass++) {
+    const chosenActions = segments.flatMap((segment): StagedAction[] => {
+      const options = repairOptions(run.choices, segment);
+      if (options.length === 0) return [];
+      return [
+        { kind: 'change', call: repairWith(run, latest, segment, options), segments: [segment] },
+      ];
+    });
     let changes = 0;
-    for (const action of stagedActions(latest.diagnosis.steps, run.choices))
+    for (const action of [...chosenActions, ...stagedActions(latest.diagnosis.steps, run.choices)])
       changes += await perform(run, action, latest, effects);
     const { segments: remaining, summary } = latest.diagnosis;
-    // The first diagnosis also counts records as lost that can be reconstructed.
-    if (changes === 0 && (pass > 0 || summary.lostRecords === 0n)) break;
-    const segments = remaining.map(({ segment }) => segment);
-    latest = await diagnoseStaged({ ...run, request: { ...run.request, segments } }, true);
+    // The first diagnosis assumes neither reconstruction nor a preferred node.
+    const isFinal = pass > 0 || (summary.lostRecords === 0n && chosenActions.length === 0);
+    if ((changes === 0 && isFinal) || remaining.length === 0) break;
+    segments = remaining.map(({ segment }) => segment);
+    latest = await diagnoseStaged({ ...run, request: { ...run.request, segments } }, first);
   }
   return latest;
+}
+
+/** The repair that the steps would run on a segment, with the operator's options. */
+export function repairWith(
+  { request }: StagedRun,
+  { examination }: StagedDiagnosis,
+  segment: string,
+  options: readonly SegmentOption[],
+): CommandCall {
+  const usual = examination.cluster.repairPreviews.get(segment)?.options ?? [];
+  return chosenRepair(options, [...usual, ...optionsOf('--without', request.without ?? [])]);
 }
 
 /** A copy with placeholders counts as healthy, so no step would restore its records from a donor. */
@@ -86,7 +120,9 @@ async function replacePlaceholders(
 ): Promise<boolean> {
   const { donorsBySegment, without = [] } = run.request;
   const filled = new Set(first.diagnosis.filled.map(({ segment }) => segment));
-  const segments = [...filled].filter((segment) => donorsBySegment?.has(segment));
+  const segments = [...filled].filter(
+    (segment) => donorsBySegment?.has(segment) && repairOptions(run.choices, segment).length === 0,
+  );
   if (segments.length === 0) return false;
   const call = { name: 'repair', options: optionsOf('--without', without) };
   return (await perform(run, { kind: 'change', call, segments }, first, effects)) > 0;
@@ -94,67 +130,82 @@ async function replacePlaceholders(
 
 /** Returns the number of copies that changed. */
 async function perform(
-  { staging, request, choices, runner }: StagedRun,
+  run: StagedRun,
   action: StagedAction,
   before: StagedDiagnosis,
   effects: Effects,
 ): Promise<number> {
-  if (action.kind === 'remove') return removeStrays(staging, action.directories, effects);
-  const { segments, call } = action;
-  const { metadata, ignoreFormat, donorsBySegment } = request;
-  const named = valuesOf(call, '--node').map(parseNodeRoot);
-  const nodes = named.length > 0 ? named : request.nodes;
-  const selection = { nodes, metadata, ignoreFormat, segments };
-  const common = { apply: true, quarantine: null, trustMetadata: choices.trustMetadata };
-  const ignore = (): void => undefined;
-  const listener = { runner, onInterrupt: () => ignore };
-  if (call.name === 'settle') {
-    const batch = { batchSize: 1, after: null, replicationFactor: null, failed: [] };
-    const inputs = {
-      ...selection,
-      ...batch,
-      inventories: [],
-      partial: hasOption(call, '--partial'),
-    };
-    const how = {
-      plan: null,
-      all: true,
-      dropRot: hasOption(call, '--drop-rot'),
-      assumeUnused: true,
-    };
-    const { results } = await settle(staging.disk, { ...common, ...how, inputs }, listener);
-    requireWorkingStaging(results);
-    return effects.addSettling(results, before);
+  if (action.kind === 'remove') return removeStrays(run.staging, action.directories, effects);
+  const { call } = action;
+  let { segments } = action;
+  if (call.name === 'settle')
+    return effects.addSettling(await runSettle(run, call, segments), before);
+  if (action.kind === 'reconstruct') {
+    // A failed attempt must not truncate the corrupt bytes before the operator accepts the loss.
+    const attempt = await runRepair(run, call, { segments, apply: false });
+    effects.addAttempts(attempt.segments, before);
+    segments = attempt.segments.flatMap(({ segment, healed, spliced }) =>
+      healed.length + spliced.length > 0 ? segment : [],
+    );
+    if (segments.length === 0) return 0;
   }
-  const reconstruction = {
-    healBits: choices.healBits === true,
-    splice: choices.splice === true,
-    fillLost: hasOption(call, '--fill-lost'),
+  const result = await runRepair(run, call, { segments, apply: true });
+  return effects.addRepairs(result, before, reconstructionOf(run.choices, call));
+}
+
+function reconstructionOf({ healBits = false, splice = false }: PlanChoices, call: CommandCall) {
+  return { healBits, splice, fillLost: hasOption(call, '--fill-lost') };
+}
+
+/** The parts of a request that `repair` and `settle` share. */
+function commonInputs({ request, choices, runner }: StagedRun, call: CommandCall) {
+  const { metadata, ignoreFormat } = request;
+  const named = valuesOf(call, '--node').map(parseNodeRoot);
+  const ignore = (): void => undefined;
+  return {
+    cluster: { nodes: named.length > 0 ? named : request.nodes, metadata, ignoreFormat },
+    common: { quarantine: null, trustMetadata: choices.trustMetadata },
+    listener: { runner, onInterrupt: () => ignore },
   };
+}
+
+async function runSettle(run: StagedRun, call: CommandCall, segments: readonly string[]) {
+  const { cluster, common, listener } = commonInputs(run, call);
+  const batch = { batchSize: 1, after: null, replicationFactor: null, failed: [] };
+  const partial = hasOption(call, '--partial');
+  const inputs = { ...cluster, ...batch, segments, inventories: [], partial };
+  const how = { plan: null, all: true, dropRot: hasOption(call, '--drop-rot'), assumeUnused: true };
+  const request = { ...common, ...how, inputs, apply: true };
+  const { results } = await settle(run.staging.disk, request, listener);
+  requireWorkingStaging(results);
+  return results;
+}
+
+/** @throws StorageError if the staging area fails. */
+export async function runRepair(
+  run: StagedRun,
+  call: CommandCall,
+  scope: { readonly segments: readonly string[]; readonly apply: boolean },
+): Promise<RepairResult> {
+  const { cluster, common, listener } = commonInputs(run, call);
   const how = {
     donors: valuesOf(call, '--donor'),
-    donorsBySegment,
+    donorsBySegment: run.request.donorsBySegment,
     without: valuesOf(call, '--without'),
     prefer: valuesOf(call, '--prefer')[0] ?? null,
-    reconstruction,
-    discardUnproven: choices.discardUnproven?.filter((segment) => segments.includes(segment)),
+    reconstruction: reconstructionOf(run.choices, call),
+    discardUnproven: valuesOf(call, '--discard-unproven'),
     maxMend: null,
     out: null,
     yes: true,
   };
-  const repairs = { ...common, ...selection, ...how };
-  if (action.kind === 'reconstruct') {
-    // A failed attempt must not truncate the corrupt bytes before the operator accepts the loss.
-    const attempt = await repair(staging.disk, { ...repairs, apply: false }, listener);
-    effects.addAttempts(attempt.segments, before);
-    repairs.segments = attempt.segments.flatMap(({ segment, healed, spliced }) =>
-      healed.length + spliced.length > 0 ? segment : [],
-    );
-    if (repairs.segments.length === 0) return 0;
-  }
-  const result = await repair(staging.disk, repairs, listener);
+  const result = await repair(
+    run.staging.disk,
+    { ...cluster, ...common, ...how, ...scope },
+    listener,
+  );
   requireWorkingStaging(result.segments.flatMap(({ copies }) => copies));
-  return effects.addRepairs(result, before, reconstruction);
+  return result;
 }
 
 function removeStrays(staging: Staging, directories: readonly string[], effects: Effects): number {

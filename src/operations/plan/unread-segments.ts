@@ -1,8 +1,9 @@
 /* Selects the segments that a quick diagnosis, or the verification of a plan, does not read. */
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import type { ClusterPlan } from '../../policy/plan/plan.js';
+import { segmentOptions } from '../../policy/plan/segment-options.js';
+import type { ClusterPlan, PlanChoices } from '../../policy/plan/plan.js';
 import {
-  quickCutoff,
+  quickCutoffs,
   segmentsOfSealedSize,
   type CopyStamp,
 } from '../../policy/plan/unread-segments.js';
@@ -14,6 +15,8 @@ import type { DiagnoseRequest, UnreadSegments } from '../diagnose/survey.js';
 
 export interface ReadingShortcuts {
   readonly quick?: boolean | undefined;
+  /** The segments that these name are always read. */
+  readonly choices?: PlanChoices;
   /** A plan that has just been applied. What it found intact and has not changed since is not read again. */
   readonly applied?: ClusterPlan | undefined;
   /** By node and segment: when each copy that was just compared with that plan last changed. */
@@ -29,6 +32,7 @@ export function selectUnread(
   controller: Controller,
   {
     applied,
+    choices = applied?.options,
     verified,
     without = [],
     nodes,
@@ -38,12 +42,9 @@ export function selectUnread(
 ): UnreadSelection {
   const stamps = new Map(hosts.map(({ host, measures }) => [host.target.node, new Map(measures)]));
   const planned = new Map(applied?.nodes.map((one) => [one.node, one]));
-  const cutoffs = new Map(
-    [...stamps].map(([node, copies]) => [
-      node,
-      applied ? planned.get(node)?.quickCutoff : quickCutoff(copies.values()),
-    ]),
-  );
+  const cutoffs = applied
+    ? new Map(applied.nodes.map(({ node, quickCutoff }) => [node, quickCutoff]))
+    : quickCutoffs(snapshot, stamps, BigInt(Date.now()) * 1_000_000n);
   const isOld = (node: string, { modifiedAt }: CopyStamp): boolean => {
     const cutoff = cutoffs.get(node);
     return cutoff !== undefined && modifiedAt < cutoff;
@@ -60,6 +61,7 @@ export function selectUnread(
   const needed = new Set([
     ...findBackups(controller.disk, localNodes, []).keys(),
     ...(applied?.recheck ?? []),
+    ...(choices ? segmentOptions(choices) : []).map(({ segment }) => segment),
   ]);
   const select = (isTrusted: typeof isUnchanged): string[] =>
     segmentsOfSealedSize(snapshot, stamps, without, isTrusted).filter((name) => !needed.has(name));

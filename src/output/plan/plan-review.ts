@@ -29,6 +29,7 @@ import { bytesInUnits, firstOf } from '../words.js';
 import { renderUnproven, type RecordsPlace } from '../unproven-text.js';
 import type { SegmentUnproven } from '../../policy/model/unproven.js';
 import { join } from 'node:path';
+import { renderAdvice } from './plan-advice.js';
 import { renderRaftReview } from './raft-review.js';
 
 /** Limits for a plan of hundreds of segments. `--copies` lifts them. */
@@ -71,6 +72,7 @@ export function renderReview(plan: ClusterPlan, view: ReviewView): string {
     paragraph(style.chalk.bold(`Plan ${plan.id} ${planSummary(plan)}.`), style) +
       renderLosses(plan, view) +
       renderPlanUnproven(plan, view) +
+      renderAdvice(plan, style) +
       paragraphs([...consumerSentences(plan.consumerGroups), ...sourceSentences(plan)], style),
     renderRaftReview(plan, style),
     renderChanges(changed, filled, isShort ? Infinity : rows, style) +

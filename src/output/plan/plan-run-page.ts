@@ -218,6 +218,8 @@ export function planDocument(plan: ClusterPlan, path: string): object {
     donated,
     reconstructed,
     notReconstructed,
+    alternatives: plan.alternatives,
+    ineffectiveOptions: plan.ineffectiveOptions,
   };
   return { path, id, createdAt, ...account, unresolved, consumerGroups, changes, raft };
 }

@@ -1,7 +1,7 @@
 /*
  * A plan is made by running the recovery steps of `diagnose` on staged copies. This file selects the
- * commands that may run: those that need no decision, and those that the operator has chosen. The
- * runbook thus remains the only place that decides how a segment is repaired.
+ * commands that need no decision. A segment that an option names is instead repaired with that option,
+ * whatever the steps offer, so that the option has the same effect as in `repair`.
  */
 import { InvalidInputError } from '../../errors.js';
 import {
@@ -18,7 +18,8 @@ import { isChange, targetsOf } from '../runbook/guard-steps.js';
 import { RECONSTRUCT_OPTIONS } from '../runbook/repair-commands.js';
 import { APPLY } from '../runbook/step-inputs.js';
 import type { Step } from '../runbook/step.js';
-import type { PlanChoices } from './plan.js';
+import type { PlanChoices, SegmentOption } from './plan.js';
+import { repairOptions } from './segment-options.js';
 
 export type StagedAction =
   /** Runs `repair` or `settle` on these segments only. */
@@ -33,11 +34,35 @@ export type StagedAction =
   | { readonly kind: 'remove'; readonly directories: readonly string[] };
 
 /**
- * Lists the actions for one pass over the steps, in order.
+ * Lists the actions for one pass over the steps, in order. Omits the repairs that `chosenRepair` replaces.
  *
  * @throws InvalidInputError if the preferred node cannot resolve a conflict.
  */
 export function stagedActions(steps: readonly Step[], choices: PlanChoices): StagedAction[] {
+  return stepActions(steps, choices).flatMap((action): StagedAction[] => {
+    if (action.kind === 'remove' || action.call.name !== 'repair') return [action];
+    const segments = action.segments.filter((name) => repairOptions(choices, name).length === 0);
+    return segments.length > 0 ? [{ ...action, segments }] : [];
+  });
+}
+
+/**
+ * The repair of one segment with the operator's options.
+ *
+ * @param usual the options that the steps would give it. A `--prefer` among them yields to the operator's.
+ */
+export function chosenRepair(
+  options: readonly SegmentOption[],
+  usual: readonly GivenOption[],
+): CommandCall {
+  const chosenOptions = options.map(({ flag, segment, node }) =>
+    flag === '--fill-lost' ? { flag } : { flag, value: node ?? segment },
+  );
+  const others = usual.filter(({ flag }) => options.every((option) => option.flag !== flag));
+  return { name: 'repair', options: [...chosenOptions, ...others] };
+}
+
+function stepActions(steps: readonly Step[], choices: PlanChoices): StagedAction[] {
   return steps.flatMap((step): StagedAction[] => {
     const offered = step.choices?.flatMap(({ commands }) => commands) ?? [];
     const actionsOf = (commands: readonly Command[], allowed = step.segments) =>
@@ -51,8 +76,6 @@ export function stagedActions(steps: readonly Step[], choices: PlanChoices): Sta
         return actionsOf(reconstructionCommands(step, choices)).map((action) =>
           action.kind === 'change' ? { ...action, kind: 'reconstruct' } : action,
         );
-      case 'fill':
-        return actionsOf([...step.commands, ...offered], choices.fillLost);
       case 'decide':
         return actionsOf(chosenHistory(step, choices));
       default:
@@ -111,9 +134,7 @@ function chosenHistory(step: Step, { prefer, fillLost }: PlanChoices): readonly 
   const options = historyOptions(step).filter(({ node }) => node !== null);
   const choice = prefer.find(({ segment }) => step.segments.includes(segment));
   const isFilled = step.segments.some((segment) => fillLost.includes(segment));
-  // --fill-lost also keeps unproven records.
-  if (!choice)
-    return isFilled && step.conflictCause === 'unproven' ? (options[0]?.commands ?? []) : [];
+  if (!choice) return [];
   const { segment, node } = choice;
   const option = options.find(({ nodes }) => nodes.includes(node));
   if (option) return option.needsPlaceholders && !isFilled ? [] : option.commands;

@@ -1,6 +1,6 @@
 /*
  * A cluster plan lists the files of each affected copy before and after a repair, by digest. It
- * contains no commands and no records. Files are divided into blocks, so that a host receives only
+ * contains no records, and no command that is run. Files are divided into blocks, so that a host receives only
  * the blocks that its copy lacks, or refer to a byte range on another node.
  */
 import type { OffsetRange } from '../common/offset-ranges.js';
@@ -160,6 +160,21 @@ export interface HistoryChoice {
   readonly node: string;
 }
 
+/** An option of `diagnose --plan-out` that names a segment. */
+export interface SegmentOption {
+  readonly flag: (typeof SEGMENT_FLAGS)[number];
+  readonly segment: string;
+  /** Only for `--prefer`. */
+  readonly node?: string | undefined;
+}
+
+export const SEGMENT_FLAGS = [
+  '--prefer',
+  '--discard-unproven',
+  '--fill-lost',
+  '--trust-metadata',
+] as const;
+
 /** Decisions that only the operator can make. */
 export interface PlanChoices {
   readonly prefer: readonly HistoryChoice[];
@@ -224,7 +239,21 @@ export interface PlanContents {
   readonly nodes: readonly NodePlan[];
 }
 
-export interface ClusterPlan extends PlanContents {
+/** Preferring any of `nodes` keeps the intact records at `offsets`, which the plan drops. */
+export interface KeepingChoice extends NodeOffsets {
+  /** The choice also needs `--fill-lost`. */
+  readonly needsPlaceholders: boolean;
+}
+
+/** For the review only, and not part of the plan's ID. A key is absent if its list is empty. */
+export interface PlanAdvice {
+  /** `command` is the shell command that writes the other plan. It is printed, never run. */
+  readonly alternatives?: readonly (KeepingChoice & { readonly command: string })[] | undefined;
+  /** The plan would be the same without these options. */
+  readonly ineffectiveOptions?: readonly SegmentOption[] | undefined;
+}
+
+export interface ClusterPlan extends PlanContents, PlanAdvice {
   /** A hash of the contents. It names the plan's directory in each quarantine. */
   readonly id: string;
   /** UTC, as ISO 8601. */

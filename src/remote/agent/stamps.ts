@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { smaller } from '../../basics/bigints.js';
 import type { Disk } from '../../disk/disk.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
@@ -10,7 +11,7 @@ import type { CopyStamp } from '../../policy/plan/unread-segments.js';
 import type { Agent } from './agent.js';
 import { latestChange, resolveRoot } from './root-state.js';
 
-const UNKNOWN: CopyStamp = { bytes: null, modifiedAt: 0n, changedAt: null };
+const UNKNOWN: CopyStamp = { bytes: null, createdAt: null, modifiedAt: 0n, changedAt: null };
 
 /** Measures every copy without reading its records. */
 export async function measureCopies(agent: Agent): Promise<[string, CopyStamp][]> {
@@ -37,10 +38,14 @@ export async function measureCopies(agent: Agent): Promise<[string, CopyStamp][]
 function stampOf(disk: Disk, directory: string, hasBatches: boolean): CopyStamp {
   const files = listCopyFiles(disk, directory);
   const stats = files.entries.map(({ name }) => disk.stat(join(directory, name)));
+  const own = disk.stat(directory);
+  // A volume that was copied has new directories, but may have kept the times of its files.
+  const times = [own.birthNs, ...stats.map(({ mtimeNs }) => mtimeNs)].filter((time) => time > 0n);
   const isPlain = files.unfinished === null && files.problems.length === 0;
   return {
     bytes: isPlain ? measureCopy(disk, files, hasBatches).storedBytes : null,
+    createdAt: times.length > 0 ? times.reduce(smaller) : null,
     modifiedAt: stats.reduce((latest, { mtimeNs }) => (mtimeNs > latest ? mtimeNs : latest), 0n),
-    changedAt: latestChange([disk.stat(directory), ...stats]),
+    changedAt: latestChange([own, ...stats]),
   };
 }

@@ -1,0 +1,35 @@
+import { itemAt } from '../../basics/lists.js';
+import { renderCommand } from '../../policy/common/command-call.js';
+import type { PlanAdvice } from '../../policy/plan/plan.js';
+import { preferring, segmentOptions } from '../../policy/plan/segment-options.js';
+import { planCommands, type PlanInvocation } from './plan-commands.js';
+import type { StagedCluster } from './stage-segments.js';
+
+/** @param trusted the segments whose doubts `--trust-metadata` removed before they were staged. */
+export function planAdvice(
+  request: PlanInvocation,
+  { batches }: StagedCluster,
+  trusted: readonly string[],
+): PlanAdvice {
+  const effective = [
+    ...trusted.map((segment) => ({ flag: '--trust-metadata', segment })),
+    ...batches.flatMap((batch) => batch.effective),
+  ];
+  const ineffectiveOptions = segmentOptions(request.choices).filter(({ flag, segment }) =>
+    effective.every((option) => option.flag !== flag || option.segment !== segment),
+  );
+  const alternatives = batches
+    .flatMap((batch) => batch.keeping)
+    .map((choice) => {
+      const history = { segment: choice.segment, node: itemAt(choice.nodes, 0) };
+      const choices = preferring(request.choices, history, choice);
+      return {
+        ...choice,
+        command: renderCommand(planCommands({ ...request, choices }).diagnose([])),
+      };
+    });
+  return {
+    ...(alternatives.length > 0 && { alternatives }),
+    ...(ineffectiveOptions.length > 0 && { ineffectiveOptions }),
+  };
+}

@@ -1,0 +1,155 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { itemAt } from '../../src/basics/lists.js';
+import { isInvalidInput } from '../../src/errors.js';
+import { countOffsets, intersectRanges } from '../../src/policy/common/offset-ranges.js';
+import type { ClusterPlan, PlanChoices } from '../../src/policy/plan/plan.js';
+import { preferring } from '../../src/policy/plan/segment-options.js';
+import type { Diagnosis } from '../helpers/cli/diagnosing.js';
+import { follow, parseLossless, runInProcess } from '../helpers/cli/in-process.js';
+import {
+  divergeReplicas,
+  makeFaultyCluster,
+  type FaultyCluster,
+} from '../helpers/clusters/faulty-cluster.js';
+import { tempDirectory } from '../helpers/disk/temp.js';
+import { randomFrom } from '../helpers/records/random.js';
+import { NO_CHOICES, hostsOf, type MemoryHosts } from '../helpers/remote/memory-hosts.js';
+import { casesOfTier } from '../helpers/tier.js';
+
+const CLUSTERS = Number(process.env['PLAN_CLUSTERS'] ?? 10);
+const FIRST = Number(process.env['PLAN_FIRST'] ?? 1);
+
+function clusterOf(seed: number): FaultyCluster {
+  const random = randomFrom(seed);
+  const cluster = makeFaultyCluster(random, tempDirectory());
+  divergeReplicas(random, cluster);
+  return cluster;
+}
+
+/** Names every segment in at least one option. */
+function randomChoices(seed: number, { segments, roots }: FaultyCluster): PlanChoices {
+  const random = randomFrom(seed + 1_000_003);
+  const picks = segments.map(({ name }) => ({ segment: name, bits: 1 + random(7) }));
+  const having = (bit: number) => picks.flatMap(({ segment, bits }) => (bits & bit ? segment : []));
+  return {
+    ...NO_CHOICES,
+    prefer: having(1).map((segment) => ({
+      segment,
+      node: itemAt([...roots.keys()], random(roots.size)),
+    })),
+    fillLost: having(2),
+    discardUnproven: having(4),
+    trustMetadata: picks.flatMap(({ segment }) => (random(4) === 0 ? segment : [])),
+    healBits: random(2) === 0,
+    splice: random(2) === 0,
+  };
+}
+
+/** Drops each `--prefer` that the plan refuses because it cannot resolve the conflict. */
+async function planWith(
+  hosts: MemoryHosts,
+  choices: PlanChoices,
+): Promise<{ plan: ClusterPlan | null; choices: PlanChoices }> {
+  try {
+    return { plan: (await hosts.plan(choices)).plan, choices };
+  } catch (error) {
+    const refused = choices.prefer.find(
+      ({ segment }) => isInvalidInput(error) && String(error).includes(`--prefer ${segment}=`),
+    );
+    if (!refused) throw error;
+    const prefer = choices.prefer.filter((one) => one !== refused);
+    return planWith(hosts, {
+      ...choices,
+      prefer,
+      fillLost: [...choices.fillLost, refused.segment],
+    });
+  }
+}
+
+/** Runs `repair` with the options, and then the `settle` steps of a diagnosis, as a plan does. */
+async function repairLocally(
+  { directory, segments }: FaultyCluster,
+  choices: PlanChoices,
+): Promise<void> {
+  const cluster = ['--cluster', join(directory, 'cluster.json'), '--json'];
+  for (const { name } of segments) {
+    const { exitCode, stderr } = await runInProcess([
+      ...['repair', ...cluster, '--segment', name, '--apply', '--yes'],
+      ...choices.prefer.flatMap(({ segment, node }) =>
+        segment === name ? ['--prefer', node] : [],
+      ),
+      ...(choices.fillLost.includes(name) ? ['--fill-lost'] : []),
+      ...(choices.discardUnproven?.includes(name) ? ['--discard-unproven', name] : []),
+      ...(choices.trustMetadata.includes(name) ? ['--trust-metadata', name] : []),
+      ...(choices.healBits ? ['--heal-bits'] : []),
+      ...(choices.splice ? ['--splice'] : []),
+    ]);
+    expect([0, 1], stderr).toContain(exitCode);
+  }
+  const { steps } = parseLossless<Diagnosis>((await runInProcess(['diagnose', ...cluster])).stdout);
+  for (const command of steps.flatMap(({ kind, commands }) => (kind === 'settle' ? commands : [])))
+    await follow(command, directory);
+}
+
+const logFilesOf = (hosts: MemoryHosts) =>
+  hosts.logDirectories().map((tree) => [...tree].filter(([path]) => path.endsWith('.log')));
+
+/** The discarded records at some offsets of a segment. */
+function discardedAt(
+  hosts: MemoryHosts,
+  plan: ClusterPlan | null,
+  wanted: Parameters<typeof countOffsets>[0],
+  segment: string,
+): string[] {
+  const lines = plan?.discardedRecords
+    ? readFileSync(`${hosts.planPath}.discarded`, 'utf8').split('\n')
+    : [];
+  return lines.filter((line) => {
+    const offset = BigInt(/"offset":(\d+)/.exec(line)?.[1] ?? -1);
+    return (
+      line.includes(`"segment":"${segment}"`) &&
+      intersectRanges([...wanted], { first: offset, last: offset }).length > 0
+    );
+  });
+}
+
+test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST + index)))(
+  'a plan and repair agree under random options: cluster %i',
+  async (seed) => {
+    const [local, hosts] = [clusterOf(seed), hostsOf(clusterOf(seed))];
+    const { plan, choices } = await planWith(hosts, randomChoices(seed, local));
+
+    const offers = (plan?.alternatives ?? []).map((offer) => ({
+      ...offer,
+      dropped: discardedAt(hosts, plan, offer.offsets, offer.segment),
+    }));
+    for (const { segment, nodes, offsets, dropped, ...cost } of offers) {
+      const other = await hosts.plan(
+        preferring(choices, { segment, node: itemAt(nodes, 0) }, cost),
+      );
+      const still = discardedAt(hosts, other.plan, offsets, segment);
+      expect(dropped.filter((line) => !still.includes(line)).length).toBeGreaterThanOrEqual(
+        countOffsets(offsets),
+      );
+    }
+
+    // Some options that were reported as having no effect are left out of the plan, but not of the repair.
+    const counts = (flag: string) => (segment: string) =>
+      !plan?.ineffectiveOptions?.some((one) => one.flag === flag && one.segment === segment);
+    const reduced = {
+      ...choices,
+      trustMetadata: choices.trustMetadata.filter(counts('--trust-metadata')),
+      prefer: choices.prefer.filter(
+        ({ segment }) => counts('--prefer')(segment) || !choices.fillLost.includes(segment),
+      ),
+    };
+    await hosts.plan(reduced);
+    const run = await hosts.run('apply', { confirmedVolumes: [...hosts.roots.keys()] });
+    expect(run.applied, JSON.stringify(run.errors)).toBe(true);
+    await repairLocally(local, choices);
+    expect(logFilesOf(hosts)).toEqual(logFilesOf(hostsOf(local)));
+  },
+  60_000,
+);
