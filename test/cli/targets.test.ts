@@ -131,7 +131,6 @@ test.each([
   ['repair copy --donor /dev/null', 'found a pipe or device'],
   ['dump copy --since 1798193200', '1798193200s or 1798193200ms'],
   ['dump copy --since 20261225100721', 'Expected ISO 8601'],
-  ['dump copy --since 2026-12-25 --until 2026-12-25', 'which is exclusive'],
 ])('refuses %s with the cause', (line, cause) => {
   const { cwd, run } = volumes();
   execFileSync('tar', ['-czf', 'backup.tar.gz', 'copy/n1/log'], { cwd });

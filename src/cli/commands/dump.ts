@@ -105,7 +105,7 @@ interface RecordSource {
 
 async function runDump(context: Context, options: Options, paths: string[]): Promise<void> {
   requirePaths('dump', paths, options.nodes);
-  requireTimeRange(options);
+  checkTimeRange(context, options);
   const pages = await import('../../output/pages/dump.js');
   const { gapLine } = await import('../../output/gap-text.js');
   const { output } = context;
@@ -142,13 +142,12 @@ async function runDump(context: Context, options: Options, paths: string[]): Pro
   if (isSearch && source.hasFiles && pages.isIncomplete(end)) output.note(pages.INCOMPLETE_SEARCH);
 }
 
-function requireTimeRange({ since, until }: Options): void {
-  if (since !== null && until !== null && since >= until)
-    throw new InvalidInputError(
-      since > until
-        ? '--since is later than --until, so no record can match'
-        : '--since equals --until, which is exclusive, so no record can match',
-    );
+function checkTimeRange({ output }: Context, { since, until }: Options): void {
+  if (since === null || until === null) return;
+  if (since > until)
+    throw new InvalidInputError('--since is later than --until, so no record can match');
+  if (since === until)
+    output.note('--since equals --until, which is exclusive, so no record can match.');
 }
 
 async function localSource(

@@ -65,8 +65,19 @@ export function parseOffset(text: string): bigint {
 const ISO_TIME =
   /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?:(:\d\d)(?:[.,](\d+))?)?(?:Z|([+-]\d\d)(?::?(\d\d))?)?)?$/i;
 
-/** Numbers that look like a compact date, or like epoch seconds, microseconds or nanoseconds. */
-const AMBIGUOUS_NUMBER = /^(20\d\d(\d\d){0,2}|\d{10}|\d{12}|\d{14}|\d{16}|\d{19})$/;
+/** The years 2000 to 2100, in epoch milliseconds. */
+const PLAUSIBLE_MS = { from: 946_684_800_000n, to: 4_133_980_800_000n };
+/** From `YYYY` to `YYYYMMDDHHMMSS`. */
+const COMPACT_DATE =
+  /^20\d\d((0[1-9]|1[0-2])((0[1-9]|[12]\d|3[01])(([01]\d|2[0-3])([0-5]\d){0,2})?)?)?$/;
+
+/** Whether a number is a plausible date in another unit or notation, but not in milliseconds. */
+function suggestsOtherUnit(digits: string): boolean {
+  const isPlausible = (ms: bigint): boolean => ms >= PLAUSIBLE_MS.from && ms < PLAUSIBLE_MS.to;
+  const number = BigInt(digits);
+  const inOtherUnits = [number * 1000n, number / 1000n, number / 1_000_000n];
+  return !isPlausible(number) && (COMPACT_DATE.test(digits) || inOtherUnits.some(isPlausible));
+}
 
 /**
  * Parses ISO 8601 or an epoch time, in epoch milliseconds. A time without a zone is UTC.
@@ -74,7 +85,7 @@ const AMBIGUOUS_NUMBER = /^(20\d\d(\d\d){0,2}|\d{10}|\d{12}|\d{14}|\d{16}|\d{19}
  */
 export function parseTime(text: string): bigint {
   const [, digits, unit] = /^(\d+)(m?s)?$/.exec(text) ?? [];
-  if (digits !== undefined && (unit !== undefined || !AMBIGUOUS_NUMBER.test(digits)))
+  if (digits !== undefined && (unit !== undefined || !suggestsOtherUnit(digits)))
     return BigInt(digits) * (unit === 's' ? 1000n : 1n);
   const [, date, time = '00:00', seconds = ':00', fraction = '', hours = '+00', minutes = '00'] =
     ISO_TIME.exec(text) ?? [];

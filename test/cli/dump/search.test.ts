@@ -153,6 +153,12 @@ describe('searches that may miss records', () => {
     expect(stderr).toContain('old: not searched');
   });
 
+  test('finds no record in an empty time window, and says why', async () => {
+    const window = ['--since', '2026-01-01', '--until', '2026-01-01'];
+    const { exitCode, stderr } = await search(rootWith('a-r0-s0'), ...window);
+    expect([exitCode, stderr]).toEqual([0, expect.stringContaining('which is exclusive')]);
+  });
+
   test('rejects a reversed time range', async () => {
     const { exitCode, stderr } = await search(rootWith('a-r0-s0'), '--since', '2', '--until', '1');
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining('later than --until')]);
@@ -184,6 +190,35 @@ describe('parseTime', () => {
     '2023-11-14T25:00Z',
   ])('rejects %j', (text) => {
     expect(() => parseTime(text)).toThrow('ISO 8601');
+  });
+
+  test.each([
+    ['0', 'the epoch'],
+    ['946684799', '1999 in seconds'],
+    ['4133980800', '2101 in seconds'],
+    ['9999999999', '2286 in seconds'],
+    ['946684800000', '2000 in milliseconds'],
+    ['99999999999999', '1973 in microseconds'],
+    ['9007199254740991', '2255 in microseconds'],
+    ['9223372036854775807', '2262 in nanoseconds'],
+    ['18446744073709551615', 'the largest timestamp'],
+    ['20261325', 'a compact date with month 13'],
+  ])('takes %s (%s) for milliseconds', (text) => {
+    expect(parseTime(text)).toBe(BigInt(text));
+  });
+
+  test.each([
+    ['946684800', '2000 in seconds'],
+    ['4133980799', '2100 in seconds'],
+    ['1798193200000000', '2026 in microseconds'],
+    ['1798193200000000000', '2026 in nanoseconds'],
+    ['202612', 'a compact month'],
+    ['2026122510', 'a compact hour'],
+    ['202612251007', 'a compact minute'],
+    ['20261225100721', 'a compact second'],
+  ])('refuses %s (%s) unless it has a unit', (text) => {
+    expect(() => parseTime(text)).toThrow('with its unit');
+    expect(parseTime(`${text}ms`)).toBe(BigInt(text));
   });
 });
 
