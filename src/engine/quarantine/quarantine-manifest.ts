@@ -20,6 +20,11 @@ import type { Hole } from '../../format/scan/tolerant-source.js';
 
 export const MANIFEST_NAME = 'manifest.json';
 const MANIFEST_SCHEMA = 'malachi.quarantine/1';
+/**
+ * For entries with `left_sha256`. Version 0.1.0 ignores that key and would not remove the appended
+ * bytes. Version 0.2.0 wrote the key under the first schema, so both schemas are read alike.
+ */
+const APPENDED_SCHEMA = 'malachi.quarantine/2';
 const MANIFEST_LIMIT_BYTES = 64 * 1024 * 1024;
 
 /** A backed-up byte range, stored as one file in the entry. */
@@ -96,8 +101,9 @@ export function leavesNothing({ files }: Manifest): boolean {
 
 export function renderManifest(manifest: Manifest): string {
   const { files, ...head } = manifest;
+  const isAppended = files.some(({ before }) => before?.leftSha256 !== undefined);
   const document = {
-    schema: MANIFEST_SCHEMA,
+    schema: isAppended ? APPENDED_SCHEMA : MANIFEST_SCHEMA,
     operation: head.operation,
     created_at: head.createdAt,
     node: head.node,
@@ -165,7 +171,8 @@ export function entriesIn(disk: Disk, quarantine: string): string[] {
 function parseManifest(path: string, text: string): Manifest {
   const root = parseJson(path, text).object('a manifest, an object');
   const schema = root.field('schema');
-  if (schema.value !== MANIFEST_SCHEMA) throw schema.error(`"${MANIFEST_SCHEMA}"`);
+  if (schema.value !== MANIFEST_SCHEMA && schema.value !== APPENDED_SCHEMA)
+    throw schema.error(`"${MANIFEST_SCHEMA}" or "${APPENDED_SCHEMA}"`);
   const manifest = {
     operation: root.field('operation').text('the name of a command'),
     createdAt: root.field('created_at').text('a time'),

@@ -244,7 +244,7 @@ describe('restore', () => {
     const { root, entry } = settledCopy();
     const { errors } = await restoreEntries(nodeDisk, [root, join(root, 'nothing')], applied);
     expect(errors.map(({ exitCode }) => exitCode)).toEqual([2, 2]);
-    writeFileSync(join(entry, 'manifest.json'), '{"schema":"malachi.quarantine/2"}');
+    writeFileSync(join(entry, 'manifest.json'), '{"schema":"malachi.quarantine/3"}');
     const newer = await restoreEntries(nodeDisk, [entry], applied);
     expect(newer.errors[0]?.message).toContain('expected "malachi.quarantine/1"');
   });

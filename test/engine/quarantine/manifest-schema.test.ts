@@ -1,0 +1,51 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import {
+  readManifest,
+  renderManifest,
+  type Manifest,
+} from '../../../src/engine/quarantine/quarantine-manifest.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+
+const manifestOf = (appended: { leftSha256?: string }): Manifest => ({
+  operation: 'repair',
+  createdAt: '2026-01-01T00:00:00.000Z',
+  run: null,
+  node: 'malachi@n1',
+  segment: 'events-r0-s0',
+  logRoot: '/log',
+  directory: '/log/events-r0-s0',
+  fromByte: 40,
+  toByte: 100,
+  directoryMade: false,
+  files: [
+    {
+      name: '00000000000000000000.log',
+      before: { bytes: 100, leftBytes: 40, piece: null, blankBytes: 60, ...appended },
+      after: { bytes: appended.leftSha256 ? 80 : 40, sha256: 'b'.repeat(64) },
+    },
+  ],
+});
+
+function read(text: string): Manifest {
+  const entry = tempDirectory();
+  writeFileSync(join(entry, 'manifest.json'), text);
+  return readManifest(nodeDisk, entry);
+}
+
+const APPENDED = manifestOf({ leftSha256: 'a'.repeat(64) });
+
+test.each([
+  ['a truncation keeps the schema that 0.1.0 reads', manifestOf({}), 'malachi.quarantine/1'],
+  ['an append gets a schema that 0.1.0 refuses', APPENDED, 'malachi.quarantine/2'],
+])('the entry of %s', (_, manifest, schema) => {
+  const text = renderManifest(manifest);
+  expect(JSON.parse(text)).toMatchObject({ schema });
+  expect(read(text)).toEqual(manifest);
+});
+
+test('reads an append that 0.2.0 recorded under the first schema', () => {
+  expect(read(renderManifest(APPENDED).replace('quarantine/2', 'quarantine/1'))).toEqual(APPENDED);
+});
