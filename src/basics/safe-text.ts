@@ -36,16 +36,21 @@ function unicodeEscape(char: string): string {
   return `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
 }
 
+/** Quotes an argument for any POSIX shell. Unsafe characters remain, so do not print the result as is. */
+export function posixWord(text: string): string {
+  return /^[\w@%+:,./-][\w@%+=:,./-]*$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+}
+
 /**
  * Quotes a shell argument on one line. Unsafe characters become octal escapes inside `$'…'`, which
- * bash, zsh and ksh support.
+ * bash, zsh and ksh support. Quotes do too, so that the word cannot end early in another shell.
  */
 export function shellWord(text: string): string {
-  if (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(text)) return text;
-  if (safeText(text) === text) return `'${text.replaceAll("'", `'\\''`)}'`;
+  if (safeText(text) === text) return posixWord(text);
   const characters = [...text].map((char) => {
-    if (char === "'" || char === '\\') return `\\${char}`;
-    return safeText(char) === char ? char : [...Buffer.from(char)].map(octalEscape).join('');
+    if (char === '\\') return '\\\\';
+    const isLiteral = char !== "'" && safeText(char) === char;
+    return isLiteral ? char : [...Buffer.from(char)].map(octalEscape).join('');
   });
   return `$'${characters.join('')}'`;
 }

@@ -148,7 +148,7 @@ function entryOf(facts: Omit<ActiveSegment, 'state'>, seal: Seal): ListedSegment
 /** Times are only hints, so a missing or malformed value counts as unknown. */
 function readTime(node: JsonNode, key: string): bigint | null {
   const text = String(node.field(key).value);
-  return /^\d+$/.test(text) ? BigInt(text) : null;
+  return /^\d{1,20}$/.test(text) ? BigInt(text) : null;
 }
 
 /** The number of a range or a segment; `null` for a foreign id. */

@@ -238,9 +238,18 @@ const digestedCopy: v.GenericSchema<unknown, DigestedCopy> = v.object({
 
 const changed = v.object({ changedCopies: size });
 
+/** The controller starts a process for each node that a host reports. */
+const MAX_NODES_OF_HOST = 1000;
+
+const nodesOfHost = <Item extends v.GenericSchema>(item: Item) =>
+  v.pipe(v.array(item), v.maxLength(MAX_NODES_OF_HOST, `at most ${MAX_NODES_OF_HOST} nodes`));
+
 export const RESPONSES = {
   /** `node` is `null` if no Raft directory names the owner. */
-  locate: v.pipe(v.array(v.object({ node: v.nullable(nodeName), root: v.string() })), v.nonEmpty()),
+  locate: v.pipe(
+    nodesOfHost(v.object({ node: v.nullable(nodeName), root: v.string() })),
+    v.nonEmpty(),
+  ),
   inventory: v.object({
     /** Equal only for one directory on one machine. */
     identity: v.string(),
@@ -280,7 +289,7 @@ export const RESPONSES = {
     hasSegments: v.boolean(),
     /** The host's own name. */
     hostname: v.string(),
-    raft: v.array(nodeRaft),
+    raft: nodesOfHost(nodeRaft),
   }),
   list: v.object({
     /** The absolute path of the log directory. If that is a link, it is not followed. */

@@ -13,6 +13,8 @@ const MAX_NOISE_BYTES = 1024 * 1024;
 const MAX_QUOTED_BYTES = 200;
 const MAX_FRAME_BYTES = 256 * 1024 * 1024;
 const BIGINT_KEY = '$bigint';
+/** Longer than any integer in a Raft term. The time to convert digits grows faster than their number. */
+const BIGINT_DIGITS = /^-?\d{1,1000}$/;
 
 const TYPES = { message: 0x4a, block: 0x42, progress: 0x50, total: 0x54 } as const;
 
@@ -145,10 +147,15 @@ export function decodeJson(payload: Uint8Array): unknown {
   try {
     return JSON.parse(new TextDecoder().decode(payload), (_, part: unknown) =>
       typeof part === 'object' && part !== null && BIGINT_KEY in part
-        ? BigInt(String(part[BIGINT_KEY]))
+        ? decodeBigint(part[BIGINT_KEY])
         : part,
     );
   } catch {
     throw protocolError('a message is not valid JSON');
   }
+}
+
+function decodeBigint(digits: unknown): bigint {
+  if (typeof digits !== 'string' || !BIGINT_DIGITS.test(digits)) throw new SyntaxError(BIGINT_KEY);
+  return BigInt(digits);
 }

@@ -27,7 +27,7 @@ import {
   protocolError,
 } from './frames.js';
 import type { Controller, Host, Transfer } from './host.js';
-import { shellWord } from '../../basics/safe-text.js';
+import { posixWord } from '../../basics/safe-text.js';
 import { describeFailure, wasDropped, type Failure } from './host-failure.js';
 
 const SCHEMAS: { [Kind in RequestKind]: GenericSchema<unknown, Responses[Kind]> } = RESPONSES;
@@ -39,15 +39,19 @@ const RETRY_DELAY_MS = 500;
 
 export function remoteHost(controller: Controller, target: Target, access: HostAccess): Host {
   const { version, timeoutSeconds, onInterrupt } = controller;
+  if ('ssh' in access && /(^|@)-/.test(access.ssh))
+    throw new InvalidInputError(
+      `${access.ssh}: expected an SSH destination, found a name that starts with "-" like an option`,
+    );
   // ssh passes its arguments to a shell, also when it is part of a prefix.
   const prefix =
     'ssh' in access
-      ? ['ssh', access.ssh, shellWord(access.program)]
+      ? ['ssh', access.ssh, posixWord(access.program)]
       : [...access.exec, access.program];
   const usesShell = prefix.some((word) => basename(word) === 'ssh');
   const commandLine = ([, ...args]: readonly string[]): string[] => [
     ...prefix,
-    ...(usesShell ? args.map(shellWord) : args),
+    ...(usesShell ? args.map(posixWord) : args),
   ];
   // A terminal would alter the data, and the ssh configuration may request one.
   const argv = commandLine(['malachi', 'agent']).toSpliced(
