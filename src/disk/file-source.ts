@@ -87,16 +87,23 @@ export function concurrentWriteError(path: string, advice?: string): StorageErro
   );
 }
 
+/** `withFile` for a file of bounded size. @throws StorageError `EFBIG` if it exceeds `limit` bytes. */
+export function withBoundedFile<T>(
+  disk: Disk,
+  path: string,
+  limit: number,
+  use: (source: FileSource) => T,
+): T {
+  return withFile(disk, path, (source) => {
+    if (source.size <= limit) return use(source);
+    const message = `${path} has ${source.size} bytes, expected at most ${limit}`;
+    throw new StorageError('EFBIG', path, message);
+  });
+}
+
 /** Reads a file into memory. @throws StorageError `EFBIG` if it exceeds `limit` bytes. */
 export function readSmallFile(disk: Disk, path: string, limit: number): Buffer {
-  return withFile(disk, path, (source) => {
-    if (source.size > limit) {
-      throw new StorageError(
-        'EFBIG',
-        path,
-        `${path} has ${source.size} bytes, expected at most ${limit}`,
-      );
-    }
+  return withBoundedFile(disk, path, limit, (source) => {
     const bytes = Buffer.alloc(source.size);
     source.readInto(bytes, 0);
     return bytes;

@@ -59,7 +59,11 @@ export function checkRaftWals(
       .filter((nodeDirectory) => basename(nodeDirectory).includes('@'))
       .concat(known)
       .flatMap(list)
-      .filter((path) => path.endsWith(WAL_SUFFIX));
+      // Opening a pipe or a device can block.
+      .filter(
+        (path) =>
+          path.endsWith(WAL_SUFFIX) && unlessMissing(() => disk.stat(path))?.kind === 'file',
+      );
     return wals.length === 0 ? { kind: 'free' } : disk.whoHolds([...new Set(wals)], 'writers');
   } catch (error) {
     // The Raft directory is often private to the node's user.

@@ -4,10 +4,15 @@ import type { MemberProgress } from '../../control-plane/raft/commitment.js';
 import { MemberLog } from '../../control-plane/raft/member-log.js';
 import { faultAt, type RaftFault } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
-import { readSmallFile, withFile } from '../../disk/file-source.js';
+import { readSmallFile, withBoundedFile } from '../../disk/file-source.js';
 import { StorageError, hasCode, unlessMissing } from '../../errors.js';
 import { parseConfig, type MemberConfig } from '../../format/raft/config.js';
-import { scanSegment, scanWal, type EntrySink } from '../../format/raft/log-files.js';
+import {
+  MAX_RAFT_FILE_BYTES,
+  scanSegment,
+  scanWal,
+  type EntrySink,
+} from '../../format/raft/log-files.js';
 import { parseSnapshot } from '../../format/raft/state-files.js';
 import { MAX_TERM_BYTES, RaftFormatError } from '../../format/raft/term.js';
 
@@ -130,7 +135,7 @@ export function scanMembers(
         sink.addCorrupt?.(index, faultAt(path, reason));
       sink.enterFile?.(path);
       orFault(path, faults, () =>
-        withFile(disk, path, (source) => {
+        withBoundedFile(disk, path, MAX_RAFT_FILE_BYTES, (source) => {
           if (source.size === 0) onCorrupt(Infinity, 'the file is empty');
           else scanSegment(source, sink, log.base, verifies || hasTornEntries, onCorrupt);
         }),
@@ -147,7 +152,9 @@ export function scanMembers(
   for (const path of pathsIn(disk, directory, '.wal')) {
     for (const sink of sinks.values()) sink.enterFile?.(path);
     orFault(path, faults, () =>
-      withFile(disk, path, (source) => scanWal(source, { get }, verifies)),
+      withBoundedFile(disk, path, MAX_RAFT_FILE_BYTES, (source) =>
+        scanWal(source, { get }, verifies),
+      ),
     );
   }
   // The groups share the WAL, so corruption in it can hide entries of any of them.

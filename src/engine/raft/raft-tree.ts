@@ -2,9 +2,10 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
-import { withFile } from '../../disk/file-source.js';
+import { withBoundedFile } from '../../disk/file-source.js';
 import { digestOf } from '../quarantine/file-pieces.js';
 import { RefusedError } from '../../errors.js';
+import { MAX_RAFT_FILE_BYTES } from '../../format/raft/log-files.js';
 import { BLOCK_BYTES, type RaftFile, type RaftTree } from '../../policy/plan/plan.js';
 import { readBlock } from '../reading/read-block.js';
 
@@ -18,7 +19,7 @@ export function readTree(disk: Disk, root: string, linked?: Map<string, FileDige
   const [directories, files]: [string[], RaftFile[]] = [[], []];
   const buffer = Buffer.allocUnsafe(BLOCK_BYTES);
   const hash = (path: string): FileDigests =>
-    withFile(disk, path, (source) => {
+    withBoundedFile(disk, path, MAX_RAFT_FILE_BYTES, (source) => {
       const blocks: string[] = [];
       for (let position = 0; position < source.size; position += BLOCK_BYTES)
         blocks.push(digestOf(readBlock(source, position, buffer)));

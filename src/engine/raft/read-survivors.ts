@@ -3,8 +3,9 @@ import { basename, dirname, join } from 'node:path';
 import { SurvivingLog } from '../../control-plane/raft/surviving-log.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists, realDirectory } from '../../disk/durable.js';
-import { readSmallFile, withFile } from '../../disk/file-source.js';
+import { readSmallFile, withBoundedFile } from '../../disk/file-source.js';
 import { hasCode, isMediaError, isMissing } from '../../errors.js';
+import { MAX_RAFT_FILE_BYTES } from '../../format/raft/log-files.js';
 import { HashCache } from '../../format/raft/entry-hash.js';
 import { parseConfig, sharedSettings } from '../../format/raft/config.js';
 import { salvageSegment, salvageWal, type SalvageSink } from '../../format/raft/salvage-log.js';
@@ -91,7 +92,7 @@ export function salvageFile(
 ): void {
   const sink = sinks.get(uid);
   try {
-    withFile(disk, path, (file) => {
+    withBoundedFile(disk, path, MAX_RAFT_FILE_BYTES, (file) => {
       const source = new TolerantSource(file);
       if (path.endsWith('.wal')) salvageWal(source, sinks);
       else if (sink) salvageSegment(source, floorOf(snapshot), sink);

@@ -81,6 +81,7 @@ interface Extent {
 function indexedRows(bytes: Buffer): DetsRow[] {
   const slots = u32(bytes, AT.slots);
   const rows: DetsRow[] = [];
+  const rowStarts = new Set<number>();
   const extents: Extent[] = [];
   check(slots * 8 <= bytes.length);
   for (let slot = 0; slot < slots; slot++) {
@@ -89,7 +90,7 @@ function indexedRows(bytes: Buffer): DetsRow[] {
     const [size, start] = [u32(bytes, pair), u32(bytes, pair + 4)];
     if (size === 0 && start === 0) continue;
     check(u32(bytes, start) === size && u32(bytes, start + 4) === MAGIC.block);
-    const block = readBlock(bytes, start);
+    const block = readBlock(bytes, start, rowStarts);
     rows.push(...block);
     check(rows.length <= MAX_ROWS);
     // A row with a corrupt key is listed, but cannot be looked up.
@@ -131,13 +132,15 @@ function freeExtents(bytes: Buffer): Extent[] {
 
 function scannedRows(bytes: Buffer): DetsRow[] {
   const rows: DetsRow[] = [];
+  const rowStarts = new Set<number>();
   let at = bytes.indexOf(BLOCK_MAGIC, 4);
-  for (; at >= 0 && rows.length < MAX_ROWS; at = bytes.indexOf(BLOCK_MAGIC, at + 4)) {
+  for (let blocks = 0; at >= 0; at = bytes.indexOf(BLOCK_MAGIC, at + 4)) {
+    if (Math.max(++blocks, rowStarts.size) > MAX_ROWS) break;
     // Erlang stops at a block that could be valid, but ends after the file.
     const size = u32(bytes, at - 4);
     if (at - 4 + size > bytes.length && size <= REPAIR_CHUNK_BYTES) break;
     try {
-      rows.push(...readBlock(bytes, at - 4));
+      rows.push(...readBlock(bytes, at - 4, rowStarts));
     } catch (error) {
       if (!(error instanceof RaftFormatError)) throw error;
     }
@@ -145,14 +148,19 @@ function scannedRows(bytes: Buffer): DetsRow[] {
   return rows;
 }
 
-/** One corrupt row makes the whole block unusable. */
-function readBlock(bytes: Buffer, start: number): DetsRow[] {
+/**
+ * One corrupt row makes the whole block unusable.
+ *
+ * @param rowStarts the rows of earlier blocks. Blocks never share a row, so none is decoded twice.
+ */
+function readBlock(bytes: Buffer, start: number, rowStarts: Set<number>): DetsRow[] {
   const rows: DetsRow[] = [];
   const end = start + u32(bytes, start);
   for (let at = start + 8; at < end; at += u32(bytes, at)) {
     const size = u32(bytes, at);
     check(size > 4 && size <= MAX_ROW_BYTES && at + size <= Math.min(end, bytes.length));
-    check(bytes[at + 5] !== COMPRESSED && rows.length < MAX_BLOCK_ROWS);
+    check(bytes[at + 5] !== COMPRESSED && rows.length < MAX_BLOCK_ROWS && !rowStarts.has(at));
+    rowStarts.add(at);
     const term = decodeTerm(bytes.subarray(at + 4, at + size));
     const row = elementsOf(term);
     // Erlang refuses an atom that is not valid UTF-8.

@@ -12,6 +12,8 @@ export interface EntrySink {
   add(index: number, term: number, bytes: Buffer, dropsEarlier: boolean): void;
 }
 
+/** By default, `ra` starts a new WAL at 256 MB and a new segment at 64 MB. */
+export const MAX_RAFT_FILE_BYTES = 4 * 2 ** 30;
 const WINDOW_BYTES = 1024 * 1024;
 export const WAL = {
   magic: 'RAWA',

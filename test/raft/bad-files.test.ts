@@ -1,0 +1,45 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test, vi } from 'vitest';
+import { unpack } from '../../scripts/released/lines.mjs';
+import { parseDets } from '../../src/format/raft/dets.js';
+import { decodeTerm } from '../../src/format/raft/term.js';
+import { malachi } from '../helpers/cli/cli.js';
+import { fixtures } from '../helpers/clusters/golden.js';
+import { tempDirectory } from '../helpers/disk/temp.js';
+
+vi.mock(import('../../src/format/raft/term.js'), { spy: true });
+
+test('decodes each row of a DETS table at most once, even if rows look like blocks', () => {
+  const row = Buffer.from('00000014' + '8368016d00000008' + '7f7f7f7f12345678', 'hex');
+  const { rows, fault } = parseDets(Buffer.concat(Array<Buffer>(300).fill(row)));
+  expect([rows, fault]).toEqual([[], 'the header is corrupt']);
+  expect(decodeTerm).toHaveBeenCalledTimes(299);
+});
+
+const BAD_FILES: Readonly<Record<string, (path: string) => void>> = {
+  'a named pipe': (path) => execFileSync('mkfifo', [path]),
+  'a link to a device': (path) => symlinkSync('/dev/zero', path),
+  'a directory': (path) => mkdirSync(path),
+  'a sparse file of 1 TiB': (path) => {
+    writeFileSync(path, 'RAWA\x01');
+    truncateSync(path, 2 ** 40);
+  },
+};
+
+describe.each(Object.entries(BAD_FILES))('%s', (_, create) => {
+  test.each(['0000000000000009.wal', 'meta.dets', 'MALACHOWMGX11B8EAD/0000000000000001.segment'])(
+    'named %s is reported as damaged Raft state',
+    (name) => {
+      const cwd = tempDirectory();
+      unpack(join(fixtures, 'golden-raft/short/volumes.tar.gz'), cwd);
+      const path = join(cwd, 'n1/ra/malachi@n1', name);
+      rmSync(path, { force: true });
+      create(path);
+      const { status, stdout, stderr } = malachi(['diagnose', '.', '--json'], { cwd });
+      expect(status).toBe(1);
+      expect(stdout + stderr).toContain(name);
+    },
+  );
+});
