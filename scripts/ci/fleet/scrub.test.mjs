@@ -31,12 +31,19 @@ test('installs and starts the timer idempotently', async () => {
     ]);
 
     const run = await bed.play('scrub', args, environment);
-    assert.deepEqual([run.status, run.changed], [0, 4], run.text);
+    assert.deepEqual([run.status, run.changed], [0, 5], run.text);
     const settings = readFileSync(join(host, 'etc/malachi/scrub-n1.env'), 'utf8');
     const lines = ['NODE=malachi@n1', `LOG_ROOT=${host}/data`, 'MAX_RATE=50MiB', 'OPTIONS=', ''];
     assert.equal(settings, lines.join('\n'));
 
+    const service = join(units, 'malachi-scrub@.service');
+    const shipped = new URL('../../../deploy/systemd/malachi-scrub@.service', import.meta.url);
+    assert.equal(readFileSync(service, 'utf8'), readFileSync(shipped, 'utf8'));
+
+    // An installed unit keeps its user.
+    writeFileSync(service, readFileSync(service, 'utf8').replace(/^User=1000$/m, 'User=malachi'));
     const again = await bed.play('scrub', args, environment);
+    assert.match(readFileSync(service, 'utf8'), /^User=malachi$/m);
     assert.deepEqual([again.status, again.changed], [0, 0], again.text);
 
     // The scrub uses the metadata snapshot once it exists.

@@ -22,21 +22,19 @@
   register: malachi_metadata_secret
   no_log: true
 
-- name: Install the unit
-  ansible.builtin.copy:
-    src: '{{ malachi_scrub_units }}/malachi-metadata@.service'
-    dest: '{{ malachi_systemd_dir }}/'
-    mode: '0644'
-  register: malachi_metadata_unit
+- name: Install the metadata service
+  ansible.builtin.import_tasks: install-service.yml
+  vars:
+    malachi_service: malachi-metadata@.service
 
 - name: Start the service
   ansible.builtin.systemd:
     name: malachi-metadata@{{ malachi_metadata_instance }}.service
     enabled: true
     state: "{{ 'restarted' if malachi_metadata_is_new else 'started' }}"
-    daemon_reload: '{{ malachi_metadata_unit.changed }}'
+    daemon_reload: '{{ malachi_service_unit.changed }}'
   vars:
     malachi_metadata_is_new: >-
-      {{ malachi_metadata_settings.changed or malachi_metadata_secret.changed or malachi_metadata_unit.changed }}
+      {{ malachi_metadata_settings.changed or malachi_metadata_secret.changed or malachi_service_unit.changed }}
   # In check mode, systemd cannot query a unit that is not installed yet.
-  when: not (ansible_check_mode and malachi_metadata_unit.changed)
+  when: not (ansible_check_mode and malachi_service_unit.changed)
