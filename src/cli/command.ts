@@ -1,4 +1,4 @@
-import { Argument, Command } from 'commander';
+import { Argument, Command, type Option } from 'commander';
 import { addClusterOption } from './cluster.js';
 import type { Context } from './context.js';
 import { guideText, type Guide } from './guide.js';
@@ -21,6 +21,11 @@ export interface CommandSpec<Table extends OptionTable = OptionTable> extends Gu
   readonly takesTargets?: true | ((context: Context, operands: readonly string[]) => number);
   /** The command takes paths, which replace the nodes of a cluster file. */
   readonly takesPaths?: true;
+  /**
+   * The command changes no file, except for the paths given to the options in `outputs`. `check` runs
+   * such a command among the fixtures, and any other command in a temporary copy.
+   */
+  readonly readOnly?: { readonly outputs: readonly Option[] };
   /** @param operand the first positional argument; an array if the argument is variadic. */
   run(
     context: Context,
@@ -36,6 +41,7 @@ const LOCAL_TARGET =
 export class MalachiCommand extends Command {
   readonly guide: Guide;
   readonly reachesHosts: boolean;
+  readonly readOnly: CommandSpec['readOnly'];
   /** Returns the operands that name nodes. They come last. */
   readonly targets: () => string[];
   readonly hasPaths: () => boolean;
@@ -44,6 +50,7 @@ export class MalachiCommand extends Command {
     super(name);
     this.guide = spec;
     this.reachesHosts = spec.reachesHosts === true;
+    this.readOnly = spec.readOnly;
     this.summary(spec.summary).description(spec.description);
     if (spec.subcommands)
       this.addArgument(

@@ -19,7 +19,7 @@ const HELP_INTRO = `Start here to find problems and get recovery steps (changes 
 `;
 
 /** Commands that need every other command to be loaded. */
-const NEEDS_ALL_COMMANDS = ['help', 'completion'];
+const NEEDS_ALL_COMMANDS = ['help', 'completion', 'check'];
 
 /** Builds the program, loading only the command named in `argv` when possible. */
 export function buildProgram(context: Context, argv: readonly string[]): Promise<Command> {

@@ -1,9 +1,10 @@
 import { spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
+import { CONFINEMENT_VARIABLE } from '../disk/confined-disk.js';
 import { InvalidInputError, StorageError } from '../errors.js';
 import { isExecutable } from '../executable.js';
-import type { FinishedRun } from '../operations/check/run-case.js';
+import type { ConfinedRun, FinishedRun } from '../operations/check/run-case.js';
 import type { Context } from './context.js';
 
 /** Recursion limit, because a case may itself run `check`. */
@@ -26,8 +27,7 @@ const entry = isExecutable ? [] : [fileURLToPath(new URL('../../bin/malachi.js',
  */
 export async function spawnMalachi(
   context: Context,
-  args: readonly string[],
-  directory: string,
+  { args, directory, temporary }: ConfinedRun,
   timeoutSeconds: number,
 ): Promise<FinishedRun> {
   const depth = Number(process.env[DEPTH_VARIABLE] ?? OUTERMOST) + 1;
@@ -50,7 +50,13 @@ export async function spawnMalachi(
     return await new Promise<FinishedRun>((resolve, reject) => {
       const child = spawn(process.execPath, [...entry, ...args], {
         cwd: directory,
-        env: { ...process.env, FORCE_COLOR: '0', [DEPTH_VARIABLE]: String(depth) },
+        env: {
+          ...process.env,
+          FORCE_COLOR: '0',
+          [DEPTH_VARIABLE]: String(depth),
+          [CONFINEMENT_VARIABLE]: temporary ?? '',
+          ...(temporary !== null && { TMPDIR: temporary }),
+        },
         stdio: ['ignore', 'pipe', 'pipe'],
       });
       child.on('error', (error) => reject(startFailure(error)));

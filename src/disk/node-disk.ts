@@ -2,6 +2,7 @@ import * as fs from 'node:fs';
 import { resolve, dirname } from 'node:path';
 import { getSystemErrorMap, getSystemErrorName } from 'node:util';
 import { StorageError } from '../errors.js';
+import { confinedDisk, confinement } from './confined-disk.js';
 import type {
   DirectoryEntry,
   Disk,
@@ -26,8 +27,7 @@ const FLAGS: Record<OpenMode, number> = {
 /** The path of each open descriptor, for error messages. */
 const openPaths = new Map<number, string>();
 
-/** The real file system. */
-export const nodeDisk: Disk = {
+const systemDisk: Disk = {
   open: (path, mode, permissions = 0o600) => {
     const fd = withStorageError(path, () => openWaitingForLease(path, FLAGS[mode], permissions));
     openPaths.set(fd, path);
@@ -81,6 +81,10 @@ export const nodeDisk: Disk = {
       ? { kind: 'free' }
       : withStorageError(paths[0], () => checkLeases(paths, by)),
 };
+
+/** The real file system. */
+export const nodeDisk: Disk =
+  confinement === undefined ? systemDisk : confinedDisk(systemDisk, confinement);
 
 /**
  * statfs counts free space in fragments, but Node.js only exposes the block size. The two are equal

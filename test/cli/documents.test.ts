@@ -70,7 +70,7 @@ test.each(kinds)('reads %s in every supported encoding', (kind, textOf, argsOf) 
 test.each(Object.entries(encodings))('reads a case encoded as %s', (_, encode) => {
   const path = join(cwd, 'case.json');
   writeFileSync(path, encode(JSON.stringify({ args: ['explain', 'torn'], exit: 0 }, null, 2)));
-  expect(readCase(nodeDisk, path).args).toEqual(['explain', 'torn']);
+  expect(readCase(nodeDisk, path, () => []).args).toEqual(['explain', 'torn']);
 });
 
 test('accepts a metadata glob followed by a directory argument', () => {

@@ -1,7 +1,8 @@
 import { availableParallelism } from 'node:os';
-import { Argument } from 'commander';
+import { Argument, type Command } from 'commander';
 import { printResult, reportProblems, completeResult } from '../print-result.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandWrites } from '../../operations/check/case-file.js';
+import { MalachiCommand, type CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
 import { defaultOption, textOption, type ValuesOf } from '../options/kinds.js';
@@ -31,7 +32,7 @@ export const checkCommand: CommandSpec<typeof OPTIONS> = {
     'The command runs in that directory. Its exit code must equal "exit", and its output must ' +
       'contain "json": objects may have extra keys, but arrays must have the same length. A ' +
       'command that can write runs on a temporary copy of the directory and of the paths listed ' +
-      'in "copy".',
+      'in "copy". Any change outside that copy is refused, as is --apply on other hosts.',
   ],
   examples: [
     '$ malachi check ci/cases',
@@ -48,14 +49,38 @@ export const checkCommand: CommandSpec<typeof OPTIONS> = {
   run: runCheck,
 };
 
-async function runCheck(context: Context, options: Options, directory: string): Promise<void> {
+function writesOf(program: Command, name: string): CommandWrites {
+  const command = program.commands.find((one) => one.name() === name);
+  // Any other first word, such as `--`, may still precede a command.
+  if (!command)
+    return program
+      .createHelp()
+      .visibleOptions(program)
+      .some(({ long }) => long === name)
+      ? []
+      : 'anywhere';
+  if (!(command instanceof MalachiCommand)) return [];
+  return command.readOnly?.outputs.flatMap(({ long }) => long ?? []) ?? 'anywhere';
+}
+
+async function runCheck(
+  context: Context,
+  options: Options,
+  directory: string,
+  program: Command,
+): Promise<void> {
   const { check } = await import('../../operations/check/check.js');
   const { checkDocument, renderCheck } = await import('../../output/pages/check.js');
   const { spawnMalachi } = await import('../spawn-malachi.js');
   const { disk, onInterrupt } = context;
   const { filter, junit, timeoutSeconds } = options;
   const result = await check(
-    { disk, onInterrupt, run: (args, place) => spawnMalachi(context, args, place, timeoutSeconds) },
+    {
+      disk,
+      onInterrupt,
+      writesOf: (name) => writesOf(program, name),
+      run: (run) => spawnMalachi(context, run, timeoutSeconds),
+    },
     directory,
     {
       jobs: availableParallelism(),

@@ -27,6 +27,7 @@ export const compareCommand: CommandSpec<typeof OPTIONS> = {
   takesTargets: true,
   reachesHosts: true,
   options: OPTIONS,
+  readOnly: { outputs: [] },
   notes: [
     'Each segment gets the first verdict that applies: damaged, trailing_garbage, missing, ' +
       'empty, extra, lagging, length_mismatch, content, benign (same records, different file ' +

@@ -12,6 +12,7 @@ export const completionCommand: CommandSpec<typeof TEXT_OPTIONS> = {
   description: 'Prints a script that completes commands, flags and paths.',
   argument: new Argument('<shell>', 'the shell').choices(Object.keys(SCRIPTS)),
   options: TEXT_OPTIONS,
+  readOnly: { outputs: [] },
   examples: [
     '$ source <(malachi completion bash)      # in ~/.bashrc',
     '$ source <(malachi completion zsh)       # in ~/.zshrc, after compinit',

@@ -66,6 +66,7 @@ export const dumpCommand: CommandSpec<typeof OPTIONS> = {
   takesPaths: true,
   reachesHosts: true,
   options: OPTIONS,
+  readOnly: { outputs: [] },
   notes: [
     'A time is ISO 8601 (2026-01-31 or 2026-01-31T09:30:00+01:00; UTC if it has no zone) or ' +
       'an epoch time (1769848200s, or milliseconds). Producers set timestamps, which can be out of order, so every record ' +

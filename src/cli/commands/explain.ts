@@ -23,6 +23,7 @@ export const explainCommand: CommandSpec<typeof OPTIONS> = {
     'a state, verdict, outcome, error code, JSON key or segment name',
   ),
   options: OPTIONS,
+  readOnly: { outputs: [] },
   examples: [
     '$ malachi explain                    # list all terms',
     '$ malachi explain rot                # meaning, effect and remedy',

@@ -41,6 +41,7 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
   takesPaths: true,
   reachesHosts: true,
   options: OPTIONS,
+  readOnly: { outputs: [] },
   notes: [
     'A file given directly may have any name ending in .log. If the name is not a base ' +
       'offset, the offset of the first record is used.',

@@ -55,6 +55,7 @@ export const inventoryCommand: CommandSpec<typeof OPTIONS> = {
     'can run on a host where the directories are not mounted. With --records, also includes ' +
     'record digests for comparing replicas. The output is always JSON. Nothing is changed.',
   options: OPTIONS,
+  readOnly: { outputs: [OPTIONS.out] },
   examples: [
     '$ malachi inventory --node malachi@n1=/var/lib/malachi/log > n1.json',
     '$ malachi plan-overrun --metadata topics.json --inventory n1.json --inventory n2.json',

@@ -30,6 +30,7 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
   takesTargets: true,
   reachesHosts: true,
   options: OPTIONS,
+  readOnly: { outputs: [] },
   examples: [
     '$ malachi plan-overrun n{1,2,3}:/var/lib/malachi',
     '$ malachi plan-overrun --metadata topics.json --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2',

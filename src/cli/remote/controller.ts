@@ -1,4 +1,6 @@
+import { confinement, outsideCopy } from '../../disk/confined-disk.js';
 import { connect } from '../../network/connection.js';
+import { hasOption } from '../../policy/common/command-call.js';
 import type { Controller } from '../../remote/transport/host.js';
 import type { Context } from '../context.js';
 import type { ProgressOptions } from '../options/common.js';
@@ -10,9 +12,11 @@ export function controllerOf(
   options: HostOptions & ProgressOptions & { readonly jobs?: number | null },
 ): Controller {
   const { disk, output, onInterrupt } = context;
+  // The confined disk cannot stop an agent, so a case that applies changes reaches no host.
+  const staysLocal = confinement !== undefined && hasOption(context.call, '--apply');
   return {
     disk,
-    connect,
+    connect: staysLocal ? refuseConnection : connect,
     version: buildVersion(disk),
     jobs: context.threads(options.jobs ?? null),
     parallel: options.parallel,
@@ -21,6 +25,10 @@ export function controllerOf(
     progress: context.progress(options),
     note: (text) => output.note(text),
   };
+}
+
+function refuseConnection(argv: readonly string[]): never {
+  throw outsideCopy(argv.join(' '));
 }
 
 /** Whether the metadata was given on the command line or found beside the log directories. */

@@ -16,22 +16,32 @@ export interface CheckCase {
   readonly copy: readonly string[];
   /** Run in a temporary copy of the case, because the command may modify files. */
   readonly inCopy: boolean;
+  /** For a case that runs in its own directory, the arguments to redirect to a temporary copy. */
+  readonly outputs: readonly OutputArgument[];
+}
+
+/** `args[index]` is `prefix` followed by `path`. */
+interface OutputArgument {
+  readonly index: number;
+  readonly prefix: string;
+  readonly path: string;
 }
 
 const CASE_FILE_LIMIT_BYTES = 64 * 1024 * 1024;
 const KEYS = ['description', 'args', 'exit', 'json', 'copy'];
 
-/** Commands that are read-only with any options. */
-const READING_COMMANDS = new Set([
-  ...['inspect', 'compare', 'dump', 'inventory', 'plan-overrun'],
-  ...['explain', 'completion', 'help', '--help', '--version'],
-]);
+/** Where a command can write: anywhere, or only to the values of these options. */
+export type CommandWrites = 'anywhere' | readonly string[];
 
 /**
  * @throws InvalidInputError with the JSON pointer of the invalid value.
  * @throws StorageError if the file cannot be read.
  */
-export function readCase(disk: Disk, path: string): CheckCase {
+export function readCase(
+  disk: Disk,
+  path: string,
+  writesOf: (command: string) => CommandWrites,
+): CheckCase {
   const text = documentText(path, readSmallFile(disk, path, CASE_FILE_LIMIT_BYTES));
   const node = parseJson(path, text);
   if (isDeep(node.value)) throw node.error(`JSON nested at most ${MAX_DEPTH} levels deep`);
@@ -44,14 +54,18 @@ export function readCase(disk: Disk, path: string): CheckCase {
     if (String(element.value).includes('\0')) throw element.error('a string without NUL');
   }
   const copy = optional(node, 'copy', (field) => readStrings(field, 'an array of paths'), []);
-  const inCopy = copy.length > 0 || !READING_COMMANDS.has(command);
-  if (inCopy) rejectEscapingPaths(node.field('args'));
+  const writes = writesOf(command);
+  const inCopy = copy.length > 0 || writes === 'anywhere';
+  const outputs = inCopy ? [] : outputsAmong(args, writes);
+  for (const [index, element] of [...node.field('args').elements('an array')].entries())
+    if (inCopy || outputs.some((output) => output.index === index)) rejectEscapingPath(element);
   return {
     args,
     exit: numberIn(node.field('exit'), 0, 255),
     json: node.field('json').value,
     copy,
     inCopy,
+    outputs,
   };
 }
 
@@ -62,13 +76,22 @@ function readStrings(node: JsonNode, expectation: string): string[] {
   });
 }
 
-/** Rejects paths that would let a command write outside the temporary copy. */
-function rejectEscapingPaths(args: JsonNode): void {
-  for (const element of args.elements('an array')) {
-    for (const part of String(element.value).split('=')) {
-      if (isAbsolute(part) || normalize(part).split(sep).includes('..')) {
-        throw element.error('a path inside the case directory (use "copy" to add other files)');
-      }
+function outputsAmong(args: readonly string[], flags: readonly string[]): OutputArgument[] {
+  return args.flatMap((word, index) => {
+    const prefix = flags.includes(args[index - 1] ?? '')
+      ? ''
+      : flags.map((flag) => `${flag}=`).find((start) => word.startsWith(start));
+    if (prefix === undefined) return [];
+    const path = word.slice(prefix.length);
+    return path === '' || path === '-' ? [] : { index, prefix, path };
+  });
+}
+
+/** Rejects an argument that leads out of the temporary copy. */
+function rejectEscapingPath(argument: JsonNode): void {
+  for (const part of String(argument.value).split('=')) {
+    if (isAbsolute(part) || normalize(part).split(sep).includes('..')) {
+      throw argument.error('a path inside the case directory (use "copy" to add other files)');
     }
   }
 }

@@ -82,7 +82,11 @@ async function runOne(tools: CheckTools, place: FoundCase): Promise<CaseReport> 
   const startMs = monotonicMs();
   const elapsedMs = (): number => Math.round(monotonicMs() - startMs);
   try {
-    const run = await runCase(tools, place, readCase(tools.disk, join(directory, CASE_FILE)));
+    const run = await runCase(
+      tools,
+      place,
+      readCase(tools.disk, join(directory, CASE_FILE), tools.writesOf),
+    );
     const passed = run.exit.expected === run.exit.found && run.differences.length === 0;
     const status = passed ? 'passed' : 'failed';
     return { name, status, elapsedMs: elapsedMs(), ...run };

@@ -3,10 +3,10 @@ import { parseJson } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
 import { bestEffort, pathExists } from '../../disk/durable.js';
 import { copyTree, makeTemporaryDirectory, removeTree } from '../../disk/tree.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, isStorageError, orNull } from '../../errors.js';
 import { missingFrom, type Difference } from '../../policy/common/json-containment.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
-import type { CheckCase } from './case-file.js';
+import type { CheckCase, CommandWrites } from './case-file.js';
 import { CASE_FILE, type FoundCase } from './find-cases.js';
 
 /** The output of one `malachi` invocation. */
@@ -17,10 +17,19 @@ export interface FinishedRun {
   readonly stderr: string;
 }
 
+export interface ConfinedRun {
+  readonly args: readonly string[];
+  /** The working directory. */
+  readonly directory: string;
+  /** The only directory in which the command may change files, with links resolved. */
+  readonly temporary: string | null;
+}
+
 export interface CheckTools {
   readonly disk: Disk;
-  /** Runs `malachi` in a directory and waits for it to exit. */
-  readonly run: (args: readonly string[], directory: string) => Promise<FinishedRun>;
+  readonly writesOf: (command: string) => CommandWrites;
+  /** Runs `malachi` and waits for it to exit. */
+  readonly run: (run: ConfinedRun) => Promise<FinishedRun>;
   readonly onInterrupt: OnInterrupt;
 }
 
@@ -37,18 +46,24 @@ export async function runCase(
   place: FoundCase,
   checkCase: CheckCase,
 ): Promise<CaseRun> {
-  if (!checkCase.inCopy)
-    return evaluateRun(checkCase, await tools.run(checkCase.args, place.directory));
   const { disk } = tools;
-  const temporary = makeTemporaryDirectory(disk);
+  const { args, inCopy, outputs } = checkCase;
+  const needsCopy = inCopy || outputs.length > 0;
+  const makeTemporary = (): string => disk.realPath(makeTemporaryDirectory(disk));
+  // A reading command rarely needs scratch space, so it also runs where nothing is writable.
+  const temporary = needsCopy ? makeTemporary() : orNull(makeTemporary, isStorageError);
+  const run = async (words: readonly string[], directory: string): Promise<CaseRun> =>
+    evaluateRun(checkCase, await tools.run({ args: words, directory, temporary }));
+  if (temporary === null) return run(args, place.directory);
   const remove = (): void => removeTree(disk, temporary);
   const release = tools.onInterrupt(() => bestEffort(remove));
   try {
-    const directory = join(temporary, 'case');
-    copyTree(disk, place.directory, directory);
-    for (const path of checkCase.copy)
-      copyInto(disk, join(place.directory, path), directory, place);
-    return evaluateRun(checkCase, await tools.run(checkCase.args, directory));
+    const copy = join(temporary, 'case');
+    if (needsCopy) copyTree(disk, place.directory, copy);
+    for (const path of checkCase.copy) copyInto(disk, join(place.directory, path), copy, place);
+    const words = [...args];
+    for (const { index, prefix, path } of outputs) words[index] = prefix + join(copy, path);
+    return await run(words, inCopy ? copy : place.directory);
   } finally {
     release();
     remove();

@@ -145,6 +145,11 @@ export const errorCodes: ExplanationGroup = {
       'malachi does not write through links. Specify the real path.',
     ),
     code(
+      'ECONFINED',
+      'a test case tried to change a file or host outside its temporary copy',
+      'malachi check never changes other files. Use local, relative paths in the case and its files.',
+    ),
+    code(
       'EPIECE',
       'a quarantine entry is incomplete or corrupt',
       'A file is missing or does not match the manifest. Nothing was restored.',

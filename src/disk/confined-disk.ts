@@ -1,0 +1,44 @@
+/*
+ * `malachi check` confines each command that it runs. Arguments alone cannot show where a command
+ * writes, because cluster files, plans, quarantine entries and links also name paths.
+ */
+import { basename, dirname, join, sep } from 'node:path';
+import { RefusedError } from '../errors.js';
+import type { Disk } from './disk.js';
+
+/** Names the only directory in which this process may change files. If empty, there is none. */
+export const CONFINEMENT_VARIABLE = 'MALACHI_CHECK_DIRECTORY';
+
+/** The value of that variable; `undefined` unless `check` started this process. */
+export const confinement = process.env[CONFINEMENT_VARIABLE];
+
+export function outsideCopy(subject: string): RefusedError {
+  return new RefusedError(
+    'ECONFINED',
+    `${subject}: refused, malachi check changes only its temporary copy of the case. Use local, relative paths, and list the files in "copy"`,
+  );
+}
+
+/**
+ * Returns a disk that refuses every change outside a directory.
+ *
+ * @param directory a path without links, or `''` to refuse every change.
+ */
+export function confinedDisk(disk: Disk, directory: string): Disk {
+  // No call that changes a file follows a link in the last component of its path.
+  const inside = (path: string): string => {
+    const real = join(disk.realPath(dirname(path)), basename(path));
+    if (directory === '' || !real.startsWith(directory + sep)) throw outsideCopy(path);
+    return path;
+  };
+  return {
+    ...disk,
+    open: (path, mode, permissions) =>
+      disk.open(mode === 'read' ? path : inside(path), mode, permissions),
+    symbolicLink: (target, path) => disk.symbolicLink(target, inside(path)),
+    rename: (from, to) => disk.rename(inside(from), inside(to)),
+    unlink: (path) => disk.unlink(inside(path)),
+    makeDirectory: (path, permissions) => disk.makeDirectory(inside(path), permissions),
+    removeDirectory: (path) => disk.removeDirectory(inside(path)),
+  };
+}
