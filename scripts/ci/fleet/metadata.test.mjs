@@ -53,7 +53,10 @@ test('installs the service idempotently, with a password file that only root can
     PATH: `${fileURLToPath(new URL('bin', import.meta.url))}:${process.env.PATH}`,
     SYSTEMD_ROOT: host,
   };
+  // A new unit takes the user of the scrub, which reads its snapshot.
+  writeFileSync(join(units, 'malachi-scrub@.service'), '[Service]\nUser=malachi\n');
   const run = await bed.play('metadata', args, environment);
+  assert.match(readFileSync(join(units, 'malachi-metadata@.service'), 'utf8'), /^User=malachi$/m);
   assert.deepEqual([run.status, run.changed], [0, 5], run.text);
   const password = join(host, 'etc/malachi/metadata-n1.password');
   assert.equal(readFileSync(password, 'utf8'), 'Persimmon\n');

@@ -1,7 +1,7 @@
 ---
 namespace: malachi
 name: kit
-version: 1.1.0
+version: 1.1.1
 readme: README.md
 authors:
   - The malachi-kit maintainers

@@ -1,11 +1,11 @@
 ---
 # Installs the unit malachi_service. An installed unit keeps its user, who owns its state. A new unit
 # takes the user of the other one, because the scrub reads the metadata service's snapshot.
-- name: Read the users of the installed units
+- name: Read the users of the installed units # noqa: command-instead-of-module
   ansible.builtin.command:
     argv: [sed, -n, 's/^User=//p', '{{ malachi_systemd_dir }}/{{ item }}']
     removes: '{{ malachi_systemd_dir }}/{{ item }}'
-  loop: "{{ [malachi_service, 'malachi-scrub@.service', 'malachi-metadata@.service'] | unique }}"
+  loop: "{{ [malachi_service, 'malachi-scrub@.service', 'malachi-metadata@.service'] }}"
   register: malachi_service_users
   check_mode: false
   changed_when: false
