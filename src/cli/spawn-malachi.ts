@@ -54,8 +54,9 @@ export async function spawnMalachi(
           ...process.env,
           FORCE_COLOR: '0',
           [DEPTH_VARIABLE]: String(depth),
-          [CONFINEMENT_VARIABLE]: temporary ?? '',
-          ...(temporary !== null && { TMPDIR: temporary }),
+          ...(temporary === null
+            ? { [CONFINEMENT_VARIABLE]: '' }
+            : { [CONFINEMENT_VARIABLE]: temporary, TMPDIR: temporary }),
         },
         stdio: ['ignore', 'pipe', 'pipe'],
       });

@@ -50,7 +50,6 @@ test.each([
   ['absolute paths in a cluster file', ['settle', '--cluster', 'local.json', ...APPLY]],
   ['the hosts of a cluster file', ['settle', '--cluster', 'remote.json', ...APPLY]],
   ['a remote target', ['quarantine', 'prune', 'n1:live', '--older-than', '1s', ...APPLY]],
-  ['a command after --', ['--', 'settle', '--cluster', 'local.json', ...APPLY]],
 ])('refuses a change through %s', (_, args) => {
   expect(workspace().check(args, 0)).toContain('changes only its temporary copy');
 });

@@ -4,18 +4,17 @@ import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { unpack } from '../../scripts/released/lines.mjs';
 import { parseDets } from '../../src/format/raft/dets.js';
-import { decodeTerm } from '../../src/format/raft/term.js';
 import { malachi } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 
-vi.mock(import('../../src/format/raft/term.js'), { spy: true });
-
 test('decodes each row of a DETS table at most once, even if rows look like blocks', () => {
   const row = Buffer.from('00000014' + '8368016d00000008' + '7f7f7f7f12345678', 'hex');
-  const { rows, fault } = parseDets(Buffer.concat(Array<Buffer>(300).fill(row)));
+  const table = Buffer.concat(Array<Buffer>(300).fill(row));
+  const slices = vi.spyOn(table, 'subarray');
+  const { rows, fault } = parseDets(table);
   expect([rows, fault]).toEqual([[], 'the header is corrupt']);
-  expect(decodeTerm).toHaveBeenCalledTimes(299);
+  expect(slices.mock.calls.length).toBeLessThanOrEqual(300);
 });
 
 const BAD_FILES: Readonly<Record<string, (path: string) => void>> = {

@@ -78,7 +78,7 @@ function readStrings(node: JsonNode, expectation: string): string[] {
 
 function outputsAmong(args: readonly string[], flags: readonly string[]): OutputArgument[] {
   return args.flatMap((word, index) => {
-    const prefix = flags.includes(args[index - 1] ?? '')
+    const prefix = flags.some((flag) => flag === args[index - 1])
       ? ''
       : flags.map((flag) => `${flag}=`).find((start) => word.startsWith(start));
     if (prefix === undefined) return [];
