@@ -6,7 +6,7 @@
 import * as v from 'valibot';
 import { parseJson } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
-import { bestEffort, replaceFile } from '../../disk/durable.js';
+import { bestEffort, removeIfExists, replaceFile } from '../../disk/durable.js';
 import { readText } from '../../engine/cluster/metadata.js';
 import { isExpected, orNull } from '../../errors.js';
 
@@ -28,7 +28,7 @@ export function appliedFileOf(planPath: string): string {
   return `${planPath}.applied`;
 }
 
-/** Empty if the plan was undone everywhere; `null` if there is no record. */
+/** `null` if there is no record: the plan is unapplied or undone, or version 0.2.0 applied it. */
 export function readAppliedPlaces(disk: Disk, planPath: string, id: string): AppliedPlace[] | null {
   const path = appliedFileOf(planPath);
   const value = orNull(() => parseJson(path, readText(disk, path)).value, isExpected);
@@ -50,6 +50,7 @@ export function recordAppliedPlaces(
   if (changed.length === 0 || (goal === 'undo' && !recorded)) return;
   const others = (recorded ?? []).filter((old) => !changed.some((one) => isSamePlace(old, one)));
   const places = goal === 'apply' ? [...others, ...changed] : others;
+  if (places.length === 0) return bestEffort(() => removeIfExists(disk, appliedFileOf(path)));
   const text = `${JSON.stringify({ schema: SCHEMA, plan: id, places }, null, 2)}\n`;
   bestEffort(() => replaceFile(disk, appliedFileOf(path), Buffer.from(text)));
 }

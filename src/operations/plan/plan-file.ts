@@ -128,7 +128,7 @@ export function writePlanFile(
   const isNeeded =
     previous &&
     previous.id !== plan.id &&
-    (Boolean(readAppliedPlaces(disk, path, previous.id)?.length) || !isUnapplied(previous, plan));
+    (readAppliedPlaces(disk, path, previous.id) !== null || !isUnapplied(previous, plan));
   const keptAs = isNeeded ? keptPath(path, previous.id) : null;
   if (previous && keptAs !== null) omitSaved(previous, path, keptAs);
 
