@@ -39,7 +39,6 @@ const NODES = [
   'engine/cluster/volumes',
   'engine/cluster/blank-volume',
   'engine/cluster/ownership',
-  'policy/plan/segment-options',
   'cli/raft/metadata-source',
   'engine/cluster/metadata',
   'engine/raft/raft-positions',
@@ -64,6 +63,7 @@ const COMPARE = [
   'operations/compare/compare-copies',
   'engine/inventory/entry-texts',
   'policy/model/need',
+  'policy/plan/segment-options',
   'policy/metadata/consumer-gaps',
   'output/diagnosis/needs',
 ].map(source);
