@@ -2,7 +2,6 @@
  * Reaches a host by running `PREFIX malachi agent` once per request. All parameters travel on stdin,
  * because ssh splits its arguments again and other prefixes do not.
  */
-import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Procedure } from '../agent/agent.js';
 import type { GenericSchema } from 'valibot';
@@ -27,7 +26,7 @@ import {
   protocolError,
 } from './frames.js';
 import type { Controller, Host, Transfer } from './host.js';
-import { posixWord } from '../../basics/safe-text.js';
+import { hostCommand } from './host-command.js';
 import { describeFailure, wasDropped, type Failure } from './host-failure.js';
 
 const SCHEMAS: { [Kind in RequestKind]: GenericSchema<unknown, Responses[Kind]> } = RESPONSES;
@@ -39,26 +38,7 @@ const RETRY_DELAY_MS = 500;
 
 export function remoteHost(controller: Controller, target: Target, access: HostAccess): Host {
   const { version, timeoutSeconds, onInterrupt } = controller;
-  if ('ssh' in access && /(^|@)-/.test(access.ssh))
-    throw new InvalidInputError(
-      `${access.ssh}: expected an SSH destination, found a name that starts with "-" like an option`,
-    );
-  // ssh passes its arguments to a shell, also when it is part of a prefix.
-  const prefix =
-    'ssh' in access
-      ? ['ssh', access.ssh, posixWord(access.program)]
-      : [...access.exec, access.program];
-  const usesShell = prefix.some((word) => basename(word) === 'ssh');
-  const commandLine = ([, ...args]: readonly string[]): string[] => [
-    ...prefix,
-    ...(usesShell ? args.map(posixWord) : args),
-  ];
-  // A terminal would alter the data, and the ssh configuration may request one.
-  const argv = commandLine(['malachi', 'agent']).toSpliced(
-    1,
-    0,
-    ...('ssh' in access ? ['-T'] : []),
-  );
+  const { argv, commandLine } = hostCommand(access);
   const attempt = async (request: Buffer, transfer: Transfer): Promise<Response> => {
     const connection = controller.connect(argv, timeoutSeconds);
     const unregister = onInterrupt(() => connection.kill());
