@@ -115,7 +115,11 @@ function discardedAt(
   });
 }
 
-test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST + index)))(
+const SEEDS = Array.from({ length: CLUSTERS }, (_, index) => FIRST + index);
+/** In this cluster, the preferred copy also has a foreign frame, which no choice keeps. */
+const FOREIGN_FRAME = 148;
+
+test.each(casesOfTier([...new Set([FOREIGN_FRAME, ...SEEDS])]))(
   'a plan and repair agree under random options: cluster %i',
   async (seed) => {
     const [local, hosts] = [clusterOf(seed), hostsOf(clusterOf(seed))];

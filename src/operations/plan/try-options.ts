@@ -96,12 +96,12 @@ const UNREPAIRED = ['incomplete', 'conflict', 'refused', 'failed', 'stale'];
 function keptOn(
   node: string,
   offsets: readonly OffsetRange[],
-  { startOffset, endOffset, copies, filled, unproven = [] }: RepairedSegment,
+  { startOffset, endOffset, copies, filled, unverified = [] }: RepairedSegment,
 ): OffsetRange[] {
   if (startOffset === null || endOffset === null) return [];
   const replaced = [
     ...copies.flatMap(({ replica, taken }) => (replica === node ? taken.map(rangeOf) : [])),
-    ...unproven.flatMap((one) => (!one.kept && one.nodes.includes(node) ? one.offsets : [])),
+    ...unverified.filter((frames) => frames.in === node).map(rangeOf),
     ...filled,
   ];
   const within = intersectRanges(offsets, { first: startOffset, last: endOffset - 1n });
