@@ -1,5 +1,5 @@
 import { Argument, Command, type Option } from 'commander';
-import { addClusterOption } from './cluster.js';
+import { addClusterOption } from './cluster-file.js';
 import type { Context } from './context.js';
 import { guideText, type Guide } from './guide.js';
 import { readOptions, type OptionTable, type ValuesOf } from './options/kinds.js';

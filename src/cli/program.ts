@@ -4,7 +4,7 @@ import { sumOf } from '../basics/lists.js';
 import { InvalidInputError } from '../errors.js';
 import { nearest } from '../policy/common/nearest.js';
 import { safeText } from '../basics/safe-text.js';
-import { applyCluster } from './cluster.js';
+import { applyCluster } from './cluster-file.js';
 import { commandGroups, commandTable, HELP_GROUP } from './command-table.js';
 import { MalachiCommand } from './command.js';
 import { statOf, type Context } from './context.js';

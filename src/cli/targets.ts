@@ -13,7 +13,7 @@ import type { NodeRoot } from '../engine/cluster/nodes.js';
 import { nodeOfVolume } from '../engine/cluster/volumes.js';
 import { InvalidInputError } from '../errors.js';
 import { remoteTargetOf } from './places.js';
-import { reachesHosts } from './cluster.js';
+import { reachesHosts } from './cluster-file.js';
 import { statOf, type Context } from './context.js';
 import { HOST_OPTIONS } from './options/hosts.js';
 import { readOptions } from './options/kinds.js';

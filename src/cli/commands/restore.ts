@@ -4,7 +4,7 @@ import { InvalidInputError } from '../../errors.js';
 import { count } from '../../output/words.js';
 import { completeResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
-import { remoteNodesError } from '../cluster.js';
+import { remoteNodesError } from '../cluster-file.js';
 import { statOf, type Context } from '../context.js';
 import { PLAN_QUARANTINE, applyOptions } from '../options/changing.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
