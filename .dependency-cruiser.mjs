@@ -1,6 +1,7 @@
 /** The folders of src/policy, lowest first. Each may import only the folders before it. */
 const POLICY_LAYERS = [
   'common',
+  'naming',
   'changes',
   'seal',
   'model',

@@ -1,11 +1,22 @@
-import type { EventEmitter } from 'node:events';
+/* Takes the options that the command line leaves out from the cluster file. */
 import { dirname, isAbsolute, join } from 'node:path';
 import { Option, type Command } from 'commander';
 import { itemAt } from '../basics/lists.js';
 import type { ClusterFile } from '../control-plane/cluster-file.js';
 import { InvalidInputError } from '../errors.js';
 import { parseSegmentName } from '../format/layout/names.js';
+import type { GivenOption } from '../policy/common/command-call.js';
 import type { Context } from './context.js';
+
+/** A parsed command, as far as its cluster is concerned. */
+export interface ClusterCommand extends Command {
+  readonly reachesHosts: boolean;
+  /** Returns the operands that name nodes. They come last. */
+  readonly targets: () => string[];
+  readonly hasPaths: () => boolean;
+  /** The nodes of the command's plan, if it takes one. */
+  readonly plannedNodes: () => Promise<string[] | undefined>;
+}
 
 /** Options that a cluster file can supply, keyed by commander's attribute name. */
 const FILE_OPTIONS = {
@@ -39,45 +50,37 @@ export function addClusterOption(command: Command): void {
   );
 }
 
-/** Fills in options from the cluster file unless they were given on the command line. */
-export async function applyCluster(
-  context: Context,
-  command: Command,
-  hasTargets: boolean,
-): Promise<void> {
+/**
+ * @returns the values by commander's attribute name, all options of the call, and how to reach the remote
+ *   nodes; `null` if no cluster file applies.
+ */
+export async function readClusterOptions(context: Context, command: ClusterCommand) {
   const path = command.getOptionValue('cluster') as string | undefined;
-  if (path === undefined || path === '' || !needsClusterFile(command)) return;
+  if (path === undefined || path === '' || !needsClusterFile(command)) return null;
   const { readClusterFile } = await import('../control-plane/cluster-file.js');
   const { readText } = await import('../engine/cluster/metadata.js');
-  const text = readText(context.disk, path);
-  const baseDirectory = context.isPipe(path) ? '.' : dirname(path);
-  const file = readClusterFile({ name: path, text });
-  const cluster = resolvePaths(file, baseDirectory);
-  const { options = [] } = context.call;
-  const callOptions = options.filter(({ flag }) => flag !== '--cluster');
-  const unsetOptions = (Object.keys(FILE_OPTIONS) as FileOption[]).filter((name) => {
-    return (
-      command.options.some(({ long }) => long === FILE_OPTIONS[name].flag) &&
-      !isOverridden(command, name, hasTargets)
+  const file = readClusterFile({ name: path, text: readText(context.disk, path) });
+  const cluster = resolvePaths(file, context.isPipe(path) ? '.' : dirname(path));
+  const hasTargets = command.targets().length > 0 || command.hasPaths();
+  const options: GivenOption[] = (context.call.options ?? []).filter(
+    ({ flag }) => flag !== '--cluster',
+  );
+  const values: Record<string, unknown> = {};
+  for (const name of Object.keys(FILE_OPTIONS) as FileOption[]) {
+    const { flag, textsOf } = FILE_OPTIONS[name];
+    const option = command.options.find(({ long }) => long === flag);
+    if (!option || isOverridden(command, name, hasTargets)) continue;
+    const texts = textsOf(cluster);
+    options.push(...texts.map((value) => ({ flag, value, cluster: path })));
+    values[name] = texts.reduce<unknown>(
+      (previous, text) => (option.parseArg ? option.parseArg(text, previous) : text),
+      command.getOptionValue(name),
     );
-  });
-  if (unsetOptions.includes('node') && cluster.hosts.size > 0) {
-    if (!reachesHosts(command)) throw remoteNodesError(command.name(), path, cluster.hosts);
-    context.hosts = cluster.hosts;
-    if (unsetOptions.includes('quarantine')) context.remoteQuarantine = file.quarantine;
   }
-  for (const { flag, textsOf } of unsetOptions.map((name) => FILE_OPTIONS[name])) {
-    for (const value of textsOf(cluster)) {
-      // Emit the option event so that the value is parsed and validated like a typed one.
-      (command as Command & EventEmitter).emit(`option:${flag.slice(2)}`, value);
-      callOptions.push({ flag, value, cluster: path });
-    }
-  }
-  context.call = { ...context.call, options: callOptions };
-}
-
-export function reachesHosts(command: Command): boolean {
-  return 'reachesHosts' in command && command.reachesHosts === true;
+  if (!('node' in values) || file.hosts.size === 0) return { values, options };
+  if (!command.reachesHosts) throw remoteNodesError(command.name(), path, file.hosts);
+  const remoteQuarantine = 'quarantine' in values ? file.quarantine : null;
+  return { values, options, remote: { hosts: file.hosts, remoteQuarantine } };
 }
 
 /** A remote path must never be opened locally, where it may belong to another node. */

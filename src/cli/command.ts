@@ -1,8 +1,13 @@
 import { Argument, Command, type Option } from 'commander';
-import { addClusterOption } from './cluster-file.js';
+import { addClusterOption, type ClusterCommand } from './cluster-file.js';
+import type { Cluster } from '../operations/cluster/cluster.js';
 import type { Context } from './context.js';
 import { guideText, type Guide } from './guide.js';
 import { readOptions, type OptionTable, type ValuesOf } from './options/kinds.js';
+import { resolveInputs } from './resolve-inputs.js';
+
+/** What a command receives: the values of its options, and the cluster that they name. */
+export type CommandOptions<Table> = ValuesOf<Table> & { readonly cluster: Cluster };
 
 /** Defines a command. Its parser, help, completions and man page are generated from this. */
 export interface CommandSpec<Table extends OptionTable = OptionTable> extends Guide {
@@ -19,6 +24,8 @@ export interface CommandSpec<Table extends OptionTable = OptionTable> extends Gu
    * operands precede the targets.
    */
   readonly takesTargets?: true | ((context: Context, operands: readonly string[]) => number);
+  /** The first operand is a plan, whose nodes the targets supply. */
+  readonly takesPlan?: true;
   /** The command takes paths, which replace the nodes of a cluster file. */
   readonly takesPaths?: true;
   /**
@@ -29,7 +36,7 @@ export interface CommandSpec<Table extends OptionTable = OptionTable> extends Gu
   /** @param operand the first positional argument; an array if the argument is variadic. */
   run(
     context: Context,
-    options: ValuesOf<Table>,
+    options: CommandOptions<Table>,
     operand: unknown,
     program: Command,
   ): Promise<void>;
@@ -38,13 +45,13 @@ export interface CommandSpec<Table extends OptionTable = OptionTable> extends Gu
 const LOCAL_TARGET =
   'a volume (with log/ and ra/), a log directory, or a directory with one of these per node';
 
-export class MalachiCommand extends Command {
+export class MalachiCommand extends Command implements ClusterCommand {
   readonly guide: Guide;
   readonly reachesHosts: boolean;
   readonly readOnly: CommandSpec['readOnly'];
-  /** Returns the operands that name nodes. They come last. */
   readonly targets: () => string[];
   readonly hasPaths: () => boolean;
+  readonly plannedNodes: () => Promise<string[] | undefined>;
 
   constructor(name: string, spec: CommandSpec, context: Context, program: Command) {
     super(name);
@@ -75,11 +82,17 @@ export class MalachiCommand extends Command {
           );
     this.hasPaths = () =>
       spec.takesPaths === true && this.args.length >= this.registeredArguments.length;
+    this.plannedNodes = async () => {
+      if (!spec.takesPlan) return undefined;
+      const { readPlanFile } = await import('../operations/plan/plan-file.js');
+      return readPlanFile(context.disk, String(this.args[0])).nodes.map(({ node }) => node);
+    };
     for (const option of Object.values(spec.options)) this.addOption(option);
     addClusterOption(this);
     this.addHelpText('after', () => guideText(spec, this.createHelp()));
-    this.action((operand: unknown) =>
-      spec.run(context, readOptions(spec.options, this.opts()), operand, program),
-    );
+    this.action(async (operand: unknown) => {
+      const { cluster, values } = await resolveInputs(context, this);
+      await spec.run(context, { ...readOptions(spec.options, values), cluster }, operand, program);
+    });
   }
 }

@@ -16,10 +16,12 @@ import type { ApplyOptions, QuarantineOptions } from './options/changing.js';
 import type { OutputOptions } from './options/common.js';
 import type { ClusterOptions } from './options/nodes.js';
 import { renderCommand } from '../policy/common/command-call.js';
+import { isRemote, type Cluster } from '../operations/cluster/cluster.js';
 
 type ConfirmOptions = OutputOptions &
-  ApplyOptions &
-  Partial<QuarantineOptions & Pick<ClusterOptions, 'nodes' | 'metadata'>>;
+  ApplyOptions & { readonly cluster: Cluster } & Partial<
+    QuarantineOptions & Pick<ClusterOptions, 'nodes' | 'metadata'>
+  >;
 
 /** A command that modifies files and can preview its changes. */
 interface PreviewableRun<End> {
@@ -55,7 +57,7 @@ export async function confirmAndRun<End extends WithProblems>(
   const { quarantine, nodes = [] } = options;
   const { writes = options.apply, logPaths = nodes.map(({ root }) => root) } = command;
   // Hosts check their own quarantines.
-  if (options.apply && typeof quarantine === 'string' && context.hosts.size === 0)
+  if (options.apply && typeof quarantine === 'string' && !isRemote(options.cluster))
     warnOfVolatileQuarantine(context, quarantine, logPaths);
   if (options.apply && !options.yes) await confirm(context, options, command);
 

@@ -1,5 +1,4 @@
 import { availableParallelism } from 'node:os';
-import type { HostAccess } from '../control-plane/cluster-file.js';
 import type { Disk, FileStat } from '../disk/disk.js';
 import { isStorageError, orNull, type ExitCode } from '../errors.js';
 import { autoRunner } from '../jobs/auto-runner.js';
@@ -8,7 +7,6 @@ import type { Progress } from '../engine/runtime/progress.js';
 import type { Output } from '../output/output.js';
 import type { CommandCall } from '../policy/common/command-call.js';
 import { ProgressLine } from '../output/progress.js';
-import type { HostFailure } from '../remote/transport/hosts.js';
 import type { Style } from '../output/style.js';
 import type { ProgressOptions, RunnerOptions } from './options/common.js';
 
@@ -29,14 +27,6 @@ export class Context {
   call: CommandCall = { name: 'help' };
   /** The command line before its piped inputs were given file names. */
   originalCall: CommandCall | undefined;
-  /** The metadata comes from Raft directories that no option named. */
-  isMetadataImplicit = false;
-  /** How to reach the remote nodes of the cluster file. Empty if every node is local. */
-  hosts: ReadonlyMap<string, HostAccess> = new Map();
-  /** The targets whose hosts did not answer. */
-  failedHosts: readonly HostFailure[] = [];
-  /** The cluster file's quarantine as it is written, unless the command line overrides it. */
-  remoteQuarantine: string | null = null;
   readonly #cleanUps: (() => void)[] = [];
   #exitCode: ExitCode = 0;
   #progress: ProgressLine | undefined;

@@ -1,8 +1,6 @@
 /* The operands of commands that take paths instead of nodes. Each may be `[USER@]HOST:PATH`. */
 import { resolve } from 'node:path';
-import { pathExists } from '../disk/durable.js';
 import type { NodeRoot } from '../engine/cluster/nodes.js';
-import type { RemoteTarget } from '../operations/hosts/locate-nodes.js';
 import type { Place } from '../operations/hosts/places.js';
 import type { Controller } from '../remote/transport/host.js';
 import type { RenderCall } from '../output/salvage-line.js';
@@ -11,24 +9,19 @@ import type { ProgressOptions } from './options/common.js';
 import type { HostOptions } from './options/hosts.js';
 import { InvalidInputError } from '../errors.js';
 import { renderCommand } from '../policy/common/command-call.js';
+import { isRemote, type Cluster } from '../operations/cluster/cluster.js';
+import { remoteTargetOf } from '../operations/cluster/remote-target.js';
 
-/** As for `scp`, a colon before the first slash separates the host. */
-const REMOTE_TARGET = /^((?:[^/:@\s]+@)?(?:\[[\da-f:]+\]|[^/:@\s[]+)):(.*)$/is;
-
-/** Returns `null` for a local path. A local path that exists takes precedence. */
-export function remoteTargetOf({ disk }: Context, text: string): RemoteTarget | null {
-  const [, host, path] = REMOTE_TARGET.exec(text) ?? [];
-  if (host === undefined || path === undefined || host.startsWith('-')) return null;
-  if (pathExists(disk, text)) return null;
-  return { text, ssh: host.replace(/[[\]]/g, ''), path: path === '' ? '.' : path };
-}
-
-export function hasRemotePath(context: Context, operands: readonly string[]): boolean {
-  return context.hosts.size > 0 || operands.some((text) => remoteTargetOf(context, text));
+export function hasRemotePath(
+  { disk }: Context,
+  cluster: Cluster,
+  operands: readonly string[],
+): boolean {
+  return isRemote(cluster) || operands.some((text) => remoteTargetOf(disk, text));
 }
 
 export interface PlaceOptions extends HostOptions, ProgressOptions {
-  readonly nodes: readonly NodeRoot[];
+  readonly cluster: Cluster;
 }
 
 interface OpenPlaces {
@@ -57,20 +50,19 @@ export async function openPlaces(
   const { openHosts, sshAccess } = await import('../remote/transport/hosts.js');
   const controller = controllerOf(context, options);
   const ofOperands = [...new Set(operands)].flatMap((text) => {
-    const target = remoteTargetOf(context, text);
+    const target = remoteTargetOf(context.disk, text);
     return openHosts(controller, {
       nodes: [{ node: target?.ssh ?? 'localhost', root: target?.path ?? text }],
       hosts: new Map(target ? [[target.ssh, sshAccess(target.ssh)]] : []),
       ignoreFormat: true,
     });
   });
-  const { nodes } = options;
-  const ofNodes = openHosts(controller, { nodes, hosts: context.hosts, ignoreFormat: true });
+  const ofNodes = openHosts(controller, { ...options.cluster, ignoreFormat: true });
   const places = [...ofOperands, ...ofNodes].map((host) => ({ host }));
   return { controller, places, render: (call) => renderCommand(commandOnHost(places, call)) };
 }
 
 /** Where `--quarantine` or the cluster file puts the backups of local and of remote nodes. */
-export function quarantineLocations(context: Context, path: string) {
-  return { local: resolve(path), remote: context.remoteQuarantine ?? path };
+export function quarantineLocations({ remoteQuarantine }: Cluster, path: string) {
+  return { local: resolve(path), remote: remoteQuarantine ?? path };
 }

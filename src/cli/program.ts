@@ -1,15 +1,11 @@
 import type { EventEmitter } from 'node:events';
 import { Command, CommanderError } from 'commander';
-import { sumOf } from '../basics/lists.js';
 import { InvalidInputError } from '../errors.js';
 import { nearest } from '../policy/common/nearest.js';
 import { safeText } from '../basics/safe-text.js';
-import { applyCluster } from './cluster-file.js';
 import { commandGroups, commandTable, HELP_GROUP } from './command-table.js';
 import { MalachiCommand } from './command.js';
-import { statOf, type Context } from './context.js';
-import { documentsOf, namePipedInputs } from './documents.js';
-import { boundHeap } from './heap.js';
+import type { Context } from './context.js';
 import type { OutputOptions } from './options/common.js';
 import { packageVersion } from './version.js';
 
@@ -41,22 +37,9 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
     .helpOption('-h, --help', 'print help')
     .helpCommand(false)
     .showSuggestionAfterError(true)
-    .hook('preAction', async (_, command) => {
+    .hook('preAction', (_, command) => {
       if (command.args.includes('')) throw emptyValueError(command, 'argument');
-      const targets = command instanceof MalachiCommand ? command.targets() : [];
-      const operands = command.args.slice(0, command.args.length - targets.length);
-      context.call = { ...context.call, name: command.name(), operands };
       if (command.opts<Partial<OutputOptions>>().quiet === true) context.output.silence();
-      await context.bufferPipes(documentsOf(context.call));
-      const hasPaths = command instanceof MalachiCommand && command.hasPaths();
-      await applyCluster(context, command, targets.length > 0 || hasPaths);
-      const documents = documentsOf(context.call).flatMap(
-        (path) => statOf(context.disk, path) ?? [],
-      );
-      boundHeap(sumOf(documents, ({ size }) => size));
-      context.originalCall = { ...context.call, operands: command.args };
-      nameDocuments(context, command.opts<Partial<OutputOptions>>());
-      await resolveInputs(context, command, targets);
     });
   program.on('option:version', () => {
     // Replaces commander's version(), which would require reading package.json on every run.
@@ -81,37 +64,6 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
     });
   }
   return program;
-}
-
-/** Finds the nodes and the metadata. Local volumes may need the metadata to be named. */
-async function resolveInputs(
-  context: Context,
-  command: Command,
-  targets: readonly string[],
-): Promise<void> {
-  const resolver = targets.length > 0 ? await import('./targets.js') : null;
-  const directories = (await resolver?.addRemoteTargets(context, command, targets)) ?? [];
-  // A rebuild derives the metadata itself.
-  const readsMetadata =
-    Boolean(command.getOptionValue('raDir')) && !command.getOptionValue('rebuildRaft');
-  if (readsMetadata && command.getOptionValue('metadata')) {
-    const { chooseMetadataSource } = await import('./raft/metadata-source.js');
-    chooseMetadataSource(context, command, directories);
-  }
-  await resolver?.addLocalTargets(context, command, directories);
-}
-
-/** Assigns file names to piped inputs so that suggested commands can refer to them. */
-function nameDocuments(context: Context, { json = false }: Partial<OutputOptions>): void {
-  const { call, newNames } = namePipedInputs(context.disk, context.call, (path) =>
-    context.isPipe(path),
-  );
-  context.call = call;
-  if (newNames.length === 0 || json) return;
-  const names = newNames.join(' and ');
-  context.output.note(
-    `The commands below refer to piped input as ${names}. Save the input there before running them.`,
-  );
 }
 
 /** Suggests `--node` if a log directory seems to have been passed as a positional argument. */

@@ -16,6 +16,7 @@ import {
 } from './plan-schema.js';
 import type { DigestedCopy, SourceQuery } from '../policy/plan/prefix-copies.js';
 import type { NodeRaft } from '../engine/raft/node-report.js';
+import type { FoundVolume } from '../policy/naming/name-volumes.js';
 
 const faults = v.array(v.object({ path: v.string(), message: v.string() }));
 
@@ -160,6 +161,8 @@ const sourceQuery: v.GenericSchema<unknown, SourceQuery> = v.object({
 export const REQUESTS = {
   /** Finds the log directories at the target's path, which can also be a volume or a parent of volumes. */
   locate: v.object({}),
+  /** Lists the nodes that the volume's Raft state knows. */
+  peers: v.object({}),
   /** Describes the volume. With `records`, streams a record inventory as blocks. */
   inventory: v.object({
     records: v.boolean(),
@@ -244,12 +247,20 @@ const MAX_NODES_OF_HOST = 1000;
 const nodesOfHost = <Item extends v.GenericSchema>(item: Item) =>
   v.pipe(v.array(item), v.maxLength(MAX_NODES_OF_HOST, `at most ${MAX_NODES_OF_HOST} nodes`));
 
+const foundVolume: v.GenericSchema<unknown, FoundVolume> = v.object({
+  path: v.string(),
+  root: v.string(),
+  owner: v.nullable(nodeName),
+  isNested: v.boolean(),
+  isBlank: v.boolean(),
+  directoryNames: v.pipe(v.array(nodeName), v.maxLength(4)),
+  hostname: nodeName,
+  obstacle: v.nullable(v.string()),
+});
+
 export const RESPONSES = {
-  /** `node` is `null` if no Raft directory names the owner. */
-  locate: v.pipe(
-    nodesOfHost(v.object({ node: v.nullable(nodeName), root: v.string() })),
-    v.nonEmpty(),
-  ),
+  locate: v.pipe(nodesOfHost(foundVolume), v.nonEmpty()),
+  peers: nodesOfHost(nodeName),
   inventory: v.object({
     /** Equal only for one directory on one machine. */
     identity: v.string(),

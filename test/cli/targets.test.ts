@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { readTree } from '../helpers/disk/tree.js';
@@ -75,7 +75,7 @@ describe('remote targets', () => {
     expect(readTree(at('n2/log'))).toEqual(original);
   });
 
-  test('name a replaced disk after the only missing member, and nothing else', () => {
+  test('name a replaced disk after its host or the only missing member, and nothing else', () => {
     const { run, at } = volumes();
     const replace = (name: string): void => {
       rmSync(at(name), { recursive: true });
@@ -89,7 +89,10 @@ describe('remote targets', () => {
       ) as string,
     });
     replace('n2');
-    expect(run('diagnose', ...REMOTE)).toMatchObject({
+    expect(run('diagnose', ...REMOTE).stderr).toContain('n2:copy/n2/log belongs to n2@127.0.0.1');
+    renameSync(at('n2'), at('a'));
+    renameSync(at('n3'), at('b'));
+    expect(run('diagnose', 'n1:copy/n1', 'x:copy/a', 'y:copy/b')).toMatchObject({
       status: 2,
       stderr: expect.stringContaining('cannot determine the node') as string,
     });

@@ -30,6 +30,7 @@ export const applyCommand: CommandSpec<typeof OPTIONS> = {
     'the repaired files and diagnoses the cluster again.',
   argument: new Argument('<plan>', 'a file written by malachi diagnose --plan-out'),
   takesTargets: true,
+  takesPlan: true,
   options: OPTIONS,
   reachesHosts: true,
   notes: [

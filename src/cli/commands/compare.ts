@@ -1,13 +1,14 @@
 import type { Problem } from '../../engine/runtime/problem.js';
 import { InvalidInputError } from '../../errors.js';
 import { reportProblems, printResult, streamedResult } from '../print-result.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { warnOfUnknownNodes, warnOfMixedClusters, warnOfEmptyLogDirs } from '../warnings.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS, onlyFindingsOption } from '../options/common.js';
-import { flagOption, type ValuesOf } from '../options/kinds.js';
+import { flagOption } from '../options/kinds.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { CLUSTER_OPTIONS, snapshotOf } from '../options/nodes.js';
+import { isRemote } from '../../operations/cluster/cluster.js';
 
 const OPTIONS = {
   ...CLUSTER_OPTIONS,
@@ -17,7 +18,7 @@ const OPTIONS = {
   ...HOST_OPTIONS,
   ...RUNNER_OPTIONS,
 };
-type Options = ValuesOf<typeof OPTIONS>;
+type Options = CommandOptions<typeof OPTIONS>;
 
 export const compareCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'check whether replicas contain the same records',
@@ -58,7 +59,7 @@ async function runCompare(context: Context, options: Options): Promise<void> {
       'compare: expected a --node NAME=LOG_DIR or an --inventory, found neither',
     );
   }
-  if (context.hosts.size === 0) return printComparison(context, options, []);
+  if (!isRemote(options.cluster)) return printComparison(context, options, []);
   const { withHostSurvey } = await import('../remote/diagnose.js');
   await withHostSurvey(context, options, ({ nodes, inventories = [], metadata }, failures) =>
     printComparison(context, { ...options, nodes, inventories, metadata }, failures),
@@ -93,7 +94,7 @@ async function printComparison(
         copies,
         hasMetadata: snapshot !== null,
         isUncertain,
-        hasAgents: context.hosts.size > 0,
+        hasAgents: isRemote(options.cluster),
         run: stampOf(new Date()),
       };
       return new ComparisonPage(detail, call, style);
@@ -104,7 +105,7 @@ async function printComparison(
   const end = await printResult(context, options, result);
   if (!end) return;
   if (!end.summary.passed) context.raise(1);
-  warnOfEmptyLogDirs(context, nodes);
+  warnOfEmptyLogDirs(context, options.cluster);
   warnOfMixedClusters(context, nodes);
   if (snapshot) await warnOfUnknownNodes(context, snapshot, end.unknownNodes);
   reportProblems(context, end.errors);

@@ -2,21 +2,16 @@ import { InvalidInputError } from '../../errors.js';
 import { inputsOf } from '../../output/command-line.js';
 import { DEFAULT_STAGING_GIB } from '../../policy/common/plan-defaults.js';
 import { reportProblems, printResult, completeResult } from '../print-result.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import type { DiagnosisWithPlan } from '../remote/diagnose.js';
 import { warnOfEmptyLogDirs } from '../warnings.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
-import {
-  defaultOption,
-  flagOption,
-  listOption,
-  textOption,
-  type ValuesOf,
-} from '../options/kinds.js';
+import { defaultOption, flagOption, listOption, textOption } from '../options/kinds.js';
 import { parseBytes, parseHistoryChoice } from '../options/parsers.js';
 import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS, requireCluster } from '../options/nodes.js';
+import { isRemote } from '../../operations/cluster/cluster.js';
 
 const OPTIONS = {
   ...CLUSTER_OPTIONS,
@@ -88,7 +83,7 @@ const OPTIONS = {
   ...HOST_OPTIONS,
   ...RUNNER_OPTIONS,
 };
-type Options = ValuesOf<typeof OPTIONS>;
+type Options = CommandOptions<typeof OPTIONS>;
 
 const PLAN_FLAGS = [
   '--rebuild-raft',
@@ -146,7 +141,10 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
   const [planOption] = inputsOf(context.call, PLAN_FLAGS);
   if (planOption && options.planOut === null)
     throw new InvalidInputError(`${planOption.flag}: requires --plan-out FILE`);
-  if (options.showsSteps && (context.hosts.size > 0 || options.planOut !== null || options.quick))
+  if (
+    options.showsSteps &&
+    (isRemote(options.cluster) || options.planOut !== null || options.quick)
+  )
     throw new InvalidInputError(
       '--steps: applies only to local nodes, without --plan-out and --quick',
     );
@@ -163,8 +161,7 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
   const { diagnose } = await import('../../operations/diagnose/diagnose.js');
   const { diagnosisDocument, renderDiagnosis } =
     await import('../../output/diagnosis/diagnosis-page.js');
-  const isRemote = context.hosts.size > 0;
-  const usesHosts = isRemote || options.planOut !== null || options.quick;
+  const usesHosts = isRemote(options.cluster) || options.planOut !== null || options.quick;
   const { diagnosis, renderPlan, fields }: DiagnosisWithPlan = usesHosts
     ? await (await import('../remote/diagnose.js')).diagnoseWithPlan(context, request)
     : {
@@ -176,12 +173,12 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
         ),
       };
   if (!diagnosis.summary.isHealthy) context.raise(1);
-  warnOfEmptyLogDirs(context, request.nodes);
+  warnOfEmptyLogDirs(context, options.cluster);
   const { offeringPlan } = await import('../../operations/plan/plan-commands.js');
   const usesSteps = options.showsSteps || usesHosts;
   const shown = usesSteps ? diagnosis : offeringPlan(diagnosis, request);
   const isFollowUp = inputsOf(context.call, ANSWER_FLAGS).length > 0;
-  const view = { copies: options.copies, isFresh: isRemote, isFollowUp };
+  const view = { copies: options.copies, isFresh: isRemote(options.cluster), isFollowUp };
   const result = completeResult(
     diagnosis,
     (_, { style }) => renderDiagnosis(shown, view, style, renderPlan?.(style)),

@@ -4,7 +4,7 @@ import type { DumpEnd } from '../../operations/dump/dump.js';
 import { recordFilterOf } from '../../operations/dump/record-filter.js';
 import { ResultWriter } from '../../output/result-writer.js';
 import { reportProblems } from '../print-result.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
 import {
@@ -13,7 +13,6 @@ import {
   flagOption,
   listOption,
   parsedOption,
-  type ValuesOf,
 } from '../options/kinds.js';
 import { parseOffset, parseTime, integerParser } from '../options/parsers.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
@@ -52,7 +51,7 @@ const OPTIONS = {
   nodes: NODES,
   ...HOST_OPTIONS,
 };
-type Options = ValuesOf<typeof OPTIONS>;
+type Options = CommandOptions<typeof OPTIONS>;
 
 export const dumpCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'print records, or search them by topic, key and time',
@@ -113,7 +112,7 @@ async function runDump(context: Context, options: Options, paths: string[]): Pro
   const [path, ...others] = paths;
   const source = await (path !== undefined &&
   others.length + options.nodes.length === 0 &&
-  !hasRemotePath(context, paths)
+  !hasRemotePath(context, options.cluster, paths)
     ? localSource(context, options, path)
     : hostSource(context, options, paths));
   const { labels, problems } = source.scope;

@@ -1,6 +1,6 @@
 import { Argument } from 'commander';
 import { reportProblems, printResult, streamedResult } from '../print-result.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import {
   IGNORE_FORMAT,
@@ -11,7 +11,7 @@ import {
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { NODES } from '../options/nodes.js';
 import { hasRemotePath, openPlaces, requirePaths } from '../places.js';
-import { flagOption, type ValuesOf } from '../options/kinds.js';
+import { flagOption } from '../options/kinds.js';
 
 const OPTIONS = {
   ...RESTART_OPTIONS,
@@ -27,7 +27,7 @@ const OPTIONS = {
   ...HOST_OPTIONS,
   ...RUNNER_OPTIONS,
 };
-type Options = ValuesOf<typeof OPTIONS>;
+type Options = CommandOptions<typeof OPTIONS>;
 
 export const inspectCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'check segment files for corruption',
@@ -87,7 +87,7 @@ async function runInspect(context: Context, options: Options, paths: string[]): 
 async function startInspection(context: Context, options: Options, paths: readonly string[]) {
   const { preallocBytes, map, hex, byTopic, ignoreFormat, release, nodes } = options;
   const request = { preallocBytes, map, hex, byTopic, ignoreFormat, rules: release ?? undefined };
-  if (!hasRemotePath(context, paths)) {
+  if (!hasRemotePath(context, options.cluster, paths)) {
     const { inspectStream } = await import('../../operations/inspect/inspect.js');
     const all = [...paths, ...nodes.map(({ root }) => root)];
     return { stream: inspectStream(context.disk, all, request, context.runner(options)) };

@@ -10,22 +10,17 @@ import { DEFAULT_RANGE_RULE, MAX_RANGE_RECORDS } from '../../policy/model/digest
 import { jsonChunks } from '../../basics/json-output.js';
 import { ResultWriter, writeChunks, type ResultSink } from '../../output/result-writer.js';
 import { reportProblems } from '../print-result.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { warnOfMixedClusters, warnOfEmptyLogDirs, warnOfForeignVolumes } from '../warnings.js';
+import { warnOfMixedClusters, warnOfEmptyLogDirs } from '../warnings.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
-import {
-  flagOption,
-  parsedOption,
-  textOption,
-  listOption,
-  type ValuesOf,
-} from '../options/kinds.js';
+import { flagOption, parsedOption, textOption, listOption } from '../options/kinds.js';
 import { NODES, requireNodes } from '../options/nodes.js';
 import { integerParser, parseSegmentRange } from '../options/parsers.js';
 import { withNewFile } from '../output-file.js';
 import { maxRateOption, readerFor } from '../paced-reader.js';
 import { packageVersion } from '../version.js';
+import { foreignVolumeWarnings } from '../../engine/cluster/volumes.js';
 
 const OPTIONS = {
   ...RUNNER_OPTIONS,
@@ -46,7 +41,7 @@ const OPTIONS = {
   out: textOption('--out <file>', 'write to this file atomically, replacing an earlier inventory'),
   ignoreFormat: IGNORE_FORMAT,
 };
-type Options = ValuesOf<typeof OPTIONS>;
+type Options = CommandOptions<typeof OPTIONS>;
 
 export const inventoryCommand: CommandSpec<typeof OPTIONS> = {
   summary: "describe this host's segments for use elsewhere",
@@ -78,9 +73,9 @@ async function runInventory(context: Context, options: Options): Promise<void> {
   const write = (sink: ResultSink) => (records ? writeRecords : writeSizes)(context, options, sink);
   if (out === null) await write(context.output);
   else await withNewFile(context, await validateOutputPath(context, out, nodes), write);
-  warnOfEmptyLogDirs(context, nodes);
+  warnOfEmptyLogDirs(context, options.cluster);
   warnOfMixedClusters(context, nodes);
-  warnOfForeignVolumes(context, nodes);
+  for (const text of foreignVolumeWarnings(context.disk, nodes)) context.output.note(text);
 }
 
 /** An inventory's schema name appears within this many bytes of the start of the file. */

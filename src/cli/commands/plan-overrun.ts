@@ -1,13 +1,14 @@
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { InvalidInputError } from '../../errors.js';
 import { printResult, reportProblems, completeResult } from '../print-result.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { warnOfEmptyLogDirs } from '../warnings.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
-import { listOption, type ValuesOf } from '../options/kinds.js';
+import { listOption } from '../options/kinds.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { OVERRUN_OPTIONS } from '../options/overrun.js';
+import { isRemote } from '../../operations/cluster/cluster.js';
 
 const OPTIONS = {
   ...OVERRUN_OPTIONS,
@@ -19,7 +20,7 @@ const OPTIONS = {
     String,
   ),
 };
-type Options = ValuesOf<typeof OPTIONS>;
+type Options = CommandOptions<typeof OPTIONS>;
 
 export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'find copies longer than their sealed size',
@@ -56,11 +57,11 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
   const { disk, output } = context;
   const { snapshot, answer } = await overrunPlanFromInputs(
     disk,
-    context.hosts.size > 0 ? await measureRemotely(context, options) : options,
+    isRemote(options.cluster) ? await measureRemotely(context, options) : options,
     context.progress(options),
   );
   const keepUp = options.down.length > 0 ? await requiredNodes(snapshot, options.down) : undefined;
-  warnOfEmptyLogDirs(context, options.nodes);
+  warnOfEmptyLogDirs(context, options.cluster);
   if (needsAttention(answer)) context.raise(1);
   await printResult(context, options, completeResult({ ...answer, keepUp }, renderOverrunPlan));
   reportProblems(context, answer.errors);
@@ -73,7 +74,7 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
 async function measureRemotely(context: Context, options: Options) {
   const { measureHosts } = await import('../../operations/hosts/measure-hosts.js');
   const { controllerOf } = await import('../remote/controller.js');
-  const { hosts, failedHosts } = context;
+  const { hosts, failedHosts } = options.cluster;
   const request = { ...options, hosts, failedHosts };
   return (await measureHosts(controllerOf(context, options), request)).inputs;
 }

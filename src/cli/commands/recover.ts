@@ -1,7 +1,7 @@
 import { Argument } from 'commander';
 import { count } from '../../output/words.js';
 import { streamedResult } from '../print-result.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
 import {
@@ -10,7 +10,7 @@ import {
   RUNNER_OPTIONS,
   onlyFindingsOption,
 } from '../options/common.js';
-import { flagOption, type ValuesOf } from '../options/kinds.js';
+import { flagOption } from '../options/kinds.js';
 import { maxRateOption, readerFor } from '../paced-reader.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { startRun } from '../quarantine/start-run.js';
@@ -28,7 +28,7 @@ const OPTIONS = {
   maxRate: maxRateOption(),
   ignoreFormat: IGNORE_FORMAT,
 };
-type Options = ValuesOf<typeof OPTIONS>;
+type Options = CommandOptions<typeof OPTIONS>;
 
 export const recoverCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'truncate torn writes, as a node restart would',
@@ -65,7 +65,7 @@ export const recoverCommand: CommandSpec<typeof OPTIONS> = {
 async function runRecover(context: Context, options: Options, paths: string[]): Promise<void> {
   const { recoverStream } = await import('../../operations/recover/recover.js');
   const { RecoveryPage } = await import('../../output/pages/recover.js');
-  const currentRun = startRun(context, { paths });
+  const currentRun = startRun(context, options.cluster, { paths });
   const request = {
     ...options,
     run: currentRun,

@@ -1,11 +1,11 @@
 import { Argument } from 'commander';
 import { count } from '../../output/words.js';
 import { completeResult } from '../print-result.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { applyOptions } from '../options/changing.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
-import { parsedOption, type ValuesOf } from '../options/kinds.js';
+import { parsedOption } from '../options/kinds.js';
 import { integerParser } from '../options/parsers.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 
@@ -19,7 +19,7 @@ const OPTIONS = {
   ),
   ignoreFormat: IGNORE_FORMAT,
 };
-type Options = ValuesOf<typeof OPTIONS>;
+type Options = CommandOptions<typeof OPTIONS>;
 
 export const reindexCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'rebuild the sidecar indexes of intact files',

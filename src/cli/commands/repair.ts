@@ -4,18 +4,12 @@ import { countCopies, exitCodesOf, countRepaired } from '../../operations/repair
 import { count } from '../../output/words.js';
 import { streamedResult } from '../print-result.js';
 import { listenerFor } from '../change-warnings.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { warnOfEmptyLogDirs } from '../warnings.js';
 import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
-import {
-  flagOption,
-  parsedOption,
-  textOption,
-  listOption,
-  type ValuesOf,
-} from '../options/kinds.js';
+import { flagOption, parsedOption, textOption, listOption } from '../options/kinds.js';
 import { METADATA, RA_DIRS, NODES, TRUST_METADATA } from '../options/nodes.js';
 import { integerParser, parseOffset } from '../options/parsers.js';
 import { confirmAndRun } from '../confirm-and-run.js';
@@ -83,7 +77,7 @@ const OPTIONS = {
   ),
   ignoreFormat: IGNORE_FORMAT,
 };
-type Options = ValuesOf<typeof OPTIONS>;
+type Options = CommandOptions<typeof OPTIONS>;
 
 export const repairCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'rebuild corrupt copies from other replicas',
@@ -140,12 +134,12 @@ async function repairWith(
   const { repairStream } = await import('../../operations/repair/repair.js');
   const { RepairPage } = await import('../../output/repair/repair-page.js');
   const { healBits, splice, fillLost } = options;
-  const currentRun = startRun(context, options);
+  const currentRun = startRun(context, options.cluster, options);
   const request = {
     ...options,
     run: currentRun,
     reconstruction: { healBits, splice, fillLost },
-    isMetadataImplicit: context.isMetadataImplicit,
+    isMetadataImplicit: options.cluster.metadataSource === 'volumes',
   };
   const listener = listenerFor(context, options);
   const note = (text: string): void => context.output.note(text);
@@ -156,7 +150,7 @@ async function repairWith(
       { ...request, apply },
       { ...listener, archives, note },
     );
-    warnOfEmptyLogDirs(context, options.nodes);
+    warnOfEmptyLogDirs(context, options.cluster);
     return end;
   }
   await confirmAndRun(context, options, {

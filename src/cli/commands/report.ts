@@ -6,16 +6,17 @@ import type { DiagnoseRequest } from '../../operations/diagnose/diagnose.js';
 import { writeChunks } from '../../output/result-writer.js';
 import { safeText } from '../../basics/safe-text.js';
 import { reportProblems } from '../print-result.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { warnOfEmptyLogDirs } from '../warnings.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
-import { choiceOption, flagOption, textOption, type ValuesOf } from '../options/kinds.js';
+import { choiceOption, flagOption, textOption } from '../options/kinds.js';
 import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS, requireCluster } from '../options/nodes.js';
 import { requireOneOnStdout, withNewFile } from '../output-file.js';
 import { packageVersion } from '../version.js';
 import { inputsOf } from '../../output/command-line.js';
+import { isRemote, localNodes } from '../../operations/cluster/cluster.js';
 
 const OPTIONS = {
   out: textOption('--out <file>', 'output file, or - for stdout'),
@@ -35,7 +36,7 @@ const OPTIONS = {
   ...HOST_OPTIONS,
   ...RUNNER_OPTIONS,
 };
-type Options = ValuesOf<typeof OPTIONS>;
+type Options = CommandOptions<typeof OPTIONS>;
 
 export const reportCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'write the diagnosis as an HTML report',
@@ -77,16 +78,15 @@ async function runReport(context: Context, options: Options): Promise<void> {
   const { nodes } = options;
   const inputs = inputsOf(context.call);
   const { report } = await import('../../operations/report/report.js');
-  const localNodes = nodes.filter(({ node }) => !context.hosts.has(node));
   const place =
     out === null || out === '-'
       ? null
-      : await validateOutputPath(context, localNodes, options, out);
+      : await validateOutputPath(context, localNodes(options.cluster), options, out);
   const facts = { takenAt: Date.now(), toolVersion: packageVersion(disk), withRecords };
   const request = { ...options, nodes, inputs };
   const reportOn = (cluster: DiagnoseRequest) =>
     report(disk, { ...cluster, withRecords }, context.runner(options), context.progress(options));
-  const result = await (context.hosts.size === 0
+  const result = await (!isRemote(options.cluster)
     ? reportOn(request)
     : (await import('../remote/diagnose.js')).withHostInventories(context, request, reportOn));
   const { summary, errors } = result.diagnosis;
@@ -120,7 +120,7 @@ async function runReport(context: Context, options: Options): Promise<void> {
   } else {
     await writeChunks(output, await chunks());
   }
-  warnOfEmptyLogDirs(context, localNodes);
+  warnOfEmptyLogDirs(context, options.cluster);
   reportProblems(context, errors);
 }
 

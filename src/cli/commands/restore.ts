@@ -3,18 +3,19 @@ import { Argument } from 'commander';
 import { InvalidInputError } from '../../errors.js';
 import { count } from '../../output/words.js';
 import { completeResult } from '../print-result.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandOptions, CommandSpec } from '../command.js';
 import { remoteNodesError } from '../cluster-file.js';
 import { statOf, type Context } from '../context.js';
 import { PLAN_QUARANTINE, applyOptions } from '../options/changing.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
-import { listOption, type ValuesOf } from '../options/kinds.js';
+import { listOption } from '../options/kinds.js';
 import { NODES } from '../options/nodes.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { requirePaths } from '../places.js';
 import { hostQuarantines, namesNodes } from '../quarantine/host-quarantines.js';
 import { startRun } from '../quarantine/start-run.js';
+import { isRemote } from '../../operations/cluster/cluster.js';
 
 const OPTIONS = {
   runs: listOption(
@@ -29,7 +30,7 @@ const OPTIONS = {
   ...PROGRESS_OPTIONS,
   ignoreFormat: IGNORE_FORMAT,
 };
-type Options = ValuesOf<typeof OPTIONS>;
+type Options = CommandOptions<typeof OPTIONS>;
 
 export const restoreCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'undo a plan, repair, settle or recover',
@@ -43,10 +44,9 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
   ),
   options: OPTIONS,
   reachesHosts: true,
+  takesPlan: true,
   takesTargets: (context, [path, ...others]) =>
-    path !== undefined && statOf(context.disk, path)?.kind === 'file' && isPlanFile(context, path)
-      ? 1
-      : others.length + 1,
+    path !== undefined && isPlanFile(context, path) ? 1 : others.length + 1,
   notes: [
     'With a plan, every host is checked first and then restored, and the backups of the plan are ' +
       'removed. Undo several plans newest first. This is refused once a node has written.',
@@ -77,22 +77,22 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
 async function runRestore(context: Context, options: Options): Promise<void> {
   const { operands: entries = [] } = context.call;
   const [path, ...others] = entries;
-  if (path !== undefined && others.length === 0 && isPlanFile(context, path)) {
+  if (path !== undefined && others.length === 0 && isPlan(context, options, path)) {
     if (options.runs.length > 0)
       throw new InvalidInputError(`--run: expected a quarantine directory, found the file ${path}`);
     const { runPlanCommand } = await import('../remote/run-plan.js');
     return runPlanCommand(context, options, 'undo', path);
   }
   requirePaths('restore', entries, options.nodes);
-  if (context.hosts.size > 0 && entries.length > 0)
-    throw remoteNodesError('restore ENTRY', 'the cluster file', context.hosts);
+  if (isRemote(options.cluster) && entries.length > 0)
+    throw remoteNodesError('restore ENTRY', 'the cluster file', options.cluster.hosts);
   const { restoreEntries } = await import('../../operations/restore/restore-entries.js');
   const { renderRestoration } = await import('../../output/pages/restore.js');
   const { disk, output } = context;
   const request = {
     ...options,
     assumeUnused: options.yes,
-    record: startRun(context, { nodes: options.nodes }).record,
+    record: startRun(context, options.cluster, { nodes: options.nodes }).record,
     progress: context.progress(options),
     onlyTheseNodes:
       context.call.options?.some(
@@ -101,7 +101,7 @@ async function runRestore(context: Context, options: Options): Promise<void> {
     onRelocated: (recordedRoot: string, currentRoot: string) =>
       output.note(`Using ${currentRoot} for entries that were made in ${recordedRoot}.`),
   };
-  const isCluster = entries.length === 0 || namesNodes(context, entries);
+  const isCluster = entries.length === 0 || namesNodes(context, options.cluster, entries);
   if (isCluster && options.runs.length === 0)
     throw new InvalidInputError(
       'restore: expected a plan or --run ID for these nodes (see malachi quarantine list)',
@@ -109,8 +109,8 @@ async function runRestore(context: Context, options: Options): Promise<void> {
   const restore = async (apply: boolean) => {
     if (!isCluster) return restoreEntries(disk, entries, { ...request, apply });
     const { runs, assumeUnused, ignoreFormat, record } = request;
-    const nodes = entries.length > 0 ? [] : options.nodes;
-    const quarantines = await hostQuarantines(context, { ...options, nodes }, entries);
+    const cluster = entries.length > 0 ? { ...options.cluster, nodes: [] } : options.cluster;
+    const quarantines = await hostQuarantines(context, { ...options, cluster }, entries);
     return quarantines.restore({ runs, assumeUnused, ignoreFormat, record, apply });
   };
   const result = await confirmAndRun(context, options, {
@@ -129,9 +129,13 @@ async function runRestore(context: Context, options: Options): Promise<void> {
   }
 }
 
-/** A quarantine entry is a directory. With a cluster file's hosts, the operand can only be a plan. */
-function isPlanFile({ disk, hosts }: Context, path: string): boolean {
-  const kind = statOf(disk, path)?.kind;
-  if (kind === undefined) return hosts.size > 0 || extname(path) === '.json';
-  return kind === 'file' && basename(path) !== 'manifest.json';
+/** A quarantine entry is a directory. */
+function isPlanFile({ disk }: Context, path: string): boolean {
+  return statOf(disk, path)?.kind === 'file' && basename(path) !== 'manifest.json';
+}
+
+/** Also counts a missing file that can only have been meant as a plan, so that the error says so. */
+function isPlan(context: Context, { cluster }: Options, path: string): boolean {
+  if (statOf(context.disk, path)) return isPlanFile(context, path);
+  return isRemote(cluster) || extname(path) === '.json';
 }

@@ -4,7 +4,7 @@ import type { ScrubResult } from '../../operations/scrub/scrub-result.js';
 import { LEAST_RATE } from '../../policy/scrub/rate-limiter.js';
 import { renderJson } from '../../basics/json-output.js';
 import { reportProblems } from '../print-result.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { warnOfUnknownNodes, warnOfEmptyLogDirs } from '../warnings.js';
 import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
@@ -14,7 +14,6 @@ import {
   parsedOption,
   requiredOption,
   textOption,
-  type ValuesOf,
 } from '../options/kinds.js';
 import { METADATA, NODES, snapshotOf, requireNodes } from '../options/nodes.js';
 import { parseBytes, parseSeconds } from '../options/parsers.js';
@@ -61,7 +60,7 @@ const OPTIONS = {
   ignoreFormat: IGNORE_FORMAT,
   ...PROGRESS_OPTIONS,
 };
-type Options = ValuesOf<typeof OPTIONS>;
+type Options = CommandOptions<typeof OPTIONS>;
 
 export const scrubCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'scan sealed files for corruption, rate-limited',
@@ -160,7 +159,7 @@ async function runScrub(context: Context, options: Options): Promise<void> {
   for (const code of exitCodes(run.result())) context.raise(code);
   const result = end(context.exitCode);
 
-  warnOfEmptyLogDirs(context, nodes);
+  warnOfEmptyLogDirs(context, options.cluster);
   const names = nodes.map(({ node }) => node);
   if (snapshot) await warnOfUnknownNodes(context, snapshot, names);
   const { keptAside } = result.state;

@@ -5,17 +5,18 @@ import { inputsOf } from '../../output/command-line.js';
 import { count } from '../../output/words.js';
 import { reportProblems, completeResult } from '../print-result.js';
 import { listenerFor } from '../change-warnings.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { warnOfEmptyLogDirs } from '../warnings.js';
 import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
 import { RUNNER_OPTIONS } from '../options/common.js';
-import { flagOption, textOption, type ValuesOf } from '../options/kinds.js';
+import { flagOption, textOption } from '../options/kinds.js';
 import { TRUST_METADATA, requireNodes } from '../options/nodes.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { OVERRUN_OPTIONS } from '../options/overrun.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { startRun } from '../quarantine/start-run.js';
+import { isRemote } from '../../operations/cluster/cluster.js';
 
 /** Planning options, which conflict with a saved plan (`--plan`). */
 const PLANNING = [
@@ -42,7 +43,7 @@ const OPTIONS = {
   all: flagOption('--all', 'settle all copies, ignoring --batch-size'),
   dropRot: flagOption('--drop-rot', 'also truncate corrupt bytes after the sealed length'),
 };
-type Options = ValuesOf<typeof OPTIONS>;
+type Options = CommandOptions<typeof OPTIONS>;
 
 export const settleCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'truncate overrun copies to their sealed length',
@@ -81,7 +82,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     );
   }
   const { renderSettling } = await import('../../output/pages/settle.js');
-  const currentRun = startRun(context, {
+  const currentRun = startRun(context, options.cluster, {
     nodes: options.nodes,
     paths: options.inventories,
     metadata: [...options.metadata, ...(options.plan === null ? [] : [options.plan])],
@@ -105,18 +106,19 @@ async function runSettle(context: Context, options: Options): Promise<void> {
 }
 
 async function settleAnywhere(context: Context, options: Options, request: SettleRequest) {
-  const { disk, hosts, failedHosts } = context;
+  const { hosts, failedHosts } = options.cluster;
   const listener = listenerFor(context, options);
-  if (hosts.size === 0) {
+  if (!isRemote(options.cluster)) {
     const { settle } = await import('../../operations/settle/settle.js');
-    const result = await settle(disk, request, listener);
-    warnOfEmptyLogDirs(context, options.nodes);
+    const result = await settle(context.disk, request, listener);
+    warnOfEmptyLogDirs(context, options.cluster);
     return result;
   }
   const { settleHosts } = await import('../../operations/hosts/settle-hosts.js');
   const { controllerOf } = await import('../remote/controller.js');
   const inputs = { ...options, hosts, failedHosts };
-  const remoteQuarantine = options.quarantine && (context.remoteQuarantine ?? options.quarantine);
+  const remoteQuarantine =
+    options.quarantine && (options.cluster.remoteQuarantine ?? options.quarantine);
   const controller = controllerOf(context, options);
   return settleHosts(controller, { ...request, inputs, remoteQuarantine }, listener);
 }

@@ -1,14 +1,19 @@
 /* The quarantines of targets, for `quarantine` and `restore`. */
-import { nodesAt } from '../../engine/cluster/volumes.js';
-import { isStorageError, orNull } from '../../errors.js';
+import { findUsedRoots } from '../../engine/cluster/volumes.js';
 import type { Context } from '../context.js';
 import { hasRemotePath, openPlaces, quarantineLocations, type PlaceOptions } from '../places.js';
+import type { Cluster } from '../../operations/cluster/cluster.js';
 
 /** Whether any operand is a volume, a log directory or a path on another host. */
-export function namesNodes(context: Context, operands: readonly string[]): boolean {
-  const hasNodes = (path: string): boolean =>
-    orNull(() => nodesAt(context.disk, path).length > 0, isStorageError) === true;
-  return hasRemotePath(context, operands) || operands.some(hasNodes);
+export function namesNodes(
+  context: Context,
+  cluster: Cluster,
+  operands: readonly string[],
+): boolean {
+  return (
+    hasRemotePath(context, cluster, operands) ||
+    operands.some((path) => findUsedRoots(context.disk, path).length > 0)
+  );
 }
 
 export async function hostQuarantines(
@@ -18,6 +23,6 @@ export async function hostQuarantines(
 ) {
   const { HostQuarantines } = await import('../../operations/hosts/quarantine-hosts.js');
   const { controller, places } = await openPlaces(context, options, operands);
-  const locations = quarantineLocations(context, options.planQuarantine);
+  const locations = quarantineLocations(options.cluster, options.planQuarantine);
   return new HostQuarantines(controller, places, locations);
 }

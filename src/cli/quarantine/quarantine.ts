@@ -2,12 +2,12 @@ import { Argument } from 'commander';
 import { InvalidInputError } from '../../errors.js';
 import { schemaOf } from '../../basics/json-output.js';
 import { count } from '../../output/words.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandOptions, CommandSpec } from '../command.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import type { Context } from '../context.js';
 import { PLAN_QUARANTINE, applyOptions } from '../options/changing.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
-import { flagOption, listOption, parsedOption, type ValuesOf } from '../options/kinds.js';
+import { flagOption, listOption, parsedOption } from '../options/kinds.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { NODES } from '../options/nodes.js';
 import { hostQuarantines, namesNodes } from './host-quarantines.js';
@@ -29,7 +29,7 @@ const OPTIONS = {
   ...HOST_OPTIONS,
   ...PROGRESS_OPTIONS,
 };
-type Options = ValuesOf<typeof OPTIONS>;
+type Options = CommandOptions<typeof OPTIONS>;
 
 export const quarantineCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'list past runs, or prune their backups',
@@ -75,7 +75,9 @@ async function runQuarantine(context: Context, options: Options): Promise<void> 
 /** Returns the quarantine, if the operands name exactly one on this host. */
 function soleQuarantine(context: Context, options: Options, operands: readonly string[]) {
   const isSole =
-    operands.length <= 1 && options.nodes.length === 0 && !namesNodes(context, operands);
+    operands.length <= 1 &&
+    options.nodes.length === 0 &&
+    !namesNodes(context, options.cluster, operands);
   return isSole ? (operands[0] ?? options.planQuarantine) : null;
 }
 

@@ -3,16 +3,17 @@ import { maskPassword, newRunRecord, type RunInputs } from '../../engine/quarant
 import { restoreOptions, inputsOf } from '../../output/command-line.js';
 import { renderCommand, commandArgv } from '../../policy/common/command-call.js';
 import type { Context } from '../context.js';
+import { isRemote, type Cluster } from '../../operations/cluster/cluster.js';
 
 /** Starts the record of a writing command. The environment and cluster file are not recorded. */
 export function startRun(
-  { call, originalCall = call, hosts }: Context,
+  { call, originalCall = call }: Context,
+  cluster: Cluster,
   inputs: RunInputs,
 ): CurrentRun {
   const command = renderCommand(commandArgv(originalCall).map(maskPassword));
-  const options =
-    hosts.size > 0
-      ? inputsOf(call, ['--node', '--quarantine', '--ignore-format'])
-      : restoreOptions(call);
+  const options = isRemote(cluster)
+    ? inputsOf(call, ['--node', '--quarantine', '--ignore-format'])
+    : restoreOptions(call);
   return new CurrentRun(newRunRecord(command, inputs), options);
 }

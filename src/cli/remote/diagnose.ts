@@ -25,9 +25,13 @@ import { controllerOf, hasExplicitMetadata } from './controller.js';
 import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
 import { withScratch } from '../../operations/plan/scratch.js';
 import { renderRaftReview } from '../../output/plan/raft-review.js';
+import type { Cluster } from '../../operations/cluster/cluster.js';
 
-interface Options
-  extends Omit<ClusterRequest, 'hosts'>, Required<PlanChoices>, HostOptions, RunnerOptions {
+interface ClusterOptions extends Omit<ClusterRequest, 'hosts'>, HostOptions, RunnerOptions {
+  readonly cluster: Cluster;
+}
+
+interface Options extends ClusterOptions, Required<PlanChoices> {
   readonly planOut: string | null;
   readonly reconstructs: boolean;
   readonly donors: readonly string[];
@@ -45,28 +49,28 @@ export interface DiagnosisWithPlan {
 /** Runs an operation on the inventories of the cluster file's hosts, with MD5 digests. */
 export function withHostInventories<Result extends { readonly diagnosis: Diagnosis }>(
   context: Context,
-  options: Omit<ClusterRequest, 'hosts'> & HostOptions & RunnerOptions,
+  options: ClusterOptions,
   operation: (request: DiagnoseRequest) => Promise<Result>,
 ): Promise<Result> {
-  const cluster = { ...clusterOf(context, options), md5: true };
+  const cluster = { ...requestOf(options), md5: true };
   return withInventories(controllerOf(context, options), cluster, operation);
 }
 
 /** Like `withHostInventories`, for an operation that makes no diagnosis. */
 export function withHostSurvey(
   context: Context,
-  options: Omit<ClusterRequest, 'hosts'> & HostOptions & RunnerOptions,
+  options: ClusterOptions,
   operation: (request: DiagnoseRequest, hostErrors: readonly Problem[]) => Promise<void>,
 ): Promise<void> {
   const controller = controllerOf(context, options);
-  const cluster = { ...clusterOf(context, options), md5: true };
+  const cluster = { ...requestOf(options), md5: true };
   return withScratch(controller, null, async (scratch) => {
     const { request } = await surveyHosts(controller, cluster, scratch, false);
     await operation(request, request.hosts?.failures.map(({ problem }) => problem) ?? []);
   });
 }
 
-function clusterOf<T>({ hosts, failedHosts }: Context, options: T) {
+function requestOf<T extends ClusterOptions>({ cluster: { hosts, failedHosts }, ...options }: T) {
   return { ...options, hosts, failedHosts };
 }
 
@@ -81,7 +85,7 @@ export async function diagnoseWithPlan(
     splice: reconstructs || options.splice,
   };
   const controller = controllerOf(context, options);
-  const cluster = clusterOf(context, options);
+  const cluster = requestOf(options);
   if (out === null) return { diagnosis: await diagnoseHosts(controller, cluster) };
   if (out === '-' || options.running)
     throw new InvalidInputError(

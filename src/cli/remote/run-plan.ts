@@ -1,5 +1,5 @@
 /* The parts that `apply` and `restore PLAN` share. */
-import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import type { Cluster } from '../../operations/cluster/cluster.js';
 import { inputsOf } from '../../output/command-line.js';
 import {
   countPending,
@@ -22,9 +22,8 @@ import { MultipleErrors } from '../../errors.js';
 import { quarantineLocations } from '../places.js';
 
 export interface PlanRunOptions extends ApplyOptions, HostOptions, ProgressOptions {
-  readonly nodes: readonly NodeRoot[];
+  readonly cluster: Cluster;
   readonly planQuarantine: string;
-  readonly metadata?: readonly string[];
   readonly copies?: boolean;
   readonly confirmedVolumes?: readonly string[];
 }
@@ -35,23 +34,23 @@ export async function runPlanCommand(
   goal: 'apply' | 'undo',
   path: string,
 ): Promise<void> {
-  const { nodes, planQuarantine, metadata = [], copies = false, confirmedVolumes = [] } = options;
+  const { cluster, planQuarantine, copies = false, confirmedVolumes = [] } = options;
+  const { nodes, hosts, failedHosts, metadata } = cluster;
   const plan = readPlanFile(context.disk, path);
-  if (context.failedHosts.length > 0)
-    throw new MultipleErrors(context.failedHosts.map(({ problem }) => problem));
+  if (failedHosts.length > 0) throw new MultipleErrors(failedHosts.map(({ problem }) => problem));
   // The prompt follows a review, which warns about each doubtful volume.
   const confirmsAll = options.yes || canPrompt();
-  const { record } = startRun(context, planRunInputs(path, plan, nodes));
+  const { record } = startRun(context, cluster, planRunInputs(path, plan, nodes));
   const request = {
     run: record,
     goal,
     path,
     plan,
     nodes,
-    hosts: context.hosts,
+    hosts,
     metadata,
     hasExplicitMetadata: hasExplicitMetadata(context),
-    quarantine: quarantineLocations(context, planQuarantine),
+    quarantine: quarantineLocations(cluster, planQuarantine),
     confirmedVolumes: confirmsAll ? plan.nodes.map(({ node }) => node) : confirmedVolumes,
     assumeUnused: options.yes,
     inputs: inputsOf(context.call),

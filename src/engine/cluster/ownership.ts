@@ -11,7 +11,8 @@ import {
 } from '../../format/layout/names.js';
 import type { VolumeFix } from '../../policy/runbook/volume-steps.js';
 import type { NodeRoot } from './nodes.js';
-import { LOG_DIRECTORY, mayExist, raftDirectoryOf } from './volumes.js';
+import { LOG_DIRECTORY } from '../copies/find-volumes.js';
+import { mayExist, raftDirectoryOf } from './volumes.js';
 
 type User = Pick<FileStat, 'ownerId' | 'groupId'>;
 

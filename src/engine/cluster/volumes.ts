@@ -8,11 +8,10 @@ import type { LogFacts } from '../../policy/start/boot-checks.js';
 import { nodeDirectoriesIn } from '../raft/sibling-directories.js';
 import type { NodeRoot } from './nodes.js';
 import { clusterOf } from './one-cluster.js';
-import { directoriesIn, holdsCopy, looksLikeLogRoot } from '../copies/roots-below.js';
+import { LOG_DIRECTORY, findVolumes } from '../copies/find-volumes.js';
+import { holdsCopy } from '../copies/roots-below.js';
 
-export const LOG_DIRECTORY = 'log';
-
-function raftDirectoriesOn(disk: Disk, volume: string): string[] {
+export function raftDirectoriesOn(disk: Disk, volume: string): string[] {
   return RAFT_DIRECTORY_NAMES.flatMap((name) => nodeDirectoriesIn(disk, join(volume, name)).nodes);
 }
 
@@ -22,19 +21,21 @@ export function nodeOfVolume(disk: Disk, volume: string): string | null {
   return path !== undefined && others.length === 0 ? basename(path) : null;
 }
 
-/**
- * Finds the log directories at a path, which can be a log directory, a volume or a parent of these.
- * `node` is `null` if no Raft directory names the owner.
- */
-export function nodesAt(disk: Disk, path: string): { node: string | null; root: string }[] {
-  const nodeAt = (directory: string) => {
-    if (looksLikeLogRoot(disk, directory))
-      return [{ node: nodeOfVolume(disk, join(directory, '..')), root: directory }];
-    const [node, root] = [nodeOfVolume(disk, directory), join(directory, LOG_DIRECTORY)];
-    return node !== null || looksLikeLogRoot(disk, root) ? [{ node, root }] : [];
-  };
-  const own = nodeAt(path);
-  return own.length > 0 ? own : directoriesIn(disk, path).flatMap(nodeAt);
+/** Reports each log directory whose Raft directory names another node than the operator does. */
+export function foreignVolumeWarnings(disk: Disk, nodes: readonly NodeRoot[]): string[] {
+  return nodes.flatMap(({ node, root }) => {
+    const owner = nameOf(root) === LOG_DIRECTORY && nodeOfVolume(disk, join(root, '..'));
+    return owner && owner !== node
+      ? `Warning: ${root} was given for ${node}, but the Raft directory beside it belongs to ${owner}. Check the mounts and the node names.`
+      : [];
+  });
+}
+
+/** The log directories at a path, including those of volumes that have only Raft state. */
+export function findUsedRoots(disk: Disk, path: string): string[] {
+  return findVolumes(disk, path).flatMap(({ path: volume, root, hasLog }) =>
+    hasLog || nodeOfVolume(disk, volume) !== null ? root : [],
+  );
 }
 
 export function raftDirectoryOf(disk: Disk, { node, root }: NodeRoot): string | undefined {

@@ -26,7 +26,7 @@ import { orProblem, toProblem, type Problem } from '../runtime/problem.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { itemAt } from '../../basics/lists.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
-import { logRootsOrVolumes } from './roots-below.js';
+import { findLogRoots } from './find-volumes.js';
 
 /** A log file without sidecars and markers. */
 export const NO_SIDECARS = { sealed: false, indexed: false, manifested: false };
@@ -146,7 +146,7 @@ function* targetsBelow(
     yield* targetsOf(disk, strays, name, problems);
     return;
   }
-  const roots = logRootsOrVolumes(disk, path);
+  const roots = findLogRoots(disk, path).filter((root) => root !== path);
   if (roots.length === 0 && problems.length === problemsBefore) {
     throw new InvalidInputError(
       `${path}: expected a segment directory, a log directory or a parent of log directories, found none`,

@@ -9,13 +9,6 @@ export function logRootsBelow(disk: Disk, directory: string): string[] {
   return directoriesIn(disk, directory).filter((path) => looksLikeLogRoot(disk, path));
 }
 
-/** Like `logRootsBelow`, but also looks for `log` in each subdirectory, which may be a volume. */
-export function logRootsOrVolumes(disk: Disk, directory: string): string[] {
-  return directoriesIn(disk, directory).flatMap(
-    (path) => [path, join(path, 'log')].find((one) => looksLikeLogRoot(disk, one)) ?? [],
-  );
-}
-
 /** Returns the subdirectories, plus all symlinks because they may point to directories. */
 export function directoriesIn(disk: Disk, directory: string): string[] {
   return disk

@@ -5,7 +5,6 @@ import type { Disk } from '../../disk/disk.js';
 import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { isStorageError, orNull, unlessMissing } from '../../errors.js';
 import type { NodeRoot } from '../cluster/nodes.js';
-import { directoriesIn, looksLikeLogRoot } from '../copies/roots-below.js';
 import type { Problem } from '../runtime/problem.js';
 import { raftNodeDirectories, type RaftMetadata } from './read-raft.js';
 
@@ -20,26 +19,16 @@ function nodeDirectoriesAt(disk: Disk, path: string): string[] {
   return orNull(list, isStorageError) ?? [];
 }
 
-/**
- * Finds `ra/<node>` beside each node's log directory.
- *
- * @param directory a log directory, a volume or a directory of volumes to search as well.
- */
-export function findRaftDirectories(
-  disk: Disk,
-  nodes: readonly NodeRoot[],
-  directory?: string,
-): string[] {
-  const on = (volume: string): string[] =>
-    RAFT_DIRECTORY_NAMES.flatMap((name) => nodeDirectoriesAt(disk, join(volume, name)));
-  const named = nodes.flatMap(({ node, root }) =>
-    on(join(root, '..')).filter((path) => basename(path) === node),
+/** Finds the Raft directories of any node beside a log directory. */
+export function raftDirectoriesBeside(disk: Disk, root: string): string[] {
+  return RAFT_DIRECTORY_NAMES.flatMap((name) => nodeDirectoriesAt(disk, join(root, '..', name)));
+}
+
+/** Finds `ra/<node>` beside each node's log directory. */
+export function findRaftDirectories(disk: Disk, nodes: readonly NodeRoot[]): string[] {
+  return nodes.flatMap(({ node, root }) =>
+    raftDirectoriesBeside(disk, root).filter((path) => basename(path) === node),
   );
-  if (directory === undefined) return named;
-  const volumes = looksLikeLogRoot(disk, directory)
-    ? [join(directory, '..')]
-    : [directory, ...(orNull(() => directoriesIn(disk, directory), isStorageError) ?? [])];
-  return [...named, ...volumes.flatMap(on)];
 }
 
 /** Finds the directories that a node would boot from, including one that cannot be listed. */

@@ -2,7 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import { realDirectory } from '../../disk/durable.js';
-import { nodesAt } from '../../engine/cluster/volumes.js';
+import { findUsedRoots } from '../../engine/cluster/volumes.js';
 import { readHistory, runIdsOf, unknownRun } from '../../engine/quarantine/quarantine-history.js';
 import { entriesIn } from '../../engine/quarantine/quarantine-manifest.js';
 import type { Problem } from '../../engine/runtime/problem.js';
@@ -37,7 +37,7 @@ export const findProcedure: Procedure<readonly string[], Quarantine[]> = {
     const path = realDirectory(disk, ownPath(agent));
     if (path === null)
       throw new InvalidInputError(`${ownPath(agent)}: no such directory`, 'ENOENT');
-    const roots = nodesAt(disk, path).map(({ root }) => root);
+    const roots = findUsedRoots(disk, path);
     const candidates = [
       ...(roots.length === 0 || entriesIn(disk, path).length > 0 ? [path] : []),
       ...roots.flatMap((root) => locations.map((location) => resolve(dirname(root), location))),

@@ -21,7 +21,7 @@ import {
 import { selectUnread, type ReadingShortcuts, type UnreadSelection } from './unread-segments.js';
 import { loadMetadata, type ClusterMetadata } from './cluster-metadata.js';
 import { protocolError } from '../../remote/transport/frames.js';
-import { shortName } from '../../engine/cluster/named-roots.js';
+import { shortName } from '../../policy/naming/host-names.js';
 
 /** Like a request to `diagnose`, but the nodes in `hosts` are on other machines. */
 export interface ClusterRequest

@@ -5,7 +5,7 @@ import { digest } from './digest.js';
 import { install } from './install.js';
 import { inventory } from './inventory.js';
 import { list, read } from './list.js';
-import { locate } from './locate.js';
+import { locate, peers } from './locate.js';
 import { exportRaft } from './raft-place.js';
 import { withDirectory } from '../../disk/empty-directories.js';
 import { undo } from './undo.js';
@@ -15,7 +15,7 @@ const HANDLERS: {
     agent: Agent,
     request: Requests[Kind],
   ) => Promise<Responses[Kind]>;
-} = { locate, inventory, list, digest, read, check, install, undo, raft: exportRaft };
+} = { locate, peers, inventory, list, digest, read, check, install, undo, raft: exportRaft };
 
 export function handleRequest<Kind extends RequestKind>(
   agent: Agent,

@@ -5,12 +5,7 @@ import { currentProcess } from '../../disk/process-identity.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
 import { volumeFixes } from '../../engine/cluster/ownership.js';
 import { compareClusters } from '../../engine/cluster/one-cluster.js';
-import {
-  LOG_DIRECTORY,
-  nodeOfVolume,
-  nodesWithoutRaftState,
-  logFactsOf,
-} from '../../engine/cluster/volumes.js';
+import { nodeOfVolume, nodesWithoutRaftState, logFactsOf } from '../../engine/cluster/volumes.js';
 import { takeRecords, type RecordsOptions } from '../../engine/inventory/take-records.js';
 import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
 import { reportRaftNode, type NodeRaft } from '../../engine/raft/node-report.js';
@@ -26,6 +21,7 @@ import { measureCopies } from './stamps.js';
 import type { Agent } from './agent.js';
 import { RootState, resolveRoot } from './root-state.js';
 import { runningNodes } from '../../engine/cluster/running-nodes.js';
+import { LOG_DIRECTORY } from '../../engine/copies/find-volumes.js';
 
 const ROOT_USER = 0;
 

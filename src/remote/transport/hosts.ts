@@ -13,7 +13,7 @@ import { handleRequest } from '../agent/handlers.js';
 import type { Target } from '../messages.js';
 import { protocolError } from './frames.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
-import { shortName } from '../../engine/cluster/named-roots.js';
+import { shortName } from '../../policy/naming/host-names.js';
 
 /** A cluster's log directories, and how to reach those that are on other machines. */
 export interface ClusterHosts {

@@ -1,0 +1,131 @@
+/* Resolves a command's targets, options and cluster file into a `Cluster`. */
+import { sumOf } from '../basics/lists.js';
+import type { NodeRoot } from '../engine/cluster/nodes.js';
+import { InvalidInputError } from '../errors.js';
+import { namedCluster, type Cluster } from '../operations/cluster/cluster.js';
+import type { MetadataSearch } from '../operations/cluster/metadata-source.js';
+import { remoteTargetOf } from '../operations/cluster/remote-target.js';
+import type { CommandCall, GivenOption } from '../policy/common/command-call.js';
+import { readClusterOptions, type ClusterCommand } from './cluster-file.js';
+import { statOf, type Context } from './context.js';
+import { documentsOf, namePipedInputs } from './documents.js';
+import { boundHeap } from './heap.js';
+import { PROGRESS_OPTIONS } from './options/common.js';
+import { HOST_OPTIONS } from './options/hosts.js';
+import { readOptions } from './options/kinds.js';
+
+/** The options that concern the cluster, by commander's attribute name. A command may lack any of them. */
+interface InputValues extends Readonly<Record<string, unknown>> {
+  readonly node?: readonly NodeRoot[];
+  readonly inventory?: readonly string[];
+  readonly metadata?: readonly string[];
+  readonly raDir?: readonly string[];
+  readonly without?: readonly string[];
+  readonly plan?: string;
+  readonly json?: boolean;
+}
+
+/**
+ * Also completes `context.call`, from which suggested commands take their inputs.
+ *
+ * @returns the cluster, and the command's option values with the cluster's nodes and metadata.
+ */
+export async function resolveInputs(context: Context, command: ClusterCommand) {
+  const targets = command.targets();
+  const operands = command.args.slice(0, command.args.length - targets.length);
+  context.call = { ...context.call, name: command.name(), operands };
+  await context.bufferPipes(documentsOf(context.call));
+  const file = await readClusterOptions(context, command);
+  const values: InputValues = { ...command.opts(), ...file?.values };
+  if (file) context.call = { ...context.call, options: file.options };
+  const documents = documentsOf(context.call).flatMap((path) => statOf(context.disk, path) ?? []);
+  boundHeap(sumOf(documents, ({ size }) => size));
+  context.originalCall = { ...context.call, operands: command.args };
+  nameDocuments(context, values);
+  const { node: nodes = [], metadata = [] } = values;
+  const given = namedCluster({ nodes, metadata, ...file?.remote });
+  const cluster = await resolve(context, command, values, given);
+  context.call = withClusterInputs(context.call, cluster);
+  return { cluster, values: { ...values, node: cluster.nodes, metadata: cluster.metadata } };
+}
+
+async function resolve(
+  context: Context,
+  command: ClusterCommand,
+  values: InputValues,
+  given: Cluster,
+): Promise<Cluster> {
+  const [targets, search] = [command.targets(), searchOf(command, values)];
+  if (targets.length === 0 && !search) return given;
+  const { disk, output } = context;
+  const remote = targets.find((text) => remoteTargetOf(disk, text));
+  if (remote !== undefined && !command.reachesHosts)
+    throw new InvalidInputError(
+      `${command.name()}: expected a local directory, found the remote target ${remote}. To repair other hosts, use malachi diagnose --plan-out and malachi apply`,
+    );
+  const { resolveCluster } = await import('../operations/cluster/resolve-cluster.js');
+  const controller = async () =>
+    (await import('./remote/controller.js')).controllerOf(
+      context,
+      readOptions({ ...HOST_OPTIONS, ...PROGRESS_OPTIONS }, values),
+    );
+  const plannedNodes = targets.length > 0 ? await command.plannedNodes() : undefined;
+  return resolveCluster(
+    { disk, note: (text) => output.note(text), controller },
+    { given, targets, search, plannedNodes, without: values.without },
+  );
+}
+
+function searchOf(command: ClusterCommand, values: InputValues): MetadataSearch | null {
+  const { raDir: raDirs, metadata, inventory = [], plan } = values;
+  // A rebuild derives the metadata itself.
+  if (!raDirs || !metadata || values['rebuildRaft'] === true) return null;
+  if (raDirs.length > 0 && inventory.length > 0)
+    throw new InvalidInputError(
+      '--ra-dir: cannot be combined with --inventory, because each host needs the metadata as a file. Save it with "malachi metadata --ra-dir DIR --out FILE"',
+    );
+  return {
+    raDirs,
+    usesVolumes: inventory.length === 0 && plan === undefined,
+    listsFaults: ['diagnose', 'report'].includes(command.name()),
+  };
+}
+
+/** Assigns file names to piped inputs so that suggested commands can refer to them. */
+function nameDocuments(context: Context, { json = false }: InputValues): void {
+  const { call, newNames } = namePipedInputs(context.disk, context.call, (path) =>
+    context.isPipe(path),
+  );
+  context.call = call;
+  if (newNames.length === 0 || json) return;
+  const names = newNames.join(' and ');
+  context.output.note(
+    `The commands below refer to piped input as ${names}. Save the input there before running them.`,
+  );
+}
+
+/** Adds the nodes of the targets and the Raft directories in use, so that a suggested command can select from them. */
+function withClusterInputs(call: CommandCall, cluster: Cluster): CommandCall {
+  const { options = [] } = call;
+  const { targets, metadata, metadataSource } = cluster;
+  const ofTargets = targets.flatMap(({ text, nodes }): GivenOption[] => {
+    // A target whose host failed has no nodes, but is repeated too.
+    const target = { text, nodes: Math.max(1, nodes.length) };
+    const named = nodes.map(({ node, root }) => ({
+      flag: '--node',
+      value: `${node}=${root}`,
+      target,
+    }));
+    return named.length > 0 ? named : [{ flag: '--node', target }];
+  });
+  if (metadataSource === 'given') return { ...call, options: [...options, ...ofTargets] };
+  const sources =
+    metadataSource === 'ra-dir'
+      ? options.flatMap((one) => (one.flag === '--ra-dir' ? { ...one, spelling: one.flag } : []))
+      : metadata.map((value) => ({ value, spelling: null }));
+  const others = options.filter(({ flag }) => flag !== '--metadata' && flag !== '--ra-dir');
+  return {
+    ...call,
+    options: [...others, ...sources.map((one) => ({ ...one, flag: '--metadata' })), ...ofTargets],
+  };
+}

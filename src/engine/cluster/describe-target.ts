@@ -1,0 +1,98 @@
+/* Collects, on a target's own host, what `nameVolumes` needs to know about its volumes. */
+import { hostname } from 'node:os';
+import { basename, dirname, join, resolve } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
+import { InvalidInputError, isStorageError, orNull, unlessMissing } from '../../errors.js';
+import type { FoundVolume } from '../../policy/naming/name-volumes.js';
+import { requireNoArchive } from '../archive/archive-kind.js';
+import { BEFORE_RESTORE, LOG_DIRECTORY, findVolumes } from '../copies/find-volumes.js';
+import { looksLikeLogRoot } from '../copies/roots-below.js';
+import { readNode } from '../raft/node-directory.js';
+import { reportRaftNode } from '../raft/node-report.js';
+import { nodeOfVolume, raftDirectoriesOn } from './volumes.js';
+import { isNodeName } from '../../control-plane/copy-key.js';
+
+/** @throws InvalidInputError if the target is not a directory. */
+export function describeTarget(disk: Disk, target: string): FoundVolume[] {
+  requireDirectory(disk, target);
+  return findVolumes(disk, target).map(({ path, root, hasLog }) => {
+    const [isNested, isBare] = [path !== target, path === root];
+    const real = orNull(() => disk.realPath(path), isStorageError) ?? resolve(path);
+    const names = [resolve(path), real].flatMap((one) =>
+      isBare && !isNested ? [basename(one), basename(dirname(one))] : basename(one),
+    );
+    // Log directories side by side cannot all belong to the node whose Raft state is beside them.
+    const owner = isNested && isBare ? null : nodeOfVolume(disk, join(root, '..'));
+    return {
+      path,
+      root,
+      owner,
+      isNested,
+      isBlank: !hasLog && owner === null,
+      directoryNames: [...new Set(names)].filter(
+        (name) => name !== LOG_DIRECTORY && isNodeName(name),
+      ),
+      hostname: hostname(),
+      obstacle: hasLog ? null : obstacleOf(disk, root, owner),
+    };
+  });
+}
+
+function requireDirectory(disk: Disk, path: string): void {
+  // Any other error is reported when the directory is read.
+  const stat = orNull(() => unlessMissing(() => disk.stat(path)) ?? 'missing', isStorageError);
+  if (stat === 'missing')
+    throw new InvalidInputError(`${path}: no such file or directory`, 'ENOENT');
+  if (stat?.kind !== 'file') return;
+  requireNoArchive(disk, path);
+  const advice = path.endsWith('.json') ? `. For a cluster file, use --cluster ${path}` : '';
+  throw new InvalidInputError(`${path}: expected a directory, found a file${advice}`);
+}
+
+/** What a new file system or this program leaves in an otherwise empty directory. */
+const HARMLESS = /^(\..*|lost\+found|malachi[-.].*)$/s;
+
+/** Tells a replaced disk from a mistyped path, because a plan would fill either with a node's data. */
+function obstacleOf(disk: Disk, root: string, owner: string | null): string | null {
+  const isLink = orNull(() => disk.lstat(root), isStorageError)?.kind === 'link';
+  if (isLink && orNull(() => unlessMissing(() => disk.stat(root)) === null, isStorageError))
+    return `${root}: no such file or directory. It is a link to ${disk.readLink(root)}: mount that disk, or remove the link if the disk is lost`;
+  if (owner !== null) return null;
+  const volume = basename(resolve(root)) === LOG_DIRECTORY ? join(root, '..') : root;
+  const outer = enclosingVolume(disk, volume);
+  if (outer !== null)
+    return `${volume}: expected a volume, found a directory inside the volume ${outer}. Name that volume instead`;
+  const own = [LOG_DIRECTORY, BEFORE_RESTORE, ...RAFT_DIRECTORY_NAMES];
+  const [foreign] = [...new Set([volume, root])].flatMap((directory) =>
+    (orNull(() => disk.readDirectory(directory), isStorageError) ?? [])
+      .filter(({ name }) => !HARMLESS.test(name) && (directory === root || !own.includes(name)))
+      .map(({ name }) => join(directory, name)),
+  );
+  return foreign === undefined
+    ? null
+    : `${volume}: expected a Malachi volume or an empty disk, found other data, such as ${foreign}. Check the path. To use this directory anyway, name it with --node or in a cluster file`;
+}
+
+function enclosingVolume(disk: Disk, path: string): string | null {
+  const real = orNull(() => disk.realPath(path), isStorageError) ?? resolve(path);
+  for (let child = real; child !== dirname(child); child = dirname(child)) {
+    const parent = dirname(child);
+    if (nodeOfVolume(disk, parent) !== null || looksLikeLogRoot(disk, join(parent, LOG_DIRECTORY)))
+      return parent;
+  }
+  return null;
+}
+
+/** The nodes that the Raft state beside a log directory knows. Takes a replay, because `config` misses membership changes. */
+export function knownNodes(disk: Disk, root: string): string[] {
+  const reports = raftDirectoriesOn(disk, join(root, '..')).map((directory) =>
+    reportRaftNode(disk, readNode(disk, directory)),
+  );
+  const voters = reports.flatMap(({ state }) => state.members).flatMap((member) => member.voters);
+  const replicas = reports
+    .flatMap(({ members }) => members.flatMap(({ replay }) => replay?.topics ?? []))
+    .flatMap(({ ranges }) => ranges.flatMap(({ segments }) => segments))
+    .flatMap((segment) => segment.replicas);
+  return [...new Set([...voters, ...replicas])];
+}

@@ -1,0 +1,52 @@
+/* Asks the hosts of remote targets for their volumes. */
+import type { HostAccess } from '../../control-plane/cluster-file.js';
+import type { TargetVolume } from '../../policy/naming/name-volumes.js';
+import type { Controller } from '../../remote/transport/host.js';
+import { onEveryHost, onReachableHosts, sshAccess } from '../../remote/transport/hosts.js';
+import { remoteHost } from '../../remote/transport/remote-host.js';
+import type { RemoteTarget } from './remote-target.js';
+
+export interface RemoteVolume extends TargetVolume {
+  readonly access: HostAccess;
+}
+
+const CONTACT = { label: 'Contacting' };
+
+function hostAt(controller: Controller, node: string, root: string, access: HostAccess) {
+  return remoteHost(controller, { node, root, raDir: null, ignoreFormat: true }, access);
+}
+
+/** @throws MultipleErrors if no host answers, or one rejects its target. */
+export async function locateTargets(controller: Controller, targets: readonly RemoteTarget[]) {
+  const items = targets.map((target) => {
+    const access = sshAccess(target.ssh);
+    return { target, access, host: hostAt(controller, target.ssh, target.path, access) };
+  });
+  const { values, failures } = await onReachableHosts(
+    controller,
+    CONTACT,
+    items,
+    async ({ host, target, access }) =>
+      (await host.request('locate', {})).map((volume): RemoteVolume => ({
+        ...volume,
+        target: target.text,
+        host: target.host,
+        access,
+      })),
+  );
+  return { volumes: values.flat(), failures };
+}
+
+/** The nodes that the Raft state on the volumes knows. */
+export async function remoteKnownNodes(
+  controller: Controller,
+  volumes: readonly RemoteVolume[],
+): Promise<string[]> {
+  const items = volumes.flatMap(({ owner, root, access }) =>
+    owner === null ? [] : { host: hostAt(controller, owner, root, access) },
+  );
+  const lists = await onEveryHost(controller, CONTACT, items, ({ host }) =>
+    host.request('peers', {}),
+  );
+  return lists.flat();
+}

@@ -1,0 +1,99 @@
+/* Chooses between metadata files and the Raft state. Operations take one list of paths, which can be either. */
+import { basename } from 'node:path';
+import { sentenceList } from '../../basics/counting.js';
+import { raftMetadataOf, readMetadata } from '../../engine/cluster/metadata.js';
+import { compareWithRaft } from '../../engine/raft/compare-file.js';
+import {
+  findRaftDirectories,
+  isRaftDirectory,
+  raftDirectoriesBeside,
+  raftWarnings,
+} from '../../engine/raft/raft-sources.js';
+import { InvalidInputError, isExpected } from '../../errors.js';
+import type { NewerSource } from '../../policy/metadata/compare-age.js';
+import type { Controller } from '../../remote/transport/host.js';
+import type { Cluster } from './cluster.js';
+
+export interface MetadataSearch {
+  /** The Raft directories that the operator has named. */
+  readonly raDirs: readonly string[];
+  /** Whether to use the Raft state on the volumes if `raDirs` is empty. */
+  readonly usesVolumes: boolean;
+  /** The command's result lists the faults of the Raft state, so they need no note. */
+  readonly listsFaults: boolean;
+}
+
+type Services = Pick<Controller, 'disk' | 'note'>;
+type Source = Pick<Cluster, 'metadata' | 'metadataSource'>;
+
+const COMPARISON: Readonly<Record<Exclude<NewerSource, 'neither'>, string>> = {
+  raft: 'The Raft state on disk is newer than the metadata file.',
+  file: 'The metadata file is newer than the Raft state on disk.',
+  unknown:
+    'The metadata file and the Raft state on disk differ, and it is not known which is newer.',
+};
+
+/** Unless the Raft state is required, a failure to read it is only a note. */
+function readRaftSource({ disk, note }: Services, paths: readonly string[], isRequired: boolean) {
+  try {
+    const raft = raftMetadataOf(disk, paths);
+    if (!raft) return null;
+    if (raft.groups.length > 0 || isRequired) return { raft, snapshot: readMetadata(disk, paths) };
+    for (const { message } of raft.faults) note(`Cannot use the Raft state: ${message}`);
+  } catch (error) {
+    if (isRequired || !isExpected(error)) throw error;
+    note(`Cannot use the Raft state: ${error.message}`);
+  }
+  return null;
+}
+
+/**
+ * @param volumes those of the targets; `null` if any node is remote, because hosts read their own Raft state.
+ * @throws InvalidInputError if a named Raft directory is unusable.
+ */
+export function chooseMetadata(
+  services: Services,
+  given: Cluster,
+  { raDirs, usesVolumes, listsFaults }: MetadataSearch,
+  volumes: readonly { readonly root: string }[] | null,
+): Source {
+  const { disk, note } = services;
+  const { nodes, metadata: files } = given;
+  const isExplicit = raDirs.length > 0;
+  const invalid = raDirs.find((path) => !isRaftDirectory(disk, path));
+  if (invalid !== undefined)
+    throw new InvalidInputError(
+      `--ra-dir ${invalid}: expected a readable Raft directory, found no Raft state`,
+    );
+  const onVolumes = (): string[] => [
+    ...new Set([
+      ...findRaftDirectories(disk, nodes),
+      ...(volumes ?? []).flatMap(({ root }) => raftDirectoriesBeside(disk, root)),
+    ]),
+  ];
+  const paths = isExplicit ? raDirs : usesVolumes && volumes ? onVolumes() : [];
+  const source = readRaftSource(services, paths, isExplicit && files.length === 0);
+  if (!source) return given;
+  const { raft, snapshot } = source;
+  const faults = listsFaults ? [] : raft.faults;
+  if (files.length > 0) {
+    const newer = compareWithRaft(disk, files, raft, snapshot);
+    const usesFile = !isExplicit || newer !== 'raft';
+    const action = usesFile
+      ? ` Using the file.${newer === 'file' ? '' : ' Omit --metadata to use the Raft state.'}`
+      : '';
+    if (newer !== 'neither') note(COMPARISON[newer] + action);
+    if (usesFile) {
+      for (const { message } of faults) note(`Cannot use the Raft state: ${message}`);
+      return given;
+    }
+  }
+  const places =
+    volumes?.length && !isExplicit
+      ? `of ${sentenceList(paths.map((path) => basename(path)))}`
+      : `at ${sentenceList(paths)}`;
+  note(`Using the metadata in the Raft state ${places}.`);
+  for (const line of raftWarnings(raft)) note(line);
+  for (const { message } of faults) note(`Warning: ${message}`);
+  return { metadata: paths, metadataSource: isExplicit ? 'ra-dir' : 'volumes' };
+}

@@ -1,0 +1,121 @@
+/*
+ * Turns targets, named nodes and metadata options into a `Cluster`. A target is a log directory, a volume, a
+ * directory of volumes, or one of these on another host.
+ */
+import { sentenceList } from '../../basics/counting.js';
+import { describeTarget, knownNodes } from '../../engine/cluster/describe-target.js';
+import { readMetadata } from '../../engine/cluster/metadata.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { foreignVolumeWarnings } from '../../engine/cluster/volumes.js';
+import {
+  nameVolumes,
+  namesakeOf,
+  type Named,
+  type TargetVolume,
+} from '../../policy/naming/name-volumes.js';
+import type { Controller } from '../../remote/transport/host.js';
+import { isRemote, type Cluster } from './cluster.js';
+import type { RemoteVolume } from './locate-targets.js';
+import { chooseMetadata, type MetadataSearch } from './metadata-source.js';
+import { remoteTargetOf } from './remote-target.js';
+
+export interface ClusterSpec {
+  /** The nodes, hosts and metadata that the options and the cluster file name. */
+  readonly given: Cluster;
+  readonly targets: readonly string[];
+  /** `null` if the command does not take its metadata from Raft directories. */
+  readonly search: MetadataSearch | null;
+  /** Node names from a plan. They take the place of those in the metadata. */
+  readonly plannedNodes?: readonly string[] | undefined;
+  /** Nodes that the operator has declared lost. */
+  readonly without?: readonly string[] | undefined;
+}
+
+export interface Resolver extends Pick<Controller, 'disk' | 'note'> {
+  /** Called only if a target is remote. */
+  readonly controller: () => Promise<Controller>;
+}
+
+type Volume = TargetVolume & Partial<Pick<RemoteVolume, 'access'>>;
+
+/** @throws InvalidInputError if a target or a node name is unusable; MultipleErrors if no host answers. */
+export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Promise<Cluster> {
+  const { disk } = resolver;
+  const { given, search, plannedNodes, without = [] } = spec;
+  const texts = [...new Set(spec.targets)];
+  const remote = await locateRemotely(resolver, texts);
+  const local = texts
+    .filter((target) => !remoteTargetOf(disk, target))
+    .flatMap((target) =>
+      describeTarget(disk, target).map((one) => ({ ...one, target, host: null })),
+    );
+  const volumes: Volume[] = [...remote.volumes, ...local];
+  const hasHosts = isRemote(given) || remote.volumes.length > 0;
+  if (search && !hasHosts) foreignVolumeWarnings(disk, given.nodes).forEach(resolver.note);
+  const source = search ? chooseMetadata(resolver, given, search, hasHosts ? null : local) : given;
+  const { metadata, metadataSource } = source;
+  const listKnown = async (): Promise<readonly string[]> => {
+    if (metadata.length > 0) return [...readMetadata(disk, metadata).nodes];
+    if (volumes.every(({ owner }) => owner !== null)) return [];
+    const owned = local.filter(({ owner }) => owner !== null);
+    return [...owned.flatMap(({ root }) => knownNodes(disk, root)), ...(await remote.knownNodes())];
+  };
+  const known = volumes.length > 0 ? [...new Set(plannedNodes ?? (await listKnown()))] : [];
+  const named = nameVolumes(volumes, {
+    known,
+    taken: [...given.nodes.map(({ node }) => node), ...without],
+    isComplete: remote.failures.length === 0,
+  });
+  noteNames(resolver, named, known);
+  const rootOf = ({ node, root }: NodeRoot): NodeRoot => ({ node, root });
+  const reached = named.flatMap(({ node, access }) => (access ? [[node, access] as const] : []));
+  return {
+    ...given,
+    nodes: [...given.nodes, ...named.map(rootOf)],
+    hosts: new Map([...given.hosts, ...reached]),
+    failedHosts: remote.failures,
+    targets: texts.map((text) => ({
+      text,
+      nodes: named.filter(({ target }) => target === text).map(rootOf),
+    })),
+    metadata,
+    metadataSource,
+  };
+}
+
+async function locateRemotely(resolver: Resolver, texts: readonly string[]) {
+  const targets = texts.flatMap((text) => remoteTargetOf(resolver.disk, text) ?? []);
+  if (targets.length === 0)
+    return { volumes: [], failures: [], knownNodes: () => Promise.resolve([]) };
+  const { locateTargets, remoteKnownNodes } = await import('./locate-targets.js');
+  const controller = await resolver.controller();
+  const found = await locateTargets(controller, targets);
+  return { ...found, knownNodes: () => remoteKnownNodes(controller, found.volumes) };
+}
+
+/** Reports every name that no Raft directory confirms, and every directory that is named after another node. */
+function noteNames(
+  { note }: Resolver,
+  volumes: readonly Named<Volume>[],
+  known: readonly string[],
+): void {
+  const nodes = [...new Set([...known, ...volumes.map(({ node }) => node)])];
+  for (const { path, host, owner, isNested, directoryNames } of volumes) {
+    const namesake = namesakeOf(directoryNames[0], nodes);
+    if (isNested && owner !== null && namesake !== undefined && namesake !== owner)
+      note(
+        `Warning: ${host === null ? '' : `${host}:`}${path} is named after ${namesake}, but has the Raft directory of ${owner}. If ${namesake} uses this volume, it has no Raft state: name the volumes with --node.`,
+      );
+  }
+  const assumed = volumes.filter(({ owner }) => owner === null);
+  for (const { target, host, path, isNested, node } of assumed)
+    if (host !== null)
+      note(
+        `Assuming that ${isNested ? `${host}:${path}` : target} belongs to ${node}. It has no Raft state.`,
+      );
+  const names = assumed.flatMap(({ host, node }) => (host === null ? node : []));
+  if (names.length > 0)
+    note(
+      `Assuming node ${names.length === 1 ? 'name' : 'names'} ${sentenceList(names)}. Override with --node NAME=LOG_DIR.`,
+    );
+}

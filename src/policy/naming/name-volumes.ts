@@ -1,0 +1,154 @@
+/* Decides which node each volume belongs to. The rules are the same for local and remote targets. */
+import { basename } from 'node:path';
+import { groupBy } from '../../basics/lists.js';
+import { InvalidInputError } from '../../errors.js';
+import { namesakes } from './host-names.js';
+
+/** A volume as its host describes it. */
+export interface FoundVolume {
+  readonly path: string;
+  /** The log directory. It equals `path` if the target is a log directory, or a directory of these. */
+  readonly root: string;
+  /** The node that the volume's Raft directory names. */
+  readonly owner: string | null;
+  /** The target is a directory of volumes, which may also contain other directories. */
+  readonly isNested: boolean;
+  /** The volume has neither a log directory nor Raft state. */
+  readonly isBlank: boolean;
+  /** The directory names that may be the node's, most likely first. */
+  readonly directoryNames: readonly string[];
+  readonly hostname: string;
+  /** Why the volume cannot be used. */
+  readonly obstacle: string | null;
+}
+
+export interface TargetVolume extends FoundVolume {
+  /** As the operator typed it. */
+  readonly target: string;
+  /** The host in the target; `null` for a local one. */
+  readonly host: string | null;
+}
+
+export interface NamingFacts {
+  /** The nodes that the metadata, the Raft state or a plan lists. */
+  readonly known: readonly string[];
+  /** The nodes that the operator has named or declared lost. */
+  readonly taken: readonly string[];
+  /** No host has failed, so a node without a volume is really missing. */
+  readonly isComplete: boolean;
+}
+
+export type Named<Volume> = Volume & { readonly node: string };
+
+/**
+ * A volume's Raft directory names its node. Without one, the volume belongs to the known node that its
+ * directory or host is named after, or else to the only known node that is left. If no node is known, the
+ * name is derived from the directory or host. Unrelated subdirectories are left out.
+ *
+ * @throws InvalidInputError if a volume cannot be named or used, or two belong to one node.
+ */
+export function nameVolumes<Volume extends TargetVolume>(
+  volumes: readonly Volume[],
+  facts: NamingFacts,
+): Named<Volume>[] {
+  const names = matchNames(volumes, facts);
+  const named = volumes.flatMap((volume) => {
+    const node = names.get(volume) ?? fallbackName(volume, volumes, facts.known);
+    if (volume.obstacle !== null && (node !== null || !volume.isNested))
+      throw new InvalidInputError(located(volume, volume.obstacle));
+    if (node === null && !volume.isNested) throw unnamed(volume, facts.known);
+    return node === null ? [] : { ...volume, node };
+  });
+  for (const [node, [first, second]] of groupBy(named, (one) => one.node))
+    if (first && second)
+      throw new InvalidInputError(
+        `expected one volume of ${node}, found ${first.owner && second.owner ? 'its Raft directory on' : 'the volumes'} ${shown(first)} and ${shown(second)}. Move the copy aside, or name each node with --node or in a cluster file`,
+      );
+  return named;
+}
+
+function matchNames(volumes: readonly TargetVolume[], { known, taken, isComplete }: NamingFacts) {
+  const names = new Map<TargetVolume, string>();
+  for (const volume of volumes) if (volume.owner !== null) names.set(volume, volume.owner);
+  const unclaimed = (): string[] =>
+    known.filter((node) => !taken.includes(node) && ![...names.values()].includes(node));
+  const open = (): TargetVolume[] => volumes.filter((volume) => !names.has(volume));
+  const rounds = Math.max(0, ...volumes.map((volume) => labelsOf(volume, volumes).length));
+  for (let round = 0; round < rounds; round++) {
+    const nodes = unclaimed();
+    const matches = groupBy(open(), (volume) =>
+      namesakeOf(labelsOf(volume, volumes)[round], nodes),
+    );
+    for (const [node, [volume, rival]] of matches)
+      if (node && volume && !rival) names.set(volume, node);
+  }
+  const [[volume, otherVolume], [node, otherNode]] = [
+    open().filter(({ isNested, isBlank }) => !(isNested && isBlank)),
+    unclaimed(),
+  ];
+  // A subdirectory that is named after no node may be a backup.
+  if (isComplete && volume && !volume.isNested && node && !otherVolume && !otherNode)
+    names.set(volume, node);
+  return names;
+}
+
+function isAloneOnHost(volume: TargetVolume, volumes: readonly TargetVolume[]): boolean {
+  return (
+    !volume.isNested && volumes.every((other) => other === volume || other.host !== volume.host)
+  );
+}
+
+/** A host identifies a node only if it has no other volume. */
+function labelsOf(volume: TargetVolume, volumes: readonly TargetVolume[]): string[] {
+  const { host, directoryNames, hostname } = volume;
+  if (!isAloneOnHost(volume, volumes)) return [...directoryNames];
+  return [...(host === null ? [] : [host]), ...directoryNames, hostname];
+}
+
+/** The only node that a directory or host is named after. */
+export function namesakeOf(
+  label: string | undefined,
+  nodes: readonly string[],
+): string | undefined {
+  return label === undefined
+    ? label
+    : namesakes(label, nodes).find(({ length }) => length === 1)?.[0];
+}
+
+/** The directories of Malachi's deployment templates, which say nothing about the node. */
+const COMMON_DIRECTORIES = ['malachi', 'data', '_data'];
+
+function fallbackName(
+  volume: TargetVolume,
+  volumes: readonly TargetVolume[],
+  known: readonly string[],
+): string | null {
+  const { isNested, isBlank, directoryNames, host, hostname, path, root } = volume;
+  const [directory = hostname] = directoryNames;
+  if (isBlank || (known.length > 0 && !isNested)) return null;
+  if (isNested) return directory;
+  const isNamedAfterNode = path !== root && !COMMON_DIRECTORIES.includes(directory);
+  const usesHost = isAloneOnHost(volume, volumes) && (host !== null || !isNamedAfterNode);
+  return `malachi@${usesHost ? (host ?? hostname) : directory}`;
+}
+
+function located({ host }: TargetVolume, text: string): string {
+  return host === null ? text : `${host}:${text}`;
+}
+
+function shown({ isNested, target, path }: TargetVolume): string {
+  return isNested ? basename(path) : target;
+}
+
+function unnamed(volume: TargetVolume, known: readonly string[]): InvalidInputError {
+  const { target, root, host, isBlank } = volume;
+  if (isBlank && known.length === 0)
+    return new InvalidInputError(
+      `${target}: expected a volume, a log directory or a directory of these, found none. Check that the volume is mounted`,
+    );
+  const remedy =
+    host === null ? `use --node NAME=${root} instead` : 'list it as NAME in a cluster file';
+  return new InvalidInputError(
+    `${target}: cannot determine the node, because there is no Raft directory beside ${root}: ${remedy}, where NAME is one of ${known.toSorted().join(', ')}`,
+  );
+}
