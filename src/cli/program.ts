@@ -94,8 +94,8 @@ function recordOptions(context: Context, command: Command): void {
   }
 }
 
-/** Options whose values are not paths. */
-const TEXT_OPTIONS = ['--filter', '--key', '--topic', '--password', '--user'];
+/** Options whose values are not local paths. */
+const TEXT_OPTIONS = ['--filter', '--key', '--topic', '--password', '--user', '--remote-program'];
 
 /** A shell does not expand a tilde after `=`. Creating a directory named `~` would invite `rm -r ~`. */
 function requireNoTilde(flag: string, value: string): void {

@@ -8,8 +8,8 @@ export const CLUSTER_SCHEMA = 'malachi.cluster/1';
 
 /** How to run `malachi` on a node's host: through ssh, or after a command prefix. */
 export type HostAccess = ({ readonly ssh: string } | { readonly exec: readonly string[] }) & {
-  /** The name or path of `malachi` on the host. */
-  readonly program: string;
+  /** The name or path of `malachi` on the host; `null` for the default. */
+  readonly program: string | null;
   /** The node's Raft directory on the host; `null` to look beside the log directory. */
   readonly raDir: string | null;
 };
@@ -87,7 +87,7 @@ function readHost(host: JsonNode): HostAccess {
   requireKnownKeys(host.object(expectation), HOST_KEYS);
   if (host.has('ssh') === host.has('exec'))
     throw host.error(expectation, host.has('ssh') ? 'both' : 'neither');
-  const program = host.has('program') ? wordOf(host.field('program'), 'a path') : 'malachi';
+  const program = host.has('program') ? wordOf(host.field('program'), 'a path') : null;
   const raDir = host.has('ra_dir') ? pathOf(host.field('ra_dir')) : null;
   if (host.has('ssh')) {
     const destination = 'a destination such as "root@n1"; use "exec" to pass options to ssh';

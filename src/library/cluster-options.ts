@@ -40,6 +40,10 @@ export type RemoteHost = ({ readonly ssh: string } | { readonly exec: readonly s
 export interface HostOptions {
   /** By node name. The paths in `nodes` are on these hosts. A node without an entry is local. */
   readonly hosts?: Readonly<Record<string, RemoteHost>>;
+  /** Runs `malachi` through `sudo -n` on the hosts that have `ssh`. */
+  readonly sudo?: boolean;
+  /** The path of `malachi` on the hosts that have no `program`. */
+  readonly remoteProgram?: string;
   /** The number of hosts to work on at once. */
   readonly parallel?: number;
   /** A host that is silent for this long has failed. */

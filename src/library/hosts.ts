@@ -12,6 +12,7 @@ import type { Controller } from '../remote/transport/host.js';
 import {
   atExit,
   requireInteger,
+  textOf,
   type ClusterOptions,
   type HostOptions,
 } from './cluster-options.js';
@@ -27,9 +28,15 @@ type Options = HostOptions & Pick<ClusterOptions, 'nodes' | 'jobs' | 'progress'>
 export function hostsOf({
   hosts = {},
   nodes = {},
+  sudo,
+  remoteProgram,
 }: Options): Pick<ClusterRequest, 'hosts' | 'inputs'> {
   const access = readHosts(new JsonNode(hosts, 'hosts', null, ''), Object.keys(nodes));
-  const inputs = [{ flag: '--node', cluster: 'cluster.json' }];
+  const hostOptions = [
+    ...(sudo === true ? [{ flag: '--sudo' }] : []),
+    ...(remoteProgram === undefined ? [] : [{ flag: '--remote-program', value: remoteProgram }]),
+  ];
+  const inputs = [{ flag: '--node', cluster: 'cluster.json', hostOptions }];
   return { hosts: access, ...(access.size > 0 && { inputs }) };
 }
 
@@ -37,6 +44,7 @@ export function hostsOf({
 export function controllerOf(options: Options): Controller {
   const {
     jobs = 1,
+    remoteProgram,
     parallel = DEFAULT_PARALLEL_HOSTS,
     timeoutSeconds = DEFAULT_HOST_TIMEOUT_SECONDS,
   } = options;
@@ -45,6 +53,8 @@ export function controllerOf(options: Options): Controller {
     connect,
     version: buildVersion(nodeDisk),
     jobs: requireInteger('jobs', jobs, 1),
+    sudo: options.sudo,
+    remoteProgram: remoteProgram === undefined ? null : textOf('remoteProgram', remoteProgram),
     parallel: requireInteger('parallel', parallel, 1),
     timeoutSeconds: requireInteger('timeoutSeconds', timeoutSeconds, 1),
     onInterrupt: atExit,

@@ -93,6 +93,8 @@ const COMMON_OPTIONS = [
   'metadata',
   'jobs',
   'progress',
+  'sudo',
+  'remoteProgram',
   'parallel',
   'timeoutSeconds',
   'onNote',

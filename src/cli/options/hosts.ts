@@ -2,11 +2,13 @@ import {
   DEFAULT_HOST_TIMEOUT_SECONDS,
   DEFAULT_PARALLEL_HOSTS,
 } from '../../policy/common/plan-defaults.js';
-import { defaultOption, type ValuesOf } from './kinds.js';
+import { defaultOption, flagOption, textOption, type ValuesOf } from './kinds.js';
 import { integerParser, parseSeconds } from './parsers.js';
 
-/** Options for commands that reach the `hosts` of a cluster file. */
+/** Options for commands that reach remote targets or the `hosts` of a cluster file. */
 export const HOST_OPTIONS = {
+  sudo: flagOption('--sudo', 'run malachi through "sudo -n" on SSH hosts'),
+  remoteProgram: textOption('--remote-program <path>', 'the path of malachi on remote hosts'),
   parallel: defaultOption(
     '--parallel <n>',
     'hosts to work on at once',

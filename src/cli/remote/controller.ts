@@ -19,6 +19,8 @@ export function controllerOf(
     connect: staysLocal ? refuseConnection : connect,
     version: buildVersion(disk),
     jobs: context.threads(options.jobs ?? null),
+    sudo: options.sudo,
+    remoteProgram: options.remoteProgram,
     parallel: options.parallel,
     timeoutSeconds: options.timeoutSeconds,
     onInterrupt,

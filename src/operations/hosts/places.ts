@@ -5,6 +5,7 @@
 import type { Problem } from '../../engine/runtime/problem.js';
 import { commandArgv, type Command, type CommandCall } from '../../policy/common/command-call.js';
 import type { Host } from '../../remote/transport/host.js';
+import { withAccessAdvice } from '../../remote/transport/host-failure.js';
 
 /** The path is `host.target.root`. */
 export interface Place {
@@ -16,7 +17,9 @@ export function pathOn({ isRemote, name }: Host, path: string): string {
 }
 
 export function problemOn(host: Host, problem: Problem): Problem {
-  const message = host.isRemote ? `${host.name}: ${problem.message}` : problem.message;
+  const message = host.isRemote
+    ? `${host.name}: ${withAccessAdvice(host, problem)}`
+    : problem.message;
   return { ...problem, path: pathOn(host, problem.path), message };
 }
 

@@ -56,7 +56,7 @@ function assumption(unchecked: readonly string[], nodes: readonly string[]): str
 
 export const RAFT_STEP_TEXT: Readonly<Record<RaftAction, (step: Step) => string>> = {
   grant_access: ({ nodes }) =>
-    `Run malachi as root or as the node's user: the Raft directory of ${namesOf(nodes)} cannot be read, so it is not known whether a start is safe.`,
+    `Run malachi as root or as the node's user (over SSH, use --sudo): the Raft directory of ${namesOf(nodes)} cannot be read, so it is not known whether a start is safe.`,
   backup: ({ nodes }) =>
     `Back up the Raft directory of ${namesOf(nodes)} before any start, because a start can delete entries. The backup contains password hashes.`,
   remove_stray_files: ({ nodes }) =>

@@ -204,7 +204,9 @@ export const errorCodes: ExplanationGroup = {
       'The log cannot be opened for appending. See fenced.',
     ),
     code('ENOENT', 'no such file or directory', 'Check the path and that the volume is mounted.'),
-    code('EACCES', 'permission denied', 'Run as the same user as the node.', ['EPERM']),
+    code('EACCES', 'permission denied', 'Run as the same user as the node. Over SSH, use --sudo.', [
+      'EPERM',
+    ]),
     code(
       'EIO',
       'the device failed to read or to write',

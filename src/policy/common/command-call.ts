@@ -8,6 +8,8 @@ export interface GivenOption {
   readonly cluster?: string;
   /** The operand that supplied this `--node` option, and the number of nodes that it names. */
   readonly target?: { readonly text: string; readonly nodes: number };
+  /** The options that are needed to reach this node's host. A command that names the node repeats them. */
+  readonly hostOptions?: readonly GivenOption[];
   /** The flag to print instead; `null` for a default that the next command will find again. */
   readonly spelling?: string | null;
 }
@@ -89,8 +91,36 @@ function withTargets(call: CommandCall): Required<CommandCall> {
   };
 }
 
+const HOST_FLAGS = ['--sudo', '--remote-program'];
+const COMMANDS_WITH_HOSTS = [
+  ...COMMANDS_WITH_TARGETS.filter((name) => name !== 'repair'),
+  'dump',
+  'quarantine',
+];
+
+/** Attaches `--sudo` and `--remote-program` to the nodes of targets and cluster files. */
+export function bindHostOptions(call: CommandCall): CommandCall {
+  const { options = [] } = call;
+  const hostOptions = options.filter(({ flag }) => HOST_FLAGS.includes(flag));
+  if (hostOptions.length === 0) return call;
+  const bind = (option: GivenOption): GivenOption =>
+    (option.target ?? option.cluster) ? { ...option, hostOptions } : option;
+  return { ...call, options: options.map(bind) };
+}
+
+/** Adds the options that the call's nodes need, unless the call has them or reaches no host. */
+function withHostOptions(call: CommandCall): CommandCall {
+  if (!COMMANDS_WITH_HOSTS.includes(call.name)) return withoutOptions(call, HOST_FLAGS);
+  const { options = [] } = call;
+  const needed = options.find(({ hostOptions }) => hostOptions)?.hostOptions ?? [];
+  const missing = needed.filter(({ flag }) => !hasOption(call, flag));
+  // They follow the nodes, so that the command still ends with --apply.
+  const at = options.findLastIndex(({ hostOptions }) => hostOptions) + 1;
+  return { ...call, options: options.toSpliced(at, 0, ...missing) };
+}
+
 function callArgv(call: CommandCall): string[] {
-  const { name, operands, options } = withTargets(call);
+  const { name, operands, options } = withTargets(withHostOptions(call));
   const files = new Set(options.flatMap(({ cluster }) => cluster ?? []));
   const ownOptions = options.filter(({ cluster }) => cluster === undefined);
   const clusterOptions = [...files].map((value) => ({ flag: '--cluster', value }));

@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { ConnectionEnd } from '../../network/connection.js';
 import { renderCommand } from '../../policy/common/command-call.js';
-import type { Controller } from './host.js';
+import type { Controller, Host } from './host.js';
 
 export interface Failure extends ConnectionEnd {
   /** Ends with the program and `agent`. */
@@ -17,6 +17,8 @@ const NOT_RUNNABLE = [126, 127];
 /** The same failure from kubectl, which exits with 1, or from a release without `agent`. */
 const NO_AGENT = /executable file\b.* not found|malachi: (no such file|unknown command)/i;
 const WANTS_PASSWORD = /password is required|read the password|no tty present|askpass/i;
+const SUDO_UNUSABLE =
+  /not in the sudoers|not allowed to execute|may not run sudo|sudo: (command )?not found|not found: sudo/i;
 
 const RESET = /connection (reset|closed)|closed by remote host|broken pipe/i;
 
@@ -24,6 +26,26 @@ const RESET = /connection (reset|closed)|closed by remote host|broken pipe/i;
 export function wasDropped({ noise, stderr, timedOut }: Failure): boolean {
   if (timedOut) return false;
   return noise === null ? !stderr.includes('malachi: ') : RESET.test(stderr);
+}
+
+/** An error of ssh itself, of sudo, or of the remote shell: ssh understood its options. */
+const UNRELATED_FAILURE =
+  /^ssh: |permission denied|host key|authentication|connection (refused|timed out)|sudo|malachi: |not found|no such file/im;
+const ECHOED_OPTION = /\W-x\b|PermitLocalCommand|ClearAllForwardings|RemoteCommand/i;
+
+/**
+ * Whether `ssh` may have failed on the settings that the command overrides, so that `plainArgv` is worth
+ * an attempt. OpenSSH before 7.6 rejects them, and so may a wrapper script.
+ */
+export function mayRejectOverrides({
+  noise,
+  stderr,
+  signal,
+  timedOut,
+  startError,
+}: Failure): boolean {
+  if (noise === null || timedOut || signal !== null || startError !== null) return false;
+  return ECHOED_OPTION.test(stderr) || !(UNRELATED_FAILURE.test(stderr) || RESET.test(stderr));
 }
 
 export function describeFailure(failure: Failure, { version, timeoutSeconds }: Controller): string {
@@ -47,6 +69,8 @@ export function describeFailure(failure: Failure, { version, timeoutSeconds }: C
       : `the connection was lost: ${detail}`;
   if (WANTS_PASSWORD.test(output))
     return `sudo asks for a password: ${detail}. Allow the command with NOPASSWD, or log in as the node's user`;
+  if (SUDO_UNUSABLE.test(output))
+    return `sudo cannot run the agent: ${detail}. Allow the command in sudoers, or log in as root or as the node's user without sudo`;
   if (/permission denied \(/i.test(output))
     return `cannot reach the host: ${detail}. Use an SSH key that the host accepts`;
   const isMissing =
@@ -55,6 +79,16 @@ export function describeFailure(failure: Failure, { version, timeoutSeconds }: C
     stderr.includes(`${basename(program)}: command not found`);
   if (!isMissing && status !== 0) return `cannot reach the host: ${detail}`;
   return /^'?sudo\s/.test(program)
-    ? `${detail}. "program" is one path: put sudo in "exec", as in ["ssh", HOST, "sudo"]`
-    : `${detail}. Install malachi ${version} on that host, or set its path as "program" in the cluster file`;
+    ? `${detail}. The program is one path: use --sudo, or put sudo in "exec", as in ["ssh", HOST, "sudo"]`
+    : `${detail}. Install malachi ${version} on that host, or give its path with --remote-program, or as "program" in the cluster file`;
+}
+
+/** The message of a problem, with the remedy if a remote host denied access to a file. */
+export function withAccessAdvice(
+  { isRemote }: Pick<Host, 'isRemote'>,
+  { code, message }: { readonly code: string; readonly message: string },
+): string {
+  return isRemote && code === 'EACCES'
+    ? `${message.replace(/\.$/, '')}. To work as root, use --sudo, or add sudo to an "exec" prefix`
+    : message;
 }

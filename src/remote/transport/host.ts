@@ -4,6 +4,7 @@ import type { Progress } from '../../engine/runtime/progress.js';
 import type { connect } from '../../network/connection.js';
 import type { Procedure } from '../agent/agent.js';
 import type { RequestKind, Requests, Responses, Target } from '../messages.js';
+import type { RemoteDefaults } from './host-command.js';
 
 /** The binary data that accompanies a request. */
 export interface Transfer {
@@ -40,7 +41,7 @@ export interface Host {
 }
 
 /** The services and limits of the machine on which the operator works. */
-export interface Controller {
+export interface Controller extends RemoteDefaults {
   readonly disk: Disk;
   readonly connect: typeof connect;
   /** Includes the commit, if it is known. */

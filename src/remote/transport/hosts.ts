@@ -5,6 +5,7 @@ import type { Problem } from '../../engine/runtime/problem.js';
 import { withProgress, type ProgressUnit } from '../../engine/runtime/progress.js';
 import { MultipleErrors, isExpected } from '../../errors.js';
 import { sharedProgress, type Controller, type Host, type Transfer } from './host.js';
+import { withAccessAdvice } from './host-failure.js';
 import { remoteHost } from './remote-host.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { autoRunner } from '../../jobs/auto-runner.js';
@@ -41,7 +42,7 @@ export function openHosts(controller: Controller, cluster: ClusterHosts): Host[]
 
 /** How a `HOST:PATH` target is reached. */
 export function sshAccess(ssh: string): HostAccess & { readonly ssh: string } {
-  return { ssh, program: 'malachi', raDir: null };
+  return { ssh, program: null, raDir: null };
 }
 
 export type HostProblem = Problem & { readonly exitCode: 2 | 3 | 4 };
@@ -107,10 +108,11 @@ function hostList(names: readonly string[]): string {
 }
 
 /** Attributes an expected error to a host. Rethrows any other error. */
-export function hostProblem({ target: { node, root } }: Host, error: unknown): HostProblem {
+export function hostProblem(host: Host, error: unknown): HostProblem {
   if (!isExpected(error)) throw error;
+  const { node, root } = host.target;
   const { code, exitCode } = error;
-  return { path: root, code, exitCode, message: `${node}: ${error.message}` };
+  return { path: root, code, exitCode, message: `${node}: ${withAccessAdvice(host, error)}` };
 }
 
 export function problemsAmong<T>(outcomes: readonly HostOutcome<T>[]): HostProblem[] {

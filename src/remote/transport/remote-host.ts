@@ -27,7 +27,7 @@ import {
 } from './frames.js';
 import type { Controller, Host, Transfer } from './host.js';
 import { hostCommand } from './host-command.js';
-import { describeFailure, wasDropped, type Failure } from './host-failure.js';
+import { describeFailure, mayRejectOverrides, wasDropped, type Failure } from './host-failure.js';
 
 const SCHEMAS: { [Kind in RequestKind]: GenericSchema<unknown, Responses[Kind]> } = RESPONSES;
 /** A repeated write would depend on how far the first one got. The operator resumes it instead. */
@@ -38,7 +38,9 @@ const RETRY_DELAY_MS = 500;
 
 export function remoteHost(controller: Controller, target: Target, access: HostAccess): Host {
   const { version, timeoutSeconds, onInterrupt } = controller;
-  const { argv, commandLine } = hostCommand(access);
+  const command = hostCommand(access, controller);
+  const { plainArgv, commandLine } = command;
+  let { argv } = command;
   const attempt = async (request: Buffer, transfer: Transfer): Promise<Response> => {
     const connection = controller.connect(argv, timeoutSeconds);
     const unregister = onInterrupt(() => connection.kill());
@@ -61,6 +63,10 @@ export function remoteHost(controller: Controller, target: Target, access: HostA
       const response = await attempt(request, transfer);
       if ('result' in response) return response.result;
       const failure = { ...response.end, argv };
+      if (isIdempotent && plainArgv && argv !== plainArgv && mayRejectOverrides(failure)) {
+        argv = plainArgv;
+        return exchange(kind, body, isIdempotent, transfer);
+      }
       const canRepeat = isIdempotent && (!response.hasBlocks || transfer.restart !== undefined);
       if (!canRepeat || !wasDropped(failure) || attempts === MAX_ATTEMPTS)
         throw hostError(describeFailure(failure, controller));
