@@ -5,11 +5,16 @@ import { InvalidInputError } from '../errors.js';
 import { namedCluster, type Cluster } from '../operations/cluster/cluster.js';
 import type { MetadataSearch } from '../operations/cluster/metadata-source.js';
 import { remoteTargetOf } from '../operations/cluster/remote-target.js';
-import type { CommandCall, GivenOption } from '../policy/common/command-call.js';
+import {
+  bindHostOptions,
+  type CommandCall,
+  type GivenOption,
+} from '../policy/common/command-call.js';
 import { readClusterOptions, type ClusterCommand } from './cluster-file.js';
 import { statOf, type Context } from './context.js';
 import { documentsOf, namePipedInputs } from './documents.js';
 import { boundHeap } from './heap.js';
+import { requireLocalOptions } from './local-options.js';
 import { PROGRESS_OPTIONS } from './options/common.js';
 import { HOST_OPTIONS } from './options/hosts.js';
 import { readOptions } from './options/kinds.js';
@@ -34,6 +39,7 @@ export async function resolveInputs(context: Context, command: ClusterCommand) {
   const targets = command.targets();
   const operands = command.args.slice(0, command.args.length - targets.length);
   context.call = { ...context.call, name: command.name(), operands };
+  requireLocalOptions(context.disk, context.call);
   await context.bufferPipes(documentsOf(context.call));
   const file = await readClusterOptions(context, command);
   const values: InputValues = { ...command.opts(), ...file?.values };
@@ -45,7 +51,7 @@ export async function resolveInputs(context: Context, command: ClusterCommand) {
   const { node: nodes = [], metadata = [] } = values;
   const given = namedCluster({ nodes, metadata, ...file?.remote });
   const cluster = await resolve(context, command, values, given);
-  context.call = withClusterInputs(context.call, cluster);
+  context.call = bindHostOptions(withClusterInputs(context.call, cluster));
   return { cluster, values: { ...values, node: cluster.nodes, metadata: cluster.metadata } };
 }
 

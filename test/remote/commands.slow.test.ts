@@ -1,4 +1,4 @@
-import { chmodSync, existsSync, truncateSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, renameSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { suggestedCommands } from '../helpers/cli/shell.js';
@@ -123,4 +123,32 @@ describe('a host that fails', () => {
       ]);
     },
   );
+});
+
+test('the printed commands repeat --sudo and --remote-program, from the plan to its undo', () => {
+  const { run, logs, follow, script, cwd, at } = overrun();
+  flip(at(`n1/${LOG}`), 300);
+  const before = logs();
+  renameSync(join(cwd, 'bin/malachi'), join(cwd, 'bin/private'));
+  script('malachi', 'echo "sh: malachi: not found" >&2; exit 127');
+  expect(run('diagnose', ...REMOTE).stderr).toContain('--remote-program');
+  script('sudo', '[ "$1" = -n ] && shift && BY_SUDO=1 exec "$@"');
+  script('guarded', '[ "$BY_SUDO" ] && exec private "$@"');
+  const options = ['--sudo', '--remote-program', 'guarded'];
+  const next = ({ stdout }: { stdout: string }, pattern: RegExp) => {
+    const line = suggestedCommands(stdout).find((command) => pattern.test(command));
+    expect(line, stdout).toContain(options.join(' '));
+    return follow(line);
+  };
+  const planned = next(run('diagnose', ...REMOTE, ...options), /--plan-out/);
+  const applied = next(planned, /^malachi apply .*--apply/);
+  expect(logs()).not.toEqual(before);
+  next(applied, /^malachi restore/);
+  expect(logs()).toEqual(before);
+});
+
+test('works through an ssh wrapper that accepts only -T', () => {
+  const { run, script } = volumes();
+  script('ssh', `[ "$1" = -T ] && [ "$2" = n1 ] || exit 255\n${SSH}`);
+  expect(run('inspect', 'n1:copy/n1').status).toBe(0);
 });

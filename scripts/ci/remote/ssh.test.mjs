@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { after, before, test } from 'node:test';
 import { Cluster, HOSTS, here, logFile, must, root, waitFor } from './cluster.mjs';
 
@@ -140,4 +141,62 @@ test('inspects, searches, settles and undoes through ssh', () => {
   assert.equal(fs.statSync(path).size, size);
   cluster.run(0, `${/restore .*? --apply/.exec(settled)[0]} --yes`);
   assert.equal(fs.statSync(path).size, size + 4096);
+});
+
+test('reaches a URL despite settings for an interactive login', () => {
+  const interactive = [
+    'RemoteCommand tmux attach',
+    'RequestTTY force',
+    // The port is taken, so this forwarding would end the connection.
+    `LocalForward 127.0.0.1:${portOf('n1')} 127.0.0.1:${portOf('n2')}`,
+    'ExitOnForwardFailure yes',
+  ];
+  const config = at('interactive.conf');
+  fs.writeFileSync(config, [...interactive, fs.readFileSync(at('ssh.conf'), 'utf8')].join('\n'));
+  const copy = `ssh://ubuntu@127.0.0.1:${portOf('n3')}/var/lib/malachi/log/orders-r0-s0`;
+  const line = `dump ${copy} --limit 1 --remote-program /opt/bin/malachi.js`;
+  assert.match(cluster.run(0, line, { SSH_CONFIG: config }), /OFFSET/);
+});
+
+test('on a terminal, each question of ssh stays visible and is asked once, one at a time', async () => {
+  const passphrase = 'open sesame';
+  fs.copyFileSync(at('user-key'), at('locked-key'));
+  must('ssh-keygen', ['-q', '-p', '-a', '1', '-P', '', '-N', passphrase, '-f', at('locked-key')]);
+  const settings = fs
+    .readFileSync(at('ssh.conf'), 'utf8')
+    .replace('BatchMode yes', 'StrictHostKeyChecking ask')
+    .replace(at('user-key'), at('locked-key'))
+    .replace(at('known'), at('unknown'));
+  fs.writeFileSync(at('asking.conf'), settings);
+  const targets = HOSTS.map((host) => `${destination(host)}:/var/lib/malachi`).join(' ');
+  const line = `'${process.execPath}' '${root}/bin/malachi.js' diagnose ${targets} --plan-out asked.json`;
+  const env = { ...cluster.env, SSH_CONFIG: at('asking.conf'), TERM: 'xterm', CI: undefined };
+  const terminal = spawn('script', ['-qec', `stty cols 80 rows 24; ${line}`, '/dev/null'], {
+    cwd: cluster.home,
+    env,
+  });
+  let screen = '';
+  let status;
+  terminal.stdout.on('data', (data) => (screen += data));
+  terminal.on('close', (code) => (status = code));
+  const questions = () => [...screen.matchAll(/continue connecting.*?\? |Enter passphrase.*?: /g)];
+  try {
+    for (let answered = 0; ; answered++) {
+      await waitFor('a question', () => status !== undefined || questions().length > answered);
+      if (status !== undefined) break;
+      // The first pause outlasts the delay of the progress line.
+      await sleep(answered === 0 ? 2500 : 300);
+      const { 0: question, index } = questions()[answered];
+      assert.equal(screen.slice(index), question, 'nothing is written while ssh waits');
+      terminal.stdin.write(question.startsWith('Enter') ? `${passphrase}\n` : 'yes\n');
+    }
+  } finally {
+    terminal.kill('SIGKILL');
+  }
+  assert.deepEqual(
+    questions().map(([question]) => question.split(' ')[1]),
+    HOSTS.flatMap(() => ['connecting', 'passphrase']),
+  );
+  assert.equal(status, 1, screen);
+  assert.ok(fs.existsSync(at('asked.json')));
 });
