@@ -10,7 +10,7 @@ import type { HostOptions } from './options/hosts.js';
 import { InvalidInputError } from '../errors.js';
 import { renderCommand } from '../policy/common/command-call.js';
 import { isRemote, type Cluster } from '../operations/cluster/cluster.js';
-import { remoteTargetOf } from '../operations/cluster/remote-target.js';
+import { labelOf, remoteTargetOf } from '../operations/cluster/remote-target.js';
 
 export function hasRemotePath(
   { disk }: Context,
@@ -51,9 +51,10 @@ export async function openPlaces(
   const controller = controllerOf(context, options);
   const ofOperands = [...new Set(operands)].flatMap((text) => {
     const target = remoteTargetOf(context.disk, text);
+    const node = target ? labelOf(target) : 'localhost';
     return openHosts(controller, {
-      nodes: [{ node: target?.ssh ?? 'localhost', root: target?.path ?? text }],
-      hosts: new Map(target ? [[target.ssh, sshAccess(target.ssh)]] : []),
+      nodes: [{ node, root: target?.path ?? text }],
+      hosts: new Map(target ? [[node, sshAccess(target.ssh)]] : []),
       ignoreFormat: true,
     });
   });

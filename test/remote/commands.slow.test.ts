@@ -152,3 +152,9 @@ test('works through an ssh wrapper that accepts only -T', () => {
   script('ssh', `[ "$1" = -T ] && [ "$2" = n1 ] || exit 255\n${SSH}`);
   expect(run('inspect', 'n1:copy/n1').status).toBe(0);
 });
+
+test.each(['diagnose', 'inspect'])('%s takes a URL with a port', (command) => {
+  const { run, at } = volumes();
+  const urls = NAMES.map((name) => `ssh://root@${name}:2222${at(name)}`);
+  expect(run(command, ...urls).status).toBe(0);
+});

@@ -4,7 +4,7 @@ import type { TargetVolume } from '../../policy/naming/name-volumes.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { onEveryHost, onReachableHosts, sshAccess } from '../../remote/transport/hosts.js';
 import { remoteHost } from '../../remote/transport/remote-host.js';
-import type { RemoteTarget } from './remote-target.js';
+import { labelOf, type RemoteTarget } from './remote-target.js';
 
 export interface RemoteVolume extends TargetVolume {
   readonly access: HostAccess;
@@ -20,7 +20,7 @@ function hostAt(controller: Controller, node: string, root: string, access: Host
 export async function locateTargets(controller: Controller, targets: readonly RemoteTarget[]) {
   const items = targets.map((target) => {
     const access = sshAccess(target.ssh);
-    return { target, access, host: hostAt(controller, target.ssh, target.path, access) };
+    return { target, access, host: hostAt(controller, labelOf(target), target.path, access) };
   });
   const { values, failures } = await onReachableHosts(
     controller,

@@ -66,6 +66,11 @@ function parseUrl(text: string): RemoteTarget {
   return { text, ssh, host, path: fromHome(verbatim ?? decoded) };
 }
 
+/** Stands in for the node's name until that is known. A node name has no slash. */
+export function labelOf({ ssh, host }: RemoteTarget): string {
+  return ssh.includes('/') ? host : ssh;
+}
+
 function withUser(user: string | undefined, host: string): string {
   return user === undefined ? host : `${user}@${host}`;
 }
