@@ -37,7 +37,7 @@ const NODES = [
   'cli/warnings',
   'output/command-line',
   'engine/cluster/volumes',
-  'engine/cluster/ownership',
+  'engine/cluster/volume-facts',
   'operations/cluster/resolve-cluster',
   'engine/cluster/metadata',
   'engine/raft/raft-positions',

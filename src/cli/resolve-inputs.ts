@@ -2,14 +2,9 @@
 import { sumOf } from '../basics/lists.js';
 import type { NodeRoot } from '../engine/cluster/nodes.js';
 import { InvalidInputError } from '../errors.js';
-import { namedCluster, type Cluster } from '../operations/cluster/cluster.js';
+import { clusterInputs, namedCluster, type Cluster } from '../operations/cluster/cluster.js';
 import type { MetadataSearch } from '../operations/cluster/metadata-source.js';
 import { remoteTargetOf } from '../operations/cluster/remote-target.js';
-import {
-  bindHostOptions,
-  type CommandCall,
-  type GivenOption,
-} from '../policy/common/command-call.js';
 import { readClusterOptions, type ClusterCommand } from './cluster-file.js';
 import { statOf, type Context } from './context.js';
 import { documentsOf, namePipedInputs } from './documents.js';
@@ -18,6 +13,7 @@ import { requireLocalOptions } from './local-options.js';
 import { PROGRESS_OPTIONS } from './options/common.js';
 import { HOST_OPTIONS } from './options/hosts.js';
 import { readOptions } from './options/kinds.js';
+import { bindHostOptions } from '../policy/common/command-call.js';
 
 /** The options that concern the cluster, by commander's attribute name. A command may lack any of them. */
 interface InputValues extends Readonly<Record<string, unknown>> {
@@ -51,7 +47,8 @@ export async function resolveInputs(context: Context, command: ClusterCommand) {
   const { node: nodes = [], metadata = [] } = values;
   const given = namedCluster({ nodes, metadata, ...file?.remote });
   const cluster = await resolve(context, command, values, given);
-  context.call = bindHostOptions(withClusterInputs(context.call, cluster));
+  const options = clusterInputs(context.call.options ?? [], cluster);
+  context.call = bindHostOptions({ ...context.call, options });
   return { cluster, values: { ...values, node: cluster.nodes, metadata: cluster.metadata } };
 }
 
@@ -108,30 +105,4 @@ function nameDocuments(context: Context, { json = false }: InputValues): void {
   context.output.note(
     `The commands below refer to piped input as ${names}. Save the input there before running them.`,
   );
-}
-
-/** Adds the nodes of the targets and the Raft directories in use, so that a suggested command can select from them. */
-function withClusterInputs(call: CommandCall, cluster: Cluster): CommandCall {
-  const { options = [] } = call;
-  const { targets, metadata, metadataSource } = cluster;
-  const ofTargets = targets.flatMap(({ text, nodes }): GivenOption[] => {
-    // A target whose host failed has no nodes, but is repeated too.
-    const target = { text, nodes: Math.max(1, nodes.length) };
-    const named = nodes.map(({ node, root }) => ({
-      flag: '--node',
-      value: `${node}=${root}`,
-      target,
-    }));
-    return named.length > 0 ? named : [{ flag: '--node', target }];
-  });
-  if (metadataSource === 'given') return { ...call, options: [...options, ...ofTargets] };
-  const sources =
-    metadataSource === 'ra-dir'
-      ? options.flatMap((one) => (one.flag === '--ra-dir' ? { ...one, spelling: one.flag } : []))
-      : metadata.map((value) => ({ value, spelling: null }));
-  const others = options.filter(({ flag }) => flag !== '--metadata' && flag !== '--ra-dir');
-  return {
-    ...call,
-    options: [...others, ...sources.map((one) => ({ ...one, flag: '--metadata' })), ...ofTargets],
-  };
 }

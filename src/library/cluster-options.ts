@@ -38,6 +38,8 @@ export type RemoteHost = ({ readonly ssh: string } | { readonly exec: readonly s
 
 /** Options for operations that can reach other hosts. */
 export interface HostOptions {
+  /** Volumes as on the command line, such as `n1:/var/lib/malachi`. Their Raft state supplies the metadata. */
+  readonly targets?: OneOrMore;
   /** By node name. The paths in `nodes` are on these hosts. A node without an entry is local. */
   readonly hosts?: Readonly<Record<string, RemoteHost>>;
   /** Runs `malachi` through `sudo -n` on the hosts that have `ssh`. */
@@ -52,7 +54,7 @@ export interface HostOptions {
   readonly onNote?: (text: string) => void;
 }
 
-interface Cluster {
+interface ReadRequest {
   readonly nodes: readonly NodeRoot[];
   readonly inventories: readonly string[];
   readonly metadata: readonly string[];
@@ -61,10 +63,10 @@ interface Cluster {
 }
 
 /** @throws InvalidInputError */
-export function clusterOf(options: ReadingOptions): Cluster {
+export function clusterOf(options: ReadingOptions & Pick<HostOptions, 'targets'>): ReadRequest {
   const nodes = nodeRoots(options.nodes ?? {});
   const inventories = listOf('inventories', options.inventories);
-  if (nodes.length + inventories.length === 0) {
+  if (nodes.length + inventories.length + listOf('targets', options.targets).length === 0) {
     throw new InvalidInputError('nodes: expected a log directory, found none');
   }
   const segments = listOf('segments', options.segments);

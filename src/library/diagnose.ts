@@ -10,6 +10,7 @@ import {
   type OneOrMore,
   type ReadingOptions,
 } from './cluster-options.js';
+import { isRemote } from '../operations/cluster/cluster.js';
 
 interface WithArguments {
   /** The argument list of each command. Empty for a manual step. */
@@ -46,17 +47,21 @@ export interface Diagnosis extends Omit<inner.Diagnosis, 'steps'> {
 export async function diagnose(options: DiagnoseOptions): Promise<Diagnosis> {
   const { running, wholeCopies, backfill } = options;
   const without = listOf('without', options.without);
-  const request = { ...clusterOf(options), running, without, wholeCopies, backfill };
-  if (options.hosts && Object.keys(options.hosts).length > 0) {
-    const { controllerOf, hostsOf } = await import('./hosts.js');
+  const { controllerOf, resolveOptions, ON_VOLUMES } = await import('./hosts.js');
+  const controller = controllerOf(options);
+  const base = { ...clusterOf(options), running, without, wholeCopies, backfill };
+  const cluster = await resolveOptions(controller, options, { search: ON_VOLUMES, without });
+  const request = { ...base, ...cluster };
+  if (isRemote(cluster)) {
     const { diagnoseHosts } = await import('../operations/plan/diagnose-hosts.js');
-    return withStepTexts(
-      await diagnoseHosts(controllerOf(options), { ...request, ...hostsOf(options) }),
-    );
+    // A host that is named in `hosts` must answer.
+    const failedHosts = options.targets === undefined ? undefined : cluster.failedHosts;
+    return withStepTexts(await diagnoseHosts(controller, { ...request, failedHosts }));
   }
   const operation = await import('../operations/diagnose/diagnose.js');
+  const local = { ...request, hosts: undefined };
   return withStepTexts(
-    await operation.diagnose(nodeDisk, request, runnerOf(options), options.progress),
+    await operation.diagnose(nodeDisk, local, runnerOf(options), options.progress),
   );
 }
 

@@ -11,33 +11,67 @@ import type { ClusterRequest } from '../operations/plan/survey-hosts.js';
 import type { Controller } from '../remote/transport/host.js';
 import {
   atExit,
+  listOf,
+  nodeRoots,
   requireInteger,
   textOf,
   type ClusterOptions,
   type HostOptions,
 } from './cluster-options.js';
+import {
+  clusterInputs,
+  isRemote,
+  namedCluster,
+  type Cluster,
+} from '../operations/cluster/cluster.js';
+import { resolveCluster, type ClusterSpec } from '../operations/cluster/resolve-cluster.js';
+import { optionsOf, type GivenOption } from '../policy/common/command-call.js';
 
-type Options = HostOptions & Pick<ClusterOptions, 'nodes' | 'jobs' | 'progress'>;
+type Options = HostOptions & Pick<ClusterOptions, 'nodes' | 'metadata' | 'jobs' | 'progress'>;
+
+export const ON_VOLUMES = { raDirs: [], usesVolumes: true, listsFaults: true };
 
 /**
- * The hosts of a request. The commands in its recovery steps refer to a cluster file, because no
- * other option can name a remote log directory.
+ * Resolves the nodes, hosts and targets of a call. The commands in its recovery steps repeat the targets. For
+ * named remote nodes they refer to a cluster file, because no other option can name a remote log directory.
  *
- * @throws InvalidInputError
+ * @throws InvalidInputError; MultipleErrors if no host of a target answers.
  */
-export function hostsOf({
-  hosts = {},
-  nodes = {},
-  sudo,
-  remoteProgram,
-}: Options): Pick<ClusterRequest, 'hosts' | 'inputs'> {
-  const access = readHosts(new JsonNode(hosts, 'hosts', null, ''), Object.keys(nodes));
+export async function resolveOptions(
+  controller: Controller,
+  options: Options,
+  spec: Pick<ClusterSpec, 'search' | 'plannedNodes' | 'without'>,
+): Promise<Cluster & Pick<ClusterRequest, 'inputs'>> {
+  const { hosts = {}, nodes = {} } = options;
+  const given = namedCluster({
+    nodes: nodeRoots(nodes),
+    hosts: readHosts(new JsonNode(hosts, 'hosts', null, ''), Object.keys(nodes)),
+    metadata: listOf('metadata', options.metadata),
+  });
+  const targets = listOf('targets', options.targets);
+  if (targets.length === 0 && !isRemote(given)) return given;
+  const resolver = { ...controller, controller: () => Promise.resolve(controller) };
+  const cluster =
+    targets.length > 0 ? await resolveCluster(resolver, { ...spec, given, targets }) : given;
+  return { ...cluster, inputs: inputsOf(options, given, cluster) };
+}
+
+function inputsOf(
+  { sudo, remoteProgram }: Options,
+  given: Cluster,
+  cluster: Cluster,
+): GivenOption[] {
+  const roots = given.nodes.map(({ node, root }) => `${node}=${root}`);
+  const named = isRemote(given)
+    ? [{ flag: '--node', cluster: 'cluster.json' }]
+    : [...optionsOf('--node', roots), ...optionsOf('--metadata', given.metadata)];
   const hostOptions = [
     ...(sudo === true ? [{ flag: '--sudo' }] : []),
     ...(remoteProgram === undefined ? [] : [{ flag: '--remote-program', value: remoteProgram }]),
   ];
-  const inputs = [{ flag: '--node', cluster: 'cluster.json', hostOptions }];
-  return { hosts: access, ...(access.size > 0 && { inputs }) };
+  return clusterInputs(named, cluster).map((one) =>
+    one.flag === '--node' ? { ...one, hostOptions } : one,
+  );
 }
 
 /** @throws InvalidInputError */

@@ -7,7 +7,6 @@ import type { ClusterPlan, NodeRun } from '../policy/plan/plan.js';
 import {
   clusterOf,
   listOf,
-  nodeRoots,
   requireInteger,
   requireKnownOptions,
   textOf,
@@ -16,6 +15,7 @@ import {
   type OneOrMore,
 } from './cluster-options.js';
 import { withStepTexts, type Diagnosis } from './diagnose.js';
+import { requireAllHosts } from '../operations/cluster/cluster.js';
 
 /** The options of `malachi diagnose --plan-out`, with the same defaults. */
 export interface CreatePlanOptions extends Omit<ClusterOptions, 'segments'>, HostOptions {
@@ -90,6 +90,7 @@ export interface PlanRun {
 const COMMON_OPTIONS = [
   'nodes',
   'hosts',
+  'targets',
   'metadata',
   'jobs',
   'progress',
@@ -115,14 +116,21 @@ const RUN_OPTIONS = [
  *
  * @throws MalachiError for invalid input, or if a host cannot be read.
  */
-export async function createPlan(options: CreatePlanOptions): Promise<CreatedPlan> {
+export async function createPlan(
+  options: CreatePlanOptions | (Omit<CreatePlanOptions, 'nodes'> & { readonly targets: OneOrMore }),
+): Promise<CreatedPlan> {
   requireKnownOptions(options, CREATE_OPTIONS);
-  const { controllerOf, hostsOf } = await import('./hosts.js');
+  const { controllerOf, resolveOptions, ON_VOLUMES } = await import('./hosts.js');
   const operation = await import('../operations/plan/create-plan.js');
   const { prefer = {}, stagingBytes = DEFAULT_STAGING_GIB * 2 ** 30 } = options;
-  const result = await operation.createPlan(controllerOf(options), {
-    ...clusterOf(options),
-    ...hostsOf(options),
+  const [controller, request] = [controllerOf(options), clusterOf(options)];
+  const without = listOf('without', options.without);
+  const search = options.rebuildRaft === true ? null : ON_VOLUMES;
+  const cluster = await resolveOptions(controller, options, { search, without });
+  const result = await operation.createPlan(controller, {
+    ...request,
+    ...cluster,
+    failedHosts: options.targets === undefined ? undefined : cluster.failedHosts,
     out: textOf('out', options.out),
     choices: {
       prefer: Object.entries(prefer).map(([segment, node]) => ({ segment, node })),
@@ -135,7 +143,7 @@ export async function createPlan(options: CreatePlanOptions): Promise<CreatedPla
       trustMetadata: listOf('trustMetadata', options.trustMetadata),
     },
     donors: listOf('donors', options.donors),
-    without: listOf('without', options.without),
+    without,
     backfill: options.backfill,
     quick: options.quick,
     stagingBytes: requireInteger('stagingBytes', stagingBytes, 1),
@@ -176,25 +184,26 @@ async function run(
   options: PlanRunOptions,
 ): Promise<PlanRun> {
   requireKnownOptions(options, RUN_OPTIONS);
-  const { controllerOf, hostsOf } = await import('./hosts.js');
+  const { controllerOf, resolveOptions } = await import('./hosts.js');
   const { planRunInputs, runPlan } = await import('../operations/apply/run-plan.js');
   const plan = await readPlan(path);
   const quarantine = textOf('quarantine', options.quarantine ?? 'malachi-quarantine');
   const yes = options.yes === true;
-  const nodes = nodeRoots(options.nodes ?? {});
+  const controller = controllerOf(options);
+  const plannedNodes = plan.nodes.map(({ node }) => node);
+  const cluster = await resolveOptions(controller, options, { search: null, plannedNodes });
+  requireAllHosts(cluster);
   const record = libraryRunRecord(
     goal === 'apply' ? 'applyPlan' : 'restorePlan',
-    planRunInputs(path, plan, nodes),
+    planRunInputs(path, plan, cluster.nodes),
   );
-  const result = await runPlan(controllerOf(options), {
+  const result = await runPlan(controller, {
     run: record,
     goal,
     plan,
     path,
     apply: options.apply === true,
-    nodes,
-    ...hostsOf(options),
-    metadata: listOf('metadata', options.metadata),
+    ...cluster,
     hasExplicitMetadata: options.metadata !== undefined,
     quarantine: { local: resolve(quarantine), remote: quarantine },
     confirmedVolumes: yes

@@ -17,6 +17,7 @@ import {
 import type { DigestedCopy, SourceQuery } from '../policy/plan/prefix-copies.js';
 import type { NodeRaft } from '../engine/raft/node-report.js';
 import type { FoundVolume } from '../policy/naming/name-volumes.js';
+import type { VolumeFacts } from '../policy/start/assess-volumes.js';
 
 const faults = v.array(v.object({ path: v.string(), message: v.string() }));
 
@@ -168,6 +169,8 @@ export const REQUESTS = {
     records: v.boolean(),
     readsRaft: v.boolean(),
     stamps: v.boolean(),
+    /** A volume without a log directory is described as empty, and sends no records. */
+    mayLackRoot: v.optional(v.boolean()),
     /** Measures each copy without reading it. */
     measures: v.optional(v.boolean()),
     /** Limits the record inventory to these segments. */
@@ -258,6 +261,22 @@ const foundVolume: v.GenericSchema<unknown, FoundVolume> = v.object({
   obstacle: v.nullable(v.string()),
 });
 
+const modes = v.array(v.object({ ...owner.entries, permissions: size }));
+const volumeFacts: v.GenericSchema<unknown, VolumeFacts> = v.object({
+  root: v.string(),
+  rootName: v.string(),
+  log: v.picklist(['used', 'blank', 'absent']),
+  raft: v.picklist(['present', 'empty', 'absent']),
+  hasIncarnation: v.boolean(),
+  clusterName: v.nullable(v.string()),
+  hasSegments: v.boolean(),
+  user: v.nullable(owner),
+  logOwner: v.nullable(owner),
+  logModes: modes,
+  raftModes: modes,
+  raftDirectory: v.nullable(v.string()),
+});
+
 export const RESPONSES = {
   locate: v.pipe(nodesOfHost(foundVolume), v.nonEmpty()),
   peers: nodesOfHost(nodeName),
@@ -281,23 +300,7 @@ export const RESPONSES = {
       ]),
     ),
     running: v.boolean(),
-    /** The volume has no copy, no marker and no Raft state. */
-    isBlank: v.boolean(),
-    hasRaftState: v.boolean(),
-    /** The node's Raft directory is known to be empty or absent. */
-    lacksRaftState: v.boolean(),
-    hasIncarnation: v.boolean(),
-    /** `UID:GID` of the log directory; `null` for root. */
-    owner: v.nullable(v.string()),
-    volumeFixes: v.array(
-      v.object({
-        path: v.string(),
-        problem: v.picklist(['no_log_directory', 'wrong_owner', 'unwritable_raft']),
-        owner: v.nullable(v.string()),
-      }),
-    ),
-    clusterName: v.nullable(v.string()),
-    hasSegments: v.boolean(),
+    volume: volumeFacts,
     /** The host's own name. */
     hostname: v.string(),
     raft: nodesOfHost(nodeRaft),

@@ -1,5 +1,13 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  mkdirSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { readTree } from '../helpers/disk/tree.js';
@@ -53,6 +61,25 @@ describe('local targets', () => {
     ]).toEqual([1, 0]);
     expect(run('inspect', 'copy').status).toBe(0);
   });
+});
+
+test.each([[['copy']], [REMOTE]])('explains a segment of the targets %j', (targets) => {
+  const { run, at } = volumes();
+  truncateSync(at(`n2/${LOG}`), 100);
+  const { status, stdout } = run('explain', 'orders-r0-s0', ...targets);
+  expect([status, stdout]).toEqual([1, expect.stringContaining('n2@127.0.0.1')]);
+});
+
+test('reads nothing in the before-restore directory of a volume', () => {
+  const { run, at } = volumes();
+  const dump = () => run('dump', 'copy/n1', '--format', 'ndjson').stdout;
+  const records = dump();
+  for (const name of ['log', 'ra'])
+    cpSync(at(`n1/${name}`), at(`n1/before-restore/${name}`), { recursive: true });
+  appendFileSync(at(`n1/before-restore/${LOG}`), 'torn');
+  const backup = readTree(at('n1/before-restore'));
+  expect([dump(), run('recover', 'copy/n1', '--apply', '--yes').status]).toEqual([records, 0]);
+  expect(readTree(at('n1/before-restore'))).toEqual(backup);
 });
 
 describe('remote targets', () => {

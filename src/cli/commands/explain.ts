@@ -4,31 +4,35 @@ import { parseSegmentName } from '../../format/layout/names.js';
 import { nearest } from '../../policy/common/nearest.js';
 import { inputsOf } from '../../output/command-line.js';
 import { reportProblems, printResult, completeResult } from '../print-result.js';
-import type { CommandSpec } from '../command.js';
+import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { RUNNER_OPTIONS } from '../options/common.js';
-import type { ValuesOf } from '../options/kinds.js';
 import { CLUSTER_OPTIONS } from '../options/nodes.js';
+import { isRemote } from '../../operations/cluster/cluster.js';
+import type { DiagnoseRequest } from '../../operations/diagnose/survey.js';
+import { HOST_OPTIONS } from '../options/hosts.js';
 
-const OPTIONS = { ...RUNNER_OPTIONS, ...CLUSTER_OPTIONS };
-type Options = ValuesOf<typeof OPTIONS>;
+const OPTIONS = { ...RUNNER_OPTIONS, ...CLUSTER_OPTIONS, ...HOST_OPTIONS };
+type Options = CommandOptions<typeof OPTIONS>;
 
 export const explainCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'explain a term or the state of a segment',
   description:
     'Explains a term that malachi prints, or lists all terms if none is given. Given a ' +
-    'segment name and --cluster or --node, reports the state of each copy of that segment.',
+    'segment name and its targets, --cluster or --node, reports the state of each copy of that segment.',
   argument: new Argument(
     '[term...]',
-    'a state, verdict, outcome, error code, JSON key or segment name',
+    'a state, verdict, outcome, error code, JSON key, or a segment name followed by targets',
   ),
+  takesTargets: (_, words) => (words[0] && parseSegmentName(words[0]) ? 1 : words.length),
+  reachesHosts: true,
   options: OPTIONS,
   readOnly: { outputs: [] },
   examples: [
     '$ malachi explain                    # list all terms',
     '$ malachi explain rot                # meaning, effect and remedy',
     '$ malachi explain orphaned fence',
-    '$ malachi explain orders-r0-s4 --cluster cluster.json',
+    '$ malachi explain orders-r0-s4 n{1,2,3}:/var/lib/malachi',
     "$ malachi explain --json | jq '.terms[].term'",
   ],
   exitCodes: {
@@ -40,7 +44,8 @@ export const explainCommand: CommandSpec<typeof OPTIONS> = {
   run: runExplain,
 };
 
-async function runExplain(context: Context, options: Options, words: string[]): Promise<void> {
+async function runExplain(context: Context, options: Options): Promise<void> {
+  const { operands: words = [] } = context.call;
   const word = words.join(' ');
   if (words.length === 1 && parseSegmentName(word)) return explainSegment(context, options, word);
   const { explainedWords, explanations, findExplanation } =
@@ -68,14 +73,22 @@ async function runExplain(context: Context, options: Options, words: string[]): 
 async function explainSegment(context: Context, options: Options, name: string): Promise<void> {
   if (options.nodes.length + options.inventories.length === 0) {
     throw new InvalidInputError(
-      `${name}: expected --cluster FILE or --node to locate the segment's copies`,
+      `${name}: expected a target, --cluster FILE or --node to locate the segment's copies`,
     );
   }
   const { report } = await import('../../operations/report/report.js');
   const inputs = inputsOf(context.call);
-  const request = { ...options, inputs, segments: [name], ignoreFormat: false, withRecords: false };
-  const runner = context.runner(options);
-  const result = await report(context.disk, request, runner, context.progress(options));
+  const request = { ...options, inputs, segments: [name], ignoreFormat: false };
+  const reportOn = (cluster: DiagnoseRequest) =>
+    report(
+      context.disk,
+      { ...cluster, withRecords: false },
+      context.runner(options),
+      context.progress(options),
+    );
+  const result = await (isRemote(options.cluster)
+    ? (await import('../remote/diagnose.js')).withHostInventories(context, request, reportOn)
+    : reportOn(request));
   const { diagnosis } = result;
   if (diagnosis.summary.segments === 0) {
     throw new InvalidInputError(

@@ -63,7 +63,7 @@ export function withHostSurvey(
   operation: (request: DiagnoseRequest, hostErrors: readonly Problem[]) => Promise<void>,
 ): Promise<void> {
   const controller = controllerOf(context, options);
-  const cluster = { ...requestOf(options), md5: true };
+  const cluster = { ...requestOf(options), md5: true, requiresRoots: true };
   return withScratch(controller, null, async (scratch) => {
     const { request } = await surveyHosts(controller, cluster, scratch, false);
     await operation(request, request.hosts?.failures.map(({ problem }) => problem) ?? []);

@@ -1,5 +1,5 @@
 /* The parts that `apply` and `restore PLAN` share. */
-import type { Cluster } from '../../operations/cluster/cluster.js';
+import { requireAllHosts, type Cluster } from '../../operations/cluster/cluster.js';
 import { inputsOf } from '../../output/command-line.js';
 import {
   countPending,
@@ -18,7 +18,6 @@ import type { HostOptions } from '../options/hosts.js';
 import { completeResult } from '../print-result.js';
 import { startRun } from '../quarantine/start-run.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
-import { MultipleErrors } from '../../errors.js';
 import { quarantineLocations } from '../places.js';
 
 export interface PlanRunOptions extends ApplyOptions, HostOptions, ProgressOptions {
@@ -35,9 +34,9 @@ export async function runPlanCommand(
   path: string,
 ): Promise<void> {
   const { cluster, planQuarantine, copies = false, confirmedVolumes = [] } = options;
-  const { nodes, hosts, failedHosts, metadata } = cluster;
+  const { nodes, hosts, metadata } = cluster;
   const plan = readPlanFile(context.disk, path);
-  if (failedHosts.length > 0) throw new MultipleErrors(failedHosts.map(({ problem }) => problem));
+  requireAllHosts(cluster);
   // The prompt follows a review, which warns about each doubtful volume.
   const confirmsAll = options.yes || canPrompt();
   const { record } = startRun(context, cluster, planRunInputs(path, plan, nodes));

@@ -1,6 +1,8 @@
 import type { HostAccess } from '../../control-plane/cluster-file.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { HostFailure } from '../../remote/transport/hosts.js';
+import type { GivenOption } from '../../policy/common/command-call.js';
+import { MultipleErrors } from '../../errors.js';
 
 /** The nodes that a command works on, and how to reach them. It is resolved once, before the command runs. */
 export interface Cluster {
@@ -40,4 +42,31 @@ export function isRemote({ hosts }: Pick<Cluster, 'hosts'>): boolean {
 
 export function localNodes({ nodes, hosts }: Pick<Cluster, 'nodes' | 'hosts'>): NodeRoot[] {
   return nodes.filter(({ node }) => !hosts.has(node));
+}
+
+/** @throws MultipleErrors if the host of a target did not answer. */
+export function requireAllHosts({ failedHosts }: Cluster): void {
+  if (failedHosts.length > 0) throw new MultipleErrors(failedHosts.map(({ problem }) => problem));
+}
+
+/** Adds the nodes of the targets and the Raft directories in use, so that a suggested command can select from them. */
+export function clusterInputs(options: readonly GivenOption[], cluster: Cluster): GivenOption[] {
+  const { targets, metadata, metadataSource } = cluster;
+  const ofTargets = targets.flatMap(({ text, nodes }): GivenOption[] => {
+    // A target whose host failed has no nodes, but is repeated too.
+    const target = { text, nodes: Math.max(1, nodes.length) };
+    const named = nodes.map(({ node, root }) => ({
+      flag: '--node',
+      value: `${node}=${root}`,
+      target,
+    }));
+    return named.length > 0 ? named : [{ flag: '--node', target }];
+  });
+  if (metadataSource === 'given') return [...options, ...ofTargets];
+  const sources =
+    metadataSource === 'ra-dir'
+      ? options.flatMap((one) => (one.flag === '--ra-dir' ? { ...one, spelling: one.flag } : []))
+      : metadata.map((value) => ({ value, spelling: null }));
+  const others = options.filter(({ flag }) => flag !== '--metadata' && flag !== '--ra-dir');
+  return [...others, ...sources.map((one) => ({ ...one, flag: '--metadata' })), ...ofTargets];
 }

@@ -3,7 +3,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { raftMetadataOf } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
-import { volumeFixes } from '../../engine/cluster/ownership.js';
+import { volumeFacts } from '../../engine/cluster/volume-facts.js';
 import { outsideLogRoots } from '../../engine/copies/log-root.js';
 import { readMetadataWithPositions } from '../../engine/raft/raft-positions.js';
 import { faultProblems } from '../../engine/raft/raft-sources.js';
@@ -15,7 +15,11 @@ import { InvalidInputError } from '../../errors.js';
 import type { ComparedFacts } from '../../policy/assess/copy-state.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
 import { BACKUP_DIRECTORY, type BackupRecords } from '../../policy/runbook/backups.js';
-import { lacksLogDirectory, type VolumeFix } from '../../policy/runbook/volume-steps.js';
+import {
+  lacksLogDirectory,
+  volumeFixes,
+  type VolumeFix,
+} from '../../policy/start/assess-volumes.js';
 import type { StartDecision } from '../../policy/start/decide-start.js';
 import { MetadataReview, isEarlierBackup, type MetadataFindings } from './metadata-review.js';
 import { examineStart } from './raft-findings.js';
@@ -62,7 +66,10 @@ export async function examine(
   progress?: Progress,
 ): Promise<Examination> {
   const { metadata, without = [] } = request;
-  const fixes = request.hosts?.volumeFixes ?? volumeFixes(disk, request.nodes);
+  const volumes =
+    request.hosts?.volumes ??
+    request.nodes.map((entry) => ({ ...entry, ...volumeFacts(disk, entry), isRemote: false }));
+  const fixes = volumeFixes(volumes);
   const nodes = request.nodes.filter(
     ({ node }) => !fixes.some((fix) => fix.node === node && lacksLogDirectory(fix)),
   );
@@ -112,7 +119,7 @@ export async function examine(
     review: findings,
     start: request.segments
       ? null
-      : examineStart(disk, { ...request, nodes }, { raft, ownRaft }, cluster),
+      : examineStart(disk, { ...request, nodes }, { raft, ownRaft, volumes }, cluster),
     unhealthy,
     ...runningState,
     backupRecords,

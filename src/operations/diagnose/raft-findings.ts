@@ -2,7 +2,6 @@ import { basename, resolve } from 'node:path';
 import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import { raftMetadataOf, readMetadata } from '../../engine/cluster/metadata.js';
-import { logFactsOf, nodesWithoutRaftState } from '../../engine/cluster/volumes.js';
 import { compareWithRaft } from '../../engine/raft/compare-file.js';
 import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
 import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
@@ -11,6 +10,11 @@ import { isExpected, orNull } from '../../errors.js';
 import { combineLogFacts } from '../../policy/start/boot-checks.js';
 import { decideStart, type StartDecision } from '../../policy/start/decide-start.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
+import { nodesWithoutRaftState, type NodeVolume } from '../../policy/start/assess-volumes.js';
+
+interface StartInputs extends Readonly<Record<'raft' | 'ownRaft', RaftState | null>> {
+  readonly volumes: readonly NodeVolume[];
+}
 
 /**
  * Checks the Raft directory that each node would boot from, and decides how the nodes may start.
@@ -19,7 +23,7 @@ import type { DiagnoseRequest, Survey } from './survey.js';
 export function examineStart(
   disk: Disk,
   { nodes, hosts, plannedRaft, without = [] }: DiagnoseRequest,
-  { raft, ownRaft }: Readonly<Record<'raft' | 'ownRaft', RaftState | null>>,
+  { raft, ownRaft, volumes }: StartInputs,
   cluster: Survey,
 ): StartDecision {
   const { absent, running, seenRunning, emptyNodes } = cluster;
@@ -42,10 +46,10 @@ export function examineStart(
     ({ node, directory }) => !own.has(node) && !ownPaths.includes(resolve(directory)),
   );
   const directories = [...elsewhere, ...[...own].map(([node, state]) => ({ ...state, node }))];
-  const lost = hosts?.withoutRaftState ?? nodesWithoutRaftState(disk, nodes);
+  const lost = nodesWithoutRaftState(volumes);
   const isComplete = raft !== null && absent.length + running.length === 0;
   return decideStart({
-    ...combineLogFacts(hosts ? [hosts] : nodes.map((entry) => logFactsOf(disk, entry))),
+    ...combineLogFacts(volumes),
     nodes: [...cluster.nodes.keys()],
     absent,
     without,

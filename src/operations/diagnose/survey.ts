@@ -10,7 +10,6 @@ import { passes } from '../../policy/model/compare-verdict.js';
 import type { ComparedFacts } from '../../policy/assess/copy-state.js';
 import { isHealthy } from '../../policy/assess/health.js';
 import type { SuppliedNode, StepInputs } from '../../policy/runbook/step-inputs.js';
-import type { VolumeFix } from '../../policy/runbook/volume-steps.js';
 import { DEFAULT_RANGE_RULE } from '../../policy/model/digested-range.js';
 import type { RepairPreview } from '../../policy/assess/repair-preview.js';
 import { examineStream, type ComparisonEnd, type ExaminedSegment } from '../compare/compare.js';
@@ -26,20 +25,19 @@ import { readAnswer } from '../../engine/runtime/stream.js';
 import type { LocatedSegment } from './recheck.js';
 import { Placement, factsOf, writingNodes } from './observations.js';
 import { RangeGaps, type RangeGap } from '../../policy/metadata/range-gaps.js';
-import type { LogFacts } from '../../policy/start/boot-checks.js';
 import { runningNodes } from '../../engine/cluster/running-nodes.js';
 import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
+import type { NodeVolume } from '../../policy/start/assess-volumes.js';
 
 /** What agents found on their hosts, in addition to the inventories. */
-export interface HostFacts extends LogFacts {
+export interface HostFacts {
   /** The hash algorithm of the inventories. */
   readonly algorithm: string;
   readonly running: readonly string[];
-  readonly withoutRaftState: readonly string[];
+  readonly volumes: readonly NodeVolume[];
   /** As `NODE:PATH`. */
   readonly raftDirectories: readonly string[];
   readonly raftNodes: ReadonlyMap<string, RaftNode>;
-  readonly volumeFixes: readonly VolumeFix[];
   /** The hosts that did not answer. */
   readonly failures: readonly HostFailure[];
 }

@@ -9,7 +9,7 @@ import { makeDirectories } from '../../disk/tree.js';
 import { InvalidInputError } from '../../errors.js';
 import { FORMAT_MARKER } from '../../format/layout/names.js';
 import { autoRunner } from '../../jobs/auto-runner.js';
-import { conclude, diagnose, inputsOfRequest, type Diagnosis } from '../diagnose/diagnose.js';
+import { conclude, inputsOfRequest, type Diagnosis } from '../diagnose/diagnose.js';
 import { examine, type Examination } from '../diagnose/examine.js';
 import { requiresNewerMetadata } from '../../policy/metadata/staleness.js';
 import { changedCopies, segmentOf, countChanges } from '../../policy/plan/copy-files.js';
@@ -59,6 +59,8 @@ import { DiscardedRecords } from './discarded-records.js';
 import type { SegmentUnproven } from '../../policy/model/unproven.js';
 import type { StagedDiagnosis } from './effects.js';
 import { withDirectory } from '../../disk/empty-directories.js';
+import { localNodes } from '../cluster/cluster.js';
+import { isBlank } from '../../policy/start/assess-volumes.js';
 
 export interface PlanRequest extends PlanInvocation {
   readonly stagingBytes: number;
@@ -87,19 +89,13 @@ export async function createPlan(
   controller: Controller,
   request: PlanRequest,
 ): Promise<PlannedDiagnosis> {
-  const { disk, onInterrupt, jobs, progress } = controller;
-  const localNodes = request.nodes.filter(({ node }) => !request.hosts.has(node));
-  const roots = localNodes.map(({ root }) => realDirectory(disk, root));
+  const { disk, onInterrupt } = controller;
+  const roots = localNodes(request).map(({ root }) => realDirectory(disk, root));
   const place = checkPlanPlace(
     disk,
     request.out,
     roots.flatMap((root) => root ?? []),
   );
-  if (request.hosts.size === 0 && roots.includes(null) && !request.choices.rebuildRaft) {
-    // The diagnosis says how to create the log directory of a replaced disk.
-    const local = { ...request, hosts: undefined };
-    return withoutPlan(request, await diagnose(disk, local, autoRunner(disk, jobs, progress)));
-  }
   makeDirectories(disk, dirname(place.path));
   const lock = lockFile(disk, place.path);
   const unregister = onInterrupt(() => lock.release());
@@ -280,8 +276,8 @@ function nodePlans(
   return staging.nodes.map(({ node, root: stagedRoot, listing }) => {
     const { root, host, fingerprint, layout, format, shards } = listing;
     const copies = plans.get(node) ?? [];
-    const { isBlank, changedAt } = hosts.find((one) => one.host === host) ?? {};
-    const doubt = isBlank ? 'empty' : swapped.includes(node) ? 'swapped' : null;
+    const { volume, changedAt } = hosts.find((one) => one.host === host) ?? {};
+    const doubt = volume && isBlank(volume) ? 'empty' : swapped.includes(node) ? 'swapped' : null;
     return {
       node,
       root,

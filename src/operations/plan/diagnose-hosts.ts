@@ -21,7 +21,9 @@ export function withInventories<Result extends { readonly diagnosis: Diagnosis }
   out?: string,
 ): Promise<Result> {
   return withScratch(controller, null, async (scratch) => {
-    const { request, hosts } = await surveyHosts(controller, cluster, scratch, false);
+    const { segments } = cluster;
+    const scope = segments && { segments, readsRaft: cluster.hosts.size > 0 };
+    const { request, hosts } = await surveyHosts(controller, cluster, scratch, false, scope);
     const nodes = hosts.map(({ host }) => host.target);
     const resurvey = resurveyor(controller, { ...cluster, nodes, failedHosts: undefined });
     const result = await operation(cluster.hosts.size > 0 ? { ...request, resurvey } : request);

@@ -13,14 +13,13 @@ import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEveryHost, openHosts } from '../../remote/transport/hosts.js';
 import { remainingFailures, type ClusterRequest } from './survey-hosts.js';
 import { sumOf } from '../../basics/lists.js';
+import { ROOT_USER } from '../../policy/start/assess-volumes.js';
 
 export type FetchedRaft = Responses['raft'] & {
   readonly node: string;
   /** Where the controller can read the directory; `null` if the node has none. */
   readonly copy: string | null;
 };
-
-const ROOT_USER = 0;
 
 /** @throws MultipleErrors if a host fails or a node is running. */
 export async function fetchRaft(

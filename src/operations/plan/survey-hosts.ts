@@ -8,8 +8,6 @@ import { InvalidInputError, MultipleErrors } from '../../errors.js';
 import { newHashKey } from '../../format/digest/keyed-hash.js';
 import type { DiagnoseRequest, HostFacts } from '../diagnose/survey.js';
 import { algorithmOf } from '../../policy/digests/range-hash.js';
-import type { VolumeFix } from '../../policy/runbook/volume-steps.js';
-import { combineLogFacts } from '../../policy/start/boot-checks.js';
 import type { Requests, Responses } from '../../remote/messages.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import {
@@ -29,6 +27,8 @@ export interface ClusterRequest
     Omit<DiagnoseRequest, 'hosts'>,
     Pick<ClusterHosts, 'hosts' | 'newRoots'>,
     ReadingShortcuts {
+  /** A volume without a log directory is an error instead of a finding. */
+  readonly requiresRoots?: boolean;
   /** Hosts that have already failed. If this is set, further failures are reported instead of thrown. */
   readonly failedHosts?: readonly HostFailure[] | undefined;
 }
@@ -87,10 +87,12 @@ export async function surveyHosts(
   // Which segments need no reading depends on the metadata, so the records then take a second request.
   const hasShortcut = !scope && (request.quick === true || request.applied?.recheck !== undefined);
   const readsRaft = isRemote && !request.plannedRaft;
+  const mayLackRoot = request.requiresRoots !== true && nodes.length > 1;
   const records = { records: isRemote, ...hashing, ...scope };
   const hosts = await survey(items, {
     readsRaft,
     stamps,
+    mayLackRoot,
     ...(hasShortcut ? { records: false, measures: true } : records),
   });
   requireSeparateVolumes(hosts);
@@ -104,12 +106,14 @@ export async function surveyHosts(
     hasShortcut && isRemote
       ? await survey(
           hosts.map(({ host, inventory }) => ({ host, inventory })),
-          rest,
+          { ...rest, mayLackRoot },
         )
       : hosts;
   const remote = isRemote && {
     nodes: [],
-    inventories: scanned.map(({ inventory }) => inventory),
+    inventories: scanned.flatMap(({ inventory, volume }) =>
+      volume.log === 'absent' ? [] : inventory,
+    ),
     hosts: { ...factsOf(hosts, metadata), algorithm: algorithmOf(hashing), failures },
   };
   return {
@@ -155,8 +159,9 @@ export function remainingFailures({
 
 /** A node finds its Raft state by its name, which normally contains the name of its host. */
 function noteOtherHostNames({ note }: Controller, hosts: readonly SurveyedHost[]): void {
-  const moved = hosts.flatMap(({ host: { name, target }, hostname, hasRaftState }) =>
-    hasRaftState && [name, hostname].every((one) => shortName(one) !== shortName(target.node))
+  const moved = hosts.flatMap(({ host: { name, target }, hostname, volume }) =>
+    volume.raft === 'present' &&
+    [name, hostname].every((one) => shortName(one) !== shortName(target.node))
       ? `${target.node} (on ${name})`
       : [],
   );
@@ -180,27 +185,14 @@ function factsOf(
   hosts: readonly SurveyedHost[],
   { raftDirectories, raftNodes }: ClusterMetadata,
 ): Omit<HostFacts, 'algorithm' | 'failures'> {
-  const nodesWhere = (predicate: (host: SurveyedHost) => boolean): string[] =>
-    hosts.filter(predicate).map(({ host }) => host.target.node);
-  const sign = (['hasRaftState', 'hasIncarnation'] as const).find((key) =>
-    hosts.some((host) => host[key]),
-  );
-  const usualOwner = hosts.find(({ owner }) => owner !== null)?.owner ?? null;
-  const volumeFixes = hosts.flatMap(({ host, owner, volumeFixes: own, isBlank }): VolumeFix[] => {
-    const { node, root } = host.target;
-    // A replaced disk has no file that shows the node's user.
-    if (own.length === 0 && isBlank && owner === null && usualOwner !== null)
-      return [{ node, path: root, problem: 'wrong_owner', owner: usualOwner }];
-    return own.map((fix) => ({ ...fix, node }));
-  });
   return {
-    ...combineLogFacts(hosts),
-    running: nodesWhere(({ running }) => running),
-    withoutRaftState: nodesWhere(
-      (host) => host.lacksRaftState || (sign !== undefined && !host[sign]),
-    ),
+    running: hosts.flatMap(({ host, running }) => (running ? host.target.node : [])),
+    volumes: hosts.map(({ host, volume }) => ({
+      ...volume,
+      node: host.target.node,
+      isRemote: host.isRemote,
+    })),
     raftDirectories,
     raftNodes,
-    volumeFixes,
   };
 }

@@ -13,7 +13,7 @@ import type { SegmentOffsetRange } from '../common/offset-ranges.js';
 import type { MisplacedCopy, SwappedVolume } from './placement.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { StartDecision } from '../start/decide-start.js';
-import type { VolumeFix } from './volume-steps.js';
+import type { VolumeFix } from '../start/assess-volumes.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
 
 /** The state of the quarantine entry used by an interrupted restore. */

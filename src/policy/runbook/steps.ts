@@ -38,11 +38,12 @@ import {
 import { addReplaySteps, backupCommands } from './backup-steps.js';
 import { isRaftHealthy } from '../start/decide-start.js';
 import { addRaftSteps, addStartSteps, firstStart, offerRebuild } from './start-steps.js';
-import { addMountCheck, addVolumeFixes, lacksLogDirectory } from './volume-steps.js';
+import { addMountCheck, addVolumeFixes } from './volume-steps.js';
 import { join } from 'node:path';
 import { smaller } from '../../basics/bigints.js';
 import { UNKNOWN_ROOT, metadataToCopy, stagingDirectoryOf } from '../digests/export-commands.js';
 import type { Command, GivenOption } from '../common/command-call.js';
+import { lacksLogDirectory } from '../start/assess-volumes.js';
 
 /**
  * Plans the recovery steps: collect missing inputs, resume interrupted commands, back up, repair,

@@ -1,17 +1,5 @@
 import type { StepList } from './step.js';
-
-/** A directory that must be created, or given to the node's user. */
-export interface VolumeFix {
-  readonly node: string;
-  readonly path: string;
-  readonly problem: 'no_log_directory' | 'wrong_owner' | 'unwritable_raft';
-  /** `UID:GID`; `null` if the node runs as root. */
-  readonly owner: string | null;
-}
-
-export function lacksLogDirectory({ problem }: VolumeFix): boolean {
-  return problem === 'no_log_directory';
-}
+import type { VolumeFix } from '../start/assess-volumes.js';
 
 export function addVolumeFixes(
   steps: StepList,

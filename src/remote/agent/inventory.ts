@@ -2,17 +2,13 @@ import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
 import { pathExists } from '../../disk/durable.js';
 import { currentProcess } from '../../disk/process-identity.js';
-import { emptyRoots } from '../../engine/cluster/empty-roots.js';
-import { volumeFixes } from '../../engine/cluster/ownership.js';
 import { compareClusters } from '../../engine/cluster/one-cluster.js';
-import { nodeOfVolume, nodesWithoutRaftState, logFactsOf } from '../../engine/cluster/volumes.js';
 import { takeRecords, type RecordsOptions } from '../../engine/inventory/take-records.js';
 import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
 import { reportRaftNode, type NodeRaft } from '../../engine/raft/node-report.js';
 import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { raftNodeDirectories } from '../../engine/raft/read-raft.js';
 import { InvalidInputError } from '../../errors.js';
-import { CLUSTER_MARKER, INCARNATION_MARKER } from '../../format/layout/names.js';
 import { InventoryPage } from '../../engine/inventory/inventory-page.js';
 import { DEFAULT_RANGE_RULE } from '../../policy/model/digested-range.js';
 import { BLOCK_BYTES } from '../../policy/plan/plan.js';
@@ -22,39 +18,48 @@ import type { Agent } from './agent.js';
 import { RootState, resolveRoot } from './root-state.js';
 import { runningNodes } from '../../engine/cluster/running-nodes.js';
 import { LOG_DIRECTORY } from '../../engine/copies/find-volumes.js';
+import { withDirectory } from '../../disk/empty-directories.js';
+import { volumeFacts } from '../../engine/cluster/volume-facts.js';
+import { nodeOfVolume } from '../../engine/cluster/volumes.js';
+import { ROOT_USER, type VolumeFacts } from '../../policy/start/assess-volumes.js';
 
-const ROOT_USER = 0;
-
-export async function inventory(
+export function inventory(
   agent: Agent,
+  request: Requests['inventory'],
+): Promise<Responses['inventory']> {
+  const { disk, target } = agent;
+  const volume = volumeFacts(
+    disk,
+    target,
+    target.raDir === null ? undefined : raftDirectoriesOf(agent),
+  );
+  if (volume.log !== 'absent' || !request.mayLackRoot) return describe(agent, volume, request);
+  const view = withDirectory(
+    disk,
+    target.root,
+    volume.user ?? { ownerId: ROOT_USER, groupId: ROOT_USER },
+  );
+  return describe({ ...agent, disk: view }, volume, { ...request, records: false });
+}
+
+async function describe(
+  agent: Agent,
+  volume: VolumeFacts,
   { records, readsRaft, stamps, measures, key, segments = [], except = [] }: Requests['inventory'],
 ): Promise<Responses['inventory']> {
   const { disk, target } = agent;
   const root = resolveRoot(agent);
   requireOwnVolume(agent);
   const state = stamps ? await RootState.of(agent, root) : null;
-  const { identity, ownerId, groupId } = disk.stat(root);
   const { host, bootId } = currentProcess(disk);
-  const hasRaftState = raftDirectoriesOf(agent).length > 0;
-  const [hasCluster, hasIncarnation = false] = [CLUSTER_MARKER, INCARNATION_MARKER].map((name) =>
-    pathExists(disk, join(root, name)),
-  );
   const running = runningNodes(disk, [target]).length > 0;
   const response = {
-    identity: `${host} ${bootId} ${identity}`,
+    identity: `${host} ${bootId} ${disk.stat(root).identity}`,
     stamp: state && state.fingerprint(),
     changedAt: state && state.changedAt,
     measures: measures ? await measureCopies(agent) : [],
     running,
-    isBlank:
-      !(hasRaftState || hasCluster || hasIncarnation) && emptyRoots(disk, [target]).length > 0,
-    hasRaftState,
-    lacksRaftState:
-      target.raDir === null ? nodesWithoutRaftState(disk, [target]).length > 0 : !hasRaftState,
-    hasIncarnation,
-    owner: ownerId === ROOT_USER ? null : `${ownerId}:${groupId}`,
-    volumeFixes: volumeFixes(disk, [target]),
-    ...logFactsOf(disk, target),
+    volume,
     hostname: hostname(),
     raft: readsRaft ? readOwnRaft(agent, running) : [],
   };

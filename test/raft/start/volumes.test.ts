@@ -109,7 +109,7 @@ describe('a target without Malachi files', () => {
     const diagnose = (path: string) => run('diagnose', ...REMOTE.slice(0, 2), `n3:copy/${path}`);
     expect(diagnose('n3/ra').stderr).toContain('inside the volume');
     mkdirSync(at('new/lost+found'), { recursive: true });
-    expect(diagnose('new').stderr).toContain('--rebuild-raft');
+    expect(diagnose('new').stdout).toContain('--rebuild-raft');
     writeFileSync(at('new/PG_VERSION'), '16\n');
     expect(diagnose('new').stderr).toContain('found other data');
   });

@@ -1,0 +1,126 @@
+/* Describes one node's volume, for the comparison in `policy/start/assess-volumes.ts`. */
+import { basename, join, resolve } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
+import { isStorageError, orNull, unlessMissing } from '../../errors.js';
+import {
+  CLUSTER_MARKER,
+  FORMAT_MARKER,
+  INCARNATION_MARKER,
+  isCopyName,
+  isShardName,
+  parseCopyFileName,
+  parseSegmentName,
+  rangeKey,
+} from '../../format/layout/names.js';
+import {
+  ROOT_USER,
+  type Mode,
+  type Owner,
+  type VolumeFacts,
+} from '../../policy/start/assess-volumes.js';
+import { LOG_DIRECTORY } from '../copies/find-volumes.js';
+import { holdsCopy } from '../copies/roots-below.js';
+import { ownRaftDirectories } from '../raft/raft-sources.js';
+import type { NodeRoot } from './nodes.js';
+import { clusterOf } from './one-cluster.js';
+
+/** @param elsewhere the node's Raft directories, if the operator has said that they are not beside `root`. */
+export function volumeFacts(
+  disk: Disk,
+  entry: NodeRoot,
+  elsewhere?: readonly string[],
+): VolumeFacts {
+  const { root } = entry;
+  const [raftDirectory = null] = elsewhere ?? ownRaftDirectories(disk, entry);
+  const hasParent = RAFT_DIRECTORY_NAMES.some((name) => mayExist(disk, join(root, '..', name)));
+  const has = (name: string): boolean => mayExist(disk, join(root, name));
+  const hasSegments = orNull(() => holdsCopy(disk, root), isStorageError) === true;
+  const isUsed = hasSegments || [FORMAT_MARKER, CLUSTER_MARKER, INCARNATION_MARKER].some(has);
+  const user = nodeUser(disk, root, raftDirectory);
+  const isRootUser = raftDirectory !== null && !user;
+  return {
+    root,
+    rootName: basename(resolve(root)),
+    log: lacksLog(disk, root) ? 'absent' : isUsed ? 'used' : 'blank',
+    raft: raftDirectory !== null ? 'present' : (elsewhere ?? hasParent) ? 'empty' : 'absent',
+    hasIncarnation: has(INCARNATION_MARKER),
+    clusterName: clusterOf(disk, root),
+    hasSegments,
+    user,
+    logOwner: firstUser(disk, [root]),
+    logModes: isRootUser ? [] : modesOf(disk, [...writtenLogPaths(disk, root)]),
+    raftModes: raftDirectory && user ? modesOf(disk, writtenRaftPaths(disk, raftDirectory)) : [],
+    raftDirectory,
+  };
+}
+
+/** Whether `root` is the `log/` of a volume, and has yet to be created. */
+function lacksLog(disk: Disk, root: string): boolean {
+  const isVolume = basename(resolve(root)) === LOG_DIRECTORY && mayExist(disk, join(root, '..'));
+  return isVolume && !mayExist(disk, root);
+}
+
+/** A path that cannot be examined counts as existing, and is reported when it is read. */
+function mayExist(disk: Disk, path: string): boolean {
+  return orNull(() => unlessMissing(() => disk.lstat(path)) !== null, isStorageError) ?? true;
+}
+
+function namesIn(disk: Disk, path: string): string[] {
+  return orNull(() => disk.readDirectory(path), isStorageError)?.map(({ name }) => name) ?? [];
+}
+
+function modesOf(disk: Disk, paths: readonly string[]): Mode[] {
+  const modes = paths
+    .flatMap((path) => orNull(() => disk.stat(path), isStorageError) ?? [])
+    .map(({ ownerId, groupId, permissions }) => ({ ownerId, groupId, permissions }));
+  return [...new Map(modes.map((mode) => [Object.values(mode).join(), mode])).values()];
+}
+
+function firstUser(disk: Disk, paths: readonly string[]): Owner | null {
+  const mode = modesOf(disk, paths).find(({ ownerId }) => ownerId !== ROOT_USER);
+  return mode ? { ownerId: mode.ownerId, groupId: mode.groupId } : null;
+}
+
+/** The owner of the volume itself counts only without Raft state, because root can use anyone's directory. */
+function nodeUser(disk: Disk, root: string, raft: string | null): Owner | null {
+  if (raft === null) return firstUser(disk, [join(root, '..'), root]);
+  const copy = namesIn(disk, root).findLast((name) => isCopyName(name) || isShardName(name));
+  return firstUser(disk, copy === undefined ? [raft] : [raft, join(root, copy)]);
+}
+
+/** The node's directory with its tables, and each member's directory with its newest segment file. */
+function writtenRaftPaths(disk: Disk, directory: string): string[] {
+  const own = namesIn(disk, directory).flatMap((name) => {
+    const path = join(directory, name);
+    if (name.endsWith('.dets')) return [path];
+    const files = namesIn(disk, path);
+    const segments = files.filter((file) => file.endsWith('.segment')).sort();
+    const newest = segments.slice(-1).map((file) => join(path, file));
+    return files.includes('config') ? [path, ...newest] : [];
+  });
+  return [directory, ...own];
+}
+
+/**
+ * Yields every directory, and the files of the newest segment of each range, which may be active.
+ * Unrelated entries, such as `lost+found`, are ignored.
+ */
+function* writtenLogPaths(disk: Disk, directory: string): Generator<string> {
+  yield directory;
+  const isShard = isShardName(basename(directory));
+  const newest = new Map<string, { readonly segment: bigint; readonly path: string }>();
+  for (const name of namesIn(disk, directory)) {
+    const path = join(directory, name);
+    if (isCopyName(name)) yield path;
+    else if (!isShard && isShardName(name)) yield* writtenLogPaths(disk, path);
+    const id = parseSegmentName(name);
+    if (!id) continue;
+    const range = rangeKey(id);
+    const previous = newest.get(range);
+    if (!previous || id.segment > previous.segment)
+      newest.set(range, { segment: id.segment, path });
+  }
+  for (const { path } of newest.values())
+    for (const name of namesIn(disk, path)) if (parseCopyFileName(name)) yield join(path, name);
+}
