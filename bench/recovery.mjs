@@ -1,6 +1,9 @@
 // Measures `diagnose --plan-out` and `apply` together, through three agents, beside `cat` and `cp`.
 //
-// node bench/recovery.mjs [SEALED [SEALED_MIB [ACTIVE [ACTIVE_MIB]]]]   (16 64 4 32)
+// node bench/recovery.mjs [CASE...] [SEALED [SEALED_MIB [ACTIVE [ACTIVE_MIB]]]]   (16 64 4 32)
+//
+// CASE is power-cut, quick, replaced-disk or many-segments (default: all). The sizes do not apply to
+// many-segments.
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -9,16 +12,21 @@ import { logName } from './cluster.mjs';
 import { MIB, noise, withDirectory } from './files.mjs';
 import { MACHINE, bin, reporter, timed } from './processes.mjs';
 
-const [SEALED = 16, SEALED_MIB = 64, ACTIVE = 4, ACTIVE_MIB = 32] = process.argv
-  .slice(2)
-  .map(Number);
+const CASES = ['power-cut', 'quick', 'replaced-disk', 'many-segments'];
+const args = process.argv.slice(2);
+const named = args.filter((word) => CASES.includes(word));
+const sizes = args.filter((word) => !CASES.includes(word)).map(Number);
+if (sizes.some(Number.isNaN)) throw new Error(`expected sizes or one of: ${CASES.join(', ')}`);
+const isSelected = (name) => named.length === 0 || named.includes(name);
+const [SEALED = 16, SEALED_MIB = 64, ACTIVE = 4, ACTIVE_MIB = 32] = sizes;
+const TARGETS = { connections: 6, quick: 12, replacedDisk: 5, manySegments: 4 };
 const HOSTS = ['n1', 'n2', 'n3'];
 const NODES = HOSTS.map((host) => `malachi@${host}`);
 const VALUE_BYTES = 1024;
 /** The records that each host lacks at the end of every active segment. */
 const LAG = [0, 5, 10];
 const YESTERDAY = Date.now() / 1000 - 86_400;
-/** Makes the controller report the bytes that pass through the pipes of its agents. */
+/** Makes the controller report the bytes that pass through the pipes of each agent. */
 const COUNTER = `
   import processes from 'node:child_process';
   import { appendFileSync } from 'node:fs';
@@ -29,8 +37,7 @@ const COUNTER = `
   };`;
 const counter = `--import=data:text/javascript,${encodeURIComponent(COUNTER)}`;
 
-function writeSegment(directory, topic, seq, mib, state) {
-  const count = Math.round((mib * MIB) / VALUE_BYTES);
+function writeSegment(directory, topic, seq, count, state) {
   const start = seq * count;
   const values = noise(count * VALUE_BYTES, start + topic.length);
   const frames = Array.from({ length: count }, (_, at) => {
@@ -65,16 +72,14 @@ function writeSegment(directory, topic, seq, mib, state) {
   return { seq, start_offset: start, state, ...seal, primary: NODES[0], replica_set: NODES };
 }
 
-function writeCluster(directory) {
+function writeCluster(directory, { sealed = 0, sealedRecords, active, activeRecords }) {
   const topic = (name, segments) => ({ name, ranges: [{ seq: 0, segments }] });
   const times = (length, make) => Array.from({ length }, (_, at) => make(at));
+  const old = times(sealed, (seq) => writeSegment(directory, 'old', seq, sealedRecords, 'sealed'));
   const topics = [
-    topic(
-      'old',
-      times(SEALED, (seq) => writeSegment(directory, 'old', seq, SEALED_MIB, 'sealed')),
-    ),
-    ...times(ACTIVE, (at) =>
-      topic(`new${at}`, [writeSegment(directory, `new${at}`, 0, ACTIVE_MIB, 'active')]),
+    ...(old.length > 0 ? [topic('old', old)] : []),
+    ...times(active, (at) =>
+      topic(`new${at}`, [writeSegment(directory, `new${at}`, 0, activeRecords, 'active')]),
     ),
   ];
   const exec = [process.execPath];
@@ -86,6 +91,7 @@ function writeCluster(directory) {
   };
   fs.writeFileSync(join(directory, 'metadata.json'), JSON.stringify({ topics }));
   fs.writeFileSync(join(directory, 'cluster.json'), JSON.stringify(cluster));
+  fs.writeFileSync(join(directory, 'local.json'), JSON.stringify({ ...cluster, hosts: undefined }));
 }
 
 const bytesOf = (pattern) =>
@@ -115,13 +121,11 @@ function recover(...options) {
     run('diagnose', '--plan-out', 'plan.json', ...options),
     run('apply', 'plan.json', '--apply', '--yes'),
   ];
-  const sent = fs
-    .readFileSync('traffic', 'utf8')
-    .split(' ')
-    .reduce((sum, line) => sum + Number(line), 0);
+  const traffic = fs.readFileSync('traffic', 'utf8').trim().split(' ').map(Number);
   const result = {
     read: bytesRead() - before,
-    sent,
+    sent: traffic.reduce((sum, bytes) => sum + bytes),
+    connections: traffic.length,
     cpu: runs[0].cpu + runs[1].cpu,
     elapsed: runs[0].elapsed + runs[1].elapsed,
     peakMib: Math.max(...runs.map(({ stderr }) => JSON.parse(stderr.split('\n').at(-1)).peakMib)),
@@ -132,48 +136,76 @@ function recover(...options) {
   return result;
 }
 
-function report(
-  title,
-  { read, sent, cpu, elapsed, peakMib, backups, plan },
-  [size, sizeName],
-  [base, baseName],
-) {
-  console.log(`${title}: ${elapsed.toFixed(1)} s, controller ${peakMib.toFixed(0)} MiB`);
+function report(title, result, [size, sizeName], [clock, base, baseName, target]) {
+  const { read, sent, connections, cpu, elapsed, peakMib, backups, plan } = result;
+  const ratio = `${(result[clock] / base).toFixed(1)} times ${baseName} (${base.toFixed(2)} s)`;
   console.log(
-    `  read ${(read / size).toFixed(1)} times ${sizeName}, CPU ${cpu.toFixed(1)} s or ${(cpu / base).toFixed(1)} times ${baseName}`,
+    `${title}: ${elapsed.toFixed(1)} s, CPU ${cpu.toFixed(1)} s, controller ${peakMib.toFixed(0)} MiB`,
   );
+  console.log(
+    `  ${clock === 'cpu' ? 'CPU' : clock} time ${ratio}${target ? `, target ${target}` : ''}`,
+  );
+  console.log(`  ${connections} connections, target ${TARGETS.connections}`);
+  console.log(`  read ${(read / size).toFixed(1)} times ${sizeName}`);
   console.log(`  sent ${inMib(sent)}, backed up ${inMib(backups)}, plan ${inMib(plan)}`);
 }
 
-withDirectory((directory) => {
+/** Undoes the last recovery, so that the next case starts from the same cluster. */
+function restore() {
+  const words = ['restore', 'plan.json', '--cluster', 'cluster.json', '--apply', '--yes'];
+  timed([process.execPath, bin, ...words], 0);
+}
+
+function largeSegments(directory) {
   process.chdir(directory);
-  writeCluster(directory);
+  const recordsIn = (mib) => Math.round((mib * MIB) / VALUE_BYTES);
+  writeCluster(directory, {
+    sealed: SEALED,
+    sealedRecords: recordsIn(SEALED_MIB),
+    active: ACTIVE,
+    activeRecords: recordsIn(ACTIVE_MIB),
+  });
   const [cluster, active, disk] = ['n?/log', 'n?/log/new*', 'n1/log'].map(bytesOf);
-  console.log(`${MACHINE}; cluster ${inMib(cluster)}, active copies ${inMib(active)}`);
+  console.log(`Cluster ${inMib(cluster)}, active copies ${inMib(active)}`);
   // The first run fills the page cache.
   const catAll = () => timed(['bash', '-c', 'sync; find n?/log -name "*.log" -exec cat {} +']).cpu;
-  const cat = [Math.min(catAll(), catAll()), 'cat'];
-  report('Power cut', recover(), [cluster, 'the cluster'], cat);
-  timed(
-    [
-      process.execPath,
-      bin,
-      'restore',
-      'plan.json',
-      '--cluster',
-      'cluster.json',
-      '--apply',
-      '--yes',
-    ],
-    0,
-  );
-  report('Power cut, --quick', recover('--quick'), [active, 'the active copies'], cat);
+  const cat = ['cpu', Math.min(catAll(), catAll()), 'cat'];
+  if (isSelected('power-cut')) {
+    report('Power cut', recover(), [cluster, 'the cluster'], cat);
+    if (isSelected('quick')) restore();
+  }
+  if (isSelected('quick')) {
+    const quick = recover('--quick');
+    report('Power cut, --quick', quick, [active, 'the active copies'], [...cat, TARGETS.quick]);
+  }
+  if (!isSelected('replaced-disk')) return;
+  // The surviving hosts are in sync, whichever cases ran before.
+  if (!fs.existsSync('plan.json')) recover('--quick');
   execFileSync('bash', [
     '-c',
     'mv n3/log old && mkdir n3/log && rm -r n?/malachi-quarantine plan*',
   ]);
   const replaced = recover();
   // Like the recovery, this writes to memory and disk space that were not just in use.
-  const cp = [timed(['bash', '-c', 'cp -r n1/log copy && sync']).cpu, 'cp and sync'];
-  report('Replaced disk', replaced, [disk, 'the disk'], cp);
-});
+  const { cpu } = timed(['bash', '-c', 'cp -r n1/log copy && sync']);
+  report(
+    'Replaced disk',
+    replaced,
+    [disk, 'the disk'],
+    ['cpu', cpu, 'cp and sync', TARGETS.replacedDisk],
+  );
+}
+
+function manySegments(directory) {
+  process.chdir(directory);
+  writeCluster(directory, { active: 300, activeRecords: 200 });
+  execFileSync('sync');
+  const cluster = bytesOf('n?/log');
+  const local = () => timed([process.execPath, bin, 'diagnose', '--cluster', 'local.json']).elapsed;
+  const base = ['elapsed', Math.min(local(), local()), 'a local diagnose', TARGETS.manySegments];
+  report('300 active segments of 200 records', recover(), [cluster, 'the cluster'], base);
+}
+
+console.log(MACHINE);
+if (['power-cut', 'quick', 'replaced-disk'].some(isSelected)) withDirectory(largeSegments);
+if (isSelected('many-segments')) withDirectory(manySegments);
