@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import { StorageError, isStorageError, orNull } from '../errors.js';
 import type { Disk, FileStat } from './disk.js';
 import { pathExists } from './durable.js';
@@ -49,8 +48,10 @@ export function findFileHolders(disk: Disk, watchedFiles: WatchedFiles): Process
   const files = new FilesOfRoot(disk, watchedFiles);
   // If /proc belongs to another PID namespace, this process has a different PID there.
   const self = Number(orNull(() => disk.readLink('/proc/self'), isGone) ?? process.pid);
-  for (const pid of listProcesses(disk)) {
-    if (pid === self) continue;
+  const pids = listProcesses(disk);
+  const kernelThreads = listKernelThreads(disk, pids);
+  for (const pid of pids) {
+    if (pid === self || kernelThreads.has(pid)) continue;
     try {
       const holder = findHolder(disk, pid, files, watchedFiles);
       if (holder) holders.push(holder);
@@ -94,6 +95,23 @@ function listProcesses(disk: Disk): number[] {
   return entries.map(({ name }) => Number(name)).filter(Number.isSafeInteger);
 }
 
+/** The parent of all kernel threads. In a container, this PID is an ordinary process. */
+const KTHREADD = 2;
+
+/**
+ * Kernel threads have no descriptors, and are most of the processes on a server. The result may be
+ * incomplete: not every kernel lists children, and only the start of a long list is read.
+ */
+function listKernelThreads(disk: Disk, pids: readonly number[]): Set<number> {
+  const read = (name: string): string | null =>
+    orNull(() => readProcFile(disk, `/proc/${KTHREADD}/${name}`), isStorageError);
+  if (!pids.includes(KTHREADD) || !read('stat')?.startsWith(`${KTHREADD} (kthreadd) S 0 `))
+    return new Set();
+  // A space follows each PID, so the last field is empty or truncated.
+  const children = read(`task/${KTHREADD}/children`)?.split(' ').slice(0, -1) ?? [];
+  return new Set([KTHREADD, ...children.map(Number)]);
+}
+
 /** Devices that nearly every process has open. */
 const DEVICE = /^\/dev\/(?:null|zero|u?random|tty|pts\/)/;
 
@@ -108,7 +126,7 @@ function findHolder(
   const descriptors = orNull(() => disk.readDirectory(directory), isGone) ?? [];
   let holder: FileHolder | null = null;
   for (const { name: number } of descriptors) {
-    const link = join(directory, number);
+    const link = `${directory}/${number}`;
     const path = orNull(() => disk.readLink(link), isGone);
     if (path === null || !path.startsWith('/') || DEVICE.test(path)) continue;
     const stat = (): FileStat | null => statOf(disk, link);

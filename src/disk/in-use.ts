@@ -3,6 +3,7 @@
  * process. If some processes are hidden, file leases are used as well. If neither method can rule
  * out a running node, the operator must confirm with --yes.
  */
+import { join } from 'node:path';
 import { sleepMs } from '../basics/sleep.js';
 import { RefusedError } from '../errors.js';
 import type { Disk, OpenFileCheck } from './disk.js';
@@ -24,6 +25,13 @@ const RETRY_INTERVAL_MS = 50;
 /** Log directories where the wait timed out. Waiting again for every copy could take hours. */
 const timedOutRoots = new Set<string>();
 
+/** A log directory with at most this many log files gets a full check before every change. */
+const SMALL_ROOT_FILES = 64;
+/** A full check of a larger log directory is reused for this multiple of its duration. */
+const REUSE_FACTOR = 10;
+/** The last full check of each large log directory, if it passed. */
+const passedChecks = new Map<string, { readonly bystanders: Bystanders; readonly until: number }>();
+
 /** A reason not to write. */
 interface Blocker {
   readonly error: RefusedError;
@@ -35,6 +43,9 @@ interface Blocker {
  * Checks that no other process has a file of the log directory open, except read-only `malachi`
  * commands.
  *
+ * A full check visits every descriptor on the host, and one run can change thousands of copies. If
+ * a copy is given and a full check has just passed, only that copy and the Raft WAL are checked again.
+ *
  * @param assumeUnused proceed if the check is inconclusive.
  * @throws RefusedError `EINUSE` if a file is open, `EUNCHECKED` if the check is inconclusive.
  */
@@ -43,22 +54,54 @@ export function requireUnused(
   watchedFiles: WatchedFiles,
   assumeUnused: boolean,
 ): Bystanders {
-  const until = performance.now() + (timedOutRoots.has(watchedFiles.root) ? 0 : READER_WAIT_MS);
+  const { root, directory } = watchedFiles;
+  const passed = passedChecks.get(root);
+  const isRecent = passed !== undefined && performance.now() < passed.until;
+  if (isRecent && directory !== undefined && isCopyFree(disk, directory, watchedFiles))
+    return passed.bystanders;
+  passedChecks.delete(root);
+  const isLarge =
+    directory !== undefined && (passed !== undefined || isLargeRoot(disk, watchedFiles));
+  const until = performance.now() + (timedOutRoots.has(root) ? 0 : READER_WAIT_MS);
   for (;;) {
+    const startMs = performance.now();
     const { holders, unseen, visibilityLimit } = findFileHolders(disk, watchedFiles);
     const blindSpot = visibilityLimit ?? whyUnseen(unseen.find(mayBeNode));
     const isAllSeen = blindSpot === null && unseen.length === 0;
     const blocker =
       blockerAmong(holders) ??
       (isAllSeen ? null : blockerFromLeases(disk, watchedFiles, assumeUnused ? null : blindSpot));
-    if (!blocker) return { unseen, reading: holders };
+    const endMs = performance.now();
+    if (!blocker) {
+      const bystanders = { unseen, reading: holders };
+      if (isLarge)
+        passedChecks.set(root, { bystanders, until: endMs + REUSE_FACTOR * (endMs - startMs) });
+      return bystanders;
+    }
     if (!blocker.isTransient) throw blocker.error;
-    if (performance.now() > until) {
-      timedOutRoots.add(watchedFiles.root);
+    if (endMs > until) {
+      timedOutRoots.add(root);
       throw blocker.error;
     }
     sleepMs(RETRY_INTERVAL_MS);
   }
+}
+
+/** Whether leases prove that no file of the copy is open, and find no writer of the Raft WAL. */
+function isCopyFree(disk: Disk, directory: string, watchedFiles: WatchedFiles): boolean {
+  const paths = disk
+    .readDirectory(directory)
+    .flatMap(({ name, kind, utf8 }) => (kind === 'file' && utf8 ? join(directory, name) : []));
+  return (
+    disk.whoHolds(paths, 'anybody').kind === 'free' &&
+    checkRaftWals(disk, watchedFiles).kind !== 'held'
+  );
+}
+
+function isLargeRoot(disk: Disk, watchedFiles: WatchedFiles): boolean {
+  const files = logFilesBelow(disk, watchedFiles.root, watchedFiles);
+  for (let count = 0; count <= SMALL_ROOT_FILES; count++) if (files.next().done) return false;
+  return true;
 }
 
 /** Whether there is evidence of a running node. `false` does not prove that the node is stopped. */
@@ -126,33 +169,12 @@ function blockerFromLeases(
   return unchecked(`${blindSpot}, and ${reason}`, result.kind === 'held');
 }
 
-/** The WAL check is cheap, so it is never cached. An open file outranks an unknown result. */
+/** An open file outranks an unknown result. */
 function findWriters(disk: Disk, watchedFiles: WatchedFiles): OpenFileCheck {
   const wals = checkRaftWals(disk, watchedFiles);
   if (wals.kind === 'held') return wals;
-  const logs = checkLogFiles(disk, watchedFiles);
+  const logs = disk.whoHolds([...logFilesBelow(disk, watchedFiles.root, watchedFiles)], 'writers');
   return logs.kind === 'free' ? wals : logs;
-}
-
-/** Cached results of slow checks, by log directory, with their expiry times. */
-const cachedChecks = new Map<string, { readonly answer: OpenFileCheck; readonly until: number }>();
-/** Checks faster than this are not cached. */
-const MIN_CACHED_CHECK_MS = 20;
-/** Cache a check for this multiple of its duration: one run can change thousands of copies. */
-const CACHE_DURATION_FACTOR = 10;
-
-function checkLogFiles(disk: Disk, watchedFiles: WatchedFiles): OpenFileCheck {
-  const { root } = watchedFiles;
-  const startMs = performance.now();
-  const earlier = cachedChecks.get(root);
-  if (earlier && startMs < earlier.until) return earlier.answer;
-  const result = disk.whoHolds([...logFilesBelow(disk, root, watchedFiles)], 'writers');
-  const endMs = performance.now();
-  const durationMs = endMs - startMs;
-  const isLong = durationMs > MIN_CACHED_CHECK_MS && result.kind === 'free';
-  if (isLong)
-    cachedChecks.set(root, { answer: result, until: endMs + CACHE_DURATION_FACTOR * durationMs });
-  return result;
 }
 
 function inUse(reason: string, isTransient = false): Blocker {

@@ -40,12 +40,13 @@ export class FilesOfRoot {
   }
 
   isOwner(user: number | null): boolean {
-    if (!this.#hasAllOwners) {
+    if (user === null) return false;
+    if (!this.#owners.has(user) && !this.#hasAllOwners) {
       for (const name of this.#disk.someNames(this.#root, MAX_SAMPLED_ENTRIES))
         this.#stat(this.#root + name);
       this.#hasAllOwners = true;
     }
-    return user !== null && this.#owners.has(user);
+    return this.#owners.has(user);
   }
 
   /** @param path as the other process sees it. A container can mount the volume anywhere. */

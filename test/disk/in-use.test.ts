@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
-import { linkSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, linkSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
-import { join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { dirname, join } from 'node:path';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { findFileHolders } from '../../src/disk/file-holders.js';
 import { requireUnused } from '../../src/disk/in-use.js';
 import type { OpenFileCheck, HeldBy, OpenMode } from '../../src/disk/disk.js';
@@ -183,6 +183,88 @@ describe('the in-use check', () => {
   });
 });
 
+describe('the cost of the in-use check', () => {
+  const KTHREADD = '2 (kthreadd) S 0 0 0';
+  test.skipIf(!existsSync('/proc/2')).each([
+    ['skips a kernel thread', KTHREADD, ' ', 0],
+    ['inspects a process whose PID may be the start of a longer one', KTHREADD, '', 1],
+    ['inspects the children of an ordinary process 2', '2 (kthreadd) S 1 0 0', ' ', 1],
+  ])('%s', async (_, stat, end, holders) => {
+    const { root, file } = makeCopy();
+    const pid = await holdOpen(file);
+    const texts = { '/proc/2/stat': stat, '/proc/2/task/2/children': `3 ${pid}${end}` };
+    expect(findFileHolders(new FakeProcDisk(texts), { root }).holders).toHaveLength(holders);
+  });
+
+  /** A log directory on a host without /proc. Each lease request takes one tick of a fake clock. */
+  function leasedRoot(logFiles: number) {
+    const volume = tempDirectory();
+    const root = join(volume, 'log');
+    const files = {
+      own: join(root, 'events-r0-s1', '0.log'),
+      index: join(root, 'events-r0-s1', '0.idx'),
+      wal: join(volume, 'ra', 'malachi@a', '1.wal'),
+      other: join(root, 'events-r0-s2', '1.log'),
+    };
+    const more = Array.from({ length: logFiles - 2 }, (_, n) => `${files.other}${n}.log`);
+    for (const path of [...Object.values(files), ...more]) {
+      mkdirSync(dirname(path), { recursive: true });
+      writeFileSync(path, '');
+    }
+    const state = { now: 0, fullChecks: 0, held: '', unknown: '' };
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => state.now);
+    onTestFinished(() => clock.mockRestore());
+    const disk = new FaultyDisk().inject({ kind: 'fail', code: 'ENOENT' }, ({ path }) =>
+      path.startsWith('/proc'),
+    );
+    disk.whoHolds = (paths) => {
+      state.now++;
+      if (paths.includes(files.other)) state.fullChecks++;
+      if (paths.includes(state.unknown)) return { kind: 'unknown', reason: 'it is silent' };
+      return paths.includes(state.held) ? { kind: 'held', path: state.held } : { kind: 'free' };
+    };
+    const checkCopy = () => requireUnused(disk, { root, directory: dirname(files.own) }, false);
+    checkCopy();
+    return { files, state, checkCopy, checkRoot: () => requireUnused(disk, { root }, false) };
+  }
+
+  test.each([
+    [64, 2],
+    [65, 1],
+  ])('checks two copies among %i log files with %i full checks', (logFiles, fullChecks) => {
+    const { state, checkCopy } = leasedRoot(logFiles);
+    checkCopy();
+    expect(state.fullChecks).toBe(fullChecks);
+  });
+
+  test.each(['own', 'wal'] as const)('never reuses the result for the %s file', (name) => {
+    const { files, state, checkCopy } = leasedRoot(65);
+    state.held = files[name];
+    expect(checkCopy).toThrow(refusal('EINUSE', `${state.held} open`));
+  });
+
+  test.each(['held', 'unknown'] as const)('repeats the full check if an index is %s', (result) => {
+    const { files, state, checkCopy } = leasedRoot(65);
+    state[result] = files.index;
+    checkCopy();
+    expect(state.fullChecks).toBe(2);
+  });
+
+  test.each([
+    ['checkRoot', 0],
+    ['checkCopy', 30],
+  ] as const)(
+    '%s finds a writer of another copy after %i ticks, and from then on',
+    (name, ticks) => {
+      const leased = leasedRoot(65);
+      leased.state.held = leased.files.other;
+      leased.state.now += ticks;
+      for (const check of [leased[name], leased.checkCopy])
+        expect(check).toThrow(refusal('EINUSE', `${leased.files.other} open`));
+    },
+  );
+});
+
 function refusal(code: string, part: string): Error {
   const message = expect.stringContaining(part) as string;
   return expect.objectContaining({ code, exitCode: 4, message }) as Error;
@@ -203,8 +285,9 @@ class FakeProcDisk extends FaultyDisk {
   }
 
   override open(path: string, mode: OpenMode): number {
-    const fd = super.open(path, mode);
     const text = this.#texts[path];
+    // Not every kernel has this file.
+    const fd = super.open(text && path.endsWith('/children') ? import.meta.filename : path, mode);
     if (text === undefined) this.#opened.delete(fd);
     else this.#opened.set(fd, text);
     return fd;
