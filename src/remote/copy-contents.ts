@@ -9,6 +9,9 @@ import { readBlock } from '../engine/reading/read-block.js';
 import { BLOCK_BYTES, type FileContents } from '../policy/plan/plan.js';
 import { isCopyFileName } from './plan-schema.js';
 
+/** Shared by all calls: a buffer for each of many small copies keeps the garbage collector busy. */
+const buffer = Buffer.allocUnsafeSlow(BLOCK_BYTES);
+
 /**
  * Hashes the files of a copy; `null` if the directory does not exist. Bad sectors read as filler
  * here and in `readBlock`, so a staged copy has corruption in their place.
@@ -19,7 +22,6 @@ export function hashCopy(
   withBlocks: boolean,
 ): FileContents[] | null {
   const entries = unlessMissing(() => disk.readDirectory(directory));
-  const buffer = Buffer.allocUnsafe(BLOCK_BYTES);
   const hashFile = (name: string, source: ByteSource): FileContents => {
     const hash = createHash('sha256');
     const blocks: string[] = [];

@@ -114,6 +114,7 @@ async function* blocksAfter(
 }
 
 function sharedBytes(block: Uint8Array, other: Uint8Array): number {
+  if (Buffer.compare(block, other) === 0) return block.length;
   const index = block.findIndex((byte, at) => byte !== other[at]);
   return index < 0 ? block.length : index;
 }
