@@ -9,6 +9,7 @@ import type { CommandCall } from '../policy/common/command-call.js';
 import { ProgressLine } from '../output/progress.js';
 import type { Style } from '../output/style.js';
 import type { ProgressOptions, RunnerOptions } from './options/common.js';
+import type { AgentPool } from '../remote/transport/agent-pool.js';
 
 const STDOUT = 1;
 
@@ -71,6 +72,9 @@ export class Context {
       if (at >= 0) this.#cleanUps.splice(at, 1);
     };
   };
+
+  /** The agents on other hosts, once the command has needed one. */
+  agents: AgentPool | undefined;
 
   /** Runs the cleanup handlers in reverse order of registration. */
   interrupt(): void {

@@ -37,6 +37,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     const program = await buildProgram(context, words);
     await program.parseAsync(words, { from: 'user' });
   });
+  await context.agents?.close();
   if (failure && argv.includes('--json') && output.isEmpty) {
     const { renderJson } = await import('../basics/json-output.js');
     const { code, message } = failure;

@@ -47,22 +47,23 @@ export interface Diagnosis extends Omit<inner.Diagnosis, 'steps'> {
 export async function diagnose(options: DiagnoseOptions): Promise<Diagnosis> {
   const { running, wholeCopies, backfill } = options;
   const without = listOf('without', options.without);
-  const { controllerOf, resolveOptions, ON_VOLUMES } = await import('./hosts.js');
-  const controller = controllerOf(options);
-  const base = { ...clusterOf(options), running, without, wholeCopies, backfill };
-  const cluster = await resolveOptions(controller, options, { search: ON_VOLUMES, without });
-  const request = { ...base, ...cluster };
-  if (isRemote(cluster)) {
-    const { diagnoseHosts } = await import('../operations/plan/diagnose-hosts.js');
-    // A host that is named in `hosts` must answer.
-    const failedHosts = options.targets === undefined ? undefined : cluster.failedHosts;
-    return withStepTexts(await diagnoseHosts(controller, { ...request, failedHosts }));
-  }
-  const operation = await import('../operations/diagnose/diagnose.js');
-  const local = { ...request, hosts: undefined };
-  return withStepTexts(
-    await operation.diagnose(nodeDisk, local, runnerOf(options), options.progress),
-  );
+  const { withController, resolveOptions, ON_VOLUMES } = await import('./hosts.js');
+  return withController(options, async (controller) => {
+    const base = { ...clusterOf(options), running, without, wholeCopies, backfill };
+    const cluster = await resolveOptions(controller, options, { search: ON_VOLUMES, without });
+    const request = { ...base, ...cluster };
+    if (isRemote(cluster)) {
+      const { diagnoseHosts } = await import('../operations/plan/diagnose-hosts.js');
+      // A host that is named in `hosts` must answer.
+      const failedHosts = options.targets === undefined ? undefined : cluster.failedHosts;
+      return withStepTexts(await diagnoseHosts(controller, { ...request, failedHosts }));
+    }
+    const operation = await import('../operations/diagnose/diagnose.js');
+    const local = { ...request, hosts: undefined };
+    return withStepTexts(
+      await operation.diagnose(nodeDisk, local, runnerOf(options), options.progress),
+    );
+  });
 }
 
 export async function withStepTexts(result: inner.Diagnosis): Promise<Diagnosis> {

@@ -2,12 +2,13 @@ import { buildVersion } from '../cli/version.js';
 import { readHosts } from '../control-plane/cluster-file.js';
 import { JsonNode } from '../control-plane/json-node.js';
 import { nodeDisk } from '../disk/node-disk.js';
-import { connect } from '../network/connection.js';
+import { connect, hasTerminal } from '../network/connection.js';
 import {
   DEFAULT_HOST_TIMEOUT_SECONDS,
   DEFAULT_PARALLEL_HOSTS,
 } from '../policy/common/plan-defaults.js';
 import type { ClusterRequest } from '../operations/plan/survey-hosts.js';
+import { AgentPool } from '../remote/transport/agent-pool.js';
 import type { Controller } from '../remote/transport/host.js';
 import {
   atExit,
@@ -74,8 +75,24 @@ function inputsOf(
   );
 }
 
-/** @throws InvalidInputError */
-export function controllerOf(options: Options): Controller {
+/**
+ * Runs one library call, and then ends the agents that it has started.
+ *
+ * @throws InvalidInputError
+ */
+export async function withController<T>(
+  options: Options,
+  work: (controller: Controller) => Promise<T>,
+): Promise<T> {
+  const controller = controllerOf(options);
+  try {
+    return await work(controller);
+  } finally {
+    await controller.agents.close();
+  }
+}
+
+function controllerOf(options: Options): Controller {
   const {
     jobs = 1,
     remoteProgram,
@@ -84,7 +101,7 @@ export function controllerOf(options: Options): Controller {
   } = options;
   return {
     disk: nodeDisk,
-    connect,
+    agents: new AgentPool({ connect, hasTerminal: () => hasTerminal(nodeDisk) }),
     version: buildVersion(nodeDisk),
     jobs: requireInteger('jobs', jobs, 1),
     sudo: options.sudo,

@@ -120,37 +120,39 @@ export async function createPlan(
   options: CreatePlanOptions | (Omit<CreatePlanOptions, 'nodes'> & { readonly targets: OneOrMore }),
 ): Promise<CreatedPlan> {
   requireKnownOptions(options, CREATE_OPTIONS);
-  const { controllerOf, resolveOptions, ON_VOLUMES } = await import('./hosts.js');
+  const { withController, resolveOptions, ON_VOLUMES } = await import('./hosts.js');
   const operation = await import('../operations/plan/create-plan.js');
   const { prefer = {}, stagingBytes = DEFAULT_STAGING_GIB * 2 ** 30 } = options;
-  const [controller, request] = [controllerOf(options), clusterOf(options)];
-  const without = listOf('without', options.without);
-  const search = options.rebuildRaft === true ? null : ON_VOLUMES;
-  const cluster = await resolveOptions(controller, options, { search, without });
-  const result = await operation.createPlan(controller, {
-    ...request,
-    ...cluster,
-    failedHosts: options.targets === undefined ? undefined : cluster.failedHosts,
-    out: textOf('out', options.out),
-    choices: {
-      prefer: Object.entries(prefer).map(([segment, node]) => ({ segment, node })),
-      healBits: options.healBits ?? options.reconstruct !== false,
-      splice: options.splice ?? options.reconstruct !== false,
-      discardUnproven: listOf('discardUnproven', options.discardUnproven),
-      rebuildRaft: options.rebuildRaft === true,
-      raftHistory: listOf('raftHistory', options.raftHistory),
-      fillLost: listOf('fillLost', options.fillLost),
-      trustMetadata: listOf('trustMetadata', options.trustMetadata),
-    },
-    donors: listOf('donors', options.donors),
-    without,
-    backfill: options.backfill,
-    quick: options.quick,
-    stagingBytes: requireInteger('stagingBytes', stagingBytes, 1),
-    hasExplicitMetadata: true,
+  return withController(options, async (controller) => {
+    const request = clusterOf(options);
+    const without = listOf('without', options.without);
+    const search = options.rebuildRaft === true ? null : ON_VOLUMES;
+    const cluster = await resolveOptions(controller, options, { search, without });
+    const result = await operation.createPlan(controller, {
+      ...request,
+      ...cluster,
+      failedHosts: options.targets === undefined ? undefined : cluster.failedHosts,
+      out: textOf('out', options.out),
+      choices: {
+        prefer: Object.entries(prefer).map(([segment, node]) => ({ segment, node })),
+        healBits: options.healBits ?? options.reconstruct !== false,
+        splice: options.splice ?? options.reconstruct !== false,
+        discardUnproven: listOf('discardUnproven', options.discardUnproven),
+        rebuildRaft: options.rebuildRaft === true,
+        raftHistory: listOf('raftHistory', options.raftHistory),
+        fillLost: listOf('fillLost', options.fillLost),
+        trustMetadata: listOf('trustMetadata', options.trustMetadata),
+      },
+      donors: listOf('donors', options.donors),
+      without,
+      backfill: options.backfill,
+      quick: options.quick,
+      stagingBytes: requireInteger('stagingBytes', stagingBytes, 1),
+      hasExplicitMetadata: true,
+    });
+    const { diagnosis, plan, previousPlan } = result;
+    return { diagnosis: await withStepTexts(diagnosis), plan, previousPlan };
   });
-  const { diagnosis, plan, previousPlan } = result;
-  return { diagnosis: await withStepTexts(diagnosis), plan, previousPlan };
 }
 
 /** @throws InvalidInputError if the file is not a plan, or was edited. */
@@ -184,33 +186,38 @@ async function run(
   options: PlanRunOptions,
 ): Promise<PlanRun> {
   requireKnownOptions(options, RUN_OPTIONS);
-  const { controllerOf, resolveOptions } = await import('./hosts.js');
+  const { withController, resolveOptions } = await import('./hosts.js');
   const { planRunInputs, runPlan } = await import('../operations/apply/run-plan.js');
   const plan = await readPlan(path);
   const quarantine = textOf('quarantine', options.quarantine ?? 'malachi-quarantine');
   const yes = options.yes === true;
-  const controller = controllerOf(options);
-  const plannedNodes = plan.nodes.map(({ node }) => node);
-  const cluster = await resolveOptions(controller, options, { search: null, plannedNodes });
-  requireAllHosts(cluster);
-  const record = libraryRunRecord(
-    goal === 'apply' ? 'applyPlan' : 'restorePlan',
-    planRunInputs(path, plan, cluster.nodes),
-  );
-  const result = await runPlan(controller, {
-    run: record,
-    goal,
-    plan,
-    path,
-    apply: options.apply === true,
-    ...cluster,
-    hasExplicitMetadata: options.metadata !== undefined,
-    quarantine: { local: resolve(quarantine), remote: quarantine },
-    confirmedVolumes: yes
-      ? plan.nodes.map(({ node }) => node)
-      : listOf('confirmVolumes', options.confirmVolumes),
-    assumeUnused: yes,
+  return withController(options, async (controller) => {
+    const plannedNodes = plan.nodes.map(({ node }) => node);
+    const cluster = await resolveOptions(controller, options, { search: null, plannedNodes });
+    requireAllHosts(cluster);
+    const record = libraryRunRecord(
+      goal === 'apply' ? 'applyPlan' : 'restorePlan',
+      planRunInputs(path, plan, cluster.nodes),
+    );
+    const result = await runPlan(controller, {
+      run: record,
+      goal,
+      plan,
+      path,
+      apply: options.apply === true,
+      ...cluster,
+      hasExplicitMetadata: options.metadata !== undefined,
+      quarantine: { local: resolve(quarantine), remote: quarantine },
+      confirmedVolumes: yes
+        ? plan.nodes.map(({ node }) => node)
+        : listOf('confirmVolumes', options.confirmVolumes),
+      assumeUnused: yes,
+    });
+    const diagnosis = result.diagnosis && (await withStepTexts(result.diagnosis));
+    return {
+      ...result,
+      diagnosis,
+      ...(goal === 'apply' && result.applied && { runId: record.id }),
+    };
   });
-  const diagnosis = result.diagnosis && (await withStepTexts(result.diagnosis));
-  return { ...result, diagnosis, ...(goal === 'apply' && result.applied && { runId: record.id }) };
 }

@@ -15,6 +15,7 @@ const REDRAW_PER_SECOND = 10;
 export class ProgressLine implements Progress {
   readonly #stream: NodeJS.WriteStream;
   #depth = 0;
+  #pauses = 0;
   #total: number | null = 0;
   #unit: ProgressUnit = 'bytes';
   #done = 0;
@@ -38,6 +39,20 @@ export class ProgressLine implements Progress {
     this.#done = 0;
     this.#label = '';
     this.#startedAt = monotonicMs();
+    this.#schedule();
+  }
+
+  pause(): () => void {
+    this.#pauses++;
+    this.clear();
+    return () => {
+      this.#pauses--;
+      this.#schedule();
+    };
+  }
+
+  #schedule(): void {
+    if (this.#pauses > 0 || this.#depth === 0) return;
     this.#timer = setTimeout(() => void this.#show(), Math.max(0, SHOWN_AFTER_MS - this.#spentMs));
   }
 

@@ -1,4 +1,4 @@
-/* The requests that a controller sends to an agent, and their responses. Both sides validate. */
+/* The schemas of the procedures that locate, plan and apply, and the envelope of every call. */
 import * as v from 'valibot';
 import {
   copyPath,
@@ -137,7 +137,7 @@ const planned = {
 };
 
 /** The controller's run, which the agent records in its quarantine entries. */
-const runRecord = v.object({
+export const runRecord = v.object({
   id: v.pipe(v.string(), v.regex(/^[\w-]{1,64}$/)),
   startedAt: v.string(),
   user: v.string(),
@@ -201,7 +201,7 @@ export const REQUESTS = {
       }),
     ),
   }),
-  /** Verifies that the plan can be applied or undone. A dry run takes no lock. */
+  /** Verifies that the plan can be applied or undone. Except in a dry run, it keeps the lock for the write. */
   check: v.object({
     ...planned,
     goal: v.picklist(['apply', 'undo']),
@@ -216,6 +216,8 @@ export const REQUESTS = {
     run: v.optional(runRecord),
   }),
   undo: v.object({ ...planned, run: v.optional(runRecord) }),
+  /** Releases the lock of a check that no write has followed. */
+  unlock: v.object({}),
 };
 
 const listedCopy = v.object({
@@ -322,6 +324,7 @@ export const RESPONSES = {
     copies: v.array(v.tuple([v.string(), digestedCopy])),
   }),
   read: v.object({}),
+  unlock: v.object({}),
   raft: v.object({
     directory: v.string(),
     /** `null` if the directory does not exist. */
@@ -356,7 +359,7 @@ export const RESPONSES = {
   }),
 };
 
-export type RequestKind = keyof typeof REQUESTS;
+type RequestKind = keyof typeof REQUESTS;
 export type Target = v.InferOutput<typeof target>;
 export type Requests = { [Kind in RequestKind]: v.InferOutput<(typeof REQUESTS)[Kind]> };
 export type Responses = { [Kind in RequestKind]: v.InferOutput<(typeof RESPONSES)[Kind]> };
@@ -364,11 +367,13 @@ export type ListedCopy = v.InferOutput<typeof listedCopy>;
 export type CopyProgress = Responses['check']['states'][number];
 
 export const requestHead = v.object({
-  /** A key of `REQUESTS`, or the name of a procedure. */
+  /** The name of a procedure. */
   kind: v.string(),
   target,
   /** How long the agent waits for the controller's next block. */
   timeoutSeconds: v.number(),
+  /** The controller sends no credits, and closes the input after this call. */
+  isSingleUse: v.boolean(),
   body: v.unknown(),
 });
 

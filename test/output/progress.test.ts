@@ -44,6 +44,22 @@ test('shows nothing for the first 500 ms', async () => {
   expect(written()).toBe('');
 });
 
+test('clears the line during a pause, and draws nothing until the last pause ends', async () => {
+  const { line, written } = onTerminal();
+  line.begin(100 * MIB, 'bytes');
+  await advanceTime(1000);
+  const [first, second] = [line.pause(), line.pause()];
+  const cleared = written();
+  expect(shown(cleared)).toBe('');
+  first();
+  await advanceTime(5000);
+  expect(written()).toBe(cleared);
+  second();
+  await advanceTime(1000);
+  expect(shown(written())).toContain('0%');
+  line.end();
+});
+
 test('shows completed and total bytes, rate and remaining time', async () => {
   const { line, written } = onTerminal();
   line.begin(100 * MIB, 'bytes');

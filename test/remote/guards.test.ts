@@ -17,7 +17,7 @@ import { overlay } from '../../src/disk/overlay.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import type { ClusterPlan, CopyPlan } from '../../src/policy/plan/plan.js';
 import { readPlanFile } from '../../src/operations/plan/plan-file.js';
-import { encodeMessage } from '../../src/remote/transport/frames.js';
+import { encodeFrame } from '../../src/remote/transport/frames.js';
 import { writeMetadata } from '../helpers/clusters/faulty-cluster.js';
 import { logName, writeLog, framesOf } from '../helpers/clusters/log-files.js';
 import { readTree } from '../helpers/disk/tree.js';
@@ -194,7 +194,11 @@ test('an agent writes through no link that appeared after planning', async () =>
 function editResponses(hosts: MemoryHosts, request: string, edit: (json: string) => string): void {
   hosts.fromHost = (chunk, { node, kind }) =>
     node === N2 && kind === request && chunk.includes('"result"')
-      ? encodeMessage(JSON.parse(edit(chunk.toString('utf8', 5))))
+      ? encodeFrame({
+          type: 'message',
+          id: chunk.readUInt32BE(5),
+          value: JSON.parse(edit(chunk.toString('utf8', 9))),
+        })
       : chunk;
 }
 

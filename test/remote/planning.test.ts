@@ -40,6 +40,7 @@ import {
 import { MemoryHosts, hostsOf } from '../helpers/remote/memory-hosts.js';
 import { HEALTHY_VALUE, NODES, outage } from '../helpers/remote/outage.js';
 import { commandArgv } from '../../src/policy/common/command-call.js';
+import { inventoryProcedure } from '../../src/remote/agent/handlers.js';
 
 const [N1, N2, N3] = NODES;
 
@@ -174,7 +175,7 @@ const GOLDEN = readdirSync(goldenCase('.')).filter((name) =>
 async function remoteRaft(hosts: MemoryHosts) {
   const body = { records: false, readsRaft: true, stamps: false };
   const responses = await Promise.all(
-    openHosts(hosts.controller, hosts.cluster).map((host) => host.request('inventory', body)),
+    openHosts(hosts.controller, hosts.cluster).map((host) => host.call(inventoryProcedure, body)),
   );
   return combineRaftReports(
     responses.flatMap(({ raft }) => raft.map((report) => ['', report] as const)),

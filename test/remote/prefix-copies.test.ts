@@ -145,7 +145,7 @@ test('names the source whose connection drops, and resumes', async () => {
   const hosts = hostsOf(powerCut());
   await hosts.plan();
   hosts.fromHost = (chunk, { kind, received }) =>
-    kind === 'read' && received.length === 3 ? null : chunk;
+    kind === 'read' && received.length === 2 ? null : chunk;
   const { errors } = await hosts.run('apply');
   expect(errors).toMatchObject([{ code: 'EHOST', exitCode: 3 }]);
   expect(itemAt(errors, 0).message).toContain(`${NODES[0]}: cannot copy from ${NODES[1]}`);

@@ -9,11 +9,13 @@ import type { Controller } from '../../src/remote/transport/host.js';
 import { localHost } from '../../src/remote/transport/hosts.js';
 import { SmallCluster } from '../helpers/cli/small-cluster.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
+import { listProcedure } from '../../src/remote/agent/handlers.js';
+import { AgentPool } from '../../src/remote/transport/agent-pool.js';
 
 const ignore = (): void => undefined;
 const controller: Controller = {
   disk: nodeDisk,
-  connect,
+  agents: new AgentPool({ connect, hasTerminal: () => false }),
   version: '0.0.0',
   jobs: 1,
   parallel: 1,
@@ -31,7 +33,7 @@ test('shows every segment to the engine, but stores only the current batch', asy
     raDir: null,
     ignoreFormat: false,
   });
-  const listing = await host.request('list', { planned: [], segments: ['t-r0-s0'] });
+  const listing = await host.call(listProcedure, { planned: [], segments: ['t-r0-s0'] });
   const directories = [...listing.directories, 'shard_3/other-r0-s0'];
   const scratch = tempDirectory();
   const staging = new Staging(controller, scratch, [{ ...listing, directories, host }]);

@@ -4,19 +4,19 @@ import type { CommandSpec } from '../command.js';
 import { buildVersion } from '../version.js';
 import { InvalidInputError } from '../../errors.js';
 
-async function loadProcedures() {
-  return (await import('../../operations/hosts/procedures.js')).PROCEDURES;
+async function findProcedure(name: string) {
+  return (await import('../../operations/hosts/procedures.js')).procedureNamed(name);
 }
 
 export const agentCommand: CommandSpec = {
   summary: 'answer a controller on another host (internal)',
   description:
-    'Answers one request on standard input and output. Other commands run it on the host of ' +
+    'Answers requests on standard input and output. Other commands run it on the host of ' +
     'a HOST:PATH target, and on the "hosts" of a cluster file. Do not run it yourself.',
   options: {},
   examples: ['$ ssh root@n1 malachi agent    # run by the controller for {"ssh": "root@n1"}'],
   exitCodes: {
-    0: 'the request was answered',
+    0: 'the requests were answered',
     2: 'the input is not a request from the same version of malachi',
   },
   run: async ({ disk, output, onInterrupt }) => {
@@ -26,7 +26,7 @@ export const agentCommand: CommandSpec = {
     const version = buildVersion(disk);
     try {
       const jobs = availableParallelism();
-      await serve({ disk, version, jobs, onInterrupt, loadProcedures, input, output });
+      await serve({ disk, version, jobs, onInterrupt, findProcedure, input, output });
     } finally {
       input.destroy();
     }

@@ -1,6 +1,7 @@
 import { confinement, outsideCopy } from '../../disk/confined-disk.js';
-import { connect } from '../../network/connection.js';
+import { connect, hasTerminal } from '../../network/connection.js';
 import { hasOption } from '../../policy/common/command-call.js';
+import { AgentPool } from '../../remote/transport/agent-pool.js';
 import type { Controller } from '../../remote/transport/host.js';
 import type { Context } from '../context.js';
 import type { ProgressOptions } from '../options/common.js';
@@ -14,9 +15,13 @@ export function controllerOf(
   const { disk, output, onInterrupt } = context;
   // The confined disk cannot stop an agent, so a case that applies changes reaches no host.
   const staysLocal = confinement !== undefined && hasOption(context.call, '--apply');
+  context.agents ??= new AgentPool({
+    connect: staysLocal ? refuseConnection : connect,
+    hasTerminal: () => hasTerminal(disk),
+  });
   return {
     disk,
-    connect: staysLocal ? refuseConnection : connect,
+    agents: context.agents,
     version: buildVersion(disk),
     jobs: context.threads(options.jobs ?? null),
     sudo: options.sudo,

@@ -15,6 +15,8 @@ export interface Progress {
   end(): void;
   /** Says what the outermost task is doing, such as `Scanning n1, n2`. */
   describe?(text: string): void;
+  /** Leaves the terminal to another program. Returns a function that ends the pause. */
+  pause?(): () => void;
 }
 
 /** Sums the known sizes. */

@@ -5,7 +5,7 @@ import { pathExists } from '../../disk/durable.js';
 import { shellWord } from '../../basics/safe-text.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, StorageError } from '../../errors.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
 import { changedCopies, segmentOf } from '../../policy/plan/copy-files.js';
 import type { ClusterPlan, CopyPlan } from '../../policy/plan/plan.js';
@@ -13,6 +13,7 @@ import type { Requests, Responses } from '../../remote/messages.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import {
+  hostProblem,
   onEachHost,
   openHosts,
   problemsAmong,
@@ -22,6 +23,7 @@ import {
 } from '../../remote/transport/hosts.js';
 import { loadMetadata, metadataDigest, type ClusterMetadata } from '../plan/cluster-metadata.js';
 import { isSamePlace, readAppliedPlaces, type AppliedPlace } from '../plan/applied-file.js';
+import { checkProcedure, unlockProcedure } from '../../remote/agent/handlers.js';
 
 export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
   readonly goal: 'apply' | 'undo';
@@ -63,10 +65,43 @@ export interface CheckedCluster {
   readonly errors: readonly Problem[];
 }
 
-/** @throws InvalidInputError if the cluster lacks a node of the plan. */
+/**
+ * Runs `work` on the plan's hosts, and then releases the locks that their checks have left.
+ *
+ * @throws InvalidInputError if the cluster lacks a node of the plan.
+ */
+export async function withPlanHosts<T>(
+  controller: Controller,
+  request: PlanRunRequest,
+  work: (hosts: readonly Host[]) => Promise<T>,
+): Promise<T> {
+  const hosts = openHosts(controller, clusterOf(request));
+  try {
+    return await work(hosts);
+  } finally {
+    await releaseLocks(hosts);
+  }
+}
+
+/** A failure can be ignored, because an agent that loses its connection releases its locks. */
+export async function releaseLocks(hosts: readonly Host[]): Promise<void> {
+  const locked = hosts.filter((host) => host.lockState() === 'held');
+  await Promise.allSettled(locked.map((host) => host.call(unlockProcedure, {})));
+}
+
+/** Without its lock, a host may have changed since its check. */
+export function lostLocks(hosts: readonly Host[]): Problem[] {
+  const message = 'the connection was lost after the check. Run the command again';
+  return hosts
+    .filter((host) => host.lockState() === 'lost')
+    .map((host) => hostProblem(host, new StorageError('EHOST', 'connection', message)));
+}
+
+/** Unless the run is a dry run, each host stays locked after its check. */
 export async function checkHosts(
   controller: Controller,
   request: PlanRunRequest,
+  planHosts: readonly Host[],
 ): Promise<CheckedCluster> {
   const { plan, goal, apply, assumeUnused } = request;
   const cluster = clusterOf(request);
@@ -74,7 +109,7 @@ export async function checkHosts(
   // The digests of the Raft directories cover the metadata of a plan that rebuilds them.
   const readsRaft =
     goal === 'apply' && !plan.raftGroups && metadata.length === 0 && cluster.hosts.size > 0;
-  const items = openHosts(controller, cluster).map((host, index) => {
+  const items = planHosts.map((host, index) => {
     const quarantine = request.quarantine[host.isRemote ? 'remote' : 'local'];
     return {
       host,
@@ -86,7 +121,7 @@ export async function checkHosts(
     { label: 'Checking' },
     items,
     async ({ host, body }) => {
-      const { states, ...response } = await host.request('check', {
+      const { states, ...response } = await host.call(checkProcedure, {
         ...body,
         goal,
         dryRun: !apply,

@@ -13,6 +13,7 @@ import { hostProblem } from '../../remote/transport/hosts.js';
 import { relay } from '../../remote/transport/relay.js';
 import type { BlockReader } from '../plan/block-file.js';
 import type { CheckedHost } from './check-hosts.js';
+import { readProcedure } from '../../remote/agent/handlers.js';
 
 /** In the order in which the host writes them. */
 export function pendingParts({ untouched, raftProgress, body }: CheckedHost) {
@@ -71,7 +72,7 @@ async function* readRanges(ranges: readonly SourceRange[], hosts: readonly Check
     ranges: [{ position, bytes }],
   }));
   try {
-    yield* relay((transfer) => host.request('read', { files }, transfer));
+    yield* relay((transfer) => host.call(readProcedure, { files }, transfer));
   } catch (error) {
     const { code, path, message } = hostProblem(host, error);
     throw new StorageError(code, path, `cannot copy from ${message}`);

@@ -1,17 +1,19 @@
 /*
- * Applies or undoes a plan. Every host is checked before any is changed. The hosts then work
- * independently, so the operation is not atomic across hosts, but it is idempotent: a rerun skips the
+ * Applies or undoes a plan. Every host is checked before any is changed, and stays locked from its
+ * check to the end of its write. The hosts work independently,
+ * so the operation is not atomic across hosts, but it is idempotent: a rerun skips the
  * copies that are already in the target state.
  */
 import { itemAt, sumOf } from '../../basics/lists.js';
 import type { RunInputs } from '../../engine/quarantine/run-record.js';
+import { nextEventLoopTurn } from '../../engine/runtime/event-loop.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { isExpected } from '../../errors.js';
 import type { Diagnosis } from '../diagnose/diagnose.js';
 import { optionsOf, type GivenOption } from '../../policy/common/command-call.js';
 import { countChanges } from '../../policy/plan/copy-files.js';
 import type { ClusterPlan, NodeRun } from '../../policy/plan/plan.js';
-import type { Controller } from '../../remote/transport/host.js';
+import type { Controller, Host } from '../../remote/transport/host.js';
 import {
   onEachHost,
   problemsAmong,
@@ -22,6 +24,9 @@ import { BlockReader, blockFileOf } from '../plan/block-file.js';
 import {
   appliedPlaceOf,
   checkHosts,
+  lostLocks,
+  releaseLocks,
+  withPlanHosts,
   type CheckedCluster,
   type CheckedHost,
   type PlanRunRequest,
@@ -31,6 +36,7 @@ import { diagnoseHosts } from '../plan/diagnose-hosts.js';
 import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { recordAppliedPlaces } from '../plan/applied-file.js';
 import { count } from '../../basics/counting.js';
+import { installProcedure, undoProcedure } from '../../remote/agent/handlers.js';
 
 export interface PlanRun {
   readonly plan: ClusterPlan;
@@ -44,15 +50,26 @@ export interface PlanRun {
 }
 
 /** @throws InvalidInputError if the cluster lacks a node of the plan, or the plan's data is damaged. */
-export async function runPlan(controller: Controller, request: PlanRunRequest): Promise<PlanRun> {
+export function runPlan(controller: Controller, request: PlanRunRequest): Promise<PlanRun> {
+  return withPlanHosts(controller, request, (hosts) => runOnHosts(controller, request, hosts));
+}
+
+async function runOnHosts(
+  controller: Controller,
+  request: PlanRunRequest,
+  planHosts: readonly Host[],
+): Promise<PlanRun> {
   const { plan, path, goal } = request;
-  const checked = await checkHosts(controller, request);
-  const { cluster, metadata, checks, hosts, errors } = checked;
+  const checked = await checkHosts(controller, request, planHosts);
+  const { cluster, metadata, checks, hosts } = checked;
   const nodesAfter = (changes: readonly HostOutcome<number>[]): NodeRun[] =>
     checks.map((outcome, index) =>
       nodeRun(itemAt(plan.nodes, index).node, outcome, changes[index]),
     );
-  if (errors.length === 0 && goal === 'apply') verifyBlocks(controller, path, hosts);
+  if (checked.errors.length === 0 && goal === 'apply') verifyBlocks(controller, path, hosts);
+  // A connection that ended meanwhile is noticed only on the event loop.
+  await nextEventLoopTurn();
+  const errors = [...checked.errors, ...(request.apply ? lostLocks(planHosts) : [])];
   if (errors.length > 0 || !request.apply)
     return { plan, applied: false, nodes: nodesAfter([]), diagnosis: null, errors };
 
@@ -70,6 +87,7 @@ export async function runPlan(controller: Controller, request: PlanRunRequest): 
     : onEachHost(controller, changePhase('Restoring', hosts), hosts, (host) =>
         undo(controller, host, request),
       ));
+  await releaseLocks(planHosts);
   if (goal === 'undo') record(hosts.filter((_, index) => changes[index]?.ok));
   const result = { plan, applied: true, nodes: nodesAfter(changes), diagnosis: null };
   const failures = problemsAmong(changes);
@@ -134,7 +152,7 @@ async function install(
     const request = { ...body, run, raftProgress, pending: untouched.map((copy) => copy.path) };
     const send = outgoingBlocks(checked, hosts, store);
     try {
-      const response = await host.request('install', request, { send });
+      const response = await host.call(installProcedure, request, { send });
       verified.set(host.target.node, new Map(response.verified));
       return response.changedCopies;
     } finally {
@@ -158,7 +176,7 @@ async function undo(
   { run }: PlanRunRequest,
 ): Promise<number> {
   if (countChanges(body.plan) === 0) return 0;
-  const { changedCopies, keptBackups } = await host.request('undo', { ...body, run });
+  const { changedCopies, keptBackups } = await host.call(undoProcedure, { ...body, run });
   if (keptBackups > 0)
     note(
       `${host.target.node}: kept ${count(keptBackups, 'backup')} in ${quarantine} that came from another path.`,

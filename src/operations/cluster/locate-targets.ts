@@ -5,6 +5,7 @@ import type { Controller } from '../../remote/transport/host.js';
 import { onEveryHost, onReachableHosts, sshAccess } from '../../remote/transport/hosts.js';
 import { remoteHost } from '../../remote/transport/remote-host.js';
 import { labelOf, type RemoteTarget } from './remote-target.js';
+import { locateProcedure, peersProcedure } from '../../remote/agent/handlers.js';
 
 export interface RemoteVolume extends TargetVolume {
   readonly access: HostAccess;
@@ -27,7 +28,7 @@ export async function locateTargets(controller: Controller, targets: readonly Re
     CONTACT,
     items,
     async ({ host, target, access }) =>
-      (await host.request('locate', {})).map((volume): RemoteVolume => ({
+      (await host.call(locateProcedure, {})).map((volume): RemoteVolume => ({
         ...volume,
         target: target.text,
         host: target.host,
@@ -46,7 +47,7 @@ export async function remoteKnownNodes(
     owner === null ? [] : { host: hostAt(controller, owner, root, access) },
   );
   const lists = await onEveryHost(controller, CONTACT, items, ({ host }) =>
-    host.request('peers', {}),
+    host.call(peersProcedure, {}),
   );
   return lists.flat();
 }

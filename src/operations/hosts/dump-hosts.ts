@@ -1,4 +1,5 @@
 /* `dump` on several hosts, one after the other. Only the matching records cross the network. */
+import * as v from 'valibot';
 import { dirname } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import { readStoredRecord, type StoredRecord } from '../../format/frame/stored-record.js';
@@ -18,6 +19,8 @@ import { NOTHING_DUMPED, dumpSteps, forEachGroup, type DumpEnd } from '../dump/d
 import { recordFilterOf, type RecordQuery } from '../dump/record-filter.js';
 import { selectFiles, type DumpScope, type SelectionOptions } from '../dump/select-files.js';
 import { gapOn, pathOn, problemOn, type Place } from './places.js';
+import { amount, big, fileDamage, flag, gaps, problems, shaped, text, texts } from './schemas.js';
+import { validated } from '../../remote/plan-schema.js';
 
 export interface DumpRequest
   extends SelectionOptions, RecordQuery, Pick<DumpOptions, 'fromOffset' | 'reverse'> {
@@ -30,9 +33,22 @@ interface HostSelection extends Pick<DumpScope, 'absentTopics' | 'unidentified' 
   readonly labels: readonly (readonly [string, string])[];
 }
 
+const selection = v.object({ topics: texts, ignoreFormat: v.optional(flag) });
+const dumpedFile = v.object({ path: text, segment: text });
+
 export const selectProcedure: Procedure<SelectionOptions, HostSelection> = {
   name: 'select-files',
   isReadOnly: true,
+  request: shaped(selection),
+  response: shaped(
+    v.object({
+      isLogDirectory: flag,
+      labels: v.array(v.tuple([text, text])),
+      absentTopics: texts,
+      unidentified: texts,
+      problems,
+    }),
+  ),
   run: (agent, options) => {
     const { files, labels, ...notes } = selectFiles(agent.disk, ownPath(agent), options);
     const all = labels ?? new Map(files.map(({ path, segment }) => [dirname(path), segment]));
@@ -43,6 +59,22 @@ export const selectProcedure: Procedure<SelectionOptions, HostSelection> = {
 export const dumpProcedure: Procedure<DumpRequest, DumpEnd> = {
   name: 'dump',
   isReadOnly: true,
+  request: shaped(
+    v.object({
+      ...selection.entries,
+      keys: texts,
+      since: v.nullable(big),
+      until: v.nullable(big),
+      fromOffset: big,
+      reverse: flag,
+      limit: v.nullable(amount),
+    }),
+  ),
+  response: shaped(
+    v.object({ records: amount, damages: v.array(fileDamage), gaps, errors: problems }),
+  ),
+  // Each block is printed before the next one is accepted.
+  maxBlockBytes: Infinity,
   run: async (agent, request) => {
     const { files } = selectFiles(agent.disk, ownPath(agent), request);
     const options = { ...request, filter: recordFilterOf(request) };
@@ -87,7 +119,11 @@ function decodeRecords(host: Host, bytes: Uint8Array): DumpedRecords {
     if (end <= block.length) return end;
     throw protocolError('a truncated record');
   };
-  const file = decodeJson(block.subarray(LENGTH_BYTES, endOf(0))) as DumpedRecords['file'];
+  const file = validated(
+    dumpedFile,
+    decodeJson(block.subarray(LENGTH_BYTES, endOf(0))),
+    protocolError,
+  );
   const source = memorySource(block);
   const records: StoredRecord[] = [];
   for (let at = endOf(0); at < block.length; at = endOf(at)) {

@@ -1,8 +1,9 @@
 /* `inspect` on several hosts at once. Only the reports cross the network. */
+import * as v from 'valibot';
 import { readAnswer, type AnswerStream } from '../../engine/runtime/stream.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
 import { ownPath, type Procedure } from '../../remote/agent/agent.js';
-import { decodeJson, encodeJson } from '../../remote/transport/frames.js';
+import { decodeJson, encodeJson, protocolError } from '../../remote/transport/frames.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { onEachHost, problemsAmong, valuesAmong } from '../../remote/transport/hosts.js';
 import {
@@ -13,12 +14,31 @@ import {
 } from '../inspect/inspect.js';
 import { TopicTotals } from '../inspect/topic-totals.js';
 import { gapOn, pathOn, problemOn, type Place } from './places.js';
+import { amount, fileReport, flag, gaps, problems, shaped } from './schemas.js';
+import { validated } from '../../remote/plan-schema.js';
 
 const REPORTS_PER_BLOCK = 256;
+const reportBlock = v.array(fileReport);
 
 export const inspectProcedure: Procedure<InspectOptions, InspectionEnd> = {
   name: 'inspect',
   isReadOnly: true,
+  request: shaped(
+    v.object({
+      ...v.entriesFromList(['map', 'hex', 'byTopic', 'ignoreFormat'], v.optional(flag)),
+      preallocBytes: v.optional(amount),
+      rules: v.optional(v.picklist(['older', 'newer'])),
+    }),
+  ),
+  response: shaped(
+    v.object({
+      gaps,
+      errors: problems,
+      summary: v.object(v.entriesFromList(Object.keys(emptySummary()), amount)),
+    }),
+  ),
+  // The controller keeps the reports in memory. This is enough for a million files.
+  maxBlockBytes: 2 ** 30,
   run: async (agent, options) => {
     const reports: FileReport[] = [];
     const flush = () => agent.send(encodeJson(reports.splice(0)));
@@ -40,10 +60,18 @@ export async function* inspectHosts(
   const outcomes = await onEachHost(controller, { label: 'Scanning' }, places, async ({ host }) => {
     // The reports stay encoded until they are printed, which takes far less memory.
     const blocks: Buffer[] = [];
-    const end = await host.call(inspectProcedure, options, {
-      receive: (bytes) => void blocks.push(Buffer.from(bytes)),
-      restart: () => void blocks.splice(0),
-    });
+    let isComplete = false;
+    const receive = (bytes: Uint8Array): void => {
+      if (isComplete) throw protocolError('a block after the last report');
+      isComplete =
+        validated(reportBlock, decodeJson(bytes), protocolError).length < REPORTS_PER_BLOCK;
+      blocks.push(Buffer.from(bytes));
+    };
+    const restart = (): void => {
+      blocks.length = 0;
+      isComplete = false;
+    };
+    const end = await host.call(inspectProcedure, options, { receive, restart });
     return { host, blocks, end };
   });
   const results = valuesAmong(outcomes);

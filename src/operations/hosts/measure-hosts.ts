@@ -1,4 +1,5 @@
 /* Measures the copies on each host, for `plan-overrun` and `settle`. No record leaves a host. */
+import * as v from 'valibot';
 import type { MeasuredCopy } from '../../control-plane/inventory.js';
 import {
   measureNode,
@@ -14,7 +15,7 @@ import type { ClusterFiles } from '../../policy/metadata/check-metadata.js';
 import type { CopyProbe } from '../../policy/metadata/check-seal.js';
 import type { Procedure } from '../../remote/agent/agent.js';
 import { inventory } from '../../remote/agent/inventory.js';
-import type { Responses } from '../../remote/messages.js';
+import { RESPONSES, type Responses } from '../../remote/messages.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import {
   onEveryHost,
@@ -26,6 +27,8 @@ import {
 import { loadMetadata } from '../plan/cluster-metadata.js';
 import { requireSeparateVolumes } from '../plan/survey-hosts.js';
 import { itemAt } from '../../basics/lists.js';
+import { big, flag, measuredCopy, problems, shaped, text, texts } from './schemas.js';
+import { protocolError } from '../../remote/transport/frames.js';
 
 type HostMeasurement = Responses['inventory'] &
   Omit<MeasuredNode, 'copies'> & {
@@ -37,6 +40,19 @@ type HostMeasurement = Responses['inventory'] &
 export const measureProcedure: Procedure<{ readonly readsRaft: boolean }, HostMeasurement> = {
   name: 'measure',
   isReadOnly: true,
+  request: shaped(v.object({ readsRaft: flag })),
+  response: shaped(
+    v.object({
+      ...RESPONSES.inventory.entries,
+      node: text,
+      copies: v.array(v.tuple([text, v.nullable(measuredCopy)])),
+      complete: flag,
+      settling: v.array(v.object({ segment: text, endOffset: v.nullable(big) })),
+      errors: problems,
+      cluster: v.nullable(text),
+      isEmpty: flag,
+    }),
+  ),
   run: async (agent, { readsRaft }) => {
     const { disk, target } = agent;
     // The measurement reports an unsupported format, so that it affects only this node.
@@ -54,6 +70,10 @@ type ProbedCopy = Readonly<Record<Exclude<keyof CopyProbe, 'node'>, bigint | nul
 export const probeProcedure: Procedure<readonly string[], readonly ProbedCopy[]> = {
   name: 'probe',
   isReadOnly: true,
+  request: texts,
+  response: v.array(
+    v.object(v.entriesFromList(['baseOffset', 'firstTimestamp', 'logicalBytes'], v.nullable(big))),
+  ),
   run: async ({ disk, target }, segments) => {
     const listing = await RootListing.of(disk, target.root, ANY_FORMAT);
     return segments.map((segment) => {
@@ -145,6 +165,7 @@ export async function withHostFiles<T>(
     await onEveryHost(controller, { label: 'Checking' }, hosts, async ({ host, node, copies }) => {
       const segments = [...unprobed].filter((segment) => copies.has(segment));
       const facts = segments.length > 0 ? await host.call(probeProcedure, segments) : [];
+      if (facts.length !== segments.length) throw protocolError('the wrong number of copies');
       for (const [at, segment] of segments.entries())
         probed.set(`${node}/${segment}`, itemAt(facts, at));
     });

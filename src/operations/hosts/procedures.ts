@@ -1,4 +1,5 @@
 import type { Procedure } from '../../remote/agent/agent.js';
+import * as planProcedures from '../../remote/agent/handlers.js';
 import { dumpProcedure, selectProcedure } from './dump-hosts.js';
 import { inspectProcedure } from './inspect-hosts.js';
 import { measureProcedure, probeProcedure } from './measure-hosts.js';
@@ -11,7 +12,8 @@ import {
 import { sealProcedure } from './settle-hosts.js';
 
 /** The operations that `malachi agent` runs for a controller. */
-export const PROCEDURES: readonly Procedure<never, unknown>[] = [
+const PROCEDURES: readonly Procedure[] = [
+  ...Object.values(planProcedures),
   inspectProcedure,
   selectProcedure,
   dumpProcedure,
@@ -23,3 +25,7 @@ export const PROCEDURES: readonly Procedure<never, unknown>[] = [
   pruneProcedure,
   restoreProcedure,
 ];
+
+export function procedureNamed(name: string): Procedure | undefined {
+  return PROCEDURES.find((procedure) => procedure.name === name);
+}

@@ -1,4 +1,5 @@
 /* Lists, prunes and restores the quarantines that belong to a cluster's volumes. */
+import * as v from 'valibot';
 import { dirname, resolve } from 'node:path';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import { realDirectory } from '../../disk/durable.js';
@@ -19,6 +20,18 @@ import {
   type RestoreResult,
 } from '../restore/restore-entries.js';
 import { pathOn, problemOn, type Place } from './places.js';
+import {
+  amount,
+  flag,
+  listedRun,
+  problems,
+  prunedEntry,
+  restoration,
+  shaped,
+  text,
+  texts,
+} from './schemas.js';
+import { runRecord } from '../../remote/messages.js';
 
 /** For local nodes, an absolute path. On a volume, a relative path starts beside the log directory. */
 type Locations = Readonly<Record<'local' | 'remote', string>>;
@@ -28,10 +41,16 @@ interface Quarantine {
   readonly runs: readonly string[];
 }
 
+const inQuarantine = { path: text, runs: texts };
+const selection = { ...inQuarantine, olderThanSeconds: v.nullable(amount), topics: texts };
+const commonResult = { unfinished: texts, errors: problems };
+
 /** Finds the quarantines of a volume. Any other directory is itself taken for a quarantine. */
 export const findProcedure: Procedure<readonly string[], Quarantine[]> = {
   name: 'find-quarantines',
   isReadOnly: true,
+  request: texts,
+  response: v.array(v.object(inQuarantine)),
   run: async (agent, locations) => {
     const { disk } = agent;
     const path = realDirectory(disk, ownPath(agent));
@@ -59,18 +78,34 @@ type RestoreOptions = Pick<
 export const listRunsProcedure: Procedure<InQuarantine<Selection>, RunList> = {
   name: 'list-runs',
   isReadOnly: true,
+  request: shaped(v.object(selection)),
+  response: shaped(v.object({ ...commonResult, runs: v.array(listedRun), partlyPruned: texts })),
   run: ({ disk }, input) => listRuns(disk, input.path, input),
 };
 
 export const pruneProcedure: Procedure<InQuarantine<PruneOptions>, PruneResult> = {
   name: 'prune',
   isReadOnly: false,
+  request: shaped(v.object({ ...selection, apply: flag })),
+  response: shaped(
+    v.object({ ...commonResult, applied: flag, pruned: v.array(prunedEntry), partlyPruned: texts }),
+  ),
   run: ({ disk, onInterrupt }, input) => prune(disk, input.path, { ...input, onInterrupt }),
 };
 
 export const restoreProcedure: Procedure<InQuarantine<RestoreOptions>, RestoreResult> = {
   name: 'restore',
   isReadOnly: false,
+  request: shaped(
+    v.object({
+      ...inQuarantine,
+      apply: flag,
+      assumeUnused: flag,
+      ignoreFormat: v.optional(flag),
+      record: v.optional(runRecord),
+    }),
+  ),
+  response: shaped(v.object({ ...commonResult, applied: flag, results: v.array(restoration) })),
   run: ({ disk }, input) => restoreEntries(disk, [input.path], input),
 };
 

@@ -2,6 +2,7 @@
  * `settle` on other hosts. The controller selects the batch exactly as for local nodes. Each host then
  * locks its log directory and settles its copies, unless their size has changed since it was measured.
  */
+import * as v from 'valibot';
 import { dirname, resolve } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { WriteSession } from '../../engine/commit/write-session.js';
@@ -28,6 +29,9 @@ import {
   type HostOverrunInputs,
   type MeasuredHost,
 } from './measure-hosts.js';
+import { flag, problems, sealResult, shaped, text, texts, workItem } from './schemas.js';
+import { RESPONSES, runRecord } from '../../remote/messages.js';
+import { protocolError } from '../../remote/transport/frames.js';
 
 interface SealInput extends Omit<SealOptions, 'run'> {
   readonly items: readonly WorkItem[];
@@ -44,6 +48,23 @@ interface SealOutput extends SealedCopies {
 export const sealProcedure: Procedure<SealInput, SealOutput> = {
   name: 'seal',
   isReadOnly: false,
+  request: shaped(
+    v.object({
+      ...v.entriesFromList(['apply', 'dropRot', 'assumeUnused'], flag),
+      items: v.array(workItem),
+      quarantine: v.nullable(text),
+      run: v.nullable(runRecord),
+    }),
+  ),
+  response: shaped(
+    v.object({
+      results: v.array(sealResult),
+      errors: problems,
+      runIds: texts,
+      quarantine: v.nullable(text),
+      volatileKind: RESPONSES.check.entries.volatileQuarantine,
+    }),
+  ),
   run: async (agent, { items, ...input }) => {
     const { disk, target } = agent;
     const root = disk.realPath(target.root);
@@ -105,6 +126,7 @@ async function sealOnHosts(
     const quarantine = host.isRemote ? remoteQuarantine : local && resolve(local);
     const input = { items, apply, dropRot, assumeUnused, quarantine, run: run?.record ?? null };
     const output = await host.call({ ...sealProcedure, isReadOnly: !apply }, input);
+    if (output.results.length !== items.length) throw protocolError('the wrong number of copies');
     for (const id of output.runIds) run?.addRun(id);
     if (apply && output.quarantine !== null)
       warnOfVolatileQuarantine(controller, host, output.quarantine, output.volatileKind);

@@ -14,6 +14,7 @@ import { onEveryHost, openHosts } from '../../remote/transport/hosts.js';
 import { remainingFailures, type ClusterRequest } from './survey-hosts.js';
 import { sumOf } from '../../basics/lists.js';
 import { ROOT_USER } from '../../policy/start/assess-volumes.js';
+import { raftProcedure } from '../../remote/agent/handlers.js';
 
 export type FetchedRaft = Responses['raft'] & {
   readonly node: string;
@@ -43,7 +44,7 @@ export async function fetchRaft(
           join(scratch, `raft-${items.findIndex((one) => one.host === host)}`),
         )),
       };
-    const response = await host.request('raft', { sendsFiles: false });
+    const response = await host.call(raftProcedure, { sendsFiles: false });
     return { node, ...response, copy: response.digest === null ? null : response.directory };
   });
   // A replaced disk has no file that shows the node's user.
@@ -70,7 +71,7 @@ async function download({ disk, progress }: Controller, host: Host, parent: stri
   };
   restart();
   try {
-    const response = await host.request('raft', { sendsFiles: true }, { receive, restart });
+    const response = await host.call(raftProcedure, { sendsFiles: true }, { receive, restart });
     if (digestAt(disk, copy) !== response.digest)
       throw new RefusedError(
         'EOUTDATED',

@@ -25,6 +25,7 @@ import type { BlockWriter } from './block-file.js';
 import { NO_EFFECT } from './effects.js';
 import type { Staging } from './staging.js';
 import type { HostSurvey } from './survey-hosts.js';
+import { digestProcedure } from '../../remote/agent/handlers.js';
 
 /** A segment whose incomplete copies are all proven to be prefixes of the source. */
 export interface ProvenSegment extends Omit<PrefixSegment, 'targets'> {
@@ -119,8 +120,8 @@ async function digestCopies(
     restart: () => undefined,
   };
   const results = await onEveryHost(controller, { label: 'Comparing' }, items, async (item) => {
-    const { isSharded, copies } = await item.host.request(
-      'digest',
+    const { isSharded, copies } = await item.host.call(
+      digestProcedure,
       { copies: item.copies },
       transfer,
     );

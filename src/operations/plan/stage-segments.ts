@@ -47,6 +47,7 @@ import { Staging, type ListedHost, type StagedNode } from './staging.js';
 import type { HostSurvey } from './survey-hosts.js';
 import type { DiscardedRecords } from './discarded-records.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
+import { listProcedure } from '../../remote/agent/handlers.js';
 
 export interface StagingRequest {
   readonly survey: HostSurvey;
@@ -229,7 +230,7 @@ function listHosts(
 ): Promise<ListedHost[]> {
   return onEveryHost(controller, { label: 'Listing' }, hosts, async ({ host, stamp }) => {
     const planned = segmentsOn(host.target.node, proven);
-    const listing = await host.request('list', { segments, planned });
+    const listing = await host.call(listProcedure, { segments, planned });
     if (listing.stamp !== stamp)
       throw new RefusedError(
         'EOUTDATED',

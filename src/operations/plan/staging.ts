@@ -28,6 +28,7 @@ import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEveryHost } from '../../remote/transport/hosts.js';
 import type { StagedCopy } from './discarded-records.js';
 import { withFile } from '../../disk/file-source.js';
+import { readProcedure } from '../../remote/agent/handlers.js';
 
 export type ListedHost = Responses['list'] & { readonly host: Host };
 
@@ -215,7 +216,7 @@ export class Staging {
       store(block.sha256, bytes);
       this.#controller.progress?.advance(bytes.length);
     };
-    await host.request('read', { files }, { receive, restart });
+    await host.call(readProcedure, { files }, { receive, restart });
     if (remaining.next().done !== true) throw protocolError('fewer blocks than were requested');
   }
 

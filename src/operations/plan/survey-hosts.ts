@@ -20,6 +20,7 @@ import { selectUnread, type ReadingShortcuts, type UnreadSelection } from './unr
 import { loadMetadata, type ClusterMetadata } from './cluster-metadata.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import { shortName } from '../../policy/naming/host-names.js';
+import { inventoryProcedure } from '../../remote/agent/handlers.js';
 
 /** Like a request to `diagnose`, but the nodes in `hosts` are on other machines. */
 export interface ClusterRequest
@@ -130,7 +131,7 @@ async function takeInventory(
   { host, inventory }: { readonly host: Host; readonly inventory: string },
   body: Requests['inventory'],
 ): Promise<Responses['inventory']> {
-  if (!body.records) return host.request('inventory', body);
+  if (!body.records) return host.call(inventoryProcedure, body);
   const fd = disk.open(inventory, 'create');
   let position = 0;
   const receive = (bytes: Uint8Array): void => {
@@ -141,7 +142,7 @@ async function takeInventory(
   };
   const restart = (): void => disk.truncate(fd, (position = 0));
   try {
-    return await host.request('inventory', body, { receive, restart });
+    return await host.call(inventoryProcedure, body, { receive, restart });
   } finally {
     disk.close(fd);
   }

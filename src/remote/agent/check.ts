@@ -27,7 +27,7 @@ import { readOwnRaft } from './inventory.js';
 import {
   comparePlan,
   watchedFilesOf,
-  withLock,
+  holdLock,
   stalePlan,
   type PlannedCopy,
   type PlannedRoot,
@@ -81,7 +81,7 @@ export function check(agent: Agent, request: Requests['check']): Promise<Respons
       raft: readsRaft ? readOwnRaft(agent) : [],
     };
   };
-  if (!dryRun && !agent.lacksRoot) return withLock(agent, assumeUnused, inspect);
+  if (!dryRun && !agent.lacksRoot) return holdLock(agent, assumeUnused).then(inspect);
   requireUnlocked(disk, resolveRoot(agent));
   requireUnused(disk, watchedFilesOf(agent), assumeUnused);
   return inspect();

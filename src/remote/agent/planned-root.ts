@@ -69,29 +69,46 @@ export function makeNewRoot(agent: Agent, assumeUnused: boolean): void {
   disk.syncDirectory(dirname(root));
 }
 
-/** Runs `work` with the log directory locked and no node running. */
+/**
+ * Locks the log directory, unless an earlier call has left it locked, and checks that no node is
+ * running. The lock is held until `releaseLock`, or until the agent ends.
+ */
+export async function holdLock(agent: Agent, assumeUnused: boolean): Promise<void> {
+  const { disk, target, locks } = agent;
+  resolveRoot(agent);
+  for (let attempt = 1; ; attempt++) {
+    const session = locks.get(target.node) ?? new WriteSession(disk, agent);
+    locks.set(target.node, session);
+    const access = session.acquire([{ ...target, ...watchedFilesOf(agent) }], {
+      ...target,
+      apply: true,
+      assumeUnused,
+    });
+    const obstacle = access.get(target.node)?.accessError;
+    if (!obstacle) return;
+    releaseLock(agent);
+    if (obstacle.code !== 'ELOCKED' || attempt === LOCK_ATTEMPTS) throw obstacle;
+    await sleep(LOCK_RETRY_MS);
+  }
+}
+
+export function releaseLock({ target, locks }: Agent): void {
+  const session = locks.get(target.node);
+  locks.delete(target.node);
+  session?.close();
+}
+
+/** Runs `work` with the log directory locked and no node running, and then releases the lock. */
 export async function withLock<T>(
   agent: Agent,
   assumeUnused: boolean,
   work: () => Promise<T>,
 ): Promise<T> {
-  const { disk, target } = agent;
-  resolveRoot(agent);
-  for (let attempt = 1; ; attempt++) {
-    const session = new WriteSession(disk, agent);
-    try {
-      const access = session.acquire([{ ...target, ...watchedFilesOf(agent) }], {
-        ...target,
-        apply: true,
-        assumeUnused,
-      });
-      const obstacle = access.get(target.node)?.accessError;
-      if (!obstacle) return await work();
-      if (obstacle.code !== 'ELOCKED' || attempt === LOCK_ATTEMPTS) throw obstacle;
-    } finally {
-      session.close();
-    }
-    await sleep(LOCK_RETRY_MS);
+  try {
+    await holdLock(agent, assumeUnused);
+    return await work();
+  } finally {
+    releaseLock(agent);
   }
 }
 

@@ -1,111 +1,214 @@
 /*
- * `malachi agent` answers one request on its standard input and output, then exits. It keeps no
- * state between requests and does no authentication: whoever can start it can already write to the
- * files.
+ * `malachi agent` answers calls on its standard input and output until the input closes. Calls run
+ * concurrently, and only locks outlive a call. The agent does no authentication: whoever can start it
+ * can already write to the files.
  */
-import type { GenericSchema } from 'valibot';
 import type { Disk } from '../../disk/disk.js';
 import { overlay } from '../../disk/overlay.js';
+import { nextEventLoopTurn, yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { monotonicMs } from '../../engine/runtime/monotonic.js';
 import { InvalidInputError, StorageError, isExpected } from '../../errors.js';
 import { autoRunner } from '../../jobs/auto-runner.js';
-import { MAX_TIMER_MS } from '../../network/connection.js';
-import { REQUESTS, requestHead, type RequestKind, type Requests } from '../messages.js';
+import { requestHead } from '../messages.js';
 import { validated } from '../plan-schema.js';
+import { BlockFlow, costOf } from '../transport/flow.js';
 import {
   FrameReader,
+  NO_CALL,
   buildId,
-  encodeBlock,
+  encodeFrame,
   encodeGreeting,
   isSameBuild,
-  encodeMessage,
-  encodeProgress,
   protocolError,
+  type Frame,
 } from '../transport/frames.js';
-import type { Procedure } from './agent.js';
 import { sharedProgress } from '../transport/host.js';
-import { handleRequest } from './handlers.js';
+import type { Agent, Procedure } from './agent.js';
 
 export interface AgentProcess {
   readonly disk: Disk;
   readonly version: string;
   readonly jobs: number;
   readonly onInterrupt: OnInterrupt;
-  readonly loadProcedures: () => Promise<readonly Procedure<never, unknown>[]>;
+  readonly findProcedure: (name: string) => Promise<Procedure | undefined>;
   readonly input: AsyncIterable<Buffer>;
   readonly output: { result(bytes: Uint8Array): Promise<void>; readonly readerGone: boolean };
 }
 
 const HEARTBEAT_MS = 250;
+/** A controller answers the greeting at once, unless a prefix holds the greeting back. */
+const ANSWER_MS = 3000;
+/** An idle agent keeps its locks at least this long after the controller's last heartbeat. */
+const IDLE_LOCK_SECONDS = 600;
+/** A host has at most 1,000 nodes, and each can be a receiver and a source. */
+const MAX_OPEN_CALLS = 4000;
 
 /** @throws InvalidInputError if the input is not from a controller of the same version. */
 export async function serve(host: AgentProcess): Promise<void> {
   const { version, output } = host;
   await output.result(encodeGreeting(version));
   const reader = new FrameReader(host.input);
-  const controller = await reader.greeting();
-  if (!isSameBuild(controller, version))
+  const controller = await within(ANSWER_MS, reader.greeting());
+  const isAnswered = controller !== undefined;
+  if (isAnswered && !isSameBuild(controller, version))
     throw new InvalidInputError(
       `agent: expected a request from malachi ${buildId(version)}, found ${controller ?? 'none'}`,
     );
-  try {
-    await output.result(encodeMessage({ result: await answer(host, reader) }));
-  } catch (error) {
-    if (!isExpected(error)) throw error;
-    const { code, message, exitCode } = error;
-    await output.result(encodeMessage({ error: { code, message, exitCode } }));
-  }
+  await output.result(encodeFrame({ type: 'message', id: NO_CALL, value: { isAnswered } }));
+  // Otherwise the agent exits, which makes the prefix deliver the output.
+  if (isAnswered) await new Session(host).run(reader);
 }
 
-async function answer(host: AgentProcess, reader: FrameReader): Promise<unknown> {
-  const { version, jobs, onInterrupt, output } = host;
-  const frame = await reader.next();
-  if (frame?.type !== 'message') throw disconnected();
-  const { kind, target, timeoutSeconds, body } = validated(requestHead, frame.value, protocolError);
-  const beat = heartbeat(output);
-  const disk = withHeartbeat(host.disk, beat);
-  const sendTotal = (total: number): void => void output.result(encodeProgress(total, 'total'));
-  const agent = {
-    disk,
-    target,
-    version,
-    onInterrupt,
-    runner: autoRunner(disk, jobs, sharedProgress(beat, sendTotal)),
-    advance: beat,
-    send: async (bytes: Uint8Array) => {
-      await output.result(encodeBlock(bytes));
-      if (output.readerGone) throw disconnected();
-    },
-    receive: async () => {
-      // Give up on a dead connection, so that the lock is free when the operator tries again.
-      const next = await withTimeout(reader.next(), timeoutSeconds);
-      if (next?.type !== 'block') throw disconnected();
-      return next.bytes;
-    },
-  };
-  if (!isRequestKind(kind)) {
-    const procedure = (await host.loadProcedures()).find(({ name }) => name === kind);
-    if (!procedure) throw protocolError('an unknown request');
-    return procedure.run(agent, body as never);
-  }
-  const schema: GenericSchema<unknown, Requests[RequestKind]> = REQUESTS[kind];
-  return handleRequest(agent, kind, validated(schema, body, protocolError));
+interface OpenCall {
+  readonly flow: BlockFlow;
+  readonly isSingleUse: boolean;
+  readonly done: Promise<void>;
 }
 
-function isRequestKind(kind: string): kind is RequestKind {
-  return Object.hasOwn(REQUESTS, kind);
+class Session {
+  readonly #host: AgentProcess;
+  readonly #locks: Agent['locks'] = new Map();
+  readonly #calls = new Map<number, OpenCall>();
+  /** The number of calls that wait for a block. */
+  #receivers = 0;
+  #timeoutSeconds = Infinity;
+  #silentSeconds = 0;
+  /** A response was sent since the last tick. */
+  #hasAnswered = true;
+  #hasEnded = false;
+  #failure: { readonly cause: unknown } | undefined;
+  #stop = (): void => undefined;
+
+  constructor(host: AgentProcess) {
+    this.#host = host;
+  }
+
+  async run(reader: FrameReader): Promise<void> {
+    const watchdog = setInterval(() => this.#tick(), 1000).unref();
+    await new Promise<void>((resolve) => {
+      this.#stop = resolve;
+      this.#read(reader).then(resolve, (cause: unknown) => this.#fail(cause));
+    });
+    clearInterval(watchdog);
+    this.#hasEnded = true;
+    const calls = [...this.#calls.values()];
+    // A single call still sends its blocks after the input has closed.
+    for (const { flow, isSingleUse } of calls) if (!isSingleUse || this.#receivers > 0) flow.end();
+    await Promise.all(calls.map(({ done }) => done));
+    for (const session of this.#locks.values()) session.close();
+    if (this.#failure) throw this.#failure.cause;
+  }
+
+  #fail(cause: unknown): void {
+    this.#failure ??= { cause };
+    this.#stop();
+  }
+
+  /** Gives up on a dead connection, so that the locks are free when the operator tries again. */
+  #tick(): void {
+    const isIdleWithLocks = this.#calls.size === 0 && this.#locks.size > 0;
+    const idleLimit = isIdleWithLocks ? IDLE_LOCK_SECONDS : Infinity;
+    const limit = Math.max(this.#timeoutSeconds, this.#receivers > 0 ? 0 : idleLimit);
+    if (++this.#silentSeconds > limit || this.#host.output.readerGone) this.#stop();
+    // Only a write shows that the output has closed, which may have cut off the last response.
+    if (this.#hasAnswered) void this.#write({ type: 'progress', id: NO_CALL, amount: 0 });
+    this.#hasAnswered = false;
+  }
+
+  async #read(reader: FrameReader): Promise<void> {
+    for (let frame; (frame = await reader.next()) && !this.#hasEnded;) {
+      this.#silentSeconds = 0;
+      const flow = this.#calls.get(frame.id)?.flow;
+      if (frame.type === 'message') this.#start(frame.id, frame.value);
+      else if (frame.type === 'block') await flow?.put(frame.bytes);
+      else if (frame.type === 'credit') flow?.credit(frame.amount);
+      else if (frame.type === 'end') flow?.end();
+    }
+  }
+
+  #start(id: number, message: unknown): void {
+    if (this.#calls.has(id) || this.#calls.size === MAX_OPEN_CALLS)
+      throw protocolError('too many open calls');
+    const { kind, target, timeoutSeconds, isSingleUse, body } = validated(
+      requestHead,
+      message,
+      protocolError,
+    );
+    this.#timeoutSeconds = timeoutSeconds;
+    const flow = new BlockFlow({ hasCredits: !isSingleUse });
+    const answer = async (): Promise<unknown> => {
+      try {
+        const procedure = await this.#host.findProcedure(kind);
+        if (!procedure) throw protocolError('an unknown request');
+        const input = validated(procedure.request, body, protocolError);
+        return { result: await procedure.run({ ...this.#services(id, flow), target }, input) };
+      } catch (error) {
+        if (!isExpected(error)) throw error;
+        const { code, message, exitCode } = error;
+        return { error: { code, message, exitCode } };
+      } finally {
+        flow.end();
+      }
+    };
+    const done = answer()
+      .then((value) => this.#write({ type: 'message', id, value }))
+      .catch((cause: unknown) => this.#fail(cause))
+      .finally(() => {
+        this.#calls.delete(id);
+        this.#hasAnswered = true;
+      });
+    this.#calls.set(id, { flow, isSingleUse, done });
+  }
+
+  #write(frame: Frame<Uint8Array>): Promise<void> {
+    return this.#host.output.result(encodeFrame(frame));
+  }
+
+  #services(id: number, flow: BlockFlow): Omit<Agent, 'target'> {
+    const { version, jobs, onInterrupt, output } = this.#host;
+    const report = (type: 'progress' | 'total' | 'credit') => (amount: number) =>
+      void this.#write({ type, id, amount });
+    const beat = heartbeat(report('progress'));
+    const disk = withHeartbeat(this.#host.disk, beat);
+    return {
+      disk,
+      version,
+      onInterrupt,
+      locks: this.#locks,
+      runner: autoRunner(disk, jobs, sharedProgress(beat, report('total'))),
+      advance: beat,
+      send: async (bytes) => {
+        if (!(await flow.reserve(bytes))) throw disconnected();
+        await this.#write({ type: 'block', id, bytes });
+        if (output.readerGone) throw disconnected();
+        await yieldToEventLoop();
+      },
+      receive: async () => {
+        await yieldToEventLoop();
+        if (this.#hasEnded) flow.end();
+        if (this.#receivers++ === 0) this.#silentSeconds = 0;
+        const block = await flow.take();
+        this.#receivers--;
+        if (!block) throw disconnected();
+        report('credit')(costOf(block));
+        return block;
+      },
+    };
+  }
 }
 
 function disconnected(): StorageError {
   return new StorageError('ECONNRESET', 'connection', 'the controller stopped sending');
 }
 
-async function withTimeout<T>(work: Promise<T>, seconds: number): Promise<T | null> {
+/** Returns `undefined` if the work takes longer. */
+async function within<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
   let timer: NodeJS.Timeout | undefined;
-  const expiry = new Promise<null>((resolve) => {
-    timer = setTimeout(() => resolve(null), Math.min(seconds * 1000, MAX_TIMER_MS));
-  });
+  // Input that has already arrived is read first.
+  const expiry = new Promise((resolve) => (timer = setTimeout(resolve, ms)))
+    .then(nextEventLoopTurn)
+    .then(() => undefined);
   try {
     return await Promise.race([work, expiry]);
   } finally {
@@ -114,13 +217,13 @@ async function withTimeout<T>(work: Promise<T>, seconds: number): Promise<T | nu
 }
 
 /** Returns a function that collects progress and reports it at a limited rate. */
-function heartbeat(output: AgentProcess['output']): (bytes: number) => void {
+function heartbeat(report: (bytes: number) => void): (bytes: number) => void {
   let unreported = 0;
   let sentAt = monotonicMs();
   return (bytes) => {
     unreported += bytes;
     if (monotonicMs() - sentAt < HEARTBEAT_MS) return;
-    void output.result(encodeProgress(unreported));
+    report(unreported);
     unreported = 0;
     sentAt = monotonicMs();
   };

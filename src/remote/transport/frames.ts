@@ -1,14 +1,14 @@
 /*
  * The wire format between the controller and `malachi agent`. Each direction starts with a greeting
- * line and continues with frames: a type byte, a 32-bit big-endian length and the payload. Output
- * before the greeting is skipped, because shell profiles print some.
+ * line and continues with frames: a type byte, the payload's length and the call's number, both 32-bit
+ * big-endian, and the payload. Output before the greeting is skipped, because shell profiles print some.
  */
 import { StorageError } from '../../errors.js';
 
 const GREETING = 'malachi-agent ';
-const PROTOCOL = 4;
+const PROTOCOL = 5;
 const COMMIT = /\+[\da-f]+/;
-const HEADER_BYTES = 5;
+const HEADER_BYTES = 9;
 const MAX_NOISE_BYTES = 1024 * 1024;
 const MAX_QUOTED_BYTES = 200;
 const MAX_FRAME_BYTES = 256 * 1024 * 1024;
@@ -16,13 +16,30 @@ const BIGINT_KEY = '$bigint';
 /** Longer than any integer in a Raft term. The time to convert digits grows faster than their number. */
 const BIGINT_DIGITS = /^-?\d{1,1000}$/;
 
-const TYPES = { message: 0x4a, block: 0x42, progress: 0x50, total: 0x54 } as const;
+const TYPES = {
+  message: 0x4a,
+  block: 0x42,
+  /** The work done since the last such frame. Also a heartbeat. */
+  progress: 0x50,
+  /** The total work. */
+  total: 0x54,
+  /** The cost of the blocks that were consumed. */
+  credit: 0x43,
+  /** The controller neither sends nor accepts more blocks. */
+  end: 0x45,
+} as const;
+const TYPE_NAMES = new Map<number, Frame['type']>(
+  Object.entries(TYPES).map(([name, code]) => [code, name as Frame['type']]),
+);
 
-export type Frame =
+/** The number in frames that concern the whole connection. */
+export const NO_CALL = 0;
+
+export type Frame<Bytes = Buffer> = { readonly id: number } & (
   | { readonly type: 'message'; readonly value: unknown }
-  | { readonly type: 'block'; readonly bytes: Buffer }
-  /** The work done since the last such frame, which is also a heartbeat, or the total work. */
-  | { readonly type: 'progress' | 'total'; readonly amount: number };
+  | { readonly type: 'block'; readonly bytes: Bytes }
+  | { readonly type: 'progress' | 'total' | 'credit' | 'end'; readonly amount: number }
+);
 
 export function buildId(version: string): string {
   return `${version} (protocol ${PROTOCOL})`;
@@ -39,14 +56,6 @@ export function encodeGreeting(version: string): Buffer {
   return Buffer.from(`\n${GREETING}${buildId(version)}\n`);
 }
 
-export function encodeBlock(bytes: Uint8Array): Buffer {
-  return encode(TYPES.block, bytes);
-}
-
-export function encodeMessage(value: unknown): Buffer {
-  return encode(TYPES.message, encodeJson(value));
-}
-
 /** JSON that preserves bigints. */
 export function encodeJson(value: unknown): Buffer {
   const text = JSON.stringify(value, (_, part: unknown) =>
@@ -55,13 +64,14 @@ export function encodeJson(value: unknown): Buffer {
   return Buffer.from(text);
 }
 
-export function encodeProgress(amount: number, type: 'progress' | 'total' = 'progress'): Buffer {
-  return encode(TYPES[type], Buffer.from(String(amount)));
-}
-
-function encode(type: number, payload: Uint8Array): Buffer {
-  const header = Buffer.alloc(HEADER_BYTES, type);
+export function encodeFrame(frame: Frame<Uint8Array>): Buffer {
+  const payload =
+    frame.type === 'block'
+      ? frame.bytes
+      : encodeJson(frame.type === 'message' ? frame.value : frame.amount);
+  const header = Buffer.alloc(HEADER_BYTES, TYPES[frame.type]);
   header.writeUInt32BE(payload.length, 1);
+  header.writeUInt32BE(frame.id, 5);
   return Buffer.concat([header, payload]);
 }
 
@@ -105,16 +115,17 @@ export class FrameReader {
   async next(): Promise<Frame | null> {
     if (!(await this.#fill(HEADER_BYTES))) return null;
     const header = this.#take(HEADER_BYTES);
-    const [type, length] = [header.readUInt8(0), header.readUInt32BE(1)];
-    if (!Object.values<number>(TYPES).includes(type) || length > MAX_FRAME_BYTES)
+    const type = TYPE_NAMES.get(header.readUInt8(0));
+    const [length, id] = [header.readUInt32BE(1), header.readUInt32BE(5)];
+    if (type === undefined || length > MAX_FRAME_BYTES)
       throw protocolError('an invalid frame; check that the connection does not use a terminal');
     if (!(await this.#fill(length))) return null;
     const payload = this.#take(length);
-    if (type === TYPES.block) return { type: 'block', bytes: payload };
+    if (type === 'block') return { type, id, bytes: payload };
     const value = decodeJson(payload);
-    if (type === TYPES.message) return { type: 'message', value };
+    if (type === 'message') return { type, id, value };
     if (typeof value !== 'number') throw protocolError('invalid progress');
-    return { type: type === TYPES.total ? 'total' : 'progress', amount: value };
+    return { type, id, amount: value };
   }
 
   async #fill(bytes: number): Promise<boolean> {

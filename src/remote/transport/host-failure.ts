@@ -10,6 +10,7 @@ export interface Failure extends ConnectionEnd {
   readonly argv: readonly string[];
   /** The last line of stdout if the agent never greeted; otherwise `null`. */
   readonly noise: string | null;
+  readonly timedOut: boolean;
 }
 
 /** Exit statuses of a shell or container runtime that cannot find or run the program. */

@@ -1,9 +1,9 @@
 import type { Disk } from '../../disk/disk.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import type { connect } from '../../network/connection.js';
 import type { Procedure } from '../agent/agent.js';
-import type { RequestKind, Requests, Responses, Target } from '../messages.js';
+import type { Target } from '../messages.js';
+import type { AgentPool } from './agent-pool.js';
 import type { RemoteDefaults } from './host-command.js';
 
 /** The binary data that accompanies a request. */
@@ -25,17 +25,13 @@ export interface Host {
   /** Receives the total work of the current request, once the host knows it. */
   onTotal?: ((amount: number) => void) | undefined;
   /** @throws MalachiError with the host's own error, or `EHOST` if the connection failed. */
-  request<Kind extends RequestKind>(
-    kind: Kind,
-    body: Requests[Kind],
-    transfer?: Transfer,
-  ): Promise<Responses[Kind]>;
-  /** Like `request`, for an operation that runs on the host. */
   call<Input, Output>(
     procedure: Procedure<Input, Output>,
     input: Input,
     transfer?: Transfer,
   ): Promise<Output>;
+  /** Whether a call has left the log directory locked. A lock is lost with its connection. */
+  lockState(): 'none' | 'held' | 'lost';
   /** Converts a `malachi` command into one that runs on this host when typed on the controller. */
   commandLine(command: readonly string[]): string[];
 }
@@ -43,7 +39,8 @@ export interface Host {
 /** The services and limits of the machine on which the operator works. */
 export interface Controller extends RemoteDefaults {
   readonly disk: Disk;
-  readonly connect: typeof connect;
+  /** Whoever creates the pool closes it when the command ends. */
+  readonly agents: AgentPool;
   /** Includes the commit, if it is known. */
   readonly version: string;
   /** Reader threads for local files. */

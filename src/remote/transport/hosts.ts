@@ -10,7 +10,6 @@ import { remoteHost } from './remote-host.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { autoRunner } from '../../jobs/auto-runner.js';
 import type { Agent } from '../agent/agent.js';
-import { handleRequest } from '../agent/handlers.js';
 import type { Target } from '../messages.js';
 import { protocolError } from './frames.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
@@ -158,12 +157,13 @@ export async function onReachableHosts<Item extends { readonly host: Host }, T>(
   return { values, failures };
 }
 
-/** Runs the agent's handlers in this process. */
+/** Runs the procedures in this process. */
 export function localHost(controller: Controller, target: Target): Host {
   const { disk, version, jobs, onInterrupt, progress } = controller;
   const advance = (amount: number): void => progress?.advance(amount);
   const counter = sharedProgress(advance, (total) => host.onTotal?.(total));
   const runner = autoRunner(disk, jobs, counter);
+  const locks: Agent['locks'] = new Map();
   const agentOf = ({ send, receive }: Transfer = {}): Agent => {
     const blocks = send?.[Symbol.asyncIterator]();
     return {
@@ -171,6 +171,7 @@ export function localHost(controller: Controller, target: Target): Host {
       target,
       version,
       runner,
+      locks,
       onInterrupt,
       advance,
       send: async (bytes) => {
@@ -190,7 +191,7 @@ export function localHost(controller: Controller, target: Target): Host {
     isRemote: false,
     name: target.node,
     commandLine: (command) => [...command],
-    request: (kind, body, transfer) => handleRequest(agentOf(transfer), kind, body),
+    lockState: () => (locks.size > 0 ? 'held' : 'none'),
     call: (procedure, input, transfer) => procedure.run(agentOf(transfer), input),
   };
   return host;

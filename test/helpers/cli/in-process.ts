@@ -37,6 +37,8 @@ export async function runInProcess(
     if (!(error instanceof MalachiError)) throw error;
     output.error(error.message);
     failed = error.exitCode;
+  } finally {
+    await context.agents?.close();
   }
   await output.finish();
   return { exitCode: Math.max(context.exitCode, failed), stdout: out.text, stderr: err.text };

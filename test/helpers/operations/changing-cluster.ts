@@ -71,11 +71,13 @@ export class ChangingCluster {
     const usesFile = this.#source === 'a metadata file';
     const hosts = new MemoryHosts(roots, usesFile ? [join(this.#directory, 'metadata.json')] : []);
     if (this.#access === 'agents') {
-      const connect: typeof hosts.controller.connect = (...call) => {
-        if (hosts.exchanges.length === VOLUMES.length) change();
-        return hosts.controller.connect(...call);
+      hosts.toHost = (chunk, exchange) => {
+        if (exchange === hosts.exchanges[VOLUMES.length] && exchange.sent.length === 0) change();
+        return chunk;
       };
-      return diagnoseHosts({ ...hosts.controller, connect }, { ...hosts.cluster, running: true });
+      return hosts.command((controller) =>
+        diagnoseHosts(controller, { ...hosts.cluster, running: true }),
+      );
     }
     const metadata = usesFile ? hosts.metadata : VOLUMES.map((volume) => this.#raft(volume));
     const request = { nodes: hosts.cluster.nodes, metadata, ignoreFormat: false, running: true };

@@ -6,7 +6,7 @@ import type { Disk } from '../../../src/disk/disk.js';
 import { isExpected } from '../../../src/errors.js';
 import { changedCopies } from '../../../src/policy/plan/copy-files.js';
 import { BlockReader, blockFileOf } from '../../../src/operations/plan/block-file.js';
-import { checkHosts } from '../../../src/operations/apply/check-hosts.js';
+import { checkHosts, withPlanHosts } from '../../../src/operations/apply/check-hosts.js';
 import { outgoingBlocks } from '../../../src/operations/apply/outgoing-blocks.js';
 import { localHost } from '../../../src/remote/transport/hosts.js';
 import type { PowerLoss } from '../disk/durable-image.js';
@@ -15,6 +15,12 @@ import { withoutProcesses } from '../disk/quiet-disk.js';
 import { readTree } from '../disk/tree.js';
 import { hostsOf, quietDisk } from './memory-hosts.js';
 import { NODES, outage } from './outage.js';
+import {
+  checkProcedure,
+  installProcedure,
+  undoProcedure,
+  unlockProcedure,
+} from '../../../src/remote/agent/handlers.js';
 
 const [N1] = NODES;
 
@@ -37,7 +43,10 @@ export async function damagedHost(cluster: TestCluster = outage({ batches: true 
   const volume = join(root, '..');
   const body = { id: plan.id, plan: nodePlan, quarantine: 'quarantine', assumeUnused: false };
   const store = new BlockReader(quietDisk, blockFileOf(hosts.planPath));
-  const { hosts: checked } = await checkHosts(hosts.controller, hosts.request('apply'));
+  const [controller, request] = [hosts.controller, hosts.request('apply')];
+  const { hosts: checked } = await withPlanHosts(controller, request, (all) =>
+    checkHosts(controller, request, all),
+  );
   const blocks = new Map<string, Buffer[]>();
   for (const copy of changedCopies(nodePlan)) {
     const parts: Buffer[] = [];
@@ -46,16 +55,22 @@ export async function damagedHost(cluster: TestCluster = outage({ batches: true 
     blocks.set(copy.path, parts);
   }
   store.close();
+  await controller.agents.close();
   const hostOn = (disk: Disk) =>
     localHost({ ...hosts.controller, disk }, { node: N1, root, raDir: null, ignoreFormat: false });
-  const check = (goal: 'apply' | 'undo') =>
-    hostOn(quietDisk).request('check', { ...body, goal, dryRun: false, readsRaft: false });
+  /** Releases the lock, because the write may use another disk. */
+  const check = (goal: 'apply' | 'undo') => {
+    const host = hostOn(quietDisk);
+    return host
+      .call(checkProcedure, { ...body, goal, dryRun: false, readsRaft: false })
+      .finally(() => host.call(unlockProcedure, {}));
+  };
   const run = async (goal: 'apply' | 'undo', disk = quietDisk): Promise<void> => {
     const { states } = await check(goal);
     const pending = [...blocks.keys()].filter((_, index) => states[index] === 'before');
     const send = Readable.from(pending.flatMap((path) => blocks.get(path) ?? []));
-    if (goal === 'undo') await hostOn(disk).request('undo', body);
-    else await hostOn(disk).request('install', { ...body, pending }, { send });
+    if (goal === 'undo') await hostOn(disk).call(undoProcedure, body);
+    else await hostOn(disk).call(installProcedure, { ...body, pending }, { send });
   };
   /** Runs until the `nth` change fails, then optionally loses power. Returns whether it got that far. */
   const fail = async (

@@ -13,7 +13,8 @@ import { createPlan, type PlanRequest } from '../../../src/operations/plan/creat
 import { readPlanFile } from '../../../src/operations/plan/plan-file.js';
 import { runPlan } from '../../../src/operations/apply/run-plan.js';
 import type { Controller } from '../../../src/remote/transport/host.js';
-import { PROCEDURES } from '../../../src/operations/hosts/procedures.js';
+import { procedureNamed } from '../../../src/operations/hosts/procedures.js';
+import { AgentPool } from '../../../src/remote/transport/agent-pool.js';
 import { CrashError } from '../disk/faulty-disk.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 import { tempDirectory } from '../disk/temp.js';
@@ -21,22 +22,26 @@ import { readTree } from '../disk/tree.js';
 
 export const NO_CHOICES: PlanChoices = { prefer: [], fillLost: [], trustMetadata: [] };
 
-/** One request to an agent, with the bytes that crossed the connection. */
+/** One call to an agent, with its messages, blocks and progress reports. */
 export interface Exchange {
   readonly node: string;
-  kind: string;
+  readonly kind: string;
   readonly sent: Buffer[];
   readonly received: Buffer[];
 }
 
-/** Alters a chunk in transit. Returning `null` drops the connection. */
+/** Alters a frame of a call in transit. Returning `null` drops the connection. */
 type Tamper = (chunk: Buffer, exchange: Exchange) => Buffer | null;
+
+const [MESSAGE, CREDIT, END] = Buffer.from('JCE');
 
 export const quietDisk = overlay(withoutProcesses(nodeDisk), { copyAccessList: () => undefined });
 
 /** A cluster whose agents run in this process, behind the real wire protocol. */
 export class MemoryHosts {
   readonly exchanges: Exchange[] = [];
+  /** Every connection that was opened. */
+  readonly connections: { readonly node: string; readonly drop: () => void }[] = [];
   readonly notes: string[] = [];
   /** The controller's own directory. */
   readonly workplace = tempDirectory();
@@ -54,10 +59,14 @@ export class MemoryHosts {
     this.metadata = metadata;
   }
 
+  /** Each controller has its own agents, like a command. */
   get controller(): Controller {
     return {
       disk: this.controllerDisk,
-      connect: (argv) => this.#connect(itemAt(argv, 0)),
+      agents: new AgentPool({
+        connect: (argv) => this.#connect(itemAt(argv, 0)),
+        hasTerminal: () => false,
+      }),
       version: '1.0.0',
       jobs: 1,
       parallel: 8,
@@ -86,15 +95,26 @@ export class MemoryHosts {
 
   plan(choices: Partial<PlanChoices> = {}, options: Partial<PlanRequest> = {}) {
     const request = { out: this.planPath, stagingBytes: 2 ** 30, ...options };
-    return createPlan(this.controller, {
-      ...this.cluster,
-      ...request,
-      choices: { ...NO_CHOICES, ...choices },
-    });
+    return this.command((controller) =>
+      createPlan(controller, {
+        ...this.cluster,
+        ...request,
+        choices: { ...NO_CHOICES, ...choices },
+      }),
+    );
   }
 
   run(goal: 'apply' | 'undo', options: Partial<PlanRunRequest> = {}) {
-    return runPlan(this.controller, this.request(goal, options));
+    return this.command((controller) => runPlan(controller, this.request(goal, options)));
+  }
+
+  async command<T>(work: (controller: Controller) => Promise<T>): Promise<T> {
+    const { controller } = this;
+    try {
+      return await work(controller);
+    } finally {
+      await controller.agents.close();
+    }
   }
 
   request(goal: 'apply' | 'undo', options: Partial<PlanRunRequest> = {}): PlanRunRequest {
@@ -122,55 +142,57 @@ export class MemoryHosts {
   }
 
   #connect(node: string): Connection {
-    const exchange: Exchange = { node, kind: '', sent: [], received: [] };
-    this.exchanges.push(exchange);
+    const calls = new Map<number, Exchange>();
     const [input, output] = [new PassThrough(), new PassThrough()];
     const drop = (): void => {
       input.end();
       output.end();
     };
-    const pass = (stream: PassThrough, log: Buffer[], tamper: Tamper, chunk: Uint8Array): void => {
-      if (stream.writableEnded) return;
-      const bytes = tamper(Buffer.from(chunk), exchange);
-      if (!bytes) return drop();
-      log.push(bytes);
-      stream.write(bytes);
+    this.connections.push({ node, drop });
+    const pass = (side: 'sent' | 'received', chunk: Uint8Array): Promise<void> => {
+      const [stream, tamper] = side === 'sent' ? [input, this.toHost] : [output, this.fromHost];
+      if (stream.writableEnded) return Promise.resolve();
+      const frame = Buffer.from(chunk);
+      const id = frame.readUInt32BE(5);
+      if (side === 'sent' && frame[0] === MESSAGE) {
+        const kind = String(/"kind":"([\w-]+)"/.exec(frame.toString())?.[1]);
+        const exchange = { node, kind, sent: [], received: [] };
+        calls.set(id, exchange);
+        this.exchanges.push(exchange);
+      }
+      const exchange = frame[0] === CREDIT || frame[0] === END ? undefined : calls.get(id);
+      const bytes = exchange ? tamper(frame, exchange) : frame;
+      if (bytes) {
+        exchange?.[side].push(bytes);
+        stream.write(bytes);
+      } else drop();
+      return Promise.resolve();
     };
     const agent = serve({
       disk: this.disks.get(node) ?? quietDisk,
       version: '1.0.0',
       jobs: 1,
       onInterrupt: () => () => undefined,
-      loadProcedures: () => Promise.resolve(PROCEDURES),
+      findProcedure: (name) => Promise.resolve(procedureNamed(name)),
       input,
       output: {
         readerGone: false,
-        result: (bytes) => Promise.resolve(pass(output, exchange.received, this.fromHost, bytes)),
+        result: (bytes) => pass('received', bytes),
       },
     })
       .catch((error: unknown) => {
         if (!(error instanceof CrashError) && !input.writableEnded) throw error;
       })
       .finally(drop);
-    const sendAll = async (chunks: AsyncIterable<Uint8Array>): Promise<void> => {
-      for await (const chunk of chunks) {
-        exchange.kind ||= String(/"kind":"(\w+)"/.exec(Buffer.from(chunk).toString())?.[1]);
-        pass(input, exchange.sent, this.toHost, chunk);
-      }
-    };
-    let sending = Promise.resolve();
     return {
-      send: (chunks) => {
-        sending = sendAll(chunks);
-        sending.catch(() => input.end());
-      },
+      write: (bytes) => pass('sent', bytes),
+      closeInput: () => input.end(),
       output: () => output,
       kill: drop,
       close: async () => {
         drop();
         await agent;
-        await sending;
-        return { status: 255, signal: null, stderr: '', timedOut: false, startError: null };
+        return { status: 255, signal: null, stderr: '', startError: null };
       },
     };
   }

@@ -1,0 +1,164 @@
+/* The schemas of the values that the procedures of `inspect`, `dump`, `settle` and `quarantine` exchange. */
+import * as v from 'valibot';
+import { TAIL_CLASSES } from '../../format/scan/tail.js';
+import { SEAL_OUTCOMES } from '../../policy/seal/seal-decision.js';
+
+/**
+ * Validates a value and passes on the original. A parsed copy would have its keys in the schema's order,
+ * and JSON output must not depend on the host.
+ */
+export function shaped<T>(schema: v.GenericSchema): v.GenericSchema<unknown, T> {
+  const check = v.rawCheck<unknown>(({ dataset, addIssue }) => {
+    const [issue] = v.safeParse(schema, dataset.value, { abortEarly: true }).issues ?? [];
+    if (!issue) return;
+    const { message, expected, received, path } = issue;
+    addIssue({ message, expected: expected ?? issue.type, received, path });
+  });
+  return v.pipe(v.unknown(), check) as v.GenericSchema<unknown, T>;
+}
+
+export const text = v.string();
+export const texts = v.array(text);
+export const flag = v.boolean();
+export const amount = v.number();
+export const big = v.bigint();
+const { nullable, optional, entriesFromList: each } = v;
+
+export const problems = v.array(
+  v.object({ ...each(['path', 'code', 'message'], text), exitCode: v.picklist([1, 2, 3, 4]) }),
+);
+
+const offsets = v.object({ first: big, last: big });
+
+export const gaps = v.array(
+  v.object({
+    ...offsets.entries,
+    ...each(['segment', 'after', 'before'], text),
+    kind: v.picklist(['missing', 'overlap']),
+  }),
+);
+
+const integrity = v.object({
+  reason: text,
+  position: amount,
+  unreadableBytes: amount,
+  sealed: flag,
+});
+
+const beyond = v.object({
+  ...each(['records', 'frames', 'newFrames', 'bytes'], amount),
+  ...each(['firstPosition', 'endPosition'], nullable(amount)),
+  ...each(['firstOffset', 'lastOffset'], nullable(big)),
+});
+
+export const fileDamage = v.object({
+  ...integrity.entries,
+  path: text,
+  beyond: nullable(beyond),
+  shownFrom: nullable(amount),
+});
+
+const verdict = {
+  halt: text,
+  classification: v.picklist(TAIL_CLASSES),
+  action: v.picklist(['none', 'discard_tail', 'preserve']),
+  records: amount,
+  validBytes: amount,
+};
+
+export const fileReport = v.object({
+  ...verdict,
+  ...each(['path', 'segment'], text),
+  ...each(['baseOffset', 'nextOffset'], big),
+  ...each(['sealed', 'fenced', 'settled', 'mayBeRecord'], flag),
+  ...each(['batches', 'logicalBytes', 'fileBytes'], amount),
+  format: nullable(v.picklist(['record', 'batch'])),
+  tail: v.object({
+    ...each(['position', 'trailingBytes', 'writtenBytes', 'blankTailBytes'], amount),
+    ...each(['zerosStartInsideFrame', 'zerosReachTheEnd'], flag),
+  }),
+  integrity: nullable(integrity),
+  beyond: nullable(beyond),
+  offsets: v.object({
+    ...each(['first', 'last'], nullable(big)),
+    outOfSequence: amount,
+    firstOutOfSequencePosition: nullable(amount),
+  }),
+  index: v.object({
+    status: v.picklist(['ok', 'absent', 'bad', 'stale', 'unchecked']),
+    entries: nullable(amount),
+    detail: nullable(text),
+    position: nullable(big),
+  }),
+  manifest: v.object({ status: v.picklist(['ok', 'absent', 'cache', 'bad', 'unchecked']) }),
+  unreadableBatches: v.array(v.object({ position: amount, firstOffset: big, records: amount })),
+  lostEnd: optional(offsets),
+  filled: optional(v.array(offsets)),
+  otherRules: optional(v.object({ ...verdict, rules: v.picklist(['older', 'newer']) })),
+  map: optional(
+    v.object({
+      ...each(['damagedBytes', 'recoverableBytes', 'goodBytes', 'blankBytes'], amount),
+      picture: text,
+    }),
+  ),
+  hex: optional(v.object({ position: amount, start: amount, bytes: text })),
+});
+
+export const measuredCopy = v.object({
+  storedBytes: big,
+  fenced: flag,
+  unfinished: optional(text),
+  settled: nullable(v.object(each(['endOffset', 'records', 'byteSize'], big))),
+  settledByNode: optional(flag),
+});
+
+const blocker = v.omit(problems.item, ['path']);
+
+export const workItem = v.object({
+  copy: v.object({
+    ...each(['replica', 'segment'], text),
+    seal: v.object(each(['startOffset', 'endOffset', 'byteSize'], big)),
+    plannedBytes: nullable(big),
+  }),
+  conflict: v.nullish(blocker),
+  doubt: optional(blocker),
+});
+
+export const sealResult = v.object({
+  ...each(['replica', 'segment'], text),
+  ...each(['startOffset', 'endOffset'], big),
+  ...each(['heldRecords', 'droppedRecords', 'droppedBytes', 'byteSize'], nullable(amount)),
+  ...each(['quarantine', 'reason'], nullable(text)),
+  outcome: v.picklist(SEAL_OUTCOMES),
+  changedFiles: amount,
+  fenced: nullable(flag),
+  cut: nullable(v.object({ firstFile: text, position: amount, lastFile: text })),
+  error: nullable(v.object({ code: text, message: text })),
+});
+
+export const listedRun = v.object({
+  ...each(['id', 'startedAt', 'operation'], text),
+  ...each(['user', 'host', 'command', 'plan'], nullable(text)),
+  ...each(['resumed', 'segments'], texts),
+  ...each(['entries', 'bytes'], amount),
+  sources: nullable(v.object(each(['replicas', 'donors', 'metadata'], texts))),
+  undid: optional(texts),
+});
+
+const entry = { entry: text, node: nullable(text), segment: text };
+
+export const prunedEntry = v.object({ ...entry, bytes: amount, runId: text });
+
+export const restoration = v.object({
+  ...entry,
+  directory: text,
+  restoredBytes: amount,
+  files: v.array(
+    v.object({
+      name: text,
+      change: v.picklist(['extended', 'created', 'replaced', 'removed']),
+      bytes: nullable(amount),
+      unreadableBytes: optional(amount),
+    }),
+  ),
+});

@@ -1,0 +1,115 @@
+/* The agents of one command: one for each distinct command line, started when it is first needed. */
+import pLimit from 'p-limit';
+import type { Connection } from '../../network/connection.js';
+import { AgentLink, hostError, type LinkFailure, type LinkOptions } from './agent-link.js';
+import type { HostCommand } from './host-command.js';
+import { mayRejectOverrides } from './host-failure.js';
+import type { Controller } from './host.js';
+
+export interface Connector {
+  readonly connect: (argv: readonly string[]) => Connection;
+  /** Whether a prefix can ask the operator a question, such as for a passphrase. */
+  readonly hasTerminal: () => boolean;
+}
+
+type Opening = Promise<AgentLink | 'buffered' | LinkFailure>;
+
+/** How long a prefix that cannot be asking a question may take to start the agent. */
+const PATIENCE_SECONDS = 15;
+
+export class AgentPool {
+  readonly #connector: Connector;
+  readonly #openings = new Map<string, Opening>();
+  /** The commands whose `ssh` has rejected the overridden settings. */
+  readonly #plainCommands = new Set<string>();
+  readonly #links = new Set<AgentLink>();
+  readonly #oneAtATime = pLimit(1);
+  #isClosed = false;
+
+  constructor(connector: Connector) {
+    this.#connector = connector;
+  }
+
+  /**
+   * Returns the host's connection, and opens one if it has none or has lost it. A prefix that buffers
+   * gets a new connection each time, which must be used for exactly one call.
+   */
+  async link(controller: Controller, command: HostCommand): Promise<AgentLink | LinkFailure> {
+    const key = keyOf(command);
+    const earlierOpening = this.#openings.get(key);
+    const opening = earlierOpening ?? this.#open(controller, command);
+    this.#openings.set(key, opening);
+    const forget = (): void => {
+      if (this.#openings.get(key) === opening) this.#openings.delete(key);
+    };
+    const link = await opening.catch((error: unknown) => {
+      forget();
+      throw error;
+    });
+    if (link === 'buffered')
+      return this.#start(controller, this.argvOf(command), {
+        isSingleUse: true,
+        patienceSeconds: Infinity,
+      });
+    if (link instanceof AgentLink && !link.isClosed) return link;
+    forget();
+    if (!(link instanceof AgentLink)) return link;
+    return earlierOpening ? this.link(controller, command) : link.close();
+  }
+
+  /** The words that start the host's agent. */
+  argvOf(command: HostCommand): readonly string[] {
+    return (this.#plainCommands.has(keyOf(command)) && command.plainArgv) || command.argv;
+  }
+
+  /** Ends every agent, which releases its locks. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all([...this.#links].map((link) => link.close()));
+  }
+
+  /** Questions need the terminal to themselves. Without one, the hosts are contacted at once. */
+  async #open(controller: Controller, command: HostCommand): Opening {
+    const hasTerminal = this.#connector.hasTerminal();
+    const open = async (): Opening => {
+      const argv = this.argvOf(command);
+      const link = this.#start(controller, argv, {
+        isSingleUse: false,
+        patienceSeconds: patienceOf(argv, controller.timeoutSeconds, hasTerminal),
+      });
+      const outcome = await link.opened;
+      if (typeof outcome === 'string') return outcome === 'ready' ? link : outcome;
+      const hasOverrides = command.plainArgv !== null && argv !== command.plainArgv;
+      if (!hasOverrides || !mayRejectOverrides({ ...outcome, argv })) return outcome;
+      this.#plainCommands.add(keyOf(command));
+      return open();
+    };
+    const resume = controller.progress?.pause?.();
+    try {
+      return await (hasTerminal ? this.#oneAtATime(open) : open());
+    } finally {
+      resume?.();
+    }
+  }
+
+  #start(controller: Controller, argv: readonly string[], options: LinkOptions): AgentLink {
+    if (this.#isClosed) throw hostError('the command has ended');
+    const connection = this.#connector.connect(argv);
+    const link = new AgentLink(connection, controller, options);
+    this.#links.add(link);
+    return link;
+  }
+}
+
+function keyOf({ argv }: HostCommand): string {
+  return JSON.stringify(argv);
+}
+
+/**
+ * The agent itself detects a prefix that buffers only its output. A prefix that first reads all of its
+ * input looks like a slow login, so the controller waits longer wherever a question is possible.
+ */
+function patienceOf(argv: readonly string[], timeout: number, hasTerminal: boolean): number {
+  if (!hasTerminal) return Math.min(timeout / 2, PATIENCE_SECONDS);
+  return argv.includes('ssh') ? Infinity : timeout / 2;
+}
