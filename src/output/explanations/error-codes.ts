@@ -128,6 +128,11 @@ export const errorCodes: ExplanationGroup = {
         '--node matches its log directory. A plan cannot be undone if the quarantine has no backup of ' +
         'a changed copy: use the same quarantine as for apply.',
     ),
+    code(
+      'ENOTEMPTY',
+      'the directory is not empty',
+      'Nothing was removed. Move its contents aside.',
+    ),
     code('EEXIST', 'the path already exists', 'Nothing was overwritten. Choose another name.'),
     code(
       'EUNFINISHED',
