@@ -86,6 +86,20 @@ test('resumes after the agent was killed while it held the lock', () => {
   expectRestored(join(directory, 'n1'), original);
 });
 
+test('starts one agent for a plan and one for its apply', () => {
+  const { directory, run } = withHost(shell('echo started >> starts; exec "$@"'));
+  expect(run('diagnose', '--plan-out', 'plan.json').status).toBe(1);
+  expect(run('apply', 'plan.json', '--apply').status).toBe(0);
+  expect(readFileSync(join(directory, 'starts'), 'utf8')).toBe('started\nstarted\n');
+});
+
+test('applies a plan through a prefix that buffers its output', () => {
+  const { run, reach } = withHost(AGENT);
+  expect(run('diagnose', '--plan-out', 'plan.json').status).toBe(1);
+  reach(shell('"$@" > output.$$; cat output.$$'));
+  expect(run('apply', 'plan.json', '--apply').status).toBe(0);
+});
+
 test.each([
   ['a missing program', { exec: ['env'], program: 'no-such-program' }, 'Install malachi 0.'],
   [
