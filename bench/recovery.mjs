@@ -82,11 +82,11 @@ function writeCluster(directory, { sealed = 0, sealedRecords, active, activeReco
       topic(`new${at}`, [writeSegment(directory, `new${at}`, 0, activeRecords, 'active')]),
     ),
   ];
-  const exec = [process.execPath];
   const byNode = (value) => Object.fromEntries(HOSTS.map((host, at) => [NODES[at], value(host)]));
   const cluster = {
     nodes: byNode((host) => join(directory, host, 'log')),
-    hosts: byNode(() => ({ exec, program: bin })),
+    // Nodes with the same prefix would be one host, and would share an agent.
+    hosts: byNode((host) => ({ exec: ['env', `HOST=${host}`, process.execPath], program: bin })),
     metadata: ['metadata.json'],
   };
   fs.writeFileSync(join(directory, 'metadata.json'), JSON.stringify({ topics }));
