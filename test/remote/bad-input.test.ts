@@ -56,7 +56,16 @@ test.each([['9'.repeat(1001)], ['0x10'], [''], [1], [['1']]])(
 
 test('refuses a host that reports more than 1,000 nodes', () => {
   const locate = (length: number) => {
-    const nodes = Array.from({ length }, (_, n) => ({ node: `malachi@n${n}`, root: `/v${n}` }));
+    const volume = {
+      path: '/v',
+      root: '/v/log',
+      isNested: true,
+      isBlank: false,
+      directoryNames: [],
+      hostname: 'h',
+      obstacle: null,
+    };
+    const nodes = Array.from({ length }, (_, n) => ({ ...volume, owner: `malachi@n${n}` }));
     return validated(RESPONSES.locate, nodes, protocolError);
   };
   expect(locate(1000)).toHaveLength(1000);
