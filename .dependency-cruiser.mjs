@@ -16,6 +16,7 @@ const POLICY_LAYERS = [
   'runbook',
   'plan',
   'rebuild',
+  'salvage',
   'sequence',
   'scrub',
 ];

@@ -45,8 +45,8 @@ export async function resolveInputs(context: Context, command: ClusterCommand) {
   context.originalCall = { ...context.call, operands: command.args };
   nameDocuments(context, values);
   const { node: nodes = [], metadata = [] } = values;
-  const given = namedCluster({ nodes, metadata, ...file?.remote });
-  const cluster = await resolve(context, command, values, given);
+  const named = namedCluster({ nodes, metadata, ...file?.remote });
+  const cluster = await resolve(context, command, values, named);
   const options = clusterInputs(context.call.options ?? [], cluster);
   context.call = bindHostOptions({ ...context.call, options });
   return { cluster, values: { ...values, node: cluster.nodes, metadata: cluster.metadata } };
@@ -56,10 +56,10 @@ async function resolve(
   context: Context,
   command: ClusterCommand,
   values: InputValues,
-  given: Cluster,
+  named: Cluster,
 ): Promise<Cluster> {
   const [targets, search] = [command.targets(), searchOf(command, values)];
-  if (targets.length === 0 && !search) return given;
+  if (targets.length === 0 && !search) return named;
   const { disk, output } = context;
   const remote = targets.find((text) => remoteTargetOf(disk, text));
   if (remote !== undefined && !command.reachesHosts)
@@ -75,7 +75,14 @@ async function resolve(
   const plannedNodes = targets.length > 0 ? await command.plannedNodes() : undefined;
   return resolveCluster(
     { disk, note: (text) => output.note(text), controller },
-    { given, targets, search, plannedNodes, without: values.without },
+    {
+      named,
+      targets,
+      search,
+      plannedNodes,
+      without: values.without,
+      invents: values['salvageRaft'] === true,
+    },
   );
 }
 

@@ -16,6 +16,7 @@ import {
 } from './cluster-options.js';
 import { withStepTexts, type Diagnosis } from './diagnose.js';
 import { requireAllHosts } from '../operations/cluster/cluster.js';
+import { parseGroupName } from '../policy/salvage/group-name.js';
 
 /** The options of `malachi diagnose --plan-out`, with the same defaults. */
 export interface CreatePlanOptions extends Omit<ClusterOptions, 'segments'>, HostOptions {
@@ -42,6 +43,10 @@ export interface CreatePlanOptions extends Omit<ClusterOptions, 'segments'>, Hos
   readonly rebuildRaft?: boolean;
   /** DATA LOSS: members, as `NODE` or `NODE/UID`, whose history is kept if a Raft group has several. */
   readonly raftHistory?: OneOrMore;
+  /** DATA LOSS: like `rebuildRaft`, but keep what survives of each group, and infer the missing metadata from the segments. */
+  readonly salvageRaft?: boolean;
+  /** The name of the metadata group, if no file has it. */
+  readonly raftGroup?: string;
   /** Check only the size of complete sealed segments that were last written well before the outage. */
   readonly quick?: boolean;
   /** Permanently lost nodes. */
@@ -105,6 +110,7 @@ const CREATE_OPTIONS = [
   ...(['out', 'prefer', 'fillLost', 'trustMetadata', 'without', 'backfill'] as const),
   ...(['donors', 'healBits', 'splice', 'stagingBytes', 'ignoreFormat'] as const),
   ...(['reconstruct', 'discardUnproven', 'rebuildRaft', 'raftHistory', 'quick'] as const),
+  ...(['salvageRaft', 'raftGroup'] as const),
 ] satisfies (keyof CreatePlanOptions)[];
 const RUN_OPTIONS = [
   ...COMMON_OPTIONS,
@@ -126,8 +132,18 @@ export async function createPlan(
   return withController(options, async (controller) => {
     const request = clusterOf(options);
     const without = listOf('without', options.without);
-    const search = options.rebuildRaft === true ? null : ON_VOLUMES;
-    const cluster = await resolveOptions(controller, options, { search, without });
+    const salvageRaft = options.salvageRaft === true;
+    const raftGroup =
+      options.raftGroup === undefined
+        ? null
+        : parseGroupName(textOf('raftGroup', options.raftGroup));
+    const rebuildRaft = options.rebuildRaft === true || salvageRaft || raftGroup !== null;
+    const search = rebuildRaft ? null : ON_VOLUMES;
+    const cluster = await resolveOptions(controller, options, {
+      search,
+      without,
+      invents: salvageRaft,
+    });
     const result = await operation.createPlan(controller, {
       ...request,
       ...cluster,
@@ -138,7 +154,9 @@ export async function createPlan(
         healBits: options.healBits ?? options.reconstruct !== false,
         splice: options.splice ?? options.reconstruct !== false,
         discardUnproven: listOf('discardUnproven', options.discardUnproven),
-        rebuildRaft: options.rebuildRaft === true,
+        rebuildRaft,
+        salvageRaft,
+        raftGroup,
         raftHistory: listOf('raftHistory', options.raftHistory),
         fillLost: listOf('fillLost', options.fillLost),
         trustMetadata: listOf('trustMetadata', options.trustMetadata),

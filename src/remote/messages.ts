@@ -18,6 +18,7 @@ import type { DigestedCopy, SourceQuery } from '../policy/plan/prefix-copies.js'
 import type { NodeRaft } from '../engine/raft/node-report.js';
 import type { FoundVolume } from '../policy/naming/name-volumes.js';
 import type { VolumeFacts } from '../policy/start/assess-volumes.js';
+import type { CopyEvidence } from '../policy/salvage/evidence.js';
 
 const faults = v.array(v.object({ path: v.string(), message: v.string() }));
 
@@ -159,6 +160,8 @@ const sourceQuery: v.GenericSchema<unknown, SourceQuery> = v.object({
   hasManifests: v.boolean(),
 });
 
+const extent = v.object({ end: u64, bytes: u64 });
+
 export const REQUESTS = {
   /** Finds the log directories at the target's path, which can also be a volume or a parent of volumes. */
   locate: v.object({}),
@@ -181,6 +184,19 @@ export const REQUESTS = {
   }),
   /** Describes the node's Raft directory. With `sendsFiles`, streams it, including its password hashes. */
   raft: v.object({ sendsFiles: v.boolean() }),
+  /** Lists every copy with its first offset. */
+  copies: v.object({}),
+  /** Reads what the copies prove about the metadata. No key or value leaves the host. */
+  evidence: v.object({
+    queries: v.array(
+      v.object({
+        segment: v.string(),
+        probes: v.pipe(v.array(u64), v.readonly()),
+        keyBits: v.nullable(size),
+        seal: v.nullable(extent),
+      }),
+    ),
+  }),
   /** Lists the files of some segments with the digests of their blocks. */
   list: v.object({
     segments: names,
@@ -279,6 +295,17 @@ const volumeFacts: v.GenericSchema<unknown, VolumeFacts> = v.object({
   raftDirectory: v.nullable(v.string()),
 });
 
+const copyEvidence: v.GenericSchema<unknown, CopyEvidence> = v.object({
+  segment: v.string(),
+  start: u64,
+  isBatch: v.boolean(),
+  end: u64,
+  offsets: v.array(v.object({ first: u64, last: u64 })),
+  extents: v.array(extent),
+  earliest: v.nullable(u64),
+  keys: v.nullable(v.object({ lowest: size, highest: size })),
+});
+
 export const RESPONSES = {
   locate: v.pipe(nodesOfHost(foundVolume), v.nonEmpty()),
   peers: nodesOfHost(nodeName),
@@ -323,6 +350,12 @@ export const RESPONSES = {
     isSharded: v.boolean(),
     copies: v.array(v.tuple([v.string(), digestedCopy])),
   }),
+  copies: v.object({
+    clusterName: v.nullable(v.string()),
+    hasShards: v.boolean(),
+    copies: v.array(v.object({ segment: v.string(), start: u64 })),
+  }),
+  evidence: v.array(copyEvidence),
   read: v.object({}),
   unlock: v.object({}),
   raft: v.object({

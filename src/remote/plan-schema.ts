@@ -157,6 +157,15 @@ export const nodePlan: Schema<NodePlan> = v.object({
 const segment = matching(isCopyName, 'a segment name');
 const offsets = v.array(v.object({ first: u64, last: u64 }));
 
+const groupSalvage = v.object({
+  gaps: v.array(v.object({ first: size, last: v.nullable(size) })),
+  machineVersion: v.nullable(size),
+  assumed: v.array(v.picklist(['name', 'members'])),
+  inserted: v.array(v.object({ command: v.string(), subject: v.string(), topic: v.string() })),
+  omitted: v.array(v.object({ index: size, command: v.string(), topic: v.string() })),
+  omittedCommits: v.array(v.object({ group: v.string(), topic: v.string(), commits: size })),
+});
+
 /** The order of the keys is part of the plan's ID. */
 export const planContents: Schema<PlanContents> = v.object({
   metadata: v.object({ paths: names, explicit: v.boolean(), sha256: v.nullable(sha256) }),
@@ -213,6 +222,7 @@ export const planContents: Schema<PlanContents> = v.object({
         voters: names,
         survivors: names,
         dropped: v.array(v.object({ nodes: names, commands: size })),
+        salvage: v.optional(groupSalvage),
       }),
     ),
   ),

@@ -8,10 +8,18 @@ import type { DiagnosisWithPlan } from '../remote/diagnose.js';
 import { warnOfEmptyLogDirs } from '../warnings.js';
 import { IGNORE_FORMAT, RUNNER_OPTIONS } from '../options/common.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
-import { defaultOption, flagOption, listOption, textOption } from '../options/kinds.js';
+import {
+  defaultOption,
+  flagOption,
+  listOption,
+  parsedOption,
+  textOption,
+} from '../options/kinds.js';
 import { parseBytes, parseHistoryChoice } from '../options/parsers.js';
 import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS, requireCluster } from '../options/nodes.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
+import { DEFAULT_METADATA_GROUP } from '../../format/raft/groups.js';
+import { parseGroupName } from '../../policy/salvage/group-name.js';
 
 const OPTIONS = {
   ...CLUSTER_OPTIONS,
@@ -31,6 +39,15 @@ const OPTIONS = {
     '--rebuild-raft',
     'with --plan-out: merge the surviving Raft entries, and write a new Raft directory for each node that needs one',
   ),
+  salvageRaft: flagOption(
+    '--salvage-raft',
+    'with --plan-out, DATA LOSS: like --rebuild-raft, but keep what survives of each Raft group, and infer the missing metadata from the segments',
+  ).implies({ rebuildRaft: true }),
+  raftGroup: parsedOption(
+    '--raft-group <name>',
+    `with --salvage-raft: the name of the metadata group, if no file has it (default: ${DEFAULT_METADATA_GROUP})`,
+    parseGroupName,
+  ).implies({ rebuildRaft: true }),
   raftHistory: listOption(
     '--raft-history <node[/uid]>',
     "with --rebuild-raft, DATA LOSS: keep this member's history of a Raft group that has several, or accept its possibly incomplete log",
@@ -87,6 +104,8 @@ type Options = CommandOptions<typeof OPTIONS>;
 
 const PLAN_FLAGS = [
   '--rebuild-raft',
+  '--salvage-raft',
+  '--raft-group',
   '--donor',
   '--prefer',
   '--heal-bits',

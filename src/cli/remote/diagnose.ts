@@ -79,7 +79,7 @@ export async function diagnoseWithPlan(
   options: Options,
 ): Promise<DiagnosisWithPlan> {
   const { planOut: out, prefer, fillLost, trustMetadata, discardUnproven, reconstructs } = options;
-  const { rebuildRaft, raftHistory } = options;
+  const { rebuildRaft, raftHistory, salvageRaft, raftGroup } = options;
   const methods = {
     healBits: reconstructs || options.healBits,
     splice: reconstructs || options.splice,
@@ -104,6 +104,8 @@ export async function diagnoseWithPlan(
       ...methods,
       rebuildRaft,
       raftHistory,
+      salvageRaft,
+      raftGroup,
     },
     hasExplicitMetadata: hasExplicitMetadata(context),
   });

@@ -13,15 +13,15 @@ import type { TopicPosition } from '../consumer-positions.js';
 import { compareUtf8 } from '../utf8-order.js';
 import type { Cursor, GroupState, MachineState, TopicState } from './machine-state.js';
 
-export interface RangeCursor {
-  readonly key: string;
+export interface RangeCursor<Key = string> {
+  readonly key: Key;
   readonly cursor: Cursor | null;
 }
 
-export interface OffsetCommit {
+export interface OffsetCommit<Key = string> {
   readonly group: string;
   readonly topic: string;
-  readonly cursors: readonly RangeCursor[];
+  readonly cursors: readonly RangeCursor<Key>[];
   /** `null` for a commit that is not fenced. */
   readonly generation: number | bigint | null;
 }

@@ -20,6 +20,8 @@ export interface Run {
   readonly epoch: number;
   /** The first entry is a `noop`, with which every term starts. */
   readonly isElection: boolean;
+  /** The machine version that this election sets; otherwise 0. */
+  readonly version: number;
   /** The first entry sets these members, or deletes the group. */
   readonly change: readonly string[] | 'deleted' | null;
   commands: number;
@@ -101,6 +103,7 @@ export class SurvivingLog implements SalvageSink {
       path: this.#path,
       epoch: this.#epoch,
       isElection: kind === 'noop',
+      version: kind === 'noop' ? Number(elementsOf(decodeTerm(bytes))[2]) || 0 : 0,
       change: kind === 'command' || kind === 'noop' ? null : changeOf(bytes),
       commands: kind === 'command' ? 1 : 0,
       hashes: new Int32Array(MIN_HASHES).fill(hash, 0, 1),

@@ -4,7 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { InvalidInputError, isStorageError, orNull, unlessMissing } from '../../errors.js';
-import type { FoundVolume } from '../../policy/naming/name-volumes.js';
+import { NO_VOLUME, type FoundVolume } from '../../policy/naming/name-volumes.js';
 import { requireNoArchive } from '../archive/archive-kind.js';
 import { BEFORE_RESTORE, LOG_DIRECTORY, findVolumes } from '../copies/find-volumes.js';
 import { looksLikeLogRoot } from '../copies/roots-below.js';
@@ -50,9 +50,6 @@ function requireDirectory(disk: Disk, path: string): void {
   throw new InvalidInputError(`${path}: expected a directory, found a file${advice}`);
 }
 
-/** What a new file system or this program leaves in an otherwise empty directory. */
-const HARMLESS = /^(\..*|lost\+found|malachi[-.].*)$/s;
-
 /** Tells a replaced disk from a mistyped path, because a plan would fill either with a node's data. */
 function obstacleOf(disk: Disk, root: string, owner: string | null): string | null {
   const isLink = orNull(() => disk.lstat(root), isStorageError)?.kind === 'link';
@@ -66,7 +63,7 @@ function obstacleOf(disk: Disk, root: string, owner: string | null): string | nu
   const own = [LOG_DIRECTORY, BEFORE_RESTORE, ...RAFT_DIRECTORY_NAMES];
   const [foreign] = [...new Set([volume, root])].flatMap((directory) =>
     (orNull(() => disk.readDirectory(directory), isStorageError) ?? [])
-      .filter(({ name }) => !HARMLESS.test(name) && (directory === root || !own.includes(name)))
+      .filter(({ name }) => !NO_VOLUME.test(name) && (directory === root || !own.includes(name)))
       .map(({ name }) => join(directory, name)),
   );
   return foreign === undefined

@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto';
 import { basename, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { writeFully } from '../../disk/durable.js';
-import { StorageError } from '../../errors.js';
 import { configFor } from '../../format/raft/config.js';
 import {
   ORIGIN_ENTRY,
@@ -11,10 +10,9 @@ import {
   encodeDets,
   segmentFileName,
 } from '../../format/raft/new-files.js';
-import type { MergedGroup, Piece } from '../../policy/rebuild/merge-group.js';
+import type { LogRewrite, MergedGroup } from '../../policy/rebuild/merge-group.js';
 import { SNAPSHOT_DIRECTORIES, pathsIn } from './member-directory.js';
-import { salvageFile } from './read-survivors.js';
-import { itemAt } from '../../basics/lists.js';
+import { readPieces, type PieceSink } from './read-pieces.js';
 
 const BUFFER_BYTES = 1024 * 1024;
 
@@ -86,51 +84,51 @@ class SegmentWriter {
 /** Writes a group's log once, for all of its members. Returns the paths of the segment files. */
 export function writeLog(
   disk: Disk,
-  { snapshot, pieces }: MergedGroup,
+  { snapshot, pieces, rewrite }: MergedGroup,
   directory: string,
 ): string[] {
   disk.makeDirectory(directory);
   const writer = new SegmentWriter(disk, directory);
   try {
     if (!snapshot) writer.add(0, 0, ORIGIN_ENTRY);
-    for (let at = 0; at < pieces.length;) at = copyFromFile(disk, pieces, at, writer);
+    const rewriter = rewrite && new Rewriter(rewrite, writer);
+    readPieces(disk, pieces, rewriter ?? writer);
+    rewriter?.insertUpTo(Infinity);
   } finally {
     writer.closeFile();
   }
   return writer.paths;
 }
 
-/** Copies the consecutive pieces that are in one file. Returns the position of the next piece. */
-function copyFromFile(
-  disk: Disk,
-  pieces: readonly Piece[],
-  start: number,
-  writer: SegmentWriter,
-): number {
-  const {
-    member,
-    run: { path },
-    first,
-  } = itemAt(pieces, start);
-  const isWal = path.endsWith('.wal');
-  let [at, next] = [start, first];
-  const entry = (index: number, term: number, bytes: Buffer, checksum: number): void => {
-    const piece = pieces[at];
-    if (index !== next || piece?.member !== member || piece.run.path !== path) return;
-    const { run, last } = piece;
-    if (
-      term !== run.term ||
-      member.log.cache.hashOf(index, bytes, checksum) !== run.hashes[index - run.first]
-    )
-      return;
-    writer.add(index, term, bytes, isWal ? undefined : checksum);
-    if (next++ === last) at++;
-  };
-  salvageFile(disk, member, path, new Map([[member.uid, { entry, hole: () => undefined }]]));
-  const piece = pieces[at];
-  if (at === start || (piece && piece.first !== next))
-    throw new StorageError('ECHANGED', path, `${path} changed while it was read`);
-  return at;
+/** Applies a `LogRewrite` to the entries that pass through. */
+class Rewriter implements PieceSink {
+  readonly #rewrite: LogRewrite;
+  readonly #writer: SegmentWriter;
+  #inserted = 0;
+  #index = 0;
+  #term: number;
+
+  constructor(rewrite: LogRewrite, writer: SegmentWriter) {
+    this.#rewrite = rewrite;
+    this.#writer = writer;
+    this.#term = rewrite.firstTerm - 1;
+  }
+
+  add(index: number, _: number, entry: Buffer, crc?: number): void {
+    this.insertUpTo(index);
+    if (!this.#rewrite.omitted.has(index)) this.#writer.add(++this.#index, this.#term, entry, crc);
+  }
+
+  insertUpTo(index: number): void {
+    for (
+      let next;
+      (next = this.#rewrite.insertions[this.#inserted]) && next.index <= index;
+      this.#inserted++
+    ) {
+      if (next.isElection) this.#term++;
+      this.#writer.add(++this.#index, this.#term, next.bytes);
+    }
+  }
 }
 
 export interface WrittenGroup extends MergedGroup {

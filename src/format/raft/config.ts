@@ -1,6 +1,7 @@
 /* Parses a member's `config` file: one Erlang map, as text. The file has no checksum. */
 import { elementsOf, fieldOf, keyOf, pairsOf, textOf, type MaybeTerm } from './term-access.js';
 import { RaftFormatError, type Term } from './term.js';
+import { FIRST_GROUPS, LATER_GROUPS, METADATA_MACHINE } from './groups.js';
 
 export interface MemberConfig {
   readonly group: string;
@@ -11,16 +12,10 @@ export interface MemberConfig {
   readonly machine: string;
 }
 
-export const METADATA_MACHINE = 'Elixir.Malachi.Cluster.MetadataMachine';
+export { METADATA_MACHINE };
 
 /** Later releases have more, so a module that is not listed here is not a fault. */
-const KNOWN_MACHINES = [
-  METADATA_MACHINE,
-  'Elixir.Malachi.Cluster.RingMachine',
-  'Elixir.Malachi.Auth.UserMachine',
-  'Elixir.Malachi.Auth.LockoutMachine',
-  'Elixir.Malachi.Auth.AclMachine',
-];
+const KNOWN_MACHINES = [METADATA_MACHINE, ...Object.values({ ...FIRST_GROUPS, ...LATER_GROUPS })];
 
 const TOKEN =
   /\s*('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|#\{|<<|>>|=>|[a-z][\w@]*|-?\d+(?:\.\d+)?|\S)/gy;
@@ -148,6 +143,34 @@ export function configFor(bytes: Buffer, oldUid: string, uid: string, node: stri
   const text = bytes
     .toString('latin1')
     .replaceAll(`"${oldUid}"`, `"${uid}"`)
-    .replace(ID_FIELD, (_, start: string) => `${start}'${node.replace(/['\\]/g, '\\$&')}'}`);
+    .replace(ID_FIELD, (_, start: string) => `${start}${quoted(node)}}`);
   return Buffer.from(text, 'latin1');
+}
+
+function quoted(atom: string): string {
+  return `'${atom.replace(/['\\]/g, '\\$&')}'`;
+}
+
+/** The configuration with which Malachi forms a group, for its first voter. */
+export function newConfig(
+  group: string,
+  machine: string,
+  voters: readonly string[],
+  uid: string,
+): Buffer {
+  const ids = voters.map((node) => `{${quoted(group)},${quoted(node)}}`);
+  const fields = {
+    id: ids[0],
+    uid: `<<"${uid}">>`,
+    cluster_name: quoted(group),
+    machine: `{module,${quoted(machine)},#{}}`,
+    initial_members: `[${ids.join()}]`,
+    log_init_args: `#{uid => <<"${uid}">>}`,
+    broadcast_time: 100,
+    tick_timeout: 1000,
+    install_snap_rpc_timeout: 120000,
+    await_condition_timeout: 30000,
+  };
+  const pairs = Object.entries(fields).map(([key, value]) => `${key} => ${value}`);
+  return Buffer.from(`#{${pairs.join(',\n  ')}}.`, 'latin1');
 }

@@ -1,7 +1,34 @@
 /* The names of Malachi's Raft groups. */
 
+export const METADATA_MACHINE = 'Elixir.Malachi.Cluster.MetadataMachine';
+export const DEFAULT_METADATA_GROUP = 'malachi_log';
 export const USERS_GROUP = 'Elixir.Malachi.LogUsers';
+export const ACLS_GROUP = 'Elixir.Malachi.LogAcls';
 export const RING_GROUP = 'Elixir.Malachi.LogRing';
+/** Only a sharded cluster has it. */
+export const LEASE_GROUP = 'Elixir.Malachi.LogLease';
+
+/** The state machines of the groups without topics that every release forms. */
+export const FIRST_GROUPS: Readonly<Record<string, string>> = {
+  [USERS_GROUP]: 'Elixir.Malachi.Auth.UserMachine',
+  [ACLS_GROUP]: 'Elixir.Malachi.Auth.AclMachine',
+  'Elixir.Malachi.LogLockouts': 'Elixir.Malachi.Auth.LockoutMachine',
+};
+
+/** Those that the releases with `malachi.cluster` form too. Earlier releases ignore them. */
+export const LATER_GROUPS: Readonly<Record<string, string>> = {
+  [RING_GROUP]: 'Elixir.Malachi.Cluster.RingMachine',
+  'Elixir.Malachi.LogPolicies': 'Elixir.Malachi.Cluster.PolicyMachine',
+  'Elixir.Malachi.LogClusterFlags': 'Elixir.Malachi.Cluster.ClusterFlagsMachine',
+};
+
+/** The state machine of a group that has every node as a member; `undefined` for any other group. */
+export function machineOf(group: string): string | undefined {
+  if (storesTopics(group)) return isVnodeGroup(group) ? undefined : METADATA_MACHINE;
+  return group === LEASE_GROUP
+    ? 'Elixir.Malachi.Cluster.LeaseMachine'
+    : (FIRST_GROUPS[group] ?? LATER_GROUPS[group]);
+}
 
 /** The groups without topics are named after Elixir modules. */
 export function storesTopics(group: string): boolean {

@@ -1,7 +1,7 @@
 /* Encodes the files of a new Raft directory. See docs/internals/raft-rebuild.md for the layouts. */
 import { Md5 } from '../digest/md5.js';
 import { SEGMENT_HEADER_BYTES, entryCrc32 } from './log-files.js';
-import { TAG, TERM_VERSION } from './term.js';
+import { TAG, TERM_VERSION, type Term } from './term.js';
 
 /** An atom is a string, and a binary is a buffer. */
 export type Column = string | number | Buffer;
@@ -12,21 +12,53 @@ function words(...values: readonly number[]): Buffer {
   return bytes;
 }
 
-function encodeColumn(value: Column): Buffer {
-  if (typeof value === 'string') {
-    const name = Buffer.from(value);
-    return Buffer.concat([Buffer.of(TAG.smallAtom, name.length), name]);
+function encode(value: Term): Buffer {
+  const tagged = (tag: number, ...parts: Buffer[]): Buffer =>
+    Buffer.concat([Buffer.of(tag), ...parts]);
+  if (value === null) throw new RangeError('a float, pid or reference cannot be encoded');
+  if (typeof value === 'string')
+    return tagged(TAG.smallAtom, Buffer.of(Buffer.byteLength(value)), Buffer.from(value));
+  if (typeof value === 'bigint') {
+    if (value < 2 ** 31) return tagged(TAG.integer, words(Number(value)));
+    const digits = Buffer.alloc(8);
+    digits.writeBigUInt64LE(value);
+    return tagged(TAG.bigInteger, Buffer.of(digits.length, 0), digits);
   }
-  if (typeof value !== 'number')
-    return Buffer.concat([Buffer.of(TAG.binary), words(value.length), value]);
-  if (value < 2 ** 31) return Buffer.concat([Buffer.of(TAG.integer), words(value)]);
-  const digits = Buffer.alloc(8);
-  digits.writeBigUInt64LE(BigInt(value));
-  return Buffer.concat([Buffer.of(TAG.bigInteger, digits.length, 0), digits]);
+  if (Array.isArray(value))
+    return tagged(TAG.list, words(value.length), ...value.map(encode), tagged(TAG.nil));
+  if ('text' in value)
+    return tagged(TAG.binary, words(Buffer.byteLength(value.text)), Buffer.from(value.text));
+  if ('tuple' in value)
+    return tagged(TAG.smallTuple, Buffer.of(value.tuple.length), ...value.tuple.map(encode));
+  return tagged(
+    TAG.map,
+    words(value.pairs.length),
+    ...value.pairs.flatMap((pair) => pair.map(encode)),
+  );
+}
+
+/** Integers must be unsigned, and have at most 64 bits. */
+export function encodeTerm(value: Term): Buffer {
+  return Buffer.concat([Buffer.of(TERM_VERSION), encode(value)]);
+}
+
+function termOfColumn(value: Column): Term {
+  if (typeof value === 'string') return value;
+  return typeof value === 'number' ? BigInt(value) : { text: value.toString() };
+}
+
+/** A command that nobody waits for. `time` is in epoch milliseconds. */
+export function commandEntry(command: readonly Term[], time: bigint): Buffer {
+  return encodeTerm({ tuple: ['$usr', { pairs: [['ts', time]] }, { tuple: command }, 'noreply'] });
+}
+
+/** The entry that starts a term, and raises the machine version to `version`. */
+export function electionEntry(version: number, time: bigint): Buffer {
+  return encodeTerm({ tuple: ['noop', { pairs: [['ts', time]] }, BigInt(version)] });
 }
 
 /** `ra` starts every log with this entry, at index 0 and term 0. */
-export const ORIGIN_ENTRY = Buffer.concat([Buffer.of(TERM_VERSION), encodeColumn('undefined')]);
+export const ORIGIN_ENTRY = encodeTerm('undefined');
 
 const DETS_DATA_START = 1336;
 
@@ -37,8 +69,7 @@ export function encodeDets(rows: readonly (readonly Column[])[]): Buffer {
   md5.update(settings);
   const header = [words(0, 0x00abcdef, 0), settings, Buffer.from(md5.digest(), 'hex')];
   const blocks = rows.map((row) => {
-    const head = Buffer.of(TERM_VERSION, TAG.smallTuple, row.length);
-    const term = Buffer.concat([head, ...row.map(encodeColumn)]);
+    const term = encodeTerm({ tuple: row.map(termOfColumn) });
     const size = 12 + term.length;
     const padded = 2 ** Math.ceil(Math.log2(size));
     return Buffer.concat([words(size, 0x12345678, 4 + term.length), term], padded);

@@ -27,6 +27,8 @@ export interface ClusterSpec {
   readonly search: MetadataSearch | null;
   /** Node names from a plan. They take the place of those in the metadata. */
   readonly plannedNodes?: readonly string[] | undefined;
+  /** Raft state will be written for the nodes, so a volume that nothing names still gets a full node name. */
+  readonly invents?: boolean;
   /** Nodes that the operator has declared lost. */
   readonly without?: readonly string[] | undefined;
 }
@@ -64,6 +66,7 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
   const named = nameVolumes(volumes, {
     known,
     taken: [...given.nodes.map(({ node }) => node), ...without],
+    invents: spec.invents === true,
     isComplete: remote.failures.length === 0,
   });
   noteNames(resolver, named, known);

@@ -21,7 +21,10 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
   const planOptions = [
     ...(request.quick ? [{ flag: '--quick' }] : []),
     { flag: '--plan-out', value: out },
-    ...(choices.rebuildRaft ? [{ flag: '--rebuild-raft' }] : []),
+    ...(choices.rebuildRaft
+      ? [{ flag: choices.salvageRaft ? '--salvage-raft' : '--rebuild-raft' }]
+      : []),
+    ...optionsOf('--raft-group', choices.raftGroup ? [choices.raftGroup] : []),
     ...optionsOf('--raft-history', choices.raftHistory ?? []),
     ...optionsOf('--donor', request.donors ?? []),
     ...optionsOf(

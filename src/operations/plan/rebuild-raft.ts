@@ -32,12 +32,18 @@ import type { Examination } from '../diagnose/examine.js';
 import type { BlockWriter } from './block-file.js';
 import { fetchRaft, type FetchedRaft } from './fetch-raft.js';
 import type { PlanInvocation } from './plan-commands.js';
+import { salvageRaft } from './salvage-raft.js';
 
 export interface RaftRebuild {
   /** The merged metadata, for operations. */
   readonly metadata: readonly string[];
   readonly groups: readonly PlannedGroup[];
   readonly nodes: ReadonlyMap<string, RebuiltNode>;
+  /** Why the result must not be used if it does not list these segments on disk. */
+  readonly ifUnlisted: (
+    segments: readonly string[],
+    groups: readonly PlannedGroup[],
+  ) => Error | null;
 }
 
 export interface RebuiltNode {
@@ -65,7 +71,10 @@ export async function rebuildRaft(
     await yieldToEventLoop();
   }
   const nodes = fetched.map(({ node }) => node);
-  const groups = mergeCluster({ members, nodes, without, choices: choices.raftHistory ?? [] });
+  const merging = { members, nodes, without, choices: choices.raftHistory ?? [] };
+  const { groups, ifUnlisted } = choices.salvageRaft
+    ? await salvageRaft(controller, request, merging, fetched)
+    : { groups: mergeCluster(merging), ifUnlisted: minorityRefusal };
   const readings = soundNodes(disk, fetched, groups);
   const stage = new RaftStage(disk, scratch, blocks);
   const rebuilt = new Map<string, RebuiltNode>();
@@ -85,7 +94,7 @@ export async function rebuildRaft(
       'no surviving group stores topics. Restore the Raft directories from a backup',
     );
   const metadata = pinMetadata([scratch], { snapshot: snapshotOf(disk, [], raft), raft });
-  return { metadata, groups: groups.map(({ summary }) => summary), nodes: rebuilt };
+  return { metadata, groups: groups.map(({ summary }) => summary), nodes: rebuilt, ifUnlisted };
 }
 
 /** Reads the nodes that can stay as they are. The groups of a node share its WAL, so none can be kept alone. */
@@ -178,17 +187,29 @@ const MAX_NAMES = 3;
  * Without a majority, the newest entries can be missing without a trace. Segments that the metadata does
  * not list are such a trace, and the nodes would delete them.
  */
-export function requireListedSegments({ groups }: RaftRebuild, { review }: Examination): void {
-  const unlisted = [...review.unlisted.keys()].filter((name) => !review.leftovers.has(name));
-  if (unlisted.length === 0 || !groups.some(lacksMajority)) return;
+function minorityRefusal(
+  unlisted: readonly string[],
+  groups: readonly PlannedGroup[],
+): Error | null {
+  if (!groups.some(lacksMajority)) return null;
   const names =
     unlisted.length > MAX_NAMES
       ? `${unlisted.length} segments, such as ${unlisted[0]}`
       : sentenceList(unlisted);
-  throw refuseRebuild(
+  return refuseRebuild(
     `fewer than half of the members survive, and they do not list ${names}, which the nodes would delete. ` +
       'The surviving state is probably out of date. Find a newer Raft directory or, if those segments were deleted on purpose, move them out of the log directories',
   );
+}
+
+/** @throws RefusedError `ERAFT` */
+export function requireListedSegments(
+  { groups, ifUnlisted }: RaftRebuild,
+  { review }: Examination,
+): void {
+  const unlisted = [...review.unlisted.keys()].filter((name) => !review.leftovers.has(name));
+  const refusal = unlisted.length > 0 && ifUnlisted(unlisted, groups);
+  if (refusal) throw refusal;
 }
 
 /** Until the plan is applied, no node may start. */

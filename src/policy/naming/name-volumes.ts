@@ -36,6 +36,8 @@ export interface NamingFacts {
   readonly taken: readonly string[];
   /** No host has failed, so a node without a volume is really missing. */
   readonly isComplete: boolean;
+  /** If no node is known, every volume gets a name that a node can have, even an empty volume. */
+  readonly invents?: boolean;
 }
 
 export type Named<Volume> = Volume & { readonly node: string };
@@ -53,7 +55,7 @@ export function nameVolumes<Volume extends TargetVolume>(
 ): Named<Volume>[] {
   const names = matchNames(volumes, facts);
   const named = volumes.flatMap((volume) => {
-    const node = names.get(volume) ?? fallbackName(volume, volumes, facts.known);
+    const node = names.get(volume) ?? fallbackName(volume, volumes, facts);
     if (volume.obstacle !== null && (node !== null || !volume.isNested))
       throw new InvalidInputError(located(volume, volume.obstacle));
     if (node === null && !volume.isNested) throw unnamed(volume, facts.known);
@@ -118,15 +120,20 @@ export function namesakeOf(
 /** The directories of Malachi's deployment templates, which say nothing about the node. */
 const COMMON_DIRECTORIES = ['malachi', 'data', '_data'];
 
+/** What a new file system or this program leaves in an otherwise empty directory. */
+export const NO_VOLUME = /^(\..*|lost\+found|malachi(-(quarantine|kept|pieces|report)|\..*))$/s;
+
 function fallbackName(
   volume: TargetVolume,
   volumes: readonly TargetVolume[],
-  known: readonly string[],
+  { known, invents }: NamingFacts,
 ): string | null {
   const { isNested, isBlank, directoryNames, host, hostname, path, root } = volume;
   const [directory = hostname] = directoryNames;
-  if (isBlank || (known.length > 0 && !isNested)) return null;
-  if (isNested) return directory;
+  const isInvented = invents === true && known.length === 0;
+  const isEmptyDisk = isInvented && volume.obstacle === null && !NO_VOLUME.test(directory);
+  if ((isBlank && !isEmptyDisk) || (known.length > 0 && !isNested)) return null;
+  if (isNested) return isInvented && !directory.includes('@') ? `malachi@${directory}` : directory;
   const isNamedAfterNode = path !== root && !COMMON_DIRECTORIES.includes(directory);
   const usesHost = isAloneOnHost(volume, volumes) && (host !== null || !isNamedAfterNode);
   return `malachi@${usesHost ? (host ?? hostname) : directory}`;

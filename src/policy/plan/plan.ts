@@ -81,6 +81,36 @@ export interface PlannedGroup {
   readonly survivors: readonly string[];
   /** Unrelated histories that the operator chose to discard. */
   readonly dropped: readonly { readonly nodes: readonly string[]; readonly commands: number }[];
+  /** Only if entries are lost, or may be. */
+  readonly salvage?: GroupSalvage | undefined;
+}
+
+/** What `--salvage-raft` did to a group. Indexes are those of the old log. */
+export interface GroupSalvage {
+  /** The lost entries. `last` is `null` if the log may have gone on. Nothing survives if one such gap starts at 1. */
+  readonly gaps: readonly { readonly first: number; readonly last: number | null }[];
+  /** The highest machine version of any group; `null` if no election survives. */
+  readonly machineVersion: number | null;
+  /** What no file confirms: the group's name, and the names of its members. */
+  readonly assumed: readonly ('name' | 'members')[];
+  /** `subject` is a topic, a range or a segment. A `delete_segment` is a presumed expiry. */
+  readonly inserted: readonly {
+    readonly command: string;
+    readonly subject: string;
+    readonly topic: string;
+  }[];
+  /** Survivors that contradict the log directories. */
+  readonly omitted: readonly {
+    readonly index: number;
+    readonly command: string;
+    readonly topic: string;
+  }[];
+  /** Commits whose meaning depends on a lost split or merge. These consumer groups read records again. */
+  readonly omittedCommits: readonly {
+    readonly group: string;
+    readonly topic: string;
+    readonly commits: number;
+  }[];
 }
 
 export const VOLUME_DOUBTS = ['empty', 'swapped'] as const;
@@ -190,11 +220,15 @@ export interface PlanChoices {
   readonly rebuildRaft?: boolean;
   /** Members, as `NODE` or `NODE/UID`, whose history is kept if a Raft group has several. */
   readonly raftHistory?: readonly string[];
+  /** Keep what survives of each Raft group, and infer the missing metadata. Requires `rebuildRaft`. */
+  readonly salvageRaft?: boolean;
+  /** The name of the metadata group, if no file has it. */
+  readonly raftGroup?: string | null;
 }
 
 export interface PlanOptions extends Omit<
   PlanChoices,
-  'healBits' | 'splice' | 'rebuildRaft' | 'raftHistory'
+  'healBits' | 'splice' | 'rebuildRaft' | 'raftHistory' | 'salvageRaft' | 'raftGroup'
 > {
   /** Absolute paths of the backups that were read. Applying the plan does not need them. */
   readonly donors: readonly string[];

@@ -12,10 +12,12 @@ import {
   nodesOf,
   refuseRebuild,
   relationOf,
+  type History,
   type Survivor,
   type SurvivingMember,
 } from './histories.js';
 import { mergeGroup, type MergedGroup } from './merge-group.js';
+import { usualVoters } from './configs.js';
 
 export interface MergeRequest {
   readonly members: readonly SurvivingMember[];
@@ -30,45 +32,71 @@ export interface RebuiltGroup extends MergedGroup {
   readonly summary: PlannedGroup;
 }
 
+/** The histories of a group, and the one to keep. */
+export interface ChosenGroup {
+  readonly group: string;
+  readonly histories: readonly History[];
+  readonly chosen: History;
+}
+
 /** @throws RefusedError `ERAFT`; InvalidInputError for a choice that names no member. */
 export function mergeCluster(request: MergeRequest): RebuiltGroup[] {
-  const { nodes, without, choices } = request;
+  const chosen = chooseHistories(request);
+  if (chosen.length === 0)
+    throw refuseRebuild(
+      'no node has a Raft member. Check the mounts, or restore the Raft directories from a backup',
+    );
+  const voters = usualVoters(request.members);
+  const groups = chosen.map((group) => {
+    const merged = mergeGroup(group.chosen, group.histories, voters);
+    if (!hasKnownEnd(merged, request.choices)) throw unknownEnd(merged);
+    return withSummary(merged, group);
+  });
+  requireAllVolumes(groups, request);
+  return groups;
+}
+
+/** @throws RefusedError `ERAFT` if the operator must choose; InvalidInputError for a choice that names no member. */
+export function chooseHistories({ choices, ...request }: MergeRequest): ChosenGroup[] {
   const members = namedMembers(request.members);
   const typo = choices.find((choice) => !members.some((one) => isNamedBy(choice, one)));
   if (typo !== undefined)
     throw new InvalidInputError(
       `--raft-history ${typo}: expected NODE or NODE/UID of a Raft member`,
     );
-  if (members.length === 0)
-    throw refuseRebuild(
-      'no node has a Raft member. Check the mounts, or restore the Raft directories from a backup',
-    );
   const groups = [...groupBy(members, ({ group }) => group)]
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, group]) => historiesOf(group))
-    .map((histories) => ({ histories, chosen: chooseHistory(histories, choices) }));
+    .map(([group, own]) => ({ group, histories: historiesOf(own) }))
+    .map((group) => ({ ...group, chosen: chooseHistory(group.histories, choices) }));
   const questions = groups.flatMap(({ chosen }) => (typeof chosen === 'string' ? chosen : []));
   if (questions.length > 0)
     throw refuseRebuild(
       `${questions.join('. Also, ')}. Add the option for the history to keep. The others are discarded`,
     );
-  const merged = groups.flatMap(({ histories, chosen }) => {
-    if (typeof chosen === 'string') return [];
-    const group = mergeGroup(chosen, histories);
-    requireKnownEnd(group, choices);
-    const dropped = histories
-      .filter((history) => history !== chosen && hasCommands(history))
-      .map((history) => ({ nodes: nodesOf(history), commands: countCommands(history) }));
-    return { ...group, summary: { ...summaryOf(group), dropped } };
-  });
-  const absent = [...new Set(merged.flatMap(({ voters }) => voters))].filter(
+  return groups.flatMap(({ chosen, ...group }) =>
+    typeof chosen === 'string' ? [] : { ...group, chosen },
+  );
+}
+
+/** @throws RefusedError `ERAFT` */
+export function requireAllVolumes(
+  groups: readonly Pick<MergedGroup, 'voters'>[],
+  { nodes, without }: MergeRequest,
+): void {
+  const absent = [...new Set(groups.flatMap(({ voters }) => voters))].filter(
     (node) => !nodes.includes(node) && !without.includes(node),
   );
   if (absent.length > 0)
     throw refuseRebuild(
       `the volume of ${sentenceList(absent)} was not given, and may have newer entries. Add the volume, even if it is empty. If its disk is permanently lost, add --without NODE`,
     );
-  return merged;
+}
+
+export function withSummary(merged: MergedGroup, { histories, chosen }: ChosenGroup): RebuiltGroup {
+  const dropped = histories
+    .filter((history) => history !== chosen && hasCommands(history))
+    .map((history) => ({ nodes: nodesOf(history), commands: countCommands(history) }));
+  return { ...merged, summary: { ...summaryOf(merged), dropped } };
 }
 
 /** A member of an unknown group can be left out only if a named member has the same history. */
@@ -88,17 +116,21 @@ function namedMembers(members: readonly SurvivingMember[]): Survivor[] {
 }
 
 /** Both `meta.dets` and an undamaged end suggest that a log is complete. If a member is lost, both must. */
-function requireKnownEnd(
-  { group, members, voters }: MergedGroup,
+export function hasKnownEnd(
+  { members, voters }: Pick<MergedGroup, 'members' | 'voters'>,
   choices: readonly string[],
-): void {
+): boolean {
   const nodes = nodesOf(members);
   const neededSigns = voters.every((node) => nodes.includes(node)) ? 1 : 2;
   const isComplete = ({ term, log }: Survivor): boolean =>
     Number(term > 0) + Number(!log.isTorn && !log.endsInDamage) >= neededSigns;
   const isAccepted = (member: Survivor): boolean => choices.some((one) => isNamedBy(one, member));
-  if (members.some((member) => isComplete(member) || isAccepted(member))) return;
-  throw refuseRebuild(
+  return members.some((member) => isComplete(member) || isAccepted(member));
+}
+
+function unknownEnd({ group, members }: MergedGroup): Error {
+  const nodes = nodesOf(members);
+  return refuseRebuild(
     `group ${group} may have lost its newest entries: the end of the log or meta.dets is damaged on ${sentenceList(nodes)}, and no other member survives. ` +
       `Find another Raft directory, or accept the log as it is with --raft-history ${nodes[0]}`,
   );

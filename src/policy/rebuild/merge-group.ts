@@ -10,6 +10,7 @@ import {
   type Survivor,
   type SurvivingSnapshot,
 } from './histories.js';
+import { agreedConfig, derivedConfig, type ConfigModel } from './configs.js';
 
 /** The entries from `first` to `last` of a member's run. */
 export interface Piece {
@@ -34,17 +35,35 @@ export interface MergedGroup {
   readonly voters: readonly string[];
   /** The voters whose logs survive to their end. */
   readonly survivors: readonly string[];
-  /** The member whose configuration is copied. */
-  readonly model: Survivor & { readonly config: NonNullable<Survivor['config']> };
+  readonly model: ConfigModel;
+  /** Only for a salvaged group, whose pieces may have gaps. */
+  readonly rewrite?: LogRewrite;
+}
+
+/** How to turn surviving entries into a new log. It is numbered from 1, and each election starts a term. */
+export interface LogRewrite {
+  readonly firstTerm: number;
+  /** In order. Each precedes the first survivor whose index is at least `index`. */
+  readonly insertions: readonly {
+    readonly index: number;
+    readonly bytes: Buffer;
+    readonly isElection: boolean;
+  }[];
+  readonly omitted: ReadonlySet<number>;
 }
 
 const RESTORE = 'Restore the Raft directories from a backup, or add the volume of another member';
 
 /**
  * @param histories all histories of the group, including `members`.
+ * @param usualVoters the members of the other groups, from which a lost configuration is derived.
  * @throws RefusedError `ERAFT`
  */
-export function mergeGroup(members: History, histories: readonly History[]): MergedGroup {
+export function mergeGroup(
+  members: History,
+  histories: readonly History[],
+  usualVoters: readonly string[] = [],
+): MergedGroup {
   const { group } = itemAt(members, 0);
   const refuse = (reason: string) => refuseRebuild(`in group ${group}, ${reason}. ${RESTORE}`);
   const [snapshot = null] = members
@@ -53,13 +72,8 @@ export function mergeGroup(members: History, histories: readonly History[]): Mer
   const floor = floorOf(snapshot);
   const pieces = walkBack(members, snapshot ?? { index: 0, term: 0 }, refuse);
   const lastIndex = pieces.at(-1)?.last ?? floor;
-  // A member that has lost its entries still knows how many there were.
-  const witnesses = histories
-    .filter((history) => history !== members && !hasCommands(history))
-    .flat()
-    .filter((one) => members.every((other) => relationOf(one, other) !== 'contradictory'));
   const applied = Math.max(floor, ...members.map((one) => one.applied));
-  const claimed = Math.max(applied, ...witnesses.map((one) => one.applied));
+  const claimed = Math.max(floor, claimedIndex(members, histories));
   if (claimed > lastIndex)
     throw refuse(
       `entries ${lastIndex + 1} to ${claimed} were applied, but are intact on no member`,
@@ -73,9 +87,16 @@ export function mergeGroup(members: History, histories: readonly History[]): Mer
   );
   if (changes.includes('deleted')) throw refuse('the last entry deletes the group');
   const changed = changes.findLast((change) => change !== 'deleted') ?? snapshot?.voters;
-  const model = agreedConfig(members, changed === undefined);
-  if (members.every(({ config }) => !config)) throw refuse('no member has a readable config file');
-  if (!model) throw refuse('no majority of the readable config files agree');
+  const isConfigLost = members.every(({ config }) => !config);
+  const model = isConfigLost
+    ? derivedConfig(group, usualVoters)
+    : agreedConfig(members, changed === undefined);
+  if (!model)
+    throw refuse(
+      isConfigLost
+        ? 'no member has a readable config file'
+        : 'no majority of the readable config files agree',
+    );
   const voters = [...(changed ?? model.config.voters)].sort();
   const voting = members.filter(({ node }) => voters.includes(node));
   const complete = voting.filter(
@@ -97,6 +118,24 @@ export function mergeGroup(members: History, histories: readonly History[]): Mer
   };
 }
 
+/** The last entry that is known to have been applied. A member that has lost its entries still knows their number. */
+export function claimedIndex(members: History, histories: readonly History[]): number {
+  const witnesses = histories
+    .filter((history) => history !== members && !hasCommands(history))
+    .flat()
+    .filter((one) => members.every((other) => relationOf(one, other) !== 'contradictory'));
+  return Math.max(0, ...[...members, ...witnesses].map(({ applied }) => applied));
+}
+
+/** The entry with the highest term and index, unless `base` is later. */
+export function newestEntry(members: History, base: Pick<SurvivingSnapshot, 'index' | 'term'>) {
+  let { index, term } = base;
+  for (const run of members.flatMap(({ log }) => log.runs))
+    if (lastOf(run) > base.index && (run.term - term || lastOf(run) - index) > 0)
+      [index, term] = [lastOf(run), run.term];
+  return { index, term };
+}
+
 /**
  * Starts at the highest term and index. This keeps the newest tail, which may have been acknowledged,
  * and drops the tails that it replaced.
@@ -106,10 +145,7 @@ function walkBack(
   base: Pick<SurvivingSnapshot, 'index' | 'term'>,
   refuse: (reason: string) => Error,
 ): Piece[] {
-  let { index, term } = base;
-  for (const run of members.flatMap(({ log }) => log.runs))
-    if (lastOf(run) > base.index && (run.term - term || lastOf(run) - index) > 0)
-      [index, term] = [lastOf(run), run.term];
+  let { index, term } = newestEntry(members, base);
   const pieces: Piece[] = [];
   while (index > base.index) {
     const member = members.find(({ log }) => log.runAt(index)?.term === term);
@@ -165,16 +201,6 @@ function quorumIndex(members: History, pieces: readonly Piece[], voters: number)
       );
 }
 
-/** A configuration has no checksum. `initial_members` differs on a member that joined later. */
-function agreedConfig(members: History, comparesVoters: boolean): MergedGroup['model'] | undefined {
-  const readable = members.filter((one): one is MergedGroup['model'] => one.config !== null);
-  const keyOf = ({ config }: MergedGroup['model']): string =>
-    config.settings + (comparesVoters ? config.voters.toSorted().join() : '');
-  return readable.find(
-    (one) => 2 * readable.filter((other) => keyOf(other) === keyOf(one)).length > readable.length,
-  );
-}
-
 /** Whether `ra` would resume this member with exactly the merged log. */
 export function hasMergedLog(member: Survivor, merged: MergedGroup): boolean {
   const { log, snapshot, config, isRegistered } = member;
@@ -184,6 +210,7 @@ export function hasMergedLog(member: Survivor, merged: MergedGroup): boolean {
     return run.first > Math.max(floor, previous ? lastOf(previous) : 0) + 1;
   });
   return (
+    !merged.rewrite &&
     isRegistered &&
     !log.isDamaged &&
     !hasGap &&

@@ -11,6 +11,7 @@ import { exportRaft } from './raft-place.js';
 import { withDirectory } from '../../disk/empty-directories.js';
 import { releaseLock } from './planned-root.js';
 import { undo } from './undo.js';
+import { listCopies, readEvidence } from './evidence.js';
 
 type Traits = Partial<Pick<Procedure, 'isReadOnly' | 'locking' | 'maxBlockBytes'>>;
 
@@ -53,6 +54,8 @@ export const locateProcedure = procedure('locate', locate);
 export const peersProcedure = procedure('peers', peers);
 export const inventoryProcedure = procedure('inventory', inventory, SPOOLS);
 export const raftProcedure = procedure('raft', exportRaft, SPOOLS);
+export const copiesProcedure = procedure('copies', listCopies);
+export const evidenceProcedure = procedure('evidence', readEvidence);
 export const listProcedure = procedure('list', list);
 export const digestProcedure = procedure('digest', digest, SPOOLS);
 /** The caller counts the blocks against the ranges that it requested. */

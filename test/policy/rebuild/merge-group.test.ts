@@ -15,6 +15,7 @@ function member(terms: string, at: number): Survivor {
     log.runs.push({
       ...run,
       isElection: true,
+      version: 0,
       change: null,
       commands: length - 1,
       hashes: new Int32Array(length),

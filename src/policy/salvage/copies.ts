@@ -1,0 +1,121 @@
+/* Answers the inference's questions about the copies of a segment. */
+import { larger } from '../../basics/bigints.js';
+import { addTo } from '../../basics/lists.js';
+import type { Term } from '../../format/raft/term.js';
+import { countOffsets, intersectRanges, mergeRanges } from '../common/offset-ranges.js';
+import type { ByNode, CopyEvidence, Extent } from './evidence.js';
+import type { RangeFacts } from './range-history.js';
+import type { RangeTrace, SegmentTrace } from './traces.js';
+
+const REPLICA_SERVER = 'Elixir.Malachi.LogReplication';
+/** The server's default replication factor. */
+const USUAL_REPLICAS = 3;
+
+type NodeCopy = CopyEvidence & { readonly node: string };
+
+export class Copies {
+  readonly #bySegment = new Map<string, NodeCopy[]>();
+  readonly #nodes: readonly string[];
+  readonly #stocked: readonly string[];
+  readonly #usualReplicas: number;
+
+  /** @param evidence has an entry for every node whose volume was read. */
+  constructor(evidence: ByNode<CopyEvidence>) {
+    this.#nodes = [...evidence.keys()].sort();
+    this.#stocked = this.#nodes.filter((node) => evidence.get(node)?.length);
+    for (const node of this.#nodes)
+      for (const copy of evidence.get(node) ?? [])
+        addTo(this.#bySegment, copy.segment, { ...copy, node });
+    const most = [...this.#bySegment.values()].reduce(
+      (max, { length }) => Math.max(max, length),
+      0,
+    );
+    this.#usualReplicas = most > 0 ? Math.min(most, USUAL_REPLICAS) : USUAL_REPLICAS;
+  }
+
+  #of({ name }: SegmentTrace): readonly NodeCopy[] {
+    return this.#bySegment.get(name) ?? [];
+  }
+
+  isBatch(segment: SegmentTrace): boolean {
+    return this.#of(segment).some(({ isBatch }) => isBatch);
+  }
+
+  /** The lack of a directory proves nothing on a volume that was lost. */
+  haveVolumes(nodes: readonly string[]): boolean {
+    return nodes.every((node) => this.#stocked.includes(node));
+  }
+
+  longestEnd(segment: SegmentTrace): bigint | null {
+    const ends = this.#of(segment).map(({ end }) => end);
+    return ends.length > 0 ? ends.reduce(larger) : null;
+  }
+
+  countLonger(segment: SegmentTrace, end: bigint): number {
+    return this.#of(segment).filter((copy) => copy.end > end).length;
+  }
+
+  /** Whether a copy that reaches the offset has that size there, or no copy reaches it. */
+  sizeFits(segment: SegmentTrace, { end, bytes }: Extent): boolean {
+    const sizes = this.#of(segment)
+      .filter(({ start }) => start === segment.diskStart)
+      .flatMap(({ extents }) => extents.filter((extent) => extent.end === end));
+    return sizes.length === 0 || sizes.some((extent) => extent.bytes === bytes);
+  }
+
+  /** The furthest that any copy gets without passing `end`. */
+  extentBelow(segment: SegmentTrace, start: bigint, end: bigint): Extent {
+    const isFurther = (a: Extent, b: Extent): boolean =>
+      a.end === b.end ? a.bytes > b.bytes : a.end > b.end;
+    return this.#of(segment)
+      .flatMap((copy) => (copy.start === start ? copy.extents : []))
+      .reduce((best, one) => (one.end <= end && isFurther(one, best) ? one : best), {
+        end: start,
+        bytes: 0n,
+      });
+  }
+
+  /** Whether some copy has only records from after a time. */
+  isNewerThan(segment: SegmentTrace, time: bigint): boolean {
+    return this.#of(segment).some(({ earliest }) => earliest !== null && earliest > time);
+  }
+
+  keysOf({ proven }: RangeTrace): RangeFacts['keys'] {
+    return proven
+      .flatMap((segment) => this.#of(segment).flatMap(({ keys }) => keys ?? []))
+      .reduce<RangeFacts['keys']>(
+        (all, { lowest, highest }) => ({
+          lowest: Math.min(all?.lowest ?? lowest, lowest),
+          highest: Math.max(all?.highest ?? highest, highest),
+        }),
+        null,
+      );
+  }
+
+  /** @param size that of the neighboring replica sets; `null` if there are none. */
+  replicasOf(segment: SegmentTrace, size: number | null): Term[] {
+    return this.#ranked(segment, this.#nodes, size ?? this.#usualReplicas);
+  }
+
+  /** Returns `null` if the members have every record below `end` that any node has. */
+  betterReplicas(segment: SegmentTrace, members: readonly string[], end: bigint): Term[] | null {
+    const copies = this.#of(segment);
+    const countOn = (some: readonly NodeCopy[]): bigint => {
+      const offsets = mergeRanges(some.flatMap((copy) => copy.offsets));
+      return countOffsets(intersectRanges(offsets, { first: 0n, last: end - 1n }));
+    };
+    const own = copies.filter(({ node }) => members.includes(node));
+    if (own.length === copies.length || countOn(own) === countOn(copies)) return null;
+    return this.#ranked(segment, members, members.length);
+  }
+
+  /** Every holder, the fullest first, and then other nodes up to `size`. */
+  #ranked(segment: SegmentTrace, others: readonly string[], size: number): Term[] {
+    const holders = this.#of(segment)
+      .toSorted((a, b) => Number(countOffsets(b.offsets) - countOffsets(a.offsets)))
+      .map(({ node }) => node);
+    return [...new Set([...holders, ...others])]
+      .slice(0, Math.max(size, holders.length))
+      .map((node) => ({ tuple: [REPLICA_SERVER, node] }));
+  }
+}

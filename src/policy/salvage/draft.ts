@@ -1,0 +1,64 @@
+/* The salvaged log as it grows: the strict state machine, and the edits made so far. */
+import { COMMANDS, type Arguments } from '../../control-plane/raft/commands.js';
+import { MachineState, type SegmentState } from '../../control-plane/raft/machine-state.js';
+import { RaftFormatError } from '../../format/raft/term.js';
+import { refuseSalvage } from './refusal.js';
+import type { Command } from './survivors.js';
+import type { RangeTrace, SegmentTrace } from './traces.js';
+
+/** A command that the log must have lost. */
+export interface Insertion extends Pick<Command, 'name' | 'args'> {
+  /** It precedes the survivor with this index. The end of the log counts as one. */
+  readonly index: number;
+  readonly time: bigint;
+  readonly topic: string;
+  /** The topic, range or segment that it changes. */
+  readonly subject: string;
+}
+
+export class Draft {
+  readonly state = new MachineState();
+  readonly insertions: Insertion[] = [];
+  /** The position in the log, the time of the entry there, and the group's machine version. */
+  index = 0;
+  time: bigint;
+  version = 0;
+  /** The position of the last insertion, not counting deletions. */
+  lastAddition = 0;
+
+  constructor(time: bigint) {
+    this.time = time;
+  }
+
+  /** Applies a command by the rules of the newest release. @throws RefusedError `ERAFT` if it is malformed. */
+  apply({ name, args }: Pick<Command, 'name' | 'args'>): void {
+    const [since, handler] = COMMANDS[`${name}/${args.length}`] ?? [];
+    if (since === undefined || since > this.version) return;
+    const { state, version, index, time: timestamp } = this;
+    try {
+      handler?.({ state, version, index, timestamp, allowsEarlyRule: () => false }, args);
+    } catch (error) {
+      if (!(error instanceof RaftFormatError)) throw error;
+      throw refuseSalvage(`entry ${index} cannot be decoded: ${error.message}`);
+    }
+  }
+
+  insert(topic: string, subject: string, name: string, args: Arguments): void {
+    this.apply({ name, args });
+    if (name !== 'delete_segment') this.lastAddition = this.index;
+    this.insertions.push({ index: this.index, time: this.time, topic, subject, name, args });
+  }
+
+  has({ key }: RangeTrace): boolean {
+    return this.state.ranges.has(key);
+  }
+
+  listed({ key }: SegmentTrace): SegmentState | undefined {
+    return this.state.segments.get(key);
+  }
+
+  /** The end of a range's sealed segments; `null` if it has none. */
+  endOf({ key }: RangeTrace): bigint | null {
+    return this.state.ranges.get(key)?.sealedEnd ?? null;
+  }
+}

@@ -1,0 +1,43 @@
+/* What the log directories prove about the metadata. Each host lists its copies, and then answers a query for each. */
+import type { OffsetRange } from '../common/offset-ranges.js';
+
+/** A segment directory with at least one log file. */
+export interface ListedCopy {
+  readonly segment: string;
+  /** The offset in the name of the first file. */
+  readonly start: bigint;
+}
+
+/** The size of a copy up to an offset. */
+export interface Extent {
+  /** Exclusive. */
+  readonly end: bigint;
+  readonly bytes: bigint;
+}
+
+export interface CopyQuery {
+  readonly segment: string;
+  /** The offsets at which the segment may have been sealed. */
+  readonly probes: readonly bigint[];
+  /** The topic's key bits, if the positions of the keys are needed. */
+  readonly keyBits: number | null;
+  /** The only seal in question. A copy of exactly this size is taken to match it, and is not read. */
+  readonly seal: Extent | null;
+}
+
+/** Covers the records after corruption too, and counts a corrupt record whose header is intact. */
+export interface CopyEvidence extends ListedCopy {
+  readonly isBatch: boolean;
+  /** The offset after the last record; `start` if there is none. */
+  readonly end: bigint;
+  readonly offsets: readonly OffsetRange[];
+  /** Up to the last record below each probe, and up to `end`. Empty for batches. */
+  readonly extents: readonly Extent[];
+  /** The earliest timestamp of an intact record; `null` if there is none or the copy was not read. */
+  readonly earliest: bigint | null;
+  /** The bounds of the key positions, without placeholders; `null` if there are none or they were not requested. */
+  readonly keys: { readonly lowest: number; readonly highest: number } | null;
+}
+
+/** By node. */
+export type ByNode<T> = ReadonlyMap<string, readonly T[]>;

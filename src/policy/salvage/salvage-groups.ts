@@ -1,0 +1,292 @@
+/* Decides which Raft groups a salvaged cluster has, and turns each group's survivors into a complete log. */
+import { sentenceList } from '../../basics/counting.js';
+import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
+import { orNull } from '../../errors.js';
+import {
+  DEFAULT_METADATA_GROUP,
+  FIRST_GROUPS,
+  LATER_GROUPS,
+  LEASE_GROUP,
+  RING_GROUP,
+  isVnodeGroup,
+  storesTopics,
+} from '../../format/raft/groups.js';
+import { commandEntry, electionEntry } from '../../format/raft/new-files.js';
+import type { GroupSalvage } from '../plan/plan.js';
+import { agreedConfig, derivedConfig, usualVoters, type ConfigModel } from '../rebuild/configs.js';
+import { hasCommands, nodesOf } from '../rebuild/histories.js';
+import {
+  chooseHistories,
+  hasKnownEnd,
+  requireAllVolumes,
+  withSummary,
+  type ChosenGroup,
+  type MergeRequest,
+  type RebuiltGroup,
+} from '../rebuild/merge-cluster.js';
+import { claimedIndex, mergeGroup, type MergedGroup, type Piece } from '../rebuild/merge-group.js';
+import { electionsIn, gapsIn, survivingPieces, versionSteps } from './chain.js';
+import { isRaftRefusal, refuseSalvage } from './refusal.js';
+import type { MetadataEdits } from './salvage-metadata.js';
+import type { Losses } from './segments.js';
+import type { Survivors } from './survivors.js';
+
+export interface SalvageRequest extends MergeRequest {
+  /** The names in the nodes' `malachi.cluster`. */
+  readonly markers: readonly string[];
+  /** The value of `--raft-group`. */
+  readonly groupName: string | null;
+  readonly hasDataShards: boolean;
+}
+
+/** What remains of a group. */
+export interface Remains extends ChosenGroup, Losses {
+  /** `null` if the entries do not form a complete log. */
+  readonly merged: MergedGroup | null;
+  readonly pieces: readonly Piece[];
+  readonly versions: ReturnType<typeof versionSteps>;
+  /** `undefined` if no configuration survives or can be derived. */
+  readonly model: ConfigModel | undefined;
+  readonly isMinority: boolean;
+  readonly report: Pick<GroupSalvage, 'gaps' | 'machineVersion' | 'assumed'>;
+}
+
+export interface ClusterRemains {
+  readonly groups: readonly Remains[];
+  /** Why no log of this cluster can be rewritten; `null` if they can. */
+  readonly obstacle: Error | null;
+}
+
+/** @throws RefusedError `ERAFT` if the operator must choose a history or add a volume; InvalidInputError. */
+export function remainsOf(request: SalvageRequest): ClusterRemains {
+  const { members, nodes, without } = request;
+  const found = chooseHistories(request);
+  const known = usualVoters(members);
+  const voters = known.length > 0 ? known : [...nodes, ...without].sort();
+  const versions = members.flatMap(({ log }) =>
+    log.runs.flatMap((run) => (run.isElection ? run.version : [])),
+  );
+  const machineVersion = versions.length > 0 ? versions.reduce((a, b) => Math.max(a, b)) : null;
+  const names = metadataNames(found, request);
+  const examine = (group: ChosenGroup): Remains => {
+    const assumed = [
+      ...(names.length === 0 && storesTopics(group.group) ? (['name'] as const) : []),
+      ...(known.length === 0 ? (['members'] as const) : []),
+    ];
+    return examineGroup(group, voters, request.choices, { machineVersion, assumed });
+  };
+  const present = found.map(examine);
+  const absent = absentGroups(present, names[0] ?? DEFAULT_METADATA_GROUP, request);
+  const groups = [
+    ...present,
+    ...absent.map((group) => examine({ group, histories: [], chosen: [] })),
+  ];
+  requireAllVolumes(
+    groups.map(({ merged }) => merged ?? { voters }),
+    request,
+  );
+  return {
+    groups: groups.sort((a, b) => (a.group < b.group ? -1 : 1)),
+    obstacle: obstacleOf(found, names, voters, request),
+  };
+}
+
+function metadataNames(
+  found: readonly ChosenGroup[],
+  { markers, groupName }: SalvageRequest,
+): string[] {
+  const surviving = found.map(({ group }) => group).filter(storesTopics);
+  return [...new Set([...surviving, ...markers, ...(groupName === null ? [] : [groupName])])];
+}
+
+/** The groups to write empty. A cluster that can boot without them gets none, because its nodes form them. */
+function absentGroups(
+  present: readonly Remains[],
+  metadata: string,
+  { markers }: SalvageRequest,
+): string[] {
+  const names = present.map(({ group }) => group);
+  const hasMetadata = names.some(storesTopics);
+  const canBoot = hasMetadata && (markers.length === 0 || names.includes(RING_GROUP));
+  if (canBoot && present.every(({ merged }) => merged)) return [];
+  const wanted = {
+    ...FIRST_GROUPS,
+    ...((markers.length > 0 || names.length === 0) && LATER_GROUPS),
+  };
+  return [...Object.keys(wanted), ...(hasMetadata ? [] : [metadata])].filter(
+    (name) => !names.includes(name),
+  );
+}
+
+function obstacleOf(
+  found: readonly ChosenGroup[],
+  names: readonly string[],
+  voters: readonly string[],
+  { nodes, hasDataShards }: SalvageRequest,
+): Error | null {
+  const hasMetadata = found.some(({ group }) => storesTopics(group));
+  const showsSharding = ({ group, chosen }: ChosenGroup): boolean =>
+    isVnodeGroup(group) ||
+    group === LEASE_GROUP ||
+    (group === RING_GROUP && !hasMetadata && hasCommands(chosen));
+  if (hasDataShards || found.some(showsSharding)) return refuseSalvage('the cluster is sharded');
+  if (names.length > 1)
+    return refuseSalvage(
+      `the metadata group has several names: ${sentenceList(names)}`,
+      'Check that the volumes, their malachi.cluster files and --raft-group belong to one cluster',
+    );
+  const strangers = nodes.filter((node) => !voters.includes(node) || !node.includes('@'));
+  return strangers.length === 0
+    ? null
+    : refuseSalvage(
+        `${sentenceList(strangers)} cannot be a member of a cluster of ${sentenceList(voters)}`,
+        'Give exactly the volumes of the cluster, and name each as NAME@HOST with --node',
+      );
+}
+
+function examineGroup(
+  group: ChosenGroup,
+  usual: readonly string[],
+  choices: readonly string[],
+  report: Omit<Remains['report'], 'gaps'>,
+): Remains {
+  const { chosen: members, histories } = group;
+  const merged =
+    members.length > 0 ? orNull(() => mergeGroup(members, histories, usual), isRaftRefusal) : null;
+  const pieces = merged?.pieces ?? survivingPieces(members);
+  const voters = merged?.voters ?? usual;
+  const agreed = agreedConfig(members, true);
+  const isUsual = agreed?.config.voters.toSorted().join() === voters.join();
+  const [inner, last] = [gapsIn(pieces), pieces.at(-1)];
+  const [end, claimed] = [last ? last.last + 1 : 1, claimedIndex(members, histories)];
+  const holders = nodesOf(members.filter(({ log }) => log.runs.length > 0));
+  const isMinority = 2 * holders.length <= voters.length;
+  const isEndKnown = hasKnownEnd({ members, voters }, choices) && (merged !== null || !isMinority);
+  const tail =
+    claimed >= end || !isEndKnown
+      ? [{ first: end, last: last && claimed >= end ? claimed : null }]
+      : [];
+  return {
+    ...group,
+    merged,
+    pieces,
+    model: merged?.model ?? (isUsual ? agreed : derivedConfig(group.group, voters)),
+    versions: versionSteps(pieces, Number(report.machineVersion)),
+    isMinority,
+    gaps: [...inner.map(({ first }) => first), end],
+    lastSure: isMinority ? Math.max(0, ...members.map(({ applied }) => applied)) : Infinity,
+    isTailLost: isMinority || claimed >= end,
+    report: { ...report, gaps: merged?.snapshot ? [] : [...inner, ...tail] },
+  };
+}
+
+/** Why the group's log cannot be rewritten; `null` if it can. */
+export function groupObstacle({ group, chosen, pieces, model }: Remains): Error | null {
+  if (chosen.some(({ snapshot }) => snapshot))
+    return refuseSalvage(`group ${group} has a snapshot`);
+  if (pieces.some(({ run }) => run.change))
+    return refuseSalvage(`the members of group ${group} have changed`);
+  return model ? null : refuseSalvage(`group ${group} is unknown, and has no usable config file`);
+}
+
+const NO_EDITS = { inserted: [], omitted: [], omittedCommits: [] };
+
+/** A group that keeps its merged log. */
+export function keptGroup(remains: Remains, merged: MergedGroup): RebuiltGroup {
+  const group = withSummary(merged, remains);
+  const salvage = { ...remains.report, ...NO_EDITS };
+  return salvage.gaps.length > 0 ? { ...group, summary: { ...group.summary, salvage } } : group;
+}
+
+export interface InferredMetadata extends MetadataEdits {
+  readonly commits: Survivors['commits'];
+}
+
+/** Whether a log that merges must be rewritten all the same. */
+export function hasEdits({ insertions, omitted, ambiguousCommits }: MetadataEdits): boolean {
+  return insertions.length + omitted.length + ambiguousCommits.size > 0;
+}
+
+/**
+ * A group with a new log, in terms above all old ones. Only the elections that raise the machine version remain.
+ *
+ * @param edits `null` for a group without topics, which just keeps its survivors.
+ * @throws RefusedError `ERAFT`
+ */
+export function rewrittenGroup(
+  remains: Remains,
+  edits: InferredMetadata | null,
+  now: bigint,
+): RebuiltGroup {
+  const { group, chosen: members, histories, pieces, versions, model } = remains;
+  const obstacle = groupObstacle(remains);
+  if (obstacle || !model) throw obstacle ?? new RangeError(`${group} has no configuration`);
+  const elections = [{ index: 0, version: 0 }, ...versions].map(({ index, version }) => ({
+    index,
+    bytes: electionEntry(version, now),
+    isElection: true,
+  }));
+  const commands = (edits?.insertions ?? []).map(({ index, time, name, args }) => ({
+    index,
+    bytes: commandEntry([name, ...args.map((arg) => arg ?? null)], time),
+    isElection: false,
+  }));
+  const omitted = new Set([
+    ...[...electionsIn(pieces), ...(edits?.omitted ?? []), ...(edits?.refused ?? [])].map(
+      ({ index }) => index,
+    ),
+    ...[...(edits?.ambiguousCommits ?? [])].flatMap((shape) => edits?.commits.get(shape) ?? []),
+  ]);
+  const insertions = [...elections, ...commands].sort((a, b) => a.index - b.index);
+  const oldTerms = histories
+    .flat()
+    .flatMap(({ term, log }) => [term, ...log.runs.slice(-1).map((run) => run.term)]);
+  const firstTerm = 1 + Math.max(0, ...oldTerms);
+  const lastIndex =
+    sumOf(pieces, ({ first, last }) => last - first + 1) - omitted.size + insertions.length;
+  const rebuilt = withSummary(
+    {
+      ...{
+        group,
+        members,
+        pieces,
+        model,
+        snapshot: null,
+        lastIndex,
+        applied: lastIndex,
+        committed: lastIndex,
+      },
+      term: firstTerm + elections.length,
+      voters: model.config.voters.toSorted(),
+      survivors: nodesOf(pieces.map(({ member }) => member)),
+      rewrite: { firstTerm, insertions, omitted },
+    },
+    remains,
+  );
+  const { gaps: ends, report } = remains;
+  const end = itemAt(ends, ends.length - 1);
+  // An insertion at the end shows that the log went on.
+  const wentOn = commands.at(-1)?.index === end && report.gaps.at(-1)?.first !== end;
+  const gaps = wentOn ? [...report.gaps, { first: end, last: null }] : report.gaps;
+  const salvage = { ...report, gaps, ...(edits ? describeEdits(edits) : NO_EDITS) };
+  return { ...rebuilt, summary: { ...rebuilt.summary, salvage } };
+}
+
+function describeEdits({ insertions, omitted, ambiguousCommits, commits }: InferredMetadata) {
+  const consumers = groupBy(
+    [...ambiguousCommits],
+    ({ group, topic }) => `${topic}/${group}`,
+  ).values();
+  return {
+    inserted: insertions.map(({ name, subject, topic }) => ({ command: name, subject, topic })),
+    omitted: omitted.map(({ index, name, topic }) => ({
+      index,
+      command: name,
+      topic: String(topic),
+    })),
+    omittedCommits: [...consumers].map((shapes) => {
+      const { group, topic } = itemAt(shapes, 0);
+      return { group, topic, commits: shapes.flatMap((shape) => commits.get(shape) ?? []).length };
+    }),
+  };
+}

@@ -1,0 +1,260 @@
+/*
+ * Salvages the log of the metadata group. The surviving commands stay in order. A command is inserted only if
+ * later commands or the log directories prove that it was lost. See docs/internals/raft-salvage.md.
+ */
+import { itemAt } from '../../basics/lists.js';
+import { elementsOf, pairsOf, textOf, unsignedOf } from '../../format/raft/term-access.js';
+import { Copies } from './copies.js';
+import { Draft, type Insertion } from './draft.js';
+import type { ByNode, CopyEvidence } from './evidence.js';
+import { findRangeHistory, type RangeChange, type RangeHistory } from './range-history.js';
+import { refuseSalvage, refuseSegment } from './refusal.js';
+import { SegmentInference, type Losses, type Verdict } from './segments.js';
+import { RANGE_COMMANDS, seqOf, type Command, type CommitShape } from './survivors.js';
+import {
+  commandsOf,
+  firstUseOf,
+  keyBitsOf,
+  rangeOf,
+  startOf,
+  type RangeTrace,
+  type TopicTrace,
+  type Traces,
+} from './traces.js';
+
+export interface SalvageInputs extends Losses {
+  readonly commands: readonly Command[];
+  readonly traces: Traces;
+  readonly evidence: ByNode<CopyEvidence>;
+  /** From each index on, the group has at least this machine version. Ascending. */
+  readonly versions: readonly { readonly index: number; readonly version: number }[];
+  /** The time of the insertions at the end, in epoch milliseconds. */
+  readonly now: bigint;
+}
+
+export interface MetadataEdits {
+  readonly insertions: readonly Insertion[];
+  /** Survivors that the server may have accepted, but that contradict the directories. */
+  readonly omitted: readonly Command[];
+  /** Survivors without any effect. They are left out too, so that every release replays the log alike. */
+  readonly refused: readonly Command[];
+  /** Commits whose positions depend on a lost split or merge. */
+  readonly ambiguousCommits: ReadonlySet<CommitShape>;
+}
+
+/** @throws RefusedError `ERAFT` if the result would be a guess, or would leave a directory unlisted. */
+export function salvageMetadata(inputs: SalvageInputs): MetadataEdits {
+  return new MetadataSalvage(inputs).run();
+}
+
+interface TopicPlan extends Pick<RangeHistory, 'isUnambiguous'> {
+  /** The changes that have yet to be made, in order. */
+  readonly pending: RangeChange[];
+}
+
+class MetadataSalvage {
+  readonly #inputs: SalvageInputs;
+  readonly #draft: Draft;
+  readonly #copies: Copies;
+  readonly #segments: SegmentInference;
+  readonly #plans = new Map<TopicTrace, TopicPlan>();
+  readonly #ambiguousCommits = new Set<CommitShape>();
+  readonly #firstGap: number;
+  /** The keys of the ranges that existed before the first gap. */
+  #certainRanges: ReadonlySet<string> | null = null;
+
+  constructor(inputs: SalvageInputs) {
+    this.#inputs = inputs;
+    this.#firstGap = itemAt(inputs.gaps, 0);
+    this.#draft = new Draft(inputs.now);
+    this.#copies = new Copies(inputs.evidence);
+    this.#segments = new SegmentInference(this.#draft, this.#copies, inputs);
+    for (const topic of inputs.traces.topics.values()) this.#plans.set(topic, this.#planOf(topic));
+  }
+
+  run(): MetadataEdits {
+    const { commands, gaps, now } = this.#inputs;
+    const left: Record<Exclude<Verdict, 'keep'>, Command[]> = { omit: [], refused: [] };
+    for (const command of commands) {
+      this.#moveTo(command.index, command.time ?? now);
+      const verdict = this.#process(command);
+      if (verdict !== 'keep') left[verdict].push(command);
+    }
+    this.#moveTo(itemAt(gaps, gaps.length - 1), now);
+    this.#finish();
+    const { insertions } = this.#draft;
+    return {
+      insertions,
+      omitted: left.omit,
+      refused: left.refused,
+      ambiguousCommits: this.#ambiguousCommits,
+    };
+  }
+
+  #moveTo(index: number, time: bigint): void {
+    const draft = this.#draft;
+    if (index > this.#firstGap) this.#certainRanges ??= new Set(draft.state.ranges.keys());
+    draft.version =
+      this.#inputs.versions.findLast((one) => one.index <= index)?.version ?? draft.version;
+    draft.index = index;
+    draft.time = time;
+  }
+
+  #planOf(topic: TopicTrace): TopicPlan {
+    const used = [...topic.ranges.values()].filter(({ proven }) => proven.length > 0);
+    const ranges = used.map((range) => {
+      const writes = range.proven.flatMap((one) => commandsOf(one, 'register_segment').slice(0, 1));
+      const lastWrite = writes.reduce((last, { index }) => Math.max(last, index), 0);
+      return [
+        range.seq,
+        { firstUse: firstUseOf(range), lastWrite, keys: this.#copies.keysOf(range) },
+      ] as const;
+    });
+    const changes = topic.changes.flatMap(({ index, args }) => {
+      const parents = args.flatMap((id) =>
+        textOf(elementsOf(id)[0]) === topic.name ? (seqOf(id) ?? []) : [],
+      );
+      const isDoubtful = parents.some((seq) => {
+        const last = topic.ranges.get(seq)?.proven.at(-1);
+        return (
+          last !== undefined && commandsOf(last, 'seal_segment').every((seal) => seal.index > index)
+        );
+      });
+      return parents.length === args.length ? { index, parents, isDoubtful } : [];
+    });
+    const { gaps } = this.#inputs;
+    const history = findRangeHistory({
+      keyBits: keyBitsOf(topic),
+      gaps,
+      changes,
+      ranges: new Map(ranges),
+    });
+    if (!history)
+      throw refuseSalvage(
+        `no history of splits and merges was found that fits the keys of topic ${topic.name}`,
+      );
+    return { ...history, pending: [...history.changes] };
+  }
+
+  #pendingOf(topic: TopicTrace): RangeChange[] {
+    return this.#plans.get(topic)?.pending ?? [];
+  }
+
+  /** Inserts what a survivor needs, and applies it unless it must be left out. */
+  #process(command: Command): Verdict {
+    const { traces, lastSure } = this.#inputs;
+    const { name, index } = command;
+    const topic =
+      traces.isCurrent(command) && command.topic !== null && traces.topics.get(command.topic);
+    const isDoubtful = index > Math.min(this.#firstGap, lastSure);
+    const segment = topic ? traces.segments.get(command) : undefined;
+    if (segment) {
+      if (isDoubtful && segment.rank !== null) this.#reach(segment.range, true);
+      const verdict = isDoubtful ? this.#segments.prepare(command, segment) : 'keep';
+      return verdict === 'keep' && !this.#segments.apply(command, segment) ? 'refused' : verdict;
+    }
+    if (topic && RANGE_COMMANDS.includes(name)) {
+      if (!this.#prepareChange(topic, index)) return 'refused';
+    } else if (topic && isDoubtful && name !== 'create_topic') this.#prepareOther(command, topic);
+    this.#draft.apply(command);
+    return 'keep';
+  }
+
+  #prepareChange(topic: TopicTrace, index: number): boolean {
+    const pending = this.#pendingOf(topic);
+    if (!pending.some((change) => change.index === index && !change.isLost)) return false;
+    this.#create(topic, true);
+    while (pending[0]?.isLost) this.#insertChange(topic);
+    this.#retireParents(topic);
+    return true;
+  }
+
+  #prepareOther({ name, args, commit }: Command, topic: TopicTrace): void {
+    this.#create(topic, false);
+    const purges = name === 'set_range_starts' ? (pairsOf(args[1]) ?? []) : [];
+    for (const [id, term] of purges) {
+      const [seq, offset] = [seqOf(id), unsignedOf(term)];
+      const range = seq === null ? null : rangeOf(topic, seq);
+      if (!range || offset === null || !this.#reach(range, false)) continue;
+      const rank = range.proven.findLastIndex((segment) => (startOf(segment) ?? -1n) < offset);
+      this.#segments.catchUp(range, rank + 1);
+    }
+    for (const { range: seq, source } of commit?.positions ?? []) {
+      const range = rangeOf(topic, seq);
+      this.#reach(range, false);
+      const isCertain =
+        source === null || seq === 0 || this.#certainRanges?.has(range.key) === true;
+      if (commit && !isCertain && !this.#plans.get(topic)?.isUnambiguous(seq, source))
+        this.#ambiguousCommits.add(commit);
+    }
+  }
+
+  /**
+   * Creates a missing topic that has segments.
+   *
+   * @param isNeeded `false` for a command that may simply precede a surviving creation, such as a commit.
+   */
+  #create(topic: TopicTrace, isNeeded: boolean): void {
+    const { name, ranges, createdBits } = topic;
+    if (this.#draft.state.topics.has(name) || (!isNeeded && createdBits !== null)) return;
+    if ([...ranges.values()].some(({ proven }) => proven.length > 0))
+      this.#draft.insert(name, name, 'create_topic', [{ text: name }, BigInt(keyBitsOf(topic))]);
+  }
+
+  /** Inserts the lost splits and merges that lead to a range. Returns whether it then exists. */
+  #reach(range: RangeTrace, isNeeded: boolean): boolean {
+    const [draft, { topic }] = [this.#draft, range];
+    this.#create(topic, isNeeded);
+    const isDue = ([next]: readonly RangeChange[]): boolean =>
+      next?.isLost === true && next.index <= draft.index;
+    while (!draft.has(range) && draft.state.topics.has(topic.name) && isDue(this.#pendingOf(topic)))
+      this.#insertChange(topic);
+    return draft.has(range);
+  }
+
+  /** Takes the next change of the plan, and returns its parents. */
+  #retireParents(topic: TopicTrace): RangeTrace[] {
+    const parents =
+      this.#pendingOf(topic)
+        .shift()
+        ?.parents.map((seq) => rangeOf(topic, seq)) ?? [];
+    for (const range of parents) this.#segments.retire(range);
+    return parents;
+  }
+
+  #insertChange(topic: TopicTrace): void {
+    const parents = this.#retireParents(topic);
+    this.#draft.insert(
+      topic.name,
+      parents.map(({ seq }) => `${topic.name}-r${seq}`).join(' and '),
+      parents.length === 1 ? 'split_range' : 'merge_ranges',
+      parents.map(({ id }) => id),
+    );
+  }
+
+  /** Appends what only the directories show, and then checks each of them. */
+  #finish(): void {
+    const [{ traces }, segments, copies] = [this.#inputs, this.#segments, this.#copies];
+    for (const topic of this.#plans.keys()) {
+      this.#create(topic, true);
+      while (this.#pendingOf(topic).length > 0) this.#insertChange(topic);
+    }
+    const ranges = traces.ranges().filter(({ proven }) => proven.length > 0);
+    for (const range of ranges) segments.catchUp(range);
+    for (const range of ranges) segments.expire(range, true);
+    for (const segment of traces.stored.values()) {
+      const [listed, deletedAt] = [this.#draft.listed(segment), segments.deleted.get(segment)];
+      if (!listed) {
+        if (deletedAt === undefined) throw refuseSegment(segment.name, 'cannot be listed');
+        if (copies.isNewerThan(segment, deletedAt))
+          throw refuseSegment(segment.name, 'has records that are newer than its deletion');
+        continue;
+      }
+      const { startOffset, seal, replicas } = listed;
+      const end = seal ? startOffset + seal.length : (copies.longestEnd(segment) ?? startOffset);
+      if (seal && !copies.sizeFits(segment, { end, bytes: seal.byteSize }))
+        throw refuseSegment(segment.name, 'has another size than its seal');
+      segments.coverCopies(segment, replicas, end);
+    }
+  }
+}

@@ -1,0 +1,267 @@
+/* Decides which surviving segment commands to keep, and inserts the registrations, seals and deletions that were lost. */
+import { larger, smaller } from '../../basics/bigints.js';
+import type { Arguments } from '../../control-plane/raft/commands.js';
+import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
+import { unsignedOf } from '../../format/raft/term-access.js';
+import type { Copies } from './copies.js';
+import type { Draft } from './draft.js';
+import { refuseSalvage, refuseSegment } from './refusal.js';
+import type { Command } from './survivors.js';
+import {
+  commandsOf,
+  segmentOf,
+  startOf,
+  successorOf,
+  type RangeTrace,
+  type SegmentTrace,
+} from './traces.js';
+
+export interface Losses {
+  /** The first missing index of each gap, ascending. The last one is the end of the log. */
+  readonly gaps: readonly number[];
+  /** Later entries may never have been committed. */
+  readonly lastSure: number;
+  /** Entries are known or likely to be missing at the end of the log. */
+  readonly isTailLost: boolean;
+}
+
+/** `refused`: the server refused the command too. `omit`: the server may have accepted it. */
+export type Verdict = 'keep' | 'omit' | 'refused';
+
+interface RangeProgress {
+  active: SegmentTrace | null;
+  /** The proven segments before this rank are registered. */
+  next: number;
+  newestDeleted: number;
+  replicas: number | null;
+}
+
+export class SegmentInference {
+  /** When each deleted segment was deleted. */
+  readonly deleted = new Map<SegmentTrace, bigint>();
+  readonly #draft: Draft;
+  readonly #copies: Copies;
+  readonly #losses: Losses;
+  readonly #progress = new Map<RangeTrace, RangeProgress>();
+  readonly #registered = new Set<SegmentTrace>();
+  /** The index of each surviving seal that was kept. */
+  readonly #sealedAt = new Map<SegmentTrace, number>();
+  #replicas: number | null = null;
+
+  constructor(draft: Draft, copies: Copies, losses: Losses) {
+    this.#draft = draft;
+    this.#copies = copies;
+    this.#losses = losses;
+  }
+
+  /** Inserts what a survivor needs, if it follows a gap or may never have been committed. */
+  prepare(command: Command, segment: SegmentTrace): Verdict {
+    const { name, index, args } = command;
+    const { range, rank } = segment;
+    if (rank === null) {
+      if (range.proven.every((one) => this.#registered.has(one))) return 'keep';
+      return this.#progressOf(range).active ? 'refused' : 'omit';
+    }
+    const registrations = commandsOf(segment, 'register_segment');
+    if (name === 'register_segment') {
+      const start = startOf(segment);
+      if (this.#registered.has(segment)) return 'keep';
+      if (args[3] !== start) return 'omit';
+      this.catchUp(range, rank);
+      // Otherwise this attempt may have been refused, and a retry follows.
+      if (registrations.at(-1) === command) this.#makeRoom(segment, start);
+      return 'keep';
+    }
+    this.catchUp(range, rank + 1);
+    const { gaps, lastSure } = this.#losses;
+    const since = registrations[0]?.index ?? -1;
+    const isDoubtful = index > lastSure || gaps.some((gap) => since < gap && gap < index);
+    if (this.#progressOf(range).active !== segment || !isDoubtful) return 'keep';
+    // The server refuses to delete an active segment, and the newest one on disk may still be that.
+    if (name === 'delete_segment' && (segment.diskStart === null || successorOf(segment)))
+      this.#seal(segment, null);
+    return name !== 'seal_segment' || this.#sealFits(segment, command) ? 'keep' : 'omit';
+  }
+
+  /** Applies a survivor. Returns `false` if the state machine refuses it. */
+  apply(command: Command, segment: SegmentTrace): boolean {
+    const isAccepted = this.#track(segment, () => this.#draft.apply(command));
+    if (isAccepted && command.name === 'seal_segment') this.#sealedAt.set(segment, command.index);
+    return isAccepted;
+  }
+
+  /** Registers the proven segments of a range up to a rank. */
+  catchUp(range: RangeTrace, until = range.proven.length): void {
+    const progress = this.#progressOf(range);
+    for (const segment of range.proven.slice(progress.next, until)) {
+      progress.next++;
+      if (this.#registered.has(segment)) continue;
+      const start = startOf(segment);
+      this.#makeRoom(segment, start);
+      // A range without segments starts at offset 0.
+      this.#register(segment, start ?? this.#draft.endOf(range) ?? BigInt(0));
+    }
+  }
+
+  /** Registers and seals every segment of a range that is about to be split or merged. */
+  retire(range: RangeTrace): void {
+    this.catchUp(range);
+    const { active } = this.#progressOf(range);
+    if (active) this.#seal(active, null);
+  }
+
+  /**
+   * Inserts lost deletions of a range's oldest segments. A later deletion proves one. At the end of the log, so
+   * does the lack of a directory on every replica.
+   */
+  expire(range: RangeTrace, isAtEnd: boolean): void {
+    const { segments = [], topic } = this.#draft.state.ranges.get(range.key) ?? {};
+    if (topic?.isHeld !== false) return;
+    const { newestDeleted } = this.#progressOf(range);
+    for (const { seq, seal, replicas } of [...segments].sort(
+      (a, b) => Number(a.seq) - Number(b.seq),
+    )) {
+      const segment = segmentOf(range, Number(seq));
+      const isGone = isAtEnd && segment.diskStart === null && this.#copies.haveVolumes(replicas);
+      if (!seal || !this.#isLossAfterSeal(segment) || !(isGone || segment.seq < newestDeleted))
+        return;
+      this.#insert(segment, 'delete_segment', [segment.id]);
+    }
+  }
+
+  /** Inserts a lost replica change if only other nodes have some of the records. */
+  coverCopies(segment: SegmentTrace, members: readonly string[], end: bigint): void {
+    const replicas = this.#copies.betterReplicas(segment, members, end);
+    if (replicas) this.#insert(segment, 'set_segment_replicas', [segment.id, replicas]);
+  }
+
+  #isLossAfterSeal(segment: SegmentTrace): boolean {
+    const { gaps, isTailLost } = this.#losses;
+    const sealedAt = this.#sealedAt.get(segment);
+    // An insertion at the end proves that the tail was lost.
+    const provesTail = this.#draft.lastAddition === gaps.at(-1);
+    return sealedAt === undefined || isTailLost || provesTail || sealedAt < Number(gaps.at(-2));
+  }
+
+  /** Makes the range end at `start`, with no active segment. */
+  #makeRoom(segment: SegmentTrace, start: bigint | null): void {
+    const [{ range }, draft] = [segment, this.#draft];
+    const { active } = this.#progressOf(range);
+    if (active) this.#seal(active, start);
+    if (start === null) return;
+    if ((draft.endOf(range) ?? start) < start) this.expire(range, false);
+    const end = draft.endOf(range) ?? start;
+    if (end >= start) return;
+    // Whole segments are missing. One segment without copies stands for them, so that they are an ordinary loss.
+    const listed = [...(draft.state.ranges.get(range.key)?.segments ?? [])];
+    const filler = segmentOf(
+      range,
+      1 + listed.reduce((last, { seq }) => Math.max(last, Number(seq)), 0),
+    );
+    if (filler.seq >= segment.seq || this.#registered.has(filler))
+      throw refuseSegment(segment.name, 'does not continue its range');
+    this.#register(filler, end);
+    this.#seal(filler, start);
+  }
+
+  #register(segment: SegmentTrace, start: bigint): void {
+    const { range, id } = segment;
+    if (this.#copies.isBatch(segment)) throw batchRefusal(segment, 'registration');
+    const size = this.#progressOf(range).replicas ?? this.#replicas;
+    this.#insert(segment, 'register_segment', [
+      range.id,
+      id,
+      this.#copies.replicasOf(segment, size),
+      start,
+    ]);
+  }
+
+  /** Inserts a seal: a later survivor that fits, else at the successor's start, else at the end of the longest copy. */
+  #seal(segment: SegmentTrace, nextStart: bigint | null): void {
+    const draft = this.#draft;
+    const later = commandsOf(segment, 'seal_segment').find(
+      (seal) => seal.index > draft.index && this.#sealFits(segment, seal),
+    );
+    if (later) return this.#insert(segment, 'seal_segment', later.args);
+    const { startOffset: start, isBatch } = this.#listed(segment);
+    if (isBatch) throw batchRefusal(segment, 'seal');
+    const next = successorOf(segment);
+    const limit = nextStart ?? (next ? startOf(next) : null);
+    const longest = larger(start, this.#copies.longestEnd(segment) ?? start);
+    const isBeforeHole = segment.diskStart !== null && next && next.seq > segment.seq + 1;
+    const end = limit === null ? longest : isBeforeHole ? smaller(longest, limit) : limit;
+    if (end < start) throw refuseSegment(segment.name, 'starts after its successor');
+    const known = this.#copies.extentBelow(segment, start, end);
+    // The placeholders of `--fill-lost` then reach the sealed size exactly.
+    const bytes = known.bytes + BigInt(MIN_FRAME_BYTES) * (end - known.end);
+    this.#insert(segment, 'seal_segment', [segment.id, end - start, bytes, draft.time]);
+  }
+
+  /** Whether the directories agree with a surviving seal. If not, it was refused or never committed. */
+  #sealFits(segment: SegmentTrace, { index, args }: Command): boolean {
+    const { startOffset, replicas } = this.#listed(segment);
+    const [length, bytes] = [unsignedOf(args[1]), unsignedOf(args[2])];
+    if (length === null || bytes === null) return false;
+    const [end, next] = [startOffset + length, successorOf(segment)];
+    if (!this.#copies.sizeFits(segment, { end, bytes })) return false;
+    const nextStart = next ? startOf(next) : null;
+    if (next && nextStart !== null)
+      return end === nextStart || (end < nextStart && next.seq > segment.seq + 1);
+    return (
+      index <= this.#losses.lastSure ||
+      2 * this.#copies.countLonger(segment, end) <= replicas.length
+    );
+  }
+
+  #listed(segment: SegmentTrace) {
+    const state = this.#draft.listed(segment);
+    if (!state) throw new RangeError(`${segment.name} is not listed`);
+    return state;
+  }
+
+  #insert(segment: SegmentTrace, name: string, args: Arguments): void {
+    const insert = () => this.#draft.insert(segment.range.topic.name, segment.name, name, args);
+    if (!this.#track(segment, insert))
+      throw refuseSegment(
+        segment.name,
+        `needs a ${name} command that contradicts the surviving log`,
+      );
+  }
+
+  /** Runs a command on a segment, and returns whether it had any effect. */
+  #track(segment: SegmentTrace, run: () => void): boolean {
+    const [draft, progress] = [this.#draft, this.#progressOf(segment.range)];
+    const before = draft.listed(segment);
+    const replicas = before?.replicas;
+    run();
+    const after = draft.listed(segment);
+    if (after === before && after?.replicas === replicas) return false;
+    if (!after) {
+      this.deleted.set(segment, draft.time);
+      progress.newestDeleted = Math.max(progress.newestDeleted, segment.seq);
+      return true;
+    }
+    this.#registered.add(segment);
+    this.#replicas = progress.replicas = after.replicas.length;
+    if (!after.seal) progress.active = segment;
+    else if (progress.active === segment) progress.active = null;
+    return true;
+  }
+
+  #progressOf(range: RangeTrace): RangeProgress {
+    const progress = this.#progress.get(range) ?? {
+      active: null,
+      next: 0,
+      newestDeleted: -1,
+      replicas: null,
+    };
+    this.#progress.set(range, progress);
+    return progress;
+  }
+}
+
+function batchRefusal({ name }: SegmentTrace, command: string): Error {
+  return refuseSalvage(
+    `the ${command} of ${name} is lost, and cannot be inferred for a segment of batches`,
+  );
+}

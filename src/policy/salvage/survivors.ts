@@ -1,0 +1,136 @@
+/*
+ * The surviving commands of the metadata group. Most entries are offset commits, so only their indexes are
+ * kept, by shape. Memory otherwise depends on the number of segments.
+ */
+import { addTo } from '../../basics/lists.js';
+import { COMMANDS, IGNORED_COMMANDS, type Arguments } from '../../control-plane/raft/commands.js';
+import { CommitReader } from '../../control-plane/raft/commit-reader.js';
+import {
+  elementsOf,
+  entryTime,
+  textOf,
+  unsignedOf,
+  type MaybeTerm,
+} from '../../format/raft/term-access.js';
+import { RaftFormatError, TermReader } from '../../format/raft/term.js';
+import { refuseSalvage } from './refusal.js';
+
+export interface Command {
+  readonly index: number;
+  readonly time: bigint | null;
+  readonly name: string;
+  readonly args: Arguments;
+  /** `null` if the command concerns no topic, or is malformed. */
+  readonly topic: string | null;
+  /** Set for offset commits. Only the first of each shape after another command or a gap is listed. */
+  readonly commit?: CommitShape;
+}
+
+/** The commits of one group that name the same ranges and sources. They are all kept, or all omitted. */
+export interface CommitShape {
+  readonly group: string;
+  readonly topic: string;
+  /** `source` is `null` for a position at the start of the range. */
+  readonly positions: readonly { readonly range: number; readonly source: number | null }[];
+}
+
+export const SEGMENT_COMMANDS = [
+  'register_segment',
+  'seal_segment',
+  'delete_segment',
+  'set_segment_replicas',
+];
+export const RANGE_COMMANDS = ['split_range', 'merge_ranges'];
+const MIGRATIONS = ['begin_migration', 'extract_topic', 'insert_topic'];
+
+/** The number in a range's or segment's ID; `null` if the term is no such ID. */
+export function seqOf(id: MaybeTerm): number | null {
+  const elements = elementsOf(id);
+  const seq = elements.length === 2 ? unsignedOf(elements[1]) : null;
+  return seq !== null && seq <= Number.MAX_SAFE_INTEGER ? Number(seq) : null;
+}
+
+export function segmentIdOf({ name, args }: Pick<Command, 'name' | 'args'>): MaybeTerm {
+  return args[name === 'register_segment' ? 1 : 0];
+}
+
+function topicOf(command: Pick<Command, 'name' | 'args'>): string | null {
+  const { name, args } = command;
+  if (name === 'define_policy') return null;
+  if (name === 'open_group') return textOf(args[1]);
+  const range = SEGMENT_COMMANDS.includes(name) ? elementsOf(segmentIdOf(command))[0] : args[0];
+  return textOf(elementsOf(range)[0] ?? range);
+}
+
+export class Survivors {
+  /** In order. */
+  readonly commands: Command[] = [];
+  /** The indexes of the commits after the first gap. */
+  readonly commits = new Map<CommitShape, number[]>();
+  readonly #reader = new CommitReader(seqOf);
+  readonly #shapes = new Map<string, CommitShape>();
+  readonly #listed = new Set<CommitShape>();
+  #next = 1;
+  #isAfterGap = false;
+
+  /** Takes the entries in order. @throws RefusedError `ERAFT` for a command whose effect is not known. */
+  add(index: number, bytes: Buffer): void {
+    if (index !== this.#next) {
+      this.#isAfterGap = true;
+      this.#listed.clear();
+    }
+    this.#next = index + 1;
+    try {
+      const reader = new TermReader(bytes);
+      if (!reader.enterTuple('$usr')) return;
+      reader.skip();
+      const start = reader.position;
+      if (this.#addCommit(index, bytes, reader)) return;
+      reader.rewind(start);
+      this.#addCommand(index, bytes, elementsOf(reader.read()));
+    } catch (error) {
+      if (!(error instanceof RaftFormatError)) throw error;
+      throw refuseSalvage(`entry ${index} cannot be decoded: ${error.message}`);
+    }
+  }
+
+  #addCommit(index: number, bytes: Buffer, reader: TermReader): boolean {
+    const commit = this.#reader.read(reader);
+    if (!commit || !this.#isAfterGap) return commit !== null;
+    const { group, topic, cursors } = commit;
+    let key = `${topic}/${group}/`;
+    for (const { key: range, cursor } of cursors) key += `${range}:${cursor?.source},`;
+    let shape = this.#shapes.get(key);
+    if (!shape) {
+      const positions = cursors.flatMap(({ key: range, cursor }) =>
+        range === null ? [] : { range, source: cursor && cursor.source },
+      );
+      this.#shapes.set(key, (shape = { group, topic, positions }));
+    }
+    addTo(this.commits, shape, index);
+    if (this.#listed.has(shape)) return true;
+    this.#listed.add(shape);
+    const time = entryTime(bytes);
+    this.commands.push({ index, time, name: 'commit_offset', args: [], topic, commit: shape });
+    return true;
+  }
+
+  #addCommand(index: number, bytes: Buffer, [head, ...args]: Arguments): void {
+    const name = typeof head === 'string' ? head : '';
+    if (MIGRATIONS.includes(name))
+      throw refuseSalvage(`entry ${index} moves a topic between the groups of a sharded cluster`);
+    if (!COMMANDS[`${name}/${args.length}`] && ![...IGNORED_COMMANDS, 'open_group'].includes(name))
+      throw refuseSalvage(
+        `entry ${index} is an unknown command`,
+        'Upgrade malachi, or restore ra/ from a backup',
+      );
+    this.#listed.clear();
+    this.commands.push({
+      index,
+      time: entryTime(bytes),
+      name,
+      args,
+      topic: topicOf({ name, args }),
+    });
+  }
+}

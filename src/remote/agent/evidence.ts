@@ -1,0 +1,31 @@
+/* What a node's copies prove about the metadata, for `--salvage-raft`. */
+import { clusterOf } from '../../engine/cluster/one-cluster.js';
+import { listCopyFiles } from '../../engine/copies/copy-files.js';
+import { RootListing } from '../../engine/copies/root-listing.js';
+import { StorageError } from '../../errors.js';
+import { isShardName } from '../../format/layout/names.js';
+import type { Requests, Responses } from '../messages.js';
+import type { Agent } from './agent.js';
+import { resolveRoot } from './root-state.js';
+
+/** @throws StorageError if anything cannot be listed, because the salvaged metadata would then omit it. */
+export async function listCopies(agent: Agent): Promise<Responses['copies']> {
+  const { disk, target } = agent;
+  const root = resolveRoot(agent);
+  const listing = await RootListing.of(disk, root, target);
+  const problem = listing.complete ? undefined : listing.problems.at(-1);
+  if (problem) throw new StorageError(problem.code, problem.path, problem.message);
+  const copies = [...listing.segments()].flatMap((segment) => {
+    const [first] = listCopyFiles(disk, listing.directoryOf(segment)).logFiles;
+    return first ? { segment, start: first.baseOffset } : [];
+  });
+  const hasShards = disk.readDirectory(root).some(({ name }) => isShardName(name));
+  return { clusterName: clusterOf(disk, root), hasShards, copies };
+}
+
+export function readEvidence(
+  _: Agent,
+  { queries }: Requests['evidence'],
+): Promise<Responses['evidence']> {
+  throw new Error(`TODO ${queries.length}`);
+}
