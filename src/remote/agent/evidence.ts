@@ -2,8 +2,11 @@
 import { clusterOf } from '../../engine/cluster/one-cluster.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
+import { readCopyEvidence } from '../../engine/reading/copy-evidence.js';
+import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { StorageError } from '../../errors.js';
 import { isShardName } from '../../format/layout/names.js';
+import type { CopyEvidence } from '../../policy/salvage/evidence.js';
 import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
 import { resolveRoot } from './root-state.js';
@@ -23,9 +26,23 @@ export async function listCopies(agent: Agent): Promise<Responses['copies']> {
   return { clusterName: clusterOf(disk, root), hasShards, copies };
 }
 
-export function readEvidence(
-  _: Agent,
+/** Omits the segments that have no log file on this node. @throws StorageError if a read fails. */
+export async function readEvidence(
+  agent: Agent,
   { queries }: Requests['evidence'],
 ): Promise<Responses['evidence']> {
-  throw new Error(`TODO ${queries.length}`);
+  const { disk } = agent;
+  const listing = await RootListing.of(disk, resolveRoot(agent), agent.target);
+  const copies: CopyEvidence[] = [];
+  for (const query of queries) {
+    if (!listing.has(query.segment)) continue;
+    const { logFiles } = listCopyFiles(disk, listing.directoryOf(query.segment));
+    let reportedBytes = 0;
+    const copy = await runCooperatively(readCopyEvidence(disk, logFiles, query), (bytes) => {
+      agent.advance(Math.max(0, bytes - reportedBytes));
+      reportedBytes = Math.max(reportedBytes, bytes);
+    });
+    if (copy) copies.push(copy);
+  }
+  return copies;
 }

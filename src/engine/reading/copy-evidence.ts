@@ -1,0 +1,222 @@
+/* Reads what one copy proves about its segment's metadata: offsets, sizes, age and key positions. */
+import type { Interruptible } from '../../basics/interruptible.js';
+import { sumOf } from '../../basics/lists.js';
+import type { Disk } from '../../disk/disk.js';
+import { keyPosition } from '../../format/digest/key-position.js';
+import { formatOf } from '../../format/frame-format.js';
+import { DamagedRecords } from '../../format/frame/damaged-record.js';
+import { readU32, readU64 } from '../../format/frame/frame-header.js';
+import {
+  FLAG_HAS_KEY,
+  FRAME_HEADER_BYTES,
+  KEY_LENGTH_AT,
+  MIN_FRAME_BYTES,
+  TIMESTAMP_AT,
+} from '../../format/frame/frame.js';
+import { isUnfinished } from '../../format/frame/rotted-record.js';
+import { isPlaceholderFrame, PLACEHOLDER_PREFIX_BYTES } from '../../format/healing/placeholder.js';
+import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
+import { BufferedSource } from '../../format/scan/buffered-source.js';
+import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
+import { isDamage } from '../../format/scan/tail.js';
+import { mapPositions } from '../../format/scan/walk.js';
+import { writtenEnd } from '../../format/scan/written-end.js';
+import { withFileSteps } from '../../disk/file-source.js';
+import type { Run } from '../../policy/runs/catalogue.js';
+import { scanRuns } from '../../policy/runs/scan-runs.js';
+import type { CopyEvidence, CopyQuery, Extent } from '../../policy/salvage/evidence.js';
+import type { LogFile } from '../copies/copy-files.js';
+import { withLogFile } from './scan-log-file.js';
+
+const KEY_AT = FRAME_HEADER_BYTES + KEY_LENGTH_AT + 4;
+const FLAGS_AT = FRAME_HEADER_BYTES + KEY_LENGTH_AT - 1;
+const RECORDS_PER_STEP = 4096;
+
+/**
+ * Answers a query for one copy. Yields the number of stored bytes read so far.
+ * @returns `null` if the copy has no log file.
+ * @throws StorageError if a file cannot be read.
+ */
+export function* readCopyEvidence(
+  disk: Disk,
+  files: readonly Pick<LogFile, 'path' | 'baseOffset'>[],
+  query: CopyQuery,
+): Interruptible<CopyEvidence | null> {
+  const [first] = files;
+  if (!first) return null;
+  const tally = new Tally(query, first.baseOffset);
+  const { seal, keyBits } = query;
+  if (seal && keyBits === null && seal.end >= first.baseOffset) {
+    const bytes = sumOf(files, ({ path }) => disk.stat(path).size);
+    if (BigInt(bytes) === seal.bytes && !(yield* withFileSteps(disk, first.path, hasBatches))) {
+      const { segment } = query;
+      const start = first.baseOffset;
+      const offsets = seal.end > start ? [{ first: start, last: seal.end - 1n }] : [];
+      const unread = { isBatch: false, earliest: null, keys: null };
+      return { segment, start, end: seal.end, offsets, extents: [seal], ...unread };
+    }
+  }
+  let doneBytes = 0;
+  for (const { path, baseOffset } of files)
+    doneBytes += yield* withLogFile(disk, path, function* (source, kernel) {
+      yield* mapPositions(readFile(source, kernel, baseOffset, tally), (at) => doneBytes + at);
+      return source.size;
+    });
+  return tally.evidence();
+}
+
+function* hasBatches(source: ByteSource): Interruptible<boolean> {
+  yield 0;
+  return formatOf(source).name === 'batch';
+}
+
+function* readFile(
+  source: ByteSource,
+  kernel: FrameKernel,
+  baseOffset: bigint,
+  tally: Tally,
+): Interruptible<void> {
+  const format = formatOf(source);
+  const scan = yield* scanRuns(source, kernel, { number: 0, baseOffset, format });
+  const { view } = scan;
+  const damaged = new DamagedRecords(view);
+  const before = tally.beginFile(baseOffset, format.name === 'batch');
+  let position = 0;
+  let next = baseOffset;
+  /** Counts the corrupt records whose ends are known, up to the next run or the end of the file. */
+  const countCorrupt = (run: Run | null): void => {
+    while (run ? next < run.firstOffset : !isUnfinished(view, position)) {
+      const end = damaged.endOf(position);
+      if (end === null || end > (run?.position ?? view.size)) return;
+      tally.add(next, 1, before + end);
+      next++;
+      position = end;
+    }
+  };
+  for (const run of scan.runs) {
+    // Any other run is stale or belongs to another segment.
+    const skippedRecords = run.firstOffset - next;
+    if (skippedRecords < 0n || skippedRecords > run.position / MIN_FRAME_BYTES) continue;
+    countCorrupt(run);
+    tally.addTime(readU64(readBytes(view, run.position + TIMESTAMP_AT, 8), 0));
+    position = run.position + run.bytes;
+    next = run.firstOffset + BigInt(run.records);
+    if (tally.needsEachRecord(run.firstOffset, next))
+      yield* mapPositions(walkRun(view, run, before, tally), () => source.size);
+    else tally.add(run.firstOffset, run.records, before + position);
+  }
+  const isDamaged = isDamage(scan.shown.classification);
+  if (isDamaged || position < scan.shown.validBytes) countCorrupt(null);
+  tally.unassignedBytes = isDamaged ? writtenEnd(view, position) - position : 0;
+  yield source.size;
+}
+
+/** Visits the records of a run, which the scan has already validated. */
+function* walkRun(view: ByteSource, run: Run, before: number, tally: Tally): Interruptible<void> {
+  const source = new BufferedSource(view);
+  const front = new Uint8Array(PLACEHOLDER_PREFIX_BYTES);
+  let { position } = run;
+  for (let n = 0; n < run.records; n++) {
+    const leftBytes = source.size - position;
+    source.readInto(leftBytes < front.length ? front.subarray(0, leftBytes) : front, position);
+    const bytes = FRAME_HEADER_BYTES + readU32(front, 2);
+    if (tally.needsKeys) {
+      if (((front[FLAGS_AT] ?? 0) & FLAG_HAS_KEY) !== 0)
+        tally.addKey(readBytes(source, position + KEY_AT, readU32(front, KEY_AT - 4)));
+      // The smallest placeholder has no marker.
+      else if (bytes > MIN_FRAME_BYTES && !isPlaceholderFrame(front)) tally.addKey(null);
+    }
+    position += bytes;
+    tally.add(run.firstOffset + BigInt(n), 1, before + position);
+    if (n % RECORDS_PER_STEP === 0) yield position;
+  }
+}
+
+/** Accumulates the evidence. Records must be added in the order of their offsets. */
+class Tally {
+  /** The size of the corruption after the last record of the previous file. */
+  unassignedBytes = 0;
+  readonly #query: CopyQuery;
+  readonly #start: bigint;
+  /** The probes that no record has reached, the lowest last. */
+  readonly #probes: bigint[];
+  readonly #offsets: { first: bigint; last: bigint }[] = [];
+  readonly #extents: Extent[] = [];
+  #end: bigint;
+  #bytes = 0;
+  #isBatch = false;
+  #earliest: bigint | null = null;
+  #lowest = Infinity;
+  #highest = -1;
+
+  constructor(query: CopyQuery, start: bigint) {
+    this.#query = query;
+    this.#start = start;
+    this.#end = start;
+    this.#probes = query.probes.toSorted((a, b) => Number(b - a));
+  }
+
+  get needsKeys(): boolean {
+    return this.#query.keyBits !== null;
+  }
+
+  needsEachRecord(first: bigint, end: bigint): boolean {
+    return (
+      this.needsKeys ||
+      first < this.#end ||
+      (!this.#isBatch && this.#probes.some((probe) => first < probe && probe < end))
+    );
+  }
+
+  /** Returns the logical size before the file. Missing records count with their smallest size. */
+  beginFile(baseOffset: bigint, isBatch: boolean): number {
+    this.#isBatch ||= isBatch;
+    const missingRecords = Number(baseOffset - this.#end);
+    if (missingRecords <= 0) return this.#bytes;
+    return this.#bytes + Math.max(this.unassignedBytes, missingRecords * MIN_FRAME_BYTES);
+  }
+
+  /** @param bytes the copy's logical size up to the last of these records. */
+  add(first: bigint, records: number, bytes: number): void {
+    if (first < this.#end) return;
+    while ((this.#probes.at(-1) ?? Infinity) <= first) {
+      this.#probes.pop();
+      this.#markExtent();
+    }
+    const last = first + BigInt(records - 1);
+    const previous = this.#offsets.at(-1);
+    if (previous && first === this.#end) previous.last = last;
+    else this.#offsets.push({ first, last });
+    this.#end = last + 1n;
+    this.#bytes = bytes;
+  }
+
+  addTime(timestamp: bigint): void {
+    if (this.#earliest === null || timestamp < this.#earliest) this.#earliest = timestamp;
+  }
+
+  addKey(key: Uint8Array | null): void {
+    const position = keyPosition(key, this.#query.keyBits ?? 0);
+    this.#lowest = Math.min(this.#lowest, position);
+    this.#highest = Math.max(this.#highest, position);
+  }
+
+  evidence(): CopyEvidence {
+    this.#markExtent();
+    return {
+      segment: this.#query.segment,
+      start: this.#start,
+      isBatch: this.#isBatch,
+      end: this.#end,
+      offsets: this.#offsets,
+      extents: this.#isBatch ? [] : this.#extents,
+      earliest: this.#earliest,
+      keys: this.#highest < 0 ? null : { lowest: this.#lowest, highest: this.#highest },
+    };
+  }
+
+  #markExtent(): void {
+    if (this.#extents.at(-1)?.end !== this.#end)
+      this.#extents.push({ end: this.#end, bytes: BigInt(this.#bytes) });
+  }
+}
