@@ -1,10 +1,12 @@
 // Compares `malachi metadata --ra-dir` with a loop that only reads and checksums the same entries.
 // With the argument `rebuild`, compares `diagnose --rebuild-raft` with `metadata --ra-dir`.
+// With `salvage`, compares `--salvage-raft` with a plain rebuild and with a full diagnosis.
 import {
   appendFileSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
+  renameSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
@@ -13,6 +15,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { crc32 } from 'node:zlib';
 import ADLER32 from 'adler-32';
+import { encodeFrame } from '../dist/format/frame/frame.js';
+import { NODES, writeCluster } from './cluster.mjs';
+import { withDirectory } from './files.mjs';
 import { MACHINE, usageOf, usageOfNode } from './processes.mjs';
 
 const BARE = fileURLToPath(new URL('bare-raft.mjs', import.meta.url));
@@ -20,7 +25,8 @@ const SLOTS = 4096;
 const ENTRIES_PER_WAL = 256 * SLOTS;
 const ENTRIES_PER_ROLL = 200;
 const ROUNDS = 3;
-const IS_REBUILD = process.argv[2] === 'rebuild';
+const MODE = process.argv[2];
+const IS_REBUILD = MODE === 'rebuild' || MODE === 'salvage';
 const TIME = 1_800_000_000_000;
 
 const bytes = (...parts) => Buffer.concat(parts.map((part) => Buffer.from(part)));
@@ -151,7 +157,7 @@ function check(label, value, limit) {
 }
 
 /** Three members, of which `damage` spoils some. Only the plan is measured. */
-function measureRebuild(count, damage) {
+function measureRebuild(count, damage, option = '--rebuild-raft') {
   const root = mkdtempSync(join(tmpdir(), 'malachi-bench-'));
   const volumes = ['n1', 'n2', 'n3'].map((name) => join(root, 'volumes', name));
   try {
@@ -167,9 +173,11 @@ function measureRebuild(count, damage) {
     const reading = usageOf('metadata', ...directories, '--out', join(root, 'metadata.json'));
     damage(volumes);
     const plan = join(root, 'plan.json');
-    const rebuild = usageOf('diagnose', ...volumes, '--plan-out', plan, '--rebuild-raft');
-    const [group] = JSON.parse(readFileSync(plan, 'utf8')).raft_groups;
-    if (group.entries !== count) throw new Error('the merged log is incomplete');
+    const rebuild = usageOf('diagnose', ...volumes, '--plan-out', plan, option);
+    const [group] = JSON.parse(readFileSync(plan, 'utf8')).raft_groups.filter(({ group }) => group === 'log');
+    const lost = (group.salvage?.gaps ?? []).reduce((sum, gap) => sum + (gap.last && gap.last - gap.first + 1), 0);
+    // A salvaged log has one more election, which sets the machine version.
+    if (group.entries !== count - lost + (group.salvage ? 1 : 0)) throw new Error('the merged log is incomplete');
     return { ...rebuild, readingSeconds: reading.cpuSeconds };
   } finally {
     rmSync(root, { recursive: true });
@@ -182,7 +190,53 @@ function loseSegments(volumes) {
     rmSync(join(volume, `ra/malachi@n${at + 1}/UID`, fileName(10 * (at + 1), 'segment')));
 }
 
+/** Every member loses the same file. */
+function loseEntries(volumes) {
+  for (const [at, volume] of volumes.entries())
+    rmSync(join(volume, `ra/malachi@n${at + 1}/UID`, fileName(10, 'segment')));
+}
+
+/** Three nodes without Raft state, and the diagnosis of the same segments with their metadata. */
+function measureInference(segments) {
+  const records = 20;
+  const framesFrom = (first) =>
+    Buffer.concat(
+      Array.from({ length: records }, (_, n) =>
+        encodeFrame({ offset: first + BigInt(n), timestamp: 1n, key: bytes(`k${n}`), value: Buffer.alloc(100, 1), headers: [] }),
+      ),
+    );
+  return withDirectory((root) => {
+    writeCluster(root, { to: segments, records, framesFrom });
+    const volumes = join(root, 'volumes');
+    for (const node of NODES) {
+      mkdirSync(join(volumes, node), { recursive: true });
+      renameSync(join(root, node), join(volumes, node, 'log'));
+    }
+    const plan = join(root, 'plan.json');
+    const diagnosis = usageOf('diagnose', volumes, '--metadata', join(root, 'metadata.json'));
+    const salvage = usageOf('diagnose', volumes, '--plan-out', plan, '--salvage-raft');
+    const inserted = JSON.parse(readFileSync(plan, 'utf8')).raft_groups.flatMap((group) => group.salvage.inserted);
+    if (inserted.length !== 2 * segments) throw new Error('the salvaged log is incomplete');
+    return [salvage, diagnosis];
+  });
+}
+
 console.log(MACHINE);
+if (MODE === 'salvage') {
+  const cases = {
+    '500,000 entries with one gap, over a plain rebuild': [
+      measureRebuild(500_000, loseEntries, '--salvage-raft'),
+      measureRebuild(500_000, loseSegments),
+    ],
+    '10,000 segments without Raft state, over a diagnosis': measureInference(10_000),
+  };
+  for (const [label, [salvage, baseline]] of Object.entries(cases)) {
+    console.log(`${label}: ${salvage.cpuSeconds.toFixed(2)} and ${baseline.cpuSeconds.toFixed(2)} s of CPU`);
+    check('ratio', salvage.cpuSeconds / baseline.cpuSeconds, 3);
+    check('peak MiB', salvage.peakMib, 400);
+  }
+  process.exit();
+}
 if (IS_REBUILD) {
   const [small, large] = [500_000, 5_000_000].map((count) => {
     const { cpuSeconds, readingSeconds, peakMib } = measureRebuild(count, loseSegments);
