@@ -44,28 +44,30 @@ export async function resolveOptions(
   spec: Pick<ClusterSpec, 'search' | 'plannedNodes' | 'without' | 'invents'>,
 ): Promise<Cluster & Pick<ClusterRequest, 'inputs'>> {
   const { hosts = {}, nodes = {} } = options;
-  const given = namedCluster({
+  const explicit = namedCluster({
     nodes: nodeRoots(nodes),
     hosts: readHosts(new JsonNode(hosts, 'hosts', null, ''), Object.keys(nodes)),
     metadata: listOf('metadata', options.metadata),
   });
   const targets = listOf('targets', options.targets);
-  if (targets.length === 0 && !isRemote(given)) return given;
+  if (targets.length === 0 && !isRemote(explicit)) return explicit;
   const resolver = { ...controller, controller: () => Promise.resolve(controller) };
   const cluster =
-    targets.length > 0 ? await resolveCluster(resolver, { ...spec, given, targets }) : given;
-  return { ...cluster, inputs: inputsOf(options, given, cluster) };
+    targets.length > 0
+      ? await resolveCluster(resolver, { ...spec, given: explicit, targets })
+      : explicit;
+  return { ...cluster, inputs: inputsOf(options, explicit, cluster) };
 }
 
 function inputsOf(
   { sudo, remoteProgram }: Options,
-  given: Cluster,
+  explicit: Cluster,
   cluster: Cluster,
 ): GivenOption[] {
-  const roots = given.nodes.map(({ node, root }) => `${node}=${root}`);
-  const named = isRemote(given)
+  const roots = explicit.nodes.map(({ node, root }) => `${node}=${root}`);
+  const named = isRemote(explicit)
     ? [{ flag: '--node', cluster: 'cluster.json' }]
-    : [...optionsOf('--node', roots), ...optionsOf('--metadata', given.metadata)];
+    : [...optionsOf('--node', roots), ...optionsOf('--metadata', explicit.metadata)];
   const hostOptions = [
     ...(sudo === true ? [{ flag: '--sudo' }] : []),
     ...(remoteProgram === undefined ? [] : [{ flag: '--remote-program', value: remoteProgram }]),

@@ -53,12 +53,12 @@ function readRaftSource({ disk, note }: Services, paths: readonly string[], isRe
  */
 export function chooseMetadata(
   services: Services,
-  given: Cluster,
+  cluster: Cluster,
   { raDirs, usesVolumes, listsFaults }: MetadataSearch,
   volumes: readonly { readonly root: string }[] | null,
 ): Source {
   const { disk, note } = services;
-  const { nodes, metadata: files } = given;
+  const { nodes, metadata: files } = cluster;
   const isExplicit = raDirs.length > 0;
   const invalid = raDirs.find((path) => !isRaftDirectory(disk, path));
   if (invalid !== undefined)
@@ -73,7 +73,7 @@ export function chooseMetadata(
   ];
   const paths = isExplicit ? raDirs : usesVolumes && volumes ? onVolumes() : [];
   const source = readRaftSource(services, paths, isExplicit && files.length === 0);
-  if (!source) return given;
+  if (!source) return cluster;
   const { raft, snapshot } = source;
   const faults = listsFaults ? [] : raft.faults;
   if (files.length > 0) {
@@ -85,7 +85,7 @@ export function chooseMetadata(
     if (newer !== 'neither') note(COMPARISON[newer] + action);
     if (usesFile) {
       for (const { message } of faults) note(`Cannot use the Raft state: ${message}`);
-      return given;
+      return cluster;
     }
   }
   const places =

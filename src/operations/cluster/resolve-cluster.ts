@@ -62,14 +62,14 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
     const owned = local.filter(({ owner }) => owner !== null);
     return [...owned.flatMap(({ root }) => knownNodes(disk, root)), ...(await remote.knownNodes())];
   };
-  const known = volumes.length > 0 ? [...new Set(plannedNodes ?? (await listKnown()))] : [];
+  const members = volumes.length > 0 ? [...new Set(plannedNodes ?? (await listKnown()))] : [];
   const named = nameVolumes(volumes, {
-    known,
+    known: members,
     taken: [...given.nodes.map(({ node }) => node), ...without],
     invents: spec.invents === true,
     isComplete: remote.failures.length === 0,
   });
-  noteNames(resolver, named, known);
+  noteNames(resolver, named, members);
   const rootOf = ({ node, root }: NodeRoot): NodeRoot => ({ node, root });
   const reached = named.flatMap(({ node, access }) => (access ? [[node, access] as const] : []));
   return {
@@ -92,17 +92,17 @@ async function locateRemotely(resolver: Resolver, texts: readonly string[]) {
     return { volumes: [], failures: [], knownNodes: () => Promise.resolve([]) };
   const { locateTargets, remoteKnownNodes } = await import('./locate-targets.js');
   const controller = await resolver.controller();
-  const found = await locateTargets(controller, targets);
-  return { ...found, knownNodes: () => remoteKnownNodes(controller, found.volumes) };
+  const located = await locateTargets(controller, targets);
+  return { ...located, knownNodes: () => remoteKnownNodes(controller, located.volumes) };
 }
 
 /** Reports every name that no Raft directory confirms, and every directory that is named after another node. */
 function noteNames(
   { note }: Resolver,
   volumes: readonly Named<Volume>[],
-  known: readonly string[],
+  members: readonly string[],
 ): void {
-  const nodes = [...new Set([...known, ...volumes.map(({ node }) => node)])];
+  const nodes = [...new Set([...members, ...volumes.map(({ node }) => node)])];
   for (const { path, host, owner, isNested, directoryNames } of volumes) {
     const namesake = namesakeOf(directoryNames[0], nodes);
     if (isNested && owner !== null && namesake !== undefined && namesake !== owner)

@@ -147,15 +147,15 @@ function shown({ isNested, target, path }: TargetVolume): string {
   return isNested ? basename(path) : target;
 }
 
-function unnamed(volume: TargetVolume, known: readonly string[]): InvalidInputError {
+function unnamed(volume: TargetVolume, nodes: readonly string[]): InvalidInputError {
   const { target, root, host, isBlank } = volume;
-  if (isBlank && known.length === 0)
+  if (isBlank && nodes.length === 0)
     return new InvalidInputError(
       `${target}: expected a volume, a log directory or a directory of these, found none. Check that the volume is mounted`,
     );
   const remedy =
     host === null ? `use --node NAME=${root} instead` : 'list it as NAME in a cluster file';
   return new InvalidInputError(
-    `${target}: cannot determine the node, because there is no Raft directory beside ${root}: ${remedy}, where NAME is one of ${known.toSorted().join(', ')}`,
+    `${target}: cannot determine the node, because there is no Raft directory beside ${root}: ${remedy}, where NAME is one of ${nodes.toSorted().join(', ')}`,
   );
 }

@@ -41,13 +41,13 @@ export interface ChosenGroup {
 
 /** @throws RefusedError `ERAFT`; InvalidInputError for a choice that names no member. */
 export function mergeCluster(request: MergeRequest): RebuiltGroup[] {
-  const chosen = chooseHistories(request);
-  if (chosen.length === 0)
+  const candidates = chooseHistories(request);
+  if (candidates.length === 0)
     throw refuseRebuild(
       'no node has a Raft member. Check the mounts, or restore the Raft directories from a backup',
     );
   const voters = usualVoters(request.members);
-  const groups = chosen.map((group) => {
+  const groups = candidates.map((group) => {
     const merged = mergeGroup(group.chosen, group.histories, voters);
     if (!hasKnownEnd(merged, request.choices)) throw unknownEnd(merged);
     return withSummary(merged, group);

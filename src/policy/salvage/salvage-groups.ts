@@ -60,22 +60,22 @@ export interface ClusterRemains {
 /** @throws RefusedError `ERAFT` if the operator must choose a history or add a volume; InvalidInputError. */
 export function remainsOf(request: SalvageRequest): ClusterRemains {
   const { members, nodes, without } = request;
-  const found = chooseHistories(request);
-  const known = usualVoters(members);
-  const voters = known.length > 0 ? known : [...nodes, ...without].sort();
+  const surviving = chooseHistories(request);
+  const listed = usualVoters(members);
+  const voters = listed.length > 0 ? listed : [...nodes, ...without].sort();
   const versions = members.flatMap(({ log }) =>
     log.runs.flatMap((run) => (run.isElection ? run.version : [])),
   );
   const machineVersion = versions.length > 0 ? versions.reduce((a, b) => Math.max(a, b)) : null;
-  const names = metadataNames(found, request);
+  const names = metadataNames(surviving, request);
   const examine = (group: ChosenGroup): Remains => {
     const assumed = [
       ...(names.length === 0 && storesTopics(group.group) ? (['name'] as const) : []),
-      ...(known.length === 0 ? (['members'] as const) : []),
+      ...(listed.length === 0 ? (['members'] as const) : []),
     ];
     return examineGroup(group, voters, request.choices, { machineVersion, assumed });
   };
-  const present = found.map(examine);
+  const present = surviving.map(examine);
   const absent = absentGroups(present, names[0] ?? DEFAULT_METADATA_GROUP, request);
   const groups = [
     ...present,
@@ -87,16 +87,16 @@ export function remainsOf(request: SalvageRequest): ClusterRemains {
   );
   return {
     groups: groups.sort((a, b) => (a.group < b.group ? -1 : 1)),
-    obstacle: obstacleOf(found, names, voters, request),
+    obstacle: obstacleOf(surviving, names, voters, request),
   };
 }
 
 function metadataNames(
-  found: readonly ChosenGroup[],
+  surviving: readonly ChosenGroup[],
   { markers, groupName }: SalvageRequest,
 ): string[] {
-  const surviving = found.map(({ group }) => group).filter(storesTopics);
-  return [...new Set([...surviving, ...markers, ...(groupName === null ? [] : [groupName])])];
+  const names = surviving.map(({ group }) => group).filter(storesTopics);
+  return [...new Set([...names, ...markers, ...(groupName === null ? [] : [groupName])])];
 }
 
 /** The groups to write empty. A cluster that can boot without them gets none, because its nodes form them. */
@@ -109,27 +109,28 @@ function absentGroups(
   const hasMetadata = names.some(storesTopics);
   const canBoot = hasMetadata && (markers.length === 0 || names.includes(RING_GROUP));
   if (canBoot && present.every(({ merged }) => merged)) return [];
-  const wanted = {
+  const usual = {
     ...FIRST_GROUPS,
     ...((markers.length > 0 || names.length === 0) && LATER_GROUPS),
   };
-  return [...Object.keys(wanted), ...(hasMetadata ? [] : [metadata])].filter(
+  return [...Object.keys(usual), ...(hasMetadata ? [] : [metadata])].filter(
     (name) => !names.includes(name),
   );
 }
 
 function obstacleOf(
-  found: readonly ChosenGroup[],
+  surviving: readonly ChosenGroup[],
   names: readonly string[],
   voters: readonly string[],
   { nodes, hasDataShards }: SalvageRequest,
 ): Error | null {
-  const hasMetadata = found.some(({ group }) => storesTopics(group));
+  const hasMetadata = surviving.some(({ group }) => storesTopics(group));
   const showsSharding = ({ group, chosen }: ChosenGroup): boolean =>
     isVnodeGroup(group) ||
     group === LEASE_GROUP ||
     (group === RING_GROUP && !hasMetadata && hasCommands(chosen));
-  if (hasDataShards || found.some(showsSharding)) return refuseSalvage('the cluster is sharded');
+  if (hasDataShards || surviving.some(showsSharding))
+    return refuseSalvage('the cluster is sharded');
   if (names.length > 1)
     return refuseSalvage(
       `the metadata group has several names: ${sentenceList(names)}`,
@@ -246,16 +247,14 @@ export function rewrittenGroup(
     sumOf(pieces, ({ first, last }) => last - first + 1) - omitted.size + insertions.length;
   const rebuilt = withSummary(
     {
-      ...{
-        group,
-        members,
-        pieces,
-        model,
-        snapshot: null,
-        lastIndex,
-        applied: lastIndex,
-        committed: lastIndex,
-      },
+      group,
+      members,
+      pieces,
+      model,
+      snapshot: null,
+      lastIndex,
+      applied: lastIndex,
+      committed: lastIndex,
       term: firstTerm + elections.length,
       voters: model.config.voters.toSorted(),
       survivors: nodesOf(pieces.map(({ member }) => member)),

@@ -191,9 +191,9 @@ export class SegmentInference {
     const isBeforeHole = segment.diskStart !== null && next && next.seq > segment.seq + 1;
     const end = limit === null ? longest : isBeforeHole ? smaller(longest, limit) : limit;
     if (end < start) throw refuseSegment(segment.name, 'starts after its successor');
-    const known = this.#copies.extentBelow(segment, start, end);
+    const extent = this.#copies.extentBelow(segment, start, end);
     // The placeholders of `--fill-lost` then reach the sealed size exactly.
-    const bytes = known.bytes + BigInt(MIN_FRAME_BYTES) * (end - known.end);
+    const bytes = extent.bytes + BigInt(MIN_FRAME_BYTES) * (end - extent.end);
     this.#insert(segment, 'seal_segment', [segment.id, end - start, bytes, draft.time]);
   }
 

@@ -57,8 +57,8 @@ export function successorOf({ range, rank }: SegmentTrace): SegmentTrace | undef
 }
 
 export function rangeOf(topic: TopicTrace, seq: number): RangeTrace {
-  const known = topic.ranges.get(seq);
-  if (known) return known;
+  const existing = topic.ranges.get(seq);
+  if (existing) return existing;
   const id = { tuple: [{ text: topic.name }, BigInt(seq)] };
   const range = { topic, seq, id, key: keyOf(id), segments: new Map(), proven: [] };
   topic.ranges.set(seq, range);
@@ -66,8 +66,8 @@ export function rangeOf(topic: TopicTrace, seq: number): RangeTrace {
 }
 
 export function segmentOf(range: RangeTrace, seq: number): SegmentTrace {
-  const known = range.segments.get(seq);
-  if (known) return known;
+  const existing = range.segments.get(seq);
+  if (existing) return existing;
   const [id, name] = [
     { tuple: [range.id, BigInt(seq)] },
     `${range.topic.name}-r${range.seq}-s${seq}`,
@@ -188,8 +188,8 @@ export function startOf(segment: SegmentTrace): bigint | null {
   const [starts, { diskStart }] = [registeredStarts(segment), segment];
   if (diskStart !== null && starts.length > 0 && !starts.includes(diskStart))
     throw refuseSegment(segment.name, 'does not start at the offset that the log registers');
-  const known = diskStart ?? starts[0];
-  if (known !== undefined) return known;
+  const start = diskStart ?? starts[0];
+  if (start !== undefined) return start;
   const [[seal], next] = [commandsOf(segment, 'seal_segment'), successorOf(segment)];
   const [length, end] = [
     unsignedOf(seal?.args[1]),
