@@ -76,7 +76,7 @@ async function resolve(
   return resolveCluster(
     { disk, note: (text) => output.note(text), controller },
     {
-      named,
+      given: named,
       targets,
       search,
       plannedNodes,
