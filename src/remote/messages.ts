@@ -1,5 +1,6 @@
 /* The schemas of the procedures that locate, plan and apply, and the envelope of every call. */
 import * as v from 'valibot';
+import { LOG_ENDS } from '../control-plane/raft/node-state.js';
 import {
   copyPath,
   fileName,
@@ -83,6 +84,8 @@ const state = v.object({
       ...memberFields,
       isRegistered: v.boolean(),
       hasChangedVoters: v.boolean(),
+      readUntil: v.picklist(LOG_ENDS),
+      hasTerm: v.boolean(),
       unusedSegments: v.nullable(size),
     }),
   ),
@@ -286,6 +289,7 @@ const volumeFacts: v.GenericSchema<unknown, VolumeFacts> = v.object({
   log: v.picklist(['used', 'blank', 'absent']),
   raft: v.picklist(['present', 'empty', 'absent']),
   hasIncarnation: v.boolean(),
+  hasShards: v.boolean(),
   clusterName: v.nullable(v.string()),
   hasSegments: v.boolean(),
   user: v.nullable(owner),

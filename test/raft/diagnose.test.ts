@@ -155,7 +155,9 @@ describe('without current metadata', () => {
     expect(diagnose()).toMatchObject({
       range_gaps: [{ after: 'orders-r0-s0', before: 'orders-r0-s2', first: 15, last: 28 }],
     });
-    expect(page()).toMatch(/Gap between .* offsets 15 to 28.*back up all log directories/);
+    expect(page()).toMatch(
+      /Gap between .* offsets 15 to 28.*Do not start any node.*--salvage-raft $/,
+    );
   });
 
   test('does not infer a sealed length from the next segment', () => {

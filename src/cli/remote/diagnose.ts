@@ -158,8 +158,8 @@ function renderPlan(
   const doubts = renderPlanUnproven({ ...plan, unproven: [...unproven, ...undecided] }, view);
   return (
     paragraphs(lines, style) +
-    renderRaftReview(plan, style) +
     renderLosses(plan, view) +
+    renderRaftReview(plan, style) +
     doubts +
     renderAdvice(plan, style) +
     end

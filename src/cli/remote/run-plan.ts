@@ -7,6 +7,7 @@ import {
   renderPlanRun,
   changesText,
 } from '../../output/plan/plan-run-page.js';
+import { losesData } from '../../policy/plan/copy-files.js';
 import { readPlanFile } from '../../operations/plan/plan-file.js';
 import { planRunInputs, runPlan, type PlanRun } from '../../operations/apply/run-plan.js';
 import { confirmAndRun } from '../confirm-and-run.js';
@@ -76,8 +77,7 @@ export async function runPlanCommand(
       // A failed check must not skip the prompt, because the next check may pass.
       changes: (result) => countPending(result) + result.errors.length,
       question: (_, result) => {
-        const loss =
-          goal === 'apply' && plan.losses.length > 0 ? 'DATA LOSS is listed above. ' : '';
+        const loss = goal === 'apply' && losesData(plan) ? 'DATA LOSS is listed above. ' : '';
         const action = goal === 'apply' ? 'Apply' : 'Undo';
         return `${loss}The nodes must be stopped. ${action} the plan on ${changesText(plan, countPending(result))}?`;
       },

@@ -12,6 +12,8 @@ export function faultAt(path: string, reason: string): RaftFault {
   return { path, message: `${path}: ${reason}` };
 }
 
+export const LOG_ENDS = ['end', 'gap', 'corrupt_wal', 'lost_wal'] as const;
+
 /** A member directory with a usable configuration. `voters` reflects the membership changes. */
 export interface MemberState extends MemberConfig {
   readonly directory: string;
@@ -21,6 +23,10 @@ export interface MemberState extends MemberConfig {
   readonly hasChangedVoters: boolean;
   readonly applied: number;
   readonly log: LogSummary;
+  /** Why `log` has no more entries. Intact ones may follow a `gap` or a `corrupt_wal`. */
+  readonly readUntil: (typeof LOG_ENDS)[number];
+  /** meta.dets is intact, and has the member's term. */
+  readonly hasTerm: boolean;
   /** The number of segments in the log of a member that the node does not use; otherwise `null`. */
   readonly unusedSegments: number | null;
 }

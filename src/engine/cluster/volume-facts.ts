@@ -45,6 +45,7 @@ export function volumeFacts(
     log: lacksLog(disk, root) ? 'absent' : isUsed ? 'used' : 'blank',
     raft: raftDirectory !== null ? 'present' : (elsewhere ?? hasParent) ? 'empty' : 'absent',
     hasIncarnation: has(INCARNATION_MARKER),
+    hasShards: namesIn(disk, root).some(isShardName),
     clusterName: clusterOf(disk, root),
     hasSegments,
     user,

@@ -188,18 +188,20 @@ class NodeReader {
     const inUse = groups.map((rivals) => this.#choose(rivals));
     for (const check of inUse) this.#checkLog(check, wal.faults.length > 0);
     const withoutWalEntries = inUse.filter((check) => !check.hasWalEntries).map(uidOf);
+    const lostWal = walFaults(disk, directory, withoutWalEntries, wal.otherUids);
+    const walEnd = wal.faults.length > 0 ? 'corrupt_wal' : lostWal.length > 0 ? 'lost_wal' : 'end';
     const faults = [
       ...(homes.length > 0 ? tables.faults : []),
       ...this.#bootFaults,
       ...wal.faults,
-      ...walFaults(disk, directory, withoutWalEntries, wal.otherUids),
+      ...lostWal,
     ];
     const state: RaftNode = {
       node: nodeOf(directory, checks),
       directory,
       isReadable: !faults.some(isAccessFault),
       members: checks.flatMap((check) =>
-        this.#misconfigured.has(check) ? [] : this.#state(check, inUse.includes(check)),
+        this.#misconfigured.has(check) ? [] : this.#state(check, inUse.includes(check), walEnd),
       ),
       faults: [...new Set(faults)],
       absentMembers: [...tables.groups]
@@ -280,8 +282,8 @@ class NodeReader {
       this.#bootFaults.push(...emptySegmentFaults(this.#disk, member.directory));
   }
 
-  #state(check: LogCheck, isInUse: boolean): MemberState {
-    const { group, node, machine, voters, directory, applied, log } = check.member;
+  #state(check: LogCheck, isInUse: boolean, walEnd: MemberState['readUntil']): MemberState {
+    const { group, node, machine, voters, directory, applied, log, term } = check.member;
     const { changedVoters } = check;
     const unused = !isInUse && holdsTopics(check) ? [check.member] : [];
     const [replay] = replayGroups(this.#disk, [unused]).values();
@@ -295,6 +297,8 @@ class NodeReader {
       isRegistered: this.#isRegistered(check),
       applied,
       log: log.summary(),
+      readUntil: log.brokenAt === null || walEnd === 'corrupt_wal' ? walEnd : 'gap',
+      hasTerm: Number(term) > 0,
       unusedSegments: replay ? countSegments(replay) : null,
     };
   }

@@ -4,6 +4,8 @@ export const METADATA_MACHINE = 'Elixir.Malachi.Cluster.MetadataMachine';
 export const DEFAULT_METADATA_GROUP = 'malachi_log';
 export const USERS_GROUP = 'Elixir.Malachi.LogUsers';
 export const ACLS_GROUP = 'Elixir.Malachi.LogAcls';
+export const POLICIES_GROUP = 'Elixir.Malachi.LogPolicies';
+export const FLAGS_GROUP = 'Elixir.Malachi.LogClusterFlags';
 export const RING_GROUP = 'Elixir.Malachi.LogRing';
 /** Only a sharded cluster has it. */
 export const LEASE_GROUP = 'Elixir.Malachi.LogLease';
@@ -18,8 +20,8 @@ export const FIRST_GROUPS: Readonly<Record<string, string>> = {
 /** Those that the releases with `malachi.cluster` form too. Earlier releases ignore them. */
 export const LATER_GROUPS: Readonly<Record<string, string>> = {
   [RING_GROUP]: 'Elixir.Malachi.Cluster.RingMachine',
-  'Elixir.Malachi.LogPolicies': 'Elixir.Malachi.Cluster.PolicyMachine',
-  'Elixir.Malachi.LogClusterFlags': 'Elixir.Malachi.Cluster.ClusterFlagsMachine',
+  [POLICIES_GROUP]: 'Elixir.Malachi.Cluster.PolicyMachine',
+  [FLAGS_GROUP]: 'Elixir.Malachi.Cluster.ClusterFlagsMachine',
 };
 
 /** The state machine of a group that has every node as a member; `undefined` for any other group. */
@@ -38,4 +40,9 @@ export function storesTopics(group: string): boolean {
 /** A sharded cluster has `<cluster>_vn_<i>`, and `vn_<token>` for each group that a reshard added. */
 export function isVnodeGroup(group: string): boolean {
   return /(^|_)vn_\d+$/.test(group);
+}
+
+/** @param isRingUsed the group has commands, and no metadata group survives to show that the ring is unsharded. */
+export function showsSharding(group: string, isRingUsed = false): boolean {
+  return isVnodeGroup(group) || group === LEASE_GROUP || (group === RING_GROUP && isRingUsed);
 }

@@ -222,6 +222,8 @@ function stepInputs(
         ? newerRaftState(disk, hosts?.raftDirectories ?? findRaftDirectories(disk, nodes), metadata)
         : [],
     start: start ?? NOT_EXAMINED,
+    raftRemains: examination.raftRemains,
+    plannedRaft: request.salvagesRaft ? 'salvage' : request.plannedRaft ? 'rebuild' : null,
     otherFindings: [
       ...(countSegments(request, comparison) === 0 ? [NOTHING_CHECKED] : []),
       ...comparison.skipped.map(({ segment }) => `${segment} could not be checked`),

@@ -22,6 +22,7 @@ import {
 } from '../../policy/start/assess-volumes.js';
 import type { StartDecision } from '../../policy/start/decide-start.js';
 import { MetadataReview, isEarlierBackup, type MetadataFindings } from './metadata-review.js';
+import type { RaftRemains } from '../../policy/start/offer-rebuild.js';
 import { examineStart } from './raft-findings.js';
 import { recordsOnlyInBackups } from './recheck.js';
 import { comparableWith } from './reread.js';
@@ -47,6 +48,7 @@ export interface Examination extends RunningState {
   readonly review: MetadataFindings;
   /** `null` if only some segments were selected, which is not enough to allow a start. */
   readonly start: StartDecision | null;
+  readonly raftRemains: RaftRemains;
   /** Unlike in `cluster`, omits expired segments. */
   readonly unhealthy: readonly ComparedFacts[];
   readonly backupRecords: readonly BackupRecords[];
@@ -117,9 +119,9 @@ export async function examine(
     backups,
     cluster,
     review: findings,
-    start: request.segments
-      ? null
-      : examineStart(disk, { ...request, nodes }, { raft, ownRaft, volumes }, cluster),
+    ...(request.segments
+      ? { start: null, raftRemains: { directories: [], volumes } }
+      : examineStart(disk, { ...request, nodes }, { raft, ownRaft, volumes }, cluster)),
     unhealthy,
     ...runningState,
     backupRecords,

@@ -9,6 +9,7 @@ import type { RaftMetadata, RaftState } from '../../engine/raft/read-raft.js';
 import { isExpected, orNull } from '../../errors.js';
 import { combineLogFacts } from '../../policy/start/boot-checks.js';
 import { decideStart, type StartDecision } from '../../policy/start/decide-start.js';
+import type { RaftRemains } from '../../policy/start/offer-rebuild.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { nodesWithoutRaftState, type NodeVolume } from '../../policy/start/assess-volumes.js';
 
@@ -25,7 +26,7 @@ export function examineStart(
   { nodes, hosts, plannedRaft, without = [] }: DiagnoseRequest,
   { raft, ownRaft, volumes }: StartInputs,
   cluster: Survey,
-): StartDecision {
+): { readonly start: StartDecision; readonly raftRemains: RaftRemains } {
   const { absent, running, seenRunning, emptyNodes } = cluster;
   const read = (raft ?? ownRaft)?.nodes ?? [];
   const stateAt = (path: string, node: string): RaftNode => {
@@ -48,18 +49,24 @@ export function examineStart(
   const directories = [...elsewhere, ...[...own].map(([node, state]) => ({ ...state, node }))];
   const lost = nodesWithoutRaftState(volumes);
   const isComplete = raft !== null && absent.length + running.length === 0;
-  return decideStart({
+  const usable = directories.filter(({ node }) => !without.includes(node));
+  const start = decideStart({
     ...combineLogFacts(volumes),
     nodes: [...cluster.nodes.keys()],
     absent,
     without,
     running,
     seenRunning,
-    directories: directories.filter(({ node }) => !without.includes(node)),
+    directories: usable,
     replacedDisks: lost.filter((node) => !own.has(node)),
     emptyLogs: emptyNodes.filter((node) => !own.has(node)),
     outdatedGroups: isComplete ? groupsWithoutMajority(raft) : [],
   });
+  // A plan creates the Raft directory on a volume that lacks one.
+  const planned = volumes.map((one) =>
+    plannedRaft?.has(one.node) ? { ...one, raft: 'present' as const } : one,
+  );
+  return { start, raftRemains: { directories: usable, volumes: planned } };
 }
 
 /** Returns the directories if a majority in them has newer metadata than the files. Takes a replay. */

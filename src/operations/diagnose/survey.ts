@@ -67,6 +67,8 @@ export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'dr
   ) => Promise<T>;
   /** By node, the Raft state to assume instead of that on disk, because a plan installs it. */
   readonly plannedRaft?: ReadonlyMap<string, RaftNode>;
+  /** `plannedRaft` is the result of a salvage. */
+  readonly salvagesRaft?: boolean;
   readonly unread?: UnreadSegments | undefined;
   /** Paths of metadata files. */
   readonly metadata: readonly string[];

@@ -144,7 +144,8 @@ async function planIn(
     return owner ? withDirectory(view, root, owner) : view;
   }, controller.disk);
   const inputs = request.inputs ?? inputsOfRequest({ ...request, metadata: [] });
-  const planned = { ...request, inputs, metadata: rebuild.metadata, newRoots, plannedRaft };
+  const raft = { plannedRaft, salvagesRaft: request.choices.salvageRaft === true };
+  const planned = { ...request, ...raft, inputs, metadata: rebuild.metadata, newRoots };
   const result = await planSegments({ ...controller, disk }, planned, workspace, rebuild);
   const { start, summary, steps } = result.diagnosis;
   const diagnosis = {

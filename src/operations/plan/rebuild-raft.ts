@@ -20,7 +20,11 @@ import {
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { blocksOf, lacksMajority } from '../../policy/plan/copy-files.js';
 import type { PlanContents, PlannedGroup, RaftFile, RaftPlan } from '../../policy/plan/plan.js';
-import { refuseRebuild, type SurvivingMember } from '../../policy/rebuild/histories.js';
+import {
+  refuseRebuild,
+  salvageAdvice,
+  type SurvivingMember,
+} from '../../policy/rebuild/histories.js';
 import { mergeCluster, type RebuiltGroup } from '../../policy/rebuild/merge-cluster.js';
 import { hasMergedLog } from '../../policy/rebuild/merge-group.js';
 import type { StartDecision } from '../../policy/start/decide-start.js';
@@ -91,7 +95,7 @@ export async function rebuildRaft(
   if (fault) throw refuseRebuild(`the merged state is not usable: ${fault.message}`);
   if (raft.groups.length === 0)
     throw refuseRebuild(
-      'no surviving group stores topics. Restore the Raft directories from a backup',
+      `no surviving group stores topics. Restore the Raft directories from a backup${salvageAdvice(groups.map(({ group }) => group))}`,
     );
   const metadata = pinMetadata([scratch], { snapshot: snapshotOf(disk, [], raft), raft });
   return { metadata, groups: groups.map(({ summary }) => summary), nodes: rebuilt, ifUnlisted };
@@ -198,7 +202,8 @@ function minorityRefusal(
       : sentenceList(unlisted);
   return refuseRebuild(
     `fewer than half of the members survive, and they do not list ${names}, which the nodes would delete. ` +
-      'The surviving state is probably out of date. Find a newer Raft directory or, if those segments were deleted on purpose, move them out of the log directories',
+      'The surviving state is probably out of date. Find a newer Raft directory or, if those segments were deleted on purpose, move them out of the log directories' +
+      salvageAdvice(groups.map(({ group }) => group)),
   );
 }
 

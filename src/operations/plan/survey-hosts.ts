@@ -168,7 +168,7 @@ function noteOtherHostNames({ note }: Controller, hosts: readonly SurveyedHost[]
   );
   if (moved.length > 0)
     note(
-      `The Raft state belongs to ${sentenceList(moved)}. A node finds its state only under that name, whatever its host is called.`,
+      `The Raft state belongs to ${sentenceList(moved)}. A node finds its state only under that name, whatever its host is called. If a node's name has changed, plan with --rename-node OLD=NEW.`,
     );
 }
 

@@ -1,6 +1,6 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';
-import type { Step } from '../../policy/runbook/step.js';
+import type { Choice, Step } from '../../policy/runbook/step.js';
 import { schemaOf } from '../../basics/json-output.js';
 import { indented, listEntry, paragraph, paragraphs } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
@@ -104,18 +104,33 @@ function renderOwnUnproven({ segments }: Diagnosis, style: Style): string {
 export function renderSteps(steps: readonly Step[], style: Style): string {
   // The offer of a rebuild is the next command, so it comes last.
   const offer = steps.find(({ choices }) => choices?.[0]?.rebuildsRaft);
-  const ending = (offer ? shownStep(offer).choices : []).map(
-    ({ text, commands }) => `\n${paragraphs([text], style)}${indented(commands)}`,
-  );
-  const ban = steps.find(({ raftAction }) => raftAction === 'keep_stopped');
-  // The other steps would not lead to a start.
-  if (offer && ban && !ban.choices && steps.every(({ kind }) => kind !== 'volume'))
-    return [paragraphs([startBan(ban)], style), ...ending].join('');
+  const choicesText = (choices: readonly Choice[]): string[] =>
+    (offer ? shownStep({ ...offer, choices, host: null }).choices : []).map(
+      ({ text, commands }) => `\n${paragraphs([text], style)}${indented(commands)}`,
+    );
+  const offers = offer?.choices?.filter(({ rebuildsRaft }) => rebuildsRaft) ?? [];
+  const others = offer?.choices?.filter(({ rebuildsRaft }) => !rebuildsRaft) ?? [];
+  const ending = choicesText(offers);
+  const finding = offer && onlyFinding(steps, offer, others);
+  if (finding) return [paragraphs([finding], style), ...choicesText(others), ...ending].join('');
   const head = steps.length > 1 ? paragraph(`${stepsTitle(steps)}:`, style) : '';
   const body = steps.map((step) =>
-    renderStep(step === offer ? { ...step, choices: [] } : step, steps.length, style),
+    renderStep(step === offer ? { ...step, choices: others } : step, steps.length, style),
   );
   return [head, ...body, ...ending].join('');
+}
+
+/** What to show in place of the steps, if they would not lead to a start. */
+function onlyFinding(
+  steps: readonly Step[],
+  offer: Step,
+  others: readonly Choice[],
+): string | null {
+  if (steps.some(({ kind }) => kind === 'volume')) return null;
+  const ban = steps.find(({ raftAction }) => raftAction === 'keep_stopped');
+  if (ban) return (ban === offer ? others : ban.choices)?.length ? null : startBan(ban);
+  const hasOtherWork = steps.some(({ kind, viaPlan }) => kind === 'look' || viaPlan === 'apply');
+  return hasOtherWork ? null : (offer.choices?.[0]?.finding ?? null);
 }
 
 function renderStep(step: Step, steps: number, style: Style): string {

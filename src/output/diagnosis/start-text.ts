@@ -67,7 +67,7 @@ export const RAFT_STEP_TEXT: Readonly<Record<RaftAction, (step: Step) => string>
   move_aside: ({ nodes }) =>
     `Move the damaged Raft state of ${namesOf(nodes)} aside. If the node is running, stop it first.`,
   keep_stopped: (step) =>
-    `${startBan(step)} Otherwise back up every volume. A plan can rebuild the Raft state of stopped nodes if one member of each group survives, and malachi dump can always read the records.`,
+    `${startBan(step)} Otherwise back up every volume. Given the volumes of all nodes, stopped, diagnose offers a rebuild or a salvage if one is possible. If not, restore a backup. malachi dump can always read the records.`,
 };
 
 /** Why no node may start. */
@@ -75,7 +75,7 @@ export function startBan({ withoutRaftMajority, failsBoot, choices, cause }: Ste
   return [
     `Do not start or restart any node, and do not set ${ADOPT}: the cluster could lose its metadata and then delete every segment.`,
     ...(cause === 'running' ? ['Do not stop a running node either.'] : []),
-    choices
+    choices?.some(({ rebuildsRaft }) => !rebuildsRaft)
       ? 'A Raft group has conflicting logs.'
       : failsBoot && !withoutRaftMajority
         ? `The Raft groups of ${namesOf(failsBoot)} do not match the log directories.`
@@ -155,7 +155,9 @@ export function healthyStartSentences({
   if (running.length > 0)
     return unchecked.length > 0 ? [`The Raft state of ${namesOf(unchecked)} was not checked.`] : [];
   return [
-    `If the nodes are stopped, start ${without.length > 0 ? `only ${sentenceList(nodes)}` : 'them'} ${TOGETHER}`,
+    nodes.length === 1
+      ? `If the node is stopped, start ${without.length > 0 ? `only ${sentenceList(nodes)}` : 'it'}.`
+      : `If the nodes are stopped, start ${without.length > 0 ? `only ${sentenceList(nodes)}` : 'them'} ${TOGETHER}`,
     ...(unchecked.length > 0 ? [assumption(unchecked, nodes)] : []),
   ];
 }

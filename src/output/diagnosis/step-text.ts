@@ -252,6 +252,7 @@ export function withPrerequisites({ kind, after }: Step, text: string): string {
 export function stepDocument(step: Step): object {
   const choices = step.choices?.map((choice) => ({
     ...choice,
+    finding: undefined,
     commands: choice.commands.map(renderCommand),
   }));
   return {

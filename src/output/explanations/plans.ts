@@ -43,8 +43,29 @@ export const plans: ExplanationGroup = {
       what:
         '"malachi diagnose --plan-out FILE --rebuild-raft" merges the surviving entries of each Raft ' +
         'group. Applying the plan replaces the Raft directory of each node that needs it, and moves ' +
-        'the old directory to the quarantine. A gap or an unchosen history stops the rebuild.',
+        'the old directory to the quarantine. An unchosen history stops the rebuild, and a gap needs --salvage-raft.',
       next: 'Give the volumes of all nodes, including empty ones. Protect FILE.blocks: it contains password hashes.',
+    },
+    {
+      term: 'salvage-raft',
+      aliases: ['raft-group', 'presumed expiry'],
+      summary: 'a rebuild that infers lost Raft entries from the segments',
+      what:
+        '"malachi diagnose --plan-out FILE --salvage-raft" keeps the surviving entries of each Raft ' +
+        'group, and inserts the topics, splits, merges, segments and seals that later entries and ' +
+        'the log directories prove. An oldest segment without a copy can be presumed to have expired. ' +
+        'Lost changes to users, rights, holds, purges and consumer positions cannot be inferred. If ' +
+        'nothing needs inferring, the plan is that of --rebuild-raft. A sharded cluster is refused.',
+      next: 'Prefer a recent backup of ra/. Otherwise read the review, which lists what is at stake.',
+    },
+    {
+      term: 'rename-node',
+      summary: 'a rebuild that writes the Raft state for other node names',
+      what:
+        'A node finds its Raft state only under its own name. "malachi diagnose --plan-out FILE ' +
+        '--rename-node OLD=NEW" replaces the name in every entry and configuration. The old ' +
+        'directory, and any that a failed start under the new name left, move to the quarantine.',
+      next: 'Repeat the option for each node whose name changes, and give the volumes of all nodes.',
     },
     {
       term: 'hosts',

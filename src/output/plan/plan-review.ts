@@ -31,6 +31,7 @@ import type { SegmentUnproven } from '../../policy/model/unproven.js';
 import { join } from 'node:path';
 import { renderAdvice } from './plan-advice.js';
 import { renderRaftReview } from './raft-review.js';
+import { renderSalvage } from './salvage-review.js';
 
 /** Limits for a plan of hundreds of segments. `--copies` lifts them. */
 const MAX_LOSSES = 20;
@@ -82,6 +83,10 @@ export function renderReview(plan: ClusterPlan, view: ReviewView): string {
 
 /** Empty if the plan gives up no data. */
 export function renderLosses(plan: ClusterPlan, view: ReviewView): string {
+  return renderSalvage(plan, view.style) + renderRecordLosses(plan, view);
+}
+
+function renderRecordLosses(plan: ClusterPlan, view: ReviewView): string {
   const { style, copies } = view;
   if (plan.losses.length === 0) return paragraphs(discardSentences(plan, view), style);
   const order = ['discarded', 'placeholders', 'removed'];

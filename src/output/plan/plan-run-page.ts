@@ -14,6 +14,7 @@ import { confirmations } from '../../operations/plan/plan-commands.js';
 import type { PlanRun } from '../../operations/apply/run-plan.js';
 import { nodesIn } from '../../policy/start/decide-start.js';
 import { raftWarnings } from './raft-review.js';
+import { salvageStartAdvice } from './salvage-review.js';
 import { applyCommandLine, inputsOf } from '../command-line.js';
 import { diagnosisDocument, renderDiagnosis } from '../diagnosis/diagnosis-page.js';
 import { schemaOf } from '../../basics/json-output.js';
@@ -157,7 +158,7 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
       (undoable ? undoText(undoable, isRepeat ? 'the plan' : undefined) : ''),
     diagnosis
       ? renderDiagnosis(diagnosis, { ...view, isFresh: true }, style) +
-        paragraphs(refilledWarnings(run), style)
+        paragraphs([...refilledWarnings(run), ...salvageStartAdvice(plan)], style)
       : paragraphs(isComplete ? [NOT_VERIFIED] : [], style),
   ]);
 }

@@ -24,18 +24,22 @@ export function renderRaftReview(plan: ClusterPlan, style: Style): string {
     group,
     number(entries),
     uncommitted > 0 ? number(uncommitted) : '-',
-    sources.join(', '),
+    sources.join(', ') || '-',
   ]);
   const hasTail = groups.some(({ uncommitted }) => uncommitted > 0);
   const tail = hasTail
     ? ['The uncommitted entries become committed. They may have been acknowledged.']
     : [];
-  return renderTable(COLUMNS, rows, style) + paragraphs([...tail, ...raftWarnings(plan)], style);
+  const hasSurvivors = groups.some(({ sources }) => sources.length > 0);
+  const table = hasSurvivors ? renderTable(COLUMNS, rows, style) : '';
+  return table + paragraphs([...tail, ...raftWarnings(plan)], style);
 }
 
 /** The losses and risks of a rebuild. */
 export function raftWarnings({ raftGroups: groups = [], options }: ClusterPlan): string[] {
-  const risky = groups.filter(lacksMajority).map(({ group }) => group);
+  // The review of a salvage covers these groups.
+  const isSalvage = groups.some(({ salvage }) => salvage);
+  const risky = isSalvage ? [] : groups.filter(lacksMajority).map(({ group }) => group);
   return [
     ...groups.flatMap(droppedSentences),
     ...(risky.length > 0

@@ -167,3 +167,10 @@ export function isUnapplied(older: PlanContents, newer: PlanContents): boolean {
     });
   });
 }
+
+/** Whether the plan gives up records or Raft entries. */
+export function losesData({ losses, raftGroups = [] }: PlanContents): boolean {
+  return (
+    losses.length > 0 || raftGroups.some(({ salvage, dropped }) => salvage ?? dropped.length > 0)
+  );
+}

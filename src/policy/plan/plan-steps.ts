@@ -8,6 +8,7 @@ import {
   isCall,
   optionsOf,
   withOptions,
+  type Command,
   type CommandCall,
   type GivenOption,
 } from '../common/command-call.js';
@@ -100,7 +101,7 @@ export function stepsWithPlan(
   const list = new StepList();
   const add = ({ kind, ...step }: Draft): void => list.add(kind, step);
   for (const step of steps.filter(({ kind, raftAction }) => raftAction ?? !replaced.includes(kind)))
-    add(draftOf(step));
+    add(outcome ? withPlanChoices(draftOf(step), commands) : draftOf(step));
   const closing = steps.filter(({ kind }) => CLOSING.includes(kind)).map(draftOf);
   const again = closing.find(({ kind }) => kind === 'diagnose');
   for (const step of decisions) add({ ...step, after: [] });
@@ -131,6 +132,20 @@ function withPlanOut(step: Draft, { planOptions }: PlanCommands): Draft {
     );
   const choices = step.choices?.map((one) => ({ ...one, commands: extend(one.commands) }));
   return { ...step, commands: extend(step.commands), ...(choices && { choices }) };
+}
+
+/** The offer of a rebuild keeps the path of the plan, and the choices made so far. */
+function withPlanChoices(step: Draft, { planOptions }: PlanCommands): Draft {
+  const extend = (command: Command): Command => {
+    if (!isCall(command, 'diagnose')) return command;
+    const { options = [] } = command;
+    const at = options.findIndex(({ flag }) => flag === '--plan-out');
+    return { ...command, options: options.toSpliced(at, 1, ...planOptions) };
+  };
+  const choices = step.choices?.map((one) =>
+    one.rebuildsRaft ? { ...one, commands: one.commands.map(extend) } : one,
+  );
+  return { ...step, ...(choices && { choices }) };
 }
 
 function decisionSteps({ openSteps, doubted }: PlanOutcome, { diagnose }: PlanCommands): Draft[] {

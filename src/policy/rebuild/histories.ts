@@ -8,6 +8,7 @@ import {
   type SurvivingLog,
 } from '../../control-plane/raft/surviving-log.js';
 import { RefusedError } from '../../errors.js';
+import { showsSharding } from '../../format/raft/groups.js';
 
 export interface SurvivingSnapshot {
   readonly index: number;
@@ -43,6 +44,17 @@ export type History = readonly Survivor[];
 /** The index after which the log starts. */
 export function floorOf(snapshot: SurvivingSnapshot | null): number {
   return snapshot ? snapshot.index : 0;
+}
+
+/** Ends a refusal that a salvage may resolve. */
+export const OR_SALVAGE =
+  '. DATA LOSS: otherwise plan with --salvage-raft, which infers the missing metadata from the segments';
+
+/** A salvage refuses sharded clusters, and cannot renumber a log with a snapshot or a membership change. */
+export function salvageAdvice(cluster: readonly string[], members: History = []): string {
+  const isFixed = ({ snapshot, log }: Survivor): boolean =>
+    snapshot !== null || log.runs.some(({ change }) => change);
+  return cluster.some((group) => showsSharding(group)) || members.some(isFixed) ? '' : OR_SALVAGE;
 }
 
 export function refuseRebuild(reason: string): RefusedError {

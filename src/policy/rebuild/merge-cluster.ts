@@ -4,6 +4,7 @@ import { groupBy } from '../../basics/lists.js';
 import { InvalidInputError } from '../../errors.js';
 import type { PlannedGroup } from '../plan/plan.js';
 import {
+  OR_SALVAGE,
   chooseHistory,
   countCommands,
   hasCommands,
@@ -44,11 +45,12 @@ export function mergeCluster(request: MergeRequest): RebuiltGroup[] {
   const candidates = chooseHistories(request);
   if (candidates.length === 0)
     throw refuseRebuild(
-      'no node has a Raft member. Check the mounts, or restore the Raft directories from a backup',
+      `no node has a Raft member. Check the mounts, or restore the Raft directories from a backup${OR_SALVAGE}`,
     );
   const voters = usualVoters(request.members);
+  const names = candidates.map(({ group }) => group);
   const groups = candidates.map((group) => {
-    const merged = mergeGroup(group.chosen, group.histories, voters);
+    const merged = mergeGroup(group.chosen, group.histories, voters, names);
     if (!hasKnownEnd(merged, request.choices)) throw unknownEnd(merged);
     return withSummary(merged, group);
   });
@@ -132,7 +134,7 @@ function unknownEnd({ group, members }: MergedGroup): Error {
   const nodes = nodesOf(members);
   return refuseRebuild(
     `group ${group} may have lost its newest entries: the end of the log or meta.dets is damaged on ${sentenceList(nodes)}, and no other member survives. ` +
-      `Find another Raft directory, or accept the log as it is with --raft-history ${nodes[0]}`,
+      `Find another Raft directory, or accept the log as it is with --raft-history ${nodes[0]}${OR_SALVAGE}`,
   );
 }
 

@@ -6,6 +6,7 @@ import {
   hasCommands,
   refuseRebuild,
   relationOf,
+  salvageAdvice,
   type History,
   type Survivor,
   type SurvivingSnapshot,
@@ -57,15 +58,18 @@ const RESTORE = 'Restore the Raft directories from a backup, or add the volume o
 /**
  * @param histories all histories of the group, including `members`.
  * @param usualVoters the members of the other groups, from which a lost configuration is derived.
+ * @param groups the names of the cluster's groups.
  * @throws RefusedError `ERAFT`
  */
 export function mergeGroup(
   members: History,
   histories: readonly History[],
   usualVoters: readonly string[] = [],
+  groups: readonly string[] = [],
 ): MergedGroup {
   const { group } = itemAt(members, 0);
-  const refuse = (reason: string) => refuseRebuild(`in group ${group}, ${reason}. ${RESTORE}`);
+  const refuse = (reason: string) =>
+    refuseRebuild(`in group ${group}, ${reason}. ${RESTORE}${salvageAdvice(groups, members)}`);
   const [snapshot = null] = members
     .flatMap((one) => one.snapshot ?? [])
     .sort((a, b) => b.index - a.index);

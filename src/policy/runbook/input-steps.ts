@@ -102,9 +102,14 @@ export function startForMetadataChoices(
     commands: backupCommands(copies, host, inputs),
   }));
   const { order } = inputs.start;
-  const nodes = order.kind === 'staged' ? `only ${sentenceList(order.first)}` : 'all nodes';
+  const nodes =
+    order.kind === 'staged'
+      ? `only ${sentenceList(order.first)} together`
+      : inputs.nodes.size + inputs.absent.length === 1
+        ? 'the node'
+        : 'all nodes together';
   const when =
-    `${backups.length > 0 ? 'Then' : `${condition},`} block all producers, start ${nodes} together with MALACHI_RETENTION_ORPHAN_SWEEP=report and fetch the metadata. ` +
+    `${backups.length > 0 ? 'Then' : `${condition},`} block all producers, start ${nodes} with MALACHI_RETENTION_ORPHAN_SWEEP=report and fetch the metadata. ` +
     'Stop the nodes again and run the diagnosis above before you allow producers' +
     (nodesIn(inputs.start, 'unchecked').length > 0
       ? '. This assumes that the nodes have their Raft state, which was not checked. If in doubt, back up all log directories first: without that state, a start can delete every segment'

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { count } from '../../basics/counting.js';
 import { groupBy, sumOf } from '../../basics/lists.js';
 import { optionsOf, type Move } from '../common/command-call.js';
-import { isRaftHealthy, mayRebuild, nodesIn, strandedNodes } from '../start/decide-start.js';
+import { isRaftHealthy, nodesIn, strandedNodes } from '../start/decide-start.js';
 import type { RaftConflict } from '../start/raft-groups.js';
 import { BACKUP_DIRECTORY } from './backups.js';
 import { backupLocationOn, type StepInputs } from './step-inputs.js';
@@ -87,36 +87,6 @@ function addBackups(steps: StepList, inputs: StepInputs): void {
       ],
     });
   }
-}
-
-/** Adds the offer of a rebuild to the first step that concerns the Raft state or a replaced disk. */
-export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[] {
-  const { start, running, inputOptions, without, absent, isRemote, hasAgents } = inputs;
-  const first = steps.find(
-    ({ raftAction, layout }) => raftAction === 'backup' || layout === 'no_log_directory',
-  );
-  const helps = first?.layout ? nodesIn(start, 'intact').length > 0 : mayRebuild(start);
-  const blank = steps.flatMap(({ layout, nodes }) => (layout === 'no_log_directory' ? nodes : []));
-  const isComplete = absent.every((node) => blank.includes(node));
-  if (!helps || running.length > 0 || !isComplete || (isRemote && !hasAgents)) return [...steps];
-  const options = [
-    ...inputOptions.filter(({ flag }) => flag !== '--metadata'),
-    ...optionsOf('--without', without),
-    { flag: '--plan-out', value: 'plan.json' },
-    { flag: '--rebuild-raft' },
-  ];
-  const choice: Choice = {
-    when:
-      start.order.kind === 'forbidden' && !first?.layout
-        ? 'Otherwise plan a rebuild from the surviving Raft state. Its review shows any risk, and applying it backs up the old state'
-        : strandedNodes(start).length > 0
-          ? 'Recommended instead of these steps: plan a rebuild of the Raft state, which brings back every node'
-          : 'Instead of all these steps, you can plan a rebuild of the Raft state. The nodes then start together, without special settings',
-    host: null,
-    commands: [{ name: 'diagnose', options }],
-    rebuildsRaft: true,
-  };
-  return steps.map((step) => (step === first ? { ...step, choices: [choice] } : step));
 }
 
 function addCleanup(steps: StepList, inputs: StepInputs): void {

@@ -13,6 +13,7 @@ import type { SegmentOffsetRange } from '../common/offset-ranges.js';
 import type { MisplacedCopy, SwappedVolume } from './placement.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { StartDecision } from '../start/decide-start.js';
+import type { RaftRemains } from '../start/offer-rebuild.js';
 import type { VolumeFix } from '../start/assess-volumes.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
 
@@ -42,6 +43,9 @@ export interface StepInputs extends BackupLocation {
   /** Raft directories with newer metadata than the supplied file. */
   readonly newerRaftState: readonly string[];
   readonly start: StartDecision;
+  readonly raftRemains: RaftRemains;
+  /** How the plan that is being made replaces the Raft state; `null` if it does not. */
+  readonly plannedRaft: 'rebuild' | 'salvage' | null;
   /** Why the cluster is not healthy, even if no copy needs attention. */
   readonly otherFindings: readonly string[];
   readonly consumerGroups: readonly ConsumerGap[];

@@ -78,6 +78,8 @@ export interface Choice extends Pick<Step, 'host' | 'commands'> {
   readonly nodes?: readonly string[];
   /** The commands plan a rebuild of the Raft state, which replaces all steps. */
   readonly rebuildsRaft?: true;
+  /** With `rebuildsRaft`: why the steps are not the way on. The text shows it in their place. */
+  readonly finding?: string;
 }
 
 /** The reason for a step, for kinds that have several. */

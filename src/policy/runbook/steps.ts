@@ -37,7 +37,8 @@ import {
 } from './step.js';
 import { addReplaySteps, backupCommands } from './backup-steps.js';
 import { isRaftHealthy } from '../start/decide-start.js';
-import { addRaftSteps, addStartSteps, firstStart, offerRebuild } from './start-steps.js';
+import { addRaftSteps, addStartSteps, firstStart } from './start-steps.js';
+import { offerRebuild } from './rebuild-offer.js';
 import { addMountCheck, addVolumeFixes } from './volume-steps.js';
 import { join } from 'node:path';
 import { smaller } from '../../basics/bigints.js';

@@ -6,9 +6,8 @@ import {
   DEFAULT_METADATA_GROUP,
   FIRST_GROUPS,
   LATER_GROUPS,
-  LEASE_GROUP,
   RING_GROUP,
-  isVnodeGroup,
+  showsSharding,
   storesTopics,
 } from '../../format/raft/groups.js';
 import { commandEntry, electionEntry } from '../../format/raft/new-files.js';
@@ -125,12 +124,9 @@ function obstacleOf(
   { nodes, hasDataShards }: SalvageRequest,
 ): Error | null {
   const hasMetadata = surviving.some(({ group }) => storesTopics(group));
-  const showsSharding = ({ group, chosen }: ChosenGroup): boolean =>
-    isVnodeGroup(group) ||
-    group === LEASE_GROUP ||
-    (group === RING_GROUP && !hasMetadata && hasCommands(chosen));
-  if (hasDataShards || surviving.some(showsSharding))
-    return refuseSalvage('the cluster is sharded');
+  const isSharded = ({ group, chosen }: ChosenGroup): boolean =>
+    showsSharding(group, !hasMetadata && hasCommands(chosen));
+  if (hasDataShards || surviving.some(isSharded)) return refuseSalvage('the cluster is sharded');
   if (names.length > 1)
     return refuseSalvage(
       `the metadata group has several names: ${sentenceList(names)}`,

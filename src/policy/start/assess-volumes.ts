@@ -19,6 +19,8 @@ export interface VolumeFacts extends LogFacts {
   /** `empty`: there is a Raft directory, but no state of this node in it. */
   readonly raft: 'present' | 'empty' | 'absent';
   readonly hasIncarnation: boolean;
+  /** The log directory has data shards. */
+  readonly hasShards: boolean;
   /** The node's user according to its own files, and the owner of the log directory. `null` for root. */
   readonly user: Owner | null;
   readonly logOwner: Owner | null;

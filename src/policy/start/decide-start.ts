@@ -252,15 +252,3 @@ export function nodesIn({ nodes }: StartDecision, state: RaftCondition): string[
 export function strandedNodes({ order }: StartDecision): readonly string[] {
   return order.kind === 'staged' ? order.stranded : [];
 }
-
-/** Whether `--rebuild-raft` could improve on this decision. It needs every Raft directory that exists. */
-export function mayRebuild(decision: StartDecision): boolean {
-  const { order, nodes, omittedGroups } = decision;
-  return (
-    order.kind !== 'together' &&
-    // A rebuild cannot create a group.
-    !(order.kind === 'forbidden' && order.refusing.length > 0) &&
-    omittedGroups.length + nodesIn(decision, 'unchecked').length === 0 &&
-    nodes.some(({ state, directory }) => state !== 'missing' && directory !== null)
-  );
-}

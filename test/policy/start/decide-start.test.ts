@@ -34,6 +34,8 @@ function directory(node: string, all: readonly string[], groups: readonly Group[
       isRegistered,
       hasChangedVoters: false,
       applied: 1,
+      readUntil: 'end',
+      hasTerm: true,
       unusedSegments: null,
       log: {
         lastIndex: 2,

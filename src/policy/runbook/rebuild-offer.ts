@@ -1,0 +1,149 @@
+/* Adds the commands that plan a rebuild, a salvage or a renaming of the Raft state to the steps. */
+import { count, sentenceList } from '../../basics/counting.js';
+import { optionsOf, type GivenOption } from '../common/command-call.js';
+import { strandedNodes } from '../start/decide-start.js';
+import {
+  decideRebuild,
+  renamesOf,
+  type OfferFacts,
+  type RebuildOffer,
+  type SalvageReason,
+} from '../start/offer-rebuild.js';
+import type { StepInputs } from './step-inputs.js';
+import { DATA_LOSS, type Choice, type Step } from './step.js';
+
+const MAX_NAMES = 3;
+const SALVAGE: GivenOption = { flag: '--salvage-raft' };
+
+const REASONS: Readonly<Record<SalvageReason, string>> = {
+  no_state: 'no node has Raft state',
+  no_metadata_group: 'no node has the metadata group',
+  no_ring: 'no node has the ring group',
+  lost_entries: 'a Raft entry is intact on no member',
+  unknown_end: 'a Raft log may have lost its newest entries',
+  unlisted: 'the Raft state does not list every segment',
+};
+
+const IF_REFUSED =
+  '. If it is refused, use --salvage-raft instead, which gives the same plan when nothing needs inferring';
+
+/** Each offer is a choice of the first step that it replaces. */
+export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[] {
+  const facts = offerFacts(steps, inputs);
+  const offer = decideRebuild(facts);
+  const first = steps.find(concernsRaft) ?? steps.find(asksForMetadata);
+  // The steps of a plan must not offer that plan again.
+  const isPlanned = inputs.plannedRaft === 'salvage' || inputs.plannedRaft === offer.kind;
+  if (!first || isPlanned) return [...steps];
+  const flag = offer.kind === 'salvage' ? SALVAGE : { flag: '--rebuild-raft' };
+  const choices: Choice[] =
+    offer.kind === 'none'
+      ? []
+      : [{ ...planChoice([flag], inputs), ...textOf(offer, first, inputs) }];
+  // A renaming is a rebuild too.
+  const renaming = decideRebuild({ ...facts, isRequested: true });
+  const renames = renamesOf(inputs.start).map(({ from, to }) => `${from}=${to}`);
+  if (renames.length > 0 && renaming.kind !== 'none') {
+    const salvages = renaming.kind === 'salvage';
+    const options = [...optionsOf('--rename-node', renames), ...(salvages ? [SALVAGE] : [])];
+    const names = renames.length > 1 ? 'names' : 'name';
+    const when = salvages
+      ? `${DATA_LOSS}to keep the new node ${names} instead, plan a salvage that also renames`
+      : `To keep the new node ${names} instead of following these steps, plan a renaming`;
+    choices.push({ ...planChoice(options, inputs), when });
+  }
+  return steps.map((step) =>
+    step === first && choices.length > 0
+      ? { ...step, choices: [...choices, ...(step.choices ?? [])] }
+      : step,
+  );
+}
+
+function concernsRaft({ raftAction, layout }: Step): boolean {
+  return raftAction === 'backup' || raftAction === 'keep_stopped' || layout === 'no_log_directory';
+}
+
+function asksForMetadata({ kind }: Step): boolean {
+  return kind === 'metadata' || kind === 'retake';
+}
+
+function offerFacts(steps: readonly Step[], inputs: StepInputs): OfferFacts {
+  const { start, running, absent, isRemote, hasAgents, isPartial, snapshot, staleness } = inputs;
+  const blank = steps.flatMap(({ layout, nodes }) => (layout === 'no_log_directory' ? nodes : []));
+  const hasUnknownRules = snapshot?.segments.some(({ uncertain }) => uncertain === 'unknown_rules');
+  return {
+    ...inputs.raftRemains,
+    start,
+    canPlan:
+      !isPartial &&
+      running.length === 0 &&
+      absent.every((node) => blank.includes(node)) &&
+      (hasAgents || !isRemote),
+    hasMetadata: inputs.metadata.length > 0,
+    hasUnlisted: !hasUnknownRules && unlistedSegments(inputs).length > 0,
+    hasUncertainSeals: !hasUnknownRules && [...staleness.values()].includes('uncertain'),
+    isRequested: false,
+  };
+}
+
+/** The segments that the Raft state lacks. A file shows them too, if a majority has nothing newer. */
+function unlistedSegments(inputs: StepInputs): string[] {
+  const { usesRaftState, newerRaftState, start, snapshot, unlisted } = inputs;
+  const isFileCurrent = newerRaftState.length === 0 && start.order.kind !== 'forbidden';
+  if (!usesRaftState && !isFileCurrent) return [];
+  // An older segment may have expired, but incomplete Raft state is no evidence of that.
+  const isLost = (name: string): boolean =>
+    unlisted.get(name) !== 'older' || snapshot?.isCurrent === false;
+  return [...unlisted.keys()].filter(isLost);
+}
+
+function planChoice(flags: readonly GivenOption[], { inputOptions, without }: StepInputs) {
+  const options = [
+    ...inputOptions.filter(({ flag }) => flag !== '--metadata'),
+    ...optionsOf('--without', without),
+    { flag: '--plan-out', value: 'plan.json' },
+    ...flags,
+  ];
+  return { host: null, commands: [{ name: 'diagnose', options }], rebuildsRaft: true } as const;
+}
+
+function textOf(
+  offer: Exclude<RebuildOffer, { kind: 'none' }>,
+  first: Step,
+  inputs: StepInputs,
+): Pick<Choice, 'when' | 'finding'> {
+  const isForbidden = inputs.start.order.kind === 'forbidden' && !first.layout;
+  const finding = isForbidden || first.layout ? null : findingOf(offer, inputs);
+  const lead = isForbidden || finding ? 'otherwise' : 'instead of these steps,';
+  if (offer.kind === 'salvage')
+    return {
+      when:
+        `${DATA_LOSS}${lead} plan a salvage, because ${REASONS[offer.reason]}. ` +
+        'It infers the missing metadata from the segments, and its review shows what is at stake',
+      ...(finding && { finding }),
+    };
+  const when = isForbidden
+    ? 'Otherwise plan a rebuild from the surviving Raft state. Its review shows any risk, and applying it backs up the old state'
+    : strandedNodes(inputs.start).length > 0
+      ? 'Recommended instead of these steps: plan a rebuild of the Raft state, which brings back every node'
+      : finding
+        ? 'Plan a rebuild of the Raft state, which commits the newest entries on every node'
+        : 'Instead of all these steps, you can plan a rebuild of the Raft state. The nodes then start together, without special settings';
+  return { when: when + (offer.mayNeedSalvage ? IF_REFUSED : ''), ...(finding && { finding }) };
+}
+
+/** Why the usual steps, which fetch the metadata from a running node, are not the way on. */
+function findingOf(offer: RebuildOffer, inputs: StepInputs): string | null {
+  if (offer.kind === 'salvage' && offer.reason === 'no_state')
+    return 'Do not start any node: no Raft state was found, and a node without it can delete every segment. If ra/ is stored elsewhere, mount it or pass it with --ra-dir. If the volumes are copies, pass their metadata with --metadata.';
+  if (offer.kind === 'salvage' && offer.reason === 'unlisted') {
+    const names = unlistedSegments(inputs);
+    const list = names.length > MAX_NAMES ? count(names.length, 'segment') : sentenceList(names);
+    return `Do not start any node: the Raft state does not list ${list}, which the nodes would delete. If a newer backup of ra/ exists, restore it.`;
+  }
+  const isUncertain =
+    offer.kind === 'rebuild' && [...inputs.staleness.values()].includes('uncertain');
+  return isUncertain
+    ? 'Do not start any node yet: the Raft logs end at different entries, as in a backup of running nodes, so some segments cannot be checked.'
+    : null;
+}

@@ -1,0 +1,92 @@
+import { Chalk } from 'chalk';
+import { expect, test } from 'vitest';
+import { ACLS_GROUP, POLICIES_GROUP, USERS_GROUP } from '../../src/format/raft/groups.js';
+import { renderSalvage, salvageStartAdvice } from '../../src/output/plan/salvage-review.js';
+import type { Style } from '../../src/output/style.js';
+import type { GroupSalvage, PlannedGroup } from '../../src/policy/plan/plan.js';
+
+const style: Style = { chalk: new Chalk({ level: 0 }), columns: 80 };
+
+function group(name: string, salvage: Partial<GroupSalvage> = {}, entries = 20): PlannedGroup {
+  const sources = entries > 0 ? ['m@a'] : [];
+  return {
+    group: name,
+    entries,
+    sources,
+    survivors: sources,
+    voters: ['m@a'],
+    uncommitted: 0,
+    dropped: [],
+    salvage: {
+      gaps: [{ first: 5, last: 6 }],
+      machineVersion: 0,
+      assumed: [],
+      inserted: [],
+      omitted: [],
+      omittedCommits: [],
+      ...salvage,
+    },
+  };
+}
+
+const review = (...raftGroups: PlannedGroup[]): string =>
+  renderSalvage({ raftGroups }, style).replace(/\s+/g, ' ').trim();
+
+test('says nothing about a plain rebuild', () => {
+  const raftGroups = [{ ...group('log'), salvage: undefined }];
+  expect([review(...raftGroups), salvageStartAdvice({ raftGroups })]).toEqual(['', []]);
+});
+
+test('lists what was lost, inferred and left out', () => {
+  const edits = {
+    gaps: [
+      { first: 5, last: 5 },
+      { first: 9, last: null },
+    ],
+    inserted: [
+      { command: 'seal_segment', subject: 'b-r0-s1', topic: 'b' },
+      { command: 'delete_segment', subject: 'a-r0-s0', topic: 'a' },
+    ],
+    omitted: [{ index: 7, command: 'seal_segment', topic: 'c' }],
+    omittedCommits: [{ group: 'workers', topic: 'a', commits: 2 }],
+  };
+  expect(review(group('log', edits))).toBe(
+    'DATA LOSS: Raft entries are lost from log (entry 5, any after 8). Inferred: 1 seal. Presumed expired: a-r0-s0. ' +
+      'Left out: 1 command that the segments contradict. Topics affected: a, b and c. ' +
+      'Consumer groups that read records again: workers (a). Other consumers may read records again.',
+  );
+});
+
+const RISKS = ['Deleted users', 'default accounts', 'Revoked', 'Purged', 'holds', 'policies'];
+
+test.each<[string, PlannedGroup, string[]]>([
+  ['metadata before purges', group('log', { machineVersion: 8 }), []],
+  ['metadata with purges', group('log', { machineVersion: 9 }), ['Purged']],
+  ['metadata before holds', group('log', { machineVersion: 10 }), ['Purged']],
+  ['metadata with holds', group('log', { machineVersion: 11 }), ['Purged', 'holds']],
+  ['metadata of an unknown version', group('log', { machineVersion: null }), ['Purged', 'holds']],
+  ['some users', group(USERS_GROUP, { machineVersion: 11 }), ['Deleted users']],
+  ['every command of the users', group(USERS_GROUP, {}, 1), ['Deleted users', 'default accounts']],
+  ['the users group', group(USERS_GROUP, {}, 0), ['default accounts']],
+  ['the first election', group(USERS_GROUP, { gaps: [{ first: 1, last: 1 }] }), []],
+  ['rights', group(ACLS_GROUP), ['Revoked']],
+  ['policies', group(POLICIES_GROUP), ['policies']],
+])('warns only of what applies after a loss of %s', (_, lost, risks) => {
+  expect(RISKS.filter((risk) => review(lost).includes(risk))).toEqual(risks);
+});
+
+test('prints the assumptions, and advises against sharding, only if nothing survives', () => {
+  const nothing = group('log', { assumed: ['name', 'members'] }, 0);
+  expect(review(nothing)).toMatch(/no Raft entry survives.*group is log.*only node is m@a/);
+  expect(salvageStartAdvice({ raftGroups: [nothing] }).join()).toContain('MALACHI_LOG_VNODES');
+  expect(review(group('log'))).not.toContain('assumptions');
+  expect(salvageStartAdvice({ raftGroups: [group('log')] }).join()).toMatch(
+    /^Until .*ORPHAN_SWEEP=report\. Once .* old Raft directory back\.$/,
+  );
+});
+
+test('counts the end of a group that only a minority has kept as lost', () => {
+  const users = { ...group(USERS_GROUP), salvage: undefined, voters: ['m@a', 'm@b', 'm@c'] };
+  expect(review(group('log'), users)).toMatch(/LogUsers \(any after 20\).*Deleted users/);
+  expect(review(group('log'), { ...users, survivors: ['m@a', 'm@b'] })).not.toContain('users');
+});
