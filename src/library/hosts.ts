@@ -2,7 +2,7 @@ import { buildVersion } from '../cli/version.js';
 import { readHosts } from '../control-plane/cluster-file.js';
 import { JsonNode } from '../control-plane/json-node.js';
 import { nodeDisk } from '../disk/node-disk.js';
-import { connect, hasTerminal } from '../network/connection.js';
+import { connect } from '../network/connection.js';
 import {
   DEFAULT_HOST_TIMEOUT_SECONDS,
   DEFAULT_PARALLEL_HOSTS,
@@ -27,6 +27,7 @@ import {
 } from '../operations/cluster/cluster.js';
 import { resolveCluster, type ClusterSpec } from '../operations/cluster/resolve-cluster.js';
 import { optionsOf, type GivenOption } from '../policy/common/command-call.js';
+import { hasTerminal } from '../disk/terminal.js';
 
 type Options = HostOptions & Pick<ClusterOptions, 'nodes' | 'metadata' | 'jobs' | 'progress'>;
 

@@ -1,8 +1,5 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
-import { isatty } from 'node:tty';
 import { itemAt } from '../basics/lists.js';
-import type { Disk } from '../disk/disk.js';
-import { isStorageError, orNull } from '../errors.js';
 
 /** How a connection's process ended. */
 export interface ConnectionEnd {
@@ -29,13 +26,6 @@ export interface Connection {
 /** Starts a command such as `ssh`, without a shell. */
 export function connect(argv: readonly string[]): Connection {
   return new ChildConnection(argv);
-}
-
-/** Whether this process has a controlling terminal, which `ssh` and `sudo` use for their questions. */
-export function hasTerminal(disk: Disk): boolean {
-  const fd = orNull(() => disk.open('/dev/tty', 'read'), isStorageError);
-  if (fd !== null) disk.close(fd);
-  return fd !== null || [0, 1, 2].some((descriptor) => isatty(descriptor));
 }
 
 const STDERR_CHARACTERS = 2000;

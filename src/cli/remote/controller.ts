@@ -1,5 +1,5 @@
 import { confinement, outsideCopy } from '../../disk/confined-disk.js';
-import { connect, hasTerminal } from '../../network/connection.js';
+import { connect } from '../../network/connection.js';
 import { hasOption } from '../../policy/common/command-call.js';
 import { AgentPool } from '../../remote/transport/agent-pool.js';
 import type { Controller } from '../../remote/transport/host.js';
@@ -7,6 +7,7 @@ import type { Context } from '../context.js';
 import type { ProgressOptions } from '../options/common.js';
 import type { HostOptions } from '../options/hosts.js';
 import { buildVersion } from '../version.js';
+import { hasTerminal } from '../../disk/terminal.js';
 
 export function controllerOf(
   context: Context,

@@ -25,23 +25,27 @@ import { ownRaftDirectories } from '../raft/raft-sources.js';
 import type { NodeRoot } from './nodes.js';
 import { clusterOf } from './one-cluster.js';
 
-/** @param elsewhere the node's Raft directories, if the operator has said that they are not beside `root`. */
+/**
+ * @param onHost set if the node's own host describes the volume. `elsewhere` lists the node's Raft directories, if the
+ *   operator has said that they are not beside `root`.
+ */
 export function volumeFacts(
   disk: Disk,
   entry: NodeRoot,
-  elsewhere?: readonly string[],
+  onHost?: { readonly elsewhere: readonly string[] | undefined },
 ): VolumeFacts {
-  const { root } = entry;
+  const [{ root }, elsewhere] = [entry, onHost?.elsewhere];
+  const rootName = basename(resolve(root));
   const [raftDirectory = null] = elsewhere ?? ownRaftDirectories(disk, entry);
   const hasParent = RAFT_DIRECTORY_NAMES.some((name) => mayExist(disk, join(root, '..', name)));
   const has = (name: string): boolean => mayExist(disk, join(root, name));
   const hasSegments = orNull(() => holdsCopy(disk, root), isStorageError) === true;
   const isUsed = hasSegments || [FORMAT_MARKER, CLUSTER_MARKER, INCARNATION_MARKER].some(has);
   const user = nodeUser(disk, root, raftDirectory);
-  const isRootUser = raftDirectory !== null && !user;
+  const needsModes = (rootName === LOG_DIRECTORY || onHost) && (raftDirectory === null || user);
   return {
     root,
-    rootName: basename(resolve(root)),
+    rootName,
     log: lacksLog(disk, root) ? 'absent' : isUsed ? 'used' : 'blank',
     raft: raftDirectory !== null ? 'present' : (elsewhere ?? hasParent) ? 'empty' : 'absent',
     hasIncarnation: has(INCARNATION_MARKER),
@@ -50,7 +54,7 @@ export function volumeFacts(
     hasSegments,
     user,
     logOwner: firstUser(disk, [root]),
-    logModes: isRootUser ? [] : modesOf(disk, [...writtenLogPaths(disk, root)]),
+    logModes: needsModes ? modesOf(disk, [...writtenLogPaths(disk, root)]) : [],
     raftModes: raftDirectory && user ? modesOf(disk, writtenRaftPaths(disk, raftDirectory)) : [],
     raftDirectory,
   };

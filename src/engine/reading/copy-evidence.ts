@@ -1,6 +1,6 @@
 /* Reads what one copy proves about its segment's metadata: offsets, sizes, age and key positions. */
 import type { Interruptible } from '../../basics/interruptible.js';
-import { sumOf } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { keyPosition } from '../../format/digest/key-position.js';
 import { formatOf } from '../../format/frame-format.js';
@@ -121,7 +121,7 @@ function* walkRun(view: ByteSource, run: Run, before: number, tally: Tally): Int
     source.readInto(leftBytes < front.length ? front.subarray(0, leftBytes) : front, position);
     const bytes = FRAME_HEADER_BYTES + readU32(front, 2);
     if (tally.needsKeys) {
-      if (((front[FLAGS_AT] ?? 0) & FLAG_HAS_KEY) !== 0)
+      if ((itemAt(front, FLAGS_AT) & FLAG_HAS_KEY) !== 0)
         tally.addKey(readBytes(source, position + KEY_AT, readU32(front, KEY_AT - 4)));
       // The smallest placeholder has no marker.
       else if (bytes > MIN_FRAME_BYTES && !isPlaceholderFrame(front)) tally.addKey(null);
@@ -196,7 +196,7 @@ class Tally {
   }
 
   addKey(key: Uint8Array | null): void {
-    const position = keyPosition(key, this.#query.keyBits ?? 0);
+    const position = keyPosition(key, Number(this.#query.keyBits));
     this.#lowest = Math.min(this.#lowest, position);
     this.#highest = Math.max(this.#highest, position);
   }

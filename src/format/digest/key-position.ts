@@ -1,4 +1,5 @@
 /* Malachi routes a record by Erlang's `phash2` of its key, which is Bob Jenkins' 1996 hash. */
+import { itemAt } from '../../basics/lists.js';
 
 const GOLDEN_RATIO = 0x9e3779b9;
 const BINARY_SEED = 0x08d12e65;
@@ -41,6 +42,6 @@ function hashKey(key: Uint8Array | null): number {
 function wordAt(bytes: Uint8Array, at: number): number {
   let word = 0;
   for (let n = Math.min(at + 4, bytes.length) - 1; n >= at; n--)
-    word = (word << 8) | (bytes[n] ?? 0);
+    word = (word << 8) | itemAt(bytes, n);
   return word;
 }

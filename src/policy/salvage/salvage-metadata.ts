@@ -176,7 +176,10 @@ class MetadataSalvage {
       const [seq, offset] = [seqOf(id), unsignedOf(term)];
       const range = seq === null ? null : rangeOf(topic, seq);
       if (!range || offset === null || !this.#reach(range, false)) continue;
-      const rank = range.proven.findLastIndex((segment) => (startOf(segment) ?? -1n) < offset);
+      const rank = range.proven.findLastIndex((segment) => {
+        const start = startOf(segment);
+        return start === null || start < offset;
+      });
       this.#segments.catchUp(range, rank + 1);
     }
     for (const { range: seq, source } of commit?.positions ?? []) {

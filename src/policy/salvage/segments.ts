@@ -28,6 +28,9 @@ export interface Losses {
 /** `refused`: the server refused the command too. `omit`: the server may have accepted it. */
 export type Verdict = 'keep' | 'omit' | 'refused';
 
+/** Where a range without segments starts. */
+const FIRST_OFFSET = 0n;
+
 interface RangeProgress {
   active: SegmentTrace | null;
   /** The proven segments before this rank are registered. */
@@ -74,8 +77,10 @@ export class SegmentInference {
     }
     this.catchUp(range, rank + 1);
     const { gaps, lastSure } = this.#losses;
-    const since = registrations[0]?.index ?? -1;
-    const isDoubtful = index > lastSure || gaps.some((gap) => since < gap && gap < index);
+    const [registration] = registrations;
+    const isDoubtful =
+      index > lastSure ||
+      gaps.some((gap) => gap < index && (!registration || registration.index < gap));
     if (this.#progressOf(range).active !== segment || !isDoubtful) return 'keep';
     // The server refuses to delete an active segment, and the newest one on disk may still be that.
     if (name === 'delete_segment' && (segment.diskStart === null || successorOf(segment)))
@@ -98,8 +103,7 @@ export class SegmentInference {
       if (this.#registered.has(segment)) continue;
       const start = startOf(segment);
       this.#makeRoom(segment, start);
-      // A range without segments starts at offset 0.
-      this.#register(segment, start ?? this.#draft.endOf(range) ?? BigInt(0));
+      this.#register(segment, start ?? this.#draft.endOf(range) ?? FIRST_OFFSET);
     }
   }
 

@@ -208,10 +208,10 @@ export function firstUseOf({ proven }: RangeTrace): number {
 
 /** What to ask about each segment on disk. Keys are needed only for the ranges that may date from after the first gap. */
 export function copyQueries(traces: Traces, firstGap: number): Map<string, CopyQuery> {
-  const newestCertain = new Map<TopicTrace, number>();
+  const newestCertain = new Map([...traces.topics.values()].map((topic) => [topic, 0]));
+  const isNewer = ({ seq, topic }: RangeTrace): boolean => seq > Number(newestCertain.get(topic));
   for (const range of traces.ranges())
-    if (firstUseOf(range) < firstGap && range.seq > (newestCertain.get(range.topic) ?? -1))
-      newestCertain.set(range.topic, range.seq);
+    if (firstUseOf(range) < firstGap && isNewer(range)) newestCertain.set(range.topic, range.seq);
   const queries = [...traces.stored.values()].map((segment): CopyQuery => {
     const { name, range } = segment;
     const [start, next] = [startOf(segment), successorOf(segment)];
@@ -224,7 +224,7 @@ export function copyQueries(traces: Traces, firstGap: number): Map<string, CopyQ
     const probes = [
       ...new Set([...seals.map(({ end }) => end), (next && startOf(next)) ?? []].flat()),
     ];
-    const needsKeys = range.seq > 0 && range.seq > (newestCertain.get(range.topic) ?? -1);
+    const needsKeys = isNewer(range);
     const isPlain =
       !needsKeys &&
       probes.length === 1 &&

@@ -28,11 +28,9 @@ export function inventory(
   request: Requests['inventory'],
 ): Promise<Responses['inventory']> {
   const { disk, target } = agent;
-  const volume = volumeFacts(
-    disk,
-    target,
-    target.raDir === null ? undefined : raftDirectoriesOf(agent),
-  );
+  const volume = volumeFacts(disk, target, {
+    elsewhere: target.raDir === null ? undefined : raftDirectoriesOf(agent),
+  });
   if (volume.log !== 'absent' || !request.mayLackRoot) return describe(agent, volume, request);
   const view = withDirectory(
     disk,

@@ -15,7 +15,7 @@ import {
   type Frame,
 } from './frames.js';
 import type { Failure } from './host-failure.js';
-import type { Controller, Transfer } from './host.js';
+import type { LinkServices, Transfer } from './link-services.js';
 
 export type LinkFailure = Omit<Failure, 'argv'>;
 
@@ -68,7 +68,7 @@ export class AgentLink {
   #error: { readonly cause: unknown } | undefined;
   #closed: Promise<LinkFailure> | undefined;
 
-  constructor(connection: Connection, controller: Controller, options: LinkOptions) {
+  constructor(connection: Connection, controller: LinkServices, options: LinkOptions) {
     this.isSingleUse = options.isSingleUse;
     this.#connection = connection;
     this.#reader = new FrameReader(this.#incoming());

@@ -4,7 +4,7 @@ import type { Connection } from '../../network/connection.js';
 import { AgentLink, hostError, type LinkFailure, type LinkOptions } from './agent-link.js';
 import type { HostCommand } from './host-command.js';
 import { mayRejectOverrides } from './host-failure.js';
-import type { Controller } from './host.js';
+import type { LinkServices } from './link-services.js';
 
 export interface Connector {
   readonly connect: (argv: readonly string[]) => Connection;
@@ -34,7 +34,7 @@ export class AgentPool {
    * Returns the host's connection, and opens one if it has none or has lost it. A prefix that buffers
    * gets a new connection each time, which must be used for exactly one call.
    */
-  async link(controller: Controller, command: HostCommand): Promise<AgentLink | LinkFailure> {
+  async link(controller: LinkServices, command: HostCommand): Promise<AgentLink | LinkFailure> {
     const key = keyOf(command);
     const earlierOpening = this.#openings.get(key);
     const opening = earlierOpening ?? this.#open(controller, command);
@@ -69,7 +69,7 @@ export class AgentPool {
   }
 
   /** Questions need the terminal to themselves. Without one, the hosts are contacted at once. */
-  async #open(controller: Controller, command: HostCommand): Opening {
+  async #open(controller: LinkServices, command: HostCommand): Opening {
     const hasTerminal = this.#connector.hasTerminal();
     const open = async (): Opening => {
       const argv = this.argvOf(command);
@@ -92,7 +92,7 @@ export class AgentPool {
     }
   }
 
-  #start(controller: Controller, argv: readonly string[], options: LinkOptions): AgentLink {
+  #start(controller: LinkServices, argv: readonly string[], options: LinkOptions): AgentLink {
     if (this.#isClosed) throw hostError('the command has ended');
     const connection = this.#connector.connect(argv);
     const link = new AgentLink(connection, controller, options);

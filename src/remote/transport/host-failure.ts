@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import type { ConnectionEnd } from '../../network/connection.js';
 import { renderCommand } from '../../policy/common/command-call.js';
-import type { Controller, Host } from './host.js';
+import type { LinkServices } from './link-services.js';
 
 export interface Failure extends ConnectionEnd {
   /** Ends with the program and `agent`. */
@@ -49,7 +49,10 @@ export function mayRejectOverrides({
   return ECHOED_OPTION.test(stderr) || !(UNRELATED_FAILURE.test(stderr) || RESET.test(stderr));
 }
 
-export function describeFailure(failure: Failure, { version, timeoutSeconds }: Controller): string {
+export function describeFailure(
+  failure: Failure,
+  { version, timeoutSeconds }: LinkServices,
+): string {
   const { argv, noise, status, signal, stderr, timedOut, startError } = failure;
   const command = `"${renderCommand(argv)}"`;
   const [first, program] = [itemAt(argv, 0), itemAt(argv, argv.length - 2)];
@@ -86,7 +89,7 @@ export function describeFailure(failure: Failure, { version, timeoutSeconds }: C
 
 /** The message of a problem, with the remedy if a remote host denied access to a file. */
 export function withAccessAdvice(
-  { isRemote }: Pick<Host, 'isRemote'>,
+  { isRemote }: { readonly isRemote: boolean },
   { code, message }: { readonly code: string; readonly message: string },
 ): string {
   return isRemote && code === 'EACCES'
