@@ -7,6 +7,7 @@ import { InvalidInputError } from '../errors.js';
 import { parseSegmentName } from '../format/layout/names.js';
 import type { GivenOption } from '../policy/common/command-call.js';
 import type { Context } from './context.js';
+import type { PlanContents } from '../policy/plan/plan.js';
 
 /** A parsed command, as far as its cluster is concerned. */
 export interface ClusterCommand extends Command {
@@ -14,8 +15,8 @@ export interface ClusterCommand extends Command {
   /** Returns the operands that name nodes. They come last. */
   readonly targets: () => string[];
   readonly hasPaths: () => boolean;
-  /** The nodes of the command's plan, if it takes one. */
-  readonly plannedNodes: () => Promise<string[] | undefined>;
+  /** The command's plan, if it takes one. */
+  readonly plan: () => Promise<PlanContents | undefined>;
 }
 
 /** Options that a cluster file can supply, keyed by commander's attribute name. */

@@ -5,6 +5,7 @@ import type { Context } from './context.js';
 import { guideText, type Guide } from './guide.js';
 import { readOptions, type OptionTable, type ValuesOf } from './options/kinds.js';
 import { resolveInputs } from './resolve-inputs.js';
+import type { PlanContents } from '../policy/plan/plan.js';
 
 /** What a command receives: the values of its options, and the cluster that they name. */
 export type CommandOptions<Table> = ValuesOf<Table> & { readonly cluster: Cluster };
@@ -51,7 +52,7 @@ export class MalachiCommand extends Command implements ClusterCommand {
   readonly readOnly: CommandSpec['readOnly'];
   readonly targets: () => string[];
   readonly hasPaths: () => boolean;
-  readonly plannedNodes: () => Promise<string[] | undefined>;
+  readonly plan: () => Promise<PlanContents | undefined>;
 
   constructor(name: string, spec: CommandSpec, context: Context, program: Command) {
     super(name);
@@ -82,10 +83,10 @@ export class MalachiCommand extends Command implements ClusterCommand {
           );
     this.hasPaths = () =>
       spec.takesPaths === true && this.args.length >= this.registeredArguments.length;
-    this.plannedNodes = async () => {
+    this.plan = async () => {
       if (!spec.takesPlan) return undefined;
       const { readPlanFile } = await import('../operations/plan/plan-file.js');
-      return readPlanFile(context.disk, String(this.args[0])).nodes.map(({ node }) => node);
+      return readPlanFile(context.disk, String(this.args[0]));
     };
     for (const option of Object.values(spec.options)) this.addOption(option);
     addClusterOption(this);

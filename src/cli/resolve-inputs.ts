@@ -14,6 +14,7 @@ import { PROGRESS_OPTIONS } from './options/common.js';
 import { HOST_OPTIONS } from './options/hosts.js';
 import { readOptions } from './options/kinds.js';
 import { bindHostOptions } from '../policy/common/command-call.js';
+import type { NodeRename } from '../policy/plan/plan.js';
 
 /** The options that concern the cluster, by commander's attribute name. A command may lack any of them. */
 interface InputValues extends Readonly<Record<string, unknown>> {
@@ -22,6 +23,7 @@ interface InputValues extends Readonly<Record<string, unknown>> {
   readonly metadata?: readonly string[];
   readonly raDir?: readonly string[];
   readonly without?: readonly string[];
+  readonly renameNode?: readonly NodeRename[];
   readonly plan?: string;
   readonly json?: boolean;
 }
@@ -72,14 +74,15 @@ async function resolve(
       context,
       readOptions({ ...HOST_OPTIONS, ...PROGRESS_OPTIONS }, values),
     );
-  const plannedNodes = targets.length > 0 ? await command.plannedNodes() : undefined;
+  const plan = targets.length > 0 ? await command.plan() : undefined;
   return resolveCluster(
     { disk, note: (text) => output.note(text), controller },
     {
       given: named,
       targets,
       search,
-      plannedNodes,
+      plan,
+      renames: values.renameNode,
       without: values.without,
       invents: values['salvageRaft'] === true,
     },

@@ -42,7 +42,7 @@ export const ON_VOLUMES = { raDirs: [], usesVolumes: true, listsFaults: true };
 export async function resolveOptions(
   controller: Controller,
   options: Options,
-  spec: Pick<ClusterSpec, 'search' | 'plannedNodes' | 'without' | 'invents'>,
+  spec: Pick<ClusterSpec, 'search' | 'plan' | 'renames' | 'without' | 'invents'>,
 ): Promise<Cluster & Pick<ClusterRequest, 'inputs'>> {
   const { hosts = {}, nodes = {} } = options;
   const explicit = namedCluster({

@@ -47,6 +47,8 @@ export interface CreatePlanOptions extends Omit<ClusterOptions, 'segments'>, Hos
   readonly salvageRaft?: boolean;
   /** The name of the metadata group, if no file has it. */
   readonly raftGroup?: string;
+  /** New node names, by old name. Like `rebuildRaft`, but writes the Raft state for the new names. */
+  readonly renameNodes?: Readonly<Record<string, string>>;
   /** Check only the size of complete sealed segments that were last written well before the outage. */
   readonly quick?: boolean;
   /** Permanently lost nodes. */
@@ -110,7 +112,7 @@ const CREATE_OPTIONS = [
   ...(['out', 'prefer', 'fillLost', 'trustMetadata', 'without', 'backfill'] as const),
   ...(['donors', 'healBits', 'splice', 'stagingBytes', 'ignoreFormat'] as const),
   ...(['reconstruct', 'discardUnproven', 'rebuildRaft', 'raftHistory', 'quick'] as const),
-  ...(['salvageRaft', 'raftGroup'] as const),
+  ...(['salvageRaft', 'raftGroup', 'renameNodes'] as const),
 ] satisfies (keyof CreatePlanOptions)[];
 const RUN_OPTIONS = [
   ...COMMON_OPTIONS,
@@ -137,12 +139,18 @@ export async function createPlan(
       options.raftGroup === undefined
         ? null
         : parseGroupName(textOf('raftGroup', options.raftGroup));
-    const rebuildRaft = options.rebuildRaft === true || salvageRaft || raftGroup !== null;
+    const { parseRename } = await import('../policy/rebuild/rename-nodes.js');
+    const renameNodes = Object.entries(options.renameNodes ?? {}).map(([from, to]) =>
+      parseRename(`${from}=${textOf('renameNodes', to)}`),
+    );
+    const rebuildRaft =
+      options.rebuildRaft === true || salvageRaft || raftGroup !== null || renameNodes.length > 0;
     const search = rebuildRaft ? null : ON_VOLUMES;
     const cluster = await resolveOptions(controller, options, {
       search,
       without,
       invents: salvageRaft,
+      renames: renameNodes,
     });
     const result = await operation.createPlan(controller, {
       ...request,
@@ -157,6 +165,7 @@ export async function createPlan(
         rebuildRaft,
         salvageRaft,
         raftGroup,
+        renameNodes,
         raftHistory: listOf('raftHistory', options.raftHistory),
         fillLost: listOf('fillLost', options.fillLost),
         trustMetadata: listOf('trustMetadata', options.trustMetadata),
@@ -210,8 +219,7 @@ async function run(
   const quarantine = textOf('quarantine', options.quarantine ?? 'malachi-quarantine');
   const yes = options.yes === true;
   return withController(options, async (controller) => {
-    const plannedNodes = plan.nodes.map(({ node }) => node);
-    const cluster = await resolveOptions(controller, options, { search: null, plannedNodes });
+    const cluster = await resolveOptions(controller, options, { search: null, plan });
     requireAllHosts(cluster);
     const record = libraryRunRecord(
       goal === 'apply' ? 'applyPlan' : 'restorePlan',

@@ -10,6 +10,7 @@ import {
   nodePlan,
   owner,
   planId,
+  raftDirectoryName,
   sha256,
   shardName,
   size,
@@ -130,6 +131,8 @@ export const target = v.object({
   ignoreFormat: v.boolean(),
   /** The log directory may be missing. It then counts as empty, and a plan creates it for this owner. */
   newRoot: v.optional(owner),
+  /** A plan gives the node this name, so the volume may have a Raft directory of that name. */
+  newName: v.optional(nodeName),
 });
 
 const planned = {
@@ -277,6 +280,7 @@ const foundVolume: v.GenericSchema<unknown, FoundVolume> = v.object({
   owner: v.nullable(nodeName),
   isNested: v.boolean(),
   isBlank: v.boolean(),
+  marks: v.exactOptional(names),
   directoryNames: v.pipe(v.array(nodeName), v.maxLength(4)),
   hostname: nodeName,
   obstacle: v.nullable(v.string()),
@@ -369,6 +373,16 @@ export const RESPONSES = {
     hasParent: v.boolean(),
     hasRoot: v.boolean(),
     owner,
+    /** The other directories in `ra/`; `null` if `ra_dir` names the node's directory itself. */
+    siblings: v.nullable(
+      v.array(
+        v.object({
+          name: raftDirectoryName,
+          digest: v.nullable(sha256),
+          kind: v.picklist(['failed_start', 'metadata', 'copy']),
+        }),
+      ),
+    ),
   }),
   check: v.object({
     /** The state of each copy that the plan changes, in the plan's order. */

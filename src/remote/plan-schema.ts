@@ -126,6 +126,11 @@ export const raftTree: Schema<RaftTree> = v.object({
 
 export const owner = v.object({ ownerId: size, groupId: size });
 
+export const raftDirectoryName = matching(
+  (name) => name.includes('@') && !/[/\0]/.test(name),
+  'the name of a directory in ra/',
+);
+
 export const nodePlan: Schema<NodePlan> = v.object({
   node: nodeName,
   root: v.pipe(v.string(), v.nonEmpty('a path')),
@@ -147,6 +152,8 @@ export const nodePlan: Schema<NodePlan> = v.object({
       after: v.nullable(raftTree),
       hasParent: v.boolean(),
       owner,
+      newName: v.optional(raftDirectoryName),
+      leftovers: v.optional(v.array(v.object({ name: raftDirectoryName, digest: sha256 }))),
     }),
   ),
   changedAt: v.optional(u64),
@@ -226,6 +233,7 @@ export const planContents: Schema<PlanContents> = v.object({
       }),
     ),
   ),
+  renamedNodes: v.optional(v.array(v.object({ from: nodeName, to: raftDirectoryName }))),
   nodes: v.pipe(
     uniqueList(nodePlan, ({ node }) => node, 'node'),
     v.check(hasOwnSources, 'sources that the plan lists and does not change'),

@@ -20,6 +20,7 @@ import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS, requireCluster } from '../options/n
 import { isRemote } from '../../operations/cluster/cluster.js';
 import { DEFAULT_METADATA_GROUP } from '../../format/raft/groups.js';
 import { parseGroupName } from '../../policy/salvage/group-name.js';
+import { parseRename } from '../../policy/rebuild/rename-nodes.js';
 
 const OPTIONS = {
   ...CLUSTER_OPTIONS,
@@ -47,6 +48,11 @@ const OPTIONS = {
     '--raft-group <name>',
     `with --salvage-raft: the name of the metadata group, if no file has it (default: ${DEFAULT_METADATA_GROUP})`,
     parseGroupName,
+  ).implies({ rebuildRaft: true }),
+  renameNodes: listOption(
+    '--rename-node <old=new>',
+    'with --plan-out: like --rebuild-raft, but write the Raft state for a new node name',
+    parseRename,
   ).implies({ rebuildRaft: true }),
   raftHistory: listOption(
     '--raft-history <node[/uid]>',
@@ -106,6 +112,7 @@ const PLAN_FLAGS = [
   '--rebuild-raft',
   '--salvage-raft',
   '--raft-group',
+  '--rename-node',
   '--donor',
   '--prefer',
   '--heal-bits',

@@ -79,7 +79,7 @@ export async function diagnoseWithPlan(
   options: Options,
 ): Promise<DiagnosisWithPlan> {
   const { planOut: out, prefer, fillLost, trustMetadata, discardUnproven, reconstructs } = options;
-  const { rebuildRaft, raftHistory, salvageRaft, raftGroup } = options;
+  const { rebuildRaft, raftHistory, salvageRaft, raftGroup, renameNodes } = options;
   const methods = {
     healBits: reconstructs || options.healBits,
     splice: reconstructs || options.splice,
@@ -106,6 +106,7 @@ export async function diagnoseWithPlan(
       raftHistory,
       salvageRaft,
       raftGroup,
+      renameNodes,
     },
     hasExplicitMetadata: hasExplicitMetadata(context),
   });

@@ -12,6 +12,7 @@ import { readNode } from '../raft/node-directory.js';
 import { reportRaftNode } from '../raft/node-report.js';
 import { nodeOfVolume, raftDirectoriesOn } from './volumes.js';
 import { isNodeName } from '../../control-plane/copy-key.js';
+import { marksIn } from '../raft/sibling-directories.js';
 
 /** @throws InvalidInputError if the target is not a directory. */
 export function describeTarget(disk: Disk, target: string): FoundVolume[] {
@@ -28,6 +29,10 @@ export function describeTarget(disk: Disk, target: string): FoundVolume[] {
       path,
       root,
       owner,
+      marks:
+        basename(resolve(root)) === LOG_DIRECTORY
+          ? RAFT_DIRECTORY_NAMES.flatMap((name) => marksIn(disk, join(root, '..', name)))
+          : [],
       isNested,
       isBlank: !hasLog && owner === null,
       directoryNames: [...new Set(names)].filter(

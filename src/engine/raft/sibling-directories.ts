@@ -2,9 +2,12 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
-import { isStorageError, orNull } from '../../errors.js';
+import { isExpected, isStorageError, orNull } from '../../errors.js';
 import { METADATA_MACHINE } from '../../format/raft/config.js';
 import { orFault, readConfig } from './member-directory.js';
+import type { RaftSibling } from '../../policy/rebuild/rename-nodes.js';
+import { digestOf } from '../quarantine/file-pieces.js';
+import { digestAt } from './raft-tree.js';
 
 export interface NodeDirectories extends Pick<RaftNode, 'copies' | 'otherNames'> {
   readonly nodes: readonly string[];
@@ -14,12 +17,11 @@ export interface NodeDirectories extends Pick<RaftNode, 'copies' | 'otherNames'>
 export function nodeDirectoriesIn(disk: Disk, ra: string): NodeDirectories {
   const paths = subdirectories(disk, ra).filter((path) => basename(path).includes('@'));
   if (paths.length < 2) return { nodes: paths, copies: [], otherNames: [] };
-  const candidates = paths.map((path) => {
-    const configs = subdirectories(disk, path).map((member) =>
-      orFault(member, [], () => readConfig(disk, member).config),
-    );
-    return { path, name: basename(path), configs };
-  });
+  const candidates = paths.map((path) => ({
+    path,
+    name: basename(path),
+    configs: configsIn(disk, path),
+  }));
   const names = candidates.map(({ name }) => name);
   const copies = candidates.filter(({ name, configs }) => {
     const owners = configs.flatMap((config) => config?.node ?? []);
@@ -47,6 +49,42 @@ export function siblingsOf(disk: Disk, directory: string): Omit<NodeDirectories,
   const { nodes, copies, otherNames } = nodeDirectoriesIn(disk, dirname(directory));
   const isOnly = nodes.length === 1 && resolve(String(nodes[0])) === resolve(directory);
   return isOnly ? { copies, otherNames } : { copies: [], otherNames: [] };
+}
+
+/** Describes the other nodes' directories beside `directory`, which need not exist. */
+export function describeSiblings(disk: Disk, directory: string): RaftSibling[] {
+  const { nodes, copies, otherNames } = nodeDirectoriesIn(disk, dirname(directory));
+  const paths = [...nodes, ...copies, ...otherNames].filter((path) => path !== directory);
+  return paths.sort().map((path) => {
+    const hasMetadata = configsIn(disk, path).some(
+      (config) => config === null || config.machine === METADATA_MACHINE,
+    );
+    return {
+      name: basename(path),
+      digest: orNull(() => digestAt(disk, path), isExpected),
+      kind: copies.includes(path) ? 'copy' : hasMetadata ? 'metadata' : 'failed_start',
+    };
+  });
+}
+
+/** Stands for a node in the names of the directories that a plan swaps in and out of `ra/`. */
+export function swapMark(node: string): string {
+  return digestOf(Buffer.from(node)).slice(0, 8);
+}
+
+/** The uids of the members in `ra`, and the `swapMark` of a node whose plan was interrupted. */
+export function marksIn(disk: Disk, ra: string): string[] {
+  return subdirectories(disk, ra).flatMap(
+    (path) =>
+      /^\.malachi-(?:new|old)-(\w+)/.exec(basename(path))?.[1] ??
+      (basename(path).includes('@') ? subdirectories(disk, path).map((one) => basename(one)) : []),
+  );
+}
+
+function configsIn(disk: Disk, directory: string) {
+  return subdirectories(disk, directory).map((member) =>
+    orFault(member, [], () => readConfig(disk, member).config),
+  );
 }
 
 function subdirectories(disk: Disk, path: string): string[] {

@@ -13,6 +13,10 @@ import {
 import type { LogRewrite, MergedGroup } from '../../policy/rebuild/merge-group.js';
 import { SNAPSHOT_DIRECTORIES, pathsIn } from './member-directory.js';
 import { readPieces, type PieceSink } from './read-pieces.js';
+import { orNull } from '../../errors.js';
+import { renameAtoms } from '../../format/raft/rename-atoms.js';
+import { RaftFormatError } from '../../format/raft/term.js';
+import { refuseRename } from '../../policy/rebuild/rename-nodes.js';
 
 const BUFFER_BYTES = 1024 * 1024;
 
@@ -84,15 +88,16 @@ class SegmentWriter {
 /** Writes a group's log once, for all of its members. Returns the paths of the segment files. */
 export function writeLog(
   disk: Disk,
-  { snapshot, pieces, rewrite }: MergedGroup,
+  { group, snapshot, pieces, rewrite, newNames }: MergedGroup,
   directory: string,
 ): string[] {
   disk.makeDirectory(directory);
   const writer = new SegmentWriter(disk, directory);
   try {
     if (!snapshot) writer.add(0, 0, ORIGIN_ENTRY);
-    const rewriter = rewrite && new Rewriter(rewrite, writer);
-    readPieces(disk, pieces, rewriter ?? writer);
+    const sink = newNames ? renaming(group, newNames, writer) : writer;
+    const rewriter = rewrite && new Rewriter(rewrite, sink);
+    readPieces(disk, pieces, rewriter ?? sink);
     rewriter?.insertUpTo(Infinity);
   } finally {
     writer.closeFile();
@@ -100,15 +105,28 @@ export function writeLog(
   return writer.paths;
 }
 
+function renaming(group: string, names: ReadonlyMap<string, string>, sink: PieceSink): PieceSink {
+  return {
+    add: (index, term, entry, crc) => {
+      const renamed = orNull(
+        () => renameAtoms(entry, names),
+        (error) => error instanceof RaftFormatError,
+      );
+      if (!renamed) throw refuseRename(`entry ${index} of group ${group} cannot be decoded`);
+      sink.add(index, term, renamed, renamed === entry ? crc : undefined);
+    },
+  };
+}
+
 /** Applies a `LogRewrite` to the entries that pass through. */
 class Rewriter implements PieceSink {
   readonly #rewrite: LogRewrite;
-  readonly #writer: SegmentWriter;
+  readonly #writer: PieceSink;
   #inserted = 0;
   #index = 0;
   #term: number;
 
-  constructor(rewrite: LogRewrite, writer: SegmentWriter) {
+  constructor(rewrite: LogRewrite, writer: PieceSink) {
     this.#rewrite = rewrite;
     this.#writer = writer;
     this.#term = rewrite.firstTerm - 1;

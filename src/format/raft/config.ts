@@ -147,6 +147,16 @@ export function configFor(bytes: Buffer, oldUid: string, uid: string, node: stri
   return Buffer.from(text, 'latin1');
 }
 
+/** Replaces atoms in a valid configuration, all at once. */
+export function renameInConfig(bytes: Buffer, names: ReadonlyMap<string, string>): Buffer {
+  const text = bytes.toString('latin1').replace(TOKEN, (match, token: string) => {
+    const atom = scalar(token);
+    const name = typeof atom === 'string' ? names.get(atom) : undefined;
+    return name === undefined ? match : match.slice(0, -token.length) + quoted(name);
+  });
+  return Buffer.from(text, 'latin1');
+}
+
 function quoted(atom: string): string {
   return `'${atom.replace(/['\\]/g, '\\$&')}'`;
 }

@@ -205,6 +205,22 @@ export class TermReader {
     }
   }
 
+  /** Like `skip`, but calls `visit` just after each atom. The atom's encoding begins at `start`. */
+  visitAtoms(visit: (atom: string, start: number) => void): void {
+    for (let pending = 1; pending > 0; pending--) {
+      const start = this.#at;
+      const tag = this.#uint(1);
+      if (tag === TAG.smallAtom || tag === TAG.smallLatin1Atom)
+        visit(this.#text(1, 'latin1'), start);
+      else if (tag === TAG.atom || tag === TAG.latin1Atom) visit(this.#text(2, 'latin1'), start);
+      else if (tag === TAG.smallTuple) pending += this.#uint(1);
+      else if (tag === TAG.map) pending += 2 * this.#uint(4);
+      else if (tag === TAG.list) pending += this.#uint(4) + 1;
+      else if (tag === TAG.tuple) pending += this.#uint(4);
+      else this.#advance(this.#remainingBytes(tag));
+    }
+  }
+
   #remainingBytes(tag: number): number {
     switch (tag) {
       case TAG.bigInteger:

@@ -24,6 +24,7 @@ import {
 import { loadMetadata, metadataDigest, type ClusterMetadata } from '../plan/cluster-metadata.js';
 import { isSamePlace, readAppliedPlaces, type AppliedPlace } from '../plan/applied-file.js';
 import { checkProcedure, unlockProcedure } from '../../remote/agent/handlers.js';
+import { underOldNames } from '../cluster/node-names.js';
 
 export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
   readonly goal: 'apply' | 'undo';
@@ -153,7 +154,9 @@ export async function checkHosts(
 }
 
 /** The plan supplies locations only for local nodes, and only if no cluster was given. */
-function clusterOf({ plan, nodes, hosts, path }: PlanRunRequest): ClusterHosts {
+function clusterOf(request: PlanRunRequest): ClusterHosts {
+  const { plan, path } = request;
+  const { nodes, hosts } = underOldNames(request, plan.renamedNodes);
   const roots = plan.nodes.map(({ node, root, remote }) => {
     const location = nodes.find((one) => one.node === node);
     if (location) return location;
@@ -223,7 +226,7 @@ function warnOfLegalHolds(
 }
 
 export function appliedPlaceOf(
-  { hosts }: PlanRunRequest,
+  request: PlanRunRequest,
   {
     body: {
       plan: { node },
@@ -232,7 +235,7 @@ export function appliedPlaceOf(
     quarantine,
   }: CheckedHost,
 ): AppliedPlace {
-  const access = hosts.get(node);
+  const access = clusterOf(request).hosts.get(node);
   const via = !access ? [] : 'ssh' in access ? [access.ssh] : [...access.exec];
   return { node, via, root, quarantine };
 }

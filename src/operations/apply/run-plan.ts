@@ -37,6 +37,8 @@ import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { recordAppliedPlaces } from '../plan/applied-file.js';
 import { count } from '../../basics/counting.js';
 import { installProcedure, undoProcedure } from '../../remote/agent/handlers.js';
+import { newNameOf, oldNamesOf } from '../../policy/rebuild/rename-nodes.js';
+import { withKeys, withNames } from '../cluster/node-names.js';
 
 export interface PlanRun {
   readonly plan: ClusterPlan;
@@ -61,7 +63,7 @@ async function runOnHosts(
 ): Promise<PlanRun> {
   const { plan, path, goal } = request;
   const checked = await checkHosts(controller, request, planHosts);
-  const { cluster, metadata, checks, hosts } = checked;
+  const { metadata, checks, hosts } = checked;
   const nodesAfter = (changes: readonly HostOutcome<number>[]): NodeRun[] =>
     checks.map((outcome, index) =>
       nodeRun(itemAt(plan.nodes, index).node, outcome, changes[index]),
@@ -93,17 +95,20 @@ async function runOnHosts(
   const failures = problemsAmong(changes);
   if (goal === 'undo' || failures.length > 0) return { ...result, errors: failures };
   try {
+    const newName = (node: string): string => newNameOf(plan.renamedNodes ?? [], node);
+    const cluster = { ...checked.cluster, ...withNames(checked.cluster, newName) };
     const verification = {
       ...cluster,
       ...plan.options,
-      applied: plan,
-      verified,
+      without: plan.options.without.map(newName),
+      applied: { ...plan, nodes: plan.nodes.map((one) => ({ ...one, node: newName(one.node) })) },
+      verified: withKeys(verified, newName),
       // Agents read their own Raft state.
       metadata:
         plan.raftGroups && cluster.hosts.size === 0
           ? findRaftDirectories(controller.disk, cluster.nodes)
           : metadata,
-      inputs: inputsOf(request, checked),
+      inputs: inputsOf(controller, request, { cluster, metadata }),
     };
     const diagnosis = await diagnoseHosts(controller, verification, path);
     return { ...result, diagnosis, errors: diagnosis.errors };
@@ -198,12 +203,41 @@ function nodeRun(
 }
 
 /** The options of the run, completed with the locations that came from the plan. */
-function inputsOf(request: PlanRunRequest, { cluster, metadata }: CheckedCluster): GivenOption[] {
+function inputsOf(
+  controller: Controller,
+  request: PlanRunRequest,
+  { cluster, metadata }: Pick<CheckedCluster, 'cluster' | 'metadata'>,
+): GivenOption[] {
   const ofFlag = (name: string) => request.inputs?.filter(({ flag }) => flag === name) ?? [];
   const roots = cluster.nodes.map(({ node, root }) => `${node}=${root}`);
   return [
-    ...(ofFlag('--node').length > 0 ? ofFlag('--node') : optionsOf('--node', roots)),
+    ...(ofFlag('--node').length > 0
+      ? withNewNames(controller, request, ofFlag('--node'))
+      : optionsOf('--node', roots)),
     ...(metadata === request.metadata ? ofFlag('--metadata') : optionsOf('--metadata', metadata)),
     ...(cluster.ignoreFormat ? [{ flag: '--ignore-format' }] : []),
   ];
+}
+
+/** A cluster file with old names is replaced by `--node` options, unless only the file can reach its nodes. */
+function withNewNames(
+  { note }: Controller,
+  { plan: { renamedNodes = [] }, nodes, hosts }: PlanRunRequest,
+  options: readonly GivenOption[],
+): readonly GivenOption[] {
+  const oldNames = oldNamesOf(
+    renamedNodes,
+    nodes.map(({ node }) => node),
+  );
+  const nameOf = (node: string): string => newNameOf(renamedNodes, oldNames.get(node) ?? node);
+  if (nodes.every(({ node }) => nameOf(node) === node)) return options;
+  const file = options.find(({ cluster }) => cluster !== undefined)?.cluster;
+  if (file !== undefined) note(`Change the node names in ${file} before you use it again.`);
+  if (file !== undefined && hosts.size > 0) return options;
+  return options.map(({ flag, value, target, hostOptions }) => ({
+    flag,
+    ...(value !== undefined && { value: value.replace(/^[^=]+/, nameOf) }),
+    ...(target && { target }),
+    ...(hostOptions && { hostOptions }),
+  }));
 }

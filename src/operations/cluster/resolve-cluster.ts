@@ -18,6 +18,8 @@ import { isRemote, type Cluster } from './cluster.js';
 import type { RemoteVolume } from './locate-targets.js';
 import { chooseMetadata, type MetadataSearch } from './metadata-source.js';
 import { remoteTargetOf } from './remote-target.js';
+import { swapMark } from '../../engine/raft/sibling-directories.js';
+import type { NodeRename, PlanContents } from '../../policy/plan/plan.js';
 
 export interface ClusterSpec {
   /** The nodes, hosts and metadata that the options and the cluster file name. */
@@ -25,8 +27,10 @@ export interface ClusterSpec {
   readonly targets: readonly string[];
   /** `null` if the command does not take its metadata from Raft directories. */
   readonly search: MetadataSearch | null;
-  /** Node names from a plan. They take the place of those in the metadata. */
-  readonly plannedNodes?: readonly string[] | undefined;
+  /** The plan to apply or undo. Its nodes take the place of those in the metadata. */
+  readonly plan?: PlanContents | undefined;
+  /** The renames of the plan to create. */
+  readonly renames?: readonly NodeRename[] | undefined;
   /** Raft state will be written for the nodes, so a volume that nothing names still gets a full node name. */
   readonly invents?: boolean;
   /** Nodes that the operator has declared lost. */
@@ -43,7 +47,7 @@ type Volume = TargetVolume & Partial<Pick<RemoteVolume, 'access'>>;
 /** @throws InvalidInputError if a target or a node name is unusable; MultipleErrors if no host answers. */
 export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Promise<Cluster> {
   const { disk } = resolver;
-  const { given, search, plannedNodes, without = [] } = spec;
+  const { given, search, plan, without = [] } = spec;
   const texts = [...new Set(spec.targets)];
   const remote = await locateRemotely(resolver, texts);
   const local = texts
@@ -51,7 +55,8 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
     .flatMap((target) =>
       describeTarget(disk, target).map((one) => ({ ...one, target, host: null })),
     );
-  const volumes: Volume[] = [...remote.volumes, ...local];
+  const volumes: Volume[] = [...remote.volumes, ...local].map((one) => withPlannedOwner(one, plan));
+  const plannedNodes = plan?.nodes.map(({ node }) => node);
   const hasHosts = isRemote(given) || remote.volumes.length > 0;
   if (search && !hasHosts) foreignVolumeWarnings(disk, given.nodes).forEach(resolver.note);
   const source = search ? chooseMetadata(resolver, given, search, hasHosts ? null : local) : given;
@@ -67,6 +72,7 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
     known: members,
     taken: [...given.nodes.map(({ node }) => node), ...without],
     invents: spec.invents === true,
+    renames: plan?.renamedNodes ?? spec.renames,
     isComplete: remote.failures.length === 0,
   });
   noteNames(resolver, named, members);
@@ -84,6 +90,15 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
     metadata,
     metadataSource,
   };
+}
+
+/** Once a plan has begun to change `ra/`, the names of the directories there no longer identify the node. */
+function withPlannedOwner(volume: Volume, plan: PlanContents | undefined): Volume {
+  const [owner, rival] = (plan?.nodes ?? []).filter(({ node, raft }) => {
+    const uids = raft?.newName === undefined ? [] : (raft.after?.directories ?? []);
+    return volume.marks?.some((mark) => mark === swapMark(node) || uids.includes(mark));
+  });
+  return owner && !rival ? { ...volume, owner: owner.node } : volume;
 }
 
 async function locateRemotely(resolver: Resolver, texts: readonly string[]) {

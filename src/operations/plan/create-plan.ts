@@ -61,6 +61,7 @@ import type { StagedDiagnosis } from './effects.js';
 import { withDirectory } from '../../disk/empty-directories.js';
 import { localNodes } from '../cluster/cluster.js';
 import { isBlank } from '../../policy/start/assess-volumes.js';
+import { underOldNames } from '../cluster/node-names.js';
 
 export interface PlanRequest extends PlanInvocation {
   readonly stagingBytes: number;
@@ -129,10 +130,13 @@ interface Workspace {
 /** With a rebuild, the segments are planned as if the new Raft directories were already installed. */
 async function planIn(
   controller: Controller,
-  request: PlanRequest,
+  original: PlanRequest,
   workspace: Workspace,
 ): Promise<PlannedDiagnosis> {
-  if (!request.choices.rebuildRaft) return planSegments(controller, request, workspace, null);
+  if (!original.choices.rebuildRaft) return planSegments(controller, original, workspace, null);
+  const { renameNodes = [] } = original.choices;
+  const newNames = new Map(renameNodes.map(({ from, to }) => [from, to]));
+  const request = { ...original, ...underOldNames(original, renameNodes), newNames };
   const rebuild = await rebuildRaft(controller, request, workspace.scratch, workspace.blocks);
   const nodes = [...rebuild.nodes];
   const newRoots = new Map(

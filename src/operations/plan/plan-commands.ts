@@ -25,6 +25,10 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
       ? [{ flag: choices.salvageRaft ? '--salvage-raft' : '--rebuild-raft' }]
       : []),
     ...optionsOf('--raft-group', choices.raftGroup ? [choices.raftGroup] : []),
+    ...optionsOf(
+      '--rename-node',
+      (choices.renameNodes ?? []).map(({ from, to }) => `${from}=${to}`),
+    ),
     ...optionsOf('--raft-history', choices.raftHistory ?? []),
     ...optionsOf('--donor', request.donors ?? []),
     ...optionsOf(

@@ -15,7 +15,12 @@ import {
 } from '../../errors.js';
 import { jsonLine, renderJson } from '../../basics/json-output.js';
 import { isUnapplied } from '../../policy/plan/copy-files.js';
-import { PLAN_SCHEMA, discardedFileOf, type ClusterPlan } from '../../policy/plan/plan.js';
+import {
+  PLAN_SCHEMAS,
+  discardedFileOf,
+  planSchemaOf,
+  type ClusterPlan,
+} from '../../policy/plan/plan.js';
 import { planAdvice, planContents, validated } from '../../remote/plan-schema.js';
 import { blockFileOf, type BlockWriter } from './block-file.js';
 import type { DiscardedRecords } from './discarded-records.js';
@@ -42,8 +47,10 @@ export function identifyPlan(
 export function readPlanFile(disk: Disk, path: string): ClusterPlan {
   const root = parseJson(path, readText(disk, path)).object('a plan, an object');
   const schema = root.field('schema');
-  if (schema.value !== PLAN_SCHEMA)
-    throw schema.error(`"${PLAN_SCHEMA}", as written by malachi diagnose --plan-out`);
+  if (!PLAN_SCHEMAS.some((name) => name === schema.value))
+    throw schema.error(
+      `"${PLAN_SCHEMAS.join('" or "')}", as written by malachi diagnose --plan-out`,
+    );
   const [id, writtenBy] = [root.field('id').value, root.field('written_by').value];
   const origin = {
     createdAt: root.field('created_at').text('a time'),
@@ -133,7 +140,12 @@ export function writePlanFile(
   if (previous && keptAs !== null) omitSaved(previous, path, keptAs);
 
   writeAndClose(disk, disk.open(temporary, 'create', 0o666), (fd) =>
-    writeFully(disk, fd, Buffer.from(renderJson('plan', plan)), 0),
+    writeFully(
+      disk,
+      fd,
+      Buffer.from(renderJson('plan', { schema: planSchemaOf(plan), ...plan })),
+      0,
+    ),
   );
   const [hasBlocks, hasDiscarded] = [blocks.finish(), discarded.finish()];
   if (keptAs !== null) {

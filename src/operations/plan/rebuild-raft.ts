@@ -2,7 +2,7 @@
  * The Raft part of a plan. The nodes' Raft directories are merged on the controller, and a new directory
  * is staged for each node that needs one. The rest of the plan then works as if they were installed.
  */
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { sentenceList } from '../../basics/counting.js';
 import { faultAt, type RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
@@ -19,14 +19,22 @@ import {
 } from '../../engine/raft/write-directory.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { blocksOf, lacksMajority } from '../../policy/plan/copy-files.js';
-import type { PlanContents, PlannedGroup, RaftFile, RaftPlan } from '../../policy/plan/plan.js';
+import type {
+  NodeRename,
+  PlanContents,
+  PlannedGroup,
+  RaftFile,
+  RaftLeftover,
+  RaftPlan,
+  RaftTree,
+} from '../../policy/plan/plan.js';
 import {
   refuseRebuild,
   salvageAdvice,
   type SurvivingMember,
 } from '../../policy/rebuild/histories.js';
 import { mergeCluster, type RebuiltGroup } from '../../policy/rebuild/merge-cluster.js';
-import { hasMergedLog } from '../../policy/rebuild/merge-group.js';
+import { hasMergedLog, type MergedGroup } from '../../policy/rebuild/merge-group.js';
 import type { StartDecision } from '../../policy/start/decide-start.js';
 import type { HashCache } from '../../format/raft/entry-hash.js';
 import { readBlock } from '../../engine/reading/read-block.js';
@@ -37,11 +45,19 @@ import type { BlockWriter } from './block-file.js';
 import { fetchRaft, type FetchedRaft } from './fetch-raft.js';
 import type { PlanInvocation } from './plan-commands.js';
 import { salvageRaft } from './salvage-raft.js';
+import {
+  checkRenames,
+  leftoversOf,
+  newNameOf,
+  renamedGroup,
+} from '../../policy/rebuild/rename-nodes.js';
 
 export interface RaftRebuild {
   /** The merged metadata, for operations. */
   readonly metadata: readonly string[];
   readonly groups: readonly PlannedGroup[];
+  /** Everything else here uses the old names, so that the segments are planned as usual. */
+  readonly renames: readonly NodeRename[];
   readonly nodes: ReadonlyMap<string, RebuiltNode>;
   /** Why the result must not be used if it does not list these segments on disk. */
   readonly ifUnlisted: (
@@ -56,6 +72,8 @@ export interface RebuiltNode {
   readonly state: RaftNode | null;
   readonly directory: string;
   readonly hasRoot: boolean;
+  /** The present directory could boot with the merged logs, or the node needs none. */
+  readonly isSound: boolean;
 }
 
 /** @throws RefusedError `ERAFT` if the result would be a guess; MultipleErrors if hosts fail. */
@@ -68,6 +86,14 @@ export async function rebuildRaft(
   const { disk } = controller;
   const { without = [], choices } = request;
   const fetched = await fetchRaft(controller, request, scratch);
+  const { renameNodes = [] } = choices;
+  const isExclusive = choices.salvageRaft === true || renameNodes.length > 0;
+  const leftovers = new Map(
+    fetched.map((one) => [
+      one.node,
+      leftoversOf(one, fetched, newNameOf(renameNodes, one.node), isExclusive),
+    ]),
+  );
   const members: SurvivingMember[] = [];
   const caches = new Map<string | undefined, HashCache>();
   for (const { node, copy } of fetched) {
@@ -79,15 +105,30 @@ export async function rebuildRaft(
   const { groups, ifUnlisted } = choices.salvageRaft
     ? await salvageRaft(controller, request, merging, fetched)
     : { groups: mergeCluster(merging), ifUnlisted: minorityRefusal };
+  const renames = checkRenames(renameNodes, groups);
+  const renamed = groups.map((group) => renamedGroup(group, renames));
   const readings = soundNodes(disk, fetched, groups);
   const stage = new RaftStage(disk, scratch, blocks);
   const rebuilt = new Map<string, RebuiltNode>();
   for (const { node, directory, digest: before, hasParent, hasRoot, owner } of fetched) {
     const own = groups.filter(({ voters }) => voters.includes(node));
-    const staged = own.length > 0 && !readings.has(node) ? stage.write(node, own) : null;
+    const isSound = own.length === 0 || readings.has(node);
+    const staged = isSound ? null : stage.write(node, own);
     if (staged) readings.set(node, staged.reading);
-    const plan = { before, after: staged?.tree ?? null, hasParent, owner };
-    rebuilt.set(node, { plan, state: readings.get(node)?.state ?? null, directory, hasRoot });
+    const newName = newNameOf(renames, node);
+    const ownRenamed = renamed.filter(({ voters }) => renames.length > 0 && voters.includes(node));
+    const final = ownRenamed.length > 0 ? stage.write(newName, ownRenamed) : staged;
+    const moved = leftovers.get(node) ?? [];
+    const plan = {
+      before,
+      after: final && stage.store(final.directory),
+      hasParent,
+      owner,
+      ...(newName !== node && { newName }),
+      ...(moved.length > 0 && { leftovers: moved }),
+    };
+    const state = withoutLeftovers(readings.get(node), moved);
+    rebuilt.set(node, { plan, state, directory, hasRoot, isSound });
     await yieldToEventLoop();
   }
   const raft = combineMembers([...readings.values()], (each) => replayGroups(disk, each));
@@ -98,7 +139,19 @@ export async function rebuildRaft(
       `no surviving group stores topics. Restore the Raft directories from a backup${salvageAdvice(groups.map(({ group }) => group))}`,
     );
   const metadata = pinMetadata([scratch], { snapshot: snapshotOf(disk, [], raft), raft });
-  return { metadata, groups: groups.map(({ summary }) => summary), nodes: rebuilt, ifUnlisted };
+  return {
+    metadata,
+    groups: groups.map(({ summary }) => summary),
+    renames,
+    nodes: rebuilt,
+    ifUnlisted,
+  };
+}
+
+function withoutLeftovers(reading: NodeReading | undefined, moved: readonly RaftLeftover[]) {
+  if (!reading) return null;
+  const stays = (path: string): boolean => moved.every(({ name }) => name !== basename(path));
+  return { ...reading.state, otherNames: reading.state.otherNames.filter(stays) };
 }
 
 /** Reads the nodes that can stay as they are. The groups of a node share its WAL, so none can be kept alone. */
@@ -139,7 +192,8 @@ class RaftStage {
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #blocks: BlockWriter;
-  readonly #groups = new Map<RebuiltGroup, WrittenGroup>();
+  readonly #groups = new Map<MergedGroup, WrittenGroup>();
+  #nodes = 0;
   readonly #readings = new Map<string, NodeReading>();
   readonly #digests = new Map<string, Omit<RaftFile, 'path'>>();
 
@@ -150,31 +204,36 @@ class RaftStage {
     disk.makeDirectory(this.#directory);
   }
 
-  write(node: string, groups: readonly RebuiltGroup[]) {
+  write(node: string, groups: readonly MergedGroup[]) {
     const disk = this.#disk;
-    const directory = join(this.#directory, node);
-    writeNodeDirectory(
-      disk,
-      node,
-      groups.map((group) => this.#written(group)),
-      directory,
-    );
+    // If names are swapped, a name is written twice.
+    const parent = join(this.#directory, `node-${this.#nodes++}`);
+    const directory = join(parent, node);
+    const written = groups.map((group) => this.#written(group));
+    disk.makeDirectory(parent);
+    writeNodeDirectory(disk, node, written, directory);
+    // Nodes with the same groups share their files, so one reading verifies them all.
+    const key =
+      written.map(({ segments }) => segments[0]).join() + groups.map(({ group }) => group).join();
+    const reading = this.#readings.get(key) ?? verified(readNode(disk, directory));
+    this.#readings.set(key, reading);
+    const own = <T>(member: T): T => ({ ...member, node });
+    const state = { ...reading.state, node, members: reading.state.members.map(own) };
+    return { directory, reading: { ...reading, state, members: reading.members.map(own) } };
+  }
+
+  store(directory: string): RaftTree {
+    const disk = this.#disk;
     const tree = readTree(disk, directory, this.#digests);
     for (const file of tree.files)
       withFile(disk, join(directory, file.path), (source) => {
         for (const { sha256, position } of blocksOf(file))
           this.#blocks.add(sha256, () => readBlock(source, position));
       });
-    // Nodes with the same groups share their files, so one reading verifies them all.
-    const key = groups.map(({ group }) => group).join();
-    const reading = this.#readings.get(key) ?? verified(readNode(disk, directory));
-    this.#readings.set(key, reading);
-    const own = <T>(member: T): T => ({ ...member, node });
-    const state = { ...reading.state, node, members: reading.state.members.map(own) };
-    return { tree, reading: { ...reading, state, members: reading.members.map(own) } };
+    return tree;
   }
 
-  #written(group: RebuiltGroup): WrittenGroup {
+  #written(group: MergedGroup): WrittenGroup {
     const directory = join(this.#directory, `group-${this.#groups.size}`);
     const written = this.#groups.get(group) ?? {
       ...group,
@@ -219,8 +278,8 @@ export function requireListedSegments(
 
 /** Until the plan is applied, no node may start. */
 export function startBeforeRebuild({ nodes }: RaftRebuild, planned: StartDecision): StartDecision {
-  const conditions = [...nodes].map(([node, { plan, directory }]) => {
-    if (!plan.after) return { node, state: 'intact' as const, directory, faults: [] };
+  const conditions = [...nodes].map(([node, { plan, directory, isSound }]) => {
+    if (isSound) return { node, state: 'intact' as const, directory, faults: [] };
     if (plan.before === null)
       return { node, state: 'missing' as const, directory: null, faults: [] };
     const faults = [faultAt(directory, 'the directory is damaged, or differs from the merged log')];
@@ -244,5 +303,11 @@ export function withRebuild(contents: PlanContents, rebuild: RaftRebuild): PlanC
     return { ...node, raft, ...(hasRoot === false && { createsRoot: true as const }) };
   });
   const metadata = { ...contents.metadata, paths: [], explicit: false };
-  return { ...contents, metadata, raftGroups: rebuild.groups, nodes };
+  return {
+    ...contents,
+    metadata,
+    raftGroups: rebuild.groups,
+    ...(rebuild.renames.length > 0 && { renamedNodes: rebuild.renames }),
+    nodes,
+  };
 }

@@ -26,7 +26,7 @@ import { inventoryProcedure } from '../../remote/agent/handlers.js';
 export interface ClusterRequest
   extends
     Omit<DiagnoseRequest, 'hosts'>,
-    Pick<ClusterHosts, 'hosts' | 'newRoots'>,
+    Pick<ClusterHosts, 'hosts' | 'newRoots' | 'newNames'>,
     ReadingShortcuts {
   /** A volume without a log directory is an error instead of a finding. */
   readonly requiresRoots?: boolean;
@@ -162,6 +162,7 @@ export function remainingFailures({
 function noteOtherHostNames({ note }: Controller, hosts: readonly SurveyedHost[]): void {
   const moved = hosts.flatMap(({ host: { name, target }, hostname, volume }) =>
     volume.raft === 'present' &&
+    target.newName === undefined &&
     [name, hostname].every((one) => shortName(one) !== shortName(target.node))
       ? `${target.node} (on ${name})`
       : [],

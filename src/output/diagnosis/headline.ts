@@ -84,6 +84,11 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
     return { tone: 'bad', verdict: 'No segment copies were found, so nothing was checked' };
   if (steps.some(({ kind }) => kind === 'volume'))
     return { tone: 'bad', verdict: 'A log directory is empty and may have lost records' };
+  if (
+    errors.length === 0 &&
+    steps.some(({ viaPlan, segments }) => viaPlan === 'apply' && segments.length === 0)
+  )
+    return inconclusive(`No corruption in ${total}, but the plan changes the Raft directories`);
   if (errors.length === 0 && steps.length > 0)
     return inconclusive(`No corruption in ${total}; whether any records are missing is not known`);
   return inconclusive(`No problems found in ${total}${errorSuffix(errors)}`);

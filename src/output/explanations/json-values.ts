@@ -19,6 +19,7 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
   journal: 'The results that scrub has recorded since it last saved its state.',
   keep_stopped: 'The step forbids a start because of the Raft state.',
   magic: 'The two bytes that each record starts with: 4d 51.',
+  members: 'No file confirms the node names of a salvaged Raft group.',
   move_aside:
     'The step moves damaged Raft state aside, so that its node copies the state from its peers.',
   ndjson: 'One JSON document per line.',

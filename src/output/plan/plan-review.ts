@@ -32,6 +32,7 @@ import { join } from 'node:path';
 import { renderAdvice } from './plan-advice.js';
 import { renderRaftReview } from './raft-review.js';
 import { renderSalvage } from './salvage-review.js';
+import { leftoverClauses } from './node-names.js';
 
 /** Limits for a plan of hundreds of segments. `--copies` lifts them. */
 const MAX_LOSSES = 20;
@@ -54,8 +55,11 @@ export interface ReviewView {
 export function planSummary(plan: ClusterPlan): string {
   const nodes = plan.nodes.filter((node) => changedCopies(node).length > 0);
   const rebuilt = rebuiltNodes(plan);
-  const raft = rebuilt.length > 0 ? [`rebuilds the Raft state of ${listOf(rebuilt)}`] : [];
-  if (nodes.length === 0) return raft[0] ?? 'changes nothing';
+  const raft = [
+    ...(rebuilt.length > 0 ? [`rebuilds the Raft state of ${listOf(rebuilt)}`] : []),
+    ...leftoverClauses(plan),
+  ];
+  if (nodes.length === 0) return raft.join(', and ') || 'changes nothing';
   const segments = new Set(nodes.flatMap(changedCopies).map(segmentOf)).size;
   const copies = `changes ${count(countChangedCopies(plan), 'copy', 'copies')} of ${count(segments, 'segment')} on ${count(nodes.length, 'node')}`;
   return [...raft, copies].join(', and ');

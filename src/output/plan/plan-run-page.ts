@@ -31,6 +31,7 @@ import {
   unprovenSentences,
   sourceSentences,
 } from './plan-review.js';
+import { renameSentences } from './node-names.js';
 
 export interface PlanRunView extends ChangeView {
   readonly goal: 'apply' | 'undo';
@@ -149,6 +150,7 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
         [
           ...sources,
           ...raftWarnings(plan),
+          ...renameSentences(plan),
           ...unprovenSentences(plan),
           ...unresolvedSentences(plan),
           ...(backups.length > MAX_BACKUP_PATHS ? [BACKUPS] : backups),
@@ -210,7 +212,11 @@ export function planDocument(plan: ClusterPlan, path: string): object {
   const discarded = discardedRecords
     ? { path: discardedFileOf(path), records: discardedRecords }
     : undefined;
-  const raft = plan.raftGroups && { nodes: rebuiltNodes(plan), groups: plan.raftGroups };
+  const raft = plan.raftGroups && {
+    nodes: rebuiltNodes(plan),
+    groups: plan.raftGroups,
+    renamedNodes: plan.renamedNodes,
+  };
   const account = {
     losses,
     unproven,

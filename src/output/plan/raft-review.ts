@@ -6,6 +6,7 @@ import { DATA_LOSS } from '../../policy/runbook/step.js';
 import { paragraphs } from '../prose.js';
 import type { Style } from '../style.js';
 import { renderTable, type Column } from '../table.js';
+import { renameSentences } from './node-names.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'RAFT GROUP', flexible: true, title: true },
@@ -32,7 +33,7 @@ export function renderRaftReview(plan: ClusterPlan, style: Style): string {
     : [];
   const hasSurvivors = groups.some(({ sources }) => sources.length > 0);
   const table = hasSurvivors ? renderTable(COLUMNS, rows, style) : '';
-  return table + paragraphs([...tail, ...raftWarnings(plan)], style);
+  return table + paragraphs([...tail, ...raftWarnings(plan), ...renameSentences(plan)], style);
 }
 
 /** The losses and risks of a rebuild. */

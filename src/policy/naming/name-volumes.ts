@@ -3,6 +3,7 @@ import { basename } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import { InvalidInputError } from '../../errors.js';
 import { namesakes } from './host-names.js';
+import type { NodeRename } from '../plan/plan.js';
 
 /** A volume as its host describes it. */
 export interface FoundVolume {
@@ -11,6 +12,8 @@ export interface FoundVolume {
   readonly root: string;
   /** The node that the volume's Raft directory names. */
   readonly owner: string | null;
+  /** Names in `ra/` by which a plan recognizes a volume that it has begun to change. */
+  readonly marks?: readonly string[];
   /** The target is a directory of volumes, which may also contain other directories. */
   readonly isNested: boolean;
   /** The volume has neither a log directory nor Raft state. */
@@ -38,6 +41,8 @@ export interface NamingFacts {
   readonly isComplete: boolean;
   /** If no node is known, every volume gets a name that a node can have, even an empty volume. */
   readonly invents?: boolean;
+  /** A directory or host may already be named after a node's new name. */
+  readonly renames?: readonly NodeRename[] | undefined;
 }
 
 export type Named<Volume> = Volume & { readonly node: string };
@@ -69,7 +74,10 @@ export function nameVolumes<Volume extends TargetVolume>(
   return named;
 }
 
-function matchNames(volumes: readonly TargetVolume[], { known, taken, isComplete }: NamingFacts) {
+function matchNames(
+  volumes: readonly TargetVolume[],
+  { known, taken, isComplete, renames = [] }: NamingFacts,
+) {
   const names = new Map<TargetVolume, string>();
   for (const volume of volumes) if (volume.owner !== null) names.set(volume, volume.owner);
   const unclaimed = (): string[] =>
@@ -78,9 +86,14 @@ function matchNames(volumes: readonly TargetVolume[], { known, taken, isComplete
   const rounds = Math.max(0, ...volumes.map((volume) => labelsOf(volume, volumes).length));
   for (let round = 0; round < rounds; round++) {
     const nodes = unclaimed();
-    const matches = groupBy(open(), (volume) =>
-      namesakeOf(labelsOf(volume, volumes)[round], nodes),
+    const renamed = new Map(
+      renames.flatMap(({ from, to }) => (nodes.includes(from) ? [[to, from]] : [])),
     );
+    const matches = groupBy(open(), (volume) => {
+      const label = labelsOf(volume, volumes)[round];
+      const newName = namesakeOf(label, [...renamed.keys()]);
+      return namesakeOf(label, nodes) ?? (newName && renamed.get(newName));
+    });
     for (const [node, [volume, rival]] of matches)
       if (node && volume && !rival) names.set(volume, node);
   }

@@ -9,6 +9,7 @@ import {
   type NodePlan,
   type PlanContents,
   type PlannedGroup,
+  type RaftLeftover,
 } from './plan.js';
 
 /** Space for a copy's directory, its intent marker and the manifest of its quarantine entry. */
@@ -135,9 +136,9 @@ export function countChangedCopies({ nodes }: Pick<PlanContents, 'nodes'>): numb
   return sumOf(nodes, (node) => changedCopies(node).length);
 }
 
-/** The number of copies that a plan changes on a node, plus one if it replaces the Raft directory. */
+/** The number of copies that a plan changes on a node, plus one if it changes `ra/`. */
 export function countChanges(plan: Pick<NodePlan, 'copies' | 'raft'>): number {
-  return changedCopies(plan).length + (plan.raft?.after ? 1 : 0);
+  return changedCopies(plan).length + ((plan.raft?.after ?? plan.raft?.leftovers) ? 1 : 0);
 }
 
 export function rebuiltNodes({ nodes }: Pick<PlanContents, 'nodes'>): string[] {
@@ -160,6 +161,9 @@ export function isUnapplied(older: PlanContents, newer: PlanContents): boolean {
     // A copy of a volume says nothing about the volume.
     if (countChanges(nodePlan) > 0 && root !== nodePlan.root) return false;
     if (nodePlan.raft?.after && raft?.before !== nodePlan.raft.before) return false;
+    const isPresent = ({ digest }: RaftLeftover) =>
+      raft?.leftovers?.some((one) => one.digest === digest);
+    if (nodePlan.raft?.leftovers?.every(isPresent) === false) return false;
     const current = new Map(copies?.map(({ path, before }) => [path, before]));
     return changedCopies(nodePlan).every(({ path, before }) => {
       const files = current.get(path);

@@ -7,7 +7,7 @@ import type { OffsetRange } from '../common/offset-ranges.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
 import type { SegmentUnproven } from '../model/unproven.js';
 
-export const PLAN_SCHEMA = 'malachi.plan/1';
+export const PLAN_SCHEMAS = ['malachi.plan/1', 'malachi.plan/2'] as const;
 export const BLOCK_BYTES = 256 * 1024;
 
 export interface FileContents {
@@ -66,6 +66,21 @@ export interface RaftPlan {
   readonly hasParent: boolean;
   /** For new files that replace no old ones. */
   readonly owner: { readonly ownerId: number; readonly groupId: number };
+  /** `after` is installed under this name, and `ra/<node>` is moved aside. */
+  readonly newName?: string | undefined;
+  /** Moved aside too. Absent if there are none. */
+  readonly leftovers?: readonly RaftLeftover[] | undefined;
+}
+
+/** A directory in `ra/` from a failed start under another name. */
+export interface RaftLeftover {
+  readonly name: string;
+  readonly digest: string;
+}
+
+export interface NodeRename {
+  readonly from: string;
+  readonly to: string;
 }
 
 export interface PlannedGroup {
@@ -224,11 +239,19 @@ export interface PlanChoices {
   readonly salvageRaft?: boolean;
   /** The name of the metadata group, if no file has it. */
   readonly raftGroup?: string | null;
+  /** Write the Raft state for other node names. Requires `rebuildRaft`. */
+  readonly renameNodes?: readonly NodeRename[];
 }
 
 export interface PlanOptions extends Omit<
   PlanChoices,
-  'healBits' | 'splice' | 'rebuildRaft' | 'raftHistory' | 'salvageRaft' | 'raftGroup'
+  | 'healBits'
+  | 'splice'
+  | 'rebuildRaft'
+  | 'raftHistory'
+  | 'salvageRaft'
+  | 'raftGroup'
+  | 'renameNodes'
 > {
   /** Absolute paths of the backups that were read. Applying the plan does not need them. */
   readonly donors: readonly string[];
@@ -270,6 +293,8 @@ export interface PlanContents {
   readonly recheck?: readonly string[] | undefined;
   /** Only in a plan that rebuilds the Raft state. */
   readonly raftGroups?: readonly PlannedGroup[] | undefined;
+  /** Only in a plan that renames nodes. Every other key uses the old names. */
+  readonly renamedNodes?: readonly NodeRename[] | undefined;
   readonly nodes: readonly NodePlan[];
 }
 
@@ -305,6 +330,13 @@ export interface NodeRun {
   readonly changedCopies: number | null;
   /** The plan's backup directory on the node's host; `null` if the check failed. */
   readonly quarantine: string | null;
+}
+
+/** Version 2 has effects that a release which knows only version 1 would neither show nor carry out. */
+export function planSchemaOf({ raftGroups, renamedNodes, nodes }: PlanContents): string {
+  const salvages = raftGroups?.some(({ salvage }) => salvage) === true;
+  const renames = renamedNodes !== undefined || nodes.some(({ raft }) => raft?.leftovers);
+  return PLAN_SCHEMAS[salvages || renames ? 1 : 0];
 }
 
 export function discardedFileOf(planPath: string): string {

@@ -39,6 +39,8 @@ export interface MergedGroup {
   readonly model: ConfigModel;
   /** Only for a salvaged group, whose pieces may have gaps. */
   readonly rewrite?: LogRewrite;
+  /** Only for renamed nodes: the atoms to replace in every entry. */
+  readonly newNames?: ReadonlyMap<string, string>;
 }
 
 /** How to turn surviving entries into a new log. It is numbered from 1, and each election starts a term. */

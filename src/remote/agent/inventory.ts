@@ -66,10 +66,10 @@ async function describe(
 }
 
 /** Catches a cluster file that maps a node to the wrong host. */
-function requireOwnVolume({ disk, target: { node, root, raDir } }: Agent): void {
+function requireOwnVolume({ disk, target: { node, root, raDir, newName } }: Agent): void {
   const isVolume = raDir === null && basename(root) === LOG_DIRECTORY;
   const owner = isVolume ? nodeOfVolume(disk, join(root, '..')) : null;
-  if (owner !== null && owner !== node)
+  if (owner !== null && owner !== node && owner !== newName)
     throw new InvalidInputError(
       `${root}: expected the volume of ${node}, found the Raft directory of ${owner} on it. Correct the node name or the host`,
     );

@@ -1,6 +1,6 @@
 /* A node's Raft directory in a plan: finds its paths and its backup, and receives the new files. */
 import { dirname, join } from 'node:path';
-import { sumOf } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import { applyAccess, type FileAccess } from '../../disk/access.js';
 import type { Disk } from '../../disk/disk.js';
 import { bestEffort, pathExists, requireFreeSpace, writeFully } from '../../disk/durable.js';
@@ -24,35 +24,97 @@ import { blocksOf } from '../../policy/plan/copy-files.js';
 import type { RaftPlan, RaftTree } from '../../policy/plan/plan.js';
 import type { Agent } from './agent.js';
 import { stalePlan, type PlannedRoot } from './planned-root.js';
-import { raftPlaceOf } from './raft-place.js';
+import { raftPlaceOf, siblingPlace, type RaftPlace } from './raft-place.js';
 
 /**
- * Returns `undefined` unless the plan replaces the Raft directory.
+ * Returns `undefined` unless the plan changes `ra/`.
  *
- * @throws RefusedError `EOUTDATED` if anything but this plan has changed the directory.
+ * @throws RefusedError `EOUTDATED` if anything but this plan has changed a directory.
  */
 export function compareRaft(
   agent: Agent,
   plan: RaftPlan | undefined,
-  { root, quarantine }: PlannedRoot,
+  root: PlannedRoot,
   options: InUseOptions,
 ): PlannedRaft | undefined {
   if (!plan) return undefined;
-  const { before, after } = plan;
-  if (after) return new PlannedRaft(agent, { ...plan, after }, root, quarantine, options);
-  const { directory, superseded } = raftPlaceOf(agent);
-  if (!pathExists(agent.disk, superseded) && digestAt(agent.disk, directory) === before)
-    return undefined;
-  throw stalePlan(directory, 'the Raft state has changed since the plan was made');
+  const { disk, target } = agent;
+  const { before, after, newName, leftovers = [] } = plan;
+  const own = raftPlaceOf(agent, newName);
+  const swapOf = (name: string, change: Pick<RaftPlan, 'before' | 'after'>): PlannedSwap => {
+    const isOwn = name === target.node;
+    const place = isOwn ? own : siblingPlace(own, target.node, name);
+    const label = isOwn ? name : `${target.node}+${name}`;
+    return new PlannedSwap(agent, { ...plan, ...change, place, own, label }, root, options);
+  };
+  const swaps = leftovers
+    .filter(({ name }) => name !== newName)
+    .map(({ name, digest }) => swapOf(name, { before: digest, after: null }));
+  // The new directory comes first and the old one goes last, so that the volume always has its metadata.
+  if (newName !== undefined) {
+    const failed = leftovers.find(({ name }) => name === newName);
+    swaps.unshift(swapOf(newName, { before: failed?.digest ?? null, after }));
+  }
+  if (newName === undefined && after) swaps.unshift(swapOf(target.node, plan));
+  else if (newName !== undefined && before !== null)
+    swaps.push(swapOf(target.node, { before, after: null }));
+  else if (pathExists(disk, own.superseded) || digestAt(disk, own.directory) !== before)
+    throw stalePlan(own.directory, 'the Raft state has changed since the plan was made');
+  return swaps.length > 0 ? new PlannedRaft(swaps) : undefined;
 }
 
-type Replacement = RaftPlan & { readonly after: RaftTree };
-
+/** The changes to one node's `ra/`. Only the first can install a directory. An undo takes them in reverse. */
 export class PlannedRaft {
+  /** Up to `swapping`, the first change still needs its blocks. */
+  readonly progress: SwapProgress;
+  readonly #swaps: readonly PlannedSwap[];
+
+  constructor(swaps: readonly PlannedSwap[]) {
+    const first = itemAt(swaps, 0).progress;
+    const midway = first === 'before' || first === 'swapping' ? 'swapping' : 'archiving';
+    this.#swaps = swaps;
+    this.progress = swaps.every(({ progress }) => progress === first) ? first : midway;
+  }
+
+  /** The quarantine entry that describes the change. */
+  get entry(): string {
+    const begun = this.#swaps.findLast(({ progress }) => progress !== 'before');
+    return (begun ?? itemAt(this.#swaps, 0)).entry;
+  }
+
+  /** A directory was replaced, but the old one is not in this quarantine. */
+  get lacksBackup(): boolean {
+    return this.#swaps.some((swap) => swap.lacksBackup);
+  }
+
+  /** Finds every reason to refuse. A dry run writes nothing. */
+  check(goal: 'apply' | 'undo', dryRun: boolean): void {
+    for (const swap of this.#swaps) swap.check(goal, dryRun);
+  }
+
+  async install(run: RunRecord | undefined): Promise<void> {
+    for (const swap of this.#swaps) await swap.install(run);
+  }
+
+  undo(): void {
+    for (const swap of this.#swaps.toReversed()) swap.undo();
+  }
+}
+
+/** The change to one directory. Without `after`, the directory is only moved aside. */
+interface DirectoryPlan extends Pick<RaftPlan, 'before' | 'after' | 'hasParent' | 'owner'> {
+  readonly place: RaftPlace;
+  /** The node's present directory, which supplies the owners and permissions. */
+  readonly own: RaftPlace;
+  /** Names the quarantine entry. */
+  readonly label: string;
+}
+
+class PlannedSwap {
   readonly progress: SwapProgress;
   readonly #agent: Agent;
   readonly #disk: Disk;
-  readonly #plan: Replacement;
+  readonly #plan: DirectoryPlan;
   readonly #entries: RaftBackups;
   readonly #change: RaftChange;
   readonly #swap: RaftSwap;
@@ -60,23 +122,21 @@ export class PlannedRaft {
 
   constructor(
     agent: Agent,
-    plan: Replacement,
-    logRoot: string,
-    quarantine: string,
+    plan: DirectoryPlan,
+    { root: logRoot, quarantine }: PlannedRoot,
     options: InUseOptions,
   ) {
-    const { disk, target } = agent;
-    const place = raftPlaceOf(agent);
+    const [{ disk }, { place, label }] = [agent, plan];
     this.#agent = agent;
     this.#disk = disk;
     this.#plan = plan;
-    this.#entries = findRaftBackups(disk, quarantine, target.node, place.directory);
+    this.#entries = findRaftBackups(disk, quarantine, label, place.directory);
     this.#change = {
       ...place,
       logRoot,
       backup: join(this.#entries.own, RAFT_STATE),
       before: plan.before,
-      after: treeDigest(plan.after),
+      after: plan.after && treeDigest(plan.after),
     };
     this.#swap = new RaftSwap(disk, this.#change, options);
     this.progress = this.#swap.progress;
@@ -101,7 +161,7 @@ export class PlannedRaft {
     this.#swap.check(goal, dryRun);
     const { own } = this.#entries;
     if (pathExists(disk, own)) for (const path of [own, dirname(own)]) requireWritable(disk, path);
-    if (goal === 'undo') return;
+    if (goal === 'undo' || !this.#plan.after) return;
     const bytes = sumOf(this.#plan.after.files, (file) => file.bytes);
     const parent = existingAncestor(disk, dirname(directory));
     requireFreeSpace(disk, parent, bytes, 'for the Raft directory', 'nothing was changed');
@@ -114,7 +174,7 @@ export class PlannedRaft {
     try {
       await this.#swap.install(async (staged) => {
         recordRaftBackup(disk, this.#entries.own, { run, node, directory, logRoot });
-        if (staged !== null) await this.#build(staged);
+        if (staged !== null && this.#plan.after) await this.#build(staged, this.#plan.after);
       });
     } catch (error) {
       const isUnchanged = () => !pathExists(disk, superseded) && !pathExists(disk, backup);
@@ -157,8 +217,8 @@ export class PlannedRaft {
     );
   }
 
-  async #build(staged: string): Promise<void> {
-    const [disk, tree] = [this.#disk, this.#plan.after];
+  async #build(staged: string, tree: RaftTree): Promise<void> {
+    const disk = this.#disk;
     const parent = dirname(staged);
     const accessOf = this.#accessRule();
     if (!pathExists(disk, parent)) {
@@ -185,8 +245,8 @@ export class PlannedRaft {
   /** A path keeps its owner and permissions. A new path gets those of its neighbours, or is private. */
   #accessRule(): (path: string, kind: 'file' | 'directory') => FileAccess {
     const disk = this.#disk;
-    const old = this.progress === 'swapping' ? this.#change.superseded : this.#change.directory;
-    const { owner } = this.#plan;
+    const { owner, own } = this.#plan;
+    const old = pathExists(disk, own.superseded) ? own.superseded : own.directory;
     return (path, kind) => {
       const names = kind === 'directory' ? [path, ''] : [path, 'names.dets', 'meta.dets'];
       for (const aclSource of names.map((name) => join(old, name))) {

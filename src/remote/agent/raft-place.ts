@@ -4,8 +4,15 @@ import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { runningNodes } from '../../engine/cluster/running-nodes.js';
-import { digestOf } from '../../engine/quarantine/file-pieces.js';
-import { InvalidInputError, RefusedError, unlessMissing } from '../../errors.js';
+import { describeSiblings, swapMark } from '../../engine/raft/sibling-directories.js';
+import type { Disk } from '../../disk/disk.js';
+import {
+  InvalidInputError,
+  RefusedError,
+  isStorageError,
+  orNull,
+  unlessMissing,
+} from '../../errors.js';
 import { BLOCK_BYTES } from '../../policy/plan/plan.js';
 import { readBlock } from '../../engine/reading/read-block.js';
 import type { Requests, Responses } from '../messages.js';
@@ -22,16 +29,36 @@ export interface RaftPlace {
   readonly superseded: string;
 }
 
-export function raftPlaceOf(agent: Agent): RaftPlace {
+/** @param newName a plan may already have moved the node's state to a directory of this name. */
+export function raftPlaceOf(agent: Agent, newName?: string): RaftPlace {
   const { disk, target } = agent;
   const parents = RAFT_DIRECTORY_NAMES.map((name) => resolve(target.root, '..', name));
   const parent =
     target.raDir ?? parents.find((path) => pathExists(disk, path)) ?? String(parents[0]);
   const usual = basename(parent) === target.node ? parent : join(parent, target.node);
-  const directory = resolve(raftDirectoriesOf(agent)[0] ?? usual);
-  const sibling = (role: string): string =>
-    join(dirname(directory), `.malachi-${role}-${digestOf(Buffer.from(target.node)).slice(0, 8)}`);
+  const [renamed] =
+    newName === undefined
+      ? []
+      : raftDirectoriesOf({ ...agent, target: { ...target, node: newName } });
+  const former = renamed === undefined ? usual : join(dirname(renamed), target.node);
+  return placeAt(resolve(raftDirectoriesOf(agent)[0] ?? former), swapMark(target.node));
+}
+
+/** The place of another directory that the plan of `node` changes. */
+export function siblingPlace({ directory }: RaftPlace, node: string, name: string): RaftPlace {
+  return placeAt(join(dirname(directory), name), `${swapMark(node)}-${swapMark(name)}`);
+}
+
+function placeAt(directory: string, mark: string): RaftPlace {
+  const sibling = (role: string): string => join(dirname(directory), `.malachi-${role}-${mark}`);
   return { directory, staged: sibling('new'), superseded: sibling('old') };
+}
+
+/** Finds a directory that an interrupted plan has set aside, including those of `siblingPlace`. */
+function findSuperseded(disk: Disk, { superseded }: RaftPlace): string | undefined {
+  return (orNull(() => disk.readDirectory(dirname(superseded)), isStorageError) ?? [])
+    .map(({ name }) => join(dirname(superseded), name))
+    .find((path) => path.startsWith(superseded));
 }
 
 /** With `sendsFiles`, the first block is the tree as JSON, and the blocks of its files follow in order. */
@@ -46,14 +73,15 @@ export async function exportRaft(
       `${target.root}: no such directory. Check that the volume is mounted`,
       'ENOENT',
     );
-  const { directory, superseded } = raftPlaceOf(agent);
+  const place = raftPlaceOf(agent);
+  const [{ directory }, superseded] = [place, findSuperseded(disk, place)];
   const root = unlessMissing(() => disk.stat(target.root));
   if (root && runningNodes(disk, [target]).length > 0)
     throw new RefusedError(
       'EINUSE',
       'refused, the node is running. Stop all nodes to rebuild the Raft state',
     );
-  if (pathExists(disk, superseded))
+  if (superseded !== undefined)
     throw new RefusedError(
       'EOUTDATED',
       `${superseded}: refused, a rebuild was interrupted. Run malachi apply or malachi restore with its plan again`,
@@ -75,5 +103,9 @@ export async function exportRaft(
     hasParent: pathExists(disk, dirname(directory)),
     hasRoot: root !== null,
     owner: { ownerId, groupId },
+    siblings:
+      target.raDir !== null && resolve(target.raDir) === directory
+        ? null
+        : describeSiblings(disk, directory),
   };
 }

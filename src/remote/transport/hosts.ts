@@ -23,6 +23,8 @@ export interface ClusterHosts {
   readonly ignoreFormat: boolean;
   /** By node, the owner of a log directory that a plan creates. */
   readonly newRoots?: ReadonlyMap<string, NonNullable<Target['newRoot']>> | undefined;
+  /** By node, the name that a plan gives it. */
+  readonly newNames?: ReadonlyMap<string, string> | undefined;
 }
 
 export function openHosts(controller: Controller, cluster: ClusterHosts): Host[] {
@@ -34,6 +36,7 @@ export function openHosts(controller: Controller, cluster: ClusterHosts): Host[]
       raDir: access?.raDir ?? null,
       ignoreFormat: cluster.ignoreFormat,
       newRoot: cluster.newRoots?.get(node),
+      newName: cluster.newNames?.get(node),
     };
     return access ? remoteHost(controller, target, access) : localHost(controller, target);
   });

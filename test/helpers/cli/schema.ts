@@ -21,7 +21,7 @@ export function schemaViolations(text: string): string[] {
   const result = parse(text, undefined, readNumber) as { schema?: unknown };
   const name = typeof result.schema === 'string' ? result.schema : '';
   const [, command = '', version = ''] = /^malachi\.([a-z-]+)\/([12])$/.exec(name) ?? [];
-  const file = version === '1' ? command : `${command}-${version}`;
+  const file = version === '1' || command === 'plan' ? command : `${command}-${version}`;
   if (existsSync(schemaPath(file))) return validateDocument(file, result);
   return [`schema: expected that of a command, found ${JSON.stringify(name)}`];
 }

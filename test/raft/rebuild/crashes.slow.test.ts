@@ -10,13 +10,23 @@ import { resetTimes } from '../../helpers/remote/damaged-host.js';
 import { N1, pathsBelow, remove } from '../../helpers/raft/real-volumes.js';
 import { remoteVolumes } from '../../helpers/raft/rebuild.js';
 
+const SINGLE = 'single-hostname-changed';
+/** The volumes, the first path on n1 to remove, and the choices of the plan. */
+const STATES = {
+  damaged: ['intact', /names\.dets$/, {}],
+  missing: ['intact', /^ra$/, {}],
+  salvaged: [SINGLE, /^ra$/, { salvageRaft: true }],
+  renamed: [SINGLE, null, { renameNodes: [{ from: N1, to: 'malachi@3f9c2a7b1d04' }] }],
+} as const;
+
 /** Only n1 needs a new directory. */
-async function oneNode(state: 'damaged' | 'missing', isCrossDevice: boolean) {
-  const { root, hosts, plan } = remoteVolumes('intact');
+async function oneNode(state: keyof typeof STATES, isCrossDevice: boolean) {
+  const [name, lost, choices] = STATES[state];
+  const { root, hosts } = remoteVolumes(name);
   const volume = join(root, 'n1');
-  remove(state === 'missing' ? join(volume, 'ra') : String(pathsBelow(volume, /names\.dets$/)[0]));
+  if (lost) remove(String(pathsBelow(volume, lost)[0]));
   resetTimes(volume);
-  await plan();
+  await hosts.plan({ rebuildRaft: true, ...choices });
   const diskOf = (disk: FaultyDisk) =>
     overlay(withoutProcesses(disk), {
       copyAccessList: () => undefined,
@@ -49,6 +59,8 @@ test.each([
   ['damaged', false],
   ['missing', false],
   ['damaged', true],
+  ['salvaged', false],
+  ['renamed', false],
 ] as const)(
   'survives a power loss for %s state (other file system: %s)',
   async (state, isCrossDevice) => {

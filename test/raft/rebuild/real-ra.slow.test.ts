@@ -22,7 +22,12 @@ const REGRESSIONS = [1261, 1535, 1781, 1708, 2212, 2669];
 const CLUSTERS = ['short', 'sharded', 'snapshot', 'short', 'restarted', 'boot/reflushed'];
 
 /** Returns `refused` if the plan was refused, which must change nothing. */
-async function rebuild(root: string, directories: readonly string[], label = '') {
+async function rebuild(
+  root: string,
+  directories: readonly string[],
+  label = '',
+  flags: readonly string[] = [],
+) {
   const plan = join(tempDirectory(), 'plan.json');
   const nodes = directories.flatMap((path) => [
     '--node',
@@ -35,6 +40,7 @@ async function rebuild(root: string, directories: readonly string[], label = '')
     '--plan-out',
     plan,
     '--rebuild-raft',
+    ...flags,
   ]).catch((error: Error & { exitCode: number }) => ({
     exitCode: error.exitCode,
     stderr: String(error.stack),
@@ -106,6 +112,22 @@ describe.runIf(RABBITMQ_PREFIX)('the real ra applies the same commands after a r
     const [first, ...others] = Object.values((await ra.boot(directoriesOf(root))).joined);
     expect(first?.members?.['malachi_log']).toMatchObject({ commands: 33 });
     expect(others).toEqual([first, first]);
+  });
+
+  test('three-renamed-started, under other names', async () => {
+    const root = unpackVolumes('three-renamed-started', tempDirectory());
+    const old = nodeDirectories(root).filter((path) => /@n\d$/.test(path));
+    const commandsOf = async (directories: readonly string[]) =>
+      Object.values((await ra.boot(directories)).joined).map(({ members = {} }) =>
+        Object.entries(members).map(([group, one]) => [group, 'error' in one ? NaN : one.commands]),
+      );
+    const expected = await commandsOf(old);
+    expect(expected.map(({ length }) => length)).toEqual([4, 4, 4]);
+    const flags = ['a', 'b', 'c'].map(
+      (host, at) => `--rename-node=malachi@n${at + 1}=malachi@new-${host}`,
+    );
+    expect(await rebuild(root, old, '', flags)).toBe('rebuilt');
+    expect(await commandsOf(nodeDirectories(root))).toEqual(expected);
   });
 
   const seeds = Array.from({ length: SEEDS }, (_, n) => FIRST + n);
