@@ -3,7 +3,6 @@ import { basename } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import { InvalidInputError } from '../../errors.js';
 import { namesakes } from './host-names.js';
-import type { NodeRename } from '../plan/plan.js';
 
 /** A volume as its host describes it. */
 export interface FoundVolume {
@@ -42,7 +41,7 @@ export interface NamingFacts {
   /** If no node is known, every volume gets a name that a node can have, even an empty volume. */
   readonly invents?: boolean;
   /** A directory or host may already be named after a node's new name. */
-  readonly renames?: readonly NodeRename[] | undefined;
+  readonly renames?: readonly Readonly<Record<'from' | 'to', string>>[] | undefined;
 }
 
 export type Named<Volume> = Volume & { readonly node: string };
