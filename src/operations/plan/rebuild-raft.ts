@@ -105,6 +105,11 @@ export async function rebuildRaft(
   const { groups, ifUnlisted } = choices.salvageRaft
     ? await salvageRaft(controller, request, merging, fetched)
     : { groups: mergeCluster(merging), ifUnlisted: minorityRefusal };
+  const { raftGroup } = choices;
+  if (raftGroup && groups.every(({ group }) => group !== raftGroup))
+    throw refuseRebuild(
+      `the surviving metadata group is not called ${raftGroup}. Omit --raft-group`,
+    );
   const renames = checkRenames(renameNodes, groups);
   const renamed = groups.map((group) => renamedGroup(group, renames));
   const readings = soundNodes(disk, fetched, groups);

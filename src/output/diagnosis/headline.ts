@@ -59,11 +59,11 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
     };
   if (kept.length > 0)
     return inconclusive(`The copies of ${total} agree, but backups contain records that they lack`);
-  const layout = steps.find((step) => step.layout)?.layout;
-  if (layout)
+  const fix = steps.find(({ layout }) => layout);
+  if (fix)
     return {
       tone: 'bad',
-      verdict: `No corruption in ${total}, but a ${layout === 'unwritable_raft' ? 'Raft' : 'log'} directory needs attention`,
+      verdict: `No corruption in ${total}, but a ${fix.unwritableRaft ? 'Raft' : 'log'} directory needs attention`,
     };
   if (notKnown?.some(({ what }) => what !== 'keeps_up'))
     return inconclusive(`No corruption in ${total}; whether all copies agree is not known`);

@@ -105,7 +105,7 @@ export function startWarning({ start }: Diagnosis): string {
 /** Notes on the Raft state, which apply whether or not the steps include a start. */
 export function raftSentences({ start }: Diagnosis): string[] {
   if (!start) return [];
-  const { order, findings, suspects, leftovers, omittedGroups, newGroups } = start;
+  const { order, findings, suspects, leftovers, omittedGroups, newGroups = [] } = start;
   const stranded = strandedNodes(start);
   const copies = leftovers.flatMap((one) => one.copies);
   const missing = nodesIn(start, 'missing');

@@ -47,12 +47,12 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
   finish: ({ segments, at, obstacles }) =>
     `Resume the interrupted command on ${segments}${at}. If it was malachi apply or the undo of a plan, run that command again instead. The remaining steps depend on its result.` +
     (obstacles === null ? '' : ` Blocked${obstacles}.`),
-  volume: ({ nodes }, { swapped, layout }) =>
+  volume: ({ nodes }, { swapped, layout, unwritableRaft }) =>
     layout === 'no_log_directory'
       ? `Check that the correct volume is mounted for ${nodes}: it has no log directory. If the disk was replaced, create the directory.`
-      : layout === 'wrong_owner'
+      : layout === 'wrong_owner' && !unwritableRaft
         ? `Give the log directory of ${nodes} to the node's user. Root owns the directory or some of its contents, so the node could not write to them.`
-        : layout === 'unwritable_raft'
+        : unwritableRaft
           ? `Give the Raft directory of ${nodes} to the node's user. The node cannot write to some of its files, so it would not start.`
           : swapped
             ? swappedText(swapped)

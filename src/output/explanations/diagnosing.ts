@@ -78,7 +78,7 @@ export const needs: ExplanationGroup = {
     },
     {
       term: 'replaced disk',
-      aliases: ['no_log_directory', 'wrong_owner', 'unwritable_raft', 'lost disk'],
+      aliases: ['no_log_directory', 'wrong_owner', 'lost disk'],
       summary: 'a volume that has lost its log directory and Raft state',
       what: "The log directory must exist and belong to the node's user before repair fills it.",
       next: 'Follow the steps of "malachi diagnose", including the advice on starting that node.',

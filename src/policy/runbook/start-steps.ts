@@ -41,7 +41,7 @@ export function addRaftSteps(steps: StepList, inputs: StepInputs): void {
   addBackups(steps, inputs);
   addCleanup(steps, inputs);
   if (order.kind !== 'forbidden') return;
-  const { withoutMajority, conflicts, refusing } = order;
+  const { withoutMajority, conflicts, refusing = [] } = order;
   const missing = nodesIn(inputs.start, 'missing');
   const choices = conflictChoices(conflicts, inputs);
   steps.add('look', {

@@ -110,8 +110,9 @@ export interface Step {
   /** For `add_nodes`: the nodes were given, but their hosts did not answer. */
   readonly unreachable?: true;
   /** What is wrong with a log or Raft directory, for a step that corrects it. */
-  readonly layout?:
-    'misplaced' | 'markers' | 'no_log_directory' | 'wrong_owner' | 'unwritable_raft';
+  readonly layout?: 'misplaced' | 'markers' | 'no_log_directory' | 'wrong_owner';
+  /** For `wrong_owner`: the step concerns the Raft directory instead of the log directory. */
+  readonly unwritableRaft?: true;
   /** What a step does about damaged or missing Raft state. */
   readonly raftAction?: RaftAction;
   /** For steps that start nodes: the nodes that must not start yet. */

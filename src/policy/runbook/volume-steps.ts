@@ -10,7 +10,9 @@ export function addVolumeFixes(
     steps.add('volume', {
       host: isRemote ? node : null,
       nodes: [node],
-      layout: problem,
+      ...(problem === 'unwritable_raft'
+        ? { layout: 'wrong_owner', unwritableRaft: true }
+        : { layout: problem }),
       commands: [
         ...(problem === 'no_log_directory' ? [['mkdir', path]] : []),
         ...(owner === null ? [] : [['chown', '-R', owner, path]]),

@@ -145,7 +145,7 @@ test('detects insufficient quarantine space before changing anything', () => {
   const disk = new FaultyDisk();
   const full = new Proxy(disk, {
     get: (target, key: keyof Disk & keyof FaultyDisk) =>
-      key === 'freeBytes' ? () => 1000 : (Reflect.get(target, key).bind(target) as unknown),
+      key === 'freeBytes' ? () => 1000 : (Reflect.get(target, key)?.bind(target) as unknown),
   });
   expect(settle(full, copy)).toMatchObject({ outcome: 'failed', error: { code: 'ENOSPC' } });
   expect(readTree(copy.logRoot)).toEqual(before);

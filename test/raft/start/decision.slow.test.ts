@@ -163,7 +163,10 @@ test('empty Raft directories on every node forbid a start', () => {
   for (const volume of VOLUMES) remove(join(root, volume, 'ra', nodeName(volume)));
   const diagnosis = diagnose();
   expect(actionsOf(diagnosis)).toEqual(['keep_stopped', 'diagnose']);
-  expect(JSON.stringify(diagnosis.steps)).not.toContain('choices');
+  // No choice starts a node.
+  expect(
+    diagnosis.steps.flatMap(({ choices = [] }) => choices).map(({ commands }) => commands),
+  ).toEqual([['malachi diagnose v --plan-out plan.json --salvage-raft']]);
 });
 
 test('no step stops a running cluster that could not start again', () => {

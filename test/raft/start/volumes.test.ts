@@ -47,7 +47,7 @@ test.runIf(process.getuid?.() === 0).each([
   const { root, diagnose, follow } = repaired();
   execSync(`chmod -R go-w . && chown -R 1000:1001 . && ${line}`, { cwd: root });
   const steps = diagnose().steps.slice(0, 1);
-  expect(steps).toMatchObject(isReported ? [{ layout: 'unwritable_raft', nodes: [N1] }] : []);
+  expect(steps).toMatchObject(isReported ? [{ unwritable_raft: true, nodes: [N1] }] : []);
   follow(steps);
   expect(diagnose().summary.is_healthy).toBe(true);
 });
