@@ -142,4 +142,4 @@ export class Replay implements EntrySink {
 }
 
 /** The machine version that added generations to commits, and `open_group`. */
-const GENERATIONS_VERSION = 8;
+export const GENERATIONS_VERSION = 8;

@@ -2,10 +2,16 @@
 import type { Interruptible } from '../../basics/interruptible.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
+import { withFile } from '../../disk/file-source.js';
 import { keyPosition } from '../../format/digest/key-position.js';
 import { formatOf } from '../../format/frame-format.js';
 import { DamagedRecords } from '../../format/frame/damaged-record.js';
-import { readU32, readU64 } from '../../format/frame/frame-header.js';
+import {
+  frameChecksumMatches,
+  readFrameHead,
+  readU32,
+  readU64,
+} from '../../format/frame/frame-header.js';
 import {
   FLAG_HAS_KEY,
   FRAME_HEADER_BYTES,
@@ -21,7 +27,6 @@ import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
-import { withFileSteps } from '../../disk/file-source.js';
 import type { Run } from '../../policy/runs/catalogue.js';
 import { scanRuns } from '../../policy/runs/scan-runs.js';
 import type { CopyEvidence, CopyQuery, Extent } from '../../policy/salvage/evidence.js';
@@ -48,12 +53,19 @@ export function* readCopyEvidence(
   const { seal, keyBits } = query;
   if (seal && keyBits === null && seal.end >= first.baseOffset) {
     const bytes = sumOf(files, ({ path }) => disk.stat(path).size);
-    if (BigInt(bytes) === seal.bytes && !(yield* withFileSteps(disk, first.path, hasBatches))) {
-      const { segment } = query;
+    const front = BigInt(bytes) === seal.bytes && withFile(disk, first.path, readFront);
+    if (front && !front.isBatch) {
       const start = first.baseOffset;
       const offsets = seal.end > start ? [{ first: start, last: seal.end - 1n }] : [];
-      const unread = { isBatch: false, earliest: null, keys: null };
-      return { segment, start, end: seal.end, offsets, extents: [seal], ...unread };
+      return {
+        segment: query.segment,
+        start,
+        end: seal.end,
+        offsets,
+        extents: [seal],
+        keys: null,
+        ...front,
+      };
     }
   }
   let doneBytes = 0;
@@ -65,9 +77,14 @@ export function* readCopyEvidence(
   return tally.evidence();
 }
 
-function* hasBatches(source: ByteSource): Interruptible<boolean> {
-  yield 0;
-  return formatOf(source).name === 'batch';
+function readFront(source: ByteSource): Pick<CopyEvidence, 'isBatch' | 'earliest'> {
+  const head = readFrameHead(source, 0);
+  const earliest = head && frameChecksumMatches(source, head) ? timestampAt(source, 0) : null;
+  return { isBatch: formatOf(source).name === 'batch', earliest };
+}
+
+function timestampAt(source: ByteSource, position: number): bigint {
+  return readU64(readBytes(source, position + TIMESTAMP_AT, 8), 0);
 }
 
 function* readFile(
@@ -98,7 +115,7 @@ function* readFile(
     const skippedRecords = run.firstOffset - next;
     if (skippedRecords < 0n || skippedRecords > run.position / MIN_FRAME_BYTES) continue;
     countCorrupt(run);
-    tally.addTime(readU64(readBytes(view, run.position + TIMESTAMP_AT, 8), 0));
+    tally.addTime(timestampAt(view, run.position));
     position = run.position + run.bytes;
     next = run.firstOffset + BigInt(run.records);
     if (tally.needsEachRecord(run.firstOffset, next))

@@ -110,6 +110,7 @@ function areAllIntact(file: Buffer, slotBytes: number, dataStart: number): boole
 
 /** A uid is the name of a directory. */
 const MAX_UID_BYTES = 255;
+const isUid = (bytes: Buffer): boolean => bytes.length > 0 && !bytes.includes(0);
 
 /**
  * After corruption, advances byte by byte to the next record with a valid checksum. A torn last record
@@ -133,7 +134,8 @@ export function salvageWal(source: ByteSource, sinks: ReadonlyMap<string, Salvag
     const uidBytes = (flags & WAL.known) === 0 ? window.uint(start + 3, 2) : null;
     const position = start + 3 + (uidBytes === null ? 0 : 2 + uidBytes);
     const length = Number(uidBytes) > MAX_UID_BYTES ? 0 : intactLength(window, position, size);
-    if (length === 0) {
+    // The end of a corrupt record can look like the start of a longer header for the next one.
+    if (length === 0 || (uidBytes !== null && !isUid(window.slice(start + 5, uidBytes)))) {
       isAfterCorruption = true;
       start++;
       continue;

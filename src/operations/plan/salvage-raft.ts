@@ -8,6 +8,7 @@ import {
   groupObstacle,
   hasEdits,
   keptGroup,
+  provenVersions,
   remainsOf,
   rewrittenGroup,
   type InferredMetadata,
@@ -108,9 +109,18 @@ async function infer(
         return [host.target.node, await host.call(evidenceProcedure, { queries: own })] as const;
       },
     );
+    const versions = provenVersions(remains, commands);
     return {
-      ...salvageMetadata({ ...remains, commands, traces, evidence: new Map(answers), now }),
+      ...salvageMetadata({
+        ...remains,
+        versions,
+        commands,
+        traces,
+        evidence: new Map(answers),
+        now,
+      }),
       commits,
+      versions,
     };
   } catch (error) {
     if (isRaftRefusal(error)) return error;

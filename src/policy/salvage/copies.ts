@@ -1,5 +1,5 @@
 /* Answers the inference's questions about the copies of a segment. */
-import { larger } from '../../basics/bigints.js';
+import { larger, smaller } from '../../basics/bigints.js';
 import { addTo } from '../../basics/lists.js';
 import type { Term } from '../../format/raft/term.js';
 import { countOffsets, intersectRanges, mergeRanges } from '../common/offset-ranges.js';
@@ -78,6 +78,12 @@ export class Copies {
   /** Whether some copy has only records from after a time. */
   isNewerThan(segment: SegmentTrace, time: bigint): boolean {
     return this.#of(segment).some(({ earliest }) => earliest !== null && earliest > time);
+  }
+
+  /** The time of the oldest record in any copy; `null` if there is none. */
+  earliestOf(segment: SegmentTrace): bigint | null {
+    const times = this.#of(segment).flatMap(({ earliest }) => earliest ?? []);
+    return times.length > 0 ? times.reduce(smaller) : null;
   }
 
   keysOf({ proven }: RangeTrace): RangeFacts['keys'] {

@@ -21,7 +21,7 @@ export interface CopyQuery {
   readonly probes: readonly bigint[];
   /** The topic's key bits, if the positions of the keys are needed. */
   readonly keyBits: number | null;
-  /** The only seal in question. A copy of exactly this size is taken to match it, and is not read. */
+  /** The only seal in question. A copy of exactly this size is taken to match it, and only its first record is read. */
   readonly seal: Extent | null;
 }
 
@@ -33,7 +33,7 @@ export interface CopyEvidence extends ListedCopy {
   readonly offsets: readonly OffsetRange[];
   /** Up to the last record below each probe, and up to `end`. Empty for batches. */
   readonly extents: readonly Extent[];
-  /** The earliest timestamp of an intact record; `null` if there is none or the copy was not read. */
+  /** The earliest timestamp of an intact record; `null` if there is none, or if an unread copy's first is corrupt. */
   readonly earliest: bigint | null;
   /** The bounds of the key positions, without placeholders; `null` if there are none or they were not requested. */
   readonly keys: { readonly lowest: number; readonly highest: number } | null;

@@ -73,6 +73,8 @@ class Search {
   readonly variants: Map<string, Block>[] = [];
   readonly #facts: TopicFacts;
   readonly #highest: number;
+  /** The changes before this index are known to have had their usual effect. */
+  readonly #firstDoubt: number;
   readonly #blocks: Block[];
   readonly #active = new Set([0]);
   readonly #path: RangeChange[] = [];
@@ -83,6 +85,8 @@ class Search {
     this.#facts = facts;
     this.#steps = maxSteps;
     this.#highest = [...facts.ranges.keys()].reduce((a, b) => Math.max(a, b), 0);
+    const doubtful = facts.changes.find(({ isDoubtful }) => isDoubtful);
+    this.#firstDoubt = Math.min(itemAt(facts.gaps, 0), doubtful?.index ?? Infinity);
     this.#blocks = [{ start: 0, end: 2 ** facts.keyBits, ancestors: [] }];
   }
 
@@ -158,7 +162,7 @@ class Search {
     const facts = this.#facts.ranges.get(range);
     if (!facts) return true;
     const { firstUse, keys } = facts;
-    const isCertain = index < itemAt(this.#facts.gaps, 0);
+    const isCertain = index < this.#firstDoubt;
     return firstUse > index && (isCertain || !keys || (keys.lowest >= start && keys.highest < end));
   }
 

@@ -1,6 +1,8 @@
 /* Decides which Raft groups a salvaged cluster has, and turns each group's survivors into a complete log. */
 import { sentenceList } from '../../basics/counting.js';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
+import { COMMANDS } from '../../control-plane/raft/commands.js';
+import { GENERATIONS_VERSION } from '../../control-plane/raft/replay.js';
 import { orNull } from '../../errors.js';
 import {
   DEFAULT_METADATA_GROUP,
@@ -28,7 +30,7 @@ import { electionsIn, gapsIn, survivingPieces, versionSteps } from './chain.js';
 import { isRaftRefusal, refuseSalvage } from './refusal.js';
 import type { MetadataEdits } from './salvage-metadata.js';
 import type { Losses } from './segments.js';
-import type { Survivors } from './survivors.js';
+import type { Command, Survivors } from './survivors.js';
 
 export interface SalvageRequest extends MergeRequest {
   /** The names in the nodes' `malachi.cluster`. */
@@ -186,6 +188,20 @@ export function groupObstacle({ group, chosen, pieces, model }: Remains): Error 
   return model ? null : refuseSalvage(`group ${group} is unknown, and has no usable config file`);
 }
 
+/** A surviving command proves the machine version that introduced it, even if every election is lost. */
+export function provenVersions(
+  { pieces, report }: Remains,
+  commands: readonly Command[],
+): Remains['versions'] {
+  let highest = Number(report.machineVersion);
+  for (const { name, args } of commands) {
+    const since =
+      name === 'open_group' ? GENERATIONS_VERSION : COMMANDS[`${name}/${args.length}`]?.[0];
+    if (since) highest = Math.max(highest, since);
+  }
+  return versionSteps(pieces, highest);
+}
+
 const NO_EDITS = { inserted: [], omitted: [], omittedCommits: [] };
 
 /** A group that keeps its merged log. */
@@ -195,7 +211,7 @@ export function keptGroup(remains: Remains, merged: MergedGroup): RebuiltGroup {
   return salvage.gaps.length > 0 ? { ...group, summary: { ...group.summary, salvage } } : group;
 }
 
-export interface InferredMetadata extends MetadataEdits {
+export interface InferredMetadata extends MetadataEdits, Pick<Remains, 'versions'> {
   readonly commits: Survivors['commits'];
 }
 
@@ -215,7 +231,8 @@ export function rewrittenGroup(
   edits: InferredMetadata | null,
   now: bigint,
 ): RebuiltGroup {
-  const { group, chosen: members, histories, pieces, versions, model } = remains;
+  const { group, chosen: members, histories, pieces, model } = remains;
+  const { versions } = edits ?? remains;
   const obstacle = groupObstacle(remains);
   if (obstacle || !model) throw obstacle ?? new RangeError(`${group} has no configuration`);
   const elections = [{ index: 0, version: 0 }, ...versions].map(({ index, version }) => ({

@@ -14,10 +14,12 @@ import { RANGE_COMMANDS, seqOf, type Command, type CommitShape } from './survivo
 import {
   commandsOf,
   firstUseOf,
+  hasSealBefore,
   keyBitsOf,
+  mayHaveUnprovenHead,
   rangeOf,
-  startOf,
   type RangeTrace,
+  type SegmentTrace,
   type TopicTrace,
   type Traces,
 } from './traces.js';
@@ -110,17 +112,20 @@ class MetadataSalvage {
         { firstUse: firstUseOf(range), lastWrite, keys: this.#copies.keysOf(range) },
       ] as const;
     });
-    const changes = topic.changes.flatMap(({ index, args }) => {
+    const changes = topic.changes.flatMap((command) => {
+      const { index, args } = command;
       const parents = args.flatMap((id) =>
         textOf(elementsOf(id)[0]) === topic.name ? (seqOf(id) ?? []) : [],
       );
-      const isDoubtful = parents.some((seq) => {
-        const last = topic.ranges.get(seq)?.proven.at(-1);
-        return (
-          last !== undefined && commandsOf(last, 'seal_segment').every((seal) => seal.index > index)
-        );
-      });
-      return parents.length === args.length ? { index, parents, isDoubtful } : [];
+      const unsealed = parents
+        .flatMap((seq) => topic.ranges.get(seq)?.proven.at(-1) ?? [])
+        .filter((last) => !hasSealBefore(last, index));
+      const isRefused =
+        parents.length < args.length || unsealed.some((last) => this.#prevents(last, command));
+      const isDoubtful =
+        unsealed.length > 0 ||
+        parents.some((seq) => mayHaveUnprovenHead(rangeOf(topic, seq), index));
+      return isRefused ? [] : { index, parents, isDoubtful };
     });
     const { gaps } = this.#inputs;
     const history = findRangeHistory({
@@ -134,6 +139,19 @@ class MetadataSalvage {
         `no history of splits and merges was found that fits the keys of topic ${topic.name}`,
       );
     return { ...history, pending: [...history.changes] };
+  }
+
+  /** Whether a range's last segment, for which no earlier seal survives, made the server refuse to retire the range. */
+  #prevents(last: SegmentTrace, { index, time }: Command): boolean {
+    const { gaps, versions } = this.#inputs;
+    // Release 0.7.8 retires a range that has an active segment.
+    if (versions.length === 0) return false;
+    const [[registration], earliest] = [
+      commandsOf(last, 'register_segment'),
+      this.#copies.earliestOf(last),
+    ];
+    if (time !== null && earliest !== null && earliest > time) return true;
+    return !gaps.some((gap) => gap < index && (!registration || registration.index < gap));
   }
 
   #pendingOf(topic: TopicTrace): RangeChange[] {
@@ -155,6 +173,8 @@ class MetadataSalvage {
     }
     if (topic && RANGE_COMMANDS.includes(name)) {
       if (!this.#prepareChange(topic, index)) return 'refused';
+    } else if (topic && isDoubtful && name === 'set_range_starts') {
+      if (!this.#preparePurge(command, topic)) return 'omit';
     } else if (topic && isDoubtful && name !== 'create_topic') this.#prepareOther(command, topic);
     this.#draft.apply(command);
     return 'keep';
@@ -169,19 +189,20 @@ class MetadataSalvage {
     return true;
   }
 
-  #prepareOther({ name, args, commit }: Command, topic: TopicTrace): void {
+  #preparePurge({ args }: Command, topic: TopicTrace): boolean {
     this.#create(topic, false);
-    const purges = name === 'set_range_starts' ? (pairsOf(args[1]) ?? []) : [];
-    for (const [id, term] of purges) {
+    return (pairsOf(args[1]) ?? []).every(([id, term]) => {
       const [seq, offset] = [seqOf(id), unsignedOf(term)];
       const range = seq === null ? null : rangeOf(topic, seq);
-      if (!range || offset === null || !this.#reach(range, false)) continue;
-      const rank = range.proven.findLastIndex((segment) => {
-        const start = startOf(segment);
-        return start === null || start < offset;
-      });
-      this.#segments.catchUp(range, rank + 1);
-    }
+      if (!range || offset === null) return true;
+      const isNeeded = this.#segments.countReached(range, offset) > 0;
+      return !this.#reach(range, isNeeded) || this.#segments.preparePurge(range, offset);
+    });
+  }
+
+  #prepareOther({ name, commit }: Command, topic: TopicTrace): void {
+    // A later creation may be a refused duplicate, and the topic would then lose its hold.
+    this.#create(topic, name === 'set_topic_hold');
     for (const { range: seq, source } of commit?.positions ?? []) {
       const range = rangeOf(topic, seq);
       this.#reach(range, false);
@@ -193,14 +214,14 @@ class MetadataSalvage {
   }
 
   /**
-   * Creates a missing topic that has segments.
+   * Creates a missing topic that has segments, or a later creation.
    *
    * @param isNeeded `false` for a command that may simply precede a surviving creation, such as a commit.
    */
   #create(topic: TopicTrace, isNeeded: boolean): void {
     const { name, ranges, createdBits } = topic;
     if (this.#draft.state.topics.has(name) || (!isNeeded && createdBits !== null)) return;
-    if ([...ranges.values()].some(({ proven }) => proven.length > 0))
+    if (createdBits !== null || [...ranges.values()].some(({ proven }) => proven.length > 0))
       this.#draft.insert(name, name, 'create_topic', [{ text: name }, BigInt(keyBitsOf(topic))]);
   }
 
@@ -217,11 +238,10 @@ class MetadataSalvage {
 
   /** Takes the next change of the plan, and returns its parents. */
   #retireParents(topic: TopicTrace): RangeTrace[] {
-    const parents =
-      this.#pendingOf(topic)
-        .shift()
-        ?.parents.map((seq) => rangeOf(topic, seq)) ?? [];
-    for (const range of parents) this.#segments.retire(range);
+    const change = this.#pendingOf(topic).shift();
+    if (!change) return [];
+    const parents = change.parents.map((seq) => rangeOf(topic, seq));
+    for (const range of parents) this.#segments.retire(range, change.isLost);
     return parents;
   }
 

@@ -9,6 +9,7 @@ import { refuseSalvage, refuseSegment } from './refusal.js';
 import type { Command } from './survivors.js';
 import {
   commandsOf,
+  hasSealBefore,
   segmentOf,
   startOf,
   successorOf,
@@ -47,8 +48,11 @@ export class SegmentInference {
   readonly #losses: Losses;
   readonly #progress = new Map<RangeTrace, RangeProgress>();
   readonly #registered = new Set<SegmentTrace>();
-  /** The index of each surviving seal that was kept. */
+  /** The index of each surviving registration and seal that was kept. */
+  readonly #registeredAt = new Map<SegmentTrace, number>();
   readonly #sealedAt = new Map<SegmentTrace, number>();
+  /** The segments on disk that are sealed only because of an inferred split or merge. */
+  readonly #maybeActive = new Set<SegmentTrace>();
   #replicas: number | null = null;
 
   constructor(draft: Draft, copies: Copies, losses: Losses) {
@@ -76,21 +80,51 @@ export class SegmentInference {
       return 'keep';
     }
     this.catchUp(range, rank + 1);
-    const { gaps, lastSure } = this.#losses;
-    const [registration] = registrations;
-    const isDoubtful =
-      index > lastSure ||
-      gaps.some((gap) => gap < index && (!registration || registration.index < gap));
-    if (this.#progressOf(range).active !== segment || !isDoubtful) return 'keep';
-    // The server refuses to delete an active segment, and the newest one on disk may still be that.
-    if (name === 'delete_segment' && (segment.diskStart === null || successorOf(segment)))
-      this.#seal(segment, null);
+    if (
+      name === 'delete_segment' &&
+      this.#maybeActive.has(segment) &&
+      !hasSealBefore(segment, index)
+    )
+      return 'omit';
+    if (this.#progressOf(range).active !== segment) return 'keep';
+    const mayLackSeal = this.#mayLackSeal(segment);
+    if (!mayLackSeal && index <= this.#losses.lastSure) return 'keep';
+    // The server refuses to delete an active segment. Only an existing successor proves that one on disk was sealed.
+    const next = successorOf(segment);
+    const wasSealed = segment.diskStart === null || (next !== undefined && !this.#isLater(next));
+    if (name === 'delete_segment' && mayLackSeal && wasSealed) this.#seal(segment, null);
     return name !== 'seal_segment' || this.#sealFits(segment, command) ? 'keep' : 'omit';
+  }
+
+  /**
+   * Registers the segments that a purge reaches. Returns `false` if the purge passes the end of a segment whose
+   * seal may be lost, because the server would then have refused it.
+   */
+  preparePurge(range: RangeTrace, offset: bigint): boolean {
+    this.catchUp(range, this.countReached(range, offset));
+    const { active } = this.#progressOf(range);
+    if (!active || !this.#mayLackSeal(active)) return true;
+    const next = successorOf(active);
+    return offset <= ((next && startOf(next)) ?? this.#copies.longestEnd(active) ?? offset);
+  }
+
+  /** The number of proven segments that exist at the current position, and start below an offset. */
+  countReached({ proven }: RangeTrace, offset: bigint): number {
+    const isReached = (segment: SegmentTrace): boolean => {
+      const start = startOf(segment);
+      return (start === null || start < offset) && !this.#isLater(segment);
+    };
+    return proven.findLastIndex(isReached) + 1;
   }
 
   /** Applies a survivor. Returns `false` if the state machine refuses it. */
   apply(command: Command, segment: SegmentTrace): boolean {
+    // The seal that a split or merge needs may have been inserted before the server's own.
+    const wasActive = () => !hasSealBefore(segment, command.index) && !this.#mayLackSeal(segment);
+    if (command.name === 'delete_segment' && wasActive()) return false;
     const isAccepted = this.#track(segment, () => this.#draft.apply(command));
+    if (isAccepted && command.name === 'register_segment')
+      this.#registeredAt.set(segment, command.index);
     if (isAccepted && command.name === 'seal_segment') this.#sealedAt.set(segment, command.index);
     return isAccepted;
   }
@@ -108,10 +142,12 @@ export class SegmentInference {
   }
 
   /** Registers and seals every segment of a range that is about to be split or merged. */
-  retire(range: RangeTrace): void {
+  retire(range: RangeTrace, isInferred: boolean): void {
     this.catchUp(range);
     const { active } = this.#progressOf(range);
-    if (active) this.#seal(active, null);
+    if (!active) return;
+    this.#seal(active, null);
+    if (isInferred && active.diskStart !== null) this.#maybeActive.add(active);
   }
 
   /**
@@ -137,6 +173,19 @@ export class SegmentInference {
   coverCopies(segment: SegmentTrace, members: readonly string[], end: bigint): void {
     const replicas = this.#copies.betterReplicas(segment, members, end);
     if (replicas) this.#insert(segment, 'set_segment_replicas', [segment.id, replicas]);
+  }
+
+  /** Whether entries were lost between the segment's registration and the current position. */
+  #mayLackSeal(segment: SegmentTrace): boolean {
+    const since = this.#registeredAt.get(segment);
+    return this.#losses.gaps.some((gap) => gap < this.#draft.index && (!since || since < gap));
+  }
+
+  /** Whether the segment began after the current position, by its records or else by its registration. */
+  #isLater(segment: SegmentTrace): boolean {
+    const [{ index, time }, earliest] = [this.#draft, this.#copies.earliestOf(segment)];
+    if (earliest !== null) return earliest > time;
+    return Number(commandsOf(segment, 'register_segment').at(-1)?.index) > index;
   }
 
   #isLossAfterSeal(segment: SegmentTrace): boolean {

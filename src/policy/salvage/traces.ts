@@ -52,6 +52,10 @@ export function commandsOf({ commands }: SegmentTrace, name: string): Command[] 
   return commands.filter((command) => command.name === name);
 }
 
+export function hasSealBefore(segment: SegmentTrace, index: number): boolean {
+  return commandsOf(segment, 'seal_segment').some((seal) => seal.index < index);
+}
+
 export function successorOf({ range, rank }: SegmentTrace): SegmentTrace | undefined {
   return rank === null ? undefined : range.proven[rank + 1];
 }
@@ -123,7 +127,7 @@ export class Traces {
 
   /** Whether the log registers every directory, at its first offset. */
   coversDisks(): boolean {
-    return [...this.stored.values()].every(isRegistered);
+    return [...this.stored.values()].every(isSurelyRegistered);
   }
 
   topic(name: string): TopicTrace {
@@ -150,7 +154,7 @@ export class Traces {
     if (rangeSeq === null || seq === null) return;
     const segment = segmentOf(rangeOf(topic, rangeSeq), seq);
     // A range that has expired completely uses its segment numbers again.
-    if (name === 'register_segment' && commandsOf(segment, 'delete_segment').length > 0)
+    if (name === 'register_segment' && beginsAgain(segment, command))
       for (const old of segment.range.segments.values())
         for (const earlier of old.commands.splice(0)) this.#superseded.add(earlier);
     segment.commands.push(command);
@@ -167,16 +171,53 @@ export class Traces {
   }
 }
 
+/** A registration that follows a deletion is a mere retry if the segment may still be the range's active one. */
+function beginsAgain(segment: SegmentTrace, { args }: Command): boolean {
+  const deletion = commandsOf(segment, 'delete_segment').at(-1);
+  if (!deletion) return false;
+  const next = segment.range.segments.get(segment.seq + 1);
+  return (
+    (next !== undefined && isProven(next)) ||
+    hasSealBefore(segment, deletion.index) ||
+    registrationsOf(segment).some(({ start }) => start > (unsignedOf(args[3]) ?? start))
+  );
+}
+
 function isProven({ diskStart, commands }: SegmentTrace): boolean {
   return diskStart !== null || commands.some(({ name }) => name !== 'register_segment');
 }
 
-function registeredStarts(segment: SegmentTrace): bigint[] {
-  return commandsOf(segment, 'register_segment').flatMap(({ args }) => unsignedOf(args[3]) ?? []);
+function isRegistered(segment: SegmentTrace): boolean {
+  return commandsOf(segment, 'register_segment').length > 0;
 }
 
-function isRegistered(segment: SegmentTrace): boolean {
-  return registeredStarts(segment).length > 0;
+/** `isEarly`: no seal of the previous segment precedes the registration, so the server may have refused it. */
+function registrationsOf(
+  segment: SegmentTrace,
+): { index: number; start: bigint; isEarly: boolean }[] {
+  const previous = segment.range.segments.get(segment.seq - 1);
+  return commandsOf(segment, 'register_segment').flatMap(({ index, args }) => {
+    const start = unsignedOf(args[3]);
+    return start === null
+      ? []
+      : { index, start, isEarly: previous !== undefined && !hasSealBefore(previous, index) };
+  });
+}
+
+/** Whether the range's newest registration may have been accepted, although nothing proves its segment. */
+export function mayHaveUnprovenHead({ segments }: RangeTrace, before: number): boolean {
+  return [...segments.values()].some(
+    (segment) =>
+      segment.rank === null &&
+      registrationsOf(segment).some(({ index, isEarly }) => index < before && !isEarly),
+  );
+}
+
+function isSurelyRegistered(segment: SegmentTrace): boolean {
+  const isUsed = segment.commands.some(({ name }) => name !== 'register_segment');
+  return registrationsOf(segment).some(
+    ({ start, isEarly }) => start === segment.diskStart && (!isEarly || isUsed),
+  );
 }
 
 /**
@@ -185,17 +226,23 @@ function isRegistered(segment: SegmentTrace): boolean {
  * @throws RefusedError `ERAFT` if the directories contradict the log.
  */
 export function startOf(segment: SegmentTrace): bigint | null {
-  const [starts, { diskStart }] = [registeredStarts(segment), segment];
-  if (diskStart !== null && starts.length > 0 && !starts.includes(diskStart))
-    throw refuseSegment(segment.name, 'does not start at the offset that the log registers');
-  const start = diskStart ?? starts[0];
-  if (start !== undefined) return start;
+  const { diskStart } = segment;
+  // The previous segment can grow after it has caused a registration to be refused.
+  const registrations = registrationsOf(segment).filter(
+    ({ start, isEarly }) => !isEarly || diskStart === null || start >= diskStart,
+  );
+  if (diskStart !== null) {
+    if (registrations.length > 0 && registrations.every(({ start }) => start !== diskStart))
+      throw refuseSegment(segment.name, 'does not start at the offset that the log registers');
+    return diskStart;
+  }
+  const last = registrations.at(-1);
+  if (last && !last.isEarly) return last.start;
   const [[seal], next] = [commandsOf(segment, 'seal_segment'), successorOf(segment)];
-  const [length, end] = [
-    unsignedOf(seal?.args[1]),
-    next?.seq === segment.seq + 1 ? startOf(next) : null,
-  ];
-  return length !== null && end !== null && end >= length ? end - length : null;
+  const length = unsignedOf(seal?.args[1]);
+  const end = length !== null && next?.seq === segment.seq + 1 ? startOf(next) : null;
+  if (length !== null && end !== null && end >= length) return end - length;
+  return last ? last.start : null;
 }
 
 /** The index of the first surviving command that names a proven segment of the range. */

@@ -9,7 +9,9 @@
 
 -define(MACHINES, ['Elixir.Malachi.Cluster.MetadataMachine', 'Elixir.Malachi.Cluster.RingMachine',
                    'Elixir.Malachi.Auth.UserMachine', 'Elixir.Malachi.Auth.LockoutMachine',
-                   'Elixir.Malachi.Auth.AclMachine', 'Elixir.Malachi.Cluster.LeaseMachine']).
+                   'Elixir.Malachi.Auth.AclMachine', 'Elixir.Malachi.Cluster.LeaseMachine',
+                   'Elixir.Malachi.Cluster.PolicyMachine',
+                   'Elixir.Malachi.Cluster.ClusterFlagsMachine']).
 -define(JOIN_TIMEOUT_MS, 15000).
 
 start_link() -> ignore.
