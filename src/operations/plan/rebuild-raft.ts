@@ -94,22 +94,13 @@ export async function rebuildRaft(
       leftoversOf(one, fetched, newNameOf(renameNodes, one.node), isExclusive),
     ]),
   );
-  const members: SurvivingMember[] = [];
-  const caches = new Map<string | undefined, HashCache>();
-  for (const { node, copy } of fetched) {
-    if (copy !== null) members.push(...readSurvivors(disk, node, copy, caches));
-    await yieldToEventLoop();
-  }
+  const members = await readMembers(disk, fetched);
   const nodes = fetched.map(({ node }) => node);
   const merging = { members, nodes, without, choices: choices.raftHistory ?? [] };
   const { groups, ifUnlisted } = choices.salvageRaft
     ? await salvageRaft(controller, request, merging, fetched)
     : { groups: mergeCluster(merging), ifUnlisted: minorityRefusal };
-  const { raftGroup } = choices;
-  if (raftGroup && groups.every(({ group }) => group !== raftGroup))
-    throw refuseRebuild(
-      `the surviving metadata group is not called ${raftGroup}. Omit --raft-group`,
-    );
+  requireGroup(choices.raftGroup, groups);
   const renames = checkRenames(renameNodes, groups);
   const renamed = groups.map((group) => renamedGroup(group, renames));
   const readings = soundNodes(disk, fetched, groups);
@@ -157,6 +148,24 @@ function withoutLeftovers(reading: NodeReading | undefined, moved: readonly Raft
   if (!reading) return null;
   const stays = (path: string): boolean => moved.every(({ name }) => name !== basename(path));
   return { ...reading.state, otherNames: reading.state.otherNames.filter(stays) };
+}
+
+async function readMembers(
+  disk: Disk,
+  fetched: readonly FetchedRaft[],
+): Promise<SurvivingMember[]> {
+  const members: SurvivingMember[] = [];
+  const caches = new Map<string | undefined, HashCache>();
+  for (const { node, copy } of fetched) {
+    if (copy !== null) members.push(...readSurvivors(disk, node, copy, caches));
+    await yieldToEventLoop();
+  }
+  return members;
+}
+
+function requireGroup(name: string | null | undefined, groups: readonly RebuiltGroup[]): void {
+  if (name && groups.every(({ group }) => group !== name))
+    throw refuseRebuild(`the surviving metadata group is not called ${name}. Omit --raft-group`);
 }
 
 /** Reads the nodes that can stay as they are. The groups of a node share its WAL, so none can be kept alone. */
