@@ -174,10 +174,16 @@ function measureRebuild(count, damage, option = '--rebuild-raft') {
     damage(volumes);
     const plan = join(root, 'plan.json');
     const rebuild = usageOf('diagnose', ...volumes, '--plan-out', plan, option);
-    const [group] = JSON.parse(readFileSync(plan, 'utf8')).raft_groups.filter(({ group }) => group === 'log');
-    const lost = (group.salvage?.gaps ?? []).reduce((sum, gap) => sum + (gap.last && gap.last - gap.first + 1), 0);
+    const [group] = JSON.parse(readFileSync(plan, 'utf8')).raft_groups.filter(
+      ({ group }) => group === 'log',
+    );
+    const lost = (group.salvage?.gaps ?? []).reduce(
+      (sum, gap) => sum + (gap.last && gap.last - gap.first + 1),
+      0,
+    );
     // A salvaged log has one more election, which sets the machine version.
-    if (group.entries !== count - lost + (group.salvage ? 1 : 0)) throw new Error('the merged log is incomplete');
+    if (group.entries !== count - lost + (group.salvage ? 1 : 0))
+      throw new Error('the merged log is incomplete');
     return { ...rebuild, readingSeconds: reading.cpuSeconds };
   } finally {
     rmSync(root, { recursive: true });
@@ -202,7 +208,13 @@ function measureInference(segments) {
   const framesFrom = (first) =>
     Buffer.concat(
       Array.from({ length: records }, (_, n) =>
-        encodeFrame({ offset: first + BigInt(n), timestamp: 1n, key: bytes(`k${n}`), value: Buffer.alloc(100, 1), headers: [] }),
+        encodeFrame({
+          offset: first + BigInt(n),
+          timestamp: 1n,
+          key: bytes(`k${n}`),
+          value: Buffer.alloc(100, 1),
+          headers: [],
+        }),
       ),
     );
   return withDirectory((root) => {
@@ -215,7 +227,9 @@ function measureInference(segments) {
     const plan = join(root, 'plan.json');
     const diagnosis = usageOf('diagnose', volumes, '--metadata', join(root, 'metadata.json'));
     const salvage = usageOf('diagnose', volumes, '--plan-out', plan, '--salvage-raft');
-    const inserted = JSON.parse(readFileSync(plan, 'utf8')).raft_groups.flatMap((group) => group.salvage.inserted);
+    const inserted = JSON.parse(readFileSync(plan, 'utf8')).raft_groups.flatMap(
+      (group) => group.salvage.inserted,
+    );
     if (inserted.length !== 2 * segments) throw new Error('the salvaged log is incomplete');
     return [salvage, diagnosis];
   });
@@ -231,7 +245,9 @@ if (MODE === 'salvage') {
     '10,000 segments without Raft state, over a diagnosis': measureInference(10_000),
   };
   for (const [label, [salvage, baseline]] of Object.entries(cases)) {
-    console.log(`${label}: ${salvage.cpuSeconds.toFixed(2)} and ${baseline.cpuSeconds.toFixed(2)} s of CPU`);
+    console.log(
+      `${label}: ${salvage.cpuSeconds.toFixed(2)} and ${baseline.cpuSeconds.toFixed(2)} s of CPU`,
+    );
     check('ratio', salvage.cpuSeconds / baseline.cpuSeconds, 3);
     check('peak MiB', salvage.peakMib, 400);
   }
