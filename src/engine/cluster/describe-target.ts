@@ -6,7 +6,13 @@ import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { InvalidInputError, isStorageError, orNull, unlessMissing } from '../../errors.js';
 import { NO_VOLUME, type FoundVolume } from '../../policy/naming/name-volumes.js';
 import { requireNoArchive } from '../archive/archive-kind.js';
-import { BEFORE_RESTORE, LOG_DIRECTORY, findVolumes } from '../copies/find-volumes.js';
+import {
+  BEFORE_RESTORE,
+  LOG_DIRECTORY,
+  findVolumes,
+  hasLogName,
+  namesIn,
+} from '../copies/find-volumes.js';
 import { looksLikeLogRoot } from '../copies/roots-below.js';
 import { readNode } from '../raft/node-directory.js';
 import { reportRaftNode } from '../raft/node-report.js';
@@ -29,10 +35,9 @@ export function describeTarget(disk: Disk, target: string): FoundVolume[] {
       path,
       root,
       owner,
-      marks:
-        basename(resolve(root)) === LOG_DIRECTORY
-          ? RAFT_DIRECTORY_NAMES.flatMap((name) => marksIn(disk, join(root, '..', name)))
-          : [],
+      marks: hasLogName(root)
+        ? RAFT_DIRECTORY_NAMES.flatMap((name) => marksIn(disk, join(root, '..', name)))
+        : [],
       isNested,
       isBlank: !hasLog && owner === null,
       directoryNames: [...new Set(names)].filter(
@@ -61,15 +66,15 @@ function obstacleOf(disk: Disk, root: string, owner: string | null): string | nu
   if (isLink && orNull(() => unlessMissing(() => disk.stat(root)) === null, isStorageError))
     return `${root}: no such file or directory. It is a link to ${disk.readLink(root)}: mount that disk, or remove the link if the disk is lost`;
   if (owner !== null) return null;
-  const volume = basename(resolve(root)) === LOG_DIRECTORY ? join(root, '..') : root;
+  const volume = hasLogName(root) ? join(root, '..') : root;
   const outer = enclosingVolume(disk, volume);
   if (outer !== null)
     return `${volume}: expected a volume, found a directory inside the volume ${outer}. Name that volume instead`;
   const own = [LOG_DIRECTORY, BEFORE_RESTORE, ...RAFT_DIRECTORY_NAMES];
   const [foreign] = [...new Set([volume, root])].flatMap((directory) =>
-    (orNull(() => disk.readDirectory(directory), isStorageError) ?? [])
-      .filter(({ name }) => !NO_VOLUME.test(name) && (directory === root || !own.includes(name)))
-      .map(({ name }) => join(directory, name)),
+    (namesIn(disk, directory) ?? [])
+      .filter((name) => !NO_VOLUME.test(name) && (directory === root || !own.includes(name)))
+      .map((name) => join(directory, name)),
   );
   return foreign === undefined
     ? null

@@ -19,7 +19,7 @@ import {
   type Owner,
   type VolumeFacts,
 } from '../../policy/start/assess-volumes.js';
-import { LOG_DIRECTORY } from '../copies/find-volumes.js';
+import { hasLogName, namesIn } from '../copies/find-volumes.js';
 import { holdsCopy } from '../copies/roots-below.js';
 import { ownRaftDirectories } from '../raft/raft-sources.js';
 import type { NodeRoot } from './nodes.js';
@@ -35,21 +35,21 @@ export function volumeFacts(
   onHost?: { readonly elsewhere: readonly string[] | undefined },
 ): VolumeFacts {
   const [{ root }, elsewhere] = [entry, onHost?.elsewhere];
-  const rootName = basename(resolve(root));
+  const names = namesIn(disk, root) ?? [];
   const [raftDirectory = null] = elsewhere ?? ownRaftDirectories(disk, entry);
   const hasParent = RAFT_DIRECTORY_NAMES.some((name) => mayExist(disk, join(root, '..', name)));
   const has = (name: string): boolean => mayExist(disk, join(root, name));
   const hasSegments = orNull(() => holdsCopy(disk, root), isStorageError) === true;
   const isUsed = hasSegments || [FORMAT_MARKER, CLUSTER_MARKER, INCARNATION_MARKER].some(has);
-  const user = nodeUser(disk, root, raftDirectory);
-  const needsModes = (rootName === LOG_DIRECTORY || onHost) && (raftDirectory === null || user);
+  const user = nodeUser(disk, root, names, raftDirectory);
+  const needsModes = (hasLogName(root) || onHost) && (raftDirectory === null || user);
   return {
     root,
-    rootName,
+    rootName: basename(resolve(root)),
     log: lacksLog(disk, root) ? 'absent' : isUsed ? 'used' : 'blank',
     raft: raftDirectory !== null ? 'present' : (elsewhere ?? hasParent) ? 'empty' : 'absent',
     hasIncarnation: has(INCARNATION_MARKER),
-    hasShards: namesIn(disk, root).some(isShardName),
+    hasShards: names.some(isShardName),
     clusterName: clusterOf(disk, root),
     hasSegments,
     user,
@@ -62,17 +62,13 @@ export function volumeFacts(
 
 /** Whether `root` is the `log/` of a volume, and has yet to be created. */
 function lacksLog(disk: Disk, root: string): boolean {
-  const isVolume = basename(resolve(root)) === LOG_DIRECTORY && mayExist(disk, join(root, '..'));
+  const isVolume = hasLogName(root) && mayExist(disk, join(root, '..'));
   return isVolume && !mayExist(disk, root);
 }
 
 /** A path that cannot be examined counts as existing, and is reported when it is read. */
 function mayExist(disk: Disk, path: string): boolean {
   return orNull(() => unlessMissing(() => disk.lstat(path)) !== null, isStorageError) ?? true;
-}
-
-function namesIn(disk: Disk, path: string): string[] {
-  return orNull(() => disk.readDirectory(path), isStorageError)?.map(({ name }) => name) ?? [];
 }
 
 function modesOf(disk: Disk, paths: readonly string[]): Mode[] {
@@ -88,18 +84,23 @@ function firstUser(disk: Disk, paths: readonly string[]): Owner | null {
 }
 
 /** The owner of the volume itself counts only without Raft state, because root can use anyone's directory. */
-function nodeUser(disk: Disk, root: string, raft: string | null): Owner | null {
+function nodeUser(
+  disk: Disk,
+  root: string,
+  names: readonly string[],
+  raft: string | null,
+): Owner | null {
   if (raft === null) return firstUser(disk, [join(root, '..'), root]);
-  const copy = namesIn(disk, root).findLast((name) => isCopyName(name) || isShardName(name));
+  const copy = names.findLast((name) => isCopyName(name) || isShardName(name));
   return firstUser(disk, copy === undefined ? [raft] : [raft, join(root, copy)]);
 }
 
 /** The node's directory with its tables, and each member's directory with its newest segment file. */
 function writtenRaftPaths(disk: Disk, directory: string): string[] {
-  const own = namesIn(disk, directory).flatMap((name) => {
+  const own = (namesIn(disk, directory) ?? []).flatMap((name) => {
     const path = join(directory, name);
     if (name.endsWith('.dets')) return [path];
-    const files = namesIn(disk, path);
+    const files = namesIn(disk, path) ?? [];
     const segments = files.filter((file) => file.endsWith('.segment')).sort();
     const newest = segments.slice(-1).map((file) => join(path, file));
     return files.includes('config') ? [path, ...newest] : [];
@@ -115,7 +116,7 @@ function* writtenLogPaths(disk: Disk, directory: string): Generator<string> {
   yield directory;
   const isShard = isShardName(basename(directory));
   const newest = new Map<string, { readonly segment: bigint; readonly path: string }>();
-  for (const name of namesIn(disk, directory)) {
+  for (const name of namesIn(disk, directory) ?? []) {
     const path = join(directory, name);
     if (isCopyName(name)) yield path;
     else if (!isShard && isShardName(name)) yield* writtenLogPaths(disk, path);
@@ -127,5 +128,6 @@ function* writtenLogPaths(disk: Disk, directory: string): Generator<string> {
       newest.set(range, { segment: id.segment, path });
   }
   for (const { path } of newest.values())
-    for (const name of namesIn(disk, path)) if (parseCopyFileName(name)) yield join(path, name);
+    for (const name of namesIn(disk, path) ?? [])
+      if (parseCopyFileName(name)) yield join(path, name);
 }

@@ -1,10 +1,10 @@
 /* Finds the node that a volume's Raft directory names. */
-import { basename, join, resolve } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { nodeDirectoriesIn } from '../raft/sibling-directories.js';
 import type { NodeRoot } from './nodes.js';
-import { LOG_DIRECTORY, findVolumes } from '../copies/find-volumes.js';
+import { findVolumes, hasLogName } from '../copies/find-volumes.js';
 
 export function raftDirectoriesOn(disk: Disk, volume: string): string[] {
   return RAFT_DIRECTORY_NAMES.flatMap((name) => nodeDirectoriesIn(disk, join(volume, name)).nodes);
@@ -19,7 +19,7 @@ export function nodeOfVolume(disk: Disk, volume: string): string | null {
 /** Reports each log directory whose Raft directory names another node than the operator does. */
 export function foreignVolumeWarnings(disk: Disk, nodes: readonly NodeRoot[]): string[] {
   return nodes.flatMap(({ node, root }) => {
-    const owner = nameOf(root) === LOG_DIRECTORY && nodeOfVolume(disk, join(root, '..'));
+    const owner = hasLogName(root) && nodeOfVolume(disk, join(root, '..'));
     return owner && owner !== node
       ? `Warning: ${root} was given for ${node}, but the Raft directory beside it belongs to ${owner}. Check the mounts and the node names.`
       : [];
@@ -32,5 +32,3 @@ export function findUsedRoots(disk: Disk, path: string): string[] {
     hasLog || nodeOfVolume(disk, volume) !== null ? root : [],
   );
 }
-
-const nameOf = (path: string): string => basename(resolve(path));

@@ -18,7 +18,13 @@ export interface VolumePlace {
   readonly hasLog: boolean;
 }
 
-function namesIn(disk: Disk, path: string): string[] | null {
+/** Whether a log directory is named like the one on a volume. */
+export function hasLogName(root: string): boolean {
+  return basename(resolve(root)) === LOG_DIRECTORY;
+}
+
+/** The names in a directory; `null` if it cannot be listed. */
+export function namesIn(disk: Disk, path: string): string[] | null {
   return orNull(() => disk.readDirectory(path), isStorageError)?.map(({ name }) => name) ?? null;
 }
 
@@ -62,7 +68,7 @@ export function findVolumes(disk: Disk, path: string): VolumePlace[] {
     root: isVolume ? join(directory, LOG_DIRECTORY) : directory,
     hasLog: false,
   });
-  if (places.length === 0) return [blank(path, basename(resolve(path)) !== LOG_DIRECTORY)];
+  if (places.length === 0) return [blank(path, !hasLogName(path))];
   const areVolumes = places.some((place) => place.root !== place.path);
   return children.map(({ child, place }) => place ?? blank(child, areVolumes));
 }

@@ -42,7 +42,18 @@ export function isVnodeGroup(group: string): boolean {
   return /(^|_)vn_\d+$/.test(group);
 }
 
-/** @param isRingUsed the group has commands, and no metadata group survives to show that the ring is unsharded. */
-export function showsSharding(group: string, isRingUsed = false): boolean {
-  return isVnodeGroup(group) || group === LEASE_GROUP || (group === RING_GROUP && isRingUsed);
+/** Whether only a sharded cluster has this group. */
+export function showsSharding(group: string): boolean {
+  return isVnodeGroup(group) || group === LEASE_GROUP;
+}
+
+/** A ring with commands also indicates sharding, unless an unsharded metadata group survives. */
+export function areGroupsSharded(
+  groups: readonly { readonly group: string; readonly hasCommands: boolean }[],
+): boolean {
+  if (groups.some(({ group }) => showsSharding(group))) return true;
+  const hasMetadata = groups.some(({ group }) => storesTopics(group));
+  return (
+    !hasMetadata && groups.some(({ group, hasCommands }) => group === RING_GROUP && hasCommands)
+  );
 }

@@ -5,11 +5,12 @@ import { pathExists } from '../../disk/durable.js';
 import { shellWord } from '../../basics/safe-text.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import { InvalidInputError, StorageError } from '../../errors.js';
+import { InvalidInputError } from '../../errors.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
 import { changedCopies, segmentOf } from '../../policy/plan/copy-files.js';
 import type { ClusterPlan, CopyPlan } from '../../policy/plan/plan.js';
 import type { Requests, Responses } from '../../remote/messages.js';
+import { hostError } from '../../remote/transport/agent-link.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import {
@@ -95,7 +96,7 @@ export function lostLocks(hosts: readonly Host[]): Problem[] {
   const message = 'the connection was lost after the check. Run the command again';
   return hosts
     .filter((host) => host.lockState() === 'lost')
-    .map((host) => hostProblem(host, new StorageError('EHOST', 'connection', message)));
+    .map((host) => hostProblem(host, hostError(message)));
 }
 
 /** Unless the run is a dry run, each host stays locked after its check. */

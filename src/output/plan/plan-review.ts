@@ -25,20 +25,20 @@ import { joinSections, paragraph, paragraphs } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import { renderTable, type Column } from '../table.js';
-import { bytesInUnits, firstOf } from '../words.js';
+import { bytesInUnits } from '../words.js';
 import { renderUnproven, type RecordsPlace } from '../unproven-text.js';
 import type { SegmentUnproven } from '../../policy/model/unproven.js';
 import { join } from 'node:path';
 import { renderAdvice } from './plan-advice.js';
 import { renderRaftReview } from './raft-review.js';
 import { renderSalvage } from './salvage-review.js';
+import { listOf } from './name-list.js';
 import { leftoverClauses } from './node-names.js';
 
 /** Limits for a plan of hundreds of segments. `--copies` lifts them. */
 const MAX_LOSSES = 20;
 const MAX_ROWS = 40;
 const MIN_ROWS_PER_NODE = 2;
-const MAX_NAMES = 3;
 
 const RECONSTRUCTION_RISK =
   'A reconstructed record matches its checksum, but can be wrong in rare cases. See "malachi explain healed".';
@@ -219,12 +219,6 @@ function rowOf(node: string, copy: CopyPlan, isFilled: boolean): string[] {
     amount(copiedRecords),
     amount(overrunRecords),
   ];
-}
-
-function listOf(names: readonly string[], showsAll = false): string {
-  return sentenceList(
-    firstOf(names, showsAll ? Infinity : MAX_NAMES, (rest) => `${number(rest)} more`),
-  );
 }
 
 /** Reports the records that come from a backup or a reconstruction, and the failed reconstructions. */

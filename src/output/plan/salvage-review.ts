@@ -14,11 +14,11 @@ import { DATA_LOSS } from '../../policy/runbook/step.js';
 import { paragraph, paragraphs } from '../prose.js';
 import type { Style } from '../style.js';
 import { firstOf } from '../words.js';
+import { MAX_NAMES, listOf } from './name-list.js';
 
 type Salvaged = PlannedGroup & GroupSalvage;
 type RaftPart = Pick<PlanContents, 'raftGroups'>;
 
-const MAX_NAMES = 3;
 /** The machine versions that introduced these commands. */
 const PURGES_SINCE = 9;
 const HOLDS_SINCE = 11;
@@ -101,10 +101,6 @@ function mayLoseSince(groups: readonly Salvaged[], version: number): boolean {
 
 const mayLoseHolds = (groups: readonly Salvaged[]): boolean => mayLoseSince(groups, HOLDS_SINCE);
 
-function listOf(names: readonly string[]): string {
-  return sentenceList(firstOf([...new Set(names)], MAX_NAMES, (rest) => `${number(rest)} more`));
-}
-
 function lossText(groups: readonly Salvaged[], plan: RaftPart): string {
   if (survivesNowhere(plan)) return 'no Raft entry survives';
   const losses = groups
@@ -135,8 +131,8 @@ function inferenceSentences({ inserted, omitted }: Salvaged): string[] {
     const { length } = subjectsOf(name);
     return length > 0 ? count(length, noun) : [];
   });
-  const expired = subjectsOf('delete_segment');
-  const topics = [...inserted, ...omitted].map(({ topic }) => topic).sort();
+  const expired = [...new Set(subjectsOf('delete_segment'))];
+  const topics = [...new Set([...inserted, ...omitted].map(({ topic }) => topic))].sort();
   return [
     ...(counts.length > 0 ? [`Inferred: ${sentenceList(counts)}.`] : []),
     ...(expired.length > 0 ? [`Presumed expired: ${listOf(expired)}.`] : []),

@@ -2,6 +2,7 @@
 import { sentenceList } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
 import { InvalidInputError } from '../../errors.js';
+import { hasCompleteLog } from '../common/log-end.js';
 import type { PlannedGroup } from '../plan/plan.js';
 import {
   OR_SALVAGE,
@@ -117,17 +118,18 @@ function namedMembers(members: readonly SurvivingMember[]): Survivor[] {
   return named;
 }
 
-/** Both `meta.dets` and an undamaged end suggest that a log is complete. If a member is lost, both must. */
+/** Whether a member's log is complete, or the operator has accepted it with `--raft-history`. */
 export function hasKnownEnd(
   { members, voters }: Pick<MergedGroup, 'members' | 'voters'>,
   choices: readonly string[],
 ): boolean {
-  const nodes = nodesOf(members);
-  const neededSigns = voters.every((node) => nodes.includes(node)) ? 1 : 2;
-  const isComplete = ({ term, log }: Survivor): boolean =>
-    Number(term > 0) + Number(!log.isTorn && !log.endsInDamage) >= neededSigns;
+  const signs = members.map(({ node, term, log }) => ({
+    node,
+    hasTerm: term > 0,
+    hasIntactEnd: !log.isTorn && !log.endsInDamage,
+  }));
   const isAccepted = (member: Survivor): boolean => choices.some((one) => isNamedBy(one, member));
-  return members.some((member) => isComplete(member) || isAccepted(member));
+  return hasCompleteLog(signs, voters) || members.some(isAccepted);
 }
 
 function unknownEnd({ group, members }: MergedGroup): Error {

@@ -3,7 +3,7 @@ import { sentenceList } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
 import { renameInConfig } from '../../format/raft/config.js';
-import { LEASE_GROUP, isVnodeGroup } from '../../format/raft/groups.js';
+import { showsSharding } from '../../format/raft/groups.js';
 import type { NodeRename, RaftLeftover } from '../plan/plan.js';
 import { refuseRebuild } from './histories.js';
 import type { MergedGroup } from './merge-group.js';
@@ -69,7 +69,7 @@ export function checkRenames(
     .map((from) => ({ from, to: newNameOf(renames, from) }))
     .filter(({ from, to }) => from !== to);
   for (const { group, snapshot, pieces } of changes.length > 0 ? groups : []) {
-    if (isVnodeGroup(group) || group === LEASE_GROUP) throw refuseRename('the cluster is sharded');
+    if (showsSharding(group)) throw refuseRename('the cluster is sharded');
     if (snapshot) throw refuseRename(`group ${group} has a snapshot, which cannot be rewritten`);
     if (pieces.some(({ run }) => run.change))
       throw refuseRename(`the members of group ${group} have changed`);

@@ -9,7 +9,7 @@ import {
   FIRST_GROUPS,
   LATER_GROUPS,
   RING_GROUP,
-  showsSharding,
+  areGroupsSharded,
   storesTopics,
 } from '../../format/raft/groups.js';
 import { commandEntry, electionEntry } from '../../format/raft/new-files.js';
@@ -125,10 +125,11 @@ function obstacleOf(
   voters: readonly string[],
   { nodes, hasDataShards }: SalvageRequest,
 ): Error | null {
-  const hasMetadata = surviving.some(({ group }) => storesTopics(group));
-  const isSharded = ({ group, chosen }: ChosenGroup): boolean =>
-    showsSharding(group, !hasMetadata && hasCommands(chosen));
-  if (hasDataShards || surviving.some(isSharded)) return refuseSalvage('the cluster is sharded');
+  const groups = surviving.map(({ group, chosen }) => ({
+    group,
+    hasCommands: hasCommands(chosen),
+  }));
+  if (hasDataShards || areGroupsSharded(groups)) return refuseSalvage('the cluster is sharded');
   if (names.length > 1)
     return refuseSalvage(
       `the metadata group has several names: ${sentenceList(names)}`,

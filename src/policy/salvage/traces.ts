@@ -1,6 +1,6 @@
 /* Collects what the surviving commands and the log directories say about each topic, range and segment. */
 import { smaller } from '../../basics/bigints.js';
-import { parseSegmentName } from '../../format/layout/names.js';
+import { parseSegmentName, segmentName } from '../../format/layout/names.js';
 import { elementsOf, keyOf, unsignedOf } from '../../format/raft/term-access.js';
 import type { Term } from '../../format/raft/term.js';
 import type { ByNode, CopyQuery, ListedCopy } from './evidence.js';
@@ -72,10 +72,12 @@ export function rangeOf(topic: TopicTrace, seq: number): RangeTrace {
 export function segmentOf(range: RangeTrace, seq: number): SegmentTrace {
   const existing = range.segments.get(seq);
   if (existing) return existing;
-  const [id, name] = [
-    { tuple: [range.id, BigInt(seq)] },
-    `${range.topic.name}-r${range.seq}-s${seq}`,
-  ];
+  const id = { tuple: [range.id, BigInt(seq)] };
+  const name = segmentName({
+    topic: range.topic.name,
+    range: BigInt(range.seq),
+    segment: BigInt(seq),
+  });
   const segment = {
     range,
     seq,
@@ -183,8 +185,12 @@ function beginsAgain(segment: SegmentTrace, { args }: Command): boolean {
   );
 }
 
-function isProven({ diskStart, commands }: SegmentTrace): boolean {
-  return diskStart !== null || commands.some(({ name }) => name !== 'register_segment');
+function isProven(segment: SegmentTrace): boolean {
+  return segment.diskStart !== null || isUsed(segment);
+}
+
+function isUsed({ commands }: SegmentTrace): boolean {
+  return commands.some(({ name }) => name !== 'register_segment');
 }
 
 function isRegistered(segment: SegmentTrace): boolean {
@@ -214,9 +220,8 @@ export function mayHaveUnprovenHead({ segments }: RangeTrace, before: number): b
 }
 
 function isSurelyRegistered(segment: SegmentTrace): boolean {
-  const isUsed = segment.commands.some(({ name }) => name !== 'register_segment');
   return registrationsOf(segment).some(
-    ({ start, isEarly }) => start === segment.diskStart && (!isEarly || isUsed),
+    ({ start, isEarly }) => start === segment.diskStart && (!isEarly || isUsed(segment)),
   );
 }
 

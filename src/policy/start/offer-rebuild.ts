@@ -5,7 +5,8 @@
 import { basename } from 'node:path';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import type { MemberState, RaftNode } from '../../control-plane/raft/node-state.js';
-import { RING_GROUP, showsSharding, storesTopics } from '../../format/raft/groups.js';
+import { RING_GROUP, areGroupsSharded, storesTopics } from '../../format/raft/groups.js';
+import { hasCompleteLog } from '../common/log-end.js';
 import type { NodeVolume } from './assess-volumes.js';
 import { combineLogFacts } from './boot-checks.js';
 import { nodesIn, type StartDecision } from './decide-start.js';
@@ -114,10 +115,9 @@ function hasLostAllState({ start, volumes, hasMetadata }: OfferFacts): boolean {
 
 function hasShardedState({ directories, volumes }: RaftRemains): boolean {
   const members = directories.flatMap((directory) => directory.members);
-  const hasMetadata = members.some(({ group }) => storesTopics(group));
   return (
     volumes.some(({ hasShards }) => hasShards) ||
-    members.some(({ group, log }) => showsSharding(group, !hasMetadata && log.hasCommands))
+    areGroupsSharded(members.map(({ group, log }) => ({ group, hasCommands: log.hasCommands })))
   );
 }
 
@@ -159,13 +159,9 @@ function outlookOf(members: readonly MemberState[]): Group['outlook'] {
   return members.length > 1 && members.some(mayHaveNext) ? 'unknown' : 'lost';
 }
 
-/** As in the merge: a term in `meta.dets` and a WAL each suggest a complete log. If a member is lost, both must. */
 function hasKnownEnd(members: readonly MemberState[]): boolean {
-  const { voters } = itemAt(members, 0);
-  const needed = voters.every((voter) => members.some(({ node }) => node === voter)) ? 1 : 2;
-  return members.some(
-    ({ hasTerm, readUntil }) => Number(hasTerm) + Number(readUntil !== 'lost_wal') >= needed,
-  );
+  const signs = members.map((one) => ({ ...one, hasIntactEnd: one.readUntil !== 'lost_wal' }));
+  return hasCompleteLog(signs, itemAt(members, 0).voters);
 }
 
 function isMinority({ members }: Group): boolean {

@@ -4,15 +4,10 @@ import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { runningNodes } from '../../engine/cluster/running-nodes.js';
+import { namesIn } from '../../engine/copies/find-volumes.js';
 import { describeSiblings, swapMark } from '../../engine/raft/sibling-directories.js';
 import type { Disk } from '../../disk/disk.js';
-import {
-  InvalidInputError,
-  RefusedError,
-  isStorageError,
-  orNull,
-  unlessMissing,
-} from '../../errors.js';
+import { InvalidInputError, RefusedError, unlessMissing } from '../../errors.js';
 import { BLOCK_BYTES } from '../../policy/plan/plan.js';
 import { readBlock } from '../../engine/reading/read-block.js';
 import type { Requests, Responses } from '../messages.js';
@@ -56,8 +51,8 @@ function placeAt(directory: string, mark: string): RaftPlace {
 
 /** Finds a directory that an interrupted plan has set aside, including those of `siblingPlace`. */
 function findSuperseded(disk: Disk, { superseded }: RaftPlace): string | undefined {
-  return (orNull(() => disk.readDirectory(dirname(superseded)), isStorageError) ?? [])
-    .map(({ name }) => join(dirname(superseded), name))
+  return (namesIn(disk, dirname(superseded)) ?? [])
+    .map((name) => join(dirname(superseded), name))
     .find((path) => path.startsWith(superseded));
 }
 
