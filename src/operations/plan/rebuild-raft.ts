@@ -102,7 +102,7 @@ export async function rebuildRaft(
     : { groups: mergeCluster(merging), ifUnlisted: minorityRefusal };
   requireGroup(choices.raftGroup, groups);
   const renames = checkRenames(renameNodes, groups);
-  const renamed = groups.map((group) => renamedGroup(group, renames));
+  const renamed = renames.length > 0 ? groups.map((group) => renamedGroup(group, renames)) : [];
   const readings = soundNodes(disk, fetched, groups);
   const stage = new RaftStage(disk, scratch, blocks);
   const rebuilt = new Map<string, RebuiltNode>();
@@ -112,7 +112,7 @@ export async function rebuildRaft(
     const staged = isSound ? null : stage.write(node, own);
     if (staged) readings.set(node, staged.reading);
     const newName = newNameOf(renames, node);
-    const ownRenamed = renamed.filter(({ voters }) => renames.length > 0 && voters.includes(node));
+    const ownRenamed = renamed.filter(({ voters }) => voters.includes(node));
     const final = ownRenamed.length > 0 ? stage.write(newName, ownRenamed) : staged;
     const moved = leftovers.get(node) ?? [];
     const plan = {

@@ -29,12 +29,12 @@ const IF_REFUSED =
 
 /** Each offer is a choice of the first step that it replaces. */
 export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[] {
-  const facts = offerFacts(steps, inputs);
-  const offer = decideRebuild(facts);
   const first = steps.find(concernsRaft) ?? steps.find(asksForMetadata);
   // The steps of a plan must not offer that plan again.
-  const isPlanned = inputs.plannedRaft === 'salvage' || inputs.plannedRaft === offer.kind;
-  if (!first || isPlanned) return [...steps];
+  if (!first || inputs.plannedRaft === 'salvage') return [...steps];
+  const facts = offerFacts(steps, inputs);
+  const offer = decideRebuild(facts);
+  if (inputs.plannedRaft === offer.kind) return [...steps];
   const flag = offer.kind === 'salvage' ? SALVAGE : { flag: '--rebuild-raft' };
   const choices: Choice[] =
     offer.kind === 'none'
