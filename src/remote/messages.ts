@@ -268,7 +268,7 @@ const digestedCopy: v.GenericSchema<unknown, DigestedCopy> = v.object({
 
 const changed = v.object({ changedCopies: size });
 
-/** The controller starts a process for each node that a host reports. */
+/** Limits the work that one response can cause, because the controller makes calls for each node in it. */
 const MAX_NODES_OF_HOST = 1000;
 
 const nodesOfHost = <Item extends v.GenericSchema>(item: Item) =>

@@ -170,8 +170,8 @@ export class RaftSwap {
   }
 
   /**
-   * Renames the directory onto one that is not empty, which always fails. The kernel reports any other
-   * obstacle first.
+   * Tests whether the directory can be renamed, without moving it. The target is not empty, so the rename fails
+   * with `ENOTEMPTY`, unless the kernel first finds another error such as `EXDEV`.
    */
   #probeRename(): void {
     const [disk, { directory, staged }] = [this.#disk, this.#change];

@@ -38,7 +38,7 @@ export function canWriteInPlace(disk: Disk, path: string): boolean {
   return orNull(() => requireWritableInPlace(disk, path), isStorageError) !== null;
 }
 
-/** Checks a copy's directory and each file that the steps change. */
+/** @throws StorageError if the copy's directory, or a file that the steps change, is not writable. */
 export function requireWritableSteps(
   disk: Disk,
   directory: string,

@@ -27,10 +27,10 @@ import type { PlanInvocation } from './plan-commands.js';
 type ListedHost = Responses['copies'] & { readonly host: Host };
 
 /**
- * A group that merges, and that lists every segment on disk, keeps its log.
+ * Builds the log of each Raft group. A log is rewritten only if it has gaps or contradicts the segments on disk.
  *
- * @returns also the refusal of a metadata group that merges but cannot be rewritten. It applies only if the log
- *   turns out not to list every segment.
+ * @returns the groups, and `ifUnlisted`. If the metadata log is complete but cannot be rewritten, `ifUnlisted`
+ *   returns the refusal to throw when that log does not list every segment.
  * @throws RefusedError `ERAFT`; MultipleErrors if hosts fail.
  */
 export async function salvageRaft(

@@ -242,7 +242,10 @@ class PlannedSwap {
     for (const path of directories) disk.syncDirectory(join(staged, path));
   }
 
-  /** A path keeps its owner and permissions. A new path gets those of its neighbours, or is private. */
+  /**
+   * Copies the owner and permissions of the same path in the old directory. A new path copies those of the old
+   * directory or its tables. If these are missing too, only the node's user gets access.
+   */
   #accessRule(): (path: string, kind: 'file' | 'directory') => FileAccess {
     const disk = this.#disk;
     const { owner, own } = this.#plan;

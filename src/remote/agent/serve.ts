@@ -37,7 +37,7 @@ export interface AgentProcess {
 }
 
 const HEARTBEAT_MS = 250;
-/** A controller answers the greeting at once, unless a prefix holds the greeting back. */
+/** How long to wait for the controller's greeting. A timeout means that the command prefix buffers the output. */
 const ANSWER_MS = 3000;
 /** An idle agent keeps its locks at least this long after the controller's last heartbeat. */
 const IDLE_LOCK_SECONDS = 600;
