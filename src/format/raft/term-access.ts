@@ -42,10 +42,12 @@ export const asUnsigned = (term: MaybeTerm) => required(unsignedOf(term), 'an un
 export const asList = (term: MaybeTerm) => required(Array.isArray(term) ? term : null, 'a list');
 
 /** The node of a `{name, node}` pair, or a bare node name. */
-export function asNode(term: MaybeTerm): string {
+export function nodeOf(term: MaybeTerm): string | null {
   const node = elementsOf(term)[1] ?? term;
-  return required(typeof node === 'string' ? node : null, 'a node name');
+  return typeof node === 'string' ? node : null;
 }
+
+export const asNode = (term: MaybeTerm): string => required(nodeOf(term), 'a node name');
 
 function required<T>(value: T | null, type: string): T {
   if (value === null) throw new RaftFormatError(`expected ${type}, found another type of term`);

@@ -182,6 +182,9 @@ function retentionSentences(groups: readonly Salvaged[]): string[] {
   return [
     ...(mayLoseSince(groups, PURGES_SINCE) ? ['Purged records can return.'] : []),
     ...(settings.length > 0 ? [`Changes to ${sentenceList(settings)} can be lost.`] : []),
+    ...(mayLoseHolds(groups)
+      ? ['If a hold is lost, the deletions and purges that it had refused take effect.']
+      : []),
   ];
 }
 

@@ -151,7 +151,10 @@ class MetadataSalvage {
       this.#copies.earliestOf(last),
     ];
     if (time !== null && earliest !== null && earliest > time) return true;
-    return !gaps.some((gap) => gap < index && (!registration || registration.index < gap));
+    // A registration that is newer than the first record may repeat a lost one.
+    const mayRepeat = earliest !== null && earliest < (registration?.time ?? earliest);
+    const since = registration && !mayRepeat ? registration.index : 0;
+    return !gaps.some((gap) => since < gap && gap < index);
   }
 
   #pendingOf(topic: TopicTrace): RangeChange[] {

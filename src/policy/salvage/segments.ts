@@ -75,8 +75,10 @@ export class SegmentInference {
       if (this.#registered.has(segment)) return 'keep';
       if (args[3] !== start) return 'omit';
       this.catchUp(range, rank);
-      // Otherwise this attempt may have been refused, and a retry follows.
-      if (registrations.at(-1) === command) this.#makeRoom(segment, start);
+      // This attempt may have been refused if a retry follows, or the seal of the previous segment does.
+      const { active } = this.#progressOf(range);
+      if (registrations.at(-1) === command && !(active && this.#laterSeal(active)))
+        this.#makeRoom(segment, start);
       return 'keep';
     }
     this.catchUp(range, rank + 1);
@@ -232,9 +234,7 @@ export class SegmentInference {
   /** Inserts a seal: a later survivor that fits, else at the successor's start, else at the end of the longest copy. */
   #seal(segment: SegmentTrace, nextStart: bigint | null): void {
     const draft = this.#draft;
-    const later = commandsOf(segment, 'seal_segment').find(
-      (seal) => seal.index > draft.index && this.#sealFits(segment, seal),
-    );
+    const later = this.#laterSeal(segment);
     if (later) return this.#insert(segment, 'seal_segment', later.args);
     const { startOffset: start, isBatch } = this.#listed(segment);
     if (isBatch) throw batchRefusal(segment, 'seal');
@@ -248,6 +248,12 @@ export class SegmentInference {
     // The placeholders of `--fill-lost` then reach the sealed size exactly.
     const bytes = extent.bytes + BigInt(MIN_FRAME_BYTES) * (end - extent.end);
     this.#insert(segment, 'seal_segment', [segment.id, end - start, bytes, draft.time]);
+  }
+
+  #laterSeal(segment: SegmentTrace): Command | undefined {
+    return commandsOf(segment, 'seal_segment').find(
+      (seal) => seal.index > this.#draft.index && this.#sealFits(segment, seal),
+    );
   }
 
   /** Whether the directories agree with a surviving seal. If not, it was refused or never committed. */

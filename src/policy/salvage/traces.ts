@@ -1,7 +1,7 @@
 /* Collects what the surviving commands and the log directories say about each topic, range and segment. */
 import { smaller } from '../../basics/bigints.js';
 import { parseSegmentName, segmentName } from '../../format/layout/names.js';
-import { elementsOf, keyOf, unsignedOf } from '../../format/raft/term-access.js';
+import { elementsOf, keyOf, nodeOf, unsignedOf } from '../../format/raft/term-access.js';
 import type { Term } from '../../format/raft/term.js';
 import type { ByNode, CopyQuery, ListedCopy } from './evidence.js';
 import { refuseSegment } from './refusal.js';
@@ -42,6 +42,8 @@ export interface SegmentTrace {
   commands: Command[];
   /** The first offset on disk; `null` if no node has the segment. */
   diskStart: bigint | null;
+  /** The nodes that have a directory. */
+  readonly holders: string[];
   /** The position in `range.proven`; `null` if the segment is not proven. */
   rank: number | null;
 }
@@ -86,6 +88,7 @@ export function segmentOf(range: RangeTrace, seq: number): SegmentTrace {
     key: keyOf(id),
     commands: [],
     diskStart: null,
+    holders: [],
     rank: null,
   };
   range.segments.set(seq, segment);
@@ -107,7 +110,7 @@ export class Traces {
     for (const { name, topic, index } of commands)
       if (name === 'delete_topic') this.#deletions.set(topic, index);
     for (const command of commands) if (this.isCurrent(command)) this.#addCommand(command);
-    for (const copy of [...listings.values()].flat()) this.#addCopy(copy);
+    for (const [node, copies] of listings) for (const copy of copies) this.#addCopy(node, copy);
     for (const range of this.ranges()) {
       range.proven = [...range.segments.values()].filter(isProven).sort((a, b) => a.seq - b.seq);
       for (const [rank, segment] of range.proven.entries()) segment.rank = rank;
@@ -127,9 +130,11 @@ export class Traces {
     return [...this.topics.values()].flatMap(({ ranges }) => [...ranges.values()]);
   }
 
-  /** Whether the log registers every directory, at its first offset. */
+  /** Whether the log registers every directory, at its first offset and on its node. */
   coversDisks(): boolean {
-    return [...this.stored.values()].every(isSurelyRegistered);
+    return [...this.stored.values()].every(
+      (segment) => isSurelyRegistered(segment) && isOnlyOnReplicas(segment),
+    );
   }
 
   topic(name: string): TopicTrace {
@@ -163,12 +168,13 @@ export class Traces {
     this.segments.set(command, segment);
   }
 
-  #addCopy({ segment: name, start }: ListedCopy): void {
+  #addCopy(node: string, { segment: name, start }: ListedCopy): void {
     const id = parseSegmentName(name);
     if (!id || ![id.range, id.segment].every((seq) => seq <= Number.MAX_SAFE_INTEGER))
       throw refuseSegment(name, 'is not the name of a segment');
     const segment = segmentOf(rangeOf(this.topic(id.topic), Number(id.range)), Number(id.segment));
     segment.diskStart = smaller(segment.diskStart ?? start, start);
+    segment.holders.push(node);
     this.stored.set(name, segment);
   }
 }
@@ -223,6 +229,18 @@ function isSurelyRegistered(segment: SegmentTrace): boolean {
   return registrationsOf(segment).some(
     ({ start, isEarly }) => start === segment.diskStart && (!isEarly || isUsed(segment)),
   );
+}
+
+/** Any of the segment's replica sets may be the current one, because the server may have refused the others. */
+function isOnlyOnReplicas(segment: SegmentTrace): boolean {
+  const sets = [
+    ...commandsOf(segment, 'register_segment').map(({ args }) => args[2]),
+    ...commandsOf(segment, 'set_segment_replicas').map(({ args }) => args[1]),
+  ];
+  return sets.every((set) => {
+    const nodes = Array.isArray(set) ? set.map(nodeOf) : [];
+    return segment.holders.every((node) => nodes.includes(node));
+  });
 }
 
 /**

@@ -45,6 +45,10 @@ const REGRESSIONS: readonly [title: string, seed: number, number: number][] = [
   ['a repeated registration does not begin the range again', 41, 0],
   ['nor does one after a late seal', 189, 0],
   ['the WAL record after a corrupt one survives', 82, 2],
+  ['a replica change in a lost tail is inferred', 1148, 4],
+  ['a lost tail does not leave records on a node that is no replica', 1172, 3],
+  ['a registration that precedes a surviving seal does not let a refused purge succeed', 1044, 8],
+  ['a repeated registration does not hide a lost seal before a split', 1083, 8],
 ];
 
 const counts = new Map<string, number>();
