@@ -1,8 +1,10 @@
 const ADDRESS = /^\d+(\.\d+){3}$|:/;
 
-/** Reduces both `malachi@n1.example.org` and `root@n1` to `n1`. An IP address stays whole. */
+const SSH_URL = /^ssh:\/\/(?:.*@)?\[?(.+?)\]?(?::\d+)?$/;
+
+/** Reduces `malachi@n1.example.org`, `root@n1` and `ssh://n1:2222` to `n1`. An IP address stays whole. */
 export function shortName(name: string): string {
-  const host = name.slice(name.lastIndexOf('@') + 1);
+  const host = SSH_URL.exec(name)?.[1] ?? name.slice(name.lastIndexOf('@') + 1);
   return ADDRESS.test(host) ? host : host.replace(/\..*/s, '');
 }
 

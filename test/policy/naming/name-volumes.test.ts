@@ -75,6 +75,8 @@ test.each([
   ['malachi@n1.example.org', 'n1'],
   ['ops@corp.example@n1', 'n1'],
   ['malachi@10.0.0.2', '10.0.0.2'],
+  ['ssh://ops@n1.example.org:2222', 'n1'],
+  ['ssh://[fd00::2]:2222', 'fd00::2'],
   ['::ffff:10.0.0.2', '::ffff:10.0.0.2'],
 ])('the short name of %s is %s', (text, expected) => {
   expect(shortName(text)).toBe(expected);
