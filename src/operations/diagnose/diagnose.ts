@@ -37,7 +37,13 @@ import { faultProblems, findRaftDirectories } from '../../engine/raft/raft-sourc
 import { consumerGaps } from '../../policy/metadata/consumer-gaps.js';
 import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
-import { NOT_EXAMINED, nodesIn, type StartDecision } from '../../policy/start/decide-start.js';
+import { offeredBan } from '../../policy/runbook/rebuild-offer.js';
+import {
+  NOT_EXAMINED,
+  forbidStart,
+  nodesIn,
+  type StartDecision,
+} from '../../policy/start/decide-start.js';
 import { newerRaftState } from './raft-findings.js';
 import { basename, join } from 'node:path';
 import { withFile } from '../../disk/file-source.js';
@@ -128,7 +134,7 @@ export function conclude(
   examination: Examination,
 ): Diagnosis {
   const { without = [], backfill = false } = request;
-  const { snapshot, problems, cluster, unhealthy, lagging, notKnown, start } = examination;
+  const { snapshot, problems, cluster, unhealthy, lagging, notKnown } = examination;
   const { assumedRunning, newerThanMetadata, backupRecords, earlierBackups } = examination;
   const { leftovers, staleness } = examination.review;
   const { comparison, repairPreviews, running } = cluster;
@@ -142,7 +148,7 @@ export function conclude(
     ...comparison.errors,
     ...problems,
     ...cluster.problems,
-    ...faultProblems(start?.findings ?? []),
+    ...faultProblems(examination.start?.findings ?? []),
     ...failures.map(({ problem }) => problem),
   ]);
   const total = countSegments(request, comparison);
@@ -152,6 +158,8 @@ export function conclude(
     segments,
     stepInputs(disk, request, examination, { segments, errors, consumerGroups }),
   );
+  const start =
+    examination.start && offeredBan(steps) ? forbidStart(examination.start) : examination.start;
   const reported = segments.map((one) =>
     deferIfMetadataStale(
       { ...one, lost: withoutPurged(one.lost, one.segment, snapshot) },

@@ -35,7 +35,7 @@ import {
 } from '../../policy/rebuild/histories.js';
 import { mergeCluster, type RebuiltGroup } from '../../policy/rebuild/merge-cluster.js';
 import { hasMergedLog, type MergedGroup } from '../../policy/rebuild/merge-group.js';
-import type { StartDecision } from '../../policy/start/decide-start.js';
+import { forbidStart, type StartDecision } from '../../policy/start/decide-start.js';
 import type { HashCache } from '../../format/raft/entry-hash.js';
 import { readBlock } from '../../engine/reading/read-block.js';
 import { readTree } from '../../engine/raft/raft-tree.js';
@@ -300,14 +300,7 @@ export function startBeforeRebuild({ nodes }: RaftRebuild, planned: StartDecisio
     return { node, state: 'damaged' as const, directory, faults };
   });
   if (conditions.every(({ state }) => state === 'intact')) return planned;
-  const order = {
-    kind: 'forbidden',
-    unreadable: [],
-    withoutMajority: [],
-    conflicts: [],
-    refusing: [],
-  } as const;
-  return { ...planned, order, nodes: conditions, findings: [] };
+  return { ...forbidStart(planned), nodes: conditions, findings: [] };
 }
 
 /** The plan needs no metadata source, because it records the digest of every Raft directory. */

@@ -1,6 +1,7 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import type { Choice, Step } from '../../policy/runbook/step.js';
+import { offeredBan } from '../../policy/runbook/rebuild-offer.js';
 import { schemaOf } from '../../basics/json-output.js';
 import { indented, listEntry, paragraph, paragraphs } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
@@ -113,11 +114,12 @@ export function renderSteps(steps: readonly Step[], style: Style): string {
   const ending = choicesText(offers);
   const finding = offer && onlyFinding(steps, offer, others);
   if (finding) return [paragraphs([finding], style), ...choicesText(others), ...ending].join('');
+  const ban = paragraphs([offeredBan(steps) ?? []].flat(), style);
   const head = steps.length > 1 ? paragraph(`${stepsTitle(steps)}:`, style) : '';
   const body = steps.map((step) =>
     renderStep(step === offer ? { ...step, choices: others } : step, steps.length, style),
   );
-  return [head, ...body, ...ending].join('');
+  return [ban, head, ...body, ...ending].join('');
 }
 
 /** What to show in place of the steps, if they would not lead to a start. */

@@ -59,6 +59,12 @@ export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[]
   );
 }
 
+/** Why no node may start although the Raft files would allow it; `null` if there is no such reason. */
+export function offeredBan(steps: readonly Step[]): string | null {
+  const choices = steps.flatMap((step) => step.choices ?? []);
+  return choices.find(({ finding }) => finding)?.finding ?? null;
+}
+
 function concernsRaft({ raftAction, layout }: Step): boolean {
   return raftAction === 'backup' || raftAction === 'keep_stopped' || layout === 'no_log_directory';
 }

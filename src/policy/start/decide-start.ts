@@ -69,6 +69,13 @@ export interface StartDecision {
   readonly findings: readonly RaftFault[];
 }
 
+/** Forbids a start for a reason that the Raft files alone do not show. */
+export function forbidStart(decision: StartDecision): StartDecision {
+  if (decision.order.kind === 'forbidden') return decision;
+  const causes = { unreadable: [], withoutMajority: [], conflicts: [], refusing: [] };
+  return { ...decision, order: { kind: 'forbidden', ...causes } };
+}
+
 /** For a diagnosis that does not look at the Raft state, and so includes no start. */
 export const NOT_EXAMINED: StartDecision = {
   order: { kind: 'together' },

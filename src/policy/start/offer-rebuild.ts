@@ -71,7 +71,9 @@ export function decideRebuild(facts: OfferFacts): RebuildOffer {
   if (lost.length > 0) return lost.every(isRewritable) ? salvage('lost_entries') : NONE;
   const canInfer =
     !isSharded && groups.filter(({ name }) => storesTopics(name)).every(isRewritable);
-  if (facts.hasUnlisted) {
+  // The metadata came from one side of a conflict, and a rebuild may choose the other.
+  const hasConflict = start.order.kind === 'forbidden' && start.order.conflicts.length > 0;
+  if (facts.hasUnlisted && !hasConflict) {
     if (canInfer) return salvage('unlisted');
     // A minority that does not list a segment is refused.
     if (!needsRebuild || groups.some(isMinority)) return NONE;

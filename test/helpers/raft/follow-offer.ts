@@ -20,6 +20,7 @@ export const OFFERS = [
   ['no ring', SALVAGE],
   ['no metadata member', SALVAGE],
   ['hot-backup-uncertain', '--rebuild-raft'],
+  ['raft-replaced', '--rebuild-raft'],
 ] as const;
 
 const DAMAGE: Readonly<Record<string, (root: string) => void>> = {

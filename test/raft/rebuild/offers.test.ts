@@ -38,6 +38,20 @@ test.each(['single-wal', 'lagging-survivor', 'single-ra', 'no metadata member'])
   },
 );
 
+test.each(['single-ra', 'hot-backup-unlisted', 'hot-backup-uncertain'])(
+  'the start order of %s is forbidden, also beside a plan',
+  (name) => {
+    const { run } = volumes(name);
+    for (const line of ['diagnose v', 'diagnose v --plan-out plan.json']) {
+      const words = line.split(' ');
+      expect(run(words).stdout).toContain('Do not start any node');
+      expect(JSON.parse(run([...words, '--json']).stdout)).toMatchObject({
+        start_order: 'forbidden',
+      });
+    }
+  },
+);
+
 test('no output of a salvage, and no plan, has a password hash', () => {
   const { cwd, run, hashes } = volumes('single-names-lost-restarted');
   const outputs = [
