@@ -115,7 +115,7 @@ class Search {
     );
     if (!lacksRanges || gaps.length === 0) return;
     for (const parents of this.#possibleChanges()) {
-      const index = gaps.find((gap) => parents.every((range) => !this.#isWrittenAfter(range, gap)));
+      const index = this.#firstPossible(gaps, parents);
       if (index !== undefined)
         this.#try({ index, parents, isLost: true }, () => this.visit(next, index, cost + 1));
     }
@@ -130,6 +130,20 @@ class Search {
       return buddy === undefined ? [] : [[range, buddy]];
     });
     return [...active.map((range) => [range]), ...merges];
+  }
+
+  #firstPossible(gaps: readonly number[], parents: readonly number[]): number | undefined {
+    return gaps.find((gap) => parents.every((range) => !this.#isWrittenAfter(range, gap)));
+  }
+
+  /** A refused change does not show that a lost one came later, and commands in between may name the new ranges. */
+  #earliestPath(): RangeChange[] {
+    let after = 0;
+    return this.#path.map((change) => {
+      const gaps = change.isLost ? this.#facts.gaps.filter((gap) => gap >= after) : [];
+      after = this.#firstPossible(gaps, change.parents) ?? change.index;
+      return { ...change, index: after };
+    });
   }
 
   #isWrittenAfter(range: number, index: number): boolean {
@@ -167,7 +181,7 @@ class Search {
   }
 
   #record(cost: number): void {
-    if (!this.best || cost < this.best.cost) this.best = { cost, changes: [...this.#path] };
+    if (!this.best || cost < this.best.cost) this.best = { cost, changes: this.#earliestPath() };
     for (const [range, block] of this.#blocks.slice(0, this.#highest + 1).entries()) {
       if (this.#recorded.has(block)) continue;
       this.#recorded.add(block);

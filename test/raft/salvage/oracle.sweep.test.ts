@@ -49,6 +49,7 @@ const REGRESSIONS: readonly [title: string, seed: number, number: number][] = [
   ['a lost tail does not leave records on a node that is no replica', 1172, 3],
   ['a registration that precedes a surviving seal does not let a refused purge succeed', 1044, 8],
   ['a repeated registration does not hide a lost seal before a split', 1083, 8],
+  ['a purge survives the lost split of its range before a refused merge', 1381, 5],
 ];
 
 const counts = new Map<string, number>();
