@@ -15,6 +15,7 @@ const POLICY_LAYERS = [
   'start',
   'runbook',
   'plan',
+  'next',
   'rebuild',
   'salvage',
   'sequence',

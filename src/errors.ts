@@ -1,3 +1,5 @@
+import type { NextCommand } from './basics/next-command.js';
+
 /**
  * Base class of expected errors, each with a stable `code` and an exit code. Corruption is never
  * thrown: it is reported as part of a result.
@@ -38,6 +40,8 @@ export class StorageError extends MalachiError {
 /** Refused for safety; nothing was written. */
 export class RefusedError extends MalachiError {
   readonly exitCode = 4;
+  /** The commands that get past the refusal of a plan, best first. */
+  next?: readonly NextCommand[];
 }
 
 /** Independent failures, such as those of several hosts. Has the code of the most severe one. */

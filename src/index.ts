@@ -77,6 +77,7 @@ export type { ClusterOptions, ReadingOptions } from './library/cluster-options.j
 export type { Problem } from './engine/runtime/problem.js';
 export type { Progress } from './engine/runtime/progress.js';
 export type { Diagnosis, DiagnosisStep, DiagnoseOptions } from './library/diagnose.js';
+export type { NextCommand } from './basics/next-command.js';
 export { diagnose } from './library/diagnose.js';
 export type { CopyDiagnosis, SegmentDiagnosis } from './policy/assess/diagnose-segment.js';
 export type { ComparedSegment } from './policy/model/compare-verdict.js';

@@ -37,6 +37,8 @@ interface PreviewableRun<End> {
   /** Counts the planned changes. */
   readonly changes: (preview: End) => number;
   readonly question: (changes: number, preview: End) => string;
+  /** The errors that the text does not show. By default, all. */
+  readonly errorsBesideText?: (result: End) => WithProblems['errors'];
   /** Exit codes in addition to those for errors and for a dry run with pending changes. */
   readonly exitCodes?: (result: End) => readonly ExitCode[];
 }
@@ -82,7 +84,8 @@ export async function confirmAndRun<End extends WithProblems>(
   if (!end) return null;
   if (!writes && command.changes(end) > 0) context.raise(1);
   if (command.exitCodes) for (const code of command.exitCodes(end)) context.raise(code);
-  reportProblems(context, end.errors);
+  context.raise(...end.errors.flatMap(({ exitCode }) => exitCode ?? []));
+  reportProblems(context, (!options.json && command.errorsBesideText?.(end)) || end.errors);
   return end;
 }
 

@@ -5,7 +5,13 @@
  */
 import type { CommanderError } from 'commander';
 import { nodeDisk } from '../disk/node-disk.js';
-import { MalachiError, MultipleErrors, isStorageError, orNull } from '../errors.js';
+import {
+  MalachiError,
+  MultipleErrors,
+  isStorageError,
+  orNull,
+  type RefusedError,
+} from '../errors.js';
 import { nextEventLoopTurn } from '../engine/runtime/event-loop.js';
 import { Output } from '../output/output.js';
 import { Context } from './context.js';
@@ -41,7 +47,12 @@ export async function run(argv: readonly string[]): Promise<number> {
   if (failure && argv.includes('--json') && output.isEmpty) {
     const { renderJson } = await import('../basics/json-output.js');
     const { code, message } = failure;
-    await output.result(renderJson('error', { errors: [{ code, message }] }));
+    const next = failure.exitCode === 4 ? (failure.next ?? []) : undefined;
+    await output.result(renderJson('error', { errors: [{ code, message }], next }));
+  } else if (failure?.next?.length) {
+    const { renderNext } = await import('../output/diagnosis/next-text.js');
+    const style = await context.style({ color: false }, process.stdout);
+    await output.result(renderNext(failure.next, style));
   }
   const outputFailure = await runAndReport(output, () => output.finish());
   // Yield once so that a signal received during synchronous work is handled before returning.
@@ -77,7 +88,7 @@ function closeStdio({ disk }: Context): void {
   for (const fd of STDIO_DESCRIPTORS) orNull(() => disk.close(fd), isStorageError);
 }
 
-type Failure = Pick<MalachiError, 'code' | 'message' | 'exitCode'>;
+type Failure = Pick<MalachiError, 'code' | 'message' | 'exitCode'> & Pick<RefusedError, 'next'>;
 
 /** Runs `work`. If it throws, prints the error and returns it. */
 async function runAndReport(output: Output, work: () => Promise<void>): Promise<Failure | null> {

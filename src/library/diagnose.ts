@@ -1,3 +1,4 @@
+import type { NextCommand } from '../basics/next-command.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import type * as inner from '../operations/diagnose/diagnose.js';
 import { commandArgv } from '../policy/common/command-call.js';
@@ -33,9 +34,15 @@ export interface DiagnoseOptions
   readonly without?: OneOrMore;
 }
 
-export interface Diagnosis extends Omit<inner.Diagnosis, 'steps'> {
+export interface Diagnosis extends Omit<
+  inner.Diagnosis,
+  'steps' | 'operatorSteps' | 'inventoryRoots'
+> {
   readonly steps: readonly DiagnosisStep[];
 }
+
+/** Every result of this release has `next`. It is optional in the named types, which programs may construct. */
+export type WithNext<Result> = Result & { readonly next: readonly NextCommand[] };
 
 /**
  * Finds a cluster's problems and lists the recovery steps in order, like `malachi diagnose`.
@@ -44,7 +51,7 @@ export interface Diagnosis extends Omit<inner.Diagnosis, 'steps'> {
  * @throws InvalidInputError for invalid options or input files. Unreadable copies are reported in
  *   the result's `errors`.
  */
-export async function diagnose(options: DiagnoseOptions): Promise<Diagnosis> {
+export async function diagnose(options: DiagnoseOptions): Promise<WithNext<Diagnosis>> {
   const { running, wholeCopies, backfill } = options;
   const without = listOf('without', options.without);
   const { withController, resolveOptions, ON_VOLUMES } = await import('./hosts.js');
@@ -60,13 +67,15 @@ export async function diagnose(options: DiagnoseOptions): Promise<Diagnosis> {
     }
     const operation = await import('../operations/diagnose/diagnose.js');
     const local = { ...request, hosts: undefined };
-    return withStepTexts(
-      await operation.diagnose(nodeDisk, local, runnerOf(options), options.progress),
-    );
+    const result = await operation.diagnose(nodeDisk, local, runnerOf(options), options.progress);
+    const { offeringPlan } = await import('../operations/plan/advise.js');
+    return withStepTexts({ ...offeringPlan(controller, result, request), steps: result.steps });
   });
 }
 
-export async function withStepTexts(result: inner.Diagnosis): Promise<Diagnosis> {
+const INTERNAL_KEYS: readonly string[] = ['operatorSteps', 'inventoryRoots'];
+
+export async function withStepTexts(result: inner.Diagnosis): Promise<WithNext<Diagnosis>> {
   const { stepText } = await import('../output/diagnosis/step-text.js');
   const steps = result.steps.map((step): DiagnosisStep => {
     const { choices, ...rest } = step;
@@ -76,7 +85,8 @@ export async function withStepTexts(result: inner.Diagnosis): Promise<Diagnosis>
       what: stepText(step),
     };
   });
-  return { ...result, steps };
+  const fields = Object.entries(result).filter(([key]) => !INTERNAL_KEYS.includes(key));
+  return { ...(Object.fromEntries(fields) as typeof result), steps, next: result.next ?? [] };
 }
 
 function withArguments<T extends Pick<Step, 'commands'>>(

@@ -14,7 +14,7 @@ import {
   type HostOptions,
   type OneOrMore,
 } from './cluster-options.js';
-import { withStepTexts, type Diagnosis } from './diagnose.js';
+import { withStepTexts, type Diagnosis, type WithNext } from './diagnose.js';
 import { requireAllHosts } from '../operations/cluster/cluster.js';
 import { parseGroupName } from '../policy/salvage/group-name.js';
 
@@ -126,7 +126,7 @@ const RUN_OPTIONS = [
  */
 export async function createPlan(
   options: CreatePlanOptions | (Omit<CreatePlanOptions, 'nodes'> & { readonly targets: OneOrMore }),
-): Promise<CreatedPlan> {
+): Promise<WithNext<CreatedPlan>> {
   requireKnownOptions(options, CREATE_OPTIONS);
   const { withController, resolveOptions, ON_VOLUMES } = await import('./hosts.js');
   const operation = await import('../operations/plan/create-plan.js');
@@ -178,7 +178,8 @@ export async function createPlan(
       hasExplicitMetadata: true,
     });
     const { diagnosis, plan, previousPlan } = result;
-    return { diagnosis: await withStepTexts(diagnosis), plan, previousPlan };
+    const shown = await withStepTexts(diagnosis);
+    return { diagnosis: shown, plan, previousPlan, next: shown.next };
   });
 }
 
@@ -194,7 +195,7 @@ export async function readPlan(path: string): Promise<ClusterPlan> {
  *
  * @throws InvalidInputError for invalid options or an invalid plan.
  */
-export function applyPlan(path: string, options: PlanRunOptions = {}): Promise<PlanRun> {
+export function applyPlan(path: string, options: PlanRunOptions = {}): Promise<WithNext<PlanRun>> {
   return run('apply', path, options);
 }
 
@@ -211,7 +212,7 @@ async function run(
   goal: 'apply' | 'undo',
   path: string,
   options: PlanRunOptions,
-): Promise<PlanRun> {
+): Promise<WithNext<PlanRun>> {
   requireKnownOptions(options, RUN_OPTIONS);
   const { withController, resolveOptions } = await import('./hosts.js');
   const { planRunInputs, runPlan } = await import('../operations/apply/run-plan.js');

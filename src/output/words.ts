@@ -84,3 +84,7 @@ export function firstOf(
     ? [...texts.slice(0, most), restText(texts.length - most)]
     : [...texts];
 }
+
+export function lowerFirst(text: string): string {
+  return text.charAt(0).toLowerCase() + text.slice(1);
+}

@@ -252,6 +252,15 @@ export const planAdvice: Schema<PlanAdvice> = v.object({
       }),
     ),
   ),
+  decisions: v.optional(
+    v.array(
+      v.object({
+        options: v.array(v.object({ flag: v.picklist(SEGMENT_FLAGS), value: v.string() })),
+        dataLoss: v.boolean(),
+        reason: v.string(),
+      }),
+    ),
+  ),
   ineffectiveOptions: v.optional(
     v.array(v.object({ flag: v.picklist(SEGMENT_FLAGS), segment, node: v.optional(nodeName) })),
   ),

@@ -17,7 +17,7 @@ import { isRemote, namedCluster } from '../../src/operations/cluster/cluster.js'
 import { resolveCluster } from '../../src/operations/cluster/resolve-cluster.js';
 import { diagnose } from '../../src/operations/diagnose/diagnose.js';
 import { diagnoseHosts } from '../../src/operations/plan/diagnose-hosts.js';
-import { offeringPlan } from '../../src/operations/plan/plan-commands.js';
+import { offeringPlan } from '../../src/operations/plan/advise.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 import { pathsBelow } from '../helpers/raft/real-volumes.js';
 import { intactVolumes } from '../helpers/raft/rebuild.js';
@@ -79,6 +79,7 @@ async function outcomeOf(targets: readonly string[]) {
     const { segments, start, steps } = isRemote(cluster)
       ? await diagnoseHosts(controller, request)
       : offeringPlan(
+          { disk },
           await diagnose(disk, { ...request, hosts: undefined }, autoRunner(disk, 1)),
           request,
         );

@@ -29,10 +29,7 @@ const OPTIONS = {
     '--quick',
     'check only the size of sealed segments that are complete and were last written at least 10 minutes before the outage',
   ),
-  showsSteps: flagOption(
-    '--steps',
-    'for local nodes: print the individual recovery commands instead of offering a plan',
-  ),
+  showsSteps: flagOption('--steps', 'print every recovery step instead of the next command'),
   ignoreFormat: IGNORE_FORMAT,
   ...DIAGNOSIS_OPTIONS,
   planOut: textOption('--plan-out <file>', 'write a repair plan for malachi apply'),
@@ -167,13 +164,6 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
   const [planOption] = inputsOf(context.call, PLAN_FLAGS);
   if (planOption && options.planOut === null)
     throw new InvalidInputError(`${planOption.flag}: requires --plan-out FILE`);
-  if (
-    options.showsSteps &&
-    (isRemote(options.cluster) || options.planOut !== null || options.quick)
-  )
-    throw new InvalidInputError(
-      '--steps: applies only to local nodes, without --plan-out and --quick',
-    );
   if (options.raftHistory.length > 0 && !options.rebuildRaft)
     throw new InvalidInputError('--raft-history: requires --rebuild-raft');
   if (options.rebuildRaft && options.raDirs.length > 0)
@@ -200,16 +190,21 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
       };
   if (!diagnosis.summary.isHealthy) context.raise(1);
   warnOfEmptyLogDirs(context, options.cluster);
-  const { offeringPlan } = await import('../../operations/plan/plan-commands.js');
-  const usesSteps = options.showsSteps || usesHosts;
-  const shown = usesSteps ? diagnosis : offeringPlan(diagnosis, request);
+  const { offeringPlan } = await import('../../operations/plan/advise.js');
+  const advised = usesHosts ? diagnosis : offeringPlan(context, diagnosis, request);
+  // The steps of local nodes are the individual commands.
+  const detailed = { ...advised, steps: diagnosis.steps };
   const isFollowUp = inputsOf(context.call, ANSWER_FLAGS).length > 0;
-  const view = { copies: options.copies, isFresh: isRemote(options.cluster), isFollowUp };
+  const { copies, showsSteps } = options;
+  const view = { copies, showsSteps, isFresh: isRemote(options.cluster), isFollowUp };
   const result = completeResult(
     diagnosis,
-    (_, { style }) => renderDiagnosis(shown, view, style, renderPlan?.(style)),
-    () => ({ ...diagnosisDocument(diagnosis), ...fields }),
+    (_, { style }) =>
+      renderDiagnosis(showsSteps ? detailed : advised, view, style, renderPlan?.(style)),
+    () => ({ ...diagnosisDocument(detailed), ...fields }),
   );
   await printResult(context, options, result);
-  reportProblems(context, diagnosis.errors);
+  const { errorsBesidePage } = await import('../../output/diagnosis/remarks.js');
+  context.raise(...diagnosis.errors.map(({ exitCode }) => exitCode));
+  reportProblems(context, options.json ? diagnosis.errors : errorsBesidePage(diagnosis));
 }

@@ -86,8 +86,14 @@ async function runReport(context: Context, options: Options): Promise<void> {
   const request = { ...options, nodes, inputs };
   const reportOn = (cluster: DiagnoseRequest) =>
     report(disk, { ...cluster, withRecords }, context.runner(options), context.progress(options));
+  const reportLocally = async () => {
+    const { offeringPlan } = await import('../../operations/plan/advise.js');
+    const { diagnosis, ...rest } = await reportOn(request);
+    const advised = offeringPlan(context, diagnosis, request);
+    return { ...rest, diagnosis: { ...advised, steps: diagnosis.steps } };
+  };
   const result = await (!isRemote(options.cluster)
-    ? reportOn(request)
+    ? reportLocally()
     : (await import('../remote/diagnose.js')).withHostInventories(context, request, reportOn));
   const { summary, errors } = result.diagnosis;
   if (!summary.isHealthy) context.raise(1);

@@ -8,13 +8,14 @@ import {
   renderPlanUnproven,
   sourceSentences,
 } from '../../output/plan/plan-review.js';
-import { renderAdvice } from '../../output/plan/plan-advice.js';
+import { ineffectiveSentences } from '../../output/plan/plan-advice.js';
 import { planDocument } from '../../output/plan/plan-run-page.js';
 import type { PlanText } from '../../output/diagnosis/diagnosis-page.js';
 import { paragraphs } from '../../output/prose.js';
 import type { Style } from '../../output/style.js';
 import { createPlan, type PlannedDiagnosis } from '../../operations/plan/create-plan.js';
 import { diagnoseHosts, withInventories } from '../../operations/plan/diagnose-hosts.js';
+import { countChanges } from '../../policy/plan/copy-files.js';
 import type { PlanChoices } from '../../policy/plan/plan.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { surveyHosts, type ClusterRequest } from '../../operations/plan/survey-hosts.js';
@@ -130,11 +131,13 @@ function renderPlan(
     const reason =
       diagnosis.running.length > 0 && diagnosis.start?.order.kind !== 'forbidden'
         ? 'stop all nodes first'
-        : 'follow the steps below first';
+        : 'the findings below must be resolved first';
     return paragraphs([`No plan was written: ${reason}.`], style) + end;
   }
   const lines = [
-    `Wrote ${out}. The plan ${planSummary(plan)}.`,
+    diagnosis.next?.length && plan.nodes.every((node) => countChanges(node) === 0)
+      ? `A decision is needed first, so ${out} has no changes yet.`
+      : `Wrote ${out}. The plan ${planSummary(plan)}.`,
     ...(previousPlan
       ? [
           `The previous plan is now ${previousPlan}. Keep it to undo its changes, with any .discarded file.`,
@@ -162,7 +165,7 @@ function renderPlan(
     renderLosses(plan, view) +
     renderRaftReview(plan, style) +
     doubts +
-    renderAdvice(plan, style) +
+    paragraphs(ineffectiveSentences(plan), style) +
     end
   );
 }

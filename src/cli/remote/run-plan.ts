@@ -7,6 +7,7 @@ import {
   renderPlanRun,
   changesText,
 } from '../../output/plan/plan-run-page.js';
+import { errorsBesidePage } from '../../output/diagnosis/remarks.js';
 import { losesData } from '../../policy/plan/copy-files.js';
 import { readPlanFile } from '../../operations/plan/plan-file.js';
 import { planRunInputs, runPlan, type PlanRun } from '../../operations/apply/run-plan.js';
@@ -54,6 +55,7 @@ export async function runPlanCommand(
     confirmedVolumes: confirmsAll ? plan.nodes.map(({ node }) => node) : confirmedVolumes,
     assumeUnused: options.yes,
     inputs: inputsOf(context.call),
+    call: context.call,
   };
   const controller = controllerOf(context, options);
   const run = await confirmAndRun<PlanRun>(
@@ -74,6 +76,8 @@ export async function runPlanCommand(
             }),
           (result) => planRunDocument(result, { goal, call: context.call, runId: record.id }, path),
         ),
+      errorsBesideText: ({ diagnosis, errors }) =>
+        diagnosis ? errorsBesidePage(diagnosis) : errors,
       // A failed check must not skip the prompt, because the next check may pass.
       changes: (result) => countPending(result) + result.errors.length,
       question: (_, result) => {

@@ -6,7 +6,7 @@ import { shellWord } from '../../basics/safe-text.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { InvalidInputError } from '../../errors.js';
-import type { GivenOption } from '../../policy/common/command-call.js';
+import type { CommandCall, GivenOption } from '../../policy/common/command-call.js';
 import { changedCopies, segmentOf } from '../../policy/plan/copy-files.js';
 import type { ClusterPlan, CopyPlan } from '../../policy/plan/plan.js';
 import type { Requests, Responses } from '../../remote/messages.js';
@@ -45,6 +45,8 @@ export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
   readonly run?: RunRecord;
   /** Options that select the cluster, for the commands in the final diagnosis. */
   readonly inputs?: readonly GivenOption[];
+  /** The command of this run, for the next command. */
+  readonly call?: CommandCall;
 }
 
 export interface CheckedHost extends Omit<Responses['check'], 'states'> {
@@ -155,7 +157,7 @@ export async function checkHosts(
 }
 
 /** The plan supplies locations only for local nodes, and only if no cluster was given. */
-function clusterOf(request: PlanRunRequest): ClusterHosts {
+export function clusterOf(request: PlanRunRequest): ClusterHosts {
   const { plan, path } = request;
   const { nodes, hosts } = underOldNames(request, plan.renamedNodes);
   const roots = plan.nodes.map(({ node, root, remote }) => {
@@ -182,7 +184,7 @@ function clusterOf(request: PlanRunRequest): ClusterHosts {
   };
 }
 
-function metadataPaths(
+export function metadataPaths(
   { disk }: Controller,
   { plan, metadata, hasExplicitMetadata }: PlanRunRequest,
 ): readonly string[] {

@@ -4,13 +4,22 @@
  * so the operation is not atomic across hosts, but it is idempotent: a rerun skips the
  * copies that are already in the target state.
  */
+import { resolve } from 'node:path';
 import { itemAt, sumOf } from '../../basics/lists.js';
 import type { RunInputs } from '../../engine/quarantine/run-record.js';
 import { nextEventLoopTurn } from '../../engine/runtime/event-loop.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { isExpected } from '../../errors.js';
 import type { Diagnosis } from '../diagnose/diagnose.js';
-import { optionsOf, type GivenOption } from '../../policy/common/command-call.js';
+import type { NextCommand } from '../../basics/next-command.js';
+import { adviseAfterRun, choicesOfPlan } from '../../policy/next/after-apply.js';
+import { applyCall, confirmations, planCommands } from '../plan/plan-commands.js';
+import {
+  optionsOf,
+  withOptions,
+  withoutOptions,
+  type GivenOption,
+} from '../../policy/common/command-call.js';
 import { countChanges } from '../../policy/plan/copy-files.js';
 import type { ClusterPlan, NodeRun } from '../../policy/plan/plan.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
@@ -24,6 +33,8 @@ import { BlockReader, blockFileOf } from '../plan/block-file.js';
 import {
   appliedPlaceOf,
   checkHosts,
+  clusterOf,
+  metadataPaths,
   lostLocks,
   releaseLocks,
   withPlanHosts,
@@ -49,18 +60,55 @@ export interface PlanRun {
   /** The state of the cluster after the plan was applied on every host; otherwise `null`. */
   readonly diagnosis: Diagnosis | null;
   readonly errors: readonly Problem[];
+  /** Alternatives, best first. Empty for an undo. */
+  readonly next: readonly NextCommand[];
 }
 
 /** @throws InvalidInputError if the cluster lacks a node of the plan, or the plan's data is damaged. */
-export function runPlan(controller: Controller, request: PlanRunRequest): Promise<PlanRun> {
-  return withPlanHosts(controller, request, (hosts) => runOnHosts(controller, request, hosts));
+export async function runPlan(controller: Controller, request: PlanRunRequest): Promise<PlanRun> {
+  const run = await withPlanHosts(controller, request, (hosts) =>
+    runOnHosts(controller, request, hosts),
+  );
+  if (request.goal === 'undo') return { ...run, next: [] };
+  return { ...run, next: run.diagnosis?.next ?? nextWithoutDiagnosis(controller, request, run) };
+}
+
+function nextWithoutDiagnosis(
+  controller: Controller,
+  request: PlanRunRequest,
+  { plan, applied, nodes, errors }: Omit<PlanRun, 'next'>,
+): NextCommand[] {
+  const cluster = clusterOf(request);
+  const metadata = metadataPaths(controller, request);
+  const invocation = {
+    ...cluster,
+    ...plan.options,
+    metadata,
+    out: request.path,
+    choices: choicesOfPlan(plan),
+    inputs: inputsOf(
+      controller,
+      { ...request, plan: { ...plan, renamedNodes: [] } },
+      { cluster, metadata },
+    ),
+  };
+  const { call = applyCall(invocation, plan) } = request;
+  const repeated = withoutOptions(call, ['--dry-run', '--json', '--confirm-volume', '--apply']);
+  return adviseAfterRun({
+    plan,
+    codes: errors.map(({ code }) => code),
+    isBegun: applied,
+    hasPendingChanges: nodes.some(({ pendingCopies }) => pendingCopies !== 0),
+    apply: withOptions(repeated, [...confirmations(plan), { flag: '--apply' }]),
+    replan: planCommands(invocation).diagnose([]),
+  });
 }
 
 async function runOnHosts(
   controller: Controller,
   request: PlanRunRequest,
   planHosts: readonly Host[],
-): Promise<PlanRun> {
+): Promise<Omit<PlanRun, 'next'>> {
   const { plan, path, goal } = request;
   const checked = await checkHosts(controller, request, planHosts);
   const { metadata, checks, hosts } = checked;
@@ -210,11 +258,17 @@ function inputsOf(
 ): GivenOption[] {
   const ofFlag = (name: string) => request.inputs?.filter(({ flag }) => flag === name) ?? [];
   const roots = cluster.nodes.map(({ node, root }) => `${node}=${root}`);
+  // The next diagnosis finds the Raft state on the volumes by itself.
+  const beside =
+    cluster.hosts.size === 0 ? findRaftDirectories(controller.disk, cluster.nodes) : [];
+  const named = metadata.every((path) => beside.some((one) => resolve(one) === resolve(path)))
+    ? []
+    : metadata;
   return [
     ...(ofFlag('--node').length > 0
       ? withNewNames(controller, request, ofFlag('--node'))
       : optionsOf('--node', roots)),
-    ...(metadata === request.metadata ? ofFlag('--metadata') : optionsOf('--metadata', metadata)),
+    ...(metadata === request.metadata ? ofFlag('--metadata') : optionsOf('--metadata', named)),
     ...(cluster.ignoreFormat ? [{ flag: '--ignore-format' }] : []),
   ];
 }

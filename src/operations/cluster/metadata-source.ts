@@ -34,12 +34,17 @@ const COMPARISON: Readonly<Record<Exclude<NewerSource, 'neither'>, string>> = {
 };
 
 /** Unless the Raft state is required, a failure to read it is only a note. */
-function readRaftSource({ disk, note }: Services, paths: readonly string[], isRequired: boolean) {
+function readRaftSource(
+  { disk, note }: Services,
+  paths: readonly string[],
+  { isRequired, listsFaults }: Readonly<Record<'isRequired' | 'listsFaults', boolean>>,
+) {
   try {
     const raft = raftMetadataOf(disk, paths);
     if (!raft) return null;
     if (raft.groups.length > 0 || isRequired) return { raft, snapshot: readMetadata(disk, paths) };
-    for (const { message } of raft.faults) note(`Cannot use the Raft state: ${message}`);
+    if (!listsFaults)
+      for (const { message } of raft.faults) note(`Cannot use the Raft state: ${message}`);
   } catch (error) {
     if (isRequired || !isExpected(error)) throw error;
     note(`Cannot use the Raft state: ${error.message}`);
@@ -72,7 +77,10 @@ export function chooseMetadata(
     ]),
   ];
   const paths = isExplicit ? raDirs : usesVolumes && volumes ? onVolumes() : [];
-  const source = readRaftSource(services, paths, isExplicit && files.length === 0);
+  const source = readRaftSource(services, paths, {
+    isRequired: isExplicit && files.length === 0,
+    listsFaults,
+  });
   if (!source) return cluster;
   const { raft, snapshot } = source;
   const faults = listsFaults ? [] : raft.faults;

@@ -2,6 +2,8 @@
  * `malachi diagnose` first reads everything that it needs (examine.ts). It then determines what each
  * copy needs, and `planSteps` orders the recovery steps.
  */
+import type { NextCommand } from '../../basics/next-command.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { Disk } from '../../disk/disk.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
 import { withBackfills } from '../../policy/runbook/backfills.js';
@@ -94,6 +96,12 @@ export interface Diagnosis extends ClusterNotices {
   readonly consumerGroups?: readonly ConsumerGap[];
   /** Recovery steps, in execution order. */
   readonly steps: readonly Step[];
+  /** The commands that continue the recovery: alternatives, best first. Absent if only some segments were checked. */
+  readonly next?: readonly NextCommand[];
+  /** With `next`: the steps that no next command covers. */
+  readonly operatorSteps?: readonly Step[];
+  /** The log directories that the inventory files describe. */
+  readonly inventoryRoots?: readonly NodeRoot[];
   readonly summary: DiagnosisSummary;
   readonly errors: readonly Problem[];
 }
@@ -185,6 +193,7 @@ export function conclude(
     ...clusterNotices(segments, snapshot, cluster.rangeGaps, start, request.segments),
     ...(consumerGroups.length > 0 && { consumerGroups }),
     steps,
+    ...(request.inventories?.length && { inventoryRoots: inventoryRoots(cluster) }),
     summary: {
       segments: total,
       healthy: total - segments.length,
@@ -195,6 +204,12 @@ export function conclude(
     },
     errors,
   };
+}
+
+function inventoryRoots({ nodes }: Survey): NodeRoot[] {
+  return [...nodes].flatMap(([node, { root, inventory }]) =>
+    root === null || inventory === null ? [] : { node, root },
+  );
 }
 
 function countSegments({ unread }: DiagnoseRequest, { summary }: Survey['comparison']): number {

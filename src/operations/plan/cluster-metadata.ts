@@ -36,13 +36,17 @@ export interface ClusterMetadata {
  * Loads the metadata from paths on the controller or, if there are none, from the hosts' Raft state.
  *
  * @param localNodes nodes whose Raft state is not in `hosts`, but may supply consumer positions.
+ * @param listsFaults the result of the command lists the faults of the Raft state, so they need no note.
  * @throws InvalidInputError for an invalid metadata file.
  */
 export function loadMetadata(
   { disk, note }: Controller,
   paths: readonly string[],
   hosts: readonly HostRaft[],
-  localNodes: readonly NodeRoot[] = [],
+  {
+    localNodes = [],
+    listsFaults = false,
+  }: { localNodes?: readonly NodeRoot[]; listsFaults?: boolean } = {},
 ): ClusterMetadata {
   const reports = hosts.flatMap(({ host, raft }) =>
     raft.map((report) => [`${host.target.node}:`, report] as const),
@@ -72,7 +76,8 @@ export function loadMetadata(
     };
   }
   if (!current) {
-    for (const { message } of raft.faults) note(`Cannot use the Raft state: ${message}`);
+    if (!listsFaults)
+      for (const { message } of raft.faults) note(`Cannot use the Raft state: ${message}`);
     return { paths: [], snapshot: null, raftDirectories, raftNodes };
   }
   note(`Using the metadata in the Raft state of ${sentenceList([...raftNodes.keys()])}.`);

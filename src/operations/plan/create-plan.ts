@@ -19,6 +19,7 @@ import {
   withStop,
   mayNeedDonor,
   whyUnresolved,
+  type PlanOutcome,
 } from '../../policy/plan/plan-steps.js';
 import type {
   ClusterPlan,
@@ -32,8 +33,10 @@ import { readMarker } from '../../remote/agent/root-state.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { BlockWriter } from './block-file.js';
 import { metadataDigest } from './cluster-metadata.js';
-import { planAdvice } from './plan-advice.js';
-import { planCommands, type PlanInvocation } from './plan-commands.js';
+import { applying, keeping } from '../../policy/next/after-apply.js';
+import { withAdvice, withWaysOn } from './advise.js';
+import { keepingCall, planAdvice } from './plan-advice.js';
+import { applyCall, planCommands, type PlanInvocation } from './plan-commands.js';
 import { checkPlanPlace, identifyPlan, writePlanFile, type PlanPlace } from './plan-file.js';
 import {
   rebuildRaft,
@@ -109,16 +112,50 @@ export async function createPlan(
         blocks.close();
       }
     });
+  } catch (error) {
+    throw withWaysOn(controller, request, error);
   } finally {
     unregister();
     lock.release();
   }
 }
 
-function withoutPlan(request: PlanRequest, diagnosis: Diagnosis): PlannedDiagnosis {
-  const { steps: usual, running } = diagnosis;
-  const steps = stepsWithPlan(withStop(usual, running), planCommands(request), null);
-  return { diagnosis: { ...diagnosis, steps }, plan: null, previousPlan: null, unproven: [] };
+function withoutPlan(
+  controller: Controller,
+  request: PlanRequest,
+  outline: Diagnosis,
+): PlannedDiagnosis {
+  const steps = stepsWithPlan(
+    withStop(outline.steps, outline.running),
+    planCommands(request),
+    null,
+  );
+  const outcome = { after: 'plan', planned: [], decisions: [] } as const;
+  const diagnosis = withAdvice(controller, { ...outline, steps }, request, outcome);
+  return { diagnosis, plan: null, previousPlan: null, unproven: [] };
+}
+
+/** Replaces the steps with those that follow a plan, and adds the next commands. */
+function afterPlan(
+  controller: Controller,
+  request: PlanRequest,
+  diagnosis: Diagnosis,
+  plan: ClusterPlan,
+  open: Pick<PlanOutcome, 'openSteps' | 'doubted'>,
+): Diagnosis {
+  const changed = plan.nodes.filter((node) => countChanges(node) > 0);
+  const steps = stepsWithPlan(diagnosis.steps, planCommands(request, plan), {
+    ...open,
+    changedNodes: changed.map(({ node }) => node),
+    changedSegments: [...new Set(changed.flatMap(changedCopies).map(segmentOf))],
+  });
+  const { alternatives = [], decisions = [] } = plan;
+  const planned = [
+    ...(changed.length > 0 ? [applying(plan, applyCall(request, plan))] : []),
+    ...alternatives.map((choice) => keeping(choice, keepingCall(request, choice))),
+  ];
+  const outcome = { after: 'plan', planned, decisions } as const;
+  return withAdvice(controller, { ...diagnosis, steps }, request, outcome);
 }
 
 interface Workspace {
@@ -175,7 +212,7 @@ async function planSegments(
   const trusted = dropTrustedDoubts(rough, choices);
   const outline = conclude(disk, survey.request, rough);
   if (outline.running.length > 0 || outline.steps.some(preventsPlanning))
-    return withoutPlan(request, outline);
+    return withoutPlan(controller, request, outline);
 
   const donors = await planDonors(controller, request, rough, outline, scratch);
   const discarded = new DiscardedRecords(disk, join(scratch, 'discarded'));
@@ -190,9 +227,10 @@ async function planSegments(
     });
     const examination = refine(rough, staged);
     const diagnosis = conclude(disk, survey.request, examination);
+    const open = { openSteps: openSteps(staged), doubted: doubtedSegments(examination) };
     const contents = {
       ...planContentsOf(request, survey, staged, { diagnosis, examination }),
-      ...planAdvice(request, staged, trusted),
+      ...planAdvice(request, staged, trusted, open),
     };
     const draft = identifyPlan(request.out, rebuild ? withRebuild(contents, rebuild) : contents, {
       createdAt: new Date().toISOString(),
@@ -206,15 +244,8 @@ async function planSegments(
       join(scratch, 'plan'),
     );
     disk.syncDirectory(dirname(place.path));
-    const changed = plan.nodes.filter((node) => countChanges(node) > 0);
-    const steps = stepsWithPlan(diagnosis.steps, planCommands(request, plan), {
-      changedNodes: changed.map(({ node }) => node),
-      changedSegments: [...new Set(changed.flatMap(changedCopies).map(segmentOf))],
-      openSteps: openSteps(staged),
-      doubted: doubtedSegments(examination),
-    });
     return {
-      diagnosis: { ...diagnosis, steps },
+      diagnosis: afterPlan(controller, request, diagnosis, plan, open),
       plan,
       previousPlan,
       unproven: staged.effects.unproven,

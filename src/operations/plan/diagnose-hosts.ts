@@ -5,7 +5,7 @@ import type { DiagnoseRequest } from '../diagnose/survey.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { withScratch } from './scratch.js';
 import { surveyHosts, type ClusterRequest } from './survey-hosts.js';
-import { offeringPlan } from './plan-commands.js';
+import { offeringPlan } from './advise.js';
 
 /**
  * Takes every host's inventory and runs `operation`, which diagnoses from them. No record leaves
@@ -27,7 +27,7 @@ export function withInventories<Result extends { readonly diagnosis: Diagnosis }
     const nodes = hosts.map(({ host }) => host.target);
     const resurvey = resurveyor(controller, { ...cluster, nodes, failedHosts: undefined });
     const result = await operation(cluster.hosts.size > 0 ? { ...request, resurvey } : request);
-    return { ...result, diagnosis: offeringPlan(result.diagnosis, cluster, out) };
+    return { ...result, diagnosis: offeringPlan(controller, result.diagnosis, cluster, out) };
   });
 }
 

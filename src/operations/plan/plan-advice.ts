@@ -1,6 +1,8 @@
 import { itemAt } from '../../basics/lists.js';
-import { renderCommand } from '../../policy/common/command-call.js';
-import type { PlanAdvice } from '../../policy/plan/plan.js';
+import { renderCommand, type CommandCall } from '../../policy/common/command-call.js';
+import { combineDecisions } from '../../policy/next/decisions.js';
+import { openDecisions } from '../../policy/plan/plan-steps.js';
+import type { KeepingChoice, PlanAdvice } from '../../policy/plan/plan.js';
 import { preferring, segmentOptions } from '../../policy/plan/segment-options.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';
 import type { StagedCluster } from './stage-segments.js';
@@ -10,6 +12,7 @@ export function planAdvice(
   request: PlanInvocation,
   { batches }: StagedCluster,
   trusted: readonly string[],
+  open: Parameters<typeof openDecisions>[0],
 ): PlanAdvice {
   const effective = [
     ...trusted.map((segment) => ({ flag: '--trust-metadata', segment })),
@@ -20,16 +23,18 @@ export function planAdvice(
   );
   const alternatives = batches
     .flatMap((batch) => batch.keeping)
-    .map((choice) => {
-      const history = { segment: choice.segment, node: itemAt(choice.nodes, 0) };
-      const choices = preferring(request.choices, history, choice);
-      return {
-        ...choice,
-        command: renderCommand(planCommands({ ...request, choices }).diagnose([])),
-      };
-    });
+    .map((choice) => ({ ...choice, command: renderCommand(keepingCall(request, choice)) }));
+  const decisions = combineDecisions(openDecisions(open));
   return {
+    ...(decisions.length > 0 && { decisions }),
     ...(alternatives.length > 0 && { alternatives }),
     ...(ineffectiveOptions.length > 0 && { ineffectiveOptions }),
   };
+}
+
+/** The command that writes the plan with this choice. */
+export function keepingCall(request: PlanInvocation, choice: KeepingChoice): CommandCall {
+  const history = { segment: choice.segment, node: itemAt(choice.nodes, 0) };
+  const choices = preferring(request.choices, history, choice);
+  return planCommands({ ...request, choices }).diagnose([]);
 }

@@ -1,6 +1,6 @@
 import { optionsOf, type CommandCall, type GivenOption } from '../../policy/common/command-call.js';
-import { inputsOfRequest, type Diagnosis } from '../diagnose/diagnose.js';
-import { stepsWithPlan, type PlanCommands } from '../../policy/plan/plan-steps.js';
+import { inputsOfRequest } from '../diagnose/diagnose.js';
+import type { PlanCommands } from '../../policy/plan/plan-steps.js';
 import { reconstructionOptions } from '../../policy/plan/actions.js';
 import type { ClusterPlan, PlanChoices } from '../../policy/plan/plan.js';
 import type { ClusterRequest } from './survey-hosts.js';
@@ -61,27 +61,22 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
       name: 'diagnose',
       options: [...cluster, ...planOptions, ...options],
     }),
+    check: {
+      name: 'diagnose',
+      options: [...cluster, ...(request.running ? [{ flag: '--running' }] : [])],
+    },
     apply: plan ? [apply([]), apply([...confirmations(plan), { flag: '--apply' }])] : [],
   };
 }
 
-const DEFAULT_PLAN = 'plan.json';
-const NO_CHOICES = { prefer: [], fillLost: [], trustMetadata: [], healBits: true, splice: true };
-
-/**
- * Replaces the steps that change copies with the step that creates a plan. Steps that need the operator
- * to carry files between hosts stay as they are, because a plan cannot use inventory files.
- */
-export function offeringPlan(
-  diagnosis: Diagnosis,
-  cluster: Omit<ClusterRequest, 'hosts'> & Partial<Pick<ClusterRequest, 'hosts'>>,
-  out = DEFAULT_PLAN,
-): Diagnosis {
-  const { hosts = new Map(), inventories = [] } = cluster;
-  const isManual = inventories.length > 0 || diagnosis.steps.some(({ fetch }) => fetch);
-  if (hosts.size === 0 && isManual) return diagnosis;
-  const commands = planCommands({ ...cluster, hosts, out, choices: NO_CHOICES });
-  return { ...diagnosis, steps: stepsWithPlan(diagnosis.steps, commands, null) };
+/** The command that applies a plan. It repeats the targets, even those that the plan records. */
+export function applyCall(request: PlanInvocation, plan: ClusterPlan): CommandCall {
+  const inputs = request.inputs ?? [];
+  const nodes = inputs.filter(
+    ({ flag, cluster, target }) => flag === '--node' && (cluster ?? target),
+  );
+  const options = [...nodes, ...confirmations(plan), { flag: '--apply' }];
+  return { name: 'apply', operands: [request.out], options };
 }
 
 /** The options that confirm the volumes that the plan doubts. */

@@ -30,10 +30,17 @@ import type {
 } from '../../policy/plan/plan.js';
 import {
   refuseRebuild,
-  salvageAdvice,
+  salvageIfPossible,
+  RebuildRefusal,
   type SurvivingMember,
 } from '../../policy/rebuild/histories.js';
-import { mergeCluster, type RebuiltGroup } from '../../policy/rebuild/merge-cluster.js';
+import { historyChoices } from '../../policy/rebuild/history-choices.js';
+import { readHistory } from './history-evidence.js';
+import {
+  mergeCluster,
+  type MergeRequest,
+  type RebuiltGroup,
+} from '../../policy/rebuild/merge-cluster.js';
 import { hasMergedLog, type MergedGroup } from '../../policy/rebuild/merge-group.js';
 import { forbidStart, type StartDecision } from '../../policy/start/decide-start.js';
 import type { HashCache } from '../../format/raft/entry-hash.js';
@@ -44,7 +51,7 @@ import type { Examination } from '../diagnose/examine.js';
 import type { BlockWriter } from './block-file.js';
 import { fetchRaft, type FetchedRaft } from './fetch-raft.js';
 import type { PlanInvocation } from './plan-commands.js';
-import { salvageRaft } from './salvage-raft.js';
+import { listCopies, salvageRaft } from './salvage-raft.js';
 import {
   checkRenames,
   leftoversOf,
@@ -97,9 +104,7 @@ export async function rebuildRaft(
   const members = await readMembers(disk, fetched);
   const nodes = fetched.map(({ node }) => node);
   const merging = { members, nodes, without, choices: choices.raftHistory ?? [] };
-  const { groups, ifUnlisted } = choices.salvageRaft
-    ? await salvageRaft(controller, request, merging, fetched)
-    : { groups: mergeCluster(merging), ifUnlisted: minorityRefusal };
+  const { groups, ifUnlisted } = await mergeOrSalvage(controller, request, merging, fetched);
   requireGroup(choices.raftGroup, groups);
   const renames = checkRenames(renameNodes, groups);
   const renamed = renames.length > 0 ? groups.map((group) => renamedGroup(group, renames)) : [];
@@ -132,7 +137,8 @@ export async function rebuildRaft(
   if (fault) throw refuseRebuild(`the merged state is not usable: ${fault.message}`);
   if (raft.groups.length === 0)
     throw refuseRebuild(
-      `no surviving group stores topics. Restore the Raft directories from a backup${salvageAdvice(groups.map(({ group }) => group))}`,
+      'no surviving group stores topics. Restore the Raft directories from a backup',
+      salvageIfPossible(groups.map(({ group }) => group)),
     );
   const metadata = pinMetadata([scratch], { snapshot: snapshotOf(disk, [], raft), raft });
   return {
@@ -142,6 +148,29 @@ export async function rebuildRaft(
     nodes: rebuilt,
     ifUnlisted,
   };
+}
+
+/** A refusal that asks for a choice between histories gets the evidence for each. */
+async function mergeOrSalvage(
+  controller: Controller,
+  request: PlanInvocation,
+  merging: MergeRequest,
+  fetched: readonly FetchedRaft[],
+): Promise<Pick<RaftRebuild, 'ifUnlisted'> & { readonly groups: RebuiltGroup[] }> {
+  try {
+    return request.choices.salvageRaft
+      ? await salvageRaft(controller, request, merging, fetched)
+      : { groups: mergeCluster(merging), ifUnlisted: minorityRefusal };
+  } catch (error) {
+    if (!(error instanceof RebuildRefusal) || !error.waysOn.undecided) throw error;
+    const hosts = await listCopies(controller, request, fetched);
+    const remedies = historyChoices(
+      error.waysOn.undecided,
+      (history) => readHistory(controller.disk, history),
+      new Set(hosts.flatMap(({ copies }) => copies.map(({ segment }) => segment))),
+    );
+    throw new RebuildRefusal(error.message, { remedies });
+  }
 }
 
 function withoutLeftovers(reading: NodeReading | undefined, moved: readonly RaftLeftover[]) {
@@ -275,8 +304,8 @@ function minorityRefusal(
       : sentenceList(unlisted);
   return refuseRebuild(
     `fewer than half of the members survive, and they do not list ${names}, which the nodes would delete. ` +
-      'The surviving state is probably out of date. Find a newer Raft directory or, if those segments were deleted on purpose, move them out of the log directories' +
-      salvageAdvice(groups.map(({ group }) => group)),
+      'The surviving state is probably out of date. Find a newer Raft directory or, if those segments were deleted on purpose, move them out of the log directories',
+    salvageIfPossible(groups.map(({ group }) => group)),
   );
 }
 

@@ -65,7 +65,7 @@ export async function salvageRaft(
   return { groups, ifUnlisted: () => deferred };
 }
 
-function listCopies(
+export function listCopies(
   controller: Controller,
   request: PlanInvocation,
   fetched: readonly FetchedRaft[],

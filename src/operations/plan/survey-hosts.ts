@@ -98,7 +98,10 @@ export async function surveyHosts(
   });
   requireSeparateVolumes(hosts);
   noteOtherHostNames(controller, hosts);
-  const metadata = loadMetadata(controller, request.metadata, hosts, isRemote ? [] : nodes);
+  const metadata = loadMetadata(controller, request.metadata, hosts, {
+    localNodes: isRemote ? [] : nodes,
+    listsFaults: !scope && !request.requiresRoots,
+  });
   const { snapshot } = metadata;
   const unread =
     hasShortcut && snapshot ? selectUnread(controller, request, hosts, snapshot) : undefined;

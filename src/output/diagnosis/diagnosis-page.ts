@@ -6,11 +6,12 @@ import { schemaOf } from '../../basics/json-output.js';
 import { indented, listEntry, paragraph, paragraphs } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
+import { endingWithNext } from './next-text.js';
 import { renderCopies } from './copy-table.js';
 import { headlineOf } from './headline.js';
 import { remarksOf, ageSentence, lossSentences } from './remarks.js';
 import { healthyStartSentences, startBan } from './start-text.js';
-import { shownStep, stepDocument, stepsTitle, withPrerequisites } from './step-text.js';
+import { shownStep, stepDocument, stepsTitle, withPrefix, withPrerequisites } from './step-text.js';
 import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
 import { renderUnproven } from '../unproven-text.js';
 import { lacksPrimary } from '../../policy/findings/segments.js';
@@ -22,6 +23,10 @@ export interface DiagnosisView {
   readonly isFresh?: boolean;
   /** The operator is answering an earlier diagnosis, and has seen its copies. */
   readonly isFollowUp?: boolean;
+  /** List every recovery step instead of the next commands. */
+  readonly showsSteps?: boolean;
+  /** What to do before a start, in addition to the diagnosis. */
+  readonly precautions?: readonly string[];
 }
 
 /** The part of the output that describes a plan. */
@@ -34,7 +39,7 @@ export interface PlanText {
 /** Renders the text output of `diagnose`: headline, affected copies, losses and recovery steps. */
 export function renderDiagnosis(
   complete: Diagnosis,
-  { copies, isFresh, isFollowUp }: DiagnosisView,
+  { copies, isFresh, isFollowUp, showsSteps, precautions = [] }: DiagnosisView,
   style: Style,
   plan?: PlanText,
 ): string {
@@ -42,17 +47,31 @@ export function renderDiagnosis(
   const segments = diagnosis.segments.filter(
     (one) => plan?.resolves(one.segment) !== true || lacksPrimary(one),
   );
-  return [
+  const { steps, next } = diagnosis;
+  const findings = [
     `${headline(diagnosis, style)}\n`,
     isFresh ? '' : ageText(diagnosis, style),
     isFollowUp && !copies ? '' : renderCopies(diagnosis, copies, style),
     renderLosses({ ...diagnosis, segments }, style, plan !== undefined),
     // A plan lists them itself.
     plan ? '' : renderOwnUnproven(diagnosis, style),
-    paragraphs([...remarksOf(diagnosis), ...healthyStartSentences(diagnosis)], style),
+    paragraphs(
+      [
+        ...remarksOf(diagnosis),
+        ...[offeredBan(steps) ?? []].flat(),
+        ...precautions,
+        ...healthyStartSentences(diagnosis),
+      ],
+      style,
+    ),
     plan?.text,
-    renderSteps(diagnosis.steps, style),
   ].join('');
+  if (showsSteps === true || !next) return findings + renderSteps(steps, style);
+  const page =
+    findings +
+    renderOperatorSteps(diagnosis, style) +
+    paragraphs(stagedStartHints(diagnosis), style);
+  return endingWithNext(page, next, style);
 }
 
 /** Omits the copies on hosts that did not answer. They would bury the findings on the others. */
@@ -102,37 +121,41 @@ function renderOwnUnproven({ segments }: Diagnosis, style: Style): string {
   return text === '' ? '' : `${text}\n`;
 }
 
+/** Every step, numbered. The offer of a rebuild replaces them, so it comes last. */
 export function renderSteps(steps: readonly Step[], style: Style): string {
-  // The offer of a rebuild is the next command, so it comes last.
-  const offer = steps.find(({ choices }) => choices?.[0]?.rebuildsRaft);
-  const choicesText = (choices: readonly Choice[]): string[] =>
-    (offer ? shownStep({ ...offer, choices, host: null }).choices : []).map(
-      ({ text, commands }) => `\n${paragraphs([text], style)}${indented(commands)}`,
-    );
-  const offers = offer?.choices?.filter(({ rebuildsRaft }) => rebuildsRaft) ?? [];
-  const others = offer?.choices?.filter(({ rebuildsRaft }) => !rebuildsRaft) ?? [];
-  const ending = choicesText(offers);
-  const finding = offer && onlyFinding(steps, offer, others);
-  if (finding) return [paragraphs([finding], style), ...choicesText(others), ...ending].join('');
-  const ban = paragraphs([offeredBan(steps) ?? []].flat(), style);
-  const head = steps.length > 1 ? paragraph(`${stepsTitle(steps)}:`, style) : '';
-  const body = steps.map((step) =>
-    renderStep(step === offer ? { ...step, choices: others } : step, steps.length, style),
+  const isOffer = ({ rebuildsRaft }: Choice): boolean => rebuildsRaft === true;
+  const offers = steps.flatMap((step) =>
+    shownStep({ ...step, host: null, choices: step.choices?.filter(isOffer) ?? [] }).choices.map(
+      ({ text, commands }) =>
+        `\n${paragraphs([withPrefix('Instead of these steps,', text)], style)}${indented(commands)}`,
+    ),
   );
-  return [ban, head, ...body, ...ending].join('');
+  const head = steps.length > 1 ? paragraph(`${stepsTitle(steps)}:`, style) : '';
+  const body = steps.map(({ choices = [], ...step }) =>
+    renderStep({ ...step, choices: choices.filter((one) => !isOffer(one)) }, steps.length, style),
+  );
+  return [head, ...body, ...offers].join('');
 }
 
-/** What to show in place of the steps, if they would not lead to a start. */
-function onlyFinding(
-  steps: readonly Step[],
-  offer: Step,
-  others: readonly Choice[],
-): string | null {
-  if (steps.some(({ kind }) => kind === 'volume')) return null;
-  const ban = steps.find(({ raftAction }) => raftAction === 'keep_stopped');
-  if (ban) return (ban === offer ? others : ban.choices)?.length ? null : startBan(ban);
-  const hasOtherWork = steps.some(({ kind, viaPlan }) => kind === 'look' || viaPlan === 'apply');
-  return hasOtherWork ? null : (offer.choices?.[0]?.finding ?? null);
+/** The steps beside the next commands are findings, unless they say how to start the nodes. */
+function renderOperatorSteps({ next = [], operatorSteps = [] }: Diagnosis, style: Style): string {
+  if (next.length === 0 || operatorSteps.some(({ kind, fetch }) => kind === 'start' || fetch))
+    return renderSteps(operatorSteps, style);
+  return operatorSteps
+    .map((step) =>
+      step.raftAction === 'keep_stopped'
+        ? paragraphs([startBan(step)], style)
+        : renderStep({ ...step, after: [] }, 1, style),
+    )
+    .join('');
+}
+
+/** A rebuild makes the staged start unnecessary, so the page leaves its steps out. */
+function stagedStartHints({ start, steps, operatorSteps = [] }: Diagnosis): string[] {
+  const hasStart = (list: readonly Step[]): boolean => list.some(({ kind }) => kind === 'start');
+  return start?.order.kind === 'staged' && hasStart(steps) && !hasStart(operatorSteps)
+    ? ['To start the nodes in stages without a rebuild, diagnose with --steps.']
+    : [];
 }
 
 function renderStep(step: Step, steps: number, style: Style): string {
@@ -179,6 +202,7 @@ export function clusterDocument({
   start,
   consumerGroups = [],
   steps,
+  next,
 }: Diagnosis): object {
   return {
     running,
@@ -198,5 +222,6 @@ export function clusterDocument({
     ...(start && { startOrder: start.order.kind, raftNodes: start.nodes }),
     consumerGroups,
     steps: steps.map(stepDocument),
+    next,
   };
 }

@@ -38,7 +38,7 @@ export const PLAN_STEP_TEXT: Readonly<
     `${lostRecords || !purgedRecords ? 'Otherwise' : 'Planning again with'} --fill-lost inserts empty placeholders${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.${unprovenRemark(step)}`,
   trust: ({ segments }) => `The plan leaves ${segments} unchanged: the metadata may be stale.`,
   add_nodes: ({ nodes }, { unreachable }) =>
-    `${unreachable ? `Restore access to ${nodes}: see the error below` : `Add ${nodes} to the targets or the cluster file`}. A node that was not checked may have the only copy of some records.`,
+    `${unreachable ? `Restore access to ${nodes}: see the error below` : `Add ${nodes} to the targets, as HOST:PATH for another host, or to the cluster file`}. A node that was not checked may have the only copy of some records.`,
 };
 
 export function usesPlan(steps: readonly Step[]): boolean {

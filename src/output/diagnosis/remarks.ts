@@ -128,9 +128,13 @@ function runningRemarks({ running, assumedRunning = [] }: Diagnosis): string[] {
 }
 
 /** The messages of the errors that `nodeRemarks` does not cover. */
-export function readErrors({ errors, start }: Diagnosis): string[] {
+export function readErrors(diagnosis: Diagnosis): string[] {
+  return errorsBesidePage(diagnosis).map(({ message }) => message);
+}
+
+export function errorsBesidePage({ errors, start }: Diagnosis): Diagnosis['errors'] {
   const findings = new Set(start?.findings.map(({ message }) => message));
-  return errors.map(({ message }) => message).filter((message) => !findings.has(message));
+  return errors.filter(({ message }) => !findings.has(message));
 }
 
 const PLAN_CHECKS =
@@ -190,7 +194,7 @@ function uncertaintySentences({ uncertainSegments = [], segments }: Diagnosis): 
   if (healthy.length === 0) return [];
   const names = shortList(healthy, SHOWN_NAMES);
   return [
-    `The Raft state does not prove the metadata of ${names}. The copies agree with each other and need no change. ` +
+    `The Raft state does not prove the metadata of ${names}. No copy needs a change. ` +
       'Once the nodes are running, fetch the metadata with "malachi metadata --url" and diagnose again.',
   ];
 }

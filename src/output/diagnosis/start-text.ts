@@ -1,14 +1,13 @@
 /* Everything that a diagnosis says about starting the nodes. The decision is in policy/start. */
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { RaftAction, Step } from '../../policy/runbook/step.js';
-import { nodesIn, strandedNodes } from '../../policy/start/decide-start.js';
+import { nodesIn, strandedNodes, type StartDecision } from '../../policy/start/decide-start.js';
 import { count, firstOf, sentenceList, shortList } from '../words.js';
 
 const SHOWN = 3;
 const SHOWN_FAULTS = 5;
 const ADOPT = 'MALACHI_ADOPT_ORPHANED_LOG_DIR';
 const SWEEP = 'MALACHI_RETENTION_ORPHAN_SWEEP=report';
-const FORBIDDEN = 'the nodes must not be started';
 const TOGETHER = 'together. Do not wait for one node to become ready before starting the next.';
 
 const namesOf = (names: readonly string[]): string => shortList(names, SHOWN);
@@ -71,15 +70,19 @@ export const RAFT_STEP_TEXT: Readonly<Record<RaftAction, (step: Step) => string>
 };
 
 /** Why no node may start. */
-export function startBan({ withoutRaftMajority, failsBoot, choices, cause }: Step): string {
+export function startBan({ nodes, withoutRaftMajority, failsBoot, choices, cause }: Step): string {
+  const isSingle = nodes.length === 1;
+  const state = isSingle
+    ? 'The node is not known to have'
+    : 'No majority of the nodes is known to have';
   return [
-    `Do not start or restart any node, and do not set ${ADOPT}: the cluster could lose its metadata and then delete every segment.`,
+    `Do not start or restart ${isSingle ? 'the' : 'any'} node, and do not set ${ADOPT}: ${isSingle ? 'it' : 'the cluster'} could lose its metadata and then delete every segment.`,
     ...(cause === 'running' ? ['Do not stop a running node either.'] : []),
     choices?.some(({ rebuildsRaft }) => !rebuildsRaft)
       ? 'A Raft group has conflicting logs.'
       : failsBoot && !withoutRaftMajority
         ? `The Raft groups of ${namesOf(failsBoot)} do not match the log directories.`
-        : `No majority of the nodes is known to have intact and current Raft state${withoutRaftMajority ? ` for ${groupsText(withoutRaftMajority)}` : ''}.`,
+        : `${state} intact and current Raft state${withoutRaftMajority ? ` for ${groupsText(withoutRaftMajority)}` : ''}.`,
     'If a Raft directory is stored elsewhere, mount it or pass it with --ra-dir.',
   ].join(' ');
 }
@@ -91,15 +94,19 @@ function groupsText(groups: readonly string[]): string {
 /** The end of the headline if the Raft state needs attention; `null` if it does not. */
 export function raftVerdict({ start }: Diagnosis): string | null {
   if (!start) return null;
-  if (start.order.kind === 'forbidden') return FORBIDDEN;
+  if (start.order.kind === 'forbidden') return banOf(start);
   if (start.order.kind === 'staged')
     return `${count(start.order.later.length, 'node has', 'nodes have')} no usable Raft state`;
   return start.findings.length > 0 ? 'a Raft directory needs attention' : null;
 }
 
+function banOf({ nodes }: StartDecision): string {
+  return `the ${nodes.length === 1 ? 'node' : 'nodes'} must not be started`;
+}
+
 /** Extends a headline about segments, because a forbidden start matters more than they do. */
 export function startWarning({ start }: Diagnosis): string {
-  return start?.order.kind === 'forbidden' ? `, and ${FORBIDDEN}` : '';
+  return start?.order.kind === 'forbidden' ? `, and ${banOf(start)}` : '';
 }
 
 /** Notes on the Raft state, which apply whether or not the steps include a start. */

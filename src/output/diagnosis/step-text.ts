@@ -9,7 +9,7 @@ import {
   hostOf,
 } from '../../policy/common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
-import { count, offsetsText, sentenceList, firstOf } from '../words.js';
+import { count, offsetsText, sentenceList, firstOf, lowerFirst } from '../words.js';
 import { suspectSentence } from '../../policy/findings/segments.js';
 import { PLAN_STEP_TEXT, CAUSE_TEXT, unprovenRemark } from './plan-steps.js';
 import { RAFT_STEP_TEXT, startText } from './start-text.js';
@@ -285,14 +285,10 @@ export function stepsTitle(steps: readonly Step[]): string {
 }
 
 /** Prepends a phrase. A data loss label stays at the start of the text. */
-function withPrefix(prefix: string, text: string): string {
+export function withPrefix(prefix: string, text: string): string {
   return text.startsWith(DATA_LOSS)
     ? `${DATA_LOSS}${lowerFirst(prefix)} ${text.slice(DATA_LOSS.length)}`
     : `${prefix} ${lowerFirst(text)}`;
-}
-
-function lowerFirst(text: string): string {
-  return text.charAt(0).toLowerCase() + text.slice(1);
 }
 
 /* The text of the steps that fetch or refresh the metadata. */
@@ -306,8 +302,7 @@ const DIAGNOSE_AGAIN =
 const UNREPAIRABLE =
   'No repair can fix this, and diagnose will continue to report it. A node treats a copy that is smaller ' +
   'than the sealed size as corrupt and may delete it, so keep a backup of the copies.';
-const NO_NODE =
-  'If no node is running, read it from the disks with malachi metadata --ra-dir DIR --out FILE.';
+const NO_NODE = 'If the Raft directories are stored elsewhere, pass them with --ra-dir instead.';
 
 function fetchMetadataText(segments: string, nodes: string, { raftState }: Step): string {
   if (raftState === 'saved')

@@ -13,6 +13,7 @@ import {
   ageSentence,
   lossSentences,
 } from '../diagnosis/remarks.js';
+import { nextTexts } from '../diagnosis/next-text.js';
 import { shownStep, stepsTitle } from '../diagnosis/step-text.js';
 import { count, number, firstOf } from '../words.js';
 import { originFacts } from './origin-text.js';
@@ -58,7 +59,8 @@ export function overviewOf(
       .slice(0, COUNTED_LOSSES),
     segmentStates: needStates,
     copyStates,
-    stepsTitle: stepsTitle(steps),
+    next: nextTexts(diagnosis.next ?? []),
+    stepsTitle: reportStepsTitle(diagnosis),
     steps: steps.map(shownStep),
     remarks: [
       ...(takenAt === null ? [] : [ageSentence(takenAt)]),
@@ -73,6 +75,10 @@ export function overviewOf(
       ...(unmapped > 0 ? [unmappedSentence(unmapped)] : []),
     ],
   };
+}
+
+export function reportStepsTitle({ steps, next = [] }: Diagnosis): string {
+  return stepsTitle(steps) + (next.length > 0 ? ', in detail' : '');
 }
 
 function unmappedSentence(copies: number): string {

@@ -4,11 +4,12 @@ import { affectedCopies } from '../diagnosis/copy-table.js';
 import { headlineOf, headlineText } from '../diagnosis/headline.js';
 import { NEED_TEXT } from '../diagnosis/needs.js';
 import { readErrors, remarksOf, ageSentence, lossSentences } from '../diagnosis/remarks.js';
-import { shownStep, stepsTitle, withPrerequisites } from '../diagnosis/step-text.js';
+import { shownStep, withPrerequisites } from '../diagnosis/step-text.js';
 import { safeText } from '../../basics/safe-text.js';
 import { count } from '../words.js';
 import { originFacts } from './origin-text.js';
-import { workingDirectoryNotes } from './overview.js';
+import { nextTexts } from '../diagnosis/next-text.js';
+import { reportStepsTitle, workingDirectoryNotes } from './overview.js';
 
 /** Maximum number of copies in the table. The rest are summarized as a count. */
 const SHOWN_COPIES = 50;
@@ -41,7 +42,11 @@ export function renderReportMarkdown({ diagnosis, origin }: Report, now: number)
       ...remarksOf(diagnosis),
       ...workingDirectoryNotes(diagnosis, origin),
     ].map(escapeMarkdown),
-    ...(steps.length > 0 ? [`${stepsTitle(steps)}:`] : []),
+    ...nextTexts(diagnosis.next ?? []).flatMap(({ text, command }) => [
+      escapeMarkdown(text),
+      fencedCodeBlock(command),
+    ]),
+    ...(steps.length > 0 ? [`${reportStepsTitle(diagnosis)}:`] : []),
     ...steps.map((step) => {
       const view = shownStep(step);
       const text = `${step.number}. ${escapeMarkdown(withPrerequisites(step, view.text))}`;

@@ -1,7 +1,6 @@
 /* Shows the plans that would keep dropped records, and the options that had no effect. */
-import { count, offsetRangesText, sentenceList } from '../../basics/counting.js';
 import { safeText } from '../../basics/safe-text.js';
-import { countOffsets } from '../../policy/common/offset-ranges.js';
+import { keepingReason } from '../../policy/next/after-apply.js';
 import type { ClusterPlan, SegmentOption } from '../../policy/plan/plan.js';
 import { asGiven } from '../../policy/plan/segment-options.js';
 import { indented, paragraphs } from '../prose.js';
@@ -9,15 +8,15 @@ import type { Style } from '../style.js';
 
 /** Lists every alternative, because each is the only way to keep its records. */
 export function renderAdvice(plan: ClusterPlan, style: Style): string {
-  const { alternatives = [], ineffectiveOptions = [] } = plan;
-  const others = alternatives.map(({ segment, nodes, offsets, needsPlaceholders, command }) => {
-    const records = `${count(countOffsets(offsets), 'record')} of ${segment} on ${sentenceList(nodes)} (${offsetRangesText(offsets)})`;
-    const cost = needsPlaceholders ? ', with placeholders for the missing records' : '';
-    const text = `To keep ${records}${cost}, write this plan instead:`;
-    return paragraphs([text], style) + indented([safeText(command)]);
-  });
-  const unused = ineffectiveOptions.map((option) => ineffectiveText(option, plan));
-  return others.join('') + paragraphs(unused, style);
+  const { alternatives = [] } = plan;
+  const others = alternatives.map(
+    (choice) => paragraphs([keepingReason(choice)], style) + indented([safeText(choice.command)]),
+  );
+  return others.join('') + paragraphs(ineffectiveSentences(plan), style);
+}
+
+export function ineffectiveSentences(plan: ClusterPlan): string[] {
+  return (plan.ineffectiveOptions ?? []).map((option) => ineffectiveText(option, plan));
 }
 
 const NOT_NEEDED: Readonly<Record<SegmentOption['flag'], string>> = {

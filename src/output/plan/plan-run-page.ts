@@ -10,7 +10,7 @@ import {
   rebuiltNodes,
 } from '../../policy/plan/copy-files.js';
 import { discardedFileOf, type ClusterPlan, type NodeRun } from '../../policy/plan/plan.js';
-import { confirmations } from '../../operations/plan/plan-commands.js';
+import { endingWithNext } from '../diagnosis/next-text.js';
 import type { PlanRun } from '../../operations/apply/run-plan.js';
 import { nodesIn } from '../../policy/start/decide-start.js';
 import { raftWarnings } from './raft-review.js';
@@ -65,20 +65,27 @@ export function changesText({ raftGroups }: ClusterPlan, changes: number): strin
 export function renderPlanRun(run: PlanRun, view: PlanRunView): string {
   if (view.goal === 'undo' && sumOf(run.plan.nodes, countChanges) === 0)
     return paragraphs([NOTHING_TO_UNDO], view.style);
+  // A diagnosis ends with the next commands itself, and a prompt takes their place.
+  const next = run.diagnosis || view.willPrompt ? [] : run.next;
+  return endingWithNext(renderOutcome(run, view), next, view.style);
+}
+
+function renderOutcome(run: PlanRun, view: PlanRunView): string {
   if (run.applied)
     return view.goal === 'apply' ? renderApplied(run, view) : renderUndone(run, view);
   if (view.applied)
-    return paragraphs([`Nothing was changed. ${refusalAdvice(run, view)}`], view.style);
+    return paragraphs([['Nothing was changed.', ...undoAdvice(run, view)].join(' ')], view.style);
   return dryRunBanner(view) + renderDryRun(run, view);
 }
 
-function refusalAdvice({ errors }: PlanRun, { goal }: PlanRunView): string {
-  if (errors.every(({ code }) => code === 'EWANTSYES')) return 'A volume needs confirmation.';
-  if (!errors.some(({ code }) => code === 'EOUTDATED'))
-    return 'Fix the errors below, then run the same command again.';
-  return goal === 'apply'
-    ? 'The cluster no longer matches the plan. Create a new plan with malachi diagnose --plan-out.'
-    : 'The cluster has changed since the plan was applied, so an undo could lose records. Undo any later plan first. To restore the copies that have not changed, run malachi restore with the quarantine on each host.';
+/** After `apply`, the next command has the advice. */
+function undoAdvice({ errors }: PlanRun, { goal }: PlanRunView): string[] {
+  if (goal === 'apply') return [];
+  return errors.some(({ code }) => code === 'EOUTDATED')
+    ? [
+        'The cluster has changed since the plan was applied, so an undo could lose records. Undo any later plan first. To restore the copies that have not changed, run malachi restore with the quarantine on each host.',
+      ]
+    : ['Fix the errors below, then run the same command again.'];
 }
 
 function renderDryRun(run: PlanRun, view: PlanRunView): string {
@@ -86,16 +93,16 @@ function renderDryRun(run: PlanRun, view: PlanRunView): string {
   const { goal, call, style, willPrompt } = view;
   const [pending, total] = [countPending(run), sumOf(plan.nodes, countChanges)];
   const body = goal === 'apply' ? renderReview(plan, view) : nodeTable(run, 'TO RESTORE', view);
-  if (errors.length > 0) return joinSections([body, paragraphs([refusalAdvice(run, view)], style)]);
+  if (errors.length > 0) return joinSections([body, paragraphs(undoAdvice(run, view), style)]);
   const progress =
     goal === 'undo'
       ? `Undoing plan ${plan.id} restores ${changesText(plan, pending)}.`
       : `Already applied to ${number(total - pending)} of ${changesText(plan, total)}.`;
-  const line = applyCommandLine(call, goal === 'apply' ? confirmations(plan) : []);
+  const line = goal === 'undo' && pending > 0 && !willPrompt ? applyCommandLine(call) : null;
   return (
     body +
     (goal === 'undo' || pending < total ? paragraph(progress, style) : '') +
-    suggestCommand('To apply', pending > 0 && !willPrompt ? line : null, style)
+    suggestCommand('To apply', line, style)
   );
 }
 
@@ -141,6 +148,7 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
   });
   const undoable = undoableRun(run, view);
   const isComplete = !nodes.some(hasFailed);
+  const precautions = [...refilledWarnings(run), ...salvageStartAdvice(plan)];
   const sources = sourceSentences({ ...plan, notReconstructed: [] });
   return joinSections([
     paragraphs([outcome], style) +
@@ -152,15 +160,14 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
           ...raftWarnings(plan),
           ...renameSentences(plan),
           ...unprovenSentences(plan),
-          ...unresolvedSentences(plan),
+          ...(diagnosis ? [] : unresolvedSentences(plan)),
           ...(backups.length > MAX_BACKUP_PATHS ? [BACKUPS] : backups),
         ],
         style,
       ) +
       (undoable ? undoText(undoable, isRepeat ? 'the plan' : undefined) : ''),
     diagnosis
-      ? renderDiagnosis(diagnosis, { ...view, isFresh: true }, style) +
-        paragraphs([...refilledWarnings(run), ...salvageStartAdvice(plan)], style)
+      ? renderDiagnosis(diagnosis, { ...view, isFresh: true, precautions }, style)
       : paragraphs(isComplete ? [NOT_VERIFIED] : [], style),
   ]);
 }
@@ -232,7 +239,7 @@ export function planDocument(plan: ClusterPlan, path: string): object {
 }
 
 export function planRunDocument(run: PlanRun, identity: RunIdentity, path: string): object {
-  const { applied, plan, nodes, diagnosis, errors } = run;
+  const { applied, plan, nodes, diagnosis, errors, next } = run;
   return {
     schema: schemaOf('apply'),
     goal: identity.goal,
@@ -241,6 +248,7 @@ export function planRunDocument(run: PlanRun, identity: RunIdentity, path: strin
     nodes,
     diagnosis: diagnosis && diagnosisDocument(diagnosis),
     errors,
+    next,
     run: undoableRun(run, identity),
   };
 }

@@ -139,6 +139,8 @@ function callArgv(call: CommandCall): string[] {
 /** The default port of a node's dashboard. */
 const DASHBOARD_PORT = 4041;
 
+const UNKNOWN_HOST = 'NODE';
+
 /** The default output file for metadata. */
 const METADATA_FILE = 'metadata.json';
 
@@ -155,7 +157,7 @@ export function metadataCall(
   const [first = METADATA_FILE, ...others] = files;
   // A pipe cannot be overwritten.
   const out = others.length > 0 || isPipePath(first) ? METADATA_FILE : first;
-  const host = nodes.map(hostOf).find((name) => name !== null) ?? 'NODE';
+  const host = nodes.map(hostOf).find((name) => name !== null) ?? UNKNOWN_HOST;
   const url = `http://${host}:${DASHBOARD_PORT}`;
   return {
     name: 'metadata',
@@ -164,6 +166,11 @@ export function metadataCall(
       { flag: '--out', value: out },
     ],
   };
+}
+
+/** Whether the operator must fill in the host of a `metadataCall`. */
+export function isPlaceholder(call: CommandCall): boolean {
+  return valuesOf(call, '--url').some((url) => url.includes(`//${UNKNOWN_HOST}:`));
 }
 
 /** The part of a node name after `@`, if it is a valid host name. */

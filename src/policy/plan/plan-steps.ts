@@ -13,7 +13,8 @@ import {
   type GivenOption,
 } from '../common/command-call.js';
 import { TRUST_CONDITION } from '../runbook/guard-steps.js';
-import { DATA_LOSS, StepList, type Step, type StepKind } from '../runbook/step.js';
+import type { Remedy } from '../common/remedy.js';
+import { DATA_LOSS, StepList, isLossy, type Step, type StepKind } from '../runbook/step.js';
 import { historyOptions } from './actions.js';
 import type { UnresolvedSegment } from './plan.js';
 
@@ -22,6 +23,8 @@ export interface PlanCommands {
   readonly planOptions: readonly GivenOption[];
   /** The `diagnose` command that writes the plan, with more options. */
   readonly diagnose: (options: readonly GivenOption[]) => CommandCall;
+  /** The same command without a plan. */
+  readonly check: CommandCall;
   /** The commands that review and apply the plan. */
   readonly apply: readonly CommandCall[];
 }
@@ -39,6 +42,8 @@ export interface PlanOutcome {
 const CHANGES: readonly StepKind[] = ['repair', 'decide', 'settle', 'fill'];
 const TRANSFERS: readonly StepKind[] = ['salvage', 'copy', 'unpack', 'heal'];
 const CLOSING: readonly StepKind[] = ['diagnose', 'start', 'seal', 'check'];
+
+export const isChangeStep = ({ kind }: Step): boolean => CHANGES.includes(kind);
 
 /** Whether the operator must first do something that changes the files or their location. */
 export function preventsPlanning({ kind, layout, unreachable }: Step): boolean {
@@ -95,13 +100,13 @@ export function stepsWithPlan(
   const decisions = outcome ? decisionSteps(outcome, commands) : [];
   const isPending = outcome
     ? outcome.changedNodes.length > 0 || decisions.some(({ choices }) => choices?.length)
-    : steps.some(({ kind }) => CHANGES.includes(kind));
+    : steps.some(isChangeStep);
   // The quarantine backs up whatever a plan changes.
   const replaced = [...CHANGES, ...TRANSFERS, ...CLOSING, ...(isPending ? ['keep'] : [])];
   const list = new StepList();
   const add = ({ kind, ...step }: Draft): void => list.add(kind, step);
   for (const step of steps.filter(({ kind, raftAction }) => raftAction ?? !replaced.includes(kind)))
-    add(outcome ? withPlanChoices(draftOf(step), commands) : draftOf(step));
+    add(withPlanChoices(draftOf(step), commands));
   const closing = steps.filter(({ kind }) => CLOSING.includes(kind)).map(draftOf);
   const again = closing.find(({ kind }) => kind === 'diagnose');
   for (const step of decisions) add({ ...step, after: [] });
@@ -118,6 +123,13 @@ export function stepsWithPlan(
 }
 
 type Draft = Partial<Step> & Pick<Step, 'kind'>;
+
+/** Numbers some of the steps again. */
+export function renumbered(steps: readonly Step[]): Step[] {
+  const list = new StepList();
+  for (const { kind, ...step } of steps.map(draftOf)) list.add(kind, step);
+  return list.all;
+}
 
 /** Drops the numbering, which the new list assigns again. */
 function draftOf(step: Step): Draft {
@@ -148,40 +160,81 @@ function withPlanChoices(step: Draft, { planOptions }: PlanCommands): Draft {
   return { ...step, ...(choices && { choices }) };
 }
 
-function decisionSteps({ openSteps, doubted }: PlanOutcome, { diagnose }: PlanCommands): Draft[] {
-  const choice = (when: string, options: readonly GivenOption[]) => ({
-    when,
-    host: null,
-    commands: [diagnose(options)],
-  });
-  const conflicts = openSteps
-    .filter(({ kind }) => kind === 'decide')
-    .map((step): Draft => {
-      const choices = historyOptions(step).map(({ node, nodes, when, needsPlaceholders }) => ({
-        nodes,
-        ...choice(when, [
-          ...(node === null
-            ? optionsOf('--discard-unproven', step.segments)
-            : optionsOf('--prefer', [`${step.segments.join()}=${node}`])),
-          ...optionsOf('--fill-lost', needsPlaceholders ? step.segments : []),
-        ]),
-      }));
-      return { ...draftOf(step), choices, ...(choices.length > 0 && { viaPlan: 'prefer' }) };
-    });
-  const losses = openSteps
-    .filter(({ kind }) => kind === 'fill')
-    .map((step): Draft => {
-      const when = step.lostRecords
-        ? `${DATA_LOSS}to accept the loss of ${count(step.lostRecords, 'record')}`
-        : 'To insert the placeholders';
-      const choices = [choice(when, optionsOf('--fill-lost', step.segments))];
-      return { ...draftOf(step), viaPlan: 'fill', commands: [], choices };
-    });
-  const trust: Draft = {
-    kind: 'repair',
-    viaPlan: 'trust',
-    segments: doubted,
-    choices: [choice(TRUST_CONDITION, optionsOf('--trust-metadata', doubted))],
+/** One answer to a decision, as options of the next plan. */
+export interface DecisionChoice extends Pick<Remedy, 'options' | 'dataLoss'> {
+  readonly when: string;
+  /** What the answer does to the segments, as a clause in the imperative. */
+  readonly effect: string;
+  /** For divergent replicas: the nodes whose records it keeps. */
+  readonly nodes?: readonly string[];
+}
+
+export interface Decision {
+  readonly step: Draft & Pick<Step, 'segments'>;
+  readonly choices: readonly DecisionChoice[];
+}
+
+function decisionSteps(outcome: PlanOutcome, { diagnose }: PlanCommands): Draft[] {
+  return openDecisions(outcome).map(({ step, choices }) => ({
+    ...step,
+    choices: choices.map(({ nodes, when, options }) => ({
+      ...(nodes && { nodes }),
+      when,
+      host: null,
+      commands: [diagnose(options)],
+    })),
+  }));
+}
+
+export function openDecisions({
+  openSteps,
+  doubted,
+}: Pick<PlanOutcome, 'openSteps' | 'doubted'>): Decision[] {
+  const trust: DecisionChoice = {
+    when: TRUST_CONDITION,
+    effect: 'trust the metadata, but only if refreshed metadata gives the same result',
+    options: optionsOf('--trust-metadata', doubted),
+    dataLoss: true,
   };
-  return [...conflicts, ...losses, ...(doubted.length > 0 ? [trust] : [])];
+  const doubt = { kind: 'repair', viaPlan: 'trust', segments: doubted } as const;
+  return [
+    ...openSteps.filter(({ kind }) => kind === 'decide').map(conflictDecision),
+    ...openSteps.filter(({ kind }) => kind === 'fill').map(lossDecision),
+    ...(doubted.length > 0 ? [{ step: doubt, choices: [trust] }] : []),
+  ];
+}
+
+function conflictDecision(step: Step): Decision {
+  const { segments } = step;
+  const choices = historyOptions(step).map(({ node, nodes, when, needsPlaceholders }) => ({
+    nodes,
+    when,
+    effect: when.replace(DATA_LOSS, '').replace(/^to /i, ''),
+    dataLoss: isLossy({ when }),
+    options: [
+      ...(node === null
+        ? optionsOf('--discard-unproven', segments)
+        : optionsOf('--prefer', [`${segments.join()}=${node}`])),
+      ...optionsOf('--fill-lost', needsPlaceholders ? segments : []),
+    ],
+  }));
+  const draft = { ...draftOf(step), segments };
+  return { step: choices.length > 0 ? { ...draft, viaPlan: 'prefer' } : draft, choices };
+}
+
+function lossDecision(step: Step): Decision {
+  const { segments, lostRecords, purgedRecords } = step;
+  const dataLoss = Boolean(lostRecords) || !purgedRecords;
+  const records = lostRecords ? count(lostRecords, 'record') : 'the unrecoverable records';
+  const choice = {
+    when: lostRecords
+      ? `${DATA_LOSS}to accept the loss of ${records}`
+      : 'To insert the placeholders',
+    effect: dataLoss
+      ? `accept the loss of ${records} and insert empty placeholders`
+      : 'replace the corrupt, purged records with placeholders',
+    options: optionsOf('--fill-lost', segments),
+    dataLoss,
+  };
+  return { step: { ...draftOf(step), segments, viaPlan: 'fill', commands: [] }, choices: [choice] };
 }

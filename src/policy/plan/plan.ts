@@ -3,6 +3,7 @@
  * contains no records, and no command that is run. Files are divided into blocks, so that a host receives only
  * the blocks that its copy lacks, or refer to a byte range on another node.
  */
+import type { Remedy } from '../common/remedy.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
 import type { SegmentUnproven } from '../model/unproven.js';
@@ -308,6 +309,8 @@ export interface KeepingChoice extends NodeOffsets {
 export interface PlanAdvice {
   /** `command` is the shell command that writes the other plan. It is printed, never run. */
   readonly alternatives?: readonly (KeepingChoice & { readonly command: string })[] | undefined;
+  /** Alternatives for the next plan, which resolve the segments in `unresolved`. */
+  readonly decisions?: readonly Remedy[] | undefined;
   /** The plan would be the same without these options. */
   readonly ineffectiveOptions?: readonly SegmentOption[] | undefined;
 }

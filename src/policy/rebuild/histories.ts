@@ -1,7 +1,5 @@
 /* Separates the members of a Raft group into unrelated histories, and selects the one to keep. */
-import { count, sentenceList } from '../../basics/counting.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
-import { rfc3339 } from '../../basics/timestamp.js';
 import {
   haveSameEntries,
   overlaps,
@@ -9,6 +7,7 @@ import {
 } from '../../control-plane/raft/surviving-log.js';
 import { RefusedError } from '../../errors.js';
 import { showsSharding } from '../../format/raft/groups.js';
+import type { Remedy } from '../common/remedy.js';
 
 export interface SurvivingSnapshot {
   readonly index: number;
@@ -46,19 +45,43 @@ export function floorOf(snapshot: SurvivingSnapshot | null): number {
   return snapshot ? snapshot.index : 0;
 }
 
-/** Ends a refusal that a salvage may resolve. */
-export const OR_SALVAGE =
-  '. DATA LOSS: otherwise plan with --salvage-raft, which infers the missing metadata from the segments';
+export const SALVAGE: Remedy = {
+  options: [{ flag: '--salvage-raft' }],
+  dataLoss: true,
+  reason:
+    'Plan a salvage. It infers the missing metadata from the segments, and its review shows what is at stake.',
+};
 
 /** A salvage refuses sharded clusters, and cannot renumber a log with a snapshot or a membership change. */
-export function salvageAdvice(cluster: readonly string[], members: History = []): string {
+export function salvageIfPossible(cluster: readonly string[], members: History = []): WaysOn {
   const isFixed = ({ snapshot, log }: Survivor): boolean =>
     snapshot !== null || log.runs.some(({ change }) => change);
-  return cluster.some((group) => showsSharding(group)) || members.some(isFixed) ? '' : OR_SALVAGE;
+  const isRefused = cluster.some((group) => showsSharding(group)) || members.some(isFixed);
+  return { remedies: isRefused ? [] : [SALVAGE] };
 }
 
-export function refuseRebuild(reason: string): RefusedError {
-  return new RefusedError('ERAFT', `refused to rebuild the Raft state: ${reason}`);
+/** How to get past a refusal. */
+export interface WaysOn {
+  /** Best first. */
+  readonly remedies?: readonly Remedy[];
+  /** The members whose volumes were not given. */
+  readonly absent?: readonly string[];
+  /** For each group that needs a choice, its histories. */
+  readonly undecided?: readonly (readonly History[])[];
+}
+
+export class RebuildRefusal extends RefusedError {
+  constructor(
+    message: string,
+    readonly waysOn: WaysOn,
+  ) {
+    super('ERAFT', message);
+  }
+}
+
+export function refuseRebuild(reason: string, waysOn: WaysOn = {}): RefusedError {
+  const advice = waysOn.remedies?.includes(SALVAGE) ? '. Otherwise plan with --salvage-raft' : '';
+  return new RebuildRefusal(`refused to rebuild the Raft state: ${reason}${advice}`, waysOn);
 }
 
 /** Equal terms prove nothing: `ra` appends to an unrelated log whose terms happen to match. */
@@ -120,12 +143,12 @@ export function isNamedBy(choice: string, { node, uid }: Survivor): boolean {
  * A history without commands is never worth keeping beside another. Neither `names.dets`, length nor
  * age can decide between the others.
  *
- * @returns the history, or the question for the operator.
+ * @returns `null` if the operator must choose.
  */
 export function chooseHistory(
   histories: readonly History[],
   choices: readonly string[],
-): History | string {
+): History | null {
   const used = histories.filter(hasCommands);
   if (used.length === 0) {
     const weight = (history: History): number =>
@@ -139,15 +162,11 @@ export function chooseHistory(
     historiesNamed(choices.filter((text) => text.includes('/'))),
     historiesNamed(choices),
   ].find(({ length }) => length === 1);
-  if (selection) return itemAt(selection, 0);
-  const { group } = itemAt(itemAt(used, 0), 0);
-  return `group ${group} has ${used.length} unrelated histories: ${used.map(describeHistory).join('; or ')}`;
+  return selection ? itemAt(selection, 0) : null;
 }
 
-function describeHistory(history: History): string {
+/** The value of `--raft-history` that selects a history. */
+export function nameOf(history: History): string {
   const { node, uid } = itemAt(history, 0);
-  const times = history.flatMap(({ log }) => log.startedAt ?? []).sort((a, b) => Number(a - b));
-  const since = times[0] === undefined ? '' : ` since ${rfc3339(times[0]) ?? times[0]}`;
-  const snapshot = history.some((one) => one.snapshot) ? 'a snapshot and ' : '';
-  return `--raft-history ${node}/${uid} (${snapshot}${count(countCommands(history), 'command')}${since}, on ${sentenceList(nodesOf(history))})`;
+  return `${node}/${uid}`;
 }

@@ -1,11 +1,12 @@
 /* Merges every Raft group of a cluster, and describes the result without any of its entries. */
 import { sentenceList } from '../../basics/counting.js';
-import { groupBy } from '../../basics/lists.js';
+import { groupBy, itemAt } from '../../basics/lists.js';
 import { InvalidInputError } from '../../errors.js';
 import { hasCompleteLog } from '../common/log-end.js';
 import type { PlannedGroup } from '../plan/plan.js';
 import {
-  OR_SALVAGE,
+  SALVAGE,
+  nameOf,
   chooseHistory,
   countCommands,
   hasCommands,
@@ -46,7 +47,8 @@ export function mergeCluster(request: MergeRequest): RebuiltGroup[] {
   const candidates = chooseHistories(request);
   if (candidates.length === 0)
     throw refuseRebuild(
-      `no node has a Raft member. Check the mounts, or restore the Raft directories from a backup${OR_SALVAGE}`,
+      'no node has a Raft member. Check the mounts, or restore the Raft directories from a backup',
+      { remedies: [SALVAGE] },
     );
   const voters = usualVoters(request.members);
   const names = candidates.map(({ group }) => group);
@@ -71,14 +73,18 @@ export function chooseHistories({ choices, ...request }: MergeRequest): ChosenGr
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([group, own]) => ({ group, histories: historiesOf(own) }))
     .map((group) => ({ ...group, chosen: chooseHistory(group.histories, choices) }));
-  const questions = groups.flatMap(({ chosen }) => (typeof chosen === 'string' ? chosen : []));
-  if (questions.length > 0)
-    throw refuseRebuild(
-      `${questions.join('. Also, ')}. Add the option for the history to keep. The others are discarded`,
-    );
-  return groups.flatMap(({ chosen, ...group }) =>
-    typeof chosen === 'string' ? [] : { ...group, chosen },
+  const undecided = groups.flatMap(({ chosen, histories }) =>
+    chosen ? [] : [histories.filter(hasCommands)],
   );
+  if (undecided.length > 0)
+    throw refuseRebuild(undecided.map(question).join('. Also, '), { undecided });
+  return groups.flatMap(({ chosen, ...group }) => (chosen ? { ...group, chosen } : []));
+}
+
+function question(histories: readonly History[]): string {
+  const { group } = itemAt(itemAt(histories, 0), 0);
+  const options = histories.map((history) => `--raft-history ${nameOf(history)}`).join(' or ');
+  return `group ${group} has ${histories.length} unrelated histories. Keep one with ${options}`;
 }
 
 /** @throws RefusedError `ERAFT` */
@@ -92,6 +98,7 @@ export function requireAllVolumes(
   if (absent.length > 0)
     throw refuseRebuild(
       `the volume of ${sentenceList(absent)} was not given, and may have newer entries. Add the volume, even if it is empty. If its disk is permanently lost, add --without NODE`,
+      { absent },
     );
 }
 
@@ -134,9 +141,16 @@ export function hasKnownEnd(
 
 function unknownEnd({ group, members }: MergedGroup): Error {
   const nodes = nodesOf(members);
+  const node = itemAt(nodes, 0);
+  const accepting = {
+    options: [{ flag: '--raft-history', value: node }],
+    dataLoss: true,
+    reason: `Accept the log of ${node} as it is, although its newest entries may be lost.`,
+  };
   return refuseRebuild(
     `group ${group} may have lost its newest entries: the end of the log or meta.dets is damaged on ${sentenceList(nodes)}, and no other member survives. ` +
-      `Find another Raft directory, or accept the log as it is with --raft-history ${nodes[0]}${OR_SALVAGE}`,
+      `Find another Raft directory, or accept the log as it is with --raft-history ${node}`,
+    { remedies: [SALVAGE, accepting] },
   );
 }
 

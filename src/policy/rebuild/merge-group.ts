@@ -6,7 +6,7 @@ import {
   hasCommands,
   refuseRebuild,
   relationOf,
-  salvageAdvice,
+  salvageIfPossible,
   type History,
   type Survivor,
   type SurvivingSnapshot,
@@ -71,7 +71,7 @@ export function mergeGroup(
 ): MergedGroup {
   const { group } = itemAt(members, 0);
   const refuse = (reason: string) =>
-    refuseRebuild(`in group ${group}, ${reason}. ${RESTORE}${salvageAdvice(groups, members)}`);
+    refuseRebuild(`in group ${group}, ${reason}. ${RESTORE}`, salvageIfPossible(groups, members));
   const [snapshot = null] = members
     .flatMap((one) => one.snapshot ?? [])
     .sort((a, b) => b.index - a.index);

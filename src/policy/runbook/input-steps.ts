@@ -20,6 +20,7 @@ import { byHost, backupLocationOn, withExplicitNodes, type StepInputs } from './
 import { copiesWhere, type Choice, type Step, type StepList } from './step.js';
 import { hasLogFile } from '../assess/copy-state.js';
 import { nodesIn } from '../start/decide-start.js';
+import { likelyRoot } from '../naming/other-volumes.js';
 import { backupCommands } from './backup-steps.js';
 
 /* Steps that collect missing inputs: the metadata and the inventories of other hosts. */
@@ -135,7 +136,7 @@ export function addAbsentNodeSteps(
   if (inputs.usesRaftState && inputs.absent.length > 0 && !steps.has('metadata', 'retake'))
     steps.add('metadata', { commands: fetchMetadataCommands(inputs) });
   for (const node of inputs.absent) {
-    const roots = new Map([[node, likelyRoot(node, inputs)]]);
+    const roots = new Map([[node, guessedRoot(node, inputs)]]);
     const names = byNode.get(node)?.map(({ segment }) => segment) ?? [];
     steps.add('look', {
       ...inventoryStep(roots, inventoryFile(node, inputs), inputs),
@@ -217,25 +218,10 @@ function inventoryFile(node: string, { outside }: StepInputs): string {
   return join(outside, `${safeNodeName(node)}.json`);
 }
 
-/** Guesses a node's log directory by substituting its name into the path of a known node. */
-function likelyRoot(node: string, { nodes }: StepInputs): string {
-  for (const [model, { root }] of nodes) {
-    const ownNames = directoryNames(node);
-    const names = new Map(directoryNames(model).map((name, at) => [name, ownNames[at]]));
-    if (root !== null)
-      return root
-        .split('/')
-        .map((name) => names.get(name) ?? name)
-        .join('/');
-  }
+function guessedRoot(node: string, { nodes }: StepInputs): string {
+  for (const [model, { root }] of nodes)
+    if (root !== null) return likelyRoot(node, { node: model, root });
   return UNKNOWN_ROOT;
-}
-
-/** The names that a node's directory may have. Kubernetes names a claim `data-<pod>`. */
-function directoryNames(node: string): string[] {
-  const [name = node, host = node] = node.split('@');
-  const [shortHost = host] = host.split('.');
-  return [name, shortHost, `data-${shortHost}`, host, node];
 }
 
 /** Builds the next `diagnose` command, including the inputs collected by earlier steps. */
@@ -275,7 +261,7 @@ export function diagnoseStep(
   };
   const choices = absentNodes.map((node) => {
     return {
-      when: `Instead, if the disk of ${node} is permanently lost`,
+      when: `Only if the disk of ${node} is permanently lost, go on without it`,
       host: null,
       commands: commandsWithout([node]),
     };

@@ -24,9 +24,6 @@ const REASONS: Readonly<Record<SalvageReason, string>> = {
   unlisted: 'the Raft state does not list every segment',
 };
 
-const IF_REFUSED =
-  '. If it is refused, use --salvage-raft instead, which gives the same plan when nothing needs inferring';
-
 /** Each offer is a choice of the first step that it replaces. */
 export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[] {
   const first = steps.find(concernsRaft) ?? steps.find(asksForMetadata);
@@ -48,8 +45,8 @@ export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[]
     const options = [...optionsOf('--rename-node', renames), ...(salvages ? [SALVAGE] : [])];
     const names = renames.length > 1 ? 'names' : 'name';
     const when = salvages
-      ? `${DATA_LOSS}to keep the new node ${names} instead, plan a salvage that also renames`
-      : `To keep the new node ${names} instead of following these steps, plan a renaming`;
+      ? `${DATA_LOSS}to keep the new node ${names}, plan a salvage that also renames`
+      : `To keep the new node ${names}, plan a renaming`;
     choices.push({ ...planChoice(options, inputs), when });
   }
   return steps.map((step) =>
@@ -120,22 +117,18 @@ function textOf(
 ): Pick<Choice, 'when' | 'finding'> {
   const isForbidden = inputs.start.order.kind === 'forbidden' && !first.layout;
   const finding = isForbidden || first.layout ? null : findingOf(offer, inputs);
-  const lead = isForbidden || finding ? 'otherwise' : 'instead of these steps,';
-  if (offer.kind === 'salvage')
-    return {
-      when:
-        `${DATA_LOSS}${lead} plan a salvage, because ${REASONS[offer.reason]}. ` +
-        'It infers the missing metadata from the segments, and its review shows what is at stake',
-      ...(finding && { finding }),
-    };
-  const when = isForbidden
-    ? 'Otherwise plan a rebuild from the surviving Raft state. Its review shows any risk, and applying it backs up the old state'
-    : strandedNodes(inputs.start).length > 0
-      ? 'Recommended instead of these steps: plan a rebuild of the Raft state, which brings back every node'
-      : finding
-        ? 'Plan a rebuild of the Raft state, which commits the newest entries on every node'
-        : 'Instead of all these steps, you can plan a rebuild of the Raft state. The nodes then start together, without special settings';
-  return { when: when + (offer.mayNeedSalvage ? IF_REFUSED : ''), ...(finding && { finding }) };
+  const when =
+    offer.kind === 'salvage'
+      ? `${DATA_LOSS}plan a salvage, because ${REASONS[offer.reason]}. ` +
+        'It infers the missing metadata from the segments, and its review shows what is at stake'
+      : isForbidden
+        ? 'Plan a rebuild from the surviving Raft state. Its review shows any risk, and applying it backs up the old state'
+        : strandedNodes(inputs.start).length > 0
+          ? 'Plan a rebuild of the Raft state, which brings back every node'
+          : finding
+            ? 'Plan a rebuild of the Raft state, which commits the newest entries on every node'
+            : 'Plan a rebuild of the Raft state. The nodes then start together, without special settings';
+  return { when, ...(finding && { finding }) };
 }
 
 /** Why the usual steps, which fetch the metadata from a running node, are not the way on. */

@@ -82,6 +82,16 @@ export interface Choice extends Pick<Step, 'host' | 'commands'> {
   readonly finding?: string;
 }
 
+export function isLossy({ when }: Pick<Choice, 'when'>): boolean {
+  return when.startsWith(DATA_LOSS);
+}
+
+/** The condition of a choice as a sentence, without the label for data loss. */
+export function sentenceOf({ when }: Pick<Choice, 'when'>): string {
+  const text = when.replace(DATA_LOSS, '');
+  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+}
+
 /** The reason for a step, for kinds that have several. */
 export type StepCause = 'outdated' | 'unowned' | 'not_known' | 'running';
 

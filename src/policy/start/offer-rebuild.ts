@@ -17,8 +17,7 @@ export type SalvageReason =
 
 export type RebuildOffer =
   | { readonly kind: 'none' }
-  /** `mayNeedSalvage`: the logs may turn out not to merge, and a salvage would then be possible. */
-  | { readonly kind: 'rebuild'; readonly mayNeedSalvage: boolean }
+  | { readonly kind: 'rebuild' }
   | { readonly kind: 'salvage'; readonly reason: SalvageReason };
 
 /** What the volumes have of the Raft state. */
@@ -81,8 +80,7 @@ export function decideRebuild(facts: OfferFacts): RebuildOffer {
   // Such a log is kept as it is, which also works for a sharded cluster.
   if (groups.some(({ outlook }) => outlook === 'open'))
     return { kind: 'salvage', reason: 'unknown_end' };
-  const mayNeedSalvage = canInfer && groups.some(({ outlook }) => outlook === 'unknown');
-  return { kind: 'rebuild', mayNeedSalvage };
+  return { kind: 'rebuild' };
 }
 
 /** The pairs of node names, if volumes were also started under exactly one other name each. */

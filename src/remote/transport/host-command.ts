@@ -18,6 +18,8 @@ export interface HostCommand {
   readonly plainArgv: readonly string[] | null;
   /** Turns `malachi ARGS` into the command that the operator types to run it on the host. */
   readonly commandLine: (words: readonly string[]) => string[];
+  /** The same for any other program. */
+  readonly programLine: (words: readonly string[]) => string[];
 }
 
 /**
@@ -44,20 +46,22 @@ export function hostCommand(access: HostAccess, defaults: RemoteDefaults = {}): 
       argv: [...prefix, 'agent'],
       plainArgv: null,
       commandLine: ([, ...args]) => [...prefix, ...(usesShell ? args.map(posixWord) : args)],
+      programLine: (words) => [...access.exec, ...(usesShell ? words.map(posixWord) : words)],
     };
   }
   if (/(^|@|\/\/)-/.test(access.ssh)) throw optionLikeError(access.ssh, 'an SSH destination');
-  const remote = [
+  const login = [
     ...destinationWords(access.ssh),
     ...(defaults.sudo === true ? ['sudo', '-n'] : []),
-    // A login starts in the home directory, and the shell does not expand a quoted tilde.
-    posixWord(program.replace(/^~\//, './')),
   ];
+  // A login starts in the home directory, and the shell does not expand a quoted tilde.
+  const remote = [...login, posixWord(program.replace(/^~\//, './'))];
   // A terminal would alter the data, and the ssh configuration may request one.
   return {
     argv: ['ssh', '-T', ...SSH_OVERRIDES, ...remote, 'agent'],
     plainArgv: ['ssh', '-T', ...remote, 'agent'],
     commandLine: ([, ...args]) => ['ssh', ...remote, ...args.map(posixWord)],
+    programLine: (words) => ['ssh', ...login, ...words.map(posixWord)],
   };
 }
 

@@ -40,6 +40,8 @@ export interface Overview {
   readonly counts: readonly number[];
   /** The states used in this report, for the legend. */
   readonly words: readonly State[];
+  /** The next commands: alternatives, best first. */
+  readonly next: readonly { readonly text: string; readonly command: string }[];
   readonly stepsTitle: string;
   readonly steps: readonly ShownStep[];
   /** Segments that need attention, most severe first. Long lists are truncated. */

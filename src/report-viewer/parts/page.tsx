@@ -5,7 +5,7 @@ import type { Overview } from '../data/model.js';
 import { FindingTable } from './findings.js';
 import { StateMark, Sign } from './mark.js';
 import { Nodes } from './nodes.js';
-import { StepList } from './steps.js';
+import { NextCommands, StepList } from './steps.js';
 
 /** The static page. It must stay readable without JavaScript or CSS. */
 export function ReportPage({ overview }: { readonly overview: Overview }): JSX.Element {
@@ -54,6 +54,7 @@ export function ReportPage({ overview }: { readonly overview: Overview }): JSX.E
         ))}
       </header>
       <main>
+        {overview.next.length > 0 && <NextCommands next={overview.next} />}
         {steps.length > 0 && <StepList title={overview.stepsTitle} steps={steps} />}
         <section id="segments" aria-labelledby="segments-title">
           <h2 id="segments-title">Segments</h2>

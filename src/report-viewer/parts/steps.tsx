@@ -1,6 +1,6 @@
 import { Fragment, type JSX } from 'preact';
 import { itemAt } from '../../basics/lists.js';
-import type { ShownStep } from '../data/model.js';
+import type { Overview, ShownStep } from '../data/model.js';
 
 interface StepsProps {
   readonly title: string;
@@ -27,6 +27,20 @@ export function StepList({ title, steps }: StepsProps): JSX.Element {
           </li>
         ))}
       </ol>
+    </section>
+  );
+}
+
+export function NextCommands({ next }: Pick<Overview, 'next'>): JSX.Element {
+  return (
+    <section id="next" aria-labelledby="next-title">
+      <h2 id="next-title">Next command</h2>
+      {next.map(({ text, command }) => (
+        <Fragment key={command}>
+          <p class={dataLossClass(text)}>{text}</p>
+          <Commands lines={[command]} />
+        </Fragment>
+      ))}
     </section>
   );
 }

@@ -111,6 +111,7 @@ function overviewOf(names: string[], rows: SegmentRow[], counts: number[]): Over
     copyStates: COPY_STATES,
     counts,
     words: [...SEGMENT_STATES, ...COPY_STATES],
+    next: [],
     stepsTitle: 'What to do',
     steps:
       wrong.length === 0

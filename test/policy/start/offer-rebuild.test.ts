@@ -83,8 +83,7 @@ function factsOf(specs: readonly (Node | null)[], extras: Extras = {}): OfferFac
 }
 
 const NONE: RebuildOffer = { kind: 'none' };
-const REBUILD: RebuildOffer = { kind: 'rebuild', mayNeedSalvage: false };
-const UNSURE: RebuildOffer = { kind: 'rebuild', mayNeedSalvage: true };
+const REBUILD: RebuildOffer = { kind: 'rebuild' };
 const salvage = (reason: SalvageReason): RebuildOffer => ({ kind: 'salvage', reason });
 const LOST = salvage('lost_entries');
 const gap = (lastIndex: number): Node => ({ lastIndex, readUntil: 'gap', fault: '1.segment' });
@@ -112,10 +111,10 @@ test.each<[string, (Node | null)[], Extras, RebuildOffer]>([
   ['a lone survivor without a term', [NO_TERM, null, null], {}, salvage('unknown_end')],
   ['one complete log', [gap(4), gap(4), {}], {}, REBUILD],
   ['the same gap everywhere', [gap(4), gap(4), gap(4)], {}, LOST],
-  ['different gaps', [gap(4), gap(4), gap(5)], {}, UNSURE],
-  ['corrupt WALs', [BAD_WAL, BAD_WAL, BAD_WAL], {}, UNSURE],
+  ['different gaps', [gap(4), gap(4), gap(5)], {}, REBUILD],
+  ['corrupt WALs', [BAD_WAL, BAD_WAL, BAD_WAL], {}, REBUILD],
   ['a gap that a lagging member does not reach', [gap(4), { lastIndex: 4, applied: 4 }], {}, LOST],
-  ['a member of an unknown group', [gap(4), { groups: [], fault: 'config' }], {}, UNSURE],
+  ['a member of an unknown group', [gap(4), { groups: [], fault: 'config' }], {}, REBUILD],
   ['a gap after a snapshot', [{ ...gap(4), snapshot: 2 }], {}, NONE],
   ['a gap and a membership change', [{ ...gap(4), hasChangedVoters: true }], {}, NONE],
   ['a gap in a sharded cluster', [{ ...gap(4), ...SHARDED }], {}, NONE],

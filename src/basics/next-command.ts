@@ -1,0 +1,9 @@
+/** A command that continues a recovery. */
+export interface NextCommand {
+  /** A complete shell line. It ends with `malachi diagnose` or `malachi apply`. */
+  readonly command: string;
+  /** The command gives up records or metadata, or writes a plan that does. */
+  readonly dataLoss: boolean;
+  /** What the command does, and the evidence for it, in full sentences. */
+  readonly reason: string;
+}

@@ -1,0 +1,132 @@
+/* Gathers the facts from which `policy/next` decides the next command. */
+import { resolve } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { pathExists } from '../../disk/durable.js';
+import { RefusedError } from '../../errors.js';
+import { commandArgv } from '../../policy/common/command-call.js';
+import { hostTarget, likelyRoot, volumeOf } from '../../policy/naming/other-volumes.js';
+import {
+  adviseAfterDiagnosis,
+  adviseAfterRefusal,
+  type NextFacts,
+} from '../../policy/next/after-diagnosis.js';
+import type { GuessedTargets } from '../../policy/next/missing-nodes.js';
+import { isChangeStep, stepsWithPlan } from '../../policy/plan/plan-steps.js';
+import type { PlanChoices } from '../../policy/plan/plan.js';
+import { RebuildRefusal } from '../../policy/rebuild/histories.js';
+import { hostCommand, type RemoteDefaults } from '../../remote/transport/host-command.js';
+import type { Diagnosis } from '../diagnose/diagnose.js';
+import { planCommands, type PlanInvocation } from './plan-commands.js';
+import type { ClusterRequest } from './survey-hosts.js';
+
+type Services = RemoteDefaults & { readonly disk: Disk };
+type AnyCluster = Omit<ClusterRequest, 'hosts'> & Partial<Pick<ClusterRequest, 'hosts'>>;
+
+const DEFAULT_PLAN = 'plan.json';
+const NO_CHOICES: PlanChoices = {
+  prefer: [],
+  fillLost: [],
+  trustMetadata: [],
+  healBits: true,
+  splice: true,
+};
+
+/**
+ * Adds the next commands to a diagnosis that wrote no plan. With remote hosts, the step that creates a plan also
+ * replaces the steps that change copies.
+ *
+ * @param out the path to suggest for the plan.
+ */
+export function offeringPlan(
+  services: Services,
+  diagnosis: Diagnosis,
+  cluster: AnyCluster,
+  out = DEFAULT_PLAN,
+): Diagnosis {
+  const request = { ...cluster, hosts: cluster.hosts ?? new Map(), out, choices: NO_CHOICES };
+  const steps = stepsWithPlan(diagnosis.steps, planCommands(request), null);
+  const { applied } = cluster;
+  const open = new Set(applied?.unresolved.map(({ segment }) => segment));
+  const isOnlyDecisions =
+    diagnosis.segments.some(({ segment }) => open.has(segment)) &&
+    diagnosis.steps
+      .filter(isChangeStep)
+      .every((step) => step.segments.every((one) => open.has(one)));
+  const advised = withAdvice(services, { ...diagnosis, steps }, request, {
+    after: applied ? 'apply' : 'diagnose',
+    planned: [],
+    decisions: isOnlyDecisions ? (applied?.decisions ?? []) : [],
+  });
+  const usesInventories = request.hosts.size === 0 && Boolean(cluster.inventories?.length);
+  if (usesInventories)
+    return { ...advised, steps: diagnosis.steps, operatorSteps: diagnosis.steps };
+  const isManual = request.hosts.size === 0 && diagnosis.steps.some(({ fetch }) => fetch);
+  return isManual ? { ...advised, steps: diagnosis.steps } : advised;
+}
+
+/** @param diagnosis its steps are those for a plan. */
+export function withAdvice(
+  services: Services,
+  diagnosis: Diagnosis,
+  request: PlanInvocation,
+  outcome: Pick<NextFacts, 'after' | 'planned' | 'decisions'>,
+): Diagnosis {
+  const { steps, running, without, inventoryRoots } = diagnosis;
+  const inventoried = request.inventories?.length ? (inventoryRoots ?? []) : [];
+  const advice = adviseAfterDiagnosis({
+    ...outcome,
+    steps,
+    running,
+    without,
+    commands: planCommands(request),
+    inventoried: inventoried.map(({ node }) => node),
+    targetsOf: (nodes) => guessTargets(services.disk, request, nodes, inventoried),
+    onHost: (node, command) => {
+      const access = request.hosts.get(node);
+      if (!access) return command;
+      const { commandLine, programLine } = hostCommand(access, services);
+      return ('name' in command ? commandLine : programLine)(commandArgv(command));
+    },
+  });
+  return { ...diagnosis, ...advice };
+}
+
+/** Gives a refused rebuild its next commands. Returns any other error as it is. */
+export function withWaysOn({ disk }: Services, request: PlanInvocation, error: unknown): unknown {
+  if (!(error instanceof RebuildRefusal)) return error;
+  const { remedies = [], absent = [] } = error.waysOn;
+  const next = adviseAfterRefusal(planCommands(request), remedies, {
+    absent,
+    targets: guessTargets(disk, request, absent, []),
+  });
+  return Object.assign(new RefusedError(error.code, error.message), { next });
+}
+
+/** @param inventoried nodes whose log directories are known, but which are no targets. */
+function guessTargets(
+  disk: Disk,
+  { nodes: volumes, hosts }: ClusterRequest,
+  nodes: readonly string[],
+  inventoried: ClusterRequest['nodes'],
+): GuessedTargets {
+  const [model] = [...volumes, ...inventoried];
+  if (!model) return { local: null, remote: null };
+  const access = hosts.get(model.node);
+  const isLocal = !access && volumes.includes(model);
+  const guesses = nodes.map(
+    (node) =>
+      inventoried.find((one) => one.node === node) ?? { node, root: likelyRoot(node, model) },
+  );
+  const destination = access && 'ssh' in access ? access.ssh : '';
+  const remote = guesses.flatMap(
+    ({ node, root }) =>
+      hostTarget({ node, root: isLocal ? resolve(root) : root }, destination) ?? [],
+  );
+  const local = guesses
+    .filter(({ root }) => isLocal && root !== model.root && pathExists(disk, volumeOf(root)))
+    .map(({ root }) => volumeOf(root));
+  const ifComplete = (targets: string[]) => (targets.length === nodes.length ? targets : null);
+  // A command prefix cannot be derived for another node.
+  const isDerivable = !access || 'ssh' in access;
+  return { local: ifComplete(local), remote: isDerivable ? ifComplete(remote) : null };
+}

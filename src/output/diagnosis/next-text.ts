@@ -1,0 +1,30 @@
+/* Shows the next commands. They end every page that has any. */
+import type { NextCommand } from '../../basics/next-command.js';
+import { safeText } from '../../basics/safe-text.js';
+import { DATA_LOSS } from '../../policy/runbook/step.js';
+import { indented, joinSections, paragraphs } from '../prose.js';
+import type { Style } from '../style.js';
+import { lowerFirst } from '../words.js';
+
+/** The text above each command. */
+export function nextTexts(next: readonly NextCommand[]): { text: string; command: string }[] {
+  return next.map(({ command, dataLoss, reason }, at) => {
+    const text = at === 0 ? reason : `Alternatively, ${lowerFirst(reason)}`;
+    return { text: dataLoss ? DATA_LOSS + lowerFirst(text) : text, command };
+  });
+}
+
+export function renderNext(next: readonly NextCommand[], style: Style): string {
+  return joinSections(
+    nextTexts(next).map(
+      ({ text, command }) => paragraphs([text], style) + indented([safeText(command)]),
+    ),
+  );
+}
+
+/** Appends the next commands to a page, after one blank line. */
+export function endingWithNext(page: string, next: readonly NextCommand[], style: Style): string {
+  return next.length === 0
+    ? page
+    : joinSections([page.replace(/\n+$/, '\n'), renderNext(next, style)]);
+}

@@ -1,0 +1,85 @@
+/* Decides the next command after a plan was written, refused or checked, or its `apply` stopped. */
+import type { NextCommand } from '../../basics/next-command.js';
+import { count, offsetRangesText, sentenceList } from '../../basics/counting.js';
+import type { CommandCall } from '../common/command-call.js';
+import { countOffsets } from '../common/offset-ranges.js';
+import { losesData } from '../plan/copy-files.js';
+import type { ClusterPlan, KeepingChoice, PlanChoices } from '../plan/plan.js';
+import { rank, type Candidate } from './candidates.js';
+
+/** @param call applies the plan. */
+export function applying(plan: ClusterPlan, call: CommandCall): Candidate {
+  const dataLoss = losesData(plan);
+  const losses = dataLoss ? ', with the losses that its review lists' : '';
+  const reason = `Apply the plan before any node starts${losses}. To review it first, omit --apply.`;
+  return { commands: [call], dataLoss, reason };
+}
+
+/** @param call writes the plan that keeps records which the current plan drops. */
+export function keeping(choice: KeepingChoice, call: CommandCall): Candidate {
+  return { commands: [call], dataLoss: true, reason: keepingReason(choice) };
+}
+
+export function keepingReason({
+  segment,
+  nodes,
+  offsets,
+  needsPlaceholders,
+}: KeepingChoice): string {
+  const records = `${count(countOffsets(offsets), 'record')} of ${segment} on ${sentenceList(nodes)} (${offsetRangesText(offsets)})`;
+  const cost = needsPlaceholders ? ', with placeholders for the missing records' : '';
+  return `To keep ${records}${cost}, write this plan.`;
+}
+
+export interface RunFacts {
+  readonly plan: ClusterPlan;
+  /** The codes of the errors. */
+  readonly codes: readonly string[];
+  /** Some host may have been changed in this run. */
+  readonly isBegun: boolean;
+  readonly hasPendingChanges: boolean;
+  /** The command of this run, with `--apply`. */
+  readonly apply: CommandCall;
+  /** Writes the plan again. */
+  readonly replan: CommandCall;
+}
+
+/** For a run that ended without a diagnosis. */
+export function adviseAfterRun(facts: RunFacts): NextCommand[] {
+  return rank([candidateAfter(facts)], null);
+}
+
+function candidateAfter(facts: RunFacts): Candidate {
+  const { plan, codes, isBegun, hasPendingChanges, apply, replan } = facts;
+  const candidate = applying(plan, apply);
+  const planning = (reason: string): Candidate => ({
+    commands: [replan],
+    dataLoss: hasLossyChoices(choicesOfPlan(plan)),
+    reason,
+  });
+  if (codes.includes('EOUTDATED') && !isBegun)
+    return planning('The cluster no longer matches the plan. Create a new plan.');
+  if (codes.length === 0)
+    return hasPendingChanges ? candidate : planning('Nothing is left to apply. Diagnose again.');
+  const reason = codes.every((code) => code === 'EWANTSYES')
+    ? 'Check that the right volumes are mounted, and then apply the plan.'
+    : 'Keep the nodes stopped and fix the errors. Then apply the plan again, which resumes any interrupted change.';
+  return { ...candidate, reason };
+}
+
+/** The choices that would write the same plan again, as far as it records them. */
+export function choicesOfPlan({ options, raftGroups, renamedNodes }: ClusterPlan): PlanChoices {
+  return {
+    ...options,
+    healBits: true,
+    splice: true,
+    rebuildRaft: raftGroups !== undefined,
+    salvageRaft: raftGroups?.some(({ salvage }) => salvage) === true,
+    renameNodes: renamedNodes ?? [],
+  };
+}
+
+function hasLossyChoices(choices: PlanChoices): boolean {
+  const { prefer, fillLost, discardUnproven = [], salvageRaft } = choices;
+  return prefer.length + fillLost.length + discardUnproven.length > 0 || salvageRaft === true;
+}

@@ -1,0 +1,257 @@
+/*
+ * Decides the next command after a diagnosis. The text, the JSON, the library and the HTML report all show this
+ * decision. It starts from the recovery steps for a plan, and leaves to the operator only what no command can do.
+ */
+import { sentenceList } from '../../basics/counting.js';
+import type { NextCommand } from '../../basics/next-command.js';
+import {
+  hasOption,
+  isCall,
+  isPlaceholder,
+  withOptions,
+  withoutOptions,
+  type Command,
+  type CommandCall,
+} from '../common/command-call.js';
+import type { Remedy } from '../common/remedy.js';
+import { renumbered, type PlanCommands } from '../plan/plan-steps.js';
+import { offeredBan } from '../runbook/rebuild-offer.js';
+import { isLossy, sentenceOf, type Choice, type Step } from '../runbook/step.js';
+import { rank, type Candidate } from './candidates.js';
+import { addingTargets, includingNodes, type GuessedTargets } from './missing-nodes.js';
+
+export interface NextFacts {
+  /** As `stepsWithPlan` returns them. */
+  readonly steps: readonly Step[];
+  readonly commands: PlanCommands;
+  /** What has just run: a diagnosis, one that was asked for a plan, or the verification of a plan. */
+  readonly after: 'diagnose' | 'plan' | 'apply';
+  /** The commands that apply the plan that was just written, or write one that keeps other records. */
+  readonly planned: readonly Candidate[];
+  /** What the last plan could not resolve. If there are any, planning again without one would change nothing. */
+  readonly decisions: readonly Remedy[];
+  readonly running: readonly string[];
+  readonly without: readonly string[];
+  /** The nodes that are known only from inventory files. */
+  readonly inventoried: readonly string[];
+  readonly targetsOf: (nodes: readonly string[]) => GuessedTargets;
+  /** Turns a command for a node's host into one that the operator can run here. */
+  readonly onHost: (node: string, command: Command) => Command;
+}
+
+export interface Advice {
+  /** Alternatives, best first. Empty if the cluster is healthy, or only the operator can go on. */
+  readonly next: readonly NextCommand[];
+  /** The steps that `next` does not cover. */
+  readonly operatorSteps: readonly Step[];
+}
+
+export function adviseAfterDiagnosis(facts: NextFacts): Advice {
+  const { steps, commands, after } = facts;
+  const absent = steps.flatMap((step) => (asksForNode(step) ? step.nodes : []));
+  const candidates = blockedBy(absent, facts) ?? waysOn(facts);
+  const next = rank(candidates, after === 'plan' ? commands.diagnose([]) : null);
+  if (next.length === 0) return { next, operatorSteps: steps };
+  const remaining = absent.length > 0 ? absenceSteps(absent, steps) : uncoveredSteps(facts);
+  return { next, operatorSteps: renumbered(remaining) };
+}
+
+/** For a rebuild that was refused. */
+export function adviseAfterRefusal(
+  { diagnose }: PlanCommands,
+  remedies: readonly Remedy[],
+  { absent, targets }: { readonly absent: readonly string[]; readonly targets: GuessedTargets },
+): NextCommand[] {
+  const candidates = [
+    ...(absent.length > 0 ? includingNodes(diagnose([]), absent, targets) : []),
+    ...replanning(diagnose, remedies),
+  ];
+  return rank(candidates, diagnose([]));
+}
+
+function replanning(diagnose: PlanCommands['diagnose'], remedies: readonly Remedy[]): Candidate[] {
+  return remedies.map(({ options, ...rest }) => ({ ...rest, commands: [diagnose(options)] }));
+}
+
+function asksForNode({ kind, viaPlan, unreachable, fetch }: Step): boolean {
+  return kind === 'look' && !unreachable && (viaPlan === 'add_nodes' || fetch !== undefined);
+}
+
+/** Any other advice would rest on a part of the cluster, or on running nodes. Returns `null` if there is no such cause. */
+function blockedBy(absent: readonly string[], facts: NextFacts): Candidate[] | null {
+  const { steps, commands, running, inventoried, targetsOf } = facts;
+  const plan = commands.diagnose([]);
+  if (isUnreachable(steps))
+    return [
+      lossless([plan], 'Once every host answers, plan the repair.'),
+      ...choicesOf(steps).map((choice) => ({ ...candidateOf(choice), dataLoss: true })),
+    ];
+  if (inventoried.length > 0) {
+    const purpose = 'Plan the repair through SSH, instead of carrying files between the hosts.';
+    const isPending = steps.some(({ viaPlan, fetch }) => viaPlan === 'create' || fetch);
+    const targets = { ...targetsOf([...inventoried, ...absent]), local: null };
+    return isPending ? addingTargets(withoutOptions(plan, ['--inventory']), targets, purpose) : [];
+  }
+  if (absent.length > 0)
+    return includingNodes(running.length > 0 ? commands.check : plan, absent, targetsOf(absent));
+  return steps.some(({ kind }) => kind === 'stop')
+    ? [lossless([plan], 'Once all nodes are stopped, plan the repair.')]
+    : null;
+}
+
+function waysOn(facts: NextFacts): Candidate[] {
+  const { steps, commands, planned, decisions } = facts;
+  const offers = offersOf(steps);
+  const candidates = [
+    ...offers.map(candidateOf),
+    ...corrections(facts),
+    ...planning(facts),
+    ...planned,
+    ...replanning(commands.diagnose, decisions),
+    ...(offers.length > 0 ? [] : [...replacingLostNodes(facts), ...discarding(facts)]),
+  ];
+  const isLastResort = candidates.length === 0 && !isForbidden(steps);
+  return [...(facts.running.length > 0 || isLastResort ? fetching(facts) : []), ...candidates];
+}
+
+const lossless = (commands: readonly Command[], reason: string): Candidate => ({
+  commands,
+  dataLoss: false,
+  reason,
+});
+
+const candidateOf = (choice: Choice): Candidate => ({
+  commands: choice.commands,
+  dataLoss: isLossy(choice),
+  reason: sentenceOf(choice),
+});
+
+const choicesOf = (steps: readonly Step[]): Choice[] => steps.flatMap((step) => step.choices ?? []);
+
+const offersOf = (steps: readonly Step[]): Choice[] =>
+  choicesOf(steps).filter(({ rebuildsRaft }) => rebuildsRaft);
+
+function isForbidden(steps: readonly Step[]): boolean {
+  return offeredBan(steps) !== null || steps.some((step) => step.raftAction === 'keep_stopped');
+}
+
+function runnable({ host, commands }: Pick<Step, 'host' | 'commands'>, { onHost }: NextFacts) {
+  return commands.map((command) => (host === null ? command : onHost(host, command)));
+}
+
+/** The diagnosis that the steps end with, which reads any metadata that they save. */
+function closingDiagnosis({ steps, commands }: NextFacts): CommandCall {
+  const closing = steps.find(({ kind }) => kind === 'diagnose');
+  return closing?.commands.find((call) => isCall(call, 'diagnose')) ?? commands.diagnose([]);
+}
+
+/** What a step's commands do, if they need no decision and a plan cannot replace them. */
+function correctionOf(step: Step): string | null {
+  const { kind, layout, raftAction, raftState, obstacles, commands } = step;
+  if (commands.length === 0 || obstacles) return null;
+  if (kind === 'finish') return 'resume the interrupted command';
+  if (raftState === 'newer') return 'refresh the metadata file';
+  if (raftAction === 'remove_stray_files') return 'remove the stray files';
+  if (raftAction === 'restore_name') return 'move the Raft state of the other name aside';
+  if (layout === 'misplaced') return 'move the misplaced copies';
+  if (layout === 'wrong_owner') return "give the files to the node's user";
+  return layout === 'no_log_directory' ? 'create the log directory on the correct volume' : null;
+}
+
+function corrections(facts: NextFacts): Candidate[] {
+  const steps = facts.steps.filter(correctionOf);
+  if (steps.length === 0) return [];
+  const actions = sentenceList([...new Set(steps.flatMap((step) => correctionOf(step) ?? []))]);
+  const savesMetadata = steps.some(({ raftState }) => raftState === 'newer');
+  const diagnosis = savesMetadata ? closingDiagnosis(facts) : facts.commands.diagnose([]);
+  const commands = [...steps.flatMap((step) => runnable(step, facts)), diagnosis];
+  return [lossless(commands, `First ${actions}, and then plan the repair.`)];
+}
+
+function planning({ steps, commands, decisions }: NextFacts): Candidate[] {
+  if (decisions.length > 0 || !steps.some(({ viaPlan }) => viaPlan === 'create')) return [];
+  const hasOffer = offersOf(steps).length > 0;
+  // The offered plan includes the repairs, and no node can start without it.
+  if (hasOffer && isForbidden(steps)) return [];
+  const reason = hasOffer
+    ? 'Plan only the repair of the segments, and leave the Raft state as it is.'
+    : 'Plan the repair, with the nodes stopped. This changes no log directory.';
+  return [lossless([commands.diagnose([])], reason)];
+}
+
+/** Without the nodes that were declared lost, the others may be no majority. */
+function replacingLostNodes({ steps, commands, without, running, targetsOf }: NextFacts) {
+  const hasNoMajority = steps.some(({ withoutRaftMajority }) => withoutRaftMajority);
+  if (!hasNoMajority || without.length === 0 || running.length > 0) return [];
+  const plan = withoutOptions(commands.diagnose([]), ['--without']);
+  const isRebuild = hasOption(plan, '--rebuild-raft') || hasOption(plan, '--salvage-raft');
+  return addingTargets(
+    withOptions(plan, isRebuild ? [] : [{ flag: '--rebuild-raft' }]),
+    targetsOf(without),
+    `Mount an empty volume for ${sentenceList(without)}, and plan a rebuild that fills it: the other nodes are no majority.`,
+  );
+}
+
+function offersToDiscard({ kind, raftAction }: Step): boolean {
+  return raftAction === 'keep_stopped' || kind === 'metadata' || kind === 'retake';
+}
+
+/** The choices that move a conflicting Raft log or unlisted segments aside. */
+function discarding(facts: NextFacts): Candidate[] {
+  return choicesOf(facts.steps.filter(offersToDiscard)).map((choice) => ({
+    commands: [...runnable(choice, facts), facts.commands.diagnose([])],
+    dataLoss: true,
+    reason: `${sentenceOf(choice)} This moves the files aside, and plans again.`,
+  }));
+}
+
+/** Stopped nodes have no newer metadata than the Raft state on their disks. */
+function fetching(facts: NextFacts): Candidate[] {
+  const { steps, running } = facts;
+  const [fetch] = steps
+    .filter(({ raftState }) => !raftState || running.length > 0)
+    .flatMap(({ commands }) => commands)
+    .filter((call) => isCall(call, 'metadata') && hasOption(call, '--url') && !isPlaceholder(call));
+  if (!fetch) return [];
+  // A plan requires stopped nodes.
+  const planFlags = facts.commands.planOptions.map(({ flag }) => flag);
+  const commands = [fetch, withoutOptions(closingDiagnosis(facts), planFlags)];
+  return [lossless(commands, 'Fetch the metadata from a running node, and diagnose again.')];
+}
+
+function absenceSteps(nodes: readonly string[], steps: readonly Step[]): Step[] {
+  const [request] = steps.filter(asksForNode);
+  const bans = steps.filter(({ raftAction }) => raftAction === 'keep_stopped');
+  if (!request) return bans;
+  const { number, kind, segments, after } = request;
+  const step = { number, kind, segments, after, nodes, host: null, commands: [] };
+  return [...bans, { ...step, viaPlan: 'add_nodes' }];
+}
+
+/** Keeps the findings and the operator's own work, without the commands that are now next commands. */
+function uncoveredSteps({ steps, after, inventoried }: NextFacts): readonly Step[] {
+  if (inventoried.length > 0) return steps;
+  // An operator who has applied a plan without a rebuild has chosen the staged start.
+  const isStaged = after === 'apply' && steps.some(({ kind }) => kind === 'start');
+  const isRebuilt = offersOf(steps).length > 0 && !isStaged;
+  const isReplaced = ({ kind, raftAction }: Step): boolean =>
+    raftAction === 'backup' ||
+    raftAction === 'move_aside' ||
+    ['start', 'seal', 'check', 'diagnose'].includes(kind) ||
+    (isForbidden(steps) && ['metadata', 'retake'].includes(kind));
+  // The choices of the closing diagnosis say how to start nodes just to fetch their metadata.
+  const isCovered = ({ kind, viaPlan, choices }: Step): boolean =>
+    viaPlan === 'create' ||
+    viaPlan === 'apply' ||
+    (kind === 'diagnose' && (!choices || isUnreachable(steps))) ||
+    (kind === 'check' && !isStaged);
+  return steps
+    .filter((step) => !isCovered(step) && !(isRebuilt && isReplaced(step)))
+    .map((step) => ({
+      ...step,
+      ...(correctionOf(step) && { commands: [] }),
+      ...(step.raftAction !== 'keep_stopped' && step.kind !== 'diagnose' && { choices: [] }),
+    }));
+}
+
+const isUnreachable = (steps: readonly Step[]): boolean => steps.some((step) => step.unreachable);

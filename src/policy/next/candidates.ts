@@ -1,0 +1,31 @@
+/* The form that every next command takes, and the order of the alternatives. */
+import type { NextCommand } from '../../basics/next-command.js';
+import { commandArgv, renderCommand, type Command } from '../common/command-call.js';
+
+export interface Candidate extends Omit<NextCommand, 'command'> {
+  /** In order. */
+  readonly commands: readonly Command[];
+}
+
+/**
+ * Puts the lossless candidates first, and otherwise keeps their order.
+ *
+ * @param justRun a diagnosis that must not be repeated on its own.
+ */
+export function rank(candidates: readonly Candidate[], justRun: Command | null): NextCommand[] {
+  const keyOf = (commands: readonly Command[]): string =>
+    [...new Set(commands.flatMap(commandArgv))].sort().join('\n');
+  const keys = new Set(justRun ? [keyOf([justRun])] : []);
+  return candidates
+    .filter(({ commands }) => !keys.has(keyOf(commands)) && keys.add(keyOf(commands)))
+    .sort((a, b) => Number(a.dataLoss) - Number(b.dataLoss))
+    .map(({ commands, dataLoss, reason }) => ({ command: shellLine(commands), dataLoss, reason }));
+}
+
+/** A `malachi` command exits 1 while work remains, so only the other programs stop the line. */
+function shellLine(commands: readonly Command[]): string {
+  const separator = (command: Command): string => ('name' in command ? '; ' : ' && ');
+  return commands
+    .map((one, at) => renderCommand(one) + (at < commands.length - 1 ? separator(one) : ''))
+    .join('');
+}

@@ -1,0 +1,53 @@
+/* Combines the open decisions of a plan, so that one more plan can resolve every segment. */
+import { count, sentenceList } from '../../basics/counting.js';
+import { groupBy, itemAt } from '../../basics/lists.js';
+import type { Remedy } from '../common/remedy.js';
+import type { Decision, DecisionChoice } from '../plan/plan-steps.js';
+
+const MAX_LISTED = 3;
+
+type Selection = readonly (DecisionChoice & { readonly segments: readonly string[] })[];
+
+/**
+ * Returns one alternative for each node whose records can be kept. Where that node has no version of its own,
+ * the alternative takes the segment's first choice. Stale metadata is a separate decision.
+ */
+export function combineDecisions(decisions: readonly Decision[]): Remedy[] {
+  const open = decisions.filter(({ choices }) => choices.length > 0);
+  const [doubts, losses] = [true, false].map((isDoubt) =>
+    open.filter(({ step }) => (step.viaPlan === 'trust') === isDoubt),
+  ) as [Decision[], Decision[]];
+  const versions = losses.flatMap(({ step, choices }) => (step.kind === 'decide' ? choices : []));
+  const keepers = versions.length > 0 ? versions.map(({ nodes }) => nodes?.[0]) : [undefined];
+  const selections = [...keepers.map((node) => select(losses, node)), select(doubts, undefined)];
+  const remedies = selections.filter(({ length }) => length > 0).map(remedyOf);
+  const distinct = groupBy(remedies, ({ options }) => JSON.stringify(options)).values();
+  return [...distinct].map((same) => itemAt(same, 0));
+}
+
+/** @param node `undefined` selects the choices that keep no node's version. */
+function select(decisions: readonly Decision[], node: string | undefined): Selection {
+  const keeps = ({ nodes = [] }: DecisionChoice): boolean =>
+    node === undefined ? nodes.length === 0 : nodes.includes(node);
+  return decisions.map(({ step: { segments }, choices }) => ({
+    ...(choices.find(keeps) ?? itemAt(choices, 0)),
+    segments,
+  }));
+}
+
+function remedyOf(selection: Selection): Remedy {
+  const sentences = selection
+    .slice(0, MAX_LISTED)
+    .map(({ segments, effect }) => `For ${namesOf(segments)}, ${effect}.`);
+  const rest = selection.length - sentences.length;
+  const more = rest > 0 ? [`The review of the plan lists ${count(rest, 'more decision')}.`] : [];
+  return {
+    options: selection.flatMap(({ options }) => options),
+    dataLoss: selection.some(({ dataLoss }) => dataLoss),
+    reason: [...sentences, ...more].join(' '),
+  };
+}
+
+function namesOf(segments: readonly string[]): string {
+  return segments.length > MAX_LISTED ? count(segments.length, 'segment') : sentenceList(segments);
+}
