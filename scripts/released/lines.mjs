@@ -35,12 +35,15 @@ export function runLines(text, run) {
   return found;
 }
 
+/** Commands that `help` describes but does not list. */
+const HIDDEN = ['agent'];
+
 /** The flags of every command as `help` lists them: `-j, --jobs <n>`. */
 export function optionsOf(run) {
   const [, commands] = run(['help'], root).stdout.split('\nCommands:\n');
   const names = [...commands.matchAll(/^ {2}([a-z-]+)/gm)].map(([, name]) => name);
   return Object.fromEntries(
-    names.map((name) => {
+    [...names, ...HIDDEN].map((name) => {
       const { stdout } = run(['help', name], root);
       return [
         name,

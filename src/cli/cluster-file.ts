@@ -42,13 +42,13 @@ export function addClusterOption(command: Command): void {
     command.options.some(({ long }) => long === flag),
   );
   if (!takesSome) return;
-  command.addOption(
-    new Option(
-      '--cluster <file>',
-      'read log directories, hosts, inventories, metadata, quarantine and release from this file; ' +
-        'explicit options take precedence',
-    ).env('MALACHI_CLUSTER'),
-  );
+  const option = new Option(
+    '--cluster <file>',
+    'read log directories, hosts, inventories, metadata, quarantine and release from this file; ' +
+      'explicit options take precedence',
+  ).env('MALACHI_CLUSTER');
+  const group = command.options.find(({ long }) => long === '--node')?.helpGroupHeading;
+  command.addOption(group === undefined ? option : option.helpGroup(group));
 }
 
 /**

@@ -2,36 +2,30 @@ import type { CommandSpec } from './command.js';
 
 type CommandLoaders = Readonly<Record<string, () => Promise<CommandSpec>>>;
 
-/** The last group, which also lists the built-in `help` command. */
+/** The group that also lists the built-in `help` command. */
 export const HELP_GROUP = 'Get help';
 
 /** Commands by task, in the order of `--help`. Each is loaded on demand to keep startup fast. */
 export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
-  'Find problems': {
+  'Recover from an outage': {
     diagnose: async () => (await import('./commands/diagnose.js')).diagnoseCommand,
-    report: async () => (await import('./commands/report.js')).reportCommand,
-    inspect: async () => (await import('./commands/inspect.js')).inspectCommand,
-    compare: async () => (await import('./commands/compare.js')).compareCommand,
-    'plan-overrun': async () => (await import('./commands/plan-overrun.js')).planOverrunCommand,
-    scrub: async () => (await import('./commands/scrub.js')).scrubCommand,
-  },
-  'Fix problems (dry run without --apply)': {
     apply: async () => (await import('./commands/apply.js')).applyCommand,
-    repair: async () => (await import('./commands/repair.js')).repairCommand,
-    settle: async () => (await import('./commands/settle.js')).settleCommand,
-    recover: async () => (await import('./commands/recover.js')).recoverCommand,
-    reindex: async () => (await import('./commands/reindex.js')).reindexCommand,
     restore: async () => (await import('./commands/restore.js')).restoreCommand,
-    quarantine: async () => (await import('./quarantine/quarantine.js')).quarantineCommand,
+    report: async () => (await import('./commands/report.js')).reportCommand,
   },
-  'Collect cluster state': {
-    metadata: async () => (await import('./commands/metadata.js')).metadataCommand,
-    inventory: async () => (await import('./commands/inventory.js')).inventoryCommand,
-    agent: async () => (await import('./remote/agent.js')).agentCommand,
+  'Check files and settle overruns': {
+    inspect: async () => (await import('./commands/inspect.js')).inspectCommand,
+    'plan-overrun': async () => (await import('./commands/plan-overrun.js')).planOverrunCommand,
+    settle: async () => (await import('./commands/settle.js')).settleCommand,
   },
   'Export records': {
     dump: async () => (await import('./commands/dump.js')).dumpCommand,
     salvage: async () => (await import('./commands/salvage.js')).salvageCommand,
+  },
+  Maintain: {
+    scrub: async () => (await import('./commands/scrub.js')).scrubCommand,
+    metadata: async () => (await import('./commands/metadata.js')).metadataCommand,
+    quarantine: async () => (await import('./quarantine/quarantine.js')).quarantineCommand,
   },
   'Test with fixtures': {
     fixture: async () => (await import('./commands/fixture.js')).fixtureCommand,
@@ -41,8 +35,20 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
     explain: async () => (await import('./commands/explain.js')).explainCommand,
     completion: async () => (await import('./commands/completion.js')).completionCommand,
   },
+  'Advanced (in an outage, prefer diagnose and apply)': {
+    compare: async () => (await import('./commands/compare.js')).compareCommand,
+    repair: async () => (await import('./commands/repair.js')).repairCommand,
+    recover: async () => (await import('./commands/recover.js')).recoverCommand,
+    reindex: async () => (await import('./commands/reindex.js')).reindexCommand,
+    inventory: async () => (await import('./commands/inventory.js')).inventoryCommand,
+  },
+};
+
+/** Commands that only malachi itself runs. The help and the completions do not list them. */
+export const hiddenCommands: CommandLoaders = {
+  agent: async () => (await import('./remote/agent.js')).agentCommand,
 };
 
 export const commandTable: CommandLoaders = Object.fromEntries(
-  Object.values(commandGroups).flatMap((group) => Object.entries(group)),
+  [...Object.values(commandGroups), hiddenCommands].flatMap((group) => Object.entries(group)),
 );

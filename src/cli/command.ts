@@ -1,4 +1,4 @@
-import { Argument, Command, type Option } from 'commander';
+import { Argument, Command, Help, type Option } from 'commander';
 import { addClusterOption, type ClusterCommand } from './cluster-file.js';
 import type { Cluster } from '../operations/cluster/cluster.js';
 import type { Context } from './context.js';
@@ -46,6 +46,13 @@ export interface CommandSpec<Table extends OptionTable = OptionTable> extends Gu
 const LOCAL_TARGET =
   'a volume (with log/ and ra/), a log directory, or a directory with one of these per node';
 
+/** Omits the default of a repeatable option, which is always the empty list. */
+function describeOption(option: Option): string {
+  return Array.isArray(option.defaultValue)
+    ? option.description
+    : new Help().optionDescription(option);
+}
+
 export class MalachiCommand extends Command implements ClusterCommand {
   readonly guide: Guide;
   readonly reachesHosts: boolean;
@@ -59,6 +66,7 @@ export class MalachiCommand extends Command implements ClusterCommand {
     this.guide = spec;
     this.reachesHosts = spec.reachesHosts === true;
     this.readOnly = spec.readOnly;
+    this.configureHelp({ optionDescription: describeOption });
     this.summary(spec.summary).description(spec.description);
     if (spec.subcommands)
       this.addArgument(

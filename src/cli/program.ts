@@ -3,7 +3,7 @@ import { Command, CommanderError } from 'commander';
 import { InvalidInputError } from '../errors.js';
 import { nearest } from '../policy/common/nearest.js';
 import { safeText } from '../basics/safe-text.js';
-import { commandGroups, commandTable, HELP_GROUP } from './command-table.js';
+import { commandGroups, commandTable, HELP_GROUP, hiddenCommands } from './command-table.js';
 import { MalachiCommand } from './command.js';
 import type { Context } from './context.js';
 import type { OutputOptions } from './options/common.js';
@@ -12,7 +12,11 @@ import { packageVersion } from './version.js';
 /** Shown first, for an on-call engineer who has never used the tool. */
 const HELP_INTRO = `Start here to find problems and get recovery steps (changes nothing):
   malachi diagnose DIR    # DIR contains the volumes of the stopped nodes
+  malachi diagnose n{1,2,3}:/var/lib/malachi    # the same over SSH
 `;
+
+const HELP_END = `
+Commands that change a log directory are dry runs until you add --apply.`;
 
 /** Commands that need every other command to be loaded. */
 const NEEDS_ALL_COMMANDS = ['help', 'completion', 'check'];
@@ -34,6 +38,8 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
     .description('Offline inspection and repair of Malachi log segments.')
     .option('-V, --version', 'print the version (--verbose adds build details)')
     .addHelpText('before', HELP_INTRO)
+    .addHelpText('after', HELP_END)
+    .configureHelp({ subcommandTerm: (command) => command.name() })
     .helpOption('-h, --help', 'print help')
     .helpCommand(false)
     .showSuggestionAfterError(true)
@@ -55,6 +61,12 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
         program.addCommand(new MalachiCommand(name, await load(), context, program));
     }
     if (group === HELP_GROUP) program.addCommand(helpCommand(program));
+  }
+  for (const [name, load] of Object.entries(hiddenCommands)) {
+    if (names.includes(name))
+      program.addCommand(new MalachiCommand(name, await load(), context, program), {
+        hidden: true,
+      });
   }
   for (const command of program.commands) recordOptions(context, command);
   for (const command of [program, ...program.commands]) {
@@ -123,7 +135,8 @@ function helpCommand(program: Command): Command {
     .description('Prints help for a command, with examples and its exit codes.')
     .argument('[command]', 'the name of a command')
     .action((name: string | undefined) => {
-      const names = program.commands.map((command) => command.name());
+      const listed = program.createHelp().visibleCommands(program);
+      const names = listed.map((command) => command.name());
       const subject = program.commands.find((command) => command.name() === name);
       if (name !== undefined && !subject) {
         const guess = nearest(name, names);

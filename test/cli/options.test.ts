@@ -46,12 +46,12 @@ test('every command with --apply supports --dry-run, but not both together', asy
   const writing = commands.filter(({ options }) => options.some(({ long }) => long === '--apply'));
   expect(writing.map((command) => command.name())).toEqual([
     'apply',
-    'repair',
+    'restore',
     'settle',
+    'quarantine',
+    'repair',
     'recover',
     'reindex',
-    'restore',
-    'quarantine',
   ]);
   for (const command of writing) {
     for (const flag of ['-n', '--dry-run']) {

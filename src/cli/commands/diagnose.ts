@@ -12,6 +12,7 @@ import {
   defaultOption,
   flagOption,
   listOption,
+  optionGroup,
   parsedOption,
   textOption,
 } from '../options/kinds.js';
@@ -22,86 +23,105 @@ import { DEFAULT_METADATA_GROUP } from '../../format/raft/groups.js';
 import { parseGroupName } from '../../policy/salvage/group-name.js';
 import { parseRename } from '../../policy/rebuild/rename-nodes.js';
 
+const { running, without, backfill, wholeCopies } = DIAGNOSIS_OPTIONS;
+const { inventories, ...NODE_OPTIONS } = CLUSTER_OPTIONS;
+
 const OPTIONS = {
-  ...CLUSTER_OPTIONS,
-  copies: flagOption('--copies', 'list every copy instead of grouping similar ones'),
+  planOut: textOption('--plan-out <file>', 'write a repair plan for malachi apply'),
   quick: flagOption(
     '--quick',
     'check only the size of sealed segments that are complete and were last written at least 10 minutes before the outage',
   ),
-  showsSteps: flagOption('--steps', 'print every recovery step instead of the next command'),
-  ignoreFormat: IGNORE_FORMAT,
-  ...DIAGNOSIS_OPTIONS,
-  planOut: textOption('--plan-out <file>', 'write a repair plan for malachi apply'),
-  rebuildRaft: flagOption(
-    '--rebuild-raft',
-    'with --plan-out: merge the surviving Raft entries, and write a new Raft directory for each node that needs one',
-  ),
-  salvageRaft: flagOption(
-    '--salvage-raft',
-    'with --plan-out, DATA LOSS: like --rebuild-raft, but keep what survives of each Raft group, and infer the missing metadata from the segments',
-  ).implies({ rebuildRaft: true }),
-  raftGroup: parsedOption(
-    '--raft-group <name>',
-    `with --salvage-raft: the name of the metadata group, if no file has it (default: ${DEFAULT_METADATA_GROUP})`,
-    parseGroupName,
-  ).implies({ rebuildRaft: true }),
-  renameNodes: listOption(
-    '--rename-node <old=new>',
-    'with --plan-out: like --rebuild-raft, but write the Raft state for a new node name',
-    parseRename,
-  ).implies({ rebuildRaft: true }),
-  raftHistory: listOption(
-    '--raft-history <node[/uid]>',
-    "with --rebuild-raft, DATA LOSS: keep this member's history of a Raft group that has several, or accept its possibly incomplete log",
-    String,
-  ),
-  donors: listOption(
-    '--donor <path>',
-    'with --plan-out: take lost records from this backup on the local host (directory, .tar, ' +
-      '.tar.gz or .tar.zst)',
-    String,
-  ),
-  prefer: listOption(
-    '--prefer <segment=node>',
-    "with --plan-out, DATA LOSS: keep this node's records of a segment whose replicas diverge",
-    parseHistoryChoice,
-  ),
-  reconstructs: flagOption(
-    '--no-reconstruct',
-    'with --plan-out: do not try to reconstruct records that are corrupt on every replica',
-  ),
-  healBits: flagOption(
-    '--heal-bits',
-    'with --no-reconstruct: still reconstruct records and batches that have one flipped bit',
-  ),
-  splice: flagOption(
-    '--splice',
-    'with --no-reconstruct: still reconstruct records and batches from several corrupt copies',
-  ),
-  fillLost: listOption(
-    '--fill-lost <segment>',
-    'with --plan-out, DATA LOSS: replace unrecoverable records with empty placeholders',
-    String,
-  ),
-  discardUnproven: listOption(
-    '--discard-unproven <segment>',
-    'with --plan-out, DATA LOSS: drop the intact records after corruption that nothing proves to belong to this segment',
-    String,
-  ),
-  trustMetadata: listOption(
-    '--trust-metadata <segment>',
-    'with --plan-out: change this segment even if its metadata looks stale',
-    String,
-  ),
-  stagingBytes: defaultOption(
-    '--staging-size <size>',
-    'with --plan-out: temporary space to use beside the plan',
-    parseBytes(1),
-    `${DEFAULT_STAGING_GIB}GiB`,
-  ),
-  ...HOST_OPTIONS,
-  ...RUNNER_OPTIONS,
+  running,
+  ...optionGroup('Remote hosts', HOST_OPTIONS),
+  ...optionGroup('Nodes and metadata', {
+    ...NODE_OPTIONS,
+    without,
+    backfill,
+    ignoreFormat: IGNORE_FORMAT,
+  }),
+  ...optionGroup('Repairing records (with --plan-out)', {
+    donors: listOption(
+      '--donor <path>',
+      'take lost records from this backup on the local host (directory, .tar, ' +
+        '.tar.gz or .tar.zst)',
+      String,
+    ),
+    reconstructs: flagOption(
+      '--no-reconstruct',
+      'do not try to reconstruct records that are corrupt on every replica',
+    ),
+    healBits: flagOption(
+      '--heal-bits',
+      'with --no-reconstruct: still reconstruct records and batches that have one flipped bit',
+    ),
+    splice: flagOption(
+      '--splice',
+      'with --no-reconstruct: still reconstruct records and batches from several corrupt copies',
+    ),
+    trustMetadata: listOption(
+      '--trust-metadata <segment>',
+      'change this segment even if its metadata looks stale',
+      String,
+    ),
+    stagingBytes: defaultOption(
+      '--staging-size <size>',
+      'temporary space to use beside the plan',
+      parseBytes(1),
+      `${DEFAULT_STAGING_GIB}GiB`,
+    ),
+  }),
+  ...optionGroup('Accepting the loss of records (with --plan-out)', {
+    prefer: listOption(
+      '--prefer <segment=node>',
+      "DATA LOSS: keep this node's records of a segment whose replicas diverge",
+      parseHistoryChoice,
+    ),
+    fillLost: listOption(
+      '--fill-lost <segment>',
+      'DATA LOSS: replace unrecoverable records with empty placeholders',
+      String,
+    ),
+    discardUnproven: listOption(
+      '--discard-unproven <segment>',
+      'DATA LOSS: drop the intact records after corruption that nothing proves to belong to this segment',
+      String,
+    ),
+  }),
+  ...optionGroup('Repairing the Raft state (with --plan-out)', {
+    rebuildRaft: flagOption(
+      '--rebuild-raft',
+      'merge the surviving Raft entries, and write a new Raft directory for each node that needs one',
+    ),
+    renameNodes: listOption(
+      '--rename-node <old=new>',
+      'like --rebuild-raft, but write the Raft state for a new node name',
+      parseRename,
+    ).implies({ rebuildRaft: true }),
+    raftHistory: listOption(
+      '--raft-history <node[/uid]>',
+      "with --rebuild-raft, DATA LOSS: keep this member's history of a Raft group that has several, or accept its possibly incomplete log",
+      String,
+    ),
+    salvageRaft: flagOption(
+      '--salvage-raft',
+      'DATA LOSS: like --rebuild-raft, but keep what survives of each Raft group, and infer the missing metadata from the segments',
+    ).implies({ rebuildRaft: true }),
+    raftGroup: parsedOption(
+      '--raft-group <name>',
+      `with --salvage-raft: the name of the metadata group, if no file has it (default: ${DEFAULT_METADATA_GROUP})`,
+      parseGroupName,
+    ).implies({ rebuildRaft: true }),
+  }),
+  ...optionGroup('Hosts that cannot be reached from one machine', {
+    inventories,
+    wholeCopies,
+  }),
+  ...optionGroup('Output and threads', {
+    copies: flagOption('--copies', 'list every copy instead of grouping similar ones'),
+    showsSteps: flagOption('--steps', 'print every recovery step instead of the next command'),
+    ...RUNNER_OPTIONS,
+  }),
 };
 type Options = CommandOptions<typeof OPTIONS>;
 
@@ -147,8 +167,9 @@ export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
     '    --metadata topics.json',
     '$ malachi diagnose /mnt/nodes --metadata topics.json  # contains n1, n2, n3',
     '$ malachi diagnose --cluster cluster.json             # paths from a file',
-    '$ malachi diagnose --inventory n1.json --inventory n2.json --metadata topics.json',
-    "$ malachi diagnose … --json | jq -r '.steps[] | .what, .commands[]'",
+    '$ malachi diagnose --inventory n1.json --inventory n2.json \\',
+    '    --metadata topics.json',
+    "$ malachi diagnose … --json | jq -r '.next[0].command'",
   ],
   exitCodes: {
     0: 'every copy is healthy',

@@ -71,7 +71,7 @@ export const dumpCommand: CommandSpec<typeof OPTIONS> = {
       'an epoch time (1769848200s, or milliseconds). Producers set timestamps, which can be out of order, so every record ' +
       'is checked.',
     'In ndjson output, each field is {"encoding": "utf8", "hex", "base64" or "none", "bytes": ' +
-      'N, "data": "…"}. Decode "data" according to "encoding". Tables show at most the first ' +
+      'N, "data": "…"}. Decode "data" according to "encoding". A table shows the first ' +
       '4096 bytes of a field.',
   ],
   examples: [

@@ -24,9 +24,10 @@ export const fixtureCommand: CommandSpec<typeof OPTIONS> = {
       '{"copies": [{"path": "events-r0-s0", "base_offset": 100,',
       '  "records": [{"count": 5, "key": "k{n}", "value": "value {offset}"}],',
       '  "rolls": [103], "prealloc_bytes": 65536,',
-      '  "damage": [{"step": "flip", "at": {"frame": 1, "part": "crc"}, "bit": 3},',
-      '             {"step": "torn", "record": {"value": "lost"}, "size": 20}]}]}',
+      '  "damage": [{"step": "torn", "record": {"value": "lost"}, "size": 20}]}]}',
     ],
+    'That spec yields a torn write. This step yields rot instead:',
+    ['{"step": "flip", "at": {"frame": 1, "part": "crc"}, "bit": 3}'],
     'Steps: cut, flip, zero, garbage, torn, frame, payload, remove, mark. Use "cluster" ' +
       'instead of "copies" to describe nodes and segments; this also generates metadata.json. ' +
       'See schemas/fixture-spec.schema.json for the full format.',

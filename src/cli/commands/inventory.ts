@@ -53,10 +53,12 @@ export const inventoryCommand: CommandSpec<typeof OPTIONS> = {
   readOnly: { outputs: [OPTIONS.out] },
   examples: [
     '$ malachi inventory --node malachi@n1=/var/lib/malachi/log > n1.json',
-    '$ malachi plan-overrun --metadata topics.json --inventory n1.json --inventory n2.json',
+    '$ malachi plan-overrun --metadata topics.json \\',
+    '    --inventory n1.json --inventory n2.json',
     '$ malachi inventory --records --max-rate 50MiB \\',
     '    --node malachi@n1=/var/lib/malachi/log > n1.json',
-    '$ malachi compare --metadata topics.json --inventory n1.json --inventory n2.json',
+    '$ malachi compare --metadata topics.json \\',
+    '    --inventory n1.json --inventory n2.json',
   ],
   exitCodes: {
     0: 'every copy was measured',

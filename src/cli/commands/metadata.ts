@@ -73,7 +73,7 @@ export const metadataCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi metadata --url http://n1:4041 --out metadata.json',
     '$ malachi metadata --url http://n1:4041 --user kit \\',
     '    --password-file /etc/malachi/kit.password --out metadata.json',
-    '$ malachi diagnose --node malachi@n1=/var/lib/malachi/log --metadata metadata.json',
+    '$ malachi diagnose /var/lib/malachi --metadata metadata.json',
     '$ malachi metadata … --every 5m    # keep a recent snapshot for an outage',
   ],
   exitCodes: {

@@ -34,7 +34,7 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
   readOnly: { outputs: [] },
   examples: [
     '$ malachi plan-overrun n{1,2,3}:/var/lib/malachi',
-    '$ malachi plan-overrun --metadata topics.json --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2',
+    '$ malachi plan-overrun /mnt/nodes --metadata topics.json',
     '$ malachi plan-overrun --metadata events.json --metadata audit.json \\',
     '    --inventory n1.json --inventory n2.json --json > batch.json',
     "$ malachi plan-overrun … --after 'events-r0-s1/malachi@n3'  # next batch",

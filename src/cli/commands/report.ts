@@ -56,8 +56,8 @@ export const reportCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi report --node malachi@n1=/mnt/n1 --node malachi@n2=/mnt/n2 \\',
     '    --metadata topics.json --out report.html',
     '$ malachi report /mnt/nodes --metadata topics.json --out report.html',
-    '$ malachi report --inventory n1.json --inventory n2.json --metadata topics.json \\',
-    '    --out report.html',
+    '$ malachi report --inventory n1.json --inventory n2.json \\',
+    '    --metadata topics.json --out report.html',
     '$ malachi report … --format markdown',
   ],
   exitCodes: {

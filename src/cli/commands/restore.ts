@@ -57,9 +57,9 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
   ],
   examples: [
     '$ malachi restore plan.json n{1,2,3}:/var/lib/malachi --apply',
-    '$ malachi restore n{1,2,3}:/var/lib/malachi --run 20260101-120000-5f3a9c --apply',
+    '$ malachi restore n{1,2,3}:/var/lib/malachi --run 20260101-120000-5f3a9c',
     '$ malachi restore malachi-quarantine --run 20260101-120000-5f3a9c --apply',
-    '$ malachi restore malachi-quarantine/malachi@n3.events-r0-s1.123-164.20260101T120000.000Z',
+    '$ malachi restore malachi-quarantine/ENTRY      # one copy, as a dry run',
     '$ malachi restore malachi-quarantine --apply    # undo all changes',
   ],
   exitCodes: {

@@ -63,7 +63,8 @@ export const salvageCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi salvage damaged.log --out salvaged/events-r0-s3.log',
     '$ malachi salvage damaged.log --out records.ndjson --format ndjson',
     '$ malachi salvage damaged.log --out - --format ndjson | jq .offset',
-    '$ malachi salvage data/events-r0-s3 --from-offset 120 --to-offset 135 --out range.log',
+    '$ malachi salvage data/events-r0-s3 --from-offset 120 --to-offset 135 \\',
+    '    --out range.log',
   ],
   exitCodes: {
     0: 'the source was intact (with --to-offset: the exported range was intact)',

@@ -60,8 +60,9 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
   examples: [
     '$ malachi settle n{1,2,3}:/var/lib/malachi    # dry run',
     '$ malachi settle n{1,2,3}:/var/lib/malachi --apply',
-    '$ malachi settle --metadata topics.json --node malachi@n1=/mnt/n1 … --all --apply',
-    '$ malachi settle --plan batch.json --node malachi@n1=/var/lib/malachi/log --apply',
+    "$ malachi settle … --apply --after 'events-r0-s1/malachi@n3'  # next batch",
+    '$ malachi settle /mnt/nodes --metadata topics.json --all --apply',
+    '$ malachi settle --plan batch.json --node malachi@n1=/mnt/n1 --apply',
   ],
   exitCodes: {
     0: 'all copies are settled',

@@ -25,8 +25,9 @@ export interface CompletedCommand {
 
 /** Derives a shell-independent description of the commands from the commander program. */
 export function completionModel(program: Command): CompletedCommand[] {
-  const names = program.commands.map((command) => command.name());
-  return program.commands.map((command) => {
+  const listed = program.createHelp().visibleCommands(program);
+  const names = listed.map((command) => command.name());
+  return listed.map((command) => {
     const { options } = command;
     const help = { flags: ['--help', '-h'], description: 'print help', value: null };
     const argument = command.registeredArguments.at(-1);

@@ -106,11 +106,19 @@ function section(name: string, ...lines: readonly string[]): string {
 
 function options(command: Command): string {
   const help = command.createHelp();
-  return tagged(
-    help
-      .visibleOptions(command)
-      .map((option) => [syntax(option.flags), sentence(help.optionDescription(option))]),
+  const groups = help.groupItems(
+    [...command.options],
+    help.visibleOptions(command),
+    ({ helpGroupHeading = '' }) => helpGroupHeading,
   );
+  return [...groups]
+    .flatMap(([heading, listed]) => [
+      ...(heading === '' ? [] : [`.Ss ${escaped(heading.replace(/:$/, ''))}`]),
+      tagged(
+        listed.map((option) => [syntax(option.flags), sentence(help.optionDescription(option))]),
+      ),
+    ])
+    .join('\n');
 }
 
 function exitStatus(codes: Guide['exitCodes']): string {

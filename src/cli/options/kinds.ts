@@ -58,7 +58,16 @@ export function listOption<Value>(
 ): TypedOption<readonly Value[]> {
   return new Option(flags, `${description}; repeatable`)
     .argParser((text, values: readonly Value[]) => [...values, parse(text)])
-    .default([], 'none');
+    .default([]);
+}
+
+/** Lists options under a heading in the help. Returns copies, because commands share options. */
+export function optionGroup<Table extends OptionTable>(title: string, table: Table): Table {
+  const entries = Object.entries(table).map(([name, option]) => [
+    name,
+    Object.assign(new Option(option.flags), option).helpGroup(`${title}:`),
+  ]);
+  return Object.fromEntries(entries) as Table;
 }
 
 /** Maps commander's values to the table's keys. Absent or negated value options become `null`. */

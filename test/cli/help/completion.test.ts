@@ -2,10 +2,11 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { commandTable } from '../../../src/cli/command-table.js';
+import { commandGroups } from '../../../src/cli/command-table.js';
 import { malachi } from '../../helpers/cli/cli.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
+const listed = Object.values(commandGroups).flatMap((group) => Object.keys(group));
 const scriptFor = (shell: string): string => malachi(['completion', shell]).stdout;
 const bashScript = scriptFor('bash');
 
@@ -38,13 +39,14 @@ function tree(): string {
 
 describe('bash', () => {
   test('completes every command', () => {
-    for (const name of Object.keys(commandTable)) expect(complete([''])).toContain(name);
+    for (const name of listed) expect(complete([''])).toContain(name);
+    expect(complete(['ag'])).toEqual([]);
     expect(complete(['insp'])).toEqual(['inspect']);
     expect(complete(['help', 'insp'])).toEqual(['inspect']);
   });
 
   test('completes exactly the flags in the help of each command', () => {
-    for (const name of Object.keys(commandTable)) {
+    for (const name of listed) {
       const help = malachi([name, '--help']).stdout.split('\nExamples:')[0] ?? '';
       const flags = [...help.matchAll(/^ {2}(?:-\w, )?(--[a-z-]+)/gm)].map(([, flag]) => flag);
       expect(complete([name, '--'])).toEqual([...new Set(flags)].sort());
@@ -85,7 +87,7 @@ describe.each(['bash', 'zsh', 'fish'])('%s', (shell) => {
   const script = scriptFor(shell);
 
   test('includes every command and its flags', () => {
-    for (const name of Object.keys(commandTable)) expect(script).toContain(name);
+    for (const name of listed) expect(script).toContain(name);
     for (const flag of ['prealloc-bytes', 'metadata', 'junit']) expect(script).toContain(flag);
   });
 

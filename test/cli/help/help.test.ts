@@ -3,6 +3,7 @@ import { commandTable } from '../../../src/cli/command-table.js';
 import { malachi } from '../../helpers/cli/cli.js';
 
 const names = Object.keys(commandTable);
+const wideLines = (text: string) => text.split('\n').filter((line) => line.length > 80);
 
 describe.each(names)('help %s', (name) => {
   const { status, stdout, stderr } = malachi(['help', name]);
@@ -13,16 +14,34 @@ describe.each(names)('help %s', (name) => {
     expect(stdout).toMatch(new RegExp(`^Usage: malachi ${name} `));
     expect(stdout).toMatch(new RegExp(`\\nExamples:\\n  \\$ .*malachi ${name}`));
     expect(stdout).toMatch(/\nExit codes:\n {2}0 /);
-    // Commands are not wrapped, so that they can be pasted.
-    const prose = stdout.split('\n').filter((line) => !line.startsWith('  $ '));
-    expect(prose.filter((line) => line.length > 80)).toEqual([]);
+    expect(wideLines(stdout)).toEqual([]);
+    expect(stdout.replace(/\s+/g, ' ')).not.toMatch(/default: (none|\[\])\)/);
   });
 });
 
-test('help lists every command', () => {
+test('help lists the everyday commands first, the advanced ones last, and no agent', () => {
   const { status, stdout } = malachi(['help']);
   expect(status).toBe(0);
-  for (const name of names) expect(stdout).toMatch(new RegExp(`^  ${name} `, 'm'));
+  expect(wideLines(stdout)).toEqual([]);
+  const [everyday = [], advanced] = (stdout.split('\nCommands:\n')[1] ?? '')
+    .split('\nAdvanced')
+    .map((part) => part.match(/(?<=^ {2})[a-z-]+/gm) ?? []);
+  expect(everyday.slice(0, 2)).toEqual(['diagnose', 'apply']);
+  expect(advanced).toEqual(['compare', 'repair', 'recover', 'reindex', 'inventory']);
+  expect([...everyday, ...(advanced ?? []), 'agent'].sort()).toEqual([...names, 'help'].sort());
+});
+
+test('groups the options of diagnose, but not those that other commands share with it', () => {
+  const groupOf = (command: string, flag: string) =>
+    malachi(['help', command])
+      .stdout.split('\n\n')
+      .find((section) => section.includes(`\n  ${flag} `))
+      ?.split(':')[0];
+  expect(groupOf('diagnose', '--plan-out')).toBe('Options');
+  expect(groupOf('diagnose', '--sudo')).toBe('Remote hosts');
+  expect(groupOf('diagnose', '--cluster')).toBe('Nodes and metadata');
+  expect(groupOf('diagnose', '--fill-lost')).toMatch(/^Accepting the loss/);
+  expect(groupOf('check', '--json')).toBe('Options');
 });
 
 test.each([
