@@ -76,7 +76,7 @@ export const plans: ExplanationGroup = {
         'prefix such as "kubectl exec -i POD --". Optionally, "program" is the path of malachi on ' +
         'the host and "ra_dir" is the Raft directory there. A node without an entry is local. The ' +
         'machine on which you run the command is the controller.',
-      next: 'Install the same version of malachi on the controller and on every host.',
+      next: 'Install the same build of malachi on the controller and on every host. "Installing on the hosts" in docs/packages.md has a loop that copies it.',
     },
     {
       term: 'agent',

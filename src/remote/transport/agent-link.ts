@@ -14,7 +14,7 @@ import {
   protocolError,
   type Frame,
 } from './frames.js';
-import type { Failure } from './host-failure.js';
+import { installAdvice, type Failure } from './host-failure.js';
 import type { LinkServices, Transfer } from './link-services.js';
 
 export type LinkFailure = Omit<Failure, 'argv'>;
@@ -172,7 +172,7 @@ export class AgentLink {
       );
     if (!isSameBuild(greeting, version))
       throw hostError(
-        `the host has malachi ${greeting}, but this is ${buildId(version)}. Install malachi ${version} on that host`,
+        `the host has malachi ${greeting}, but this is ${buildId(version)}. ${installAdvice(version)}`,
       );
     this.#hasGreeted = true;
     this.#silentSeconds = 0;

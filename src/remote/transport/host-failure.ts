@@ -49,6 +49,11 @@ export function mayRejectOverrides({
   return ECHOED_OPTION.test(stderr) || !(UNRELATED_FAILURE.test(stderr) || RESET.test(stderr));
 }
 
+/** The remedy for a host whose agent is missing or from another build. */
+export function installAdvice(version: string): string {
+  return `Install malachi ${version} on that host, in the same build as here (see "Installing on the hosts" in docs/packages.md)`;
+}
+
 export function describeFailure(
   failure: Failure,
   { version, timeoutSeconds }: LinkServices,
@@ -84,7 +89,7 @@ export function describeFailure(
   if (!isMissing && status !== 0) return `cannot reach the host: ${detail}`;
   return /^'?sudo\s/.test(program)
     ? `${detail}. The program is one path: use --sudo, or put sudo in "exec", as in ["ssh", HOST, "sudo"]`
-    : `${detail}. Install malachi ${version} on that host, or give its path with --remote-program, or as "program" in the cluster file`;
+    : `${detail}. ${installAdvice(version)}, or give its path with --remote-program, or as "program" in the cluster file`;
 }
 
 /** The message of a problem, with the remedy if a remote host denied access to a file. */
