@@ -3,6 +3,7 @@ import { nodeDisk } from '../disk/node-disk.js';
 import type * as inner from '../operations/diagnose/diagnose.js';
 import { commandArgv } from '../policy/common/command-call.js';
 import type { Choice, Step } from '../policy/runbook/step.js';
+import type { StartDecision } from '../policy/start/decide-start.js';
 import {
   clusterOf,
   listOf,
@@ -39,6 +40,10 @@ export interface Diagnosis extends Omit<
   'steps' | 'operatorSteps' | 'inventoryRoots'
 > {
   readonly steps: readonly DiagnosisStep[];
+  /** Whether and how the nodes may start. Absent if only some segments were selected. */
+  readonly startOrder?: StartDecision['order']['kind'];
+  /** The Raft state of each node. Present together with `startOrder`. */
+  readonly raftNodes?: StartDecision['nodes'];
 }
 
 /** Every result of this release has `next`. It is optional in the named types, which programs may construct. */
@@ -86,7 +91,13 @@ export async function withStepTexts(result: inner.Diagnosis): Promise<WithNext<D
     };
   });
   const fields = Object.entries(result).filter(([key]) => !INTERNAL_KEYS.includes(key));
-  return { ...(Object.fromEntries(fields) as typeof result), steps, next: result.next ?? [] };
+  const { start } = result;
+  return {
+    ...(Object.fromEntries(fields) as typeof result),
+    steps,
+    ...(start && { startOrder: start.order.kind, raftNodes: start.nodes }),
+    next: result.next ?? [],
+  };
 }
 
 function withArguments<T extends Pick<Step, 'commands'>>(

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import {
   hasOption,
   metadataCall,
@@ -59,11 +60,19 @@ const INPUTS = [
   '--ignore-format',
 ];
 
-/** Returns a command that verifies records, not just sizes; `null` if the call has no --node. */
-export function verifyRecordsCommandLine(call: CommandCall): string | null {
-  const options = inputsOf(call, ['--metadata', '--node', '--ignore-format']);
-  if (!hasOption(call, '--node')) return null;
-  return renderCommand({ name: 'compare', options });
+const PLAN_OUT = { flag: '--plan-out', value: 'plan.json' };
+
+/** Returns the command that plans a repair of the call's nodes; `null` if a plan cannot reach them. */
+export function planCommandLine(call: CommandCall): string | null {
+  const isReachable = hasOption(call, '--node') && !hasOption(call, '--inventory');
+  return isReachable ? diagnoseCommandLine(call, [PLAN_OUT]) : null;
+}
+
+/** Like `planCommandLine`, for a call whose operands are volumes or log directories. */
+export function planTargetsCommandLine(call: CommandCall, directory: string): string {
+  const options = inputsOf(call, ['--node', '--ignore-format', '--sudo', '--remote-program']);
+  const out = { ...PLAN_OUT, value: join(directory, PLAN_OUT.value) };
+  return renderCommand({ ...call, name: 'diagnose', options: [...options, out] });
 }
 
 /** Returns the `inspect` command that shows corruption in the call's log directories. */

@@ -86,7 +86,9 @@ describe.each(NAMES)('in a directory named %j', (name) => {
     const place = inNode('rot-middle-frame');
     const cwd = join(place, name, at);
     const before = readTree(join(place, name));
-    expect(runCommandLine(only(run(cwd, ['inspect', '.'])), cwd).status).toBe(1);
+    const [salvage = '', ...plans] = run(cwd, ['inspect', '.']);
+    expect(plans).toEqual(at === '.' ? ['malachi diagnose . --plan-out ../plan.json'] : []);
+    for (const line of [salvage, ...plans]) expect(runCommandLine(line, cwd).status).toBe(1);
     expect(readdirSync(join(place, 'rescued'))).toHaveLength(1);
     expect(readTree(join(place, name))).toEqual(before);
   });

@@ -123,6 +123,9 @@ describe('--quick', () => {
 
   test('reads an old segment that an option names', async () => {
     const { plan, root } = damaged(OUTAGE);
+    expect((await plan('--quick')).stdout).toMatch(
+      /0 segments were checked by size only\. --quick skips only sealed segments/,
+    );
     for (const node of [0, 1, 2]) utimesSync(join(root(node), SEGMENT, logName(0)), 1e9, 1e9);
     expect((await plan('--quick')).stdout).toContain('1 segment was checked by size only');
     expect((await plan('--quick', '--fill-lost', SEGMENT)).stdout).toContain(

@@ -71,9 +71,9 @@ async function runInspect(context: Context, options: Options, paths: string[]): 
   const { stream, render } = await startInspection(context, options, paths);
   const result = streamedResult(stream, {
     list: 'files',
-    page: async ({ style }) => {
+    page: async (view) => {
       const { InspectionPage } = await import('../../output/pages/inspect.js');
-      return new InspectionPage(style, await context.salvageDirectory(), !options.byTopic, render);
+      return new InspectionPage(view, await context.salvageDirectory(), !options.byTopic, render);
     },
     isShown: (file) => !options.onlyFindings || hasFinding(file),
     exitCodes: (file) => [hasFinding(file) ? 1 : 0],

@@ -9,7 +9,7 @@ import {
 } from '../../output/plan/plan-run-page.js';
 import { errorsBesidePage } from '../../output/diagnosis/remarks.js';
 import { losesData } from '../../policy/plan/copy-files.js';
-import { readPlanFile } from '../../operations/plan/plan-file.js';
+import { keptPlans, readPlanFile } from '../../operations/plan/plan-file.js';
 import { planRunInputs, runPlan, type PlanRun } from '../../operations/apply/run-plan.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { canPrompt } from '../confirm.js';
@@ -73,6 +73,7 @@ export async function runPlanCommand(
               copies,
               path,
               runId: record.id,
+              replacedPlans: () => keptPlans(context.disk, path),
             }),
           (result) => planRunDocument(result, { goal, call: context.call, runId: record.id }, path),
         ),

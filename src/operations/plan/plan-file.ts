@@ -166,13 +166,13 @@ function keptPath(path: string, id: string): string {
   return `${path.slice(0, path.length - extname(path).length)}.${id}${extname(path)}`;
 }
 
-/** The earlier plans of this name that have discarded records. */
-function keptPlans(disk: Disk, path: string): { path: string; plan: ClusterPlan }[] {
+/** The plans that were renamed when a later plan replaced them at `path`. */
+export function keptPlans(disk: Disk, path: string): { path: string; plan: ClusterPlan }[] {
   return disk.readDirectory(dirname(path)).flatMap(({ name }) => {
     const id = /.*\.([\da-f]{16})\./.exec(name)?.[1];
     if (id === undefined) return [];
     const kept = keptPath(path, id);
-    if (name !== basename(discardedFileOf(kept))) return [];
+    if (name !== basename(kept)) return [];
     const plan = orNull(() => readPlanFile(disk, kept), isExpected);
     return plan ? { path: kept, plan } : [];
   });

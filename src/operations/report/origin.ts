@@ -31,6 +31,8 @@ export interface MetadataOrigin {
   readonly takenAt: bigint | null;
   /** Modification time in epoch milliseconds; `null` for piped input and remote paths. */
   readonly writtenAt: bigint | null;
+  /** The path is a Raft directory that a host's agent read for this report. */
+  readonly readByAgent?: true;
 }
 
 /** Call this when the metadata is loaded: a service may replace the files during the scan. */
@@ -39,7 +41,8 @@ export function metadataOrigins(
   { metadata, hosts }: DiagnoseRequest,
 ): MetadataOrigin[] {
   return metadata.map((path) => {
-    if (hosts?.raftDirectories.includes(path)) return { path, takenAt: null, writtenAt: null };
+    if (hosts?.raftDirectories.includes(path))
+      return { path, takenAt: null, writtenAt: null, readByAgent: true };
     const { mtimeNs, linkCount } = withNamedFile(path, () => disk.stat(path));
     // Piped input is spooled to an unlinked file.
     const writtenAt = linkCount === 0 ? null : mtimeNs / 1_000_000n;

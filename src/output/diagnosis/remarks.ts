@@ -32,7 +32,7 @@ function sizeOnlyRemarks({ summary: { sizeOnly } }: Diagnosis): string[] {
   const advice =
     sizeOnly > 0
       ? ' Corruption in them would be missed. Once the nodes are up, diagnose with --running and without --quick, or scrub each node.'
-      : '';
+      : " --quick skips only sealed segments whose copies have the sealed size and are 10 minutes older than their host's newest segment.";
   return [`${count(sizeOnly, 'segment was', 'segments were')} checked by size only.${advice}`];
 }
 

@@ -28,8 +28,8 @@ export const copies: ExplanationGroup = {
       summary: 'a copy that no longer accepts appends',
       what:
         'The directory has a SEALED marker. Copies of a sealed segment should be fenced at the ' +
-        'sealed length. As an outcome of settle: the copy had exactly the sealed records, any ' +
-        'blank or torn tail was removed, and the copy was fenced.',
+        'sealed length. As an outcome of settle: the copy had exactly the sealed records and was ' +
+        'fenced. If a blank or torn tail was removed too, the text says "truncated".',
       node: 'The node refuses appends. A backfill can still write to the copy.',
     },
     {
@@ -71,7 +71,7 @@ export const copies: ExplanationGroup = {
       term: 'trimmed',
       summary: 'outcome of settle: the overrun was truncated',
       what:
-        'The records after the sealed length were moved to the quarantine, and the copy was ' +
+        'The data after the sealed length was moved to the quarantine, and the copy was ' +
         'fenced.',
       next: 'Nothing. "malachi restore" can undo the truncation until the copy changes again.',
     },

@@ -34,6 +34,20 @@ export const needs: ExplanationGroup = {
         '(see replay).',
     },
     {
+      term: 'look',
+      label: 'investigate',
+      aliases: ['investigate', 'to investigate'],
+      summary: 'a copy was not checked, or is not in the metadata',
+      what:
+        'Either the copy was not supplied or could not be read (see unknown), or the metadata ' +
+        'does not list its segment. An unlisted copy can be intact ("good"): the Raft state may ' +
+        'have been lost, replaced or restored from an older backup.',
+      node: 'A node deletes the segments that its control plane does not list.',
+      next:
+        'Keep the nodes stopped. Pass the volume of every node to diagnose, fix any read ' +
+        'errors, and run the command that it recommends.',
+    },
+    {
       term: 'retake',
       label: 'refresh metadata',
       aliases: [

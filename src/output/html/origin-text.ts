@@ -18,6 +18,8 @@ export function originFacts({ cluster, nodes, metadata }: Origin, now: number): 
 }
 
 function metadataText(files: readonly MetadataOrigin[], now: number): string {
+  if (files.some(({ readByAgent }) => readByAgent))
+    return `read for this report from the Raft state of ${count(files.length, 'node')}`;
   const timeOf = ({ takenAt, writtenAt }: MetadataOrigin): bigint | null => takenAt ?? writtenAt;
   if (files.some((file) => timeOf(file) === null)) return 'age unknown (read from a pipe)';
   const [oldest] = files.toSorted((a, b) => Number(timeOf(a)) - Number(timeOf(b)));

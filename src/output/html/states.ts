@@ -5,13 +5,17 @@ import { COPY_STATES, type ShownState } from '../../policy/assess/copy-state.js'
 import { stateLabel } from '../diagnosis/copy-table.js';
 import { NEED_TEXT } from '../diagnosis/needs.js';
 
-/** Labels for the needs whose names would mislead as a segment status. */
-const LABELS: Partial<Record<Need, string>> = { keep: 'data at risk', nothing: 'nothing to do' };
+/** Labels for the needs whose usual labels would mislead as a segment status. */
+const LABELS: Partial<Record<Need, string>> = {
+  keep: 'data at risk',
+  look: 'to investigate',
+  nothing: 'nothing to do',
+};
 
 /** Segment states, most severe first. */
 export const needStates = NEEDS.map((need): State => {
-  const { tone, meaning } = NEED_TEXT[need];
-  return { word: LABELS[need] ?? need, tone, meaning };
+  const { tone, label, meaning } = NEED_TEXT[need];
+  return { word: LABELS[need] ?? label, tone, meaning };
 });
 
 const COPY_VARIANTS = COPY_STATES.flatMap((state) =>

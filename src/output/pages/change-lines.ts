@@ -1,7 +1,7 @@
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { countBlockingProblems, type Problem } from '../../engine/runtime/problem.js';
 import { count } from '../../basics/counting.js';
-import { applyCommandLine, diagnoseCommandLine } from '../command-line.js';
+import { applyCommandLine, diagnoseCommandLine, planCommandLine } from '../command-line.js';
 import type { ChangeView, RunView } from '../page.js';
 import { breakdown, indented, suggestCommand } from '../prose.js';
 import { labelOf } from '../labels.js';
@@ -59,7 +59,7 @@ export function undoText({ id, undo }: UndoableRun, subject = `run ${id}`): stri
 export function beforeStartText({ call, style }: RunView): string {
   return suggestCommand(
     'Before starting any node, check for remaining problems',
-    diagnoseCommandLine(call),
+    planCommandLine(call) ?? diagnoseCommandLine(call),
     style,
   );
 }

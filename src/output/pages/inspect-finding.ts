@@ -5,7 +5,7 @@ import { findingsIn } from '../../policy/findings/kinds.js';
 import { WARNING, displayName } from '../../policy/findings/finding.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { gapText } from '../../policy/findings/logs.js';
-import { paragraph, indented } from '../prose.js';
+import { paragraph, indented, suggestCommand } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
 import { salvageLine, type RenderCall } from '../salvage-line.js';
 import { proseColumns, type Style } from '../style.js';
@@ -62,8 +62,7 @@ export function renderFinding(
 
 /** Describes a gap or overlap between consecutive log files of a segment. */
 export function renderGap(gap: SegmentGap, style: Style): string {
-  const next =
-    'Next: run malachi compare to see whether another copy has every record exactly once.';
+  const next = 'Repair: use an intact copy, as described below.';
   const text = paragraph(`${safeText(gapText(gap))} ${next}`, style, INDENT.length);
   const title = `${style.chalk.red(gap.kind)} ${style.chalk.bold(safeText(dirname(gap.before)))}`;
   return `${title}\n${text}\n`;
@@ -76,11 +75,27 @@ export function needsIntactCopy(file: FileReport): boolean {
   return findingsIn(file).some((kind) => kind.remedy(file) === 'repair');
 }
 
-/** Renders repair instructions, printed once for all affected files. */
-export function renderRepairAdvice(style: Style): string {
-  const text =
-    'Repair: stop the nodes, then rebuild the corrupt copies from intact records on other replicas: ' +
-    'run malachi diagnose with the volumes of all nodes and --plan-out plan.json. ' +
-    'If no other copy is available, extract the intact records with the salvage command. More: malachi explain rot.';
-  return `${paragraph(text, style)}\n`;
+/**
+ * Says what `inspect` cannot check or fix, and how to go on. Printed once for all files.
+ *
+ * @param planLine the command that plans a repair; `null` if only single files or copies were inspected.
+ */
+export function renderAdvice(needsRepair: boolean, planLine: string | null, style: Style): string {
+  const repair = needsRepair
+    ? paragraph(
+        'Repair: stop the nodes, then rebuild the corrupt copies from intact records on other replicas' +
+          (planLine === null
+            ? ': run malachi diagnose with the volumes of all nodes and --plan-out plan.json. '
+            : ', with the command below. ') +
+          'If no other copy is available, extract the intact records with the salvage command. More: malachi explain rot.',
+        style,
+      )
+    : '';
+  const sizes = suggestCommand(
+    'Sealed sizes were not checked: a clean copy can still be overrun or short (see plan-overrun). ' +
+      'To check them and plan any repair, with the nodes stopped',
+    planLine,
+    style,
+  );
+  return repair || sizes ? `${repair}${sizes}\n` : '';
 }

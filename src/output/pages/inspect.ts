@@ -1,5 +1,9 @@
-import { dirname } from 'node:path';
+import { dirname, relative, resolve } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
+import { parseSegmentName } from '../../format/layout/names.js';
+import type { CommandCall } from '../../policy/common/command-call.js';
+import { planTargetsCommandLine } from '../command-line.js';
+import type { RunView } from '../page.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
 import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
 import type { TopicTotal } from '../../operations/inspect/topic-totals.js';
@@ -13,7 +17,7 @@ import {
   paintState,
   renderFinding,
   renderGap,
-  renderRepairAdvice,
+  renderAdvice,
   needsIntactCopy,
 } from './inspect-finding.js';
 import type { RenderCall } from '../salvage-line.js';
@@ -42,6 +46,8 @@ const TOPIC_COLUMNS: readonly Column[] = [
 /** Text output of `inspect`: a table per log directory, a paragraph per finding, then totals. */
 export class InspectionPage {
   readonly #style: Style;
+  readonly #call: CommandCall;
+  readonly #operands: ReadonlySet<string>;
   readonly #salvageDirectory: () => string;
   readonly #render: RenderCall | undefined;
   readonly #tables: RootTables<FileReport> | null;
@@ -49,24 +55,36 @@ export class InspectionPage {
   readonly #placeholders: PlaceholderRange[] = [];
   #findings = '';
   #needsIntactCopy = false;
+  #hasSegments = false;
+  /** Where a plan can be written: a log directory cannot hold one. */
+  #planDirectory = '.';
+  /** Whether an operand is a file or a copy, which `diagnose` does not accept. */
+  #hasPartialOperand = false;
 
   /**
    * @param salvageDirectory returns the directory for salvaged files.
    * @param listsFiles whether to print a row for each file.
    */
   constructor(
-    style: Style,
+    { call, style }: RunView,
     salvageDirectory: () => string,
     listsFiles = true,
     render?: RenderCall,
   ) {
     this.#render = render;
     this.#style = style;
+    this.#call = call;
+    this.#operands = new Set(call.operands?.map((path) => resolve(path)));
     this.#salvageDirectory = salvageDirectory;
     this.#tables = listsFiles ? new RootTables(COLUMNS, (file) => rowOf(file, style), style) : null;
   }
 
   item(file: FileReport): string {
+    const path = resolve(file.path);
+    this.#hasSegments ||= parseSegmentName(file.segment) !== null;
+    this.#hasPartialOperand ||= this.#operands.has(path) || this.#operands.has(dirname(path));
+    const root = dirname(dirname(path));
+    if (`${resolve()}/`.startsWith(`${root}/`)) this.#planDirectory = relative('.', dirname(root));
     if (file.map) this.#mapped.push(file);
     for (const range of file.filled ?? [])
       this.#placeholders.push({ segment: file.segment, ...range });
@@ -84,12 +102,17 @@ export class InspectionPage {
     ]
       .map((line) => paragraph(line, this.#style))
       .join('');
-    const repair = this.#needsIntactCopy ? renderRepairAdvice(this.#style) : '';
+    const planLine =
+      this.#hasSegments && !this.#hasPartialOperand
+        ? planTargetsCommandLine(this.#call, this.#planDirectory)
+        : null;
+    const needsRepair = this.#needsIntactCopy || end.gaps.length > 0;
+    const advice = renderAdvice(needsRepair, planLine, this.#style);
     const maps = renderMaps(this.#mapped, this.#style);
     const gaps = end.gaps.map((gap) => renderGap(gap, this.#style)).join('');
     const files = this.#tables ? this.#tables.end() : '';
     const topics = renderTopics(end.topics ?? [], this.#style);
-    return `${files}${topics}${maps}${this.#findings}${gaps}${repair}${closing}`;
+    return `${files}${topics}${maps}${this.#findings}${gaps}${advice}${closing}`;
   }
 }
 

@@ -4,7 +4,7 @@ import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import { measuredNothing, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 import type { SkipReason } from '../../policy/seal/skipped-copies.js';
 import type { CommandCall } from '../../policy/common/command-call.js';
-import { nextBatchLine, verifyRecordsCommandLine, settleCommandLine } from '../command-line.js';
+import { nextBatchLine, planCommandLine, settleCommandLine } from '../command-line.js';
 import { SKIP_TERMS } from '../explanations/copies.js';
 import type { RunView } from '../page.js';
 import { joinSections, paragraph, paragraphs, suggestCommand } from '../prose.js';
@@ -107,9 +107,8 @@ function settlingText(call: CommandCall, style: Style): string {
   );
 }
 
-const BACKFILL =
-  'settle cannot fix short copies. Use malachi repair to resync them from an intact copy, or let the node ' +
-  'backfill them once it is running. Run malachi diagnose before starting any node.';
+const SHORT_ADVICE =
+  'settle cannot fix short copies. Before starting any node, plan their repair with malachi diagnose --plan-out.';
 
 function renderShort({ short, unreached }: OverrunPlanResult, style: Style): string {
   if (short.length === 0) return '';
@@ -124,7 +123,7 @@ function renderShort({ short, unreached }: OverrunPlanResult, style: Style): str
   const title = `Short: ${count(short.length, 'copy', 'copies')} below the sealed size`;
   return (
     section(style.chalk.red(title), SHORT_COLUMNS, rows, style) +
-    (fillable === 0 ? '' : paragraph(`${others}${BACKFILL}`, style))
+    (fillable === 0 ? '' : paragraph(`${others}${SHORT_ADVICE}`, style))
   );
 }
 
@@ -161,10 +160,14 @@ function nextText(batch: OverrunPlanResult, call: CommandCall, style: Style): st
   if (batch.measured === 0) return '';
   const text = 'Only sizes were checked: a copy of the correct size can still be corrupt.';
   if (batch.actions.length > 0) return paragraph(text, style) + settlingText(call, style);
-  const line = verifyRecordsCommandLine(call);
+  const line = planCommandLine(call);
   if (line === null)
     return paragraph(`${text} Run malachi inspect on each host to verify the records.`, style);
-  return suggestCommand(`${text} To verify the records`, line, style);
+  return suggestCommand(
+    `${text} To verify the records and plan any repair, with the nodes stopped`,
+    line,
+    style,
+  );
 }
 
 function renderSummary(batch: OverrunPlanResult, style: Style): string {

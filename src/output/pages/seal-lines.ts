@@ -17,7 +17,7 @@ export function unreachedText(segments: readonly UnreachedSegment[], style: Styl
   );
   const advice =
     'Backfill needs a complete copy, so it cannot fix this. Back up every copy. Do not start the nodes: they may ' +
-    'discard the remaining records. Run malachi diagnose to see whether the copies together contain every record.';
+    'discard the remaining records. Run malachi diagnose --plan-out to see whether the copies together contain every record.';
   return style.chalk.red.bold(paragraphs(heads, style)) + paragraph(advice, style);
 }
 

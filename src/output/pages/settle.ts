@@ -62,11 +62,16 @@ export function renderSettling(result: SettleResult, view: RunView): string {
   );
 }
 
+/** A copy that loses only a torn or blank tail is `fenced` in JSON. The text calls every cut a truncation. */
+function shownOutcome({ outcome, cut }: SealResult): SealOutcome {
+  return outcome === 'fenced' && cut ? 'trimmed' : outcome;
+}
+
 function rowOf(copy: SealResult, { applied, style }: ChangeView): Row {
   const { outcome, heldRecords, droppedRecords, droppedBytes } = copy;
   return [
     copyName(copy),
-    { text: outcomeLabel(outcome, applied), paint: painter(outcome, style) },
+    { text: outcomeLabel(shownOutcome(copy), applied), paint: painter(outcome, style) },
     numberOr('?', heldRecords),
     numberOr('?', droppedRecords),
     numberOr('?', droppedBytes),
@@ -111,7 +116,9 @@ const SETTLED_OUTCOMES: readonly SealOutcome[] = ['trimmed', 'fenced', 'confirme
 
 function summaryLine(result: SettleResult, view: ChangeView): string {
   const { results, remaining, summary, isLast } = result;
-  const outcomes = outcomesText(SEAL_OUTCOMES, SETTLED_OUTCOMES, summary, view);
+  const tails = results.filter((copy) => shownOutcome(copy) !== copy.outcome).length;
+  const shown = { ...summary, trimmed: summary.trimmed + tails, fenced: summary.fenced - tails };
+  const outcomes = outcomesText(SEAL_OUTCOMES, SETTLED_OUTCOMES, shown, view);
   const head = `${count(results.length, 'copy', 'copies')}${outcomes}`;
   if (remaining === 0) return `${head}.${hasOption(view.call, '--after') ? ` ${LAST_BATCH}` : ''}`;
   const rest = count(remaining, 'copy is', 'copies are');

@@ -15,7 +15,7 @@ import type { PlanRun } from '../../operations/apply/run-plan.js';
 import { nodesIn } from '../../policy/start/decide-start.js';
 import { raftWarnings } from './raft-review.js';
 import { salvageStartAdvice } from './salvage-review.js';
-import { applyCommandLine, inputsOf } from '../command-line.js';
+import { commandWithOptions, applyCommandLine, inputsOf } from '../command-line.js';
 import { diagnosisDocument, renderDiagnosis } from '../diagnosis/diagnosis-page.js';
 import { schemaOf } from '../../basics/json-output.js';
 import type { ChangeView } from '../page.js';
@@ -38,15 +38,13 @@ export interface PlanRunView extends ChangeView {
   readonly copies: boolean;
   readonly path: string;
   readonly runId: string;
+  readonly replacedPlans: () => readonly { readonly path: string; readonly plan: ClusterPlan }[];
 }
 
 const RESUME =
   'Keep the nodes stopped. Fix the errors below, then run the same command again to resume.';
 const MAX_BACKUP_PATHS = 3;
 const BACKUPS = 'Each node has its backups in its quarantine. --json lists the paths.';
-const EARLIER_PLAN =
-  'If it replaced a plan that you applied, restore that plan: it is in the same directory, with its ID in the file name.';
-const NOTHING_TO_UNDO = `This plan changes nothing, so nothing was undone. ${EARLIER_PLAN}`;
 const NOT_VERIFIED =
   'The cluster could not be verified. Keep the nodes stopped, and run the same command again.';
 
@@ -64,7 +62,7 @@ export function changesText({ raftGroups }: ClusterPlan, changes: number): strin
 
 export function renderPlanRun(run: PlanRun, view: PlanRunView): string {
   if (view.goal === 'undo' && sumOf(run.plan.nodes, countChanges) === 0)
-    return paragraphs([NOTHING_TO_UNDO], view.style);
+    return nothingUndone('This plan changes nothing, so nothing was undone.', view);
   // A diagnosis ends with the next commands itself, and a prompt takes their place.
   const next = run.diagnosis || view.willPrompt ? [] : run.next;
   return endingWithNext(renderOutcome(run, view), next, view.style);
@@ -191,14 +189,26 @@ function undoableRun(run: PlanRun, { goal, call, runId }: RunIdentity): Undoable
   return { id: runId, undo: commandArgv({ ...call, name: 'restore', options }) };
 }
 
+/** Offers to undo the plans that this one replaced, newest first. */
+function nothingUndone(reason: string, { replacedPlans, call, style }: PlanRunView): string {
+  const offers = replacedPlans()
+    .toSorted((a, b) => Date.parse(b.plan.createdAt) - Date.parse(a.plan.createdAt))
+    .map(({ path, plan }) =>
+      suggestCommand(
+        `To undo the earlier plan ${plan.id}, which this file replaced`,
+        commandWithOptions({ ...call, operands: [path] }, []),
+        style,
+      ),
+    );
+  return paragraphs([reason], style) + offers.join('');
+}
+
 function renderUndone(run: PlanRun, view: PlanRunView): string {
   const { plan, nodes } = run;
   if (nodes.every(({ changedCopies }) => changedCopies === 0))
-    return paragraphs(
-      [
-        `Nothing was undone: plan ${plan.id} was not applied, or is already undone. ${EARLIER_PLAN}`,
-      ],
-      view.style,
+    return nothingUndone(
+      `Nothing was undone: plan ${plan.id} was not applied, or is already undone.`,
+      view,
     );
   const outcome = nodes.some(hasFailed)
     ? `Plan ${plan.id} is only partly undone. ${RESUME}`

@@ -145,7 +145,6 @@ export const orphanedFenceCopy: CopyFinding = {
 
 export const unknownCopy: CopyFinding = {
   term: 'unknown',
-  aliases: ['look', 'investigate'],
   summary: 'a copy that was not supplied or could not be read',
   what: 'The copy was not checked. It may have records that no other replica has.',
   next:

@@ -215,3 +215,7 @@ describe('coverage of the terms in the output', () => {
     );
   });
 });
+
+test.each(['investigate', 'to investigate', 'look'])('explains both causes of "%s"', (word) => {
+  expect(findExplanation(word)?.what).toMatch(/not supplied.*metadata does not list/);
+});

@@ -47,7 +47,8 @@ describe('short copies and orphaned fences, with nothing to settle', () => {
     const copies = short.length === 1 ? '1 short copy' : `${short.length} short copies`;
     expect(stdout).toContain(`Found ${copies} and `);
     const next = /^ {2}malachi (diagnose .*)$/m.exec(stdout)?.[1]?.split(' ') ?? [];
-    const named = malachi([...next.map((word) => word.replaceAll("'", '')), '--copies']).stdout;
+    const words = [...next.map((word) => word.replaceAll("'", '')), '--copies'];
+    const named = malachi(words, { cwd: tempDirectory() }).stdout;
     for (const [replica, segment] of short)
       expect(named).toMatch(new RegExp(`^${segment} +${replica} `, 'm'));
   });

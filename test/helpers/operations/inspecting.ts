@@ -16,7 +16,7 @@ export const LOG = '00000000000000000000.log';
 
 /** Renders an inspection as text. */
 export function renderInspection({ files, ...end }: Inspection, style: Style): string {
-  const page = new InspectionPage(style, () => 'rescued');
+  const page = new InspectionPage({ call: { name: 'inspect' }, style }, () => 'rescued');
   return files.map((file) => page.item(file)).join('') + page.end(end);
 }
 

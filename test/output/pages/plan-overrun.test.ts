@@ -44,7 +44,7 @@ test('fits the golden cluster in 80 columns, including offsets above 2^53', () =
   );
   expect(lines.find((line) => line.startsWith('Z-r0-s6 '))).toMatch(/ active$/);
   expect(lines).toContain('Z-r1-s6/malachi@n1');
-  expect(lines.join(' ')).toMatch(/from an intact copy.*before starting any node/);
+  expect(lines.join(' ')).toMatch(/Before starting any node, .* malachi diagnose --plan-out/);
 });
 
 test('shell-quotes the next cursor', () => {
@@ -77,7 +77,7 @@ test('shell-quotes the next cursor', () => {
 test('summarizes an empty plan, including paths that could not be measured', () => {
   expect(renderOverrunPlan({ ...nothing, measured: 3 }, { call, style })).toBe(
     '3 copies compared with the sealed size.\n\nOnly sizes were checked: a copy of the correct size can still be corrupt. To\nverify ' +
-      "the records:\n  malachi compare --node 'o'\\''neil@n1=/x'\n",
+      "the records and plan any repair, with the nodes stopped:\n  malachi diagnose --node 'o'\\''neil@n1=/x' --plan-out plan.json\n",
   );
   const problem = { path: '/x', code: 'EACCES', message: 'no', exitCode: 3 } as const;
   expect(renderOverrunPlan({ ...nothing, errors: [problem] }, { call, style })).toBe(

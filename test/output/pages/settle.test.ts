@@ -52,7 +52,7 @@ function resultWith(results: SealResult[], more: Partial<SettleResult> = {}): Se
     unreached: [],
     summary: {
       trimmed: count('trimmed'),
-      fenced: 0,
+      fenced: count('fenced'),
       confirmed: 0,
       short: count('short'),
       damaged: count('damaged'),
@@ -85,7 +85,7 @@ describe('settle output', () => {
       'bytes (not checked: n9).',
       'Backfill needs a complete copy, so it cannot fix this. Back up every copy. Do',
       'not start the nodes: they may discard the remaining records. Run malachi',
-      'diagnose to see whether the copies together contain every record.',
+      'diagnose --plan-out to see whether the copies together contain every record.',
     ]);
   });
 
@@ -109,6 +109,14 @@ describe('settle output', () => {
     }
   });
 
+  test('calls a copy truncated if it loses a tail, and fenced only if it loses nothing', () => {
+    const tail: SealResult = { ...trimmed, outcome: 'fenced', droppedRecords: 0 };
+    const exact = { ...tail, segment: 'events-r0-s2', droppedBytes: 0, cut: null };
+    const text = renderSettling(resultWith([tail, exact], { applied: true }), { call, style });
+    expect(text).toMatch(/^2 copies: 1 truncated and 1 fenced\./);
+    expect(text).toMatch(/^events-r0-s1\S+ +truncated .*\nevents-r0-s2\S+ +fenced /m);
+  });
+
   test('suggests --apply only if the dry run found changes', () => {
     expect(renderSettling(resultWith([trimmed]), { call, style })).toContain(
       "To apply:\n  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply\n",
@@ -119,7 +127,7 @@ describe('settle output', () => {
       'Dry run: nothing was changed.\n\nNothing to settle.\n\n' +
         'Only sizes were checked: a copy of the correct size can still be corrupt.\n' +
         'Before starting any node, check for remaining problems:\n' +
-        "  malachi diagnose --metadata 'my topics.json' --node malachi@n1=/mnt/n1\n",
+        "  malachi diagnose --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --plan-out plan.json\n",
     );
   });
 
@@ -177,7 +185,7 @@ describe('settle output', () => {
       'malachi@n3. Settle them on their hosts.',
       'Only sizes were checked: a copy of the correct size can still be corrupt.',
       'Before starting any node, check for remaining problems:',
-      "  malachi diagnose --metadata 'my topics.json' --node malachi@n1=/mnt/n1",
+      "  malachi diagnose --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --plan-out plan.json",
       '',
     ]);
   });
