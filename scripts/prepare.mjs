@@ -14,10 +14,9 @@ const LEFT_OUT = new Set(['node_modules', 'dist', 'out']);
 if (isLinkedGitCheckout()) {
   console.error(
     [
-      'npm cannot install malachi-kit globally from a git URL: it links to a',
-      'temporary checkout and then deletes the checkout. Pack the URL first:',
-      '  npm pack GIT_URL',
-      '  npm install --global ./malachi-kit-*.tgz',
+      'npm would link malachi-kit to a temporary checkout, and then delete the',
+      'checkout. To install from a git URL, add --install-links:',
+      '  npm install --global --install-links GIT_URL',
     ].join('\n'),
   );
   process.exit(1);
@@ -60,7 +59,7 @@ function buildElsewhere() {
 /** Runs npm without the settings inherited from the parent npm process. */
 function npm(cwd, ...args) {
   const set =
-    /^(NODE_ENV|npm_config_(global|omit|production|only|location|prefix|local_prefix|dry_run))$/i;
+    /^(NODE_ENV|npm_config_(global|omit|production|only|location|prefix|local_prefix|dry_run|install_links))$/i;
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !set.test(name)));
   execFileSync('npm', args, { cwd, env, stdio: 'inherit' });
 }

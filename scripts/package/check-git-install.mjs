@@ -24,22 +24,23 @@ export function checkGitInstall(work) {
   const works = (prefix) =>
     spawnSync(join(work, prefix, 'bin/malachi'), { encoding: 'utf8' }).stdout === 'built\n';
 
-  const packed = run('packed', documentedCommands());
-  if (!works('packed')) throw new Error(`installing from a git URL failed:\n${packed.stderr}`);
+  const documented = run('documented', documentedCommands());
+  if (!works('documented'))
+    throw new Error(`installing from a git URL failed:\n${documented.stderr}`);
 
   // Depending on the npm version, a direct installation either works or must explain its failure.
   const direct = run('direct', 'npm install --global "$GIT_URL"');
-  const isRefused = direct.status !== 0 && direct.stderr.includes('npm pack GIT_URL');
+  const isRefused = direct.status !== 0 && direct.stderr.includes('--install-links GIT_URL');
   if (!isRefused && !works('direct'))
     throw new Error(`npm install --global GIT_URL failed without advice:\n${direct.stderr}`);
   console.log(
-    `git URL: packed install works, direct install ${isRefused ? 'is refused' : 'works'}`,
+    `git URL: --install-links works, a plain install ${isRefused ? 'is refused' : 'works'}`,
   );
 }
 
 function documentedCommands() {
   const page = readFileSync(`${root}docs/packages.md`, 'utf8');
-  const [, commands] = /```\n(npm pack "\$GIT_URL"\n[^`]+)```/.exec(page) ?? [];
+  const [, commands] = /^(npm install .*"\$GIT_URL")$/m.exec(page) ?? [];
   if (!commands) throw new Error('docs/packages.md: found no commands to install from a git URL');
   return commands;
 }
@@ -47,7 +48,6 @@ function documentedCommands() {
 function createRepository(directory) {
   const { name, version, type, bin, files, scripts } = manifest;
   const build = `mkdir -p dist && echo "console.log('built')" > dist/cli.js`;
-  // With these tools installed, the hook builds in place.
   const devDependencies = { typescript: 'file:tool', vite: 'file:tool' };
   const standIn = {
     name,
@@ -68,6 +68,10 @@ function createRepository(directory) {
     mkdirSync(dirname(join(directory, path)), { recursive: true });
     writeFileSync(join(directory, path), content);
   }
+  // The hook installs the tools with `npm ci`, because a global installation omits them.
+  execFileSync('npm', ['install', '--package-lock-only', '--ignore-scripts', '--offline'], {
+    cwd: directory,
+  });
   const identity = ['-c', 'user.name=check', '-c', 'user.email=check@example.com'];
   const git = (...args) => execFileSync('git', [...identity, ...args], { cwd: directory });
   git('init', '--quiet');

@@ -9,6 +9,7 @@ trap 'rm -rf "$MALACHI_OUT"' EXIT
 node scripts/package/check-npm.mjs &
 npm=$!
 node scripts/package/package.mjs --quick "$(dpkg --print-architecture)"
+"$MALACHI_OUT/malachi" --version
 tarball=$(echo "$MALACHI_OUT"/*.tar.gz)
 # Checking the tarball is enough: the Debian package is smaller unless built with --quick.
 [ "$(stat -c %s "$tarball")" -lt 40000000 ] || { echo "$tarball: expected less than 40 MB" >&2; exit 1; }

@@ -1,9 +1,10 @@
-// Builds the standalone executable by injecting the bundle into a stripped Node binary.
+// Builds the standalone executable by injecting the bundle into a Node binary, stripped if possible.
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { inject } from 'postject';
 import { root } from '../source.mjs';
 import { ARCHITECTURES, PACKED_NODE, nodeBinary } from './node-binary.mjs';
+import { isInstalled, stripFor } from './tools.mjs';
 
 /** The resource name under which Node looks for the injected blob. */
 const RESOURCE = 'NODE_SEA_BLOB';
@@ -11,10 +12,9 @@ const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
 
 /** @param work an empty directory. */
 export async function makeExecutable(path, architecture, work) {
-  const { node, gnu } = ARCHITECTURES[architecture];
-  copyFileSync(nodeBinary(PACKED_NODE, node), path);
-  const strip = node === process.arch ? 'strip' : `${gnu}-linux-gnu-strip`;
-  execFileSync(strip, [path]);
+  copyFileSync(nodeBinary(PACKED_NODE, ARCHITECTURES[architecture].node), path);
+  const [strip] = stripFor(architecture);
+  if (isInstalled(strip)) execFileSync(strip, [path]);
   const blob = makeBlob(work);
   await quietly(() => inject(path, RESOURCE, blob, { sentinelFuse: FUSE }));
 }

@@ -1,15 +1,16 @@
-// `npm run package` builds packages in out/ for hosts without Node. Optional arguments: the
-// architectures (amd64, arm64) and --quick, which builds a larger Debian package much faster.
-import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+// `npm run package` builds out/malachi, an executable for this machine, and every archive and Debian
+// package whose tools are installed. Optional arguments: the architectures of those packages (amd64,
+// arm64) and --quick, which builds a larger Debian package much faster.
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname } from 'node:path';
+import { dirname, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { manifest, root } from '../source.mjs';
 import { makeDeb } from './deb.mjs';
 import { makeExecutable } from './executable.mjs';
 import { ARCHITECTURES } from './node-binary.mjs';
 import { packTarball } from './tarball.mjs';
-import { noteNewerNode, requireTools } from './tools.mjs';
+import { isInstalled, noteNewerNode, planPackages } from './tools.mjs';
 import { layOutPapers, licenses, put, settleTree, write } from './tree.mjs';
 
 const { version } = manifest;
@@ -22,41 +23,56 @@ const { values, positionals } = parseArgs({
 const architectures = positionals.length > 0 ? positionals : Object.keys(ARCHITECTURES);
 
 try {
-  requireTools(architectures);
-  await buildAll();
+  const { native, packages } = planPackages(architectures, isInstalled);
+  const built = packages.filter(({ missing }) => missing.length === 0);
+  for (const name of await buildAll(native, built))
+    console.log(`Built ${relative('.', `${out}/${name}`)}`);
+  for (const { kind, architecture, missing } of packages.filter((one) => !built.includes(one)))
+    console.log(`Skipped the ${kind} for ${architecture}: it needs ${missing.join(', ')}`);
   noteNewerNode();
 } catch (error) {
   console.error(error instanceof Error ? error.message : error);
   process.exitCode = 1;
 }
 
-/** Builds in a temporary directory so that `out` never contains partial packages. */
-async function buildAll() {
+/** Builds in a temporary directory so that `out` never contains partial packages. Returns the file names. */
+async function buildAll(native, packages) {
   const work = mkdtempSync(`${tmpdir()}/malachi-package-`);
   try {
     mkdirSync(`${work}/out`);
-    await layOutPapers(`${work}/papers`);
-    for (const architecture of architectures) await build(architecture, `${work}/${architecture}`);
+    if (packages.length > 0) await layOutPapers(`${work}/papers`);
+    for (const architecture of new Set([native, ...packages.map((one) => one.architecture)])) {
+      const place = `${work}/${architecture}`;
+      mkdirSync(place);
+      await makeExecutable(`${place}/malachi`, architecture, place);
+      const own = packages.filter((one) => one.architecture === architecture);
+      await Promise.all(
+        own.map(({ kind }) => (kind === 'archive' ? buildArchive : buildDeb)(architecture, place)),
+      );
+    }
+    put(`${work}/${native}/malachi`, `${work}/out/malachi`, 0o755);
     cpSync(`${work}/out`, out, { recursive: true });
+    return readdirSync(`${work}/out`);
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
 }
 
-async function build(architecture, place) {
-  const work = dirname(place);
-  mkdirSync(place);
-  await makeExecutable(`${place}/malachi`, architecture, place);
+function layOut(place, prefix) {
+  cpSync(`${dirname(place)}/papers`, prefix, { recursive: true });
+  put(`${place}/malachi`, `${prefix}/bin/malachi`, 0o755);
+}
+
+function buildArchive(architecture, place) {
   const name = `malachi-${version}-linux-${architecture}`;
-  const deb = `${place}/deb`;
-  for (const prefix of [`${place}/${name}`, `${deb}/usr`]) {
-    cpSync(`${work}/papers`, prefix, { recursive: true });
-    put(`${place}/malachi`, `${prefix}/bin/malachi`, 0o755);
-  }
+  layOut(place, `${place}/${name}`);
   write(`${place}/${name}/LICENSE`, licenses());
   settleTree(`${place}/${name}`);
-  await Promise.all([
-    packTarball(`${work}/out/${name}.tar.gz`, place, name),
-    makeDeb(`${work}/out/malachi_${version}_${architecture}.deb`, architecture, deb, values.quick),
-  ]);
+  return packTarball(`${dirname(place)}/out/${name}.tar.gz`, place, name);
+}
+
+function buildDeb(architecture, place) {
+  layOut(place, `${place}/deb/usr`);
+  const path = `${dirname(place)}/out/malachi_${version}_${architecture}.deb`;
+  return makeDeb(path, architecture, `${place}/deb`, values.quick);
 }

@@ -1,30 +1,50 @@
-// Checks that the packaging tools are installed and that the bundled Node version is current.
+// Finds the packages that the installed tools can build, and checks that the bundled Node is current.
 import { accessSync, constants } from 'node:fs';
 import { execFileSync } from 'node:child_process';
 import { delimiter, join } from 'node:path';
 import { ARCHITECTURES, PACKED_NODE } from './node-binary.mjs';
 
-/** Maps each required program to its Debian package. */
+/** The programs that each kind of package needs besides `strip`, with their Debian packages. */
 const TOOLS = {
-  'dpkg-deb': 'dpkg',
-  'libdeflate-gzip': 'libdeflate-tools',
-  strip: 'binutils',
+  archive: { tar: 'tar', 'libdeflate-gzip': 'libdeflate-tools' },
+  'Debian package': { 'dpkg-deb': 'dpkg', du: 'coreutils', md5sum: 'coreutils' },
 };
 
-/** @throws Error with the install command if a tool is missing. Call before writing anything. */
-export function requireTools(architectures) {
-  const foreign = architectures
-    .map((name) => ARCHITECTURES[name])
-    .filter(({ node }) => node !== process.arch)
-    .map(({ gnu }) => [`${gnu}-linux-gnu-strip`, `binutils-${gnu.replace('_', '-')}-linux-gnu`]);
-  const missing = [...Object.entries(TOOLS), ...foreign].filter(([name]) => !isInstalled(name));
-  if (missing.length === 0) return;
-  const names = missing.map(([name]) => name).join(', ');
-  const packages = missing.map(([, name]) => name).join(' ');
-  throw new Error(`packaging takes ${names}. Type: apt-get install ${packages}`);
+/** The `strip` program for an architecture, and its Debian package. */
+export function stripFor(architecture, machine = process) {
+  const { node, gnu } = ARCHITECTURES[architecture];
+  return node === machine.arch
+    ? ['strip', 'binutils']
+    : [`${gnu}-linux-gnu-strip`, `binutils-${gnu.replace('_', '-')}-linux-gnu`];
 }
 
-function isInstalled(name) {
+/**
+ * Lists the packages for `architectures`, each with the tools that it lacks.
+ *
+ * @throws Error if an architecture is unknown, or no executable can be built on this machine.
+ */
+export function planPackages(architectures, has, machine = process) {
+  const known = Object.keys(ARCHITECTURES);
+  const unknown = architectures.find((name) => !known.includes(name));
+  if (unknown !== undefined) throw new Error(`expected ${known.join(' or ')}, found ${unknown}`);
+  const native = known.find((name) => ARCHITECTURES[name].node === machine.arch);
+  if (machine.platform !== 'linux' || native === undefined)
+    throw new Error(
+      `the executable is built on Linux for ${known.join(' or ')}, but this is ${machine.platform} on ${machine.arch}. Build it on such a machine, or install with npm: see docs/packages.md`,
+    );
+  const packages = [...new Set(architectures)].flatMap((architecture) =>
+    Object.entries(TOOLS).map(([kind, tools]) => ({
+      kind,
+      architecture,
+      missing: [...Object.entries(tools), stripFor(architecture, machine)]
+        .filter(([program]) => !has(program))
+        .map(([program, debian]) => (program === debian ? program : `${program} (${debian})`)),
+    })),
+  );
+  return { native, packages };
+}
+
+export function isInstalled(name) {
   return (process.env.PATH ?? '').split(delimiter).some((place) => {
     try {
       accessSync(join(place, name), constants.X_OK);

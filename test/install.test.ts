@@ -1,0 +1,63 @@
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, readFileSync, readdirSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { planPackages } from '../scripts/package/tools.mjs';
+import { SKIP_SSH_OPTIONS, volumes } from './helpers/remote/ssh-volumes.js';
+
+const LINUX = { platform: 'linux', arch: 'x64' };
+const PACKAGES = ['archive amd64', 'Debian package amd64', 'archive arm64', 'Debian package arm64'];
+
+test.each([
+  [[], []],
+  [['aarch64-linux-gnu-strip'], PACKAGES.slice(2)],
+  [['strip'], PACKAGES.slice(0, 2)],
+  [['libdeflate-gzip'], ['archive amd64', 'archive arm64']],
+  [['dpkg-deb', 'tar'], PACKAGES],
+])('without %j, packaging skips only %j', (absent: string[], skipped: string[]) => {
+  const has = (program: string) => !absent.includes(program);
+  const { native, packages } = planPackages(['amd64', 'arm64'], has, LINUX);
+  expect(native).toBe('amd64');
+  expect(
+    packages.flatMap(({ kind, architecture, missing }) =>
+      missing.length > 0 ? `${kind} ${architecture}` : [],
+    ),
+  ).toEqual(skipped);
+});
+
+test('packaging refuses an unknown architecture and another operating system', () => {
+  expect(() => planPackages(['x86'], () => true, LINUX)).toThrow('expected amd64 or arm64');
+  expect(() => planPackages([], () => true, { ...LINUX, platform: 'darwin' })).toThrow(
+    'install with npm',
+  );
+});
+
+test('the error for a missing agent points to a loop that installs it', () => {
+  const { cwd, script, run } = volumes();
+  const hosts = ['n1', 'n2', 'n3'];
+  for (const host of hosts) mkdirSync(join(cwd, host, 'bin'), { recursive: true });
+  mkdirSync(join(cwd, 'out'));
+  renameSync(join(cwd, 'bin/malachi'), join(cwd, 'out/malachi'));
+  // Each host is a directory, whose bin/ stands for /usr/local/bin.
+  script('sudo', 'shift\nexec "$@"');
+  script(
+    'ssh',
+    `${SKIP_SSH_OPTIONS}\ncd "$1" && shift\nPATH="$PWD/bin:${cwd}/bin:/usr/bin:/bin" exec sh -c "$*"`,
+  );
+  const diagnose = () =>
+    run('diagnose', ...hosts.map((host) => `${host}:${cwd}/copy/${host}`), '--sudo');
+
+  const missing = diagnose();
+  expect(missing.status).toBe(3);
+  const [, heading, page = ''] = /see "(.*?)" in (docs\S+\.md)/.exec(missing.stderr) ?? [];
+  const section = readFileSync(page, 'utf8').split(`## ${heading}\n`)[1] ?? '';
+  const [loop = ''] = /^for .*?^done$/ms.exec(section) ?? [];
+  const { stdout } = spawnSync('sh', ['-c', loop.replace('/usr/local/bin', 'bin')], {
+    cwd,
+    encoding: 'utf8',
+    env: { PATH: `${cwd}/bin:/usr/bin:/bin` },
+  });
+  expect(stdout).toBe(run('--version').stdout.repeat(3));
+  expect(readdirSync(join(cwd, 'n2'))).toEqual(['bin']);
+  expect(diagnose().status).toBe(0);
+});
