@@ -22,8 +22,29 @@ test.each(pages)('%s shows what the commands print', async (path) => {
 
 test('includes the examples of the recovery runbook', () => {
   const runbook = readFileSync(join(root, 'docs', 'recovery.md'), 'utf8');
-  expect(runbook.match(/^\$ malachi /gm)?.length).toBeGreaterThan(8);
+  expect(runbook.match(/(?<=^\$ malachi )\S+/gm)).toEqual([
+    'explain',
+    'diagnose',
+    'apply',
+    'dump',
+    'restore',
+  ]);
   expect(pages).toContain(join(root, 'docs', 'recovery.md'));
+});
+
+test('the README shows the core commands before the outage commands, within 900 words', () => {
+  const readme = readFileSync(join(root, 'README.md'), 'utf8');
+  const [start = ''] = readme.split('## In an outage');
+  expect(start.match(/(?<=^\$ malachi )\S+/gm)).toEqual([
+    'fixture',
+    'inspect',
+    'plan-overrun',
+    'settle',
+    'settle',
+    'check',
+  ]);
+  expect(start).toMatch(/^\$ malachi settle .*--apply --after /m);
+  expect(readme.match(/\S+/g)?.length).toBeLessThanOrEqual(900);
 });
 
 test("the operator's pages have at most 12,000 words", () => {

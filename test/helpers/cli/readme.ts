@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { bareEnvironment, bin } from './cli.js';
 import { fixtures } from '../clusters/golden.js';
 
+const SAMPLES = ['incident', 'three-nodes', 'specs/overruns.json', 'cases/settle/incident'];
 const CONSOLE_BLOCK = /^```console\n(.*?)^```$/gms;
 /** Matches the timestamp in generated file names. */
 export const STAMP = /\d{8}T\d{6}\.\d{3}Z/g;
@@ -17,7 +18,7 @@ const MACHINE_NOTE = /^Process \d+ .*\n/gm;
 
 /**
  * Runs the commands of all console blocks in order and returns the text with their current output.
- * The commands share a directory that contains the fixtures `incident` and `three-nodes`.
+ * The commands share a directory that contains the `SAMPLES`.
  *
  * @param directory an empty scratch directory.
  */
@@ -25,7 +26,7 @@ export function withCurrentOutput(text: string, directory: string): string {
   const programs = join(directory, 'programs');
   const workplace = join(directory, 'workplace');
   mkdirSync(programs);
-  for (const name of ['incident', 'three-nodes']) {
+  for (const name of SAMPLES) {
     cpSync(join(fixtures, name), join(workplace, name), { recursive: true });
   }
   mkdirSync(join(workplace, 'rescued'));
