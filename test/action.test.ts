@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { bareEnvironment } from './helpers/cli/cli.js';
+import { bareEnvironment, malachi } from './helpers/cli/cli.js';
 import { fixtures } from './helpers/clusters/golden.js';
 import { tempDirectory } from './helpers/disk/temp.js';
 
@@ -70,4 +70,13 @@ test("the documented workflow runs a project's cases and fails if a case fails",
   rmSync(join(place, 'data'), { recursive: true });
   expect(runAction(inputs, project)).toBe(1);
   expect(readFileSync(report, 'utf8')).toContain('failures="1"');
+});
+
+test("the documented case passes on the sample spec in fixture's help", () => {
+  const cwd = tempDirectory();
+  const [spec = ''] = /^ {2}\{"copies".*?\n\n/ms.exec(malachi(['help', 'fixture']).stdout) ?? [];
+  writeFileSync(join(cwd, 'spec.json'), spec);
+  writeFileSync(join(cwd, 'case.json'), documented('json'));
+  expect(malachi(['fixture', 'spec.json', '--out', 'data'], { cwd }).status).toBe(0);
+  expect(malachi(['check', '.'], { cwd }).stdout).toContain('1 passed');
 });
