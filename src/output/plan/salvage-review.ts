@@ -108,7 +108,7 @@ function lossText(groups: readonly Salvaged[], plan: RaftPart): string {
     .sort((a, b) => Number(storesTopics(b.group)) - Number(storesTopics(a.group)))
     .map((one) => `${one.group.replace(/^Elixir\.Malachi\./, '')} (${gapsText(one)})`);
   return losses.length > 0
-    ? `Raft entries are lost from ${listOf(losses)}`
+    ? `Raft entries are lost from ${sentenceList(losses)}`
     : 'the Raft log contradicts the log directories';
 }
 

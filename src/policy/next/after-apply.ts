@@ -9,10 +9,13 @@ import { rank, type Candidate } from './candidates.js';
 
 /** @param call applies the plan. */
 export function applying(plan: ClusterPlan, call: CommandCall): Candidate {
-  const dataLoss = losesData(plan);
-  const losses = dataLoss ? ', with the losses that its review lists' : '';
-  const reason = `Apply the plan before any node starts${losses}. To review it first, omit --apply.`;
-  return { commands: [call], dataLoss, reason };
+  const reason = `${applyReason(plan)} To review it first, omit --apply.`;
+  return { commands: [call], dataLoss: losesData(plan), reason };
+}
+
+function applyReason(plan: ClusterPlan): string {
+  const losses = losesData(plan) ? ', with the losses that its review lists' : '';
+  return `Apply the plan before any node starts${losses}.`;
 }
 
 /** @param call writes the plan that keeps records which the current plan drops. */
@@ -60,7 +63,9 @@ function candidateAfter(facts: RunFacts): Candidate {
   if (codes.includes('EOUTDATED') && !isBegun)
     return planning('The cluster no longer matches the plan. Create a new plan.');
   if (codes.length === 0)
-    return hasPendingChanges ? candidate : planning('Nothing is left to apply. Diagnose again.');
+    return hasPendingChanges
+      ? { ...candidate, reason: applyReason(plan) }
+      : planning('Nothing is left to apply. Diagnose again.');
   const reason = codes.every((code) => code === 'EWANTSYES')
     ? 'Check that the right volumes are mounted, and then apply the plan.'
     : 'Keep the nodes stopped and fix the errors. Then apply the plan again, which resumes any interrupted change.';

@@ -265,7 +265,9 @@ export function startOf(segment: SegmentTrace): bigint | null {
   const length = unsignedOf(seal?.args[1]);
   const end = length !== null && next?.seq === segment.seq + 1 ? startOf(next) : null;
   if (length !== null && end !== null && end >= length) return end - length;
-  return last ? last.start : null;
+  // An early registration was probably refused if the seal of the previous segment follows it.
+  const previous = segment.range.segments.get(segment.seq - 1);
+  return last && !(previous && hasSealBefore(previous, Infinity)) ? last.start : null;
 }
 
 /** The index of the first surviving command that names a proven segment of the range. */

@@ -50,6 +50,8 @@ const REGRESSIONS: readonly [title: string, seed: number, number: number][] = [
   ['a registration that precedes a surviving seal does not let a refused purge succeed', 1044, 8],
   ['a repeated registration does not hide a lost seal before a split', 1083, 8],
   ['a purge survives the lost split of its range before a refused merge', 1381, 5],
+  ['a refused registration does not give the start of a deleted segment', 1536, 0],
+  ['nor if the seal of that segment is lost too', 1557, 8],
 ];
 
 const counts = new Map<string, number>();
