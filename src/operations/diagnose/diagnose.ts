@@ -85,6 +85,8 @@ export interface Diagnosis extends ClusterNotices {
   readonly notKnown?: readonly SegmentNotKnown[];
   /** Active segments with no log file on any replica; absent if there are none. */
   readonly activeWithoutFiles?: readonly FilelessSegment[];
+  /** Segments that count as healthy, but end in a torn write that the next start truncates; absent if there are none. */
+  readonly tornTails?: readonly string[];
   /** Offsets whose lost records were replaced with empty placeholders. */
   readonly filled: Survey['filled'];
   readonly kept: readonly BackupRecords[];
@@ -186,6 +188,7 @@ export function conclude(
     ...(newerThanMetadata.length > 0 && { newerThanMetadata }),
     ...(notKnown.length > 0 && { notKnown }),
     ...(fileless.length > 0 && { activeWithoutFiles: fileless }),
+    ...(cluster.tornTails.length > 0 && running.length === 0 && { tornTails: cluster.tornTails }),
     filled: cluster.filled,
     kept: backupRecords,
     ...(leftovers.size > 0 && { leftovers: [...leftovers] }),

@@ -125,6 +125,8 @@ export interface Survey extends Pick<
   /** Segments that have backups and whose replicas agree. */
   readonly backedUp: readonly LocatedSegment[];
   readonly filled: readonly SegmentOffsetRange[];
+  /** Healthy segments that end in a torn write on some replica. */
+  readonly tornTails: readonly string[];
 }
 
 interface SurveyContext {
@@ -228,6 +230,7 @@ class SegmentFindings {
   readonly problemsBySegment = new Map<string, readonly Problem[]>();
   readonly backedUp: LocatedSegment[] = [];
   readonly filled: SegmentOffsetRange[] = [];
+  readonly tornTails: string[] = [];
   readonly #backups: SurveyContext['kept'];
 
   constructor(backups: SurveyContext['kept']) {
@@ -244,6 +247,8 @@ class SegmentFindings {
       const readErrors = [...readings.values()].flatMap((reading) => reading.problems);
       this.problemsBySegment.set(name, [...readErrors, ...examination.problems]);
     }
+    if (healthy && [...copies.values()].some(({ status }) => status === 'torn'))
+      this.tornTails.push(name);
     if (this.#backups.has(name) && (healthy || passes(facts.verdict)))
       this.backedUp.push({ ...facts, locations: examination.copies });
     for (const range of mergeRanges([...copies.values()].flatMap((copy) => copy.filled ?? []))) {

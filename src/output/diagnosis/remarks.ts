@@ -94,6 +94,14 @@ function filelessRemarks({ activeWithoutFiles = [], consumerGroups = [] }: Diagn
   ];
 }
 
+function tornRemarks({ tornTails }: Diagnosis): string[] {
+  if (!tornTails) return [];
+  const subject = `${shortList(tornTails, SHOWN_NAMES)} ${tornTails.length === 1 ? 'ends' : 'end'}`;
+  return [
+    `${subject} in a torn write. This is normal after a crash, and the next start truncates it.`,
+  ];
+}
+
 /** Reports the Raft state, uncertain metadata, running nodes, replication lag and nodes excluded with --without. */
 export function nodeRemarks(diagnosis: Diagnosis): string[] {
   const { without, lagging, newerThanMetadata, notKnown, steps } = diagnosis;
@@ -101,6 +109,7 @@ export function nodeRemarks(diagnosis: Diagnosis): string[] {
     ...raftSentences(diagnosis),
     ...uncertaintySentences(diagnosis),
     ...filelessRemarks(diagnosis),
+    ...tornRemarks(diagnosis),
   ];
   remarks.push(...runningRemarks(diagnosis));
   if (lagging.length > 0)
