@@ -187,7 +187,9 @@ describe('without current metadata', () => {
 
   test('diagnose and settle agree that copies which fit an uncertain seal need no change', () => {
     const { run, page } = volumes('tail');
-    expect(page()).toMatch(/^Healthy.*does not prove the metadata of orders-r0-s1.*need no change/);
+    expect(page()).toMatch(
+      /^Healthy.*does not prove the metadata of orders-r0-s1.*No copy needs a change/,
+    );
     for (const name of ['settle', 'plan-overrun']) {
       const { status, stderr } = run(`${name} ${NODES}`);
       expect(stderr).not.toContain('malachi diagnose');

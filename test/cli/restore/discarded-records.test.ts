@@ -28,9 +28,9 @@ function entriesOf({ cwd }: SmallCluster): string[] {
 
 test('states the cost of each distinct choice', () => {
   const text = diverged().text('diagnose --plan-out plan.json');
-  expect(text.match(/to keep the records of .*?\):/g)).toEqual([
-    'to keep the records of malachi@n1 and discard 50 records (offsets 12 to 61):',
-    'to keep the records of malachi@n2 and malachi@n3 and discard 1 record (offset 12):',
+  expect(text.match(/keep the records of .*?\)\./g)).toEqual([
+    'keep the records of malachi@n1 and discard 50 records (offsets 12 to 61).',
+    'keep the records of malachi@n2 and malachi@n3 and discard 1 record (offset 12).',
   ]);
   expect(text.match(/ diverged +resolve/g)).toHaveLength(3);
 });

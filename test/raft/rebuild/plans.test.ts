@@ -149,7 +149,7 @@ describe('refuses to guess', () => {
       recursive: true,
     });
     const uid = basename(dirname(String(metadataSegments(root)[0])));
-    await expect(plan()).rejects.toThrow(`--raft-history ${N1}/${uid} (`);
+    await expect(plan()).rejects.toThrow(`--raft-history ${N1}/${uid} or`);
     await expect(plan(['n1'])).rejects.toMatchObject({ exitCode: 2 });
     const groups = (await plan([N1])).plan?.raftGroups;
     expect(groups?.find(({ group }) => group === 'malachi_log')).toMatchObject({
@@ -165,7 +165,7 @@ test('offers the rebuild for a volume without a log directory', async () => {
     'diagnose',
     unpackVolumes('volume-lost', tempDirectory()),
   ]);
-  expect(stdout).toMatch(/--plan-out plan\.json --rebuild-raft\n$/);
+  expect(/^ {2}.*malachi .*/m.exec(stdout)?.[0]).toMatch(/--plan-out plan\.json --rebuild-raft$/);
 });
 
 test('offers the rebuild, and shows no password hash anywhere', async () => {

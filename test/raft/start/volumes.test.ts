@@ -30,8 +30,10 @@ test('keeps a sharded node without Raft state stopped, and recommends the rebuil
   remove(join(cwd, 'n3/ra'));
   const run = (line: string) => malachi(line.split(' '), { cwd });
   const text = run('diagnose .').stdout.replace(/\s+/g, ' ');
-  expect(text).toMatch(/never rejoins.*Keep n3\S+ stopped.*Recommended.*--rebuild-raft $/);
-  expect(text).not.toContain('ADOPT');
+  const steps = run('diagnose . --steps').stdout.replace(/\s+/g, ' ');
+  expect(text).toMatch(/never rejoins.*brings back every node.*--rebuild-raft $/);
+  expect(steps).toMatch(/never rejoins.*Keep n3\S+ stopped.*--rebuild-raft $/);
+  expect(text + steps).not.toContain('ADOPT');
   run('diagnose . --plan-out plan.json --rebuild-raft');
   expect(run('apply plan.json --apply').stdout).toContain('Healthy');
 });
