@@ -98,10 +98,8 @@ export async function surveyHosts(
   });
   requireSeparateVolumes(hosts);
   noteOtherHostNames(controller, hosts);
-  const metadata = loadMetadata(controller, request.metadata, hosts, {
-    localNodes: isRemote ? [] : nodes,
-    listsFaults: !scope && !request.requiresRoots,
-  });
+  const use = { localNodes: isRemote ? [] : nodes, listsFaults: !scope && !request.requiresRoots };
+  const metadata = loadMetadata(controller, request.metadata, hosts, use);
   const { snapshot } = metadata;
   const unread =
     hasShortcut && snapshot ? selectUnread(controller, request, hosts, snapshot) : undefined;

@@ -239,18 +239,21 @@ function uncoveredSteps({ steps, after, inventoried }: NextFacts): readonly Step
     raftAction === 'move_aside' ||
     ['start', 'seal', 'check', 'diagnose'].includes(kind) ||
     (isForbidden(steps) && ['metadata', 'retake'].includes(kind));
-  // The choices of the closing diagnosis say how to start nodes just to fetch their metadata.
+  // The closing diagnosis stays if its choices say how to start nodes for their metadata, or if it is the retry
+  // for a failed host, which `next` must not repeat.
   const isCovered = ({ kind, viaPlan, choices }: Step): boolean =>
     viaPlan === 'create' ||
     viaPlan === 'apply' ||
-    (kind === 'diagnose' && (!choices || isUnreachable(steps))) ||
+    (kind === 'diagnose' && !(isUnreachable(steps) ? after === 'plan' : choices)) ||
     (kind === 'check' && !isStaged);
+  const keepsChoices = ({ kind, raftAction }: Step): boolean =>
+    raftAction === 'keep_stopped' || (kind === 'diagnose' && !isUnreachable(steps));
   return steps
     .filter((step) => !isCovered(step) && !(isRebuilt && isReplaced(step)))
     .map((step) => ({
       ...step,
       ...(correctionOf(step) && { commands: [] }),
-      ...(step.raftAction !== 'keep_stopped' && step.kind !== 'diagnose' && { choices: [] }),
+      ...(!keepsChoices(step) && { choices: [] }),
     }));
 }
 

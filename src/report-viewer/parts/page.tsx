@@ -5,11 +5,11 @@ import type { Overview } from '../data/model.js';
 import { FindingTable } from './findings.js';
 import { StateMark, Sign } from './mark.js';
 import { Nodes } from './nodes.js';
-import { NextCommands, StepList } from './steps.js';
+import { Recovery } from './steps.js';
 
 /** The static page. It must stay readable without JavaScript or CSS. */
 export function ReportPage({ overview }: { readonly overview: Overview }): JSX.Element {
-  const { segmentStates, counts, steps, remarks } = overview;
+  const { segmentStates, counts, remarks } = overview;
   return (
     <>
       <header>
@@ -54,8 +54,7 @@ export function ReportPage({ overview }: { readonly overview: Overview }): JSX.E
         ))}
       </header>
       <main>
-        {overview.next.length > 0 && <NextCommands next={overview.next} />}
-        {steps.length > 0 && <StepList title={overview.stepsTitle} steps={steps} />}
+        <Recovery {...overview} />
         <section id="segments" aria-labelledby="segments-title">
           <h2 id="segments-title">Segments</h2>
           <div id="matrix" />

@@ -7,8 +7,18 @@ interface StepsProps {
   readonly steps: readonly ShownStep[];
 }
 
+/** The next commands, and then the steps. */
+export function Recovery({ next, steps, stepsTitle }: Overview): JSX.Element {
+  return (
+    <>
+      {next.length > 0 && <NextCommands next={next} />}
+      {steps.length > 0 && <StepList title={stepsTitle} steps={steps} />}
+    </>
+  );
+}
+
 /** The numbered recovery steps and their commands. Steps that discard data are highlighted. */
-export function StepList({ title, steps }: StepsProps): JSX.Element {
+function StepList({ title, steps }: StepsProps): JSX.Element {
   return (
     <section id="steps" aria-labelledby="steps-title">
       <h2 id="steps-title">{title}</h2>
@@ -31,7 +41,7 @@ export function StepList({ title, steps }: StepsProps): JSX.Element {
   );
 }
 
-export function NextCommands({ next }: Pick<Overview, 'next'>): JSX.Element {
+function NextCommands({ next }: Pick<Overview, 'next'>): JSX.Element {
   return (
     <section id="next" aria-labelledby="next-title">
       <h2 id="next-title">Next command</h2>
