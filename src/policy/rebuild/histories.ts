@@ -8,6 +8,7 @@ import {
 import { RefusedError } from '../../errors.js';
 import { showsSharding } from '../../format/raft/groups.js';
 import type { Remedy } from '../common/remedy.js';
+import { DATA_LOSS } from '../runbook/step.js';
 
 export interface SurvivingSnapshot {
   readonly index: number;
@@ -80,7 +81,9 @@ export class RebuildRefusal extends RefusedError {
 }
 
 export function refuseRebuild(reason: string, waysOn: WaysOn = {}): RefusedError {
-  const advice = waysOn.remedies?.includes(SALVAGE) ? '. Otherwise plan with --salvage-raft' : '';
+  const advice = waysOn.remedies?.includes(SALVAGE)
+    ? `. ${DATA_LOSS}otherwise plan with --salvage-raft`
+    : '';
   return new RebuildRefusal(`refused to rebuild the Raft state: ${reason}${advice}`, waysOn);
 }
 

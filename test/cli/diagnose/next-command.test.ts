@@ -1,123 +1,92 @@
-/* The text, the JSON, the library and the report give the same next commands, and they work. */
-import { cpSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { RefusedError, createPlan, diagnose } from '../../../src/index.js';
+import { STEP_KINDS } from '../../../src/policy/runbook/step.js';
+import { writtenTimes } from '../../../src/policy/findings/segments.js';
+import { findExplanation } from '../../../src/output/explanations/index.js';
 import { malachi } from '../../helpers/cli/cli.js';
-import { tempDirectory } from '../../helpers/disk/temp.js';
-import { fixturePath, unpackVolumes } from '../../helpers/raft/real-volumes.js';
+import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';
+import {
+  NODES,
+  RECORD_BYTES,
+  SmallCluster,
+  kindsOf,
+  recordsOf,
+} from '../../helpers/cli/small-cluster.js';
 
-interface Next {
-  readonly command: string;
-  readonly data_loss: boolean;
-  readonly reason: string;
-}
-
-function cluster(name: string) {
-  const cwd = tempDirectory();
-  const root = name.includes('/') ? join(cwd, 'v') : unpackVolumes(name, cwd);
-  if (name.includes('/')) cpSync(fixturePath(name), root, { recursive: true });
-  const run = (line: string) => malachi(line.replace(/^malachi /, '').split(' '), { cwd });
-  const nextOf = (line: string) =>
-    (JSON.parse(run(`${line} --json`).stdout) as { next: Next[] }).next;
-  return { cwd, root, run, nextOf };
-}
-
-const commandsIn = (text: string): string[] => [
-  ...(text.match(/(?<=^ {2})\S.*malachi .*$|(?<=^ {2})malachi .*$/gm) ?? []),
-];
-
-test.each(['volume-lost', 'raft-replaced', 'single-wal', 'hot-backup-uncertain'])(
-  'every output of %s has the same commands',
-  async (name) => {
-    const { cwd, root, run, nextOf } = cluster(name);
-    const commands = nextOf('diagnose v').map(({ command }) => command);
-    const { stdout } = run('diagnose v');
-    expect(commands.length).toBeGreaterThan(0);
-    expect(commandsIn(stdout)).toEqual(commands);
-    expect(stdout.endsWith(`${commands.at(-1)}\n`)).toBe(true);
-    run('report v --out r.html');
-    expect(readFileSync(join(cwd, 'r.html'), 'utf8')).toContain('Next command');
-    expect(nextOf('report v').map(({ command }) => command)).toEqual(commands);
-    const { next } = await diagnose({ targets: root });
-    expect(next.map(({ reason }) => reason)).toEqual(nextOf('diagnose v').map((one) => one.reason));
-  },
-);
-
-test('a Raft fault is printed once', () => {
-  const { stdout, stderr } = cluster('single-wal').run('diagnose v');
-  expect((stdout + stderr).match(/0000000000000002\.wal/g)).toHaveLength(1);
+test('refreshes outdated metadata first and repairs only the segments that it lists', () => {
+  const cluster = new SmallCluster();
+  for (const node of NODES) cluster.write(node, 2, recordsOf(20, 22));
+  cluster.write('n2', 0, null);
+  cluster.run(['cp metadata.json more.json']);
+  const result = diagnose(cluster.cwd, [...threeNodes, '--metadata', 'more.json']);
+  expect(kindsOf(result)).toEqual(['retake', 'repair', 'diagnose']);
+  expect(result.steps[1]?.segments).toEqual(['t-r0-s0']);
+  expect(result.steps[2]?.commands).toEqual([
+    `malachi diagnose ${threeNodes.join(' ')} --metadata metadata.json`,
+  ]);
 });
 
-test('one host of several suggests the others, and no inventory', () => {
-  const { root, run, nextOf } = cluster('short');
-  expect(nextOf('diagnose v/n1')[0]?.command).toBe(
-    'malachi diagnose v/n1 v/n2 v/n3 --plan-out plan.json',
+test('ignores an empty leftover directory and offers to move a deleted topic away', () => {
+  const cluster = new SmallCluster();
+  cluster.run(['mkdir n2/old-r0-s0', 'cp -r n1/t-r0-s0 n1/gone-r0-s0']);
+  const [step] = diagnose(cluster.cwd).steps;
+  expect(step?.segments).toEqual(['gone-r0-s0']);
+  cluster.run(step?.choices?.[0]?.commands);
+  expect(cluster.text('diagnose')).toMatch(/^Healthy/);
+});
+
+test('truncates records that belong to no segment only on request, with a warning', () => {
+  const cluster = new SmallCluster();
+  cluster.writeMetadata({ length: 8, byte_size: 8 * RECORD_BYTES });
+  for (const inputs of [threeNodes, cluster.inventories()]) {
+    const { steps } = diagnose(cluster.cwd, inputs);
+    expect(steps[0]).toMatchObject({ kind: 'retake', cause: 'unowned' });
+    expect(steps.flatMap(({ commands }) => commands).join()).not.toContain('--apply');
+  }
+  const trusting = [...threeNodes, '--trust-metadata', 't-r0-s0'];
+  expect(cluster.text('settle', [...trusting, '--segment', 't-r0-s0'])).toContain(
+    'no segment in the metadata covers offsets 8 to 9, after t-r0-s0',
   );
-  for (const node of ['n2', 'n3']) rmSync(join(root, node), { recursive: true });
-  expect(nextOf('diagnose v/n1')[0]?.command).toBe(
-    `malachi diagnose v/n1 n2:${root}/n2 n3:${root}/n3 --plan-out plan.json`,
+  expect(cluster.text('settle', [...trusting, '--apply'])).toMatch(
+    /DATA LOSS: no segment.* Before starting any node.* malachi diagnose /,
   );
-  expect(run('diagnose v/n1').stdout).not.toMatch(/inventory|scp/);
-  expect(run('diagnose v/n1 --steps').stdout).toContain('malachi inventory');
 });
 
-test('apply goes on to the decision that its plan left open', () => {
-  const { root, nextOf } = cluster('group-tail');
-  truncateSync(join(root, 'n1/log/bills-r0-s0/00000000000000000000.log'), 100);
-  const [apply, fill] = nextOf('diagnose v --plan-out p.json');
-  expect(apply).toMatchObject({ command: 'malachi apply p.json v --apply', data_loss: false });
-  expect(fill).toMatchObject({
-    command: 'malachi diagnose v --plan-out p.json --fill-lost orders-r0-s5',
-    data_loss: true,
-  });
-  expect(nextOf('apply p.json v')).toMatchObject([{ command: apply?.command }]);
-  expect(nextOf(String(apply?.command))).toEqual([fill]);
-  expect(nextOf(String(fill?.command))).toMatchObject([
-    { ...apply, data_loss: true, reason: expect.stringContaining('losses') as string },
-  ]);
-  expect(nextOf(String(apply?.command))).toEqual([]);
+test('proposes a metadata refresh when inventories cannot verify the sealed size', () => {
+  const cluster = new SmallCluster();
+  for (const node of NODES) cluster.write(node, 0, recordsOf(0, 12));
+  cluster.writeMetadata({ byte_size: 10 * RECORD_BYTES + 1 });
+  const { segments, steps } = diagnose(cluster.cwd, cluster.inventories());
+  expect(segments[0]?.not_known).toEqual([{ what: 'byte_size', first: 0, last: 9 }]);
+  expect([steps[0]?.kind, diagnose(cluster.cwd).steps[0]?.kind]).toEqual(['retake', 'retake']);
 });
 
-test('a stale plan is written again, with its choices', () => {
-  const { root, run, nextOf } = cluster('group-tail');
-  const line = 'malachi diagnose v --plan-out p.json --fill-lost orders-r0-s5';
-  run(line);
-  truncateSync(join(root, 'n1/log/orders-r0-s5/00000000000000000150.log'), 100);
-  expect(run('apply p.json v --apply').status).toBe(4);
-  expect(nextOf('apply p.json v --apply')).toMatchObject([{ command: line, data_loss: true }]);
+test('offers placeholders only as an explicit choice when every copy is missing', () => {
+  const cluster = new SmallCluster();
+  for (const node of NODES) cluster.write(node, 0, null);
+  const fill = diagnose(cluster.cwd).steps.find(({ kind }) => kind === 'fill');
+  expect(fill?.commands).toEqual([]);
+  cluster.run(fill?.choices?.[0]?.commands);
+  expect(cluster.text('diagnose')).toMatch(/^Healthy.* Lost and replaced with 10 placeholders/);
 });
 
-test('each of two Raft histories comes with its topics and segments, the fuller one first', async () => {
-  const { cwd, root, run, nextOf } = cluster('golden-control/two-folders/n1');
-  const line = 'diagnose v --plan-out p.json --rebuild-raft';
-  const next = nextOf(line);
-  expect(next.map(({ reason }) => /It has .*/.exec(reason)?.[0])).toEqual([
-    'It has the topic orders, and lists 3 of the 3 segments on disk.',
-    'It has the topic fresh, and lists 0 of the 3 segments on disk.',
-  ]);
-  expect(commandsIn(run(line).stdout)).toEqual(next.map(({ command }) => command));
-  expect(run(String(next[0]?.command)).stdout).toContain('rebuilds the Raft state');
-  const options = { targets: root, out: join(cwd, 'q.json'), rebuildRaft: true };
-  const error: unknown = await createPlan(options).catch((failure: unknown) => failure);
-  expect(error).toBeInstanceOf(RefusedError);
-  expect(error).toMatchObject({ next: [{ dataLoss: true }, { dataLoss: true }] });
+test('includes the recommended --prefer in the command that repair suggests', () => {
+  const cluster = new SmallCluster();
+  cluster.write('n1', 1, recordsOf(10, 20).fill(1, 580, 582));
+  const output = cluster.run([`malachi repair ${threeNodes.join(' ')}`]);
+  cluster.run(/malachi repair .* --prefer malachi@n2 --apply/.exec(output) ?? []);
+  expect(readFileSync(cluster.log('n1', 1))).toEqual(recordsOf(10, 20));
 });
 
-test('a refused rebuild goes on with a salvage', () => {
-  const line = 'malachi diagnose v --plan-out p.json --rebuild-raft';
-  expect(cluster('single-wal').nextOf(line)).toMatchObject([
-    { command: `${line} --salvage-raft`, data_loss: true },
-  ]);
+test.each(['metadata.json', 'n1/n1.json'])('refuses to write an inventory to %s', (out) => {
+  const { cwd } = new SmallCluster();
+  expect(malachi(['inventory', '--node', 'malachi@n1=n1', '--out', out], { cwd }).status).toBe(4);
 });
 
-test('a healthy single node reports the torn write that its start truncates', () => {
-  const { root, run } = cluster('single-lockouts');
-  run('diagnose v --plan-out p.json --salvage-raft');
-  run('apply p.json --apply');
-  const file = join(root, 'n1/log/orders-r0-s4/00000000000000000140.log');
-  truncateSync(file, statSync(file).size - 7);
-  const { status, stdout } = run('diagnose v');
-  expect(stdout).toMatch(/^Healthy.*\norders-r0-s4 ends in a torn write.*start it\.\n$/s);
-  expect(status).toBe(0);
+test('omits the time of a lost record when the adjacent timestamps decrease', () => {
+  expect(writtenTimes({ timestampBefore: 1_700_000_000_000n, timestampAfter: 0n })).toEqual([]);
+});
+
+test('has an explanation for every kind of step', () => {
+  expect(STEP_KINDS.filter((kind) => !findExplanation(kind)?.next)).toEqual([]);
 });

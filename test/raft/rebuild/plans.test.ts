@@ -166,6 +166,7 @@ test('offers the rebuild for a volume without a log directory', async () => {
     unpackVolumes('volume-lost', tempDirectory()),
   ]);
   expect(/^ {2}.*malachi .*/m.exec(stdout)?.[0]).toMatch(/--plan-out plan\.json --rebuild-raft$/);
+  expect(stdout).toMatch(/\n {2}mkdir \S+ && malachi diagnose \S+ --plan-out plan\.json\n$/);
 });
 
 test('offers the rebuild, and shows no password hash anywhere', async () => {
