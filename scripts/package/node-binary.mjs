@@ -2,16 +2,7 @@
 // node_modules/.cache.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { gunzipSync } from 'node:zlib';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { root } from '../source.mjs';
 
 const cache = `${root}node_modules/.cache/node-binaries`;
@@ -65,26 +56,11 @@ function fetchNode(spec, work) {
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  const tarball = readFileSync(`${work}/${name.trim()}`);
-  const digest = createHash('sha512').update(tarball).digest('base64');
+  const tarball = `${work}/${name.trim()}`;
+  const digest = createHash('sha512').update(readFileSync(tarball)).digest('base64');
   if (`sha512-${digest}` !== INTEGRITY[spec]) {
     throw new Error(`${spec}: expected checksum ${INTEGRITY[spec]}, found sha512-${digest}`);
   }
-  const files = filesOf(gunzipSync(tarball));
-  mkdirSync(`${work}/package/bin`, { recursive: true });
-  writeFileSync(`${work}/package/bin/node`, files.get('package/bin/node'), { mode: 0o755 });
-  writeFileSync(`${work}/package/LICENSE`, files.get('package/LICENSE'));
-}
-
-/** Splits a tar archive without the `tar` program. The pinned archives need only plain headers. */
-function filesOf(tar) {
-  const BLOCK = 512;
-  const files = new Map();
-  for (let at = 0; tar[at];) {
-    const field = (start, end) => tar.toString('latin1', at + start, at + end).split('\0')[0];
-    const size = parseInt(field(124, 136), 8);
-    files.set(field(0, 100), tar.subarray(at + BLOCK, at + BLOCK + size));
-    at += BLOCK * (1 + Math.ceil(size / BLOCK));
-  }
-  return files;
+  const wanted = ['package/bin/node', 'package/LICENSE'];
+  execFileSync(process.execPath, [`${root}scripts/package/unpack.mjs`, tarball, work, ...wanted]);
 }
