@@ -31,3 +31,21 @@ export function offsetRangesText(ranges: readonly Offsets[]): string {
   const more = ranges.length > MAX_LISTED_RANGES ? ['more'] : [];
   return sentenceList([...ranges.slice(0, MAX_LISTED_RANGES).map(offsetsText), ...more]);
 }
+
+/** Returns the first `most` texts, plus a note with the number omitted. */
+export function firstOf(
+  texts: readonly string[],
+  most: number,
+  restText: (rest: number) => string,
+): string[] {
+  return texts.length > most
+    ? [...texts.slice(0, most), restText(texts.length - most)]
+    : [...texts];
+}
+
+const MAX_LISTED_NAMES = 3;
+
+/** Lists a few names, or gives only their number: "4 segments". */
+export function listOrCount(names: readonly string[], noun: string): string {
+  return names.length > MAX_LISTED_NAMES ? count(names.length, noun) : sentenceList(names);
+}

@@ -84,8 +84,7 @@ export async function confirmAndRun<End extends WithProblems>(
   if (!end) return null;
   if (!writes && command.changes(end) > 0) context.raise(1);
   if (command.exitCodes) for (const code of command.exitCodes(end)) context.raise(code);
-  context.raise(...end.errors.flatMap(({ exitCode }) => exitCode ?? []));
-  reportProblems(context, (!options.json && command.errorsBesideText?.(end)) || end.errors);
+  reportProblems(context, end.errors, options.json ? undefined : command.errorsBesideText?.(end));
   return end;
 }
 

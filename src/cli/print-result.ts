@@ -101,10 +101,18 @@ export async function viewOf(
   return { call: context.call, style, quarantineDisabled: options.hasQuarantine === false };
 }
 
-/** Prints each distinct error to stderr and raises the exit code accordingly. */
-export function reportProblems(context: Context, problems: readonly ItemProblem[]): void {
+/**
+ * Raises the exit code for every error, and prints each distinct one to stderr.
+ *
+ * @param unlisted the errors to print, if the result already lists the others.
+ */
+export function reportProblems(
+  context: Context,
+  problems: readonly ItemProblem[],
+  unlisted = problems,
+): void {
   for (const { exitCode = 0 } of problems) context.raise(exitCode);
-  for (const message of new Set(problems.map((problem) => problem.message))) {
+  for (const message of new Set(unlisted.map((problem) => problem.message))) {
     context.output.error(message);
   }
 }

@@ -73,8 +73,8 @@ export async function diagnose(options: DiagnoseOptions): Promise<WithNext<Diagn
     const operation = await import('../operations/diagnose/diagnose.js');
     const local = { ...request, hosts: undefined };
     const result = await operation.diagnose(nodeDisk, local, runnerOf(options), options.progress);
-    const { offeringPlan } = await import('../operations/plan/advise.js');
-    return withStepTexts({ ...offeringPlan(controller, result, request), steps: result.steps });
+    const { withNextCommands } = await import('../operations/plan/advise.js');
+    return withStepTexts(withNextCommands(controller, result, request));
   });
 }
 

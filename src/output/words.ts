@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
-import { number, offsetsText, sentenceList } from '../basics/counting.js';
+import { firstOf, number, offsetsText, sentenceList } from '../basics/counting.js';
 
-export { count, number, offsetsText, sentenceList } from '../basics/counting.js';
+export { count, firstOf, number, offsetsText, sentenceList } from '../basics/counting.js';
 
 /** Replaces the middle of a text with an ellipsis. Names usually differ at their ends. */
 export function shorten(text: string, width: number): string {
@@ -72,17 +72,6 @@ export function offsetsNote({
 /** Lists the first `most` names in a sentence: "a, b and 3 more". */
 export function shortList(names: readonly string[], most: number): string {
   return sentenceList(firstOf(names, most, (rest) => `${rest} more`));
-}
-
-/** Returns the first `most` texts, plus a note with the number omitted. */
-export function firstOf(
-  texts: readonly string[],
-  most: number,
-  restText: (rest: number) => string,
-): string[] {
-  return texts.length > most
-    ? [...texts.slice(0, most), restText(texts.length - most)]
-    : [...texts];
 }
 
 export function lowerFirst(text: string): string {

@@ -226,6 +226,5 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
   );
   await printResult(context, options, result);
   const { errorsBesidePage } = await import('../../output/diagnosis/remarks.js');
-  context.raise(...diagnosis.errors.map(({ exitCode }) => exitCode));
-  reportProblems(context, options.json ? diagnosis.errors : errorsBesidePage(diagnosis));
+  reportProblems(context, diagnosis.errors, options.json ? undefined : errorsBesidePage(diagnosis));
 }

@@ -87,10 +87,9 @@ async function runReport(context: Context, options: Options): Promise<void> {
   const reportOn = (cluster: DiagnoseRequest) =>
     report(disk, { ...cluster, withRecords }, context.runner(options), context.progress(options));
   const reportLocally = async () => {
-    const { offeringPlan } = await import('../../operations/plan/advise.js');
+    const { withNextCommands } = await import('../../operations/plan/advise.js');
     const { diagnosis, ...rest } = await reportOn(request);
-    const advised = offeringPlan(context, diagnosis, request);
-    return { ...rest, diagnosis: { ...advised, steps: diagnosis.steps } };
+    return { ...rest, diagnosis: withNextCommands(context, diagnosis, request) };
   };
   const result = await (!isRemote(options.cluster)
     ? reportLocally()

@@ -258,19 +258,26 @@ function inputsOf(
 ): GivenOption[] {
   const ofFlag = (name: string) => request.inputs?.filter(({ flag }) => flag === name) ?? [];
   const roots = cluster.nodes.map(({ node, root }) => `${node}=${root}`);
-  // The next diagnosis finds the Raft state on the volumes by itself.
-  const beside =
-    cluster.hosts.size === 0 ? findRaftDirectories(controller.disk, cluster.nodes) : [];
-  const named = metadata.every((path) => beside.some((one) => resolve(one) === resolve(path)))
-    ? []
-    : metadata;
   return [
     ...(ofFlag('--node').length > 0
       ? withNewNames(controller, request, ofFlag('--node'))
       : optionsOf('--node', roots)),
-    ...(metadata === request.metadata ? ofFlag('--metadata') : optionsOf('--metadata', named)),
+    ...(metadata === request.metadata
+      ? ofFlag('--metadata')
+      : optionsOf('--metadata', metadataToName(controller, cluster, metadata))),
     ...(cluster.ignoreFormat ? [{ flag: '--ignore-format' }] : []),
   ];
+}
+
+/** Returns no paths if they are the Raft directories on the volumes, which a diagnosis finds by itself. */
+function metadataToName(
+  { disk }: Controller,
+  { hosts, nodes }: CheckedCluster['cluster'],
+  metadata: readonly string[],
+): readonly string[] {
+  if (hosts.size > 0) return metadata;
+  const onVolumes = findRaftDirectories(disk, nodes).map((path) => resolve(path));
+  return metadata.every((path) => onVolumes.includes(resolve(path))) ? [] : metadata;
 }
 
 /** A cluster file with old names is replaced by `--node` options, unless only the file can reach its nodes. */

@@ -32,8 +32,8 @@ const NO_CHOICES: PlanChoices = {
 };
 
 /**
- * Adds the next commands to a diagnosis that wrote no plan. With remote hosts, the step that creates a plan also
- * replaces the steps that change copies.
+ * Adds the next commands to a diagnosis that wrote no plan. The step that creates a plan replaces the steps that
+ * change copies, unless they need the operator to carry files between hosts.
  *
  * @param out the path to suggest for the plan.
  */
@@ -64,7 +64,16 @@ export function offeringPlan(
   return isManual ? { ...advised, steps: diagnosis.steps } : advised;
 }
 
-/** @param diagnosis its steps are those for a plan. */
+/** Like `offeringPlan`, but the steps remain the individual commands. */
+export function withNextCommands(
+  services: Services,
+  diagnosis: Diagnosis,
+  cluster: AnyCluster,
+): Diagnosis {
+  return { ...offeringPlan(services, diagnosis, cluster), steps: diagnosis.steps };
+}
+
+/** Adds the next commands to a diagnosis whose steps `stepsWithPlan` has rewritten. */
 export function withAdvice(
   services: Services,
   diagnosis: Diagnosis,

@@ -1,5 +1,7 @@
 /* `--salvage-raft`: gathers the surviving commands and the evidence of the segments for `policy/salvage`. */
 import { itemAt } from '../../basics/lists.js';
+import type { Disk } from '../../disk/disk.js';
+import type { Piece } from '../../policy/rebuild/merge-group.js';
 import { readPieces } from '../../engine/raft/read-pieces.js';
 import { isRaftRefusal } from '../../policy/salvage/refusal.js';
 import { storesTopics } from '../../format/raft/groups.js';
@@ -81,6 +83,13 @@ export function listCopies(
   }));
 }
 
+/** @throws RefusedError `ERAFT` for a command whose effect is not known. */
+export function readCommands(disk: Disk, pieces: readonly Piece[]): Survivors {
+  const survivors = new Survivors();
+  readPieces(disk, pieces, { add: (index, _, bytes) => survivors.add(index, bytes) });
+  return survivors;
+}
+
 /** Returns `null` if the log needs no inference, and a refusal as a value. */
 async function infer(
   controller: Controller,
@@ -89,11 +98,7 @@ async function infer(
   now: bigint,
 ): Promise<InferredMetadata | Error | null> {
   try {
-    const survivors = new Survivors();
-    readPieces(controller.disk, remains.pieces, {
-      add: (index, _, bytes) => survivors.add(index, bytes),
-    });
-    const { commands, commits } = survivors;
+    const { commands, commits } = readCommands(controller.disk, remains.pieces);
     const traces = new Traces(
       commands,
       new Map(hosts.map(({ host, copies }) => [host.target.node, copies])),

@@ -25,7 +25,7 @@ export interface DiagnosisView {
   readonly isFollowUp?: boolean;
   /** List every recovery step instead of the next commands. */
   readonly showsSteps?: boolean;
-  /** What to do before a start, in addition to the diagnosis. */
+  /** Warnings to print before the instruction to start the nodes. */
   readonly precautions?: readonly string[];
 }
 
@@ -48,6 +48,7 @@ export function renderDiagnosis(
     (one) => plan?.resolves(one.segment) !== true || lacksPrimary(one),
   );
   const { steps, next } = diagnosis;
+  const ban = offeredBan(steps);
   const findings = [
     `${headline(diagnosis, style)}\n`,
     isFresh ? '' : ageText(diagnosis, style),
@@ -58,7 +59,7 @@ export function renderDiagnosis(
     paragraphs(
       [
         ...remarksOf(diagnosis),
-        ...[offeredBan(steps) ?? []].flat(),
+        ...(ban === null ? [] : [ban]),
         ...precautions,
         ...healthyStartSentences(diagnosis),
       ],

@@ -5,12 +5,13 @@ import { DATA_LOSS } from '../../policy/runbook/step.js';
 import { indented, joinSections, paragraphs } from '../prose.js';
 import type { Style } from '../style.js';
 import { lowerFirst } from '../words.js';
+import { withPrefix } from './step-text.js';
 
 /** The text above each command. */
 export function nextTexts(next: readonly NextCommand[]): { text: string; command: string }[] {
   return next.map(({ command, dataLoss, reason }, at) => {
-    const text = at === 0 ? reason : `Alternatively, ${lowerFirst(reason)}`;
-    return { text: dataLoss ? DATA_LOSS + lowerFirst(text) : text, command };
+    const text = dataLoss ? DATA_LOSS + lowerFirst(reason) : reason;
+    return { text: at === 0 ? text : withPrefix('Alternatively,', text), command };
   });
 }
 

@@ -15,7 +15,7 @@ import { PLAN_STEP_TEXT, CAUSE_TEXT, unprovenRemark } from './plan-steps.js';
 import { RAFT_STEP_TEXT, startText } from './start-text.js';
 import { STALENESS_TEXT, UNKNOWN_RULES_TEXT } from '../../policy/metadata/staleness.js';
 import { join } from 'node:path';
-import { number } from '../../basics/counting.js';
+import { listOrCount, number } from '../../basics/counting.js';
 import { groupName } from '../../policy/findings/consumer-groups.js';
 import {
   MAX_PADDING_RECORDS,
@@ -155,10 +155,7 @@ function placeholderText(segments: string, { lostRecords, keptRecords, cause }: 
 /** The instruction for a step, without its prerequisites. */
 export function stepText(step: Step): string {
   const { kind, host, nodes, segments, files = [], obstacles, raftAction, viaPlan } = step;
-  const namesOf = (list: readonly string[], noun: string): string => {
-    return list.length <= SHOWN ? sentenceList(list) : count(list.length, noun);
-  };
-  const who = namesOf(nodes, 'node');
+  const who = listOrCount(nodes, 'node');
   const at = host === null ? ` on ${who}` : '';
   const textOf = raftAction
     ? () => RAFT_STEP_TEXT[raftAction](step)
@@ -168,8 +165,8 @@ export function stepText(step: Step): string {
   const text = textOf(
     {
       nodes: who,
-      segments: namesOf(segments, 'segment'),
-      files: namesOf(files, 'file'),
+      segments: listOrCount(segments, 'segment'),
+      files: listOrCount(files, 'file'),
       obstacles: obstacles ? obstacleText(obstacles) : null,
       at,
     },

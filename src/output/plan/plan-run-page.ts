@@ -2,7 +2,7 @@
 import { count, number } from '../../basics/counting.js';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
-import { commandArgv } from '../../policy/common/command-call.js';
+import { commandArgv, renderCommand } from '../../policy/common/command-call.js';
 import {
   changedCopies,
   segmentOf,
@@ -15,7 +15,7 @@ import type { PlanRun } from '../../operations/apply/run-plan.js';
 import { nodesIn } from '../../policy/start/decide-start.js';
 import { raftWarnings } from './raft-review.js';
 import { salvageStartAdvice } from './salvage-review.js';
-import { commandWithOptions, applyCommandLine, inputsOf } from '../command-line.js';
+import { applyCommandLine, inputsOf } from '../command-line.js';
 import { diagnosisDocument, renderDiagnosis } from '../diagnosis/diagnosis-page.js';
 import { schemaOf } from '../../basics/json-output.js';
 import type { ChangeView } from '../page.js';
@@ -196,7 +196,7 @@ function nothingUndone(reason: string, { replacedPlans, call, style }: PlanRunVi
     .map(({ path, plan }) =>
       suggestCommand(
         `To undo the earlier plan ${plan.id}, which this file replaced`,
-        commandWithOptions({ ...call, operands: [path] }, []),
+        renderCommand({ ...call, operands: [path] }),
         style,
       ),
     );

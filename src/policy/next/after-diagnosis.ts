@@ -3,6 +3,7 @@
  * decision. It starts from the recovery steps for a plan, and leaves to the operator only what no command can do.
  */
 import { sentenceList } from '../../basics/counting.js';
+import { itemAt } from '../../basics/lists.js';
 import type { NextCommand } from '../../basics/next-command.js';
 import {
   hasOption,
@@ -220,10 +221,8 @@ function fetching(facts: NextFacts): Candidate[] {
 }
 
 function absenceSteps(nodes: readonly string[], steps: readonly Step[]): Step[] {
-  const [request] = steps.filter(asksForNode);
   const bans = steps.filter(({ raftAction }) => raftAction === 'keep_stopped');
-  if (!request) return bans;
-  const { number, kind, segments, after } = request;
+  const { number, kind, segments, after } = itemAt(steps.filter(asksForNode), 0);
   const step = { number, kind, segments, after, nodes, host: null, commands: [] };
   return [...bans, { ...step, viaPlan: 'add_nodes' }];
 }

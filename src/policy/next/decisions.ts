@@ -1,5 +1,5 @@
 /* Combines the open decisions of a plan, so that one more plan can resolve every segment. */
-import { count, sentenceList } from '../../basics/counting.js';
+import { count, firstOf, listOrCount } from '../../basics/counting.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import type { Remedy } from '../common/remedy.js';
 import type { Decision, DecisionChoice } from '../plan/plan-steps.js';
@@ -10,13 +10,12 @@ type Selection = readonly (DecisionChoice & { readonly segments: readonly string
 
 /**
  * Returns one alternative for each node whose records can be kept. Where that node has no version of its own,
- * the alternative takes the segment's first choice. Stale metadata is a separate decision.
+ * the alternative takes the segment's first choice. `--trust-metadata` is always an alternative of its own.
  */
 export function combineDecisions(decisions: readonly Decision[]): Remedy[] {
   const open = decisions.filter(({ choices }) => choices.length > 0);
-  const [doubts, losses] = [true, false].map((isDoubt) =>
-    open.filter(({ step }) => (step.viaPlan === 'trust') === isDoubt),
-  ) as [Decision[], Decision[]];
+  const doubts = open.filter(({ step }) => step.viaPlan === 'trust');
+  const losses = open.filter(({ step }) => step.viaPlan !== 'trust');
   const versions = losses.flatMap(({ step, choices }) => (step.kind === 'decide' ? choices : []));
   const keepers = versions.length > 0 ? versions.map(({ nodes }) => nodes?.[0]) : [undefined];
   const selections = [...keepers.map((node) => select(losses, node)), select(doubts, undefined)];
@@ -36,18 +35,14 @@ function select(decisions: readonly Decision[], node: string | undefined): Selec
 }
 
 function remedyOf(selection: Selection): Remedy {
-  const sentences = selection
-    .slice(0, MAX_LISTED)
-    .map(({ segments, effect }) => `For ${namesOf(segments)}, ${effect}.`);
-  const rest = selection.length - sentences.length;
-  const more = rest > 0 ? [`The review of the plan lists ${count(rest, 'more decision')}.`] : [];
+  const sentences = firstOf(
+    selection.map(({ segments, effect }) => `For ${listOrCount(segments, 'segment')}, ${effect}.`),
+    MAX_LISTED,
+    (rest) => `The review of the plan lists ${count(rest, 'more decision')}.`,
+  );
   return {
     options: selection.flatMap(({ options }) => options),
     dataLoss: selection.some(({ dataLoss }) => dataLoss),
-    reason: [...sentences, ...more].join(' '),
+    reason: sentences.join(' '),
   };
-}
-
-function namesOf(segments: readonly string[]): string {
-  return segments.length > MAX_LISTED ? count(segments.length, 'segment') : sentenceList(segments);
 }

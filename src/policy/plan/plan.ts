@@ -309,7 +309,7 @@ export interface KeepingChoice extends NodeOffsets {
 export interface PlanAdvice {
   /** `command` is the shell command that writes the other plan. It is printed, never run. */
   readonly alternatives?: readonly (KeepingChoice & { readonly command: string })[] | undefined;
-  /** Alternatives for the next plan, which resolve the segments in `unresolved`. */
+  /** The options with which a new plan resolves `unresolved`. Each entry is one alternative. */
   readonly decisions?: readonly Remedy[] | undefined;
   /** The plan would be the same without these options. */
   readonly ineffectiveOptions?: readonly SegmentOption[] | undefined;

@@ -1,5 +1,5 @@
 /* Turns groups with unrelated histories into complete choices, each with its evidence. */
-import { count, number, sentenceList } from '../../basics/counting.js';
+import { count, firstOf, number, sentenceList } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import { rfc3339 } from '../../basics/timestamp.js';
 import { storesTopics } from '../../format/raft/groups.js';
@@ -15,7 +15,7 @@ export interface HistoryContents {
 const MAX_TOPICS = 5;
 
 /**
- * Returns one choice for each history of the group that matters most, best first. For every other group, a choice
+ * Returns one choice for each history of the metadata group, or else of the first group, best first. For every other group, a choice
  * takes the history that began closest in time, because a node forms all its groups at one start.
  *
  * @param groups the histories of each group that needs a choice.
@@ -85,7 +85,6 @@ function sizeOf(history: History): string {
 
 function topicsText(topics: readonly string[]): string {
   if (topics.length === 0) return 'no topic';
-  const rest = topics.length - MAX_TOPICS;
-  const names = [...topics.slice(0, MAX_TOPICS), ...(rest > 0 ? [`${number(rest)} more`] : [])];
+  const names = firstOf(topics, MAX_TOPICS, (rest) => `${number(rest)} more`);
   return `the ${topics.length === 1 ? 'topic' : 'topics'} ${sentenceList(names)}`;
 }

@@ -1,5 +1,5 @@
 /* Adds the commands that plan a rebuild, a salvage or a renaming of the Raft state to the steps. */
-import { count, sentenceList } from '../../basics/counting.js';
+import { listOrCount } from '../../basics/counting.js';
 import { optionsOf, type GivenOption } from '../common/command-call.js';
 import { strandedNodes } from '../start/decide-start.js';
 import {
@@ -12,7 +12,6 @@ import {
 import type { StepInputs } from './step-inputs.js';
 import { DATA_LOSS, type Choice, type Step } from './step.js';
 
-const MAX_NAMES = 3;
 const SALVAGE: GivenOption = { flag: '--salvage-raft' };
 
 const REASONS: Readonly<Record<SalvageReason, string>> = {
@@ -136,8 +135,7 @@ function findingOf(offer: RebuildOffer, inputs: StepInputs): string | null {
   if (offer.kind === 'salvage' && offer.reason === 'no_state')
     return 'Do not start any node: no Raft state was found, and a node without it can delete every segment. If ra/ is stored elsewhere, mount it or pass it with --ra-dir. If the volumes are copies, pass their metadata with --metadata.';
   if (offer.kind === 'salvage' && offer.reason === 'unlisted') {
-    const names = unlistedSegments(inputs);
-    const list = names.length > MAX_NAMES ? count(names.length, 'segment') : sentenceList(names);
+    const list = listOrCount(unlistedSegments(inputs), 'segment');
     return `Do not start any node: the Raft state does not list ${list}, which the nodes would delete. If a newer backup of ra/ exists, restore it.`;
   }
   const isUncertain =
