@@ -27,7 +27,7 @@ class Hosts {
 
   /** Runs diagnose on n1 and follows the steps of every round. Returns the last diagnosis. */
   follow(
-    line = `malachi diagnose --node malachi@n1=${this.#home}/log --metadata metadata.json`,
+    line = `malachi diagnose --node malachi@n1=${this.#home}/log --metadata metadata.json --steps`,
     round = 1,
   ): Diagnosis {
     expect(round).toBeLessThan(5);
