@@ -118,10 +118,7 @@ exec ${process.execPath} ${root}/bin/malachi.js "$@"
     const playbook = join(root, 'deploy/ansible', `${name}.yml`);
     const env = {
       ...process.env,
-      ANSIBLE_PIPELINING: '1',
-      ANSIBLE_NOCOLOR: '1',
-      ANSIBLE_CALLBACK_PLUGINS: join(here, 'plugins'),
-      ANSIBLE_CALLBACKS_ENABLED: 'kill_at',
+      ANSIBLE_CONFIG: join(here, 'ansible.cfg'),
       ANSIBLE_SSH_CONTROL_PATH_DIR: join(this.home, 'cp'),
       KILL_COUNT: join(this.home, 'events'),
       TMPDIR: this.home,
