@@ -1,6 +1,8 @@
-import { defineConfig } from 'vitest/config';
+import { defineConfig, type Plugin } from 'vitest/config';
 import { htmlReport } from './scripts/html-report.mjs';
 import type { Reporter } from 'vitest/node';
+
+const SOURCE = `${import.meta.dirname}/src/`;
 
 /** Prints a final summary line that is easy to find in CI logs. */
 const closingLine: Reporter = {
@@ -11,6 +13,24 @@ const closingLine: Reporter = {
     const counts = `${ended('passed')} passed, ${ended('failed')} failed`;
     // Defer until the default reporter has printed its summary.
     setTimeout(() => process.stdout.write(`\n${counts}\n`));
+  },
+};
+
+/**
+ * Vite exposes each export through a getter, which V8 calls on every use of an import. Replace the
+ * getters with their values once a module has run. This is safe because `src` has no import cycles.
+ */
+const plainExports: Plugin = {
+  name: 'plain-exports',
+  enforce: 'post',
+  transform(code, id) {
+    if (!id.startsWith(SOURCE) || !/\.tsx?$/.test(id) || /^export let /m.test(code)) return null;
+    const epilogue = `
+for (const [name, value] of Object.entries(__vite_ssr_exports__))
+  Object.defineProperty(__vite_ssr_exports__, name, { value, writable: true });
+// Enumerating a prototype moves it out of dictionary mode.
+for (const _ in Object.create(__vite_ssr_exports__));`;
+    return { code: code + epilogue, map: null };
   },
 };
 
@@ -29,10 +49,12 @@ const MOCKING = [
 ].map((name) => `test/${name}.test.ts`);
 
 export default defineConfig({
-  plugins: [htmlReport()],
+  plugins: [htmlReport(), plainExports],
   test: {
     setupFiles: ['test/setup.ts'],
     testTimeout: 60_000,
+    // Import dependencies as Node does. The default wraps each one in a proxy.
+    deps: { interopDefault: false },
     pool: 'forks',
     // Use every core. The default leaves one idle, and tests often wait for child processes.
     maxWorkers: '100%',
