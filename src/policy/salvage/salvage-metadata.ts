@@ -10,7 +10,13 @@ import type { ByNode, CopyEvidence } from './evidence.js';
 import { findRangeHistory, type RangeChange, type RangeHistory } from './range-history.js';
 import { refuseSalvage, refuseSegment } from './refusal.js';
 import { SegmentInference, type Losses, type Verdict } from './segments.js';
-import { RANGE_COMMANDS, seqOf, type Command, type CommitShape } from './survivors.js';
+import {
+  RANGE_COMMANDS,
+  seqOf,
+  type Command,
+  type CommitShape,
+  type PositionShape,
+} from './survivors.js';
 import {
   commandsOf,
   firstUseOf,
@@ -40,7 +46,7 @@ export interface MetadataEdits {
   readonly omitted: readonly Command[];
   /** Survivors without any effect. They are left out too, so that every release replays the log alike. */
   readonly refused: readonly Command[];
-  /** Commits whose positions depend on a lost split or merge. */
+  /** Commits whose positions depend on a lost split, merge or segment. */
   readonly ambiguousCommits: ReadonlySet<CommitShape>;
 }
 
@@ -172,7 +178,11 @@ class MetadataSalvage {
     if (segment) {
       if (isDoubtful && segment.rank !== null) this.#reach(segment.range, true);
       const verdict = isDoubtful ? this.#segments.prepare(command, segment) : 'keep';
-      return verdict === 'keep' && !this.#segments.apply(command, segment) ? 'refused' : verdict;
+      if (verdict !== 'keep') return verdict;
+      if (!this.#segments.apply(command, segment)) return 'refused';
+      // A later hold would refuse the deletions that this one proves.
+      if (isDoubtful && name === 'delete_segment') this.#segments.expire(segment.range, 'early');
+      return 'keep';
     }
     if (topic && RANGE_COMMANDS.includes(name)) {
       if (!this.#prepareChange(topic, index)) return 'refused';
@@ -206,14 +216,23 @@ class MetadataSalvage {
   #prepareOther({ name, commit }: Command, topic: TopicTrace): void {
     // A later creation may be a refused duplicate, and the topic would then lose its hold.
     this.#create(topic, name === 'set_topic_hold');
-    for (const { range: seq, source } of commit?.positions ?? []) {
-      const range = rangeOf(topic, seq);
+    if (!commit) return;
+    for (const position of commit.positions) {
+      const range = rangeOf(topic, position.range);
       this.#reach(range, false);
-      const isCertain =
-        source === null || seq === 0 || this.#certainRanges?.has(range.key) === true;
-      if (commit && !isCertain && !this.#plans.get(topic)?.isUnambiguous(seq, source))
-        this.#ambiguousCommits.add(commit);
+      if (this.#maySkip(position, range)) this.#ambiguousCommits.add(commit);
     }
+  }
+
+  /** Whether a consumer at this position could skip records of the salvaged range. */
+  #maySkip({ source, hasRead }: PositionShape, { topic, seq, key, proven }: RangeTrace): boolean {
+    if (source === null) return false;
+    const listed = this.#draft.state.ranges.get(key);
+    // No trace of the records that it read is left, so new records will reuse their offsets.
+    const isEmpty = proven.length === 0 && !listed?.segments.size;
+    if (hasRead && isEmpty && source >= (listed?.parents.length ?? 0)) return true;
+    const isCertain = seq === 0 || this.#certainRanges?.has(key) === true;
+    return !isCertain && !this.#plans.get(topic)?.isUnambiguous(seq, source);
   }
 
   /**
@@ -267,7 +286,7 @@ class MetadataSalvage {
     }
     const ranges = traces.ranges().filter(({ proven }) => proven.length > 0);
     for (const range of ranges) segments.catchUp(range);
-    for (const range of ranges) segments.expire(range, true);
+    for (const range of ranges) segments.expire(range, 'at_end');
     for (const segment of traces.stored.values()) {
       const [listed, deletedAt] = [this.#draft.listed(segment), segments.deleted.get(segment)];
       if (!listed) {

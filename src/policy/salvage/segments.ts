@@ -155,8 +155,10 @@ export class SegmentInference {
   /**
    * Inserts lost deletions of a range's oldest segments. A later deletion proves one. At the end of the log, so
    * does the lack of a directory on every replica.
+   *
+   * @param occasion `early` spares the segments on disk, because a later hold may protect them.
    */
-  expire(range: RangeTrace, isAtEnd: boolean): void {
+  expire(range: RangeTrace, occasion: 'early' | 'needed' | 'at_end'): void {
     const { segments = [], topic } = this.#draft.state.ranges.get(range.key) ?? {};
     if (topic?.isHeld !== false) return;
     const { newestDeleted } = this.#progressOf(range);
@@ -164,7 +166,9 @@ export class SegmentInference {
       (a, b) => Number(a.seq) - Number(b.seq),
     )) {
       const segment = segmentOf(range, Number(seq));
-      const isGone = isAtEnd && segment.diskStart === null && this.#copies.haveVolumes(replicas);
+      const isOnDisk = segment.diskStart !== null;
+      if (isOnDisk && occasion === 'early') return;
+      const isGone = occasion === 'at_end' && !isOnDisk && this.#copies.haveVolumes(replicas);
       if (!seal || !this.#isLossAfterSeal(segment) || !(isGone || segment.seq < newestDeleted))
         return;
       this.#insert(segment, 'delete_segment', [segment.id]);
@@ -204,7 +208,7 @@ export class SegmentInference {
     const { active } = this.#progressOf(range);
     if (active) this.#seal(active, start);
     if (start === null) return;
-    if ((draft.endOf(range) ?? start) < start) this.expire(range, false);
+    if ((draft.endOf(range) ?? start) < start) this.expire(range, 'needed');
     const end = draft.endOf(range) ?? start;
     if (end >= start) return;
     // Whole segments are missing. One segment without copies stands for them, so that they are an ordinary loss.

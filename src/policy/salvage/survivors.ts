@@ -5,6 +5,7 @@
 import { addTo } from '../../basics/lists.js';
 import { COMMANDS, IGNORED_COMMANDS, type Arguments } from '../../control-plane/raft/commands.js';
 import { CommitReader } from '../../control-plane/raft/commit-reader.js';
+import type { Cursor } from '../../control-plane/raft/machine-state.js';
 import {
   elementsOf,
   entryTime,
@@ -30,8 +31,15 @@ export interface Command {
 export interface CommitShape {
   readonly group: string;
   readonly topic: string;
-  /** `source` is `null` for a position at the start of the range. */
-  readonly positions: readonly { readonly range: number; readonly source: number | null }[];
+  readonly positions: readonly PositionShape[];
+}
+
+export interface PositionShape {
+  readonly range: number;
+  /** `null` for a position at the start of the range. */
+  readonly source: number | null;
+  /** The position is after the first offset of its source. */
+  readonly hasRead: boolean;
 }
 
 export const SEGMENT_COMMANDS = [
@@ -61,6 +69,8 @@ function topicOf(command: Pick<Command, 'name' | 'args'>): string | null {
   const range = SEGMENT_COMMANDS.includes(name) ? elementsOf(segmentIdOf(command))[0] : args[0];
   return textOf(elementsOf(range)[0] ?? range);
 }
+
+const hasRead = (cursor: Cursor | null): boolean => cursor !== null && cursor.offset > 0;
 
 export class Survivors {
   /** In order. */
@@ -99,11 +109,12 @@ export class Survivors {
     if (!commit || !this.#isAfterGap) return commit !== null;
     const { group, topic, cursors } = commit;
     let key = `${topic}/${group}/`;
-    for (const { key: range, cursor } of cursors) key += `${range}:${cursor?.source},`;
+    for (const { key: range, cursor } of cursors)
+      key += `${range}:${cursor?.source}:${hasRead(cursor)},`;
     let shape = this.#shapes.get(key);
     if (!shape) {
       const positions = cursors.flatMap(({ key: range, cursor }) =>
-        range === null ? [] : { range, source: cursor && cursor.source },
+        range === null ? [] : { range, source: cursor && cursor.source, hasRead: hasRead(cursor) },
       );
       this.#shapes.set(key, (shape = { group, topic, positions }));
     }

@@ -149,13 +149,15 @@ export class Cluster {
     );
   }
 
-  /** Plans and applies the salvage, and judges every node's files. The segment repairs change the volumes. */
+  /** Plans and applies the salvage, with any padding that it asks for, and judges every node's files. */
   planAndApply(loss: Loss, isRemote: boolean): Promise<Outcome> {
     const hosts = this.#hosts;
     const access = isRemote ? {} : { hosts: new Map() };
     return orRefusal(async () => {
       const { plan, diagnosis } = await hosts.plan(SALVAGE, access);
       if (!plan) throw new Error(`no plan: ${JSON.stringify(diagnosis.steps)}`);
+      const fillLost = (diagnosis.consumerGroups ?? []).map(({ segment }) => segment);
+      if (fillLost.length > 0) await hosts.plan({ ...SALVAGE, fillLost }, access);
       await hosts.run('apply', access);
       const disks = readDisks(this.roots);
       const outcomes = this.raftDirectories
@@ -165,7 +167,8 @@ export class Cluster {
       if (!first || outcomes.length !== this.roots.size) throw new Error('a node has no member');
       const isSame = outcomes.every(({ log }) => log.length === first.log.length);
       const faults = [...outcomes.flatMap((one) => one.faults), ...(isSame ? [] : ['logs differ'])];
-      return { ...first, faults };
+      const padding = fillLost.length > 0 ? ['the plan asks to pad a range'] : [];
+      return { ...first, faults, notes: [...first.notes, ...padding] };
     });
   }
 

@@ -227,6 +227,17 @@ test('omits only the commits that depend on a lost merge', () => {
   expect([...ambiguousCommits].map(({ group }) => group)).toEqual(['behind']);
 });
 
+test.each<[string, Log, number, CopyEvidence[], number]>([
+  ['omits it if the topic is lost', [GAP], 5, [], 1],
+  ['omits it if the registration is lost', [CREATE, GAP], 5, [], 1],
+  ['keeps it if it has read nothing', [CREATE, GAP], 0, [], 0],
+  ['keeps it if the segment is listed', [CREATE, GAP, register(0, 0)], 5, [], 0],
+  ['keeps it if the segment is on disk', [CREATE, GAP], 5, [copy(0, 0, 5)], 0],
+])('for a commit after a gap, %s', (_, log, offset, copies, omitted) => {
+  const commit = command('commit_offset', 'billing', 'orders', map([range(), tuple(0, offset)]));
+  expect(salvageMetadata(inputsOf([...log, commit], copies)).ambiguousCommits.size).toBe(omitted);
+});
+
 test('asks for keys only in ranges that may be newer than the first gap, and spares copies with a surviving seal', () => {
   const inRange = (seq: number) => copy(0, 0, 5, { segment: `orders-r${seq}-s0` });
   const { traces, gaps } = inputsOf(

@@ -52,6 +52,8 @@ const REGRESSIONS: readonly [title: string, seed: number, number: number][] = [
   ['a purge survives the lost split of its range before a refused merge', 1381, 5],
   ['a refused registration does not give the start of a deleted segment', 1536, 0],
   ['nor if the seal of that segment is lost too', 1557, 8],
+  ['a hold does not hide a deletion that a later one proves', 1700, 5],
+  ['a consumer does not skip the new records of a vanished topic', 1931, 6],
 ];
 
 const counts = new Map<string, number>();
@@ -80,13 +82,13 @@ test.each(casesOfTier(SOURCES))(
   'every loss in %s is salvaged',
   async (source) => {
     const cluster = clusterOf(source);
-    for (const one of casesOf(source, cluster))
-      check(
-        cluster,
-        one.loss,
-        await salvageCase(cluster, one),
-        `${originOf(source, cluster)}: ${one.kind}`,
-      );
+    for (const one of casesOf(source, cluster)) {
+      const inferred = await salvageCase(cluster, one);
+      // The inference leaves a position beyond the last record to the plan's segment repairs.
+      const isAhead = inferred.kind !== 'refused' && inferred.faults.join().includes('would skip');
+      const outcome = isAhead ? await applyCase(clusterOf(source), one) : inferred;
+      check(cluster, one.loss, outcome, `${originOf(source, cluster)}: ${one.kind}`);
+    }
   },
   120_000,
 );
@@ -105,6 +107,12 @@ test.each(REGRESSIONS)('%s', async (_, seed, number) => {
   const cluster = clusterOf(seed);
   const outcome = await salvageCase(cluster, itemAt(casesOf(seed, cluster), number));
   expect(outcome).toMatchObject({ kind: 'rewritten', faults: [] });
+});
+
+test('a plan pads an expired segment whose seal is lost, so that no consumer skips a record', async () => {
+  const cluster = clusterOf(1931);
+  const outcome = await applyCase(cluster, itemAt(casesOf(1931, cluster), 3));
+  expect(outcome).toMatchObject({ faults: [], notes: ['the plan asks to pad a range'] });
 });
 
 describe('the oracle', () => {
