@@ -24,7 +24,7 @@ import {
   type ComparedFacts,
 } from './copy-state.js';
 import { NEEDS, needAtSeal, type Need } from '../model/need.js';
-import { needOfStray } from './stray-copies.js';
+import { needOfStray, strayAgrees } from './stray-copies.js';
 
 export interface CopyDiagnosis extends CopyNeed {
   /**
@@ -121,7 +121,8 @@ export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): S
   });
   const readableOffsets = copies.flatMap(({ readable }) => readable);
   for (const [node, copy] of facts.strays) {
-    const need = conflictRecords > 0n ? 'keep' : needOfStray(copy, facts, readableOffsets);
+    const agrees = strayAgrees(node, preview);
+    const need = conflictRecords > 0n ? 'keep' : needOfStray(copy, facts, readableOffsets, agrees);
     const directory = preview.copies.get(node)?.directory ?? null;
     copies.push({ ...baseDiagnosis(node, copy, 'stray', need), swept: true, directory });
   }

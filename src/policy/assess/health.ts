@@ -2,7 +2,7 @@ import { segmentVerdictOf, passes, type CompareVerdict } from '../model/compare-
 import { isMeasured, readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
 import type { RepairPreview } from './repair-preview.js';
 import { hasLogFile, stateOf, type ComparedFacts } from './copy-state.js';
-import { needOfStray } from './stray-copies.js';
+import { needOfStray, strayAgrees } from './stray-copies.js';
 
 /** Whether no copy of the segment needs any action. */
 export function isHealthy(facts: ComparedFacts, preview: RepairPreview): boolean {
@@ -16,7 +16,7 @@ export function isHealthy(facts: ComparedFacts, preview: RepairPreview): boolean
     notSupplied.length === 0 &&
     offSeal.length === 0 &&
     facts.unfinished.size === 0 &&
-    areStraysHarmless(facts) &&
+    areStraysHarmless(facts, preview) &&
     [...copies].every(([node, { gaps }]) => gaps.length === 0 && isGood(facts, node)) &&
     (seal === null || seal.good.length === seal.copies.size || hasNoRecords(facts))
   );
@@ -49,9 +49,9 @@ function hasNoRecords({ control, copies }: ComparedFacts): boolean {
 }
 
 /** Whether no copy outside the replica set needs any action. */
-export function areStraysHarmless(facts: ComparedFacts): boolean {
-  return [...facts.strays.values()].every((stray) => {
+export function areStraysHarmless(facts: ComparedFacts, preview: RepairPreview): boolean {
+  return [...facts.strays].every(([node, stray]) => {
     const offsets = [...facts.copies.values()].flatMap(readableRangesOf);
-    return needOfStray(stray, facts, offsets) === 'nothing';
+    return needOfStray(stray, facts, offsets, strayAgrees(node, preview)) === 'nothing';
   });
 }

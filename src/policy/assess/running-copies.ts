@@ -81,7 +81,7 @@ export function explainByWrites(
 /** Whether every copy is an intact prefix of the longest copy. */
 function differOnlyInProgress({ facts, preview }: SegmentReading, isSealed: boolean): boolean {
   const { copies, notSupplied, unfinished } = facts;
-  if (notSupplied.length + unfinished.size > 0 || !areStraysHarmless(facts)) return false;
+  if (notSupplied.length + unfinished.size > 0 || !areStraysHarmless(facts, preview)) return false;
   const states = [...copies.keys()].map((node) => stateOf(facts, node));
   const outcomes = [...copies.keys()].map((node) => preview.copies.get(node)?.outcome);
   return (

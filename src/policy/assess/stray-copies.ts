@@ -7,17 +7,20 @@ import {
   type OffsetRange,
 } from '../common/offset-ranges.js';
 import type { Need } from '../model/need.js';
+import type { RepairPreview } from './repair-preview.js';
 
 /**
  * The action needed for a copy outside the replica set. Its node deletes the copy once started, so
  * it must be backed up if it has records that no replica has.
  *
  * @param offsets the offsets readable from the replica set after repair.
+ * @param agrees whether its records were found equal to those of the replicas at the same offsets.
  */
 export function needOfStray(
   copy: CopyHolding,
   { control, copies }: SegmentCopies,
   offsets: readonly OffsetRange[],
+  agrees: boolean,
 ): Need {
   const others = mergeRanges(offsets);
   const isWanted = (range: OffsetRange): boolean => subtractFromRange(range, others).length > 0;
@@ -26,11 +29,19 @@ export function needOfStray(
   if (copy.status === 'unreadable') return 'look';
   const ownOffsets = [...readableRangesOf(copy), ...(copy.behindDamage ?? [])];
   if (seal) return withinSeal(ownOffsets, seal).some(isWanted) ? 'keep' : 'nothing';
+  if (agrees) return ownOffsets.some(isWanted) ? 'keep' : 'nothing';
   // A stray copy of an active segment may have diverged.
   const isCopy =
     copy.status === 'ok' &&
     [...copies.values()].some((other) => contentOf(other) === contentOf(copy));
   return ownOffsets.length > 0 && !isCopy ? 'keep' : 'nothing';
+}
+
+/** Whether the assessment has compared every record of a stray copy, and found no other version. */
+export function strayAgrees(node: string, preview: RepairPreview): boolean {
+  const { copies, conflictRecords, unsure, notKnown } = preview;
+  const isComplete = copies.get(node)?.unverified.length === 0;
+  return isComplete && conflictRecords === 0n && unsure.length + notKnown.length === 0;
 }
 
 type Sealed = Pick<Extract<ControlFacts, { state: 'sealed' }>, 'startOffset' | 'length'>;

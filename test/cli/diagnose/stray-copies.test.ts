@@ -1,6 +1,7 @@
 import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { diagnose } from '../../helpers/cli/diagnosing.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
@@ -53,4 +54,20 @@ test('recovers the lost tail of an active segment from a stray copy', () => {
   expect(repairs).toContain(' --segment orders-r0-s7 ');
   expect(repairs).not.toContain(' --prefer ');
   expect(steps.find(({ kind }) => kind === 'start')?.loses).toEqual([]);
+});
+
+test.each([
+  ['is the start of the replicas', 180n, undefined],
+  ['has another record', 181n, 'keep'],
+])('backs up a stray copy of an active segment only if needed: it %s', (_, timestamp, need) => {
+  const cwd = tempCopy(join(fixtures, 'incident'));
+  const frame = (offset: bigint, time = offset) =>
+    encodeFrame({ offset, timestamp: time, key: null, value: Buffer.from('v'), headers: [] });
+  const write = (node: string, ...frames: Uint8Array[]) =>
+    writeFileSync(join(cwd, node, 'orders-r0-s7/00000000000000000180.log'), Buffer.concat(frames));
+  for (const node of ['n1', 'n2']) write(node, frame(180n), frame(181n));
+  write('n3', frame(180n, timestamp));
+  removeThirdReplica(cwd, 7);
+  const copies = diagnose(cwd).segments.find((one) => one.segment === 'orders-r0-s7')?.copies;
+  expect(copies?.find(({ state }) => state === 'stray')?.need).toBe(need);
 });
