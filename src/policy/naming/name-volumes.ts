@@ -143,7 +143,10 @@ function fallbackName(
   const { isNested, isBlank, directoryNames, host, hostname, path, root } = volume;
   const [directory = hostname] = directoryNames;
   const isInvented = invents === true && known.length === 0;
-  const isEmptyDisk = isInvented && volume.obstacle === null && !NO_VOLUME.test(directory);
+  // A target beside other nodes' volumes is a replaced disk, even if no Raft state lists its node.
+  const hasPeer = !isNested && volumes.some((other) => !other.isBlank && other.path !== other.root);
+  const isExpected = isInvented || (known.length === 0 && hasPeer);
+  const isEmptyDisk = isExpected && volume.obstacle === null && !NO_VOLUME.test(directory);
   if ((isBlank && !isEmptyDisk) || (known.length > 0 && !isNested)) return null;
   if (isNested) return isInvented && !directory.includes('@') ? `malachi@${directory}` : directory;
   const isNamedAfterNode = path !== root && !COMMON_DIRECTORIES.includes(directory);

@@ -52,6 +52,12 @@ test.each<[string, string[], string[], string[]]>([
   ['itself, if it may be a backup', ['n1 nested', 'old nested'], ['m@n1', 'm@n2'], ['m@n1', 'old']],
   ['nothing, if it is unrelated', ['n1 nested', 'tmp nested blank foreign'], THREE, ['m@n1']],
   ['its directory, if no node is known', ['v/n1', 'v/n2'], [], ['malachi@n1', 'malachi@n2']],
+  [
+    'its directory, if it is empty beside a volume',
+    ['v/n1', 'v/n2 blank'],
+    [],
+    ['malachi@n1', 'malachi@n2'],
+  ],
   ['its host, if no node is known', ['h1:/v', 'h2:/v'], [], ['malachi@h1', 'malachi@h2']],
   ['this machine, in the usual place', ['/var/lib/malachi'], [], ['malachi@rescue']],
   ['this machine, for a lone log directory', ['n1 bare'], [], ['malachi@rescue']],
@@ -65,6 +71,7 @@ test.each<[string, string[], string[], object]>([
   ['cannot determine the node', ['a =m@n1', 'b =m@n2', 'c'], THREE, { taken: ['m@n3'] }],
   ['cannot determine the node', ['a/n1', 'b/n1'], THREE, {}],
   ['found none', ['a blank'], [], {}],
+  ['found none', ['a bare', 'b blank'], [], {}],
   ['other data', ['n1 nested blank foreign'], THREE, {}],
   ['expected one volume of m@n1', ['a =m@n1', 'h:b =m@n1'], THREE, {}],
 ])('refuses with "%s": %j', (reason, texts, known, facts) => {
