@@ -30,6 +30,8 @@ export interface Snapshot {
    * `false`: an unlisted segment may still exist in the control plane.
    */
   readonly isCurrent?: boolean;
+  /** Set only for Raft state: the keys of the ranges that a split or merge has replaced. */
+  readonly retiredRanges?: ReadonlySet<string>;
 }
 
 export interface SourceText<Text = string> {

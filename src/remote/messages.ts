@@ -31,6 +31,7 @@ const segment = v.object({
   isBatch: v.boolean(),
   replicas: names,
   seal: v.nullable(v.object({ length: u64, byteSize: u64, at: v.nullable(u64) })),
+  registeredAt: size,
   changedAt: size,
 });
 

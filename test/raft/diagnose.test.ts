@@ -12,7 +12,7 @@ import {
 import { describe, expect, test } from 'vitest';
 import { schemaViolations } from '../helpers/cli/schema.js';
 import { cluster } from '../helpers/raft/cluster.js';
-import { command, map, noop, numbered } from '../helpers/raft/encoder.js';
+import { command, map, noop, numbered, tuple } from '../helpers/raft/encoder.js';
 import {
   CREATE,
   HOLD,
@@ -23,6 +23,7 @@ import {
   nodeName,
   range,
   register,
+  replicas,
   seal,
   segment,
   writeMember,
@@ -227,6 +228,61 @@ describe('without current metadata', () => {
 });
 
 describe('unlisted segments', () => {
+  const RETIRED = [...TWO_SEGMENTS, seal(1, 15), command('split_range', range())];
+  const expire = (seq: number) => command('delete_segment', segment(seq));
+
+  test('count as expired if their range is retired and lists no segment', () => {
+    const { setLog, diagnose } = volumes('tail');
+    setLog(...RETIRED, expire(0), expire(1));
+    const leftovers = ['orders-r0-s0', 'orders-r0-s1'];
+    expect(diagnose()).toMatchObject({ leftovers, summary: { is_healthy: true } });
+  });
+
+  test('count as expired even if the next segment has no files yet', () => {
+    const { setLog, diagnose, remove } = volumes('tail');
+    setLog(...TWO_SEGMENTS, expire(0));
+    remove('log/orders-r0-s1');
+    expect(diagnose()).toMatchObject({ leftovers: ['orders-r0-s0'], segments: [] });
+  });
+
+  test('forbid a start if their range is active, even if a later range lists segments', () => {
+    const { at, setLog, diagnose } = volumes('tail');
+    const later = command('register_segment', range(2), tuple(range(2), 0), replicas(), 0);
+    setLog(...RETIRED, expire(0), expire(1), later);
+    for (const volume of VOLUMES)
+      renameSync(at(`${volume}/log/orders-r0-s0`), at(`${volume}/log/orders-r1-s0`));
+    expect(diagnose()).toMatchObject({
+      start_order: 'forbidden',
+      next: [{ command: 'malachi diagnose . --plan-out plan.json --salvage-raft' }],
+    });
+  });
+
+  test('forbid a start if only a minority stores their registration', () => {
+    const { at, diagnose, run } = volumes('tail');
+    for (const volume of VOLUMES) {
+      const commands = TWO_SEGMENTS.slice(0, volume === 'n1' ? undefined : -1);
+      const member = writeMember(volume, numbered([noop(12), CREATE, ...commands]), { applied: 2 });
+      rmSync(at(`${volume}/ra`), { recursive: true });
+      cpSync(member, at(`${volume}/ra/${nodeName(volume)}`), { recursive: true });
+    }
+    const line = 'diagnose . --plan-out plan.json --rebuild-raft';
+    expect(diagnose()).toMatchObject({
+      start_order: 'forbidden',
+      next: [{ command: `malachi ${line}`, data_loss: false }],
+    });
+    run(line);
+    expect(run('apply plan.json . --apply').status).toBe(0);
+  });
+
+  test('need no salvage if they may have expired and only a minority is damaged', () => {
+    const { setLog, diagnose, corrupt } = volumes('tail');
+    setLog(...TWO_SEGMENTS, expire(0));
+    corrupt(['n3']);
+    expect(diagnose()).toMatchObject({
+      next: [{ command: 'malachi diagnose . --plan-out plan.json --rebuild-raft' }],
+    });
+  });
+
   test('stay in place if a saved file has uncertain segments', () => {
     const { run, diagnose } = volumes('overwritten');
     run('metadata --ra-dir n1/ra --out saved.json');

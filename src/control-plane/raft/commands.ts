@@ -226,6 +226,7 @@ function registerSegment(
     isBatch: format === 'batch',
     replicas: state.replicaSet(replicas),
     seal: null,
+    registeredAt: index,
     changedAt: index,
   });
 }

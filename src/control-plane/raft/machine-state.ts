@@ -52,7 +52,8 @@ export interface SegmentState {
   readonly isBatch: boolean;
   replicas: readonly string[];
   seal: { readonly length: bigint; readonly byteSize: bigint; readonly at: bigint | null } | null;
-  /** The index of the last entry that changed it. */
+  /** The indexes of the entry that registered it, and of the last one that changed it. */
+  readonly registeredAt: number;
   changedAt: number;
 }
 
@@ -230,6 +231,7 @@ export class MachineState {
               byteSize: asUnsigned(field('byte_size')),
               at: unsignedOf(field('sealed_at')),
             },
+      registeredAt: index,
       changedAt: index,
     });
   }

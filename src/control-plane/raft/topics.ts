@@ -1,6 +1,7 @@
 /* Converts a replayed state into topics in the format of a metadata file. */
 import { isDeepStrictEqual } from 'node:util';
 import { compareBigints, larger } from '../../basics/bigints.js';
+import { segmentName } from '../../format/layout/names.js';
 import type { TopicPosition } from '../consumer-positions.js';
 import type { RangeState, SegmentState, TopicState } from './machine-state.js';
 
@@ -86,8 +87,22 @@ export function replayedTopic(
 }
 
 function replayedSegment(segment: SegmentState): ReplayedSegment {
-  const { seq, startOffset, openedAt, isBatch, replicas, seal, changedAt } = segment;
-  return { seq, startOffset, openedAt, isBatch, replicas, seal, changedAt };
+  const { seq, startOffset, openedAt, isBatch, replicas, seal, registeredAt, changedAt } = segment;
+  return { seq, startOffset, openedAt, isBatch, replicas, seal, registeredAt, changedAt };
+}
+
+/** The names of the segments that an election could remove from the metadata. */
+export function uncommittedSegments(
+  { name: topic, ranges }: ReplayedTopic,
+  committedIndex: number,
+): string[] {
+  return ranges.flatMap(({ seq: range, segments }) =>
+    segments.flatMap(({ seq: segment, registeredAt }) =>
+      registeredAt > committedIndex && range !== null && segment !== null
+        ? segmentName({ topic, range, segment })
+        : [],
+    ),
+  );
 }
 
 /** `uncertainty`, if given, applies to every segment. */

@@ -4,6 +4,7 @@ import { topicsOf } from '../../control-plane/topic-texts.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
+import { rangeKey } from '../../format/layout/names.js';
 import { topicJson } from '../../control-plane/raft/topic-json.js';
 import { isRaftDirectory } from '../raft/raft-sources.js';
 import { isComplete, readRaft, type RaftState } from '../raft/read-raft.js';
@@ -38,6 +39,13 @@ export function snapshotOf(disk: Disk, files: readonly string[], raft: RaftState
     ...snapshot,
     nodes: new Set([...snapshot.nodes, ...raft.groups.flatMap(({ voters }) => voters)]),
     isCurrent: isComplete(raft),
+    retiredRanges: new Set(
+      raft.topics.flatMap(({ name: topic, ranges }) =>
+        ranges.flatMap(({ seq: range, state }) =>
+          state === 'sealed' && range !== null ? rangeKey({ topic, range }) : [],
+        ),
+      ),
+    ),
   };
 }
 

@@ -7,6 +7,7 @@ import type { ReplayResult } from '../../control-plane/raft/replay.js';
 import {
   describeTopic,
   isSameTopic,
+  uncommittedSegments,
   type RaftTopic,
   type Uncertainty,
 } from '../../control-plane/raft/topics.js';
@@ -47,6 +48,8 @@ export interface RaftMetadata {
 export interface RaftState extends RaftMetadata {
   readonly conflicts: readonly RaftFault[];
   readonly nodes: readonly RaftNode[];
+  /** By group, the segments whose registration is not known to be committed. */
+  readonly uncommitted: ReadonlyMap<string, readonly string[]>;
 }
 
 export interface RaftUncertainty {
@@ -109,6 +112,7 @@ export function combineMembers(
     ].map((same) => itemAt(same, 0)),
     conflicts: conflicts.map(({ path, message }) => ({ path, message })),
     nodes,
+    uncommitted: new Map(results.map(({ group, uncommitted }) => [group.name, uncommitted])),
   };
 }
 
@@ -126,7 +130,7 @@ function describeGroup(
   members: readonly Member[],
   replaced: RaftFault | undefined,
   uncertainties: RaftUncertainty[],
-): { group: RaftGroup; topics: TopicClaim[] } {
+): { group: RaftGroup; topics: TopicClaim[]; uncommitted: string[] } {
   const { group, node, log } = source;
   const { voters, version, changedAt } = replay;
   const intact = members.filter(isIntact);
@@ -172,6 +176,7 @@ function describeGroup(
       changedAt,
     },
     topics,
+    uncommitted: replay.topics.flatMap((topic) => uncommittedSegments(topic, committedIndex)),
   };
 }
 

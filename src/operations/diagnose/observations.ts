@@ -55,6 +55,8 @@ export class Placement {
   readonly volumes = new VolumeOwners();
   readonly shards = new ShardLayout();
   readonly fileless: FilelessSegment[] = [];
+  /** The segments with uncertain metadata that have a log file on some node. */
+  readonly uncertainOnDisk = new Set<string>();
 
   add(entry: ListedSegment, facts: ComparedFacts, { copies, readings }: ExaminedSegment): void {
     this.volumes.add(entry, facts);
@@ -66,8 +68,9 @@ export class Placement {
       this.shards.add(entry, node, shard === null ? null : shardName(shard));
     }
     const { name, state, startOffset, openedAt = null } = entry;
-    if (state !== 'active' || facts.notSupplied.length > 0) return;
-    if (![...readings.values()].some(({ holding }) => hasLogFile(holding)))
+    const isOnDisk = [...readings.values()].some(({ holding }) => hasLogFile(holding));
+    if (isOnDisk && entry.uncertain) this.uncertainOnDisk.add(name);
+    if (!isOnDisk && state === 'active' && facts.notSupplied.length === 0)
       this.fileless.push({ segment: name, startOffset, openedAt });
   }
 }

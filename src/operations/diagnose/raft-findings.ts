@@ -60,7 +60,9 @@ export function examineStart(
     directories: usable,
     replacedDisks: lost.filter((node) => !own.has(node)),
     emptyLogs: emptyNodes.filter((node) => !own.has(node)),
-    outdatedGroups: isComplete ? groupsWithoutMajority(raft) : [],
+    outdatedGroups: isComplete
+      ? [...groupsWithoutMajority(raft), ...groupsBehindDisks(raft, cluster.placement)]
+      : [],
   });
   // A plan creates the Raft directory on a volume that lacks one.
   const planned = volumes.map((one) =>
@@ -81,6 +83,19 @@ export function newerRaftState(
     return compareWithRaft(disk, files, raft, readMetadata(disk, directories)) === 'raft';
   };
   return orNull(isNewer, isExpected) === true ? directories : [];
+}
+
+/**
+ * A node writes a segment only after its registration was committed. If no majority is known to store that
+ * entry, some members have lost it, and a leader without it would have the segment deleted.
+ */
+function groupsBehindDisks(
+  { uncommitted }: RaftState,
+  { uncertainOnDisk }: Survey['placement'],
+): string[] {
+  return [...uncommitted].flatMap(([group, segments]) =>
+    segments.some((segment) => uncertainOnDisk.has(segment)) ? group : [],
+  );
 }
 
 /** A group without any intact member appears only among the uncertainties. */

@@ -80,21 +80,31 @@ export class MetadataCheck {
   whyUnlisted(segment: string): Unlisted | null {
     const id = this.#snapshot.byName.has(segment) ? null : parseSegmentName(segment);
     if (!id) return null;
-    const newest = this.#newest.get(rangeKey(id)) ?? this.#newest.get(id.topic);
+    const { retiredRanges } = this.#snapshot;
+    const [range, isRetired] = [this.#newest.get(rangeKey(id)), retiredRanges?.has(rangeKey(id))];
+    if (!range && isRetired) return 'older';
+    const newest = range ?? this.#newest.get(id.topic);
     if (!newest) return 'topic';
+    // The segments of other ranges say nothing about a range that is known not to be retired.
+    if (!range && retiredRanges) return 'newer';
     return compareSegmentIds(id, newest) > 0 ? 'newer' : 'older';
   }
 
   /**
    * Whether retention or a purge removed the segment from the metadata. The oldest listed segment
-   * must be on disk: otherwise the range may have expired completely and restarted at segment 0.
+   * must be on disk: otherwise the range may have expired completely and restarted at segment 0. Only in
+   * current metadata can that segment be an active one that has no files yet.
    */
   isLeftover(segment: string): boolean {
     if (isPurged(this.#snapshot.byName.get(segment))) return true;
-    if (this.#snapshot.isCurrent === false) return false;
+    const { isCurrent, retiredRanges } = this.#snapshot;
     const id = parseSegmentName(segment);
-    const oldest = id && this.#oldest.get(rangeKey(id));
-    if (!oldest || id.segment >= oldest.segment) return false;
+    if (isCurrent === false || !id) return false;
+    const oldest = this.#oldest.get(rangeKey(id));
+    // A retired range gets no new segment.
+    if (!oldest) return retiredRanges?.has(rangeKey(id)) === true;
+    if (id.segment >= oldest.segment) return false;
+    if (isCurrent && oldest.state === 'active') return true;
     return this.#files.copiesOf(oldest.name).length > 0 && !this.#expired.has(oldest.name);
   }
 

@@ -65,7 +65,7 @@ export function refusalText(
  *
  * - `newer`: the segment is newer than every listed segment of its range
  * - `topic`: the topic is not listed
- * - `older`: a later segment is listed, so this one may have expired
+ * - `older`: a later segment is listed or the range is retired, so this one may have expired
  */
 export type Unlisted = 'newer' | 'topic' | 'older';
 

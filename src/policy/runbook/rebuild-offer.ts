@@ -94,8 +94,9 @@ function unlistedSegments(inputs: StepInputs): string[] {
   const isFileCurrent = newerRaftState.length === 0 && start.order.kind !== 'forbidden';
   if (!usesRaftState && !isFileCurrent) return [];
   // An older segment may have expired, but incomplete Raft state is no evidence of that.
-  const isLost = (name: string): boolean =>
-    unlisted.get(name) !== 'older' || snapshot?.isCurrent === false;
+  // If only a minority is damaged, a rebuild completes the state.
+  const isDoubtful = snapshot?.isCurrent === false && start.order.kind !== 'staged';
+  const isLost = (name: string): boolean => unlisted.get(name) !== 'older' || isDoubtful;
   return [...unlisted.keys()].filter(isLost);
 }
 

@@ -103,7 +103,7 @@ export interface StartFacts extends LogFacts {
   readonly replacedDisks: readonly string[];
   /** Nodes that should have copies but have none, and whose Raft directory was not found. */
   readonly emptyLogs: readonly string[];
-  /** Groups whose metadata was read from less than a majority. */
+  /** Groups in which no majority is known to have the metadata of the segments on disk. */
   readonly outdatedGroups: readonly string[];
 }
 

@@ -44,7 +44,7 @@ test.each(['single-ra', 'hot-backup-unlisted', 'hot-backup-uncertain'])(
     const { run } = volumes(name);
     for (const line of ['diagnose v', 'diagnose v --plan-out plan.json']) {
       const words = line.split(' ');
-      expect(run(words).stdout).toContain('Do not start any node');
+      expect(run(words).stdout).toMatch(/Do not start (or restart )?any node/);
       expect(JSON.parse(run([...words, '--json']).stdout)).toMatchObject({
         start_order: 'forbidden',
       });
