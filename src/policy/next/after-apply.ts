@@ -45,6 +45,8 @@ export interface RunFacts {
   readonly apply: CommandCall;
   /** Writes the plan again. */
   readonly replan: CommandCall;
+  /** Diagnoses the cluster as the plan leaves it. */
+  readonly check: CommandCall;
 }
 
 /** For a run that ended without a diagnosis. */
@@ -53,19 +55,21 @@ export function adviseAfterRun(facts: RunFacts): NextCommand[] {
 }
 
 function candidateAfter(facts: RunFacts): Candidate {
-  const { plan, codes, isBegun, hasPendingChanges, apply, replan } = facts;
+  const { plan, codes, isBegun, hasPendingChanges, apply, replan, check } = facts;
   const candidate = applying(plan, apply);
-  const planning = (reason: string): Candidate => ({
-    commands: [replan],
-    dataLoss: hasLossyChoices(choicesOfPlan(plan)),
-    reason,
-  });
   if (codes.includes('EOUTDATED') && !isBegun)
-    return planning('The cluster no longer matches the plan. Create a new plan.');
+    return {
+      commands: [replan],
+      dataLoss: hasLossyChoices(choicesOfPlan(plan)),
+      reason: 'The cluster no longer matches the plan. Create a new plan.',
+    };
+  if (codes.length === 0 && hasPendingChanges) return { ...candidate, reason: applyReason(plan) };
   if (codes.length === 0)
-    return hasPendingChanges
-      ? { ...candidate, reason: applyReason(plan) }
-      : planning('Nothing is left to apply. Diagnose again.');
+    return {
+      commands: [check],
+      dataLoss: false,
+      reason: 'Nothing is left to apply. Diagnose again.',
+    };
   const reason = codes.every((code) => code === 'EWANTSYES')
     ? 'Check that the right volumes are mounted, and then apply the plan.'
     : 'Keep the nodes stopped and fix the errors. Then apply the plan again, which resumes any interrupted change.';

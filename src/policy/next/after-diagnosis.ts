@@ -71,7 +71,11 @@ export function adviseAfterRefusal(
 }
 
 function replanning(diagnose: PlanCommands['diagnose'], remedies: readonly Remedy[]): Candidate[] {
-  return remedies.map(({ options, ...rest }) => ({ ...rest, commands: [diagnose(options)] }));
+  return remedies.map(({ options, ...rest }) => {
+    const call = diagnose(options);
+    const implied = hasOption(call, '--salvage-raft') ? ['--rebuild-raft'] : [];
+    return { ...rest, commands: [withoutOptions(call, implied)] };
+  });
 }
 
 function asksForNode({ kind, viaPlan, unreachable, fetch }: Step): boolean {
@@ -107,8 +111,9 @@ function waysOn(facts: NextFacts): Candidate[] {
     ...offers.map(candidateOf),
     ...corrections(facts),
     ...planning(facts),
-    ...planned,
+    // A plan with the decisions replaces the written one, so a loss needs to be applied only once.
     ...replanning(commands.diagnose, decisions),
+    ...planned,
     ...(offers.length > 0 ? [] : [...replacingLostNodes(facts), ...discarding(facts)]),
   ];
   const isLastResort = candidates.length === 0 && !isForbidden(steps);
@@ -136,6 +141,12 @@ function isForbidden(steps: readonly Step[]): boolean {
   return offeredBan(steps) !== null || steps.some((step) => step.raftAction === 'keep_stopped');
 }
 
+/** Whether no node can start without one of the offered plans. A salvage is offered only then. */
+function needsOffer(steps: readonly Step[]): boolean {
+  const offers = offersOf(steps);
+  return offers.length > 0 && (isForbidden(steps) || offers.every(isLossy));
+}
+
 function runnable({ host, commands }: Pick<Step, 'host' | 'commands'>, { onHost }: NextFacts) {
   return commands.map((command) => (host === null ? command : onHost(host, command)));
 }
@@ -160,7 +171,10 @@ function correctionOf(step: Step): string | null {
 }
 
 function corrections(facts: NextFacts): Candidate[] {
-  const steps = facts.steps.filter(correctionOf);
+  // The offered plan creates the log directories too.
+  const isCreated = ({ layout }: Step): boolean =>
+    layout === 'no_log_directory' && needsOffer(facts.steps);
+  const steps = facts.steps.filter((step) => correctionOf(step) && !isCreated(step));
   if (steps.length === 0) return [];
   const actions = sentenceList([...new Set(steps.flatMap((step) => correctionOf(step) ?? []))]);
   const savesMetadata = steps.some(({ raftState }) => raftState === 'newer');
@@ -172,8 +186,8 @@ function corrections(facts: NextFacts): Candidate[] {
 function planning({ steps, commands, decisions }: NextFacts): Candidate[] {
   if (decisions.length > 0 || !steps.some(({ viaPlan }) => viaPlan === 'create')) return [];
   const hasOffer = offersOf(steps).length > 0;
-  // The offered plan includes the repairs, and no node can start without it.
-  if (hasOffer && isForbidden(steps)) return [];
+  // The offered plan includes the repairs.
+  if (needsOffer(steps)) return [];
   const reason = hasOffer
     ? 'Plan only the repair of the segments, and leave the Raft state as it is.'
     : 'Plan the repair, with the nodes stopped. This changes no log directory.';

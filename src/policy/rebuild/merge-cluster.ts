@@ -4,6 +4,7 @@ import { groupBy, itemAt } from '../../basics/lists.js';
 import { InvalidInputError } from '../../errors.js';
 import { hasCompleteLog } from '../common/log-end.js';
 import type { PlannedGroup } from '../plan/plan.js';
+import { DATA_LOSS } from '../runbook/step.js';
 import {
   SALVAGE,
   nameOf,
@@ -120,7 +121,7 @@ function namedMembers(members: readonly SurvivingMember[]): Survivor[] {
   );
   if (orphan)
     throw refuseRebuild(
-      `${orphan.node}/${orphan.uid} has entries, but neither its config file nor names.dets gives its group. Restore either file from a backup or, if the member is obsolete, move its directory aside`,
+      `${orphan.node}/${orphan.uid} has entries, but neither its config file nor names.dets gives its group. Restore either file from a backup. ${DATA_LOSS}otherwise move its directory out of ra/, and diagnose again`,
     );
   return named;
 }

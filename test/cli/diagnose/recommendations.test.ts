@@ -107,7 +107,7 @@ test('each of two Raft histories comes with its topics and segments, the fuller 
 test('a refused rebuild goes on with a salvage', () => {
   const line = 'malachi diagnose v --plan-out p.json --rebuild-raft';
   expect(cluster('single-wal').nextOf(line)).toMatchObject([
-    { command: `${line} --salvage-raft`, data_loss: true },
+    { command: 'malachi diagnose v --plan-out p.json --salvage-raft', data_loss: true },
   ]);
 });
 

@@ -95,7 +95,7 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
     'a lossy plan with an open decision',
     [],
     { after: 'plan', planned: [apply(true)], decisions: [FILL] },
-    ['!malachi apply', `!${PLAN} --fill-lost s`],
+    [`!${PLAN} --fill-lost s`, '!malachi apply'],
   ],
   [
     'an applied plan that left a decision',

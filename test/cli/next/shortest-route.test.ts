@@ -1,0 +1,46 @@
+/* The first next command must not lead to work that a later command repeats. */
+import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { expect, test } from 'vitest';
+import { pathsBelow, realVolumes, remove } from '../../helpers/raft/real-volumes.js';
+
+const SALVAGE = 'malachi diagnose v --plan-out plan.json --salvage-raft';
+
+function commandsOf({ stdout }: { readonly stdout: string }): string[] {
+  return (JSON.parse(stdout) as { next: { command: string }[] }).next.map(({ command }) => command);
+}
+
+test('leaves a missing log directory to a salvage that is needed anyway', () => {
+  const { run, find } = realVolumes('hot-backup-unlisted');
+  for (const path of [/^n1\/log$/, /^n1\/ra$/]) remove(find(path));
+  expect(commandsOf(run('diagnose v --json'))).toEqual([SALVAGE]);
+});
+
+test('puts the open decisions before a plan that already loses data', () => {
+  const { run, find } = realVolumes('single-wal');
+  truncateSync(find(/orders-r0-s1\/\d+\.log$/), 1000);
+  expect(commandsOf(run(`${SALVAGE} --json`))).toEqual([
+    `${SALVAGE} --fill-lost orders-r0-s1`,
+    'malachi apply plan.json v --apply',
+  ]);
+});
+
+test('only diagnoses after a renaming that is already applied', () => {
+  const { run } = realVolumes('single-hostname-changed');
+  run('diagnose v --plan-out plan.json --rename-node malachi@n1=malachi@3f9c2a7b1d04');
+  expect(run('apply plan.json v --apply').status).toBe(0);
+  expect(commandsOf(run('apply plan.json v --json'))).toEqual(['malachi diagnose v']);
+  expect(run('diagnose v').status).toBe(0);
+});
+
+test('salvages once a member without a known group is moved aside, as the refusal says', () => {
+  const { run, find, root } = realVolumes('single-segment');
+  const isUsers = (path: string) => readFileSync(path, 'latin1').includes('LogUsers');
+  const configs = pathsBelow(root, /\/config$/).filter(isUsers);
+  for (const path of [...configs, find(/names\.dets$/)]) writeFileSync(path, '');
+  expect(run(SALVAGE).stderr).toContain('DATA LOSS: otherwise move its directory out of ra/');
+  for (const path of configs) remove(dirname(path));
+  expect(commandsOf(run('diagnose v --json'))).toEqual([SALVAGE]);
+  run(SALVAGE);
+  expect(run('apply plan.json v --apply').status).toBe(0);
+});
