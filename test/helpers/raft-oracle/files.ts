@@ -22,27 +22,37 @@ export function metadataMembers(directory: string): string[] {
   });
 }
 
-/** A member's log from entry 1; `null` if it has a gap or a corrupt entry. */
-export function readMemberLog(home: string): RaftEntry[] | null {
-  const log: RaftEntry[] = [];
-  const found = [
+function entriesOf(home: string) {
+  return [
     ...filesIn(home, '.segment').flatMap((path) => [...slotsOf(readFileSync(path))]),
     ...filesIn(dirname(home), '.wal').flatMap((path) => [
       ...walRecordsOf(readFileSync(path), basename(home)),
     ]),
   ];
-  for (const { index, term, bytes, isIntact } of found) {
+}
+
+function logOf(entries: ReturnType<typeof entriesOf>): RaftEntry[] | null {
+  const log: RaftEntry[] = [];
+  for (const { index, term, bytes, isIntact } of entries) {
     if (!isIntact || index > log.length + 1) return null;
     if (index > 0) log.splice(index - 1, Infinity, { term, bytes });
   }
   return log;
 }
 
+/** A member's log from entry 1; `null` if it has a gap or a corrupt entry. */
+export const readMemberLog = (home: string): RaftEntry[] | null => logOf(entriesOf(home));
+
+/** Like `readMemberLog`, but skips a corrupt entry that is the last one or that an intact one supersedes. */
+export const recoverMemberLog = (home: string): RaftEntry[] | null =>
+  logOf(entriesOf(home).filter(({ isIntact }) => isIntact));
+
 const u64 = (file: Buffer, at: number): number => Number(file.readBigUInt64BE(at));
 
 function* slotsOf(file: Buffer) {
+  if (file.length < 8) return;
   const end = Math.min(file.length, 8 + 32 * file.readUInt16BE(6));
-  for (let at = 8; at < end && u64(file, at + 16) > 0; at += 32) {
+  for (let at = 8; at + 32 <= end && u64(file, at + 16) > 0; at += 32) {
     const position = u64(file, at + 16);
     const bytes = file.subarray(position, position + file.readUInt32BE(at + 24));
     const isIntact = crc32(bytes) === file.readUInt32BE(at + 28);
@@ -60,6 +70,7 @@ function* walRecordsOf(file: Buffer, uid: string) {
       if (length === 0) return;
       uids.set(head & 0x3fffff, file.toString('latin1', at + 2, (at += 2 + length)));
     }
+    if (at + 24 > file.length) return;
     const [checksum, end] = [file.subarray(at, at + 4), at + 24 + file.readUInt32BE(at + 4)];
     if (end > file.length) return;
     if (uids.get(head & 0x3fffff) === uid) {
@@ -79,6 +90,7 @@ export interface StoredRecord {
   readonly key: string | null;
   /** The size of the copy up to the end of this record. */
   readonly end: number;
+  readonly bytes: Buffer;
 }
 
 /** By segment name and node. */
@@ -98,6 +110,7 @@ export function readDisks(roots: ReadonlyMap<string, string>): Disks {
             offset: Number(offset),
             key: bytes[26] ? bytes.toString('latin1', 31, 31 + bytes.readUInt32BE(27)) : null,
             end: before + position + bytes.length,
+            bytes,
           });
       }
       disks.set(segment, new Map([...(disks.get(segment) ?? []), [node, records]]));

@@ -36,13 +36,16 @@ export class Simulation {
   readonly #stored = new Map<string, Stored>();
   readonly #written: { id: string; segment: Segment; offset: number; key: string | null }[] = [];
   readonly #replicas: number;
+  readonly #racesEarly: boolean;
   #term = 0;
   // In the past, because a salvage stamps its insertions with the present time.
   #time = TIME - 2e11;
 
-  constructor(seed: number) {
+  /** @param racesEarly whether commands lose races at machine version 0, where the outcome depends on the release. */
+  constructor(seed: number, nodeCount = seed % 2 ? 1 : 3, racesEarly = true) {
+    this.#racesEarly = racesEarly;
     const random = (this.#random = scrambled(seed));
-    this.nodes = (seed % 2 ? ['n1'] : ['n1', 'n2', 'n3']).map((host) => `malachi@${host}`);
+    this.nodes = Array.from({ length: nodeCount }, (_, at) => `malachi@n${at + 1}`);
     this.#replicas = Math.min(this.nodes.length, 1 + random(4));
     this.#elect(random(3) ? 11 : 0);
     const names = random(3) ? ['orders'] : ['orders', 'audit'];
@@ -87,7 +90,7 @@ export class Simulation {
       [2, () => this.#moveReplica(any)],
       [1, () => this.#hold(topic)],
       [1, () => this.#purge(any, random(this.#endOf(any) + 1))],
-      [4, () => this.#refused(range, any)],
+      [4, () => (this.#racesEarly || this.#state.version > 0) && this.#refused(range, any)],
       [1, () => this.#elect(random(2) ? 11 : this.#state.version)],
     ];
     const weighted = actions.flatMap(([weight, action]) =>

@@ -45,14 +45,25 @@ export function numbered(bodies: readonly Buffer[], first = 1, raftTerm = 1): En
 }
 
 export function walFile(uid: string, entries: readonly Entry[]): Buffer {
-  const records = entries.flatMap(([index, raftTerm, body], n) => {
+  return sharedWalFile([[uid, entries]]);
+}
+
+/** The WAL of several members. */
+export function sharedWalFile(
+  members: readonly [uid: string, entries: readonly Entry[]][],
+): Buffer {
+  const records = members.flatMap(([uid, entries], id) => walRecords(uid, id, entries));
+  return Buffer.concat([Buffer.from('RAWA\x01'), ...records]);
+}
+
+function walRecords(uid: string, id: number, entries: readonly Entry[]): Buffer[] {
+  return entries.flatMap(([index, raftTerm, body], n) => {
     const data = Buffer.concat([uint(index, 8), uint(raftTerm, 8), term(body)]);
     const writer =
-      n === 0 ? [uint(0, 3), uint(uid.length, 2), Buffer.from(uid)] : [uint(0x400000, 3)];
+      n === 0 ? [uint(id, 3), uint(uid.length, 2), Buffer.from(uid)] : [uint(0x400000 + id, 3)];
     // A zlib stream ends with the Adler-32 of its input.
     return [...writer, deflateSync(data).subarray(-4), uint(data.length - 16, 4), data];
   });
-  return Buffer.concat([Buffer.from('RAWA\x01'), ...records]);
 }
 
 export function segmentFile(entries: readonly Entry[], version = 2): Buffer {

@@ -14,7 +14,8 @@ export function damageRaftFile(root: string, random: Random): string {
   );
   const bytes = readFileSync(path);
   // Most of a table or segment is unused, so aim near the bytes that are in use.
-  const used = [...bytes.keys()].filter((at) => bytes[at] !== 0);
+  const used: number[] = [];
+  for (let at = 0; at < bytes.length; at++) if (bytes[at] !== 0) used.push(at);
   const at = used.length === 0 ? 0 : Math.max(0, pick(used) - random(4));
   const end = Math.min(bytes.length, at + pick([4, 16, 512]));
   const overwrite = (byteAt: (position: number) => number, stop = end) =>
