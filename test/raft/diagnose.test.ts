@@ -4,13 +4,16 @@ import {
   chownSync,
   cpSync,
   mkdirSync,
+  readFileSync,
   renameSync,
   rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { unregisterOmitted } from '../helpers/advice/volumes.js';
 import { schemaViolations } from '../helpers/cli/schema.js';
+import { metadataMembers } from '../helpers/raft-oracle/files.js';
 import { cluster } from '../helpers/raft/cluster.js';
 import { command, map, noop, numbered, tuple } from '../helpers/raft/encoder.js';
 import {
@@ -272,6 +275,20 @@ describe('unlisted segments', () => {
     });
     run(line);
     expect(run('apply plan.json . --apply').status).toBe(0);
+  });
+
+  test('may belong to a vnode that has lost every member', () => {
+    const { at, page, diagnose, remove } = volumes('sharded');
+    for (const volume of VOLUMES) {
+      const directory = at(`${volume}/ra/${nodeName(volume)}`);
+      const isLost = (home: string) => readFileSync(`${home}/config`, 'latin1').includes('vn_2');
+      for (const home of metadataMembers(directory).filter(isLost)) rmSync(home, { recursive: true });
+      unregisterOmitted(directory);
+    }
+    expect(diagnose().steps[0]).toMatchObject({ kind: 'metadata', may_lack_vnode: true });
+    expect(page()).toContain('its group has lost every member: restore ra/ from a backup');
+    for (const topic of ['audit', 'bills', 'clicks']) remove(`log/${topic}-r0-s0`);
+    expect(diagnose().steps).toEqual([]);
   });
 
   test('need no salvage if they may have expired and only a minority is damaged', () => {

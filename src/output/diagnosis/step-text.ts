@@ -301,8 +301,13 @@ const UNREPAIRABLE =
   'than the sealed size as corrupt and may delete it, so keep a backup of the copies.';
 const NO_NODE = 'If the Raft directories are stored elsewhere, pass them with --ra-dir instead.';
 
-function fetchMetadataText(segments: string, nodes: string, { raftState }: Step): string {
-  if (raftState === 'saved')
+function fetchMetadataText(segments: string, nodes: string, step: Step): string {
+  if (step.mayLackVnode)
+    return (
+      `No vnode group lists ${segments}, so the nodes would delete the files. Unless the topic was deleted, its group has lost every member: ` +
+      'restore ra/ from a backup, or export the records with malachi dump. A salvage cannot recreate a vnode. To confirm, fetch the metadata from a running node.'
+    );
+  if (step.raftState === 'saved')
     return (
       `Save the metadata as a file, which inventories require. If possible, copy the Raft state of ${nodes} to this host and add ` +
       '--ra-dir for each copy: a minority of the nodes can lack recent changes. Delete the copies afterwards, because they contain ' +

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { hasShardedState } from '../start/offer-rebuild.js';
 import {
   type Command,
   metadataCall,
@@ -83,9 +84,11 @@ export function addUnlistedSegmentStep(
       'move',
     ),
   }));
+  const mayLackVnode =
+    inputs.usesRaftState && blockers.length > 0 && hasShardedState(inputs.raftRemains);
   const step = { commands: fetchMetadataCommands(inputs), choices };
   if (isOutdated) steps.addFor('retake', copies, { ...step, cause: 'outdated' });
-  else steps.addFor('metadata', copies, step);
+  else steps.addFor('metadata', copies, { ...step, ...(mayLackVnode && { mayLackVnode }) });
 }
 
 /**

@@ -154,6 +154,8 @@ export interface Step {
   readonly doubt?: StalenessReason;
   /** For `retake`: the Raft log cannot be replayed exactly, so more Raft directories cannot help. */
   readonly unknownRules?: true;
+  /** `metadata`: the cluster is sharded, and a vnode group without any member would also explain the finding. */
+  readonly mayLackVnode?: true;
   /** For `rescue`: the step rewinds these consumer groups instead of exporting records. */
   readonly consumerGroups?: readonly ConsumerGap[];
   /** For `decide`, if no records differ: the sources that may hold an earlier segment of this name. */

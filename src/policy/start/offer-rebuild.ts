@@ -113,7 +113,7 @@ function hasLostAllState({ start, volumes, hasMetadata }: OfferFacts): boolean {
   );
 }
 
-function hasShardedState({ directories, volumes }: RaftRemains): boolean {
+export function hasShardedState({ directories, volumes }: RaftRemains): boolean {
   const members = directories.flatMap((directory) => directory.members);
   return (
     volumes.some(({ hasShards }) => hasShards) ||

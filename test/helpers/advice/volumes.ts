@@ -169,7 +169,7 @@ export function copyVolumes(cwd: string, name: string): Volumes {
 }
 
 /** These fixtures omit most groups without topics, which marks them as partial copies of a volume. */
-function unregisterOmitted(directory: string): void {
+export function unregisterOmitted(directory: string): void {
   const path = join(directory, 'names.dets');
   const registered = readFileSync(path, 'latin1');
   const rows = metadataMembers(directory)
