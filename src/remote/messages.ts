@@ -281,6 +281,7 @@ const foundVolume: v.GenericSchema<unknown, FoundVolume> = v.object({
   owner: v.nullable(nodeName),
   isNested: v.boolean(),
   isBlank: v.boolean(),
+  isDenied: v.exactOptional(v.boolean()),
   marks: v.exactOptional(names),
   directoryNames: v.pipe(v.array(nodeName), v.maxLength(4)),
   hostname: nodeName,

@@ -31,6 +31,7 @@ export function describeTarget(disk: Disk, target: string): FoundVolume[] {
     );
     // Log directories side by side cannot all belong to the node whose Raft state is beside them.
     const owner = isNested && isBare ? null : nodeOfVolume(disk, join(root, '..'));
+    const isBlank = !hasLog && owner === null;
     return {
       path,
       root,
@@ -39,7 +40,8 @@ export function describeTarget(disk: Disk, target: string): FoundVolume[] {
         ? RAFT_DIRECTORY_NAMES.flatMap((name) => marksIn(disk, join(root, '..', name)))
         : [],
       isNested,
-      isBlank: !hasLog && owner === null,
+      isBlank,
+      isDenied: isBlank && [path, root].some((one) => isDenied(disk, one)),
       directoryNames: [...new Set(names)].filter(
         (name) => name !== LOG_DIRECTORY && isNodeName(name),
       ),
@@ -47,6 +49,16 @@ export function describeTarget(disk: Disk, target: string): FoundVolume[] {
       obstacle: hasLog ? null : obstacleOf(disk, root, owner),
     };
   });
+}
+
+function isDenied(disk: Disk, directory: string): boolean {
+  try {
+    disk.readDirectory(directory);
+    return false;
+  } catch (error) {
+    if (!isStorageError(error)) throw error;
+    return error.code === 'EACCES';
+  }
 }
 
 function requireDirectory(disk: Disk, path: string): void {

@@ -80,33 +80,27 @@ function nextWithoutDiagnosis(
 ): NextCommand[] {
   const cluster = clusterOf(request);
   const metadata = metadataPaths(controller, request);
-  const hasPendingChanges = nodes.some(({ pendingCopies }) => pendingCopies !== 0);
-  // The nodes have their new names only once the whole plan is applied.
-  const renamedNodes = hasPendingChanges || errors.length > 0 ? [] : (plan.renamedNodes ?? []);
   const invocation = {
     ...cluster,
     ...plan.options,
-    without: plan.options.without.map((node) => newNameOf(renamedNodes, node)),
     metadata,
     out: request.path,
     choices: choicesOfPlan(plan),
     inputs: inputsOf(
       controller,
-      { ...request, plan: { ...plan, renamedNodes } },
+      { ...request, plan: { ...plan, renamedNodes: [] } },
       { cluster, metadata },
     ),
   };
   const { call = applyCall(invocation, plan) } = request;
   const repeated = withoutOptions(call, ['--dry-run', '--json', '--confirm-volume', '--apply']);
-  const commands = planCommands(invocation);
   return adviseAfterRun({
     plan,
     codes: errors.map(({ code }) => code),
     isBegun: applied,
-    hasPendingChanges,
+    hasPendingChanges: nodes.some(({ pendingCopies }) => pendingCopies !== 0),
     apply: withOptions(repeated, [...confirmations(plan), { flag: '--apply' }]),
-    replan: commands.diagnose([]),
-    check: commands.check,
+    replan: planCommands(invocation).diagnose([]),
   });
 }
 
@@ -155,12 +149,7 @@ async function runOnHosts(
       ...cluster,
       ...plan.options,
       without: plan.options.without.map(newName),
-      applied: {
-        ...plan,
-        nodes: plan.nodes.map((one) => ({ ...one, node: newName(one.node) })),
-        // The stored decisions use the old names, so the next plan has to state them again.
-        ...(plan.renamedNodes?.length && { decisions: [] }),
-      },
+      applied: { ...plan, nodes: plan.nodes.map((one) => ({ ...one, node: newName(one.node) })) },
       verified: withKeys(verified, newName),
       // Agents read their own Raft state.
       metadata:

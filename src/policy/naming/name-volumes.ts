@@ -17,6 +17,8 @@ export interface FoundVolume {
   readonly isNested: boolean;
   /** The volume has neither a log directory nor Raft state. */
   readonly isBlank: boolean;
+  /** The volume only seems blank, because it cannot be listed. */
+  readonly isDenied?: boolean;
   /** The directory names that may be the node's, most likely first. */
   readonly directoryNames: readonly string[];
   readonly hostname: string;
@@ -146,7 +148,8 @@ function fallbackName(
   // A target beside other nodes' volumes is a replaced disk, even if no Raft state lists its node.
   const hasPeer = !isNested && volumes.some((other) => !other.isBlank && other.path !== other.root);
   const isExpected = isInvented || (known.length === 0 && hasPeer);
-  const isEmptyDisk = isExpected && volume.obstacle === null && !NO_VOLUME.test(directory);
+  const isUsable = volume.obstacle === null && volume.isDenied !== true;
+  const isEmptyDisk = isExpected && isUsable && !NO_VOLUME.test(directory);
   if ((isBlank && !isEmptyDisk) || (known.length > 0 && !isNested)) return null;
   if (isNested) return isInvented && !directory.includes('@') ? `malachi@${directory}` : directory;
   const isNamedAfterNode = path !== root && !COMMON_DIRECTORIES.includes(directory);
@@ -164,6 +167,11 @@ function shown({ isNested, target, path }: TargetVolume): string {
 
 function unnamed(volume: TargetVolume, nodes: readonly string[]): InvalidInputError {
   const { target, root, host, isBlank } = volume;
+  if (volume.isDenied === true)
+    return new InvalidInputError(
+      `${target}: permission denied. Run malachi as root or as the node's user${host === null ? '' : ', such as with --sudo'}`,
+      'EACCES',
+    );
   if (isBlank && nodes.length === 0)
     return new InvalidInputError(
       `${target}: expected a volume, a log directory or a directory of these, found none. Check that the volume is mounted`,

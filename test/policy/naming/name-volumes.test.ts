@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { shortName } from '../../../src/policy/naming/host-names.js';
 import { nameVolumes, type TargetVolume } from '../../../src/policy/naming/name-volumes.js';
 
-/** `[HOST:]PATH`, then `=OWNER`, `blank`, `nested` or `bare` (a log directory without a volume). */
+/** `[HOST:]PATH`, then `=OWNER`, `blank`, `denied`, `nested` or `bare` (a log directory without a volume). */
 function volume(text: string): TargetVolume {
   const [target = '', ...traits] = text.split(' ');
   const at = target.lastIndexOf(':');
@@ -16,6 +16,7 @@ function volume(text: string): TargetVolume {
     owner: traits.find((trait) => trait.startsWith('='))?.slice(1) ?? null,
     isNested: traits.includes('nested'),
     isBlank: traits.includes('blank'),
+    isDenied: traits.includes('denied'),
     directoryNames: [basename(path)],
     hostname: 'rescue',
     obstacle: traits.includes('foreign') ? 'other data' : null,
@@ -71,6 +72,8 @@ test.each<[string, string[], string[], object]>([
   ['cannot determine the node', ['a =m@n1', 'b =m@n2', 'c'], THREE, { taken: ['m@n3'] }],
   ['cannot determine the node', ['a/n1', 'b/n1'], THREE, {}],
   ['found none', ['a blank'], [], {}],
+  ['such as with --sudo', ['h:/v blank denied'], [], {}],
+  ['permission denied', ['v/n1', 'v/n2 blank denied'], [], { invents: true }],
   ['found none', ['a bare', 'b blank'], [], {}],
   ['other data', ['n1 nested blank foreign'], THREE, {}],
   ['expected one volume of m@n1', ['a =m@n1', 'h:b =m@n1'], THREE, {}],
