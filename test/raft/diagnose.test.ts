@@ -282,7 +282,8 @@ describe('unlisted segments', () => {
     for (const volume of VOLUMES) {
       const directory = at(`${volume}/ra/${nodeName(volume)}`);
       const isLost = (home: string) => readFileSync(`${home}/config`, 'latin1').includes('vn_2');
-      for (const home of metadataMembers(directory).filter(isLost)) rmSync(home, { recursive: true });
+      for (const home of metadataMembers(directory).filter(isLost))
+        rmSync(home, { recursive: true });
       unregisterOmitted(directory);
     }
     expect(diagnose().steps[0]).toMatchObject({ kind: 'metadata', may_lack_vnode: true });

@@ -149,7 +149,12 @@ async function runOnHosts(
       ...cluster,
       ...plan.options,
       without: plan.options.without.map(newName),
-      applied: { ...plan, nodes: plan.nodes.map((one) => ({ ...one, node: newName(one.node) })) },
+      applied: {
+        ...plan,
+        nodes: plan.nodes.map((one) => ({ ...one, node: newName(one.node) })),
+        // The stored decisions use the old names, so the next plan has to state them again.
+        ...(plan.renamedNodes?.length && { decisions: [] }),
+      },
       verified: withKeys(verified, newName),
       // Agents read their own Raft state.
       metadata:

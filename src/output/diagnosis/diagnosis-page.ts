@@ -11,7 +11,7 @@ import { renderCopies } from './copy-table.js';
 import { headlineOf } from './headline.js';
 import { remarksOf, ageSentence, lossSentences } from './remarks.js';
 import { healthyStartSentences, startBan } from './start-text.js';
-import { shownStep, stepDocument, stepsTitle, withPrefix, withPrerequisites } from './step-text.js';
+import { shownStep, stepDocument, stepsTitle, withPrerequisites } from './step-text.js';
 import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
 import { renderUnproven } from '../unproven-text.js';
 import { lacksPrimary } from '../../policy/findings/segments.js';
@@ -127,8 +127,7 @@ export function renderSteps(steps: readonly Step[], style: Style): string {
   const isOffer = ({ rebuildsRaft }: Choice): boolean => rebuildsRaft === true;
   const offers = steps.flatMap((step) =>
     shownStep({ ...step, host: null, choices: step.choices?.filter(isOffer) ?? [] }).choices.map(
-      ({ text, commands }) =>
-        `\n${paragraphs([withPrefix('Instead of these steps,', text)], style)}${indented(commands)}`,
+      ({ text, commands }) => `\n${paragraphs([text], style)}${indented(commands)}`,
     ),
   );
   const head = steps.length > 1 ? paragraph(`${stepsTitle(steps)}:`, style) : '';

@@ -49,7 +49,7 @@ const TEXT_OF: Readonly<Record<StepKind, (words: StepPhrases, step: Step) => str
     (obstacles === null ? '' : ` Blocked${obstacles}.`),
   volume: ({ nodes }, { swapped, layout, unwritableRaft }) =>
     layout === 'no_log_directory'
-      ? `Check that the correct volume is mounted for ${nodes}: it has no log directory. If the disk was replaced, create the directory.`
+      ? `Check that the correct volume is mounted for ${nodes}: it has no log directory. Do not start any node yet. If the disk was replaced, continue.`
       : layout === 'wrong_owner' && !unwritableRaft
         ? `Give the log directory of ${nodes} to the node's user. Root owns the directory or some of its contents, so the node could not write to them.`
         : unwritableRaft
@@ -214,8 +214,8 @@ export function excludedNodeWarnings(nodes: readonly string[]): string[] {
 
 /** Prepares a step for the terminal and for reports. */
 export function shownStep(step: Step): ShownStep {
-  const choices = (step.choices ?? []).map(({ when, host, commands }) => ({
-    text: `${when}${host === null ? '' : `, on ${host}`}:`,
+  const choices = (step.choices ?? []).map(({ when, host, commands, rebuildsRaft }) => ({
+    text: `${rebuildsRaft ? withPrefix('Instead of these steps,', when) : when}${host === null ? '' : `, on ${host}`}:`,
     commands: commands.map(renderCommand),
   }));
   const transfers = transferExamples(step).map(renderCommand);

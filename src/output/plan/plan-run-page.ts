@@ -96,10 +96,12 @@ function renderDryRun(run: PlanRun, view: PlanRunView): string {
     goal === 'undo'
       ? `Undoing plan ${plan.id} restores ${changesText(plan, pending)}.`
       : `Already applied to ${number(total - pending)} of ${changesText(plan, total)}.`;
+  // The review describes the changes as pending.
+  if (goal === 'apply' && pending < total) return paragraph(progress, style) + body;
   const line = goal === 'undo' && pending > 0 && !willPrompt ? applyCommandLine(call) : null;
   return (
     body +
-    (goal === 'undo' || pending < total ? paragraph(progress, style) : '') +
+    (goal === 'undo' ? paragraph(progress, style) : '') +
     suggestCommand('To apply', line, style)
   );
 }
@@ -140,7 +142,7 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
   const backups = [...groupBy(changed, ({ quarantine }) => quarantine)].map(([path, group]) => {
     const owners =
       group.length > 1 && group.length === changed.length
-        ? 'all nodes'
+        ? `${changed.length === nodes.length ? 'all' : 'the changed'} nodes`
         : group.map(({ node }) => node).join(', ');
     return `Backups of ${owners}: ${path}`;
   });

@@ -62,6 +62,7 @@ export function salvageStartAdvice(plan: RaftPart): string[] {
       ? ['Audit the users and their rights before you admit clients.']
       : []),
     'Once a node has started, never put an old Raft directory back.',
+    'A later diagnosis does not repeat this advice.',
   ];
   return [sentences.join(' ')];
 }

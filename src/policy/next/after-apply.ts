@@ -45,8 +45,6 @@ export interface RunFacts {
   readonly apply: CommandCall;
   /** Writes the plan again. */
   readonly replan: CommandCall;
-  /** Diagnoses the cluster as the plan leaves it. */
-  readonly check: CommandCall;
 }
 
 /** For a run that ended without a diagnosis. */
@@ -55,7 +53,7 @@ export function adviseAfterRun(facts: RunFacts): NextCommand[] {
 }
 
 function candidateAfter(facts: RunFacts): Candidate {
-  const { plan, codes, isBegun, hasPendingChanges, apply, replan, check } = facts;
+  const { plan, codes, isBegun, hasPendingChanges, apply, replan } = facts;
   const candidate = applying(plan, apply);
   if (codes.includes('EOUTDATED') && !isBegun)
     return {
@@ -66,9 +64,9 @@ function candidateAfter(facts: RunFacts): Candidate {
   if (codes.length === 0 && hasPendingChanges) return { ...candidate, reason: applyReason(plan) };
   if (codes.length === 0)
     return {
-      commands: [check],
+      commands: [apply],
       dataLoss: false,
-      reason: 'Nothing is left to apply. Diagnose again.',
+      reason: 'Nothing is left to apply. This verifies the cluster, and says how to go on.',
     };
   const reason = codes.every((code) => code === 'EWANTSYES')
     ? 'Check that the right volumes are mounted, and then apply the plan.'

@@ -15,7 +15,12 @@ import {
   type CommandCall,
 } from '../common/command-call.js';
 import type { Remedy } from '../common/remedy.js';
-import { renumbered, type PlanCommands } from '../plan/plan-steps.js';
+import {
+  preventsPlanning,
+  rebuildsRaft,
+  renumbered,
+  type PlanCommands,
+} from '../plan/plan-steps.js';
 import { offeredBan } from '../runbook/rebuild-offer.js';
 import { isLossy, sentenceOf, type Choice, type Step } from '../runbook/step.js';
 import { rank, type Candidate } from './candidates.js';
@@ -108,7 +113,7 @@ function waysOn(facts: NextFacts): Candidate[] {
   const { steps, commands, planned, decisions } = facts;
   const offers = offersOf(steps);
   const candidates = [
-    ...offers.map(candidateOf),
+    ...offers.map((offer) => afterCorrections(candidateOf(offer), facts)),
     ...corrections(facts),
     ...planning(facts),
     // A plan with the decisions replaces the written one, so a loss needs to be applied only once.
@@ -170,17 +175,32 @@ function correctionOf(step: Step): string | null {
   return layout === 'no_log_directory' ? 'create the log directory on the correct volume' : null;
 }
 
+function actionsOf(corrections: readonly Step[]): string {
+  return sentenceList([...new Set(corrections.flatMap((step) => correctionOf(step) ?? []))]);
+}
+
+/** A rebuild creates missing log directories itself. Any other obstacle must be gone before it is planned. */
+function afterCorrections(offer: Candidate, facts: NextFacts): Candidate {
+  const steps = facts.steps.filter(
+    (step) => correctionOf(step) && preventsPlanning(step) && step.layout !== 'no_log_directory',
+  );
+  if (steps.length === 0) return offer;
+  return {
+    ...offer,
+    commands: [...steps.flatMap((step) => runnable(step, facts)), ...offer.commands],
+    reason: `First ${actionsOf(steps)}. ${offer.reason}`,
+  };
+}
+
 function corrections(facts: NextFacts): Candidate[] {
-  // The offered plan creates the log directories too.
-  const isCreated = ({ layout }: Step): boolean =>
-    layout === 'no_log_directory' && needsOffer(facts.steps);
-  const steps = facts.steps.filter((step) => correctionOf(step) && !isCreated(step));
-  if (steps.length === 0) return [];
-  const actions = sentenceList([...new Set(steps.flatMap((step) => correctionOf(step) ?? []))]);
+  // An offer that is needed anyway deals with whatever prevents its plan.
+  const isCovered = (step: Step): boolean => preventsPlanning(step) && needsOffer(facts.steps);
+  const steps = facts.steps.filter(correctionOf);
+  if (steps.every(isCovered)) return [];
   const savesMetadata = steps.some(({ raftState }) => raftState === 'newer');
   const diagnosis = savesMetadata ? closingDiagnosis(facts) : facts.commands.diagnose([]);
   const commands = [...steps.flatMap((step) => runnable(step, facts)), diagnosis];
-  return [lossless(commands, `First ${actions}, and then plan the repair.`)];
+  return [lossless(commands, `First ${actionsOf(steps)}, and then plan the repair.`)];
 }
 
 function planning({ steps, commands, decisions }: NextFacts): Candidate[] {
@@ -199,9 +219,8 @@ function replacingLostNodes({ steps, commands, without, running, targetsOf }: Ne
   const hasNoMajority = steps.some(({ withoutRaftMajority }) => withoutRaftMajority);
   if (!hasNoMajority || without.length === 0 || running.length > 0) return [];
   const plan = withoutOptions(commands.diagnose([]), ['--without']);
-  const isRebuild = hasOption(plan, '--rebuild-raft') || hasOption(plan, '--salvage-raft');
   return addingTargets(
-    withOptions(plan, isRebuild ? [] : [{ flag: '--rebuild-raft' }]),
+    withOptions(plan, rebuildsRaft(commands) ? [] : [{ flag: '--rebuild-raft' }]),
     targetsOf(without),
     `Mount an empty volume for ${sentenceList(without)}, and plan a rebuild that fills it: the other nodes are no majority.`,
   );

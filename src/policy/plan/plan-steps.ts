@@ -100,7 +100,7 @@ export function stepsWithPlan(
   const decisions = outcome ? decisionSteps(outcome, commands) : [];
   const isPending = outcome
     ? outcome.changedNodes.length > 0 || decisions.some(({ choices }) => choices?.length)
-    : steps.some(isChangeStep);
+    : steps.some(isChangeStep) || rebuildsRaft(commands);
   // The quarantine backs up whatever a plan changes.
   const replaced = [...CHANGES, ...TRANSFERS, ...CLOSING, ...(isPending ? ['keep'] : [])];
   const list = new StepList();
@@ -120,6 +120,11 @@ export function stepsWithPlan(
     add({ kind: 'repair', viaPlan: 'apply', nodes, segments, commands: commands.apply });
   } else if (again && list.has('retake', 'metadata', 'look')) add(withPlanOut(again, commands));
   return list.all;
+}
+
+/** The steps of such a plan assume the new Raft state, so they must not start a node before it is applied. */
+export function rebuildsRaft({ planOptions }: PlanCommands): boolean {
+  return planOptions.some(({ flag }) => flag === '--rebuild-raft' || flag === '--salvage-raft');
 }
 
 type Draft = Partial<Step> & Pick<Step, 'kind'>;

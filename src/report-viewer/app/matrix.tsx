@@ -36,7 +36,7 @@ export function Matrix({ overview, table, rows, open, openRow, onOpen }: MatrixP
       class={nodes.length > WIDE_NODES ? 'grid narrow' : 'grid'}
       style={{
         '--nodes': String(nodes.length),
-        '--state-width': overview.lostRecords.length > 0 ? '250px' : '136px',
+        '--state-width': overview.lostRecords.length > 0 ? '250px' : '156px',
       }}
       role="grid"
       aria-label={`${number(rows.length)} segments, and each node's copy`}

@@ -1,5 +1,5 @@
 /* The first next command must not lead to work that a later command repeats. */
-import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { chownSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, test } from 'vitest';
 import { pathsBelow, realVolumes, remove } from '../../helpers/raft/real-volumes.js';
@@ -25,12 +25,14 @@ test('puts the open decisions before a plan that already loses data', () => {
   ]);
 });
 
-test('only diagnoses after a renaming that is already applied', () => {
+test('verifies a plan that is already applied, although its options no longer work', () => {
   const { run } = realVolumes('single-hostname-changed');
   run('diagnose v --plan-out plan.json --rename-node malachi@n1=malachi@3f9c2a7b1d04');
   expect(run('apply plan.json v --apply').status).toBe(0);
-  expect(commandsOf(run('apply plan.json v --json'))).toEqual(['malachi diagnose v']);
-  expect(run('diagnose v').status).toBe(0);
+  expect(commandsOf(run('apply plan.json v --json'))).toEqual([
+    'malachi apply plan.json v --apply',
+  ]);
+  expect(run('apply plan.json v --apply').status).toBe(0);
 });
 
 test('salvages once a member without a known group is moved aside, as the refusal says', () => {
@@ -44,3 +46,17 @@ test('salvages once a member without a known group is moved aside, as the refusa
   run(SALVAGE);
   expect(run('apply plan.json v --apply').status).toBe(0);
 });
+
+test.runIf(process.getuid?.() === 0)(
+  'corrects an owner before a rebuild, and advises no start',
+  () => {
+    const { run, root, find, diagnose } = realVolumes('two-raft-lost');
+    for (const path of pathsBelow(root, /./)) chownSync(path, 1000, 1000);
+    chownSync(find(/^n2\/log$/), 0, 0);
+    const rebuild = 'v --plan-out plan.json --rebuild-raft';
+    const line = `chown -R 1000:1000 v/n2/log && malachi diagnose ${rebuild}`;
+    expect(commandsOf(run('diagnose v --json'))).toEqual([line]);
+    expect(commandsOf(run(`diagnose ${rebuild} --json`))).toEqual([line]);
+    expect(diagnose(rebuild).steps.map(({ kind }) => kind)).toEqual(['volume', 'diagnose']);
+  },
+);

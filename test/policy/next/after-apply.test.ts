@@ -10,13 +10,8 @@ function planOf(losses: number, fillLost: string[] = []): ClusterPlan {
 test.each<[string, Partial<RunFacts>, string, boolean]>([
   ['a review', {}, 'apply', false],
   ['a review with losses', { plan: planOf(1) }, 'apply', true],
-  ['a review with nothing to apply', { hasPendingChanges: false }, 'diagnose v', false],
-  [
-    'an applied, lossy plan',
-    { hasPendingChanges: false, plan: planOf(1, ['s']) },
-    'diagnose v',
-    false,
-  ],
+  ['a review with nothing to apply', { hasPendingChanges: false }, 'apply', false],
+  ['an applied, lossy plan', { hasPendingChanges: false, plan: planOf(1, ['s']) }, 'apply', false],
   ['a stale plan', { codes: ['EINUSE', 'EOUTDATED'] }, 'diagnose', false],
   ['a stale, lossy plan', { codes: ['EOUTDATED'], plan: planOf(1, ['s']) }, 'diagnose', true],
   ['a change during the run', { codes: ['EOUTDATED'], isBegun: true }, 'apply', false],
@@ -30,7 +25,6 @@ test.each<[string, Partial<RunFacts>, string, boolean]>([
     hasPendingChanges: true,
     apply: { name: 'apply' },
     replan: { name: 'diagnose' },
-    check: { name: 'diagnose', operands: ['v'] },
     ...facts,
   });
   expect(next).toMatchObject([{ command: `malachi ${name}`, dataLoss }]);

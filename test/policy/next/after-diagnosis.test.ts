@@ -83,6 +83,18 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
   ['a staged start', [backup(REBUILD), START], {}, [`${PLAN} --rebuild-raft`]],
   ['a staged start and a repair', [backup(REBUILD), CREATE], {}, [`${PLAN} --rebuild-raft`, PLAN]],
   ['a forbidden start and a repair', [ban(REBUILD), CREATE], {}, [`${PLAN} --rebuild-raft`]],
+  [
+    'a wrong owner before a salvage',
+    [CHOWN, ban(SALVAGE)],
+    {},
+    [`!chown x && ${PLAN} --salvage-raft`],
+  ],
+  [
+    'a wrong owner before a staged start',
+    [CHOWN, backup(REBUILD), START],
+    {},
+    [`chown x && ${PLAN} --rebuild-raft`, `chown x && ${PLAN}`],
+  ],
   ['an offer beside lossy moves', [ban(REBUILD, MOVE)], {}, [`${PLAN} --rebuild-raft`]],
   ['a conflict without an offer', [ban(MOVE), AGAIN], {}, [`!ssh n2 mv a b && ${PLAN}`]],
   [
