@@ -97,7 +97,7 @@ function* readFile(
   const scan = yield* scanRuns(source, kernel, { number: 0, baseOffset, format });
   const { view } = scan;
   const damaged = new DamagedRecords(view);
-  const before = tally.beginFile(baseOffset, format.name === 'batch');
+  let before = tally.beginFile(baseOffset, format.name === 'batch');
   let position = 0;
   let next = baseOffset;
   /** Counts the corrupt records whose ends are known, up to the next run or the end of the file. */
@@ -115,6 +115,11 @@ function* readFile(
     const skippedRecords = run.firstOffset - next;
     if (skippedRecords < 0n || skippedRecords > run.position / MIN_FRAME_BYTES) continue;
     countCorrupt(run);
+    // Missing records count with their smallest size, so that placeholders fit an inferred seal.
+    before += Math.max(
+      0,
+      position + Number(run.firstOffset - next) * MIN_FRAME_BYTES - run.position,
+    );
     tally.addTime(timestampAt(view, run.position));
     position = run.position + run.bytes;
     next = run.firstOffset + BigInt(run.records);

@@ -3,7 +3,7 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { listCopyFiles } from '../../../src/engine/copies/copy-files.js';
 import { readCopyEvidence } from '../../../src/engine/reading/copy-evidence.js';
 import { FORMATS } from '../../../src/format/frame-format.js';
-import { encodeFrame } from '../../../src/format/frame/frame.js';
+import { MIN_FRAME_BYTES, encodeFrame } from '../../../src/format/frame/frame.js';
 import { encodePlaceholder } from '../../../src/format/healing/placeholder.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import type { CopyQuery } from '../../../src/policy/salvage/evidence.js';
@@ -161,5 +161,13 @@ describe('a copy with the size of its seal', () => {
       evidenceOf({ 10: file }, { seal, keyBits: 8 }),
     ].map((evidence) => evidence?.end);
     expect(ends).toEqual([11n, 11n, 11n]);
+  });
+});
+
+test('leaves room for the placeholders of records whose bytes were removed from a file', () => {
+  const file = joined(framesOf(10, 14), frameAt(14).subarray(0, 4), frameAt(16));
+  expect(evidenceOf({ 10: file })).toMatchObject({
+    offsets: offsets([10, 13], [16, 16]),
+    extents: [extent(17, 5 * SIZE + 2 * MIN_FRAME_BYTES)],
   });
 });
