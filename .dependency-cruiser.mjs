@@ -16,7 +16,7 @@ const POLICY_LAYERS = [
   'runbook',
   'plan',
   'next',
-  'rebuild',
+  'raft-merge',
   'salvage',
   'sequence',
   'scrub',

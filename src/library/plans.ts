@@ -139,7 +139,7 @@ export async function createPlan(
       options.raftGroup === undefined
         ? null
         : parseGroupName(textOf('raftGroup', options.raftGroup));
-    const { parseRename } = await import('../policy/rebuild/rename-nodes.js');
+    const { parseRename } = await import('../policy/raft-merge/rename-nodes.js');
     const renameNodes = Object.entries(options.renameNodes ?? {}).map(([from, to]) =>
       parseRename(`${from}=${textOf('renameNodes', to)}`),
     );

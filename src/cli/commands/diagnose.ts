@@ -21,7 +21,7 @@ import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS, requireCluster } from '../options/n
 import { isRemote } from '../../operations/cluster/cluster.js';
 import { DEFAULT_METADATA_GROUP } from '../../format/raft/groups.js';
 import { parseGroupName } from '../../policy/salvage/group-name.js';
-import { parseRename } from '../../policy/rebuild/rename-nodes.js';
+import { parseRename } from '../../policy/raft-merge/rename-nodes.js';
 
 const { running, without, backfill, wholeCopies } = DIAGNOSIS_OPTIONS;
 const { inventories, ...NODE_OPTIONS } = CLUSTER_OPTIONS;

@@ -2,7 +2,7 @@
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { StorageError } from '../../errors.js';
-import type { Piece } from '../../policy/rebuild/merge-group.js';
+import type { Piece } from '../../policy/raft-merge/merge-group.js';
 import { salvageFile } from './read-survivors.js';
 
 export interface PieceSink {

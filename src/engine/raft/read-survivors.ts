@@ -18,7 +18,7 @@ import {
   type Survivor,
   type SurvivingMember,
   type SurvivingSnapshot,
-} from '../../policy/rebuild/histories.js';
+} from '../../policy/raft-merge/histories.js';
 import { MAX_CONFIG_BYTES, pathsIn, readRaftSnapshot } from './member-directory.js';
 import { START_MARKER, isMetaRow, isNamesRow, readTable } from './node-directory.js';
 

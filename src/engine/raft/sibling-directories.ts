@@ -5,7 +5,7 @@ import type { Disk } from '../../disk/disk.js';
 import { isExpected, isStorageError, orNull } from '../../errors.js';
 import { METADATA_MACHINE } from '../../format/raft/config.js';
 import { orFault, readConfig } from './member-directory.js';
-import type { RaftSibling } from '../../policy/rebuild/rename-nodes.js';
+import type { RaftSibling } from '../../policy/raft-merge/rename-nodes.js';
 import { digestOf } from '../quarantine/file-pieces.js';
 import { digestAt } from './raft-tree.js';
 

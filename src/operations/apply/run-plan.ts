@@ -48,7 +48,7 @@ import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { recordAppliedPlaces } from '../plan/applied-file.js';
 import { count } from '../../basics/counting.js';
 import { installProcedure, undoProcedure } from '../../remote/agent/handlers.js';
-import { newNameOf, oldNamesOf } from '../../policy/rebuild/rename-nodes.js';
+import { newNameOf, oldNamesOf } from '../../policy/raft-merge/rename-nodes.js';
 import { withKeys, withNames } from '../cluster/node-names.js';
 
 export interface PlanRun {

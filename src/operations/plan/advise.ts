@@ -13,7 +13,7 @@ import {
 import type { GuessedTargets } from '../../policy/next/missing-nodes.js';
 import { isChangeStep, stepsWithPlan } from '../../policy/plan/plan-steps.js';
 import type { PlanChoices } from '../../policy/plan/plan.js';
-import { RebuildRefusal } from '../../policy/rebuild/histories.js';
+import { RebuildRefusal } from '../../policy/raft-merge/histories.js';
 import { hostCommand, type RemoteDefaults } from '../../remote/transport/host-command.js';
 import type { Diagnosis } from '../diagnose/diagnose.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';

@@ -2,8 +2,8 @@
 import type { Disk } from '../../disk/disk.js';
 import { orNull } from '../../errors.js';
 import { storesTopics } from '../../format/raft/groups.js';
-import type { History } from '../../policy/rebuild/histories.js';
-import type { HistoryContents } from '../../policy/rebuild/history-choices.js';
+import type { History } from '../../policy/raft-merge/histories.js';
+import type { HistoryContents } from '../../policy/raft-merge/history-choices.js';
 import { survivingPieces } from '../../policy/salvage/chain.js';
 import { isRaftRefusal } from '../../policy/salvage/refusal.js';
 import { Traces, commandsOf } from '../../policy/salvage/traces.js';

@@ -33,15 +33,15 @@ import {
   salvageIfPossible,
   RebuildRefusal,
   type SurvivingMember,
-} from '../../policy/rebuild/histories.js';
-import { historyChoices } from '../../policy/rebuild/history-choices.js';
+} from '../../policy/raft-merge/histories.js';
+import { historyChoices } from '../../policy/raft-merge/history-choices.js';
 import { readHistory } from './history-evidence.js';
 import {
   mergeCluster,
   type MergeRequest,
   type RebuiltGroup,
-} from '../../policy/rebuild/merge-cluster.js';
-import { hasMergedLog, type MergedGroup } from '../../policy/rebuild/merge-group.js';
+} from '../../policy/raft-merge/merge-cluster.js';
+import { hasMergedLog, type MergedGroup } from '../../policy/raft-merge/merge-group.js';
 import { forbidStart, type StartDecision } from '../../policy/start/decide-start.js';
 import type { HashCache } from '../../format/raft/entry-hash.js';
 import { readBlock } from '../../engine/reading/read-block.js';
@@ -57,7 +57,7 @@ import {
   leftoversOf,
   newNameOf,
   renamedGroup,
-} from '../../policy/rebuild/rename-nodes.js';
+} from '../../policy/raft-merge/rename-nodes.js';
 
 export interface RaftRebuild {
   /** The merged metadata, for operations. */

@@ -1,11 +1,11 @@
 /* `--salvage-raft`: gathers the surviving commands and the evidence of the segments for `policy/salvage`. */
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import type { Piece } from '../../policy/rebuild/merge-group.js';
+import type { Piece } from '../../policy/raft-merge/merge-group.js';
 import { readPieces } from '../../engine/raft/read-pieces.js';
 import { isRaftRefusal } from '../../policy/salvage/refusal.js';
 import { storesTopics } from '../../format/raft/groups.js';
-import type { MergeRequest, RebuiltGroup } from '../../policy/rebuild/merge-cluster.js';
+import type { MergeRequest, RebuiltGroup } from '../../policy/raft-merge/merge-cluster.js';
 import {
   groupObstacle,
   hasEdits,

@@ -1,8 +1,8 @@
 /* Like the merge, finds the newest line of entries in a group's members, but continues past gaps. */
 import { partitionPoint } from '../../basics/search.js';
 import { lastOf } from '../../control-plane/raft/surviving-log.js';
-import type { History } from '../rebuild/histories.js';
-import { newestEntry, type Piece } from '../rebuild/merge-group.js';
+import type { History } from '../raft-merge/histories.js';
+import { newestEntry, type Piece } from '../raft-merge/merge-group.js';
 
 /** The surviving pieces, in order. */
 export function survivingPieces(members: History): Piece[] {

@@ -14,8 +14,13 @@ import {
 } from '../../format/raft/groups.js';
 import { commandEntry, electionEntry } from '../../format/raft/new-files.js';
 import type { GroupSalvage } from '../plan/plan.js';
-import { agreedConfig, derivedConfig, usualVoters, type ConfigModel } from '../rebuild/configs.js';
-import { hasCommands, nodesOf } from '../rebuild/histories.js';
+import {
+  agreedConfig,
+  derivedConfig,
+  usualVoters,
+  type ConfigModel,
+} from '../raft-merge/configs.js';
+import { hasCommands, nodesOf } from '../raft-merge/histories.js';
 import {
   chooseHistories,
   hasKnownEnd,
@@ -24,8 +29,13 @@ import {
   type ChosenGroup,
   type MergeRequest,
   type RebuiltGroup,
-} from '../rebuild/merge-cluster.js';
-import { claimedIndex, mergeGroup, type MergedGroup, type Piece } from '../rebuild/merge-group.js';
+} from '../raft-merge/merge-cluster.js';
+import {
+  claimedIndex,
+  mergeGroup,
+  type MergedGroup,
+  type Piece,
+} from '../raft-merge/merge-group.js';
 import { electionsIn, gapsIn, survivingPieces, versionSteps } from './chain.js';
 import { isRaftRefusal, refuseSalvage } from './refusal.js';
 import type { MetadataEdits } from './salvage-metadata.js';

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { parseConfig, renameInConfig } from '../../../src/format/raft/config.js';
 import { renameAtoms } from '../../../src/format/raft/rename-atoms.js';
-import type { Piece } from '../../../src/policy/rebuild/merge-group.js';
+import type { Piece } from '../../../src/policy/raft-merge/merge-group.js';
 import {
   checkRenames,
   leftoversOf,
   oldNamesOf,
   parseRename,
   type RaftSibling,
-} from '../../../src/policy/rebuild/rename-nodes.js';
+} from '../../../src/policy/raft-merge/rename-nodes.js';
 import { atom, compressed, map, term, tuple } from '../../helpers/raft/encoder.js';
 
 const renames = (text: string) => text.split(' ').map(parseRename);

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { SurvivingLog } from '../../../src/control-plane/raft/surviving-log.js';
 import { HashCache } from '../../../src/format/raft/entry-hash.js';
-import type { Survivor } from '../../../src/policy/rebuild/histories.js';
-import { mergeGroup } from '../../../src/policy/rebuild/merge-group.js';
+import type { Survivor } from '../../../src/policy/raft-merge/histories.js';
+import { mergeGroup } from '../../../src/policy/raft-merge/merge-group.js';
 
 const VOTERS = ['n0', 'n1', 'n2'];
 
