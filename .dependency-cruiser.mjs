@@ -29,15 +29,14 @@ const LAYERS = [
   ['basics', []],
   ['report-viewer', []],
   ['errors.ts', []],
-  ['disk', ['errors.ts', 'format']],
+  ['disk', ['errors.ts', 'format', 'executable.ts']],
   ['network', ['errors.ts']],
   ['format', ['errors.ts']],
   ['store', ['errors.ts', 'format', 'disk']],
   ['control-plane', ['errors.ts', 'format']],
   ['policy', ['errors.ts', 'format', 'control-plane']],
   ['engine', BELOW_ENGINE],
-  // Only the entry point of the worker threads knows the commands.
-  ['jobs/(?!worker|job-table)', [...BELOW_ENGINE, 'engine', 'executable.ts']],
+  ['jobs', [...BELOW_ENGINE, 'engine', 'executable.ts']],
   ['remote', [...BELOW_ENGINE, 'engine', 'jobs/auto-runner']],
   ['operations', [...BELOW_ENGINE, 'engine', 'jobs/auto-runner', 'remote']],
 ];
@@ -73,6 +72,12 @@ export default {
       severity: 'error',
       from: { path: '^src/output' },
       to: { path: '^src/(cli|jobs|remote)/' },
+    },
+    {
+      name: 'library-is-independent-of-the-cli',
+      severity: 'error',
+      from: { path: '^src/library' },
+      to: { path: '^src/cli/' },
     },
     {
       name: 'report-viewer-is-bundled-separately',

@@ -69,7 +69,7 @@ const COMPARE = [
 
 const DIAGNOSIS_TEXT = ['output/diagnosis/diagnosis-page'].map(source);
 /** Modules that a worker thread needs for `inspect`. */
-const JOB = ['jobs/worker', 'engine/reading/inspect-file'].map(source);
+const JOB = ['worker', 'engine/reading/inspect-file'].map(source);
 
 /** Returns the given modules and their transitive imports. */
 function closure(ids, getModuleInfo, found = new Set()) {
@@ -228,6 +228,6 @@ const libzstd = new URL('zstd.wasm', import.meta.resolve('@bokuweb/zstd-wasm'));
 writeFileSync(`${output}/libzstd.js`, `module.exports = '${readFileSync(libzstd, 'base64')}';\n`);
 const libzstdLicense = readFileSync(`${root}scripts/libzstd-license.md`, 'utf8');
 appendFileSync(`${output}/main-licenses.md`, `\n${libzstdLicense}`);
-await bundle('worker', source('jobs/worker'), chunks({ worker: JOB }));
+await bundle('worker', source('worker'), chunks({ worker: JOB }));
 writeFileSync(`${output}/package.json`, '{ "type": "commonjs" }\n');
 writeFileSync(`${root}dist/build.json`, `${JSON.stringify({ commit: commit() })}\n`);

@@ -3,7 +3,7 @@ import { isExecutable } from '../executable.js';
 import { addonCrc32, hasNativeCrc32 } from '../format/frame/crc32.js';
 import { WINDOW_BYTES } from '../format/kernel/frame-kernel.js';
 import { createWasmKernel } from '../format/kernel/wasm-kernel.js';
-import { buildCommit, packageVersion } from './version.js';
+import { buildCommit, packageVersion } from '../disk/package-files.js';
 
 /** Details for bug reports: version, commit, runtime and checksum implementations. */
 export function buildFacts(disk: Disk): string {

@@ -7,7 +7,7 @@ import { commandGroups, commandTable, HELP_GROUP, hiddenCommands } from './comma
 import { MalachiCommand } from './command.js';
 import type { Context } from './context.js';
 import type { OutputOptions } from './options/common.js';
-import { packageVersion } from './version.js';
+import { packageVersion } from '../disk/package-files.js';
 
 /** Shown first, for an on-call engineer who has never used the tool. */
 const HELP_INTRO = `Start here to find problems and get recovery steps (changes nothing):

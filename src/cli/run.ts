@@ -5,6 +5,7 @@
  */
 import type { CommanderError } from 'commander';
 import { nodeDisk } from '../disk/node-disk.js';
+import { packageVersion } from '../disk/package-files.js';
 import {
   MalachiError,
   MultipleErrors,
@@ -15,7 +16,7 @@ import {
 import { nextEventLoopTurn } from '../engine/runtime/event-loop.js';
 import { Output } from '../output/output.js';
 import { Context } from './context.js';
-import { asksForBuildFacts, asksForVersion, packageVersion } from './version.js';
+import { asksForBuildFacts, asksForVersion } from './version-flags.js';
 
 /** 128 plus the signal number, as in shells. */
 const SIGNAL_EXIT = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 } as const;

@@ -48,8 +48,9 @@ export class Thread {
   }
 }
 
+/** The library and the bundled CLI are both one directory below `dist/`. */
 function startWorker(): Worker {
   return isExecutable
     ? new Worker(embeddedText(EXECUTABLE_ENTRY), { eval: true })
-    : new Worker(new URL('./worker.js', import.meta.url));
+    : new Worker(new URL('../bundle/worker.js', import.meta.url));
 }

@@ -1,4 +1,4 @@
-import { buildVersion } from '../cli/version.js';
+import { buildVersion } from '../disk/package-files.js';
 import { readHosts } from '../control-plane/cluster-file.js';
 import { JsonNode } from '../control-plane/json-node.js';
 import { nodeDisk } from '../disk/node-disk.js';

@@ -19,7 +19,7 @@ import { NODES, requireNodes } from '../options/nodes.js';
 import { integerParser, parseSegmentRange } from '../options/parsers.js';
 import { withNewFile } from '../output-file.js';
 import { maxRateOption, readerFor } from '../paced-reader.js';
-import { packageVersion } from '../version.js';
+import { packageVersion } from '../../disk/package-files.js';
 import { foreignVolumeWarnings } from '../../engine/cluster/volumes.js';
 
 const OPTIONS = {

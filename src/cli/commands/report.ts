@@ -14,7 +14,7 @@ import { HOST_OPTIONS } from '../options/hosts.js';
 import { choiceOption, flagOption, textOption } from '../options/kinds.js';
 import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS, requireCluster } from '../options/nodes.js';
 import { requireOneOnStdout, withNewFile } from '../output-file.js';
-import { packageVersion } from '../version.js';
+import { packageVersion } from '../../disk/package-files.js';
 import { inputsOf } from '../../output/command-line.js';
 import { isRemote, localNodes } from '../../operations/cluster/cluster.js';
 

@@ -17,7 +17,7 @@ import {
 } from '../options/kinds.js';
 import { METADATA, NODES, snapshotOf, requireNodes } from '../options/nodes.js';
 import { parseBytes, parseSeconds } from '../options/parsers.js';
-import { packageVersion } from '../version.js';
+import { packageVersion } from '../../disk/package-files.js';
 
 const OPTIONS = {
   nodes: NODES,

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { serve } from '../../remote/agent/serve.js';
 import type { CommandSpec } from '../command.js';
-import { buildVersion } from '../version.js';
+import { buildVersion } from '../../disk/package-files.js';
 import { InvalidInputError } from '../../errors.js';
 
 async function findProcedure(name: string) {

@@ -6,7 +6,7 @@ import type { Controller } from '../../remote/transport/host.js';
 import type { Context } from '../context.js';
 import type { ProgressOptions } from '../options/common.js';
 import type { HostOptions } from '../options/hosts.js';
-import { buildVersion } from '../version.js';
+import { buildVersion } from '../../disk/package-files.js';
 import { hasTerminal } from '../../disk/terminal.js';
 
 export function controllerOf(

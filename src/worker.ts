@@ -1,15 +1,16 @@
+/* The entry point of a worker thread. */
 import { parentPort } from 'node:worker_threads';
 import pLimit from 'p-limit';
-import { nodeDisk } from '../disk/node-disk.js';
-import { runToOutcome, type JobKind } from '../engine/runtime/jobs.js';
-import { monotonicMs } from '../engine/runtime/monotonic.js';
-import type { WorkerMessage, WorkerRequest } from './threads.js';
-import { compareJob } from '../operations/compare/compare-job.js';
-import { inspectJob } from '../operations/inspect/inspect-job.js';
-import { inventoryJob } from '../engine/inventory/inventory-job.js';
-import { recoverJob } from '../operations/recover/recover-job.js';
-import { repairJob } from '../operations/repair/repair-job.js';
-import { settleJob } from '../operations/settle/settle-job.js';
+import { nodeDisk } from './disk/node-disk.js';
+import { runToOutcome, type JobKind } from './engine/runtime/jobs.js';
+import { monotonicMs } from './engine/runtime/monotonic.js';
+import type { WorkerMessage, WorkerRequest } from './jobs/threads.js';
+import { compareJob } from './operations/compare/compare-job.js';
+import { inspectJob } from './operations/inspect/inspect-job.js';
+import { inventoryJob } from './engine/inventory/inventory-job.js';
+import { recoverJob } from './operations/recover/recover-job.js';
+import { repairJob } from './operations/repair/repair-job.js';
+import { settleJob } from './operations/settle/settle-job.js';
 
 const PROGRESS_INTERVAL_MS = 100;
 
