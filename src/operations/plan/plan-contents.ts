@@ -1,0 +1,125 @@
+/* Assembles the contents of a plan from the staged repairs. */
+import { resolve } from 'node:path';
+import { FORMAT_MARKER } from '../../format/layout/names.js';
+import type { Diagnosis } from '../diagnose/diagnose.js';
+import type { Examination } from '../diagnose/examine.js';
+import { requiresNewerMetadata } from '../../policy/metadata/staleness.js';
+import { changedCopies } from '../../policy/plan/copy-files.js';
+import { whyUnresolved } from '../../policy/plan/plan-steps.js';
+import type { NodePlan, PlanContents, UnresolvedSegment } from '../../policy/plan/plan.js';
+import { readMarker } from '../../remote/agent/root-state.js';
+import { metadataDigest } from './cluster-metadata.js';
+import type { PlanInvocation } from './plan-commands.js';
+import { segmentsToRecheck } from './unread-segments.js';
+import type { StagedCluster } from './stage-segments.js';
+import type { HostSurvey } from './survey-hosts.js';
+import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
+import type { StagedDiagnosis } from './effects.js';
+import { isBlank } from '../../policy/start/assess-volumes.js';
+
+export function planContentsOf(
+  request: PlanInvocation & { readonly hasExplicitMetadata: boolean },
+  survey: HostSurvey,
+  staged: StagedCluster,
+  { diagnosis, examination }: StagedDiagnosis,
+): PlanContents {
+  const { choices } = request;
+  const { effects } = staged;
+  const { without = [], backfill = false, ignoreFormat, hasExplicitMetadata } = request;
+  return {
+    metadata: {
+      paths: request.metadata.map((path) => resolve(path)),
+      explicit: hasExplicitMetadata,
+      sha256: metadataDigest(survey.metadata),
+    },
+    options: {
+      prefer: choices.prefer,
+      fillLost: choices.fillLost,
+      trustMetadata: choices.trustMetadata,
+      donors: (request.donors ?? []).map((path) => resolve(path)),
+      without,
+      backfill,
+      ignoreFormat,
+      ...(request.quick && { quick: true }),
+      ...(choices.discardUnproven?.length && { discardUnproven: choices.discardUnproven }),
+    },
+    losses: effects.losses,
+    reconstructed: effects.reconstructed,
+    unresolved: unresolvedSegments(diagnosis, examination, staged),
+    ...plannedConsumerGroups(diagnosis, staged),
+    unproven: effects.unproven,
+    notReconstructed: effects.notReconstructed,
+    overruns: effects.overruns,
+    donated: effects.donated,
+    discardedRecords: effects.discardedRecords,
+    recheck: segmentsToRecheck(diagnosis, examination, staged.completed),
+    nodes: nodePlans(survey, staged, diagnosis),
+  };
+}
+
+/** The segments for which `--trust-metadata` is offered. */
+export function doubtedSegments({ review }: Examination): string[] {
+  const hasNewerSegments = [...review.unlisted.values()].includes('newer');
+  return [...review.staleness].flatMap(([segment, doubt]) =>
+    requiresNewerMetadata(doubt, hasNewerSegments) ? [] : segment,
+  );
+}
+
+function nodePlans(
+  { hosts, unread }: HostSurvey,
+  { staging, copies: plans }: StagedCluster,
+  { steps }: Diagnosis,
+): NodePlan[] {
+  const swapped = steps.flatMap((step) => step.swapped ?? []).map(({ node }) => node);
+  return staging.nodes.map(({ node, root: stagedRoot, listing }) => {
+    const { root, host, fingerprint, layout, format, shards } = listing;
+    const copies = plans.get(node) ?? [];
+    const { volume, changedAt } = hosts.find((one) => one.host === host) ?? {};
+    const doubt = volume && isBlank(volume) ? 'empty' : swapped.includes(node) ? 'swapped' : null;
+    return {
+      node,
+      root,
+      remote: host.isRemote,
+      fingerprint,
+      layout,
+      volumeDoubt: changedCopies({ copies }).length > 0 ? doubt : null,
+      format,
+      upgradesFormat: readMarker(staging.disk, stagedRoot, FORMAT_MARKER) !== format,
+      shards,
+      copies,
+      changedAt: changedAt ?? undefined,
+      quickCutoff: unread?.cutoffs.get(node),
+    };
+  });
+}
+
+/** The groups that are beyond the end of their range, and whether the staged repairs fix that. */
+function plannedConsumerGroups(
+  { consumerGroups = [] }: Diagnosis,
+  { batches }: StagedCluster,
+): Pick<PlanContents, 'consumerGroups'> {
+  const staged = new Set(batches.flatMap((batch) => batch.segments));
+  const keyOf = ({ segment, group }: ConsumerGap): string => `${segment}/${group}`;
+  const gaps = new Map(
+    consumerGroups.map((gap) => [keyOf(gap), { ...gap, resolved: staged.has(gap.segment) }]),
+  );
+  // Choosing a shorter history can open a gap that the first diagnosis did not have.
+  for (const gap of batches.flatMap(({ last }) => last.diagnosis.consumerGroups ?? []))
+    gaps.set(keyOf(gap), { ...gap, resolved: false });
+  return gaps.size > 0 ? { consumerGroups: [...gaps.values()] } : {};
+}
+
+function unresolvedSegments(
+  { segments }: Diagnosis,
+  { review }: Examination,
+  { batches, completed }: StagedCluster,
+): UnresolvedSegment[] {
+  const staged = new Set([...completed, ...batches.flatMap((batch) => batch.segments)]);
+  return [
+    ...segments.filter(({ segment }) => !staged.has(segment)),
+    ...batches.flatMap(({ last }) => last.diagnosis.segments),
+  ].flatMap((one) => {
+    const isDoubted = review.staleness.has(one.segment) || review.unlisted.has(one.segment);
+    return whyUnresolved(one, isDoubted) ?? [];
+  });
+}
