@@ -8,7 +8,7 @@ import {
 } from '../../policy/model/compare-verdict.js';
 import { sealOf, type Seal } from '../../policy/seal/seal-decision.js';
 import {
-  standingOfRead,
+  standingOfScannedCopy,
   standingOfSegment,
   standingOfSize,
   UNKNOWN_COPY,
@@ -77,7 +77,7 @@ function standingOf(reading: CopyReading, seal: Seal): CopyAtSeal {
   if (!scanned) return UNKNOWN_COPY;
   return scanned.length === 0
     ? standingOfSize(0n, seal, null)
-    : standingOfRead(scanned, seal, reading);
+    : standingOfScannedCopy(scanned, seal, reading);
 }
 
 function controlFacts(entry: ListedSegment): ControlFacts {

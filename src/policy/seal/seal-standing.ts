@@ -67,23 +67,23 @@ export const UNKNOWN_COPY: CopyAtSeal = {
 };
 
 /** Classifies a fully read copy. `claim` is the content of its `SETTLED` marker. */
-export function standingOfRead(
+export function standingOfScannedCopy(
   files: readonly ScannedLogFile[],
   seal: Seal,
   claim: SettledClaim | null,
 ): CopyAtSeal {
   const decision = decideSeal(files, seal, false);
-  const prospect = standingOnceSettled(decision, seal);
-  if (prospect.standing !== 'good') return prospect;
+  const afterSettling = standingOnceSettled(decision, seal);
+  if (afterSettling.standing !== 'good') return afterSettling;
   // A node treats a batch file with any corruption as empty and never settles the copy.
   if (files.some((file) => !FORMATS[file.format].countsBySize && isDamage(file.classification))) {
-    return { ...prospect, standing: 'damaged' };
+    return { ...afterSettling, standing: 'damaged' };
   }
   const isExact = decision.outcome !== 'confirmed' && changesNothing(decision);
-  if (isExact) return prospect;
+  if (isExact) return afterSettling;
   return isSettledAt(claim, seal)
-    ? { ...prospect, keepsRot: true }
-    : { ...prospect, standing: 'good_after_settle' };
+    ? { ...afterSettling, keepsRot: true }
+    : { ...afterSettling, standing: 'good_after_settle' };
 }
 
 /** Classifies a copy as it will be after a settle decision is applied. */
@@ -105,8 +105,8 @@ export function standingOnceSettled(
     case 'short':
       return copyAs('short', recordCount);
     case 'damaged': {
-      const areOthers = recordCount >= length || bytes >= seal.byteSize;
-      return copyAs('damaged', areOthers ? null : recordCount);
+      const hasOtherRecords = recordCount >= length || bytes >= seal.byteSize;
+      return copyAs('damaged', hasOtherRecords ? null : recordCount);
     }
     case 'stale':
     case 'failed':

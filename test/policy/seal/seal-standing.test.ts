@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { needAtSeal } from '../../../src/policy/model/need.js';
 import type { ScannedLogFile, Seal } from '../../../src/policy/seal/seal-decision.js';
 import {
-  standingOfRead,
+  standingOfScannedCopy,
   standingOfSegment,
   standingOfSize,
   UNKNOWN_COPY,
@@ -40,7 +40,7 @@ function needsOf({ copies, reached }: SegmentStanding): string[] {
   return [...copies.values()].map(({ standing }) => needAtSeal(standing, reached));
 }
 
-describe('standingOfRead', () => {
+describe('standingOfScannedCopy', () => {
   test.each([
     ['exactly the sealed records', [file(8)], null, 'good', 8n],
     ['an overrun', [file(9)], null, 'good_after_settle', 8n],
@@ -65,7 +65,7 @@ describe('standingOfRead', () => {
     ['a size mismatch', [file(8, { bytesBelowEnd: 81 })], null, 'damaged', null],
     ['no file', [], null, 'unknown', null],
   ] as const)('classifies a copy with %s', (_, files, marker, standing, records) => {
-    expect(standingOfRead(files, seal, { settled: marker })).toMatchObject({
+    expect(standingOfScannedCopy(files, seal, { settled: marker })).toMatchObject({
       standing,
       records,
       bySize: false,
@@ -76,7 +76,7 @@ describe('standingOfRead', () => {
 test("trusts a node's SETTLED marker only if the sealed records are intact", () => {
   const byNode = { settled: null, settledByNode: true };
   const standings = [[file(8, rot)], [file(9)], [file(7)], [file(5, rot)]].map(
-    (files) => standingOfRead(files, seal, byNode).standing,
+    (files) => standingOfScannedCopy(files, seal, byNode).standing,
   );
   expect(standings).toEqual(['good', 'good', 'short', 'damaged']);
   expect(standingOfSize(95n, seal, byNode).standing).toBe('good');
@@ -96,9 +96,9 @@ test('assumes the best case when only the size is known', () => {
 describe('standingOfSegment', () => {
   const segment = (...copies: CopyAtSeal[]) =>
     standingOfSegment(new Map(copies.map((copy, at) => [`n${at + 1}`, copy])));
-  const short = standingOfRead([file(7)], seal, null);
-  const past = standingOfRead([file(8, rot)], seal, null);
-  const broken = standingOfRead([file(5, rot)], seal, null);
+  const short = standingOfScannedCopy([file(7)], seal, null);
+  const past = standingOfScannedCopy([file(8, rot)], seal, null);
+  const broken = standingOfScannedCopy([file(5, rot)], seal, null);
   const missing = standingOfSize(0n, seal, null);
 
   test('selects the only complete copy despite its trailing garbage', () => {
