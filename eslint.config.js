@@ -35,13 +35,28 @@ const inSource = [
 // Enforces two boundaries. System calls go through src/disk and network requests through
 // src/network, so that tests can inject faults. Only src/output and src/cli print.
 export default tseslint.config(
-  { ignores: ['dist', 'assembly', 'fixtures', 'coverage', '.dependency-cruiser.mjs'] },
+  {
+    ignores: [
+      'dist',
+      'assembly',
+      'fixtures',
+      'coverage',
+      '.stryker-tmp',
+      '.dependency-cruiser.mjs',
+    ],
+  },
   ...tseslint.configs.recommendedTypeChecked,
   {
     languageOptions: {
       parserOptions: {
         projectService: {
-          allowDefaultProject: ['eslint.config.js', 'bin/*.js', 'bench/*.mjs', 'scripts/*.mjs'],
+          allowDefaultProject: [
+            'eslint.config.js',
+            'bin/*.js',
+            'bench/*.mjs',
+            'mutation/*.mjs',
+            'scripts/*.mjs',
+          ],
         },
         tsconfigRootDir: import.meta.dirname,
       },
@@ -103,6 +118,7 @@ export default tseslint.config(
       'eslint.config.js',
       'bin/*.js',
       'bench/*.mjs',
+      'mutation/*.mjs',
       'scripts/**/*.{mjs,cjs}',
       'test/**/*.cjs',
     ],

@@ -1,0 +1,16 @@
+/** The code that decides what is written or advised, and the tests that call it directly. */
+export const MODULES = {
+  tail: { source: 'src/format/scan/tail.ts', tests: 'test/format/scan/tail.test.ts' },
+  seal: { source: 'src/policy/seal/*.ts', tests: 'test/policy/seal/' },
+  start: { source: 'src/policy/start/*.ts', tests: 'test/policy/start/' },
+  'raft-merge': {
+    source: 'src/policy/raft-merge/*.ts',
+    tests: 'test/policy/raft-merge/',
+  },
+  salvage: { source: 'src/policy/salvage/*.ts', tests: 'test/policy/salvage/' },
+  quick: {
+    source: 'src/policy/plan/unread-segments.ts',
+    tests: 'test/policy/plan/unread-segments.test.ts',
+  },
+  next: { source: 'src/policy/next/*.ts', tests: 'test/policy/next/' },
+};

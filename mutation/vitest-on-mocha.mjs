@@ -1,0 +1,28 @@
+// The part of vitest's API that the direct tests use. Stryker's vitest runner starts a thread and
+// loads every module again for each mutant, which takes many times longer than these tests.
+import { format } from 'node:util';
+import { JestAsymmetricMatchers, JestChaiExpect, JestExtend, chai, setState } from '@vitest/expect';
+
+for (const plugin of [JestExtend, JestChaiExpect, JestAsymmetricMatchers]) chai.use(plugin);
+export const { expect } = chai;
+expect.getState = () => ({});
+// The testers of test/setup.ts only make comparisons faster.
+expect.addEqualityTesters = () => undefined;
+setState({}, expect);
+
+let count = 0;
+
+/** Stryker selects tests by title, so each gets a number. */
+function define(name) {
+  const one = (title, body) => globalThis[name](`${++count} ${title}`, () => body());
+  one.each = (rows) => (title, body) => {
+    for (const row of rows) {
+      const args = Array.isArray(row) ? row : [row];
+      one(format(title, args[0]).slice(0, 80), () => body(...args));
+    }
+  };
+  return one;
+}
+
+export const describe = define('describe');
+export const test = define('it');
