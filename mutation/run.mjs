@@ -54,7 +54,6 @@ function describe({ fileName, location: { start, end }, replacement, status }) {
   return `${place}: ${oneLine(original)} -> ${oneLine(replacement)}${remark}`;
 }
 
-const scores = [];
 for (const name of names) {
   const mutants = await mutate(name);
   const having = (...states) => mutants.filter(({ status }) => states.includes(status));
@@ -63,7 +62,6 @@ for (const name of names) {
   for (const line of lines) console.log(line);
   const total = killed.length + survivors.length;
   const score = (100 * killed.length) / total;
-  scores.push(`${name}: ${score.toFixed(1)}% (${killed.length} of ${total} killed)`);
+  console.log(`${name}: ${score.toFixed(1)}% (${killed.length} of ${total} killed)`);
   if (!(score >= REQUIRED_SCORE)) process.exitCode = 1;
 }
-console.log(scores.join('\n'));

@@ -11,6 +11,15 @@ expect.addEqualityTesters = () => undefined;
 setState({}, expect);
 
 let count = 0;
+const cleanups = [];
+
+export function onTestFinished(cleanup) {
+  cleanups.push(cleanup);
+}
+
+globalThis.afterEach(() => {
+  for (const cleanup of cleanups.splice(0).reverse()) cleanup();
+});
 
 /** Stryker selects tests by title, so each gets a number. */
 function define(name) {
