@@ -63,7 +63,8 @@ const terms = explanations.flatMap((group) => group.terms);
 
 /** Looks up a term or alias, ignoring case and treating spaces, `-` and `_` as equal. */
 export function findExplanation(word: string): Explanation | null {
-  const matches = (other: string): boolean => normalize(other) === normalize(word);
+  const normalized = normalize(word);
+  const matches = (other: string): boolean => normalize(other) === normalized;
   return (
     terms.find(({ term }) => matches(term)) ??
     terms.find(({ aliases }) => aliases?.some(matches)) ??
