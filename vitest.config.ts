@@ -35,9 +35,9 @@ for (const _ in Object.create(__vite_ssr_exports__));`;
 };
 
 const ALL = ['test/**/*.test.ts'];
-/** Sweeps, kill loops, and tests that start many processes. `npm run test:slow` runs them. */
+/** Sweeps, crash loops, and tests through many processes or the CLI. `npm run test:slow` runs them. */
 const SLOW = ['test/**/*.slow.test.ts'];
-/** Scenario tables. The quick tier runs every tenth scenario, and the slow tier all of them. */
+/** Scenario tables. The quick tier runs every twentieth scenario, and the slow tier all of them. */
 const SWEEPS = ['test/**/*.sweep.test.ts'];
 /** These tests mock modules or timers, so they must not share a process with other files. */
 const MOCKING = [

@@ -81,7 +81,7 @@ test('prints the assumptions, and advises against sharding, only if nothing surv
   expect(salvageStartAdvice({ raftGroups: [nothing] }).join()).toContain('MALACHI_LOG_VNODES');
   expect(review(group('log'))).not.toContain('assumptions');
   expect(salvageStartAdvice({ raftGroups: [group('log')] }).join()).toMatch(
-    /^Until .*ORPHAN_SWEEP=report\. Once .* old Raft directory back\.$/,
+    /^Until .*ORPHAN_SWEEP=report\. Once .* old Raft directory back\. A later diagnosis does not repeat this advice\.$/,
   );
 });
 
