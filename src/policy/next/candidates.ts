@@ -14,12 +14,20 @@ export interface Candidate extends Omit<NextCommand, 'command'> {
  */
 export function rank(candidates: readonly Candidate[], justRun: Command | null): NextCommand[] {
   const keyOf = (commands: readonly Command[]): string =>
-    [...new Set(commands.flatMap(commandArgv))].sort().join('\n');
+    [...new Set(commands.flatMap(argumentsOf))].sort().join('\n');
   const keys = new Set(justRun ? [keyOf([justRun])] : []);
   return candidates
     .filter(({ commands }) => !keys.has(keyOf(commands)) && keys.add(keyOf(commands)))
     .sort((a, b) => Number(a.dataLoss) - Number(b.dataLoss))
     .map(({ commands, dataLoss, reason }) => ({ command: shellLine(commands), dataLoss, reason }));
+}
+
+/** Binds each value to its flag, because two options can name the same segment. */
+function argumentsOf(command: Command): string[] {
+  return commandArgv(command).map((word, at, argv) => {
+    const previous = argv[at - 1];
+    return previous?.startsWith('-') && !word.startsWith('-') ? `${previous}=${word}` : word;
+  });
 }
 
 /** A `malachi` command exits 1 while work remains, so only the other programs stop the line. */
