@@ -43,12 +43,35 @@ const STOP: Draft = { kind: 'stop' };
 const ADD_N2: Draft = { kind: 'look', viaPlan: 'add_nodes', nodes: ['n2'] };
 const CHOWN: Draft = { kind: 'volume', layout: 'wrong_owner', commands: [['chown', 'x']] };
 const REFRESH: Draft = { kind: 'retake', commands: [metadataCall(['malachi@n1'])] };
+const STRAY: Draft = { kind: 'volume', raftAction: 'remove_stray_files', commands: [['rm', 'x']] };
+const MKDIR: Draft = { kind: 'volume', layout: 'no_log_directory', commands: [['mkdir', 'x']] };
+const NEWER: Draft = { kind: 'retake', raftState: 'newer', commands: [{ name: 'metadata' }] };
+const TRANSFER: Draft = { kind: 'look', fetch: { from: '', to: '' }, nodes: ['n2'] };
+const UNREACHABLE: Draft = { ...ADD_N2, unreachable: true };
+/** The closing diagnosis, which reads the saved metadata. */
+const REREAD: Draft = {
+  kind: 'diagnose',
+  commands: [['true'], diagnose([{ flag: '--metadata', value: 'm' }])],
+};
+const RETRY: Draft = {
+  ...AGAIN,
+  choices: [{ ...MOVE, commands: [diagnose([{ flag: '--without' }])] }],
+};
 const backup = (...choices: Choice[]): Draft => ({ kind: 'keep', raftAction: 'backup', choices });
 const ban = (...choices: Choice[]): Draft => ({
   kind: 'look',
   raftAction: 'keep_stopped',
   withoutRaftMajority: ['log'],
   choices,
+});
+
+/** The facts of a run that had this option. */
+const given = (option: GivenOption): Pick<NextFacts, 'commands'> => ({
+  commands: {
+    ...commands,
+    planOptions: [...planOptions, option],
+    diagnose: (options) => diagnose([option, ...options]),
+  },
 });
 
 const apply = (dataLoss: boolean) => ({ commands: [{ name: 'apply' }], dataLoss, reason: '' });
@@ -141,15 +164,7 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
     { targetsOf: () => ({ local: ['v/n2'], remote: ['n2:/v'] }) },
     ['malachi diagnose v/n2 --plan-out p', `!${PLAN} --without n2`],
   ],
-  [
-    'a host that did not answer',
-    [
-      { ...ADD_N2, unreachable: true },
-      { ...AGAIN, choices: [{ ...MOVE, commands: [diagnose([{ flag: '--without' }])] }] },
-    ],
-    { after: 'plan' },
-    [`!${PLAN} --without`],
-  ],
+  ['a host that did not answer', [UNREACHABLE, RETRY], { after: 'plan' }, [`!${PLAN} --without`]],
   [
     'a lone survivor',
     [ban(), AGAIN],
@@ -167,8 +182,114 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
   ['the same of running nodes', [{ ...REFRESH, raftState: 'used' }], { running: ['n1'] }, [FETCH]],
   ['missing metadata, if no node may start', [ban(), REFRESH, AGAIN], {}, []],
   ['missing metadata of unknown hosts', [{ ...REFRESH, commands: [metadataCall()] }], {}, []],
+  ['a fetch whose result the diagnosis reads', [REFRESH, REREAD], {}, [`${FETCH} --metadata m`]],
+  ['a repair beside running nodes', [REFRESH, CREATE], { running: ['n1'] }, [FETCH, PLAN]],
+  [
+    'metadata that no node serves',
+    [{ kind: 'metadata', commands: [{ name: 'metadata' }] }],
+    {},
+    [],
+  ],
+  ['a node that must be stopped first', [STOP, backup(REBUILD)], {}, [PLAN]],
+  ['an unreadable copy', [{ kind: 'look', nodes: ['n2'] }, CREATE], {}, [PLAN]],
+  ['an unreachable host beside a repair', [UNREACHABLE, CREATE], {}, [PLAN]],
+  ['a transfer that adds no node', [{ ...TRANSFER, kind: 'salvage' }, CREATE], {}, [PLAN]],
+  [
+    'inventories that lack a node',
+    [TRANSFER, START],
+    { ...given({ flag: '--inventory', value: 'i' }), inventoried: ['n1'] },
+    ['malachi diagnose n1:/v n2:/v --plan-out p'],
+  ],
+  [
+    'an offer whose finding forbids a start',
+    [backup({ ...REBUILD, finding: 'x' }), CREATE],
+    {},
+    [`${PLAN} --rebuild-raft`],
+  ],
+  ['a salvage and a repair', [backup(SALVAGE), CREATE], {}, [`!${PLAN} --salvage-raft`]],
+  [
+    'a rebuild, a salvage and a repair',
+    [backup(REBUILD, SALVAGE), CREATE],
+    {},
+    [`${PLAN} --rebuild-raft`, PLAN, `!${PLAN} --salvage-raft`],
+  ],
+  [
+    'a missing log directory, which a rebuild creates',
+    [MKDIR, ban(REBUILD)],
+    {},
+    [`${PLAN} --rebuild-raft`],
+  ],
+  [
+    'stray files, which prevent no rebuild',
+    [STRAY, ban(REBUILD)],
+    {},
+    [`${PLAN} --rebuild-raft`, `rm x && ${PLAN}`],
+  ],
+  ['a correction without a command', [{ ...CHOWN, commands: [] }], {}, []],
+  ['a correction that saves no metadata', [CHOWN, REREAD], {}, [`chown x && ${PLAN}`]],
+  [
+    'newer Raft state',
+    [NEWER, CHOWN, REREAD],
+    {},
+    [`malachi metadata; chown x && ${PLAN} --metadata m`],
+  ],
+  ['unlisted segments', [{ kind: 'metadata', choices: [MOVE] }], {}, [`!ssh n2 mv a b && ${PLAN}`]],
+  [
+    'segments of stale metadata',
+    [{ kind: 'retake', choices: [MOVE] }],
+    {},
+    [`!ssh n2 mv a b && ${PLAN}`],
+  ],
+  ['a choice that only the operator can make', [{ kind: 'volume', choices: [MOVE] }], {}, []],
+  ['a lone survivor that is running', [ban()], { without: ['n2'], running: ['n1'] }, []],
+  [
+    'a lone survivor, without excluding the lost node again',
+    [ban()],
+    { ...given({ flag: '--without', value: 'n2' }), without: ['n2'] },
+    ['malachi diagnose n2:/v --plan-out p --rebuild-raft'],
+  ],
+  [
+    'a lone survivor of a salvage',
+    [ban()],
+    { ...given({ flag: '--salvage-raft' }), without: ['n2'] },
+    ['malachi diagnose n2:/v --plan-out p --salvage-raft'],
+  ],
 ])('chooses the next commands for %s', (_, steps, facts, lines) => {
   expect(linesOf(advise(steps, facts).next)).toEqual(lines);
+});
+
+test.each<[string, Draft]>([
+  ['resume the interrupted command', { kind: 'finish' }],
+  ['refresh the metadata file', NEWER],
+  ['remove the stray files', STRAY],
+  ['move the Raft state of the other name aside', { kind: 'volume', raftAction: 'restore_name' }],
+  ['move the misplaced copies', { kind: 'volume', layout: 'misplaced' }],
+  ["give the files to the node's user", CHOWN],
+  ['create the log directory on the correct volume', MKDIR],
+])('says once to %s, and runs the command on each host before the plan', (action, draft) => {
+  const steps = ['n1', 'n2'].map((host) => ({ ...draft, host, commands: [['fix']] }));
+  expect(advise(steps).next).toEqual([
+    {
+      command: `ssh n1 fix && ssh n2 fix && ${PLAN}`,
+      dataLoss: false,
+      reason: `First ${action}, and then plan the repair.`,
+    },
+  ]);
+});
+
+test.each<[RegExp, Draft[], Partial<NextFacts>]>([
+  [/Once every host answers/, [UNREACHABLE], {}],
+  [/through SSH/, [CREATE], { inventoried: ['n1'] }],
+  [/Once all nodes are stopped/, [STOP, CREATE], {}],
+  [/changes no log directory/, [CREATE], {}],
+  [/leave the Raft state as it is/, [backup(REBUILD), CREATE], {}],
+  [/^Plan it\.$/, [{ ...CHOWN, commands: [] }, ban(SALVAGE)], {}],
+  [/^First give the files .*\. Plan it\.$/, [CHOWN, ban(SALVAGE)], {}],
+  [/empty volume for n2/, [ban()], { without: ['n2'] }],
+  [/^Only if obsolete\. This moves the files aside/, [ban(MOVE)], {}],
+  [/Fetch the metadata from a running node/, [REFRESH], {}],
+])('gives a reason that matches %s', (reason, steps, facts) => {
+  expect(advise(steps, facts).next.at(-1)?.reason).toMatch(reason);
 });
 
 test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
@@ -183,17 +304,74 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
     ['keep', 'start', 'check'],
   ],
   ['only the ban beside a salvage', [backup(SALVAGE), ban(), REFRESH, AGAIN], {}, ['look']],
+  ['no transfer', [TRANSFER, REFRESH], {}, ['look']],
+  ['every step of inventories', [CREATE, CHECK], { inventoried: ['n1'] }, ['diagnose', 'check']],
+  ['no step for the plan', [{ ...CREATE, choices: [MOVE] }], {}, []],
+  ['no step for apply', [{ kind: 'repair', viaPlan: 'apply' }], { planned: [apply(false)] }, []],
+  ['the start after a correction', [CHOWN, AGAIN, START, CHECK], {}, ['volume', 'start']],
+  ['a diagnosis with choices', [CHOWN, RETRY], {}, ['volume', 'diagnose']],
+  ['no retry that is the next command', [UNREACHABLE, RETRY], {}, ['look']],
+  ['the retry that was just run', [UNREACHABLE, RETRY], { after: 'plan' }, ['look', 'diagnose']],
   [
-    'no transfer',
-    [{ kind: 'look', fetch: { from: '', to: '' }, nodes: ['n2'] }, REFRESH],
-    {},
-    ['look'],
+    'nothing that a rebuild replaces',
+    [backup(REBUILD), { kind: 'volume', raftAction: 'move_aside' }, RETRY, { kind: 'seal' }],
+    { after: 'apply' },
+    [],
   ],
+  ['the metadata beside a rebuild', [backup(REBUILD), { kind: 'metadata' }], {}, ['metadata']],
+  ['no metadata if no node may start', [ban(REBUILD), { kind: 'metadata' }], {}, ['look']],
 ])('leaves %s to the operator', (_, steps, facts, kinds) => {
   const { operatorSteps } = advise(steps, facts);
   expect(operatorSteps.map(({ kind }) => kind)).toEqual(kinds);
   expect(operatorSteps.map(({ number }) => number)).toEqual(kinds.map((_, at) => at + 1));
   expect(operatorSteps.filter(({ fetch }) => fetch)).toEqual([]);
+});
+
+test.each<[string, Draft[], Partial<NextFacts>, Partial<Step>]>([
+  ['drops the commands of a correction', [CHOWN], {}, { commands: [] }],
+  ['keeps other commands', [CREATE, REFRESH], {}, { commands: [metadataCall(['malachi@n1'])] }],
+  [
+    'drops choices that are next commands',
+    [{ kind: 'metadata', choices: [MOVE] }],
+    {},
+    { choices: [] },
+  ],
+  ['keeps the choices of a ban', [ban(REBUILD, MOVE)], {}, { choices: [REBUILD, MOVE] }],
+  [
+    'keeps the choices of a diagnosis',
+    [CHOWN, { ...AGAIN, choices: [MOVE] }],
+    {},
+    { choices: [MOVE] },
+  ],
+  ['drops the choices of a retry', [UNREACHABLE, RETRY], { after: 'plan' }, { choices: [] }],
+])('a step for the operator %s', (_, steps, facts, step) => {
+  expect(advise(steps, facts).operatorSteps.at(-1)).toMatchObject(step);
+});
+
+test('asks for all missing nodes in one step, after any ban on starting', () => {
+  const { operatorSteps } = advise([
+    STOP,
+    ban(),
+    { ...TRANSFER, host: 'n2' },
+    { ...ADD_N2, nodes: ['n3'] },
+  ]);
+  expect(operatorSteps).toMatchObject([
+    { raftAction: 'keep_stopped' },
+    { kind: 'look', viaPlan: 'add_nodes', nodes: ['n2', 'n3'], host: null, commands: [] },
+  ]);
+});
+
+test('a salvage replaces the rebuild that was refused', () => {
+  const rebuild = given({ flag: '--rebuild-raft' }).commands;
+  const salvage = { ...FILL, options: [{ flag: '--salvage-raft' }] };
+  const next = adviseAfterRefusal(rebuild, [salvage, FILL], {
+    absent: [],
+    targets: { local: [], remote: [] },
+  });
+  expect(linesOf(next)).toEqual([
+    `!${PLAN} --salvage-raft`,
+    `!${PLAN} --rebuild-raft --fill-lost s`,
+  ]);
 });
 
 test('a refusal never repeats the refused command', () => {

@@ -41,6 +41,11 @@ test.each<[string, Decision[], string[]]>([
     ],
   ],
   ['unproven records', [conflict('a', ['n1'], [])], ['prefer a=n1', 'discard a']],
+  [
+    'a loss beside rival versions',
+    [loss('a'), conflict('b', ['n1'], ['n2']), conflict('c', ['n2'], ['n1'])],
+    ['fill a, prefer b=n1, prefer c=n1', 'fill a, prefer b=n2, prefer c=n2'],
+  ],
   ['stale metadata and a loss', [DOUBT, loss('a')], ['fill a', 'trust d']],
 ])('combines %s', (_, decisions, alternatives) => {
   const texts = combineDecisions(decisions).map(({ options }) =>
@@ -58,4 +63,10 @@ test('the reason states the first choices, and counts the rest', () => {
   expect(combineDecisions(['a', 'b', 'c', 'd'].map((name) => loss(name)))[0]?.reason).toBe(
     'For a, do fill. For b, do fill. For c, do fill. The review of the plan lists 1 more decision.',
   );
+});
+
+test('the reason counts the segments of a long list', () => {
+  const segments = ['a', 'b', 'c', 'd'];
+  const [remedy] = combineDecisions([{ ...DOUBT, step: { ...DOUBT.step, segments } }]);
+  expect(remedy?.reason).toBe('For 4 segments, do trust.');
 });
