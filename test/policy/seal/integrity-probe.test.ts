@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
-import type { MeasuredCopy, NodeCopies } from '../../../src/control-plane/inventory.js';
+import type { NodeCopies } from '../../../src/control-plane/inventory.js';
 import type { SettledMarker } from '../../../src/format/layout/markers.js';
 import {
   probeIntegrity,
   type MeasuredAgainstSeal,
   type ProbeOptions,
 } from '../../../src/policy/seal/integrity-probe.js';
+import { byNode, nodeWith as node, withUncertain } from '../../helpers/clusters/seal-inputs.js';
 import {
   activeJson,
   NODES,
@@ -14,25 +15,11 @@ import {
   topicJson,
 } from '../../helpers/clusters/snapshots.js';
 
-type Stored = number | MeasuredCopy | null;
-
-/** Builds a node's copies, keyed by suffix (`s0`). A numeric value is the stored size. */
-function node(name: string, copies: Record<string, Stored>, complete = true): NodeCopies {
-  const measured = Object.entries(copies).map(([segment, stored]) => {
-    const copy =
-      typeof stored === 'number'
-        ? { storedBytes: BigInt(stored), fenced: false, settled: null }
-        : stored;
-    return [`events-r0-${segment}`, copy] as const;
-  });
-  return { node: name, copies: new Map(measured), complete };
-}
-
 /** Three records in 123 bytes, at offset 10. */
 const snapshot = snapshotOf(topicJson('events', [sealedJson(0, { start_offset: 10 })]));
 
 function probe(nodes: NodeCopies[], options: Partial<ProbeOptions> = {}, known = snapshot) {
-  const answer = probeIntegrity(known, new Map(nodes.map((copies) => [copies.node, copies])), {
+  const answer = probeIntegrity(known, byNode(nodes), {
     replicationFactor: null,
     partial: false,
     failed: new Set(),
@@ -116,6 +103,11 @@ test('skips active segments', () => {
     ...nothing,
     skipped: ['events-r0-s0 null active'],
   });
+});
+
+test('ignores a seal that may not be committed', () => {
+  const nodes = [node(n1, { s0: 999 }), node(n2, {}), node(n3, {})];
+  expect(probe(nodes, {}, withUncertain(snapshot, 0n))).toEqual(nothing);
 });
 
 test('skips under-replicated segments', () => {

@@ -1,15 +1,13 @@
 import { expect, test } from 'vitest';
 import { parseCopyKey } from '../../../src/control-plane/copy-key.js';
-import type { MeasuredCopy, NodeCopies } from '../../../src/control-plane/inventory.js';
 import { InvalidInputError } from '../../../src/errors.js';
-import { planOverrun, type OverrunPlanOptions } from '../../../src/policy/seal/overrun-plan.js';
 import {
-  activeJson,
-  NODES,
-  sealedJson,
-  snapshotOf,
-  topicJson,
-} from '../../helpers/clusters/snapshots.js';
+  planOverrun,
+  unknownNodeText,
+  type OverrunPlanOptions,
+} from '../../../src/policy/seal/overrun-plan.js';
+import { nodeWith as node } from '../../helpers/clusters/seal-inputs.js';
+import { NODES, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
 
 const [n1 = '', n2 = '', n3 = ''] = NODES;
 const options: OverrunPlanOptions = {
@@ -20,14 +18,6 @@ const options: OverrunPlanOptions = {
   after: null,
 };
 
-function node(name: string, copies: Record<string, bigint>, fenced = false): NodeCopies {
-  const measured = Object.entries(copies).map(([segment, storedBytes]): [string, MeasuredCopy] => [
-    segment,
-    { storedBytes, fenced, settled: null },
-  ]);
-  return { node: name, copies: new Map(measured), complete: true };
-}
-
 const snapshot = snapshotOf(
   topicJson('events', [sealedJson(10), sealedJson(2, { start_offset: 3 })]),
   topicJson('büro', [sealedJson(0)]),
@@ -35,9 +25,9 @@ const snapshot = snapshotOf(
 
 test('returns a batch with sizes, the next cursor and the remaining count', () => {
   const nodes = [
-    node(n1, { 'events-r0-s2': 200n, 'events-r0-s10': 201n }),
-    node(n2, { 'events-r0-s2': 123n, 'events-r0-s10': 123n }),
-    node(n3, { 'events-r0-s2': 123n, 'events-r0-s10': 300n }),
+    node(n1, { s2: 200, s10: 201 }),
+    node(n2, { s2: 123, s10: 123 }),
+    node(n3, { s2: 123, s10: 300 }),
   ];
   const after = parseCopyKey('events-r0-s2/malachi@n1', '--after');
   expect(planOverrun(snapshot, nodes, { ...options, batchSize: 2, after })).toEqual({
@@ -81,42 +71,30 @@ test('returns no cursor for an empty plan', () => {
   expect({ nextAfter, actions }).toEqual({ nextAfter: null, actions: [] });
 });
 
-test('lists unassigned copies as skipped, in key order', () => {
-  const known = snapshotOf(
-    topicJson('events', [
-      sealedJson(2, { replica_set: [n1], byte_size: 1 }),
-      sealedJson(10, { replica_set: [n2], primary: n2, start_offset: 3 }),
-    ]),
-  );
-  const nodes = [
-    node(n2, { g2gCaAJtAAAA: 1n, 'events-r0-s10': 123n, 'events-r0-s2': 1n }),
-    node(n1, { g2gCaAJtAAAA: 1n, 'events-r0-s3': 1n, 'events-r0-s2': 1n }),
-  ];
-  expect(planOverrun(known, nodes, options).skipped).toEqual([
-    { segment: 'events-r0-s2', replica: n2, reason: 'not_a_replica' },
-    { segment: 'events-r0-s3', replica: n1, reason: 'not_in_metadata' },
-    { segment: 'g2gCaAJtAAAA', replica: n1, reason: 'foreign_id' },
-    { segment: 'g2gCaAJtAAAA', replica: n2, reason: 'foreign_id' },
-  ]);
+test.each<[string | null, number, string[], true | undefined]>([
+  [null, 2, ['n1', 'n2'], undefined],
+  [n1, 1, ['n2'], undefined],
+  [n1, 2, ['n2', 'n3'], true],
+  [n2, 2, ['n3', 'n1'], true],
+  [n2, 3, ['n3', 'n1', 'n2'], undefined],
+])('after %s, a batch of %i has %j, and isLast is %s', (replica, batchSize, replicas, isLast) => {
+  const nodes = NODES.map((name) => node(name, { s2: 200, s10: 123 }));
+  const after = replica === null ? null : parseCopyKey(`events-r0-s2/${replica}`, '--after');
+  const batch = planOverrun(snapshot, nodes, { ...options, batchSize, after });
+  expect(batch.actions.map((action) => action.replica.slice(-2))).toEqual(replicas);
+  expect(batch.nextAfter).toBe(`events-r0-s2/malachi@${replicas.at(-1)}`);
+  expect(batch.isLast).toBe(isLast);
 });
 
-test('reports an orphaned fence only on the primary of an active segment', () => {
-  const known = snapshotOf(
-    topicJson('events', [sealedJson(10), activeJson(2, { start_offset: 3 })]),
-    topicJson('audit', [activeJson(0)]),
-  );
-  const every = { 'events-r0-s10': 123n, 'events-r0-s2': 1n, 'audit-r0-s0': 1n };
-  const fencedOn = (fenced: string) =>
-    planOverrun(
-      known,
-      NODES.map((name) => node(name, every, name === fenced)),
-      options,
-    ).orphanedFences;
-  expect(fencedOn(n1)).toEqual([
-    { replica: n1, segment: 'audit-r0-s0' },
-    { replica: n1, segment: 'events-r0-s2' },
-  ]);
-  expect(fencedOn(n2)).toEqual([]);
+test('lists short and confirmed copies without planning an action', () => {
+  const confirmed = { storedBytes: 200n, fenced: true, settled: null, settledByNode: true };
+  const nodes = [node(n1, { s2: 100, s10: confirmed })];
+  expect(planOverrun(snapshot, nodes, { ...options, partial: true })).toMatchObject({
+    actions: [],
+    short: [{ replica: n1, segment: 'events-r0-s2', recordedBytes: 123n, storedBytes: 100n }],
+    confirmed: [{ replica: n1, segment: 'events-r0-s10' }],
+    unreached: [{ segment: 'events-r0-s2' }],
+  });
 });
 
 test('rejects unknown and duplicate nodes', () => {
@@ -129,4 +107,10 @@ test('rejects unknown and duplicate nodes', () => {
   expect(() => planOverrun(snapshot, nodes(n1, n1), options)).toThrow(
     new InvalidInputError('node "malachi@n1": expected each node once, found it again'),
   );
+});
+
+test('lists the valid node names in order, or says that there are none', () => {
+  const unsorted = snapshotOf(topicJson('events', [sealedJson(0, { replica_set: [n1, n3, n2] })]));
+  expect(unknownNodeText(unsorted, 'x')).toContain(`(${n1}, ${n2}, ${n3})`);
+  expect(unknownNodeText({ ...unsorted, nodes: new Set() }, 'x')).toContain('(none)');
 });

@@ -1,40 +1,16 @@
 import { describe, expect, test } from 'vitest';
+import { decideSeal, type ScannedLogFile } from '../../../src/policy/seal/seal-decision.js';
 import {
-  decideSeal,
-  type ScannedLogFile,
-  type Seal,
-} from '../../../src/policy/seal/seal-decision.js';
+  RECORD_BYTES,
+  SEAL as seal,
+  scannedFile as file,
+} from '../../helpers/clusters/seal-inputs.js';
 
-const RECORD_BYTES = 41;
-
-/** A file of 41-byte records, scanned with a sealed end offset of 10. */
-function file(base: number, records: number, more: Partial<ScannedLogFile> = {}): ScannedLogFile {
-  const recordsBelowEnd = Math.max(0, Math.min(records, 10 - base));
-  const validBytes = records * RECORD_BYTES;
-  const isClean = (more.classification ?? 'clean') === 'clean';
-  return {
-    name: `${String(base).padStart(20, '0')}.log`,
-    baseOffset: BigInt(base),
-    records,
-    validBytes,
-    sizeBytes: validBytes + (isClean ? 0 : 7),
-    recordsBelowEnd,
-    bytesBelowEnd: recordsBelowEnd * RECORD_BYTES,
-    classification: 'clean',
-    framesBeyond: 0,
-    format: 'record',
-    logicalBytes: more.validBytes ?? validBytes,
-    logicalBytesBelowEnd: more.bytesBelowEnd ?? recordsBelowEnd * RECORD_BYTES,
-    ...more,
-  };
-}
-
-/** Sealed from 0 to 10. */
-const seal: Seal = { startOffset: 0n, endOffset: 10n, byteSize: 410n };
 const blank = { classification: 'blank' } as const;
 const torn = { classification: 'torn' } as const;
 const tornBeforeFrames = { classification: 'torn', framesBeyond: 2 } as const;
 const rot = { classification: 'rot' } as const;
+const undecodable = (record: number) => ({ firstUnreadablePosition: record * RECORD_BYTES });
 
 describe('decideSeal', () => {
   test.each<[string, ScannedLogFile[], string, number, number]>([
@@ -53,6 +29,10 @@ describe('decideSeal', () => {
     ['an empty file at the end', [file(0, 10), file(10, 0)], 'fenced', 10, 0],
     ['rot after the records', [file(0, 10, rot)], 'confirmed', 10, 0],
     ['rot in a file past the records', [file(0, 10), file(10, 0, rot)], 'confirmed', 10, 0],
+    ['rot before the file with the end', [file(0, 4, rot), file(4, 6)], 'damaged', 4, 0],
+    ['an undecodable last record', [file(0, 12, undecodable(9))], 'damaged', 12, 0],
+    ['an undecodable record past the end', [file(0, 12, undecodable(10))], 'trimmed', 12, 2],
+    ['an undecodable frame after fewer records', [file(0, 4, undecodable(4))], 'damaged', 4, 0],
     ['fewer records', [file(0, 9)], 'short', 9, 0],
     ['fewer records, blank', [file(0, 9, blank)], 'short', 9, 0],
     ['fewer records, torn', [file(0, 9, torn)], 'short', 9, 0],
@@ -69,6 +49,38 @@ describe('decideSeal', () => {
     ['a start past the segment', [file(1, 9)], 'damaged', 0, 0],
   ])('decides the outcome for: %s', (_, files, outcome, heldRecords, droppedRecords) => {
     expect(decideSeal(files, seal, false)).toMatchObject({ outcome, heldRecords, droppedRecords });
+  });
+
+  test.each<[string, ScannedLogFile[], number[], number]>([
+    // description, files, sizes of the retained files, removed files
+    ['an overrun', [file(0, 4, blank), file(4, 7), file(11, 1)], [164, 246], 1],
+    ['a short copy', [file(0, 4, blank), file(4, 1, torn)], [164, 41], 0],
+    ['rot after the records', [file(0, 10, rot), file(10, 0)], [417, 0], 0],
+    ['rot below the end', [file(0, 4, rot), file(5, 7)], [171, 287], 0],
+  ])('fences %s, and retains every sealed record', (_, files, sizes, removed) => {
+    expect(decideSeal(files, seal, false)).toMatchObject({
+      fence: true,
+      keep: sizes.map((sizeBytes, at) => ({ file: files[at], sizeBytes })),
+      remove: files.slice(files.length - removed),
+    });
+  });
+
+  test('fences a copy with a gap, but not one that starts at the wrong offset', () => {
+    expect(decideSeal([file(0, 4), file(5, 5)], seal, false).fence).toBe(true);
+    expect(decideSeal([file(1, 9)], seal, false).fence).toBe(false);
+  });
+
+  test.each<[string, ScannedLogFile[]]>([
+    ['no longer has a log file', []],
+    ['03.log does not start at the expected offset 2', [file(3, 7)]],
+    ['out-of-sequence records from byte 41', [file(2, 8, { firstOutOfSequencePosition: 41 })]],
+    ['undecodable records from byte 82', [file(2, 8, undecodable(2))]],
+    ['02.log is corrupt (rot) at byte 164', [file(2, 4, rot)]],
+    ['has 7 of 8 records: repair it', [file(2, 7)]],
+    ['7 records in 328 bytes, but the seal has 8', [file(2, 7, { logicalBytes: 328 })]],
+  ])('gives the reason "%s"', (reason, files) => {
+    const later = { startOffset: 2n, endOffset: 10n, byteSize: 328n };
+    expect(decideSeal(files, later, false).reason).toContain(reason);
   });
 
   test('discards corruption after the sealed records on request', () => {
@@ -115,7 +127,10 @@ describe('decideSeal', () => {
   });
 
   test('refuses an end before the start, and reports a copy without files as stale', () => {
-    expect(decideSeal([file(0, 1)], { ...seal, startOffset: 11n }, false).outcome).toBe('refused');
+    expect(decideSeal([file(0, 1)], { ...seal, startOffset: 11n }, false)).toMatchObject({
+      outcome: 'refused',
+      reason: 'the end offset 10 is below the start offset 11',
+    });
     expect(decideSeal([], seal, false)).toMatchObject({ outcome: 'stale', fence: false });
   });
 });

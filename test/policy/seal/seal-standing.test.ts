@@ -1,14 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { needAtSeal } from '../../../src/policy/model/need.js';
-import type { ScannedLogFile, Seal } from '../../../src/policy/seal/seal-decision.js';
+import type { ScannedLogFile, Seal, SealOutcome } from '../../../src/policy/seal/seal-decision.js';
 import {
   standingOfScannedCopy,
   standingOfSegment,
   standingOfSize,
+  standingOnceSettled,
   UNKNOWN_COPY,
   unreachedSegment,
   type CopyAtSeal,
   type SegmentStanding,
+  type Standing,
 } from '../../../src/policy/seal/seal-standing.js';
 
 /** Eight records of 10 bytes, from offset 100 on. */
@@ -71,7 +73,50 @@ describe('standingOfScannedCopy', () => {
       bySize: false,
     });
   });
+
+  const batch = { format: 'batch', sizeBytes: 30 } as const;
+  const past = { baseOffset: 108n };
+
+  test.each<[string, ScannedLogFile[], Standing, boolean]>([
+    ['an empty file past the end', [file(8), file(0, past)], 'good', false],
+    ['rot past the end', [file(8, rot)], 'good_after_settle', true],
+    ['compressed batches', [file(8, batch)], 'good', false],
+    ['an overrun in batches', [file(9, batch)], 'good_after_settle', false],
+    ['a torn batch', [file(8, { ...batch, classification: 'torn' })], 'damaged', false],
+    [
+      'a corrupt batch file past the end',
+      [file(8), file(0, { ...past, ...rot, ...batch })],
+      'damaged',
+      true,
+    ],
+  ])('classifies a copy with every record and %s', (_, files, standing, keepsRot) => {
+    expect(standingOfScannedCopy(files, seal, null)).toMatchObject({ standing, keepsRot });
+  });
+
+  test('reports that an overrun stays if a marker confirms it', () => {
+    const copy = standingOfScannedCopy([file(9)], seal, { settled });
+    expect(copy).toMatchObject({ standing: 'good', keepsRot: true });
+  });
 });
+
+test.each<[SealOutcome, number, number, Standing, bigint | null]>([
+  ['trimmed', 9, 80, 'good', 8n],
+  ['damaged', 7, 79, 'damaged', 7n],
+  ['damaged', 8, 79, 'damaged', null],
+  ['damaged', 7, 80, 'damaged', null],
+  ['failed', 8, 80, 'unknown', null],
+  ['refused', 8, 80, 'unknown', null],
+])(
+  'after the outcome %s, %i records in %i bytes are %s',
+  (outcome, heldRecords, keptBytes, standing, records) => {
+    expect(standingOnceSettled({ outcome, heldRecords, keptBytes }, seal)).toMatchObject({
+      standing,
+      records,
+      bySize: false,
+      keepsRot: false,
+    });
+  },
+);
 
 test("trusts a node's SETTLED marker only if the sealed records are intact", () => {
   const byNode = { settled: null, settledByNode: true };
@@ -88,6 +133,7 @@ test('assumes the best case when only the size is known', () => {
     ...['good', 'good_after_settle', 'short', 'missing', 'unknown'],
   ]);
   expect(standingOfSize(95n, seal, { settled }).standing).toBe('good');
+  expect(standingOfSize(79n, seal, null)).toMatchObject({ bySize: true, keepsRot: false });
   expect(standingOfSize(0n, { ...seal, endOffset: 100n, byteSize: 0n }, null).standing).toBe(
     'good',
   );
@@ -96,10 +142,42 @@ test('assumes the best case when only the size is known', () => {
 describe('standingOfSegment', () => {
   const segment = (...copies: CopyAtSeal[]) =>
     standingOfSegment(new Map(copies.map((copy, at) => [`n${at + 1}`, copy])));
-  const short = standingOfScannedCopy([file(7)], seal, null);
-  const past = standingOfScannedCopy([file(8, rot)], seal, null);
-  const broken = standingOfScannedCopy([file(5, rot)], seal, null);
-  const missing = standingOfSize(0n, seal, null);
+  const copy = (standing: Standing, records: bigint | null, bytes: bigint): CopyAtSeal => ({
+    standing,
+    records,
+    bytes,
+    bySize: false,
+    keepsRot: false,
+  });
+  const good = copy('good', 8n, 80n);
+  const short = copy('short', 7n, 70n);
+  const past = copy('good_after_settle', 8n, 95n);
+  const broken = copy('damaged', 5n, 50n);
+  const missing = copy('missing', 0n, 0n);
+
+  test.each<[string, CopyAtSeal, CopyAtSeal]>([
+    ['a settled copy to a larger overrun', good, past],
+    ['an overrun to a larger damaged copy', past, copy('damaged', 7n, 99n)],
+    ['more intact bytes', short, broken],
+    ['more intact bytes before corruption', broken, copy('short', 1n, 10n)],
+    [
+      'a short copy of unknown length to other records',
+      copy('short', null, 10n),
+      copy('damaged', null, 99n),
+    ],
+    ['any records to an unknown copy', broken, UNKNOWN_COPY],
+  ])('prefers %s', (_, better, worse) => {
+    expect(segment(better, worse).best?.replica).toBe('n1');
+    expect(segment(worse, better).best?.replica).toBe('n2');
+  });
+
+  test('prefers the first of equal copies', () => {
+    expect(segment(good, good)).toMatchObject({ good: ['n1', 'n2'], best: { replica: 'n1' } });
+  });
+
+  test('does not report a segment whose only corruption follows the last record', () => {
+    expect(unreachedSegment('s', seal, segment(short, copy('damaged', 8n, 80n)))).toBeNull();
+  });
 
   test('selects the only complete copy despite its trailing garbage', () => {
     const found = segment(past, short, broken, missing);

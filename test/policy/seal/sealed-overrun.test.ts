@@ -96,6 +96,7 @@ describe('a plan', () => {
 
   test.each([0, -1, 1.5, NaN, Infinity])('rejects a batch size of %s', (batchSize) => {
     expect(() => plan(snapshot, everything, batchSize)).toThrow(InvalidInputError);
+    expect(() => plan(snapshot, everything, batchSize)).toThrow(`1 or more, found ${batchSize}`);
   });
 });
 
