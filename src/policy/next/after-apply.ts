@@ -87,6 +87,7 @@ export function choicesOfPlan({ options, raftGroups, renamedNodes }: ClusterPlan
 }
 
 function hasLossyChoices(choices: PlanChoices): boolean {
-  const { prefer, fillLost, discardUnproven = [], salvageRaft } = choices;
-  return prefer.length + fillLost.length + discardUnproven.length > 0 || salvageRaft === true;
+  const { prefer, fillLost, discardUnproven = [], trustMetadata, salvageRaft } = choices;
+  const lists = [prefer, fillLost, discardUnproven, trustMetadata];
+  return lists.some(({ length }) => length > 0) || salvageRaft === true;
 }

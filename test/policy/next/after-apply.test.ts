@@ -88,6 +88,7 @@ test.each<[string, ClusterPlan, boolean]>([
   ['inserts placeholders', LOSSY, true],
   ['prefers a node', planOf({ prefer: [{ segment: 's', node: 'n1' }] }), true],
   ['discards unproven records', planOf({ discardUnproven: ['s'] }), true],
+  ['trusts doubtful metadata', planOf({ trustMetadata: ['s'] }), true],
   ['salvages a group', planOf({}, { raftGroups: [REBUILT, SALVAGED] }), true],
   ['rebuilds a group', planOf({}, { raftGroups: [REBUILT] }), false],
 ])('says whether data is lost by replacing a stale plan that %s', (_, plan, dataLoss) => {
