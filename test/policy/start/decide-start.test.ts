@@ -1,74 +1,31 @@
 import { describe, expect, test } from 'vitest';
-import type { MemberState, RaftNode } from '../../../src/control-plane/raft/node-state.js';
-import { METADATA_MACHINE } from '../../../src/format/raft/config.js';
 import { RING_GROUP, USERS_GROUP } from '../../../src/format/raft/groups.js';
 import {
+  NOT_EXAMINED,
   decideStart,
+  forbidStart,
   isRaftHealthy,
+  raftFindingsOf,
+  strandedNodes,
+  type RaftCondition,
   type StartFacts,
 } from '../../../src/policy/start/decide-start.js';
+import {
+  nodeNames as names,
+  raftNodes,
+  startFacts,
+  type ClusterSpec,
+  type MemberSpec as Group,
+} from '../../helpers/raft/node-states.js';
 
 const NEW_GROUP = 'Elixir.Malachi.LogNew';
-const names = (count: number): string[] => Array.from({ length: count }, (_, n) => `n${n + 1}`);
-
-interface Group {
-  readonly group: string;
-  readonly hasCommands?: boolean;
-  readonly voters?: readonly string[];
-  readonly isRegistered?: boolean;
-}
-
 const [METADATA, USERS]: [Group, Group] = [{ group: 'log' }, { group: USERS_GROUP }];
-const RING: Group = { group: RING_GROUP, hasCommands: false };
+const RING: Group = { group: RING_GROUP, log: 'A' };
 const SHARDED_RING: Group = { group: RING_GROUP };
 const VNODE: Group = { group: 'log_vn_0' };
 
-function directory(node: string, all: readonly string[], groups: readonly Group[]): RaftNode {
-  const members = groups.map(
-    ({ group, hasCommands = true, voters = all, isRegistered = true }): MemberState => ({
-      group,
-      node,
-      voters,
-      machine: group.startsWith('Elixir.') ? group : METADATA_MACHINE,
-      directory: `ra/${node}/${group}`,
-      isRegistered,
-      hasChangedVoters: false,
-      applied: 1,
-      readUntil: 'end',
-      hasTerm: true,
-      unusedSegments: null,
-      log: {
-        lastIndex: 2,
-        terms: [0, 1].map((n) => ({ index: n, term: n })),
-        electedAt: [[1, 1000n]],
-        hasCommands,
-      },
-    }),
-  );
-  const none = { faults: [], absentMembers: [], strayFiles: [], copies: [], otherNames: [] };
-  return { node, directory: `ra/${node}`, isReadable: true, members, ...none };
-}
-
-/** @param groups by node; `null` for a replaced disk. */
-function decide(groups: readonly (readonly Group[] | null)[], facts: Partial<StartFacts> = {}) {
-  const nodes = names(groups.length);
-  return decideStart({
-    nodes,
-    absent: [],
-    without: [],
-    running: [],
-    seenRunning: new Set(),
-    directories: nodes.flatMap((node, at) =>
-      groups[at] ? directory(node, nodes, groups[at]) : [],
-    ),
-    replacedDisks: nodes.filter((_, at) => !groups[at]),
-    emptyLogs: [],
-    outdatedGroups: [],
-    clusterName: null,
-    hasSegments: true,
-    ...facts,
-  });
-}
+const decide = (specs: ClusterSpec, facts?: Partial<StartFacts>) =>
+  decideStart(startFacts(specs, facts));
 
 test.each([
   [1, 1, 'together'],
@@ -135,7 +92,9 @@ test.each<[string, Group, string[]]>([
   ['a vnode from a reshard', { group: 'vn_2147483648' }, ['n3']],
   ['a vnode on the other nodes', { ...VNODE, voters: ['n1', 'n2'] }, []],
 ])('a replaced disk is stranded only if its node is in a vnode: %s', (_, group, stranded) => {
-  expect(decide([[group], [group], null]).order).toEqual({
+  const decision = decide([[group], [group], null]);
+  expect(strandedNodes(decision)).toEqual(stranded);
+  expect(decision.order).toEqual({
     kind: 'staged',
     first: ['n1', 'n2'],
     later: ['n3'],
@@ -144,7 +103,7 @@ test.each<[string, Group, string[]]>([
 });
 
 describe('a group that only some nodes have', () => {
-  const empty = { group: NEW_GROUP, hasCommands: false };
+  const empty = { group: NEW_GROUP, log: 'A' };
   const withGroup = (...extras: Group[][]) => decide(extras.map((extra) => [METADATA, ...extra]));
 
   test.each([[[[empty], [], []]], [[[empty], [empty], []]]])(
@@ -157,9 +116,167 @@ describe('a group that only some nodes have', () => {
 
   test.each<[string, Group[][], string]>([
     ['has commands', [[{ group: NEW_GROUP }], [], []], 'forbidden'],
-    ['stores topics', [[{ ...VNODE, hasCommands: false }], [], []], 'forbidden'],
+    ['stores topics', [[{ ...VNODE, log: 'A' }], [], []], 'forbidden'],
+    ['has commands on one node', [[empty], [{ group: NEW_GROUP }], []], 'staged'],
     ['was unregistered', [[empty], [empty], [{ ...empty, isRegistered: false }]], 'staged'],
   ])('is a fault if it %s', (_, extras, kind) => {
     expect(withGroup(...extras)).toMatchObject({ order: { kind }, newGroups: [] });
   });
+});
+
+const NO_CAUSE = { unreadable: [], withoutMajority: [], conflicts: [], refusing: [] };
+const UNREADABLE = { isReadable: false, damaged: ['names.dets'] };
+const RUNS = { running: ['n3'], seenRunning: new Set(['n3']) };
+
+test.each<[string, ClusterSpec[number], Partial<StartFacts>, RaftCondition, string[]]>([
+  ['undamaged files', {}, {}, 'intact', []],
+  ['a damaged file', { damaged: ['1.wal'] }, {}, 'damaged', ['ra/n3/1.wal']],
+  ['a fault that only its peers reveal', [{ machine: 'x' }], {}, 'damaged', ['ra/n3/log/config']],
+  ['an empty directory', [], {}, 'missing', []],
+  ['a replaced disk', null, {}, 'missing', []],
+  ['an empty log directory', null, { replacedDisks: [], emptyLogs: ['n3'] }, 'missing', []],
+  ['a directory that was not supplied', null, { replacedDisks: [] }, 'unchecked', []],
+  ['state that is not on its volume', {}, { replacedDisks: ['n3'] }, 'unchecked', []],
+  ['no directory, although it runs', null, RUNS, 'unchecked', []],
+  ['an empty directory, although it runs', [], RUNS, 'unchecked', []],
+  ['no directory, if it is only assumed to run', null, { running: ['n3'] }, 'missing', []],
+  ['an unreadable directory', UNREADABLE, {}, 'unchecked', ['ra/n3/names.dets']],
+  ['an unreadable directory, while it runs', UNREADABLE, RUNS, 'unchecked', []],
+])('classifies a node with %s', (_, spec, facts, state, paths) => {
+  const { nodes, order, findings } = decide([{}, {}, spec], facts);
+  const faults = paths.map((path) => ({ path, message: expect.any(String) as string }));
+  expect(nodes.map((node) => node.state)).toEqual(['intact', 'intact', state]);
+  expect(nodes[2]).toEqual({ node: 'n3', state, directory: spec && 'ra/n3', faults });
+  expect(findings).toEqual(faults);
+  expect(order.kind === 'staged').toBe(state === 'damaged' || state === 'missing');
+});
+
+test('a partial copy is intact, and lists the groups that were not checked', () => {
+  expect(decide([{ absent: [USERS_GROUP] }])).toMatchObject({
+    nodes: [{ state: 'intact' }],
+    omittedGroups: [USERS_GROUP],
+  });
+});
+
+test('an unreadable directory of a stopped node forbids a start, and is not compared', () => {
+  const { order } = decide([{}, {}, { ...UNREADABLE, members: [{ origin: 1 }] }]);
+  expect(order).toEqual({ kind: 'forbidden', ...NO_CAUSE, unreadable: ['n3'] });
+});
+
+test('unrelated logs forbid a start', () => {
+  const { order, findings } = decide([{}, [{ origin: 1 }]]);
+  expect(order).toMatchObject({ kind: 'forbidden', conflicts: [{ node: 'n1' }, { node: 'n2' }] });
+  expect(findings.map(({ path }) => path)).toEqual(['ra/n1/log', 'ra/n2/log']);
+});
+
+test('lists each group without a majority once, sorted', () => {
+  const { order } = decide([[METADATA, USERS], null, null], { outdatedGroups: ['log', 'a'] });
+  expect(order).toEqual({
+    kind: 'forbidden',
+    ...NO_CAUSE,
+    withoutMajority: [USERS_GROUP, 'a', 'log'],
+  });
+});
+
+test('only the voters of a group count towards its majority', () => {
+  const pair = [{ voters: ['n1', 'n2'] }];
+  expect(decide([pair, pair, null, null]).order.kind).toBe('staged');
+});
+
+test('only a node that starts last in a staged start is stranded', () => {
+  expect(strandedNodes(decide([[USERS, VNODE], [USERS, VNODE], null]))).toEqual(['n3']);
+  expect(strandedNodes(decide([[VNODE], null, null]))).toEqual([]);
+  expect(
+    strandedNodes({ ...NOT_EXAMINED, order: { kind: 'staged', first: [], later: ['n1'] } }),
+  ).toEqual([]);
+});
+
+describe('an applied entry', () => {
+  const AHEAD = [{ log: 'Aaa', applied: 3 }];
+
+  test('that a majority lacks forbids a start', () => {
+    const { order, findings } = decide([AHEAD, {}, {}]);
+    expect(order).toEqual({ kind: 'forbidden', ...NO_CAUSE, withoutMajority: ['log'] });
+    expect(findings.map(({ path }) => path)).toEqual(['ra/n1/log']);
+  });
+
+  test.each<[string, ClusterSpec, Partial<StartFacts>, string]>([
+    ['only a minority lacks it', [AHEAD, AHEAD, {}], {}, 'together'],
+    ['a node that lacks it starts last', [AHEAD, {}, { damaged: ['1.wal'] }], {}, 'staged'],
+    ['a node is running', [AHEAD, {}, {}], RUNS, 'together'],
+  ])('is safe if %s', (_, specs, facts, kind) => {
+    expect(decide(specs, facts)).toMatchObject({ order: { kind } });
+  });
+});
+
+describe('without any Raft directory', () => {
+  test.each<[number, Partial<StartFacts>, string, string[]]>([
+    [3, {}, 'together', []],
+    [1, { without: ['n2', 'n3'] }, 'together', []],
+    [3, { replacedDisks: ['n3'] }, 'staged', []],
+    [3, { replacedDisks: ['n2', 'n3'] }, 'forbidden', []],
+    [2, { replacedDisks: ['n2'], absent: ['n3'] }, 'staged', []],
+    [3, { replacedDisks: ['n3'], without: ['n4'] }, 'forbidden', []],
+    [3, { emptyLogs: ['n3'] }, 'staged', []],
+    [3, { emptyLogs: ['n2', 'n3'] }, 'together', ['n2', 'n3']],
+    [3, { emptyLogs: ['n2', 'n3'], replacedDisks: ['n3'] }, 'staged', ['n2']],
+  ])('%i nodes with %j start %s', (count, facts, kind, suspects) => {
+    const decision = decide(Array<null>(count).fill(null), { replacedDisks: [], ...facts });
+    expect(decision).toMatchObject({ order: { kind }, suspects });
+  });
+});
+
+test('empty log directories can forbid a start if a Raft directory was read', () => {
+  const decision = decide([{}, null, null], { replacedDisks: [], emptyLogs: ['n2', 'n3'] });
+  expect(decision).toMatchObject({ order: { kind: 'forbidden' }, suspects: [] });
+});
+
+test('the boot checks skip a node that starts without its state', () => {
+  const groups = [RING, METADATA];
+  const { order } = decide([groups, groups, { damaged: ['1.wal'] }], { clusterName: 'log' });
+  expect(order.kind).toBe('staged');
+});
+
+describe('leftovers in ra/', () => {
+  const LEFTOVERS = {
+    strayFiles: ['ra/n1/._1.wal'],
+    otherNames: ['ra/old'],
+    copies: ['ra/n1.bak'],
+  };
+
+  test('are findings that do not change the order, except for copies', () => {
+    const decision = decide([LEFTOVERS]);
+    expect([decision.order.kind, isRaftHealthy(decision)]).toEqual(['together', false]);
+    expect(decision.leftovers).toEqual([{ node: 'n1', directory: 'ra/n1', ...LEFTOVERS }]);
+    expect(decision.findings.map(({ message }) => message)).toEqual([
+      expect.stringMatching(/^ra\/n1\/._1.wal: .*macOS/),
+      expect.stringMatching(/^ra\/old: .*only n1 has the metadata/),
+    ]);
+  });
+
+  test('are reported with the faults of directories that no node boots from', () => {
+    const findings = raftFindingsOf(
+      raftNodes([{ ...LEFTOVERS, damaged: ['1.wal'] }, {}, [{ machine: 'x' }]]),
+    );
+    expect(findings.map(({ path }) => path)).toEqual([
+      'ra/n1/1.wal',
+      'ra/n3/log/config',
+      'ra/n1/._1.wal',
+      'ra/old',
+    ]);
+  });
+});
+
+test('a staged start is not healthy, even without findings', () => {
+  expect(isRaftHealthy(decide([{}, {}, null]))).toBe(false);
+});
+
+test('a diagnosis that skips the Raft state equals one of no nodes', () => {
+  expect(NOT_EXAMINED).toEqual(decide([]));
+});
+
+test('forbidding a start keeps the findings and any earlier causes', () => {
+  const [staged, forbidden] = [decide([{}, {}, { damaged: ['1.wal'] }]), decide([{}, null])];
+  expect(forbidStart(staged)).toEqual({ ...staged, order: { kind: 'forbidden', ...NO_CAUSE } });
+  expect(forbidStart(forbidden)).toEqual(forbidden);
 });

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
-import type { MemberState, RaftNode } from '../../../src/control-plane/raft/node-state.js';
-import { METADATA_MACHINE, RING_GROUP, USERS_GROUP } from '../../../src/format/raft/groups.js';
-import { decideStart } from '../../../src/policy/start/decide-start.js';
+import { RING_GROUP, USERS_GROUP } from '../../../src/format/raft/groups.js';
+import { decideStart, type StartFacts } from '../../../src/policy/start/decide-start.js';
 import {
   decideRebuild,
   renamesOf,
@@ -9,68 +8,42 @@ import {
   type RebuildOffer,
   type SalvageReason,
 } from '../../../src/policy/start/offer-rebuild.js';
+import { startFacts, type MemberSpec, type NodeSpec } from '../../helpers/raft/node-states.js';
 
 /** A node's member of the metadata group has 10 entries, all applied, unless this says otherwise. */
-interface Node extends Partial<Pick<MemberState, 'readUntil' | 'hasTerm' | 'hasChangedVoters'>> {
+interface Node extends MemberSpec, Pick<NodeSpec, 'absent' | 'otherNames'> {
   readonly lastIndex?: number;
-  readonly applied?: number;
   readonly snapshot?: number;
   readonly groups?: readonly string[];
   /** The name of a damaged file. */
   readonly fault?: string;
-  readonly otherNames?: readonly string[];
 }
 
-type Extras = Partial<OfferFacts & OfferFacts['volumes'][number]>;
+type Extras = Partial<
+  OfferFacts & OfferFacts['volumes'][number] & Pick<StartFacts, 'replacedDisks'>
+>;
 
-function directory(node: string, voters: readonly string[], spec: Node): RaftNode {
-  const { groups = ['log', USERS_GROUP], fault, otherNames = [] } = spec;
-  const members = groups.map((group, at): MemberState => {
-    const own = at === 0 ? spec : {};
-    const { lastIndex = 10, applied = 10, snapshot = 0 } = own;
-    const { readUntil = 'end', hasTerm = true, hasChangedVoters = false } = own;
-    const terms = [
-      { index: snapshot, term: 0 },
-      { index: snapshot + 1, term: 1 },
-    ];
-    return {
-      group,
-      node,
-      voters,
-      applied,
-      readUntil,
-      hasTerm,
-      hasChangedVoters,
-      machine: group.startsWith('Elixir.') ? group : METADATA_MACHINE,
-      directory: `ra/${node}/${group}`,
-      isRegistered: true,
-      unusedSegments: null,
-      log: { lastIndex, terms, electedAt: [[1, 1000n]], hasCommands: group !== RING_GROUP },
-    };
+function nodeSpec(spec: Node): NodeSpec {
+  const { groups = ['log', USERS_GROUP], fault, otherNames = [], absent = [], ...first } = spec;
+  const members = groups.map((group, at): MemberSpec => {
+    const { lastIndex = 10, snapshot = 0, ...own } = at === 0 ? first : {};
+    const log = group === RING_GROUP ? 'A' : ('_'.repeat(snapshot) || 'A').padEnd(lastIndex, 'a');
+    return { group, log, applied: group === RING_GROUP ? 1 : 10, ...own };
   });
-  const faults = fault ? [{ path: `ra/${node}/${fault}`, message: 'corrupt' }] : [];
-  const none = { absentMembers: [], strayFiles: [], copies: [] };
-  return { node, directory: `ra/${node}`, isReadable: true, members, faults, otherNames, ...none };
+  return { members, absent, otherNames, damaged: fault ? [fault] : [] };
 }
 
 /** @param specs by node; `null` for a volume without `ra/`. */
 function factsOf(specs: readonly (Node | null)[], extras: Extras = {}): OfferFacts {
-  const nodes = specs.map((_, at) => `n${at + 1}`);
-  const directories = nodes.flatMap((node, at) =>
-    specs[at] ? directory(node, nodes, specs[at]) : [],
-  );
   const log = { clusterName: null, hasSegments: true, ...extras };
+  const facts = startFacts(
+    specs.map((spec) => spec && nodeSpec(spec)),
+    log,
+  );
+  const { nodes, directories, replacedDisks } = facts;
   const start = decideStart({
-    nodes,
-    directories,
-    absent: [],
-    without: [],
-    running: [],
-    seenRunning: new Set(),
-    ...log,
-    emptyLogs: [],
-    outdatedGroups: [],
-    replacedDisks: directories.length > 0 ? nodes.filter((_, at) => !specs[at]) : [],
+    ...facts,
+    replacedDisks: extras.replacedDisks ?? (directories.length > 0 ? replacedDisks : []),
   });
   const volumes = nodes.map((node, at) => ({
     ...({ node, rootName: 'log', log: 'used', hasShards: false } as const),
@@ -92,6 +65,9 @@ const NO_WAL: Node = { readUntil: 'lost_wal', fault: '1.wal' };
 const NO_TERM: Node = { hasTerm: false, fault: 'meta.dets' };
 const SHARDED: Node = { groups: ['log_vn_0', RING_GROUP] };
 const WITH_RING: Node = { groups: ['log', RING_GROUP] };
+const UNLISTED = { hasUnlisted: true };
+const SNAPSHOT: Node = { snapshot: 2 };
+const HIDDEN: Node = { groups: [], fault: 'config' };
 const MARKER = { clusterName: 'log' };
 
 test.each<[string, (Node | null)[], Extras, RebuildOffer]>([
@@ -132,8 +108,91 @@ test.each<[string, (Node | null)[], Extras, RebuildOffer]>([
   ['a lagging survivor', [{}, null, null], { hasUnlisted: true }, salvage('unlisted')],
   ['a lagging, sharded survivor', [SHARDED, null, null], { hasUnlisted: true }, NONE],
   ['uncertain seals', [{}, {}, {}], { hasUncertainSeals: true }, REBUILD],
+  ['a partial copy', [{ groups: ['log'], absent: [USERS_GROUP] }], { isRequested: true }, NONE],
+  ['an unchecked node', [{}, gap(4), null], { replacedDisks: [] }, NONE],
+  ['a volume without a log directory', [{}, {}, {}], { log: 'absent' }, REBUILD],
+  ['an empty directory beside intact ones', [{}, {}, { groups: [] }], {}, REBUILD],
+  ['empty directories, even with metadata', [{ groups: [] }], {}, salvage('no_state')],
+  [
+    'only a damaged names.dets',
+    [{ groups: [], fault: 'names.dets' }],
+    {},
+    salvage('no_metadata_group'),
+  ],
+  ['only a registration', [{ groups: [], absent: ['log'] }], {}, LOST],
+  ['a registration and a fault', [{ groups: [], absent: ['log'], fault: '1.wal' }], {}, LOST],
+  ['a member and a fault', [{ groups: ['log'], fault: 'names.dets' }], {}, REBUILD],
+  ['a group without any member directory', [{ groups: [USERS_GROUP], absent: ['log'] }], {}, LOST],
+  ['a metadata group that may be hidden', [{ groups: [USERS_GROUP] }, HIDDEN], {}, REBUILD],
+  ['a gap beside a hidden member of another group', [{ ...gap(4), fault: 'config' }], {}, LOST],
+  ['an open end beside a hidden member', [NO_TERM, HIDDEN], {}, REBUILD],
+  ['a gap after the applied entries', [{ ...gap(4), applied: 4 }], {}, LOST],
+  ['a corrupt WAL after the applied entries', [{ ...BAD_WAL, applied: 5 }], {}, LOST],
+  [
+    'a gap after a lagging member ends',
+    [
+      { ...gap(4), applied: 4 },
+      { lastIndex: 3, applied: 3 },
+    ],
+    {},
+    LOST,
+  ],
+  ['an applied entry that only one member knows', [{ ...NO_WAL, applied: 11 }, {}], {}, LOST],
+  ['a gap, and a snapshot on another member', [gap(4), { ...gap(4), ...SNAPSHOT }], {}, NONE],
+  [
+    'two lost groups, one with a snapshot',
+    [{ ...gap(4), ...SNAPSHOT, absent: [RING_GROUP] }],
+    {},
+    NONE,
+  ],
+  [
+    'a complete log beside a gap, without terms',
+    [{ ...NO_TERM, applied: 0 }, { ...gap(4), hasTerm: false }, null],
+    {},
+    salvage('unknown_end'),
+  ],
+  [
+    'an open end in a sharded cluster',
+    [{ ...NO_TERM, ...SHARDED }, null],
+    {},
+    salvage('unknown_end'),
+  ],
+  ['a sharded ring without any vnode', [{ groups: [RING_GROUP], log: 'Aa' }], {}, NONE],
+  [
+    'an unregistered ring',
+    [{ groups: [RING_GROUP, 'log'], isRegistered: false, fault: 'names.dets' }],
+    MARKER,
+    REBUILD,
+  ],
+  ['unlisted segments and unrelated logs', [{}, { origin: 1 }], UNLISTED, REBUILD],
+  ['unlisted segments and a snapshot', [SNAPSHOT], UNLISTED, NONE],
+  [
+    'unlisted segments and a snapshot of the users',
+    [{ ...SNAPSHOT, groups: [USERS_GROUP, 'log'] }],
+    UNLISTED,
+    salvage('unlisted'),
+  ],
+  ['unlisted segments and a sharded majority', [SHARDED, SHARDED, null], UNLISTED, REBUILD],
+  ['unlisted segments and a sharded half', [SHARDED, null], UNLISTED, REBUILD],
+  [
+    'unlisted segments and one group in a minority',
+    [SHARDED, { groups: [RING_GROUP] }, null],
+    UNLISTED,
+    NONE,
+  ],
 ])('chooses the way on for %s', (_, nodes, extras, offer) => {
   expect(decideRebuild(factsOf(nodes, extras))).toEqual(offer);
+});
+
+test.each<[string, (Node | null)[], Partial<OfferFacts['volumes'][number]>, RebuildOffer]>([
+  ['is a copy of a log directory', [null, null], { rootName: 'copy' }, NONE],
+  ['has data shards', [null, null], { hasShards: true }, NONE],
+  ['lacks the state that was given for it', [{}, gap(4)], { raft: 'absent' }, NONE],
+  ['has no log directory', [{}, {}], { log: 'absent' }, REBUILD],
+])('one volume decides if it %s', (_, nodes, first, offer) => {
+  const facts = factsOf(nodes);
+  const volumes = facts.volumes.map((volume, at) => (at === 0 ? { ...volume, ...first } : volume));
+  expect(decideRebuild({ ...facts, volumes })).toEqual(offer);
 });
 
 test.each<[string[][], string[]]>([
@@ -144,6 +203,8 @@ test.each<[string[][], string[]]>([
   ],
   [[['a', 'c'], ['b']], []],
   [[['a'], ['a']], []],
+  [[['n2'], []], []],
+  [[['a'], [], []], ['n1=a']],
 ])('offers only unambiguous names after starts as %j', (names, pairs) => {
   const { start } = factsOf(names.map((own) => ({ otherNames: own.map((one) => `ra/${one}`) })));
   expect(renamesOf(start).map(({ from, to }) => `${from}=${to}`)).toEqual(pairs);

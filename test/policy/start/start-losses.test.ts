@@ -1,0 +1,88 @@
+import { expect, test } from 'vitest';
+import type {
+  CopyDiagnosis,
+  SegmentDiagnosis,
+} from '../../../src/policy/assess/diagnose-segment.js';
+import { startLosses } from '../../../src/policy/start/start-losses.js';
+
+/**
+ * `records` has one letter for each offset: `r` is readable and `.` is lost. `u` follows corruption,
+ * `d` follows a torn tail that a start discards, and `?` may be embedded in a corrupt value.
+ */
+type Copy =
+  string | (Partial<Pick<CopyDiagnosis, 'need' | 'state' | 'swept'>> & { records: string });
+
+function copyOf(given: Copy, at: number): CopyDiagnosis {
+  const { records, ...rest } = typeof given === 'string' ? { records: given } : given;
+  const ranges = (pattern: RegExp) =>
+    [...records.matchAll(pattern)].map(({ 0: run, index }) => ({
+      range: { first: BigInt(index), last: BigInt(index + run.length - 1) },
+      kind: { discarded: run.startsWith('d'), doubtful: run.startsWith('?') },
+    }));
+  return {
+    ...{ node: `n${at + 1}`, status: null, need: 'keep', state: 'damaged', swept: false },
+    ...{ reason: null, records: null, unfinished: null, directory: null, from: [] },
+    ...{ orphanedFence: false, keepsRot: false },
+    readable: ranges(/r+/g).map(({ range }) => range),
+    behindDamage: ranges(/u+|d+|\?+/g).map(({ range, kind }) => ({ ...range, ...kind })),
+    ...rest,
+  };
+}
+
+interface Segment extends Partial<Pick<SegmentDiagnosis, 'primary' | 'control' | 'unsure'>> {
+  readonly converges?: boolean;
+}
+
+const UNSEALED: Omit<SegmentDiagnosis, 'copies'> = {
+  ...{ segment: 's', primary: 'n1', control: null, verdict: 'damaged', conflictRecords: 0n },
+  ...{ lost: [], unsure: [], differing: [], notKnown: [], atRisk: [], unowned: [] },
+};
+const sealedAt = (length: bigint): Segment => ({
+  primary: null,
+  control: { state: 'sealed', startOffset: 0n, length, byteSize: 0n },
+});
+const NO_PRIMARY: Segment = { primary: null };
+const CONVERGES: Segment = { converges: true };
+const UNSURE: Segment = { unsure: [{ first: 1n, last: 1n }] };
+const stray = (records: string): Copy => ({ records, swept: true });
+
+test.each<[string, Copy[], Segment, string[]]>([
+  ['nothing of equal copies', ['rrr', 'rrr'], {}, []],
+  ['nothing of a shorter follower', ['rrr', 'r'], {}, []],
+  ['the records that only followers have', ['r', 'rrr', 'rr'], {}, ['n2 1-2', 'n3 1-1']],
+  ['the same, whichever node is the primary', ['rrr', 'r'], { primary: 'n2' }, ['n1 1-2']],
+  ["a follower's records after corruption", ['r', 'r.uu'], {}, ['n2 2-3']],
+  ['the records after a torn tail', ['r.dd'], {}, ['n1 2-3']],
+  ['nothing that the primary keeps after corruption', ['r.uu', 'r.uu'], {}, []],
+  ['records that the primary may only have embedded', ['r.??', 'r.uu'], {}, ['n2 2-3']],
+  [
+    'nothing of the followers of an unknown primary',
+    [{ records: '', state: 'unknown' }, 'rr'],
+    {},
+    [],
+  ],
+  ['only what no replica keeps, without a primary', ['r.dd', 'rrr'], NO_PRIMARY, ['n1 3-3']],
+  ['the records that only a stray copy has', ['r', stray('rrr')], NO_PRIMARY, ['n2 1-2']],
+  ['nothing that a repair makes readable', [{ records: 'r.dd', need: 'repair' }], {}, []],
+  ['what an uncertain repair may leave', [{ records: 'r.dd', need: 'repair' }], UNSURE, ['n1 2-3']],
+  ['nothing that settling removes', [{ records: 'r.dd', need: 'settle' }], UNSURE, []],
+  ['only records within the seal', ['r.ddd'], sealedAt(4n), ['n1 2-3']],
+  [
+    'nothing of a converging sealed segment',
+    ['r', stray('rr')],
+    { ...sealedAt(2n), ...CONVERGES },
+    [],
+  ],
+  [
+    'only what follows the end of converging replicas',
+    ['r', 'r.dd', stray('rrrrr')],
+    CONVERGES,
+    ['n3 4-4'],
+  ],
+])('a start loses %s', (_, copies, { converges, ...facts }, expected) => {
+  const segment: SegmentDiagnosis = { ...UNSEALED, ...facts, copies: copies.map(copyOf) };
+  const losses = startLosses([segment], new Set(converges ? [segment] : []));
+  expect(
+    losses.map(({ segment, node, first, last }) => `${segment} ${node} ${first}-${last}`),
+  ).toEqual(expected.map((loss) => `s ${loss}`));
+});
