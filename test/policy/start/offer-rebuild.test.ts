@@ -8,7 +8,12 @@ import {
   type RebuildOffer,
   type SalvageReason,
 } from '../../../src/policy/start/offer-rebuild.js';
-import { startFacts, type MemberSpec, type NodeSpec } from '../../helpers/raft/node-states.js';
+import {
+  nodeNames,
+  startFacts,
+  type MemberSpec,
+  type NodeSpec,
+} from '../../helpers/raft/node-states.js';
 
 /** A node's member of the metadata group has 10 entries, all applied, unless this says otherwise. */
 interface Node extends MemberSpec, Pick<NodeSpec, 'absent' | 'otherNames'> {
@@ -178,6 +183,30 @@ test.each<[string, (Node | null)[], Extras, RebuildOffer]>([
     'unlisted segments and one group in a minority',
     [SHARDED, { groups: [RING_GROUP] }, null],
     UNLISTED,
+    NONE,
+  ],
+  [
+    'unlisted segments and a minority by one list of voters',
+    [{ ...SHARDED, voters: nodeNames(5) }, SHARDED, null],
+    UNLISTED,
+    NONE,
+  ],
+  [
+    'unlisted segments and one of two logs with a snapshot',
+    [{ ...SNAPSHOT, groups: ['log', 'x'] }],
+    UNLISTED,
+    NONE,
+  ],
+  [
+    'a gap that a hidden member may fill',
+    [gap(4), { ...HIDDEN, groups: [USERS_GROUP] }],
+    {},
+    REBUILD,
+  ],
+  [
+    'a marker of another cluster, and a damaged node',
+    [WITH_RING, WITH_RING, { ...WITH_RING, ...NO_TERM }],
+    { clusterName: 'other' },
     NONE,
   ],
 ])('chooses the way on for %s', (_, nodes, extras, offer) => {

@@ -165,11 +165,12 @@ describe('an unused member', () => {
     );
   });
 
-  test.each([
-    [2, 'lists 2 segments, but was replaced by log', 2],
-    [null, 'has 4 entries', 0],
-  ])('with %s segments is reported with its contents', (unusedSegments, words, segments) => {
-    expect(compare([[{ ...OLD, unusedSegments }, NEW]]).conflicts).toEqual([
+  test.each<[string, MemberSpec, number]>([
+    ['lists 2 segments, but was replaced by log', { unusedSegments: 2 }, 2],
+    ['has 4 entries', {}, 0],
+    ['has 1 entry', { log: '_', applied: 1 }, 0],
+  ])('is reported with its contents: %s', (words, old, segments) => {
+    expect(compare([[{ ...OLD, ...old }, NEW]]).conflicts).toEqual([
       { ...fault('n1/old', words), kind: 'replaced', group: 'log', segments },
     ]);
   });
@@ -198,5 +199,10 @@ describe('the last applied entry', () => {
     expect(compareMembers(members).groups[0]?.lacking).toEqual(
       nodes.length > 0 ? [{ member, nodes }] : [],
     );
+  });
+
+  test('is missing on the log, not the snapshot, if their terms contradict', () => {
+    const { groups } = compareMembers([{ ...AHEAD, log: 'AaB' }, { log: '___' }]);
+    expect(groups[0]?.lacking).toMatchObject([{ member: { node: 'n2' }, nodes: ['n1'] }]);
   });
 });

@@ -20,9 +20,18 @@ function copyOf(given: Copy, at: number): CopyDiagnosis {
       kind: { discarded: run.startsWith('d'), doubtful: run.startsWith('?') },
     }));
   return {
-    ...{ node: `n${at + 1}`, status: null, need: 'keep', state: 'damaged', swept: false },
-    ...{ reason: null, records: null, unfinished: null, directory: null, from: [] },
-    ...{ orphanedFence: false, keepsRot: false },
+    node: `n${at + 1}`,
+    status: null,
+    need: 'keep',
+    state: 'damaged',
+    swept: false,
+    reason: null,
+    records: null,
+    unfinished: null,
+    directory: null,
+    from: [],
+    orphanedFence: false,
+    keepsRot: false,
     readable: ranges(/r+/g).map(({ range }) => range),
     behindDamage: ranges(/u+|d+|\?+/g).map(({ range, kind }) => ({ ...range, ...kind })),
     ...rest,
@@ -34,8 +43,17 @@ interface Segment extends Partial<Pick<SegmentDiagnosis, 'primary' | 'control' |
 }
 
 const UNSEALED: Omit<SegmentDiagnosis, 'copies'> = {
-  ...{ segment: 's', primary: 'n1', control: null, verdict: 'damaged', conflictRecords: 0n },
-  ...{ lost: [], unsure: [], differing: [], notKnown: [], atRisk: [], unowned: [] },
+  segment: 's',
+  primary: 'n1',
+  control: null,
+  verdict: 'damaged',
+  conflictRecords: 0n,
+  lost: [],
+  unsure: [],
+  differing: [],
+  notKnown: [],
+  atRisk: [],
+  unowned: [],
 };
 const sealedAt = (length: bigint): Segment => ({
   primary: null,
