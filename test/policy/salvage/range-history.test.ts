@@ -88,3 +88,80 @@ test('a search that is cut short trusts no position', () => {
   expect(findRangeHistory(facts)?.isUnambiguous(1, 0)).toBe(true);
   expect(findRangeHistory(facts, 3)?.isUnambiguous(1, 0)).toBe(false);
 });
+
+const doubtful = (index: number, ...parents: number[]) => ({ index, parents, isDoubtful: true });
+
+test.each<[string, TopicFacts['changes'], string[]]>([
+  ['a split of a retired range', [surviving(1, 0), surviving(2, 0), surviving(3, 1)], ['0', '1']],
+  ['a change without parents', [surviving(1)], []],
+  [
+    'a merge with a retired range',
+    [surviving(1, 0), surviving(2, 1, 2), surviving(3, 3), surviving(4, 4, 2)],
+    ['0', '1&2', '3'],
+  ],
+  [
+    'a merge of different sizes',
+    [surviving(1, 0), surviving(2, 2), surviving(3, 1, 3)],
+    ['0', '2'],
+  ],
+  [
+    'a merge of neighbors that are not buddies',
+    [surviving(1, 0), surviving(2, 1), surviving(3, 2), surviving(4, 4, 5), surviving(5, 6, 5)],
+    ['0', '1', '2', '6&5'],
+  ],
+  ['a doubtful change that nothing needs', [doubtful(1, 0)], []],
+])('leaves out %s', (_, changes, expected) => {
+  expect(parentsOf(factsOf({}, { gaps: [9], changes }))).toEqual(expected);
+});
+
+test('a range of two keys can be split', () => {
+  expect(parentsOf(factsOf({ 1: [0, 0], 2: [1, 1] }, { keyBits: 1 }))).toEqual(['+0']);
+});
+
+test.each<[string, Partial<TopicFacts>, string[] | undefined]>([
+  ['not before the first gap', { gaps: [9], changes: [surviving(3, 0)] }, ['0']],
+  ['after the first gap', { gaps: [2, 9], changes: [surviving(3, 0)] }, undefined],
+  ['from a doubtful change on', { gaps: [9], changes: [doubtful(3, 0)] }, undefined],
+])('the keys must fit %s', (_, more, expected) => {
+  expect(parentsOf(factsOf({ 1: [0, 255] }, more))).toEqual(expected);
+});
+
+test('keeps a doubtful change rather than insert the same one', () => {
+  expect(parentsOf(factsOf({ 1: null }, { gaps: [2, 9], changes: [doubtful(3, 0)] }))).toEqual([
+    '0',
+  ]);
+});
+
+test('prefers the fewest insertions to the first history that fits', () => {
+  expect(parentsOf(factsOf({ 4: null }, { gaps: [2, 9], changes: [surviving(3, 0)] }))).toEqual([
+    '0',
+    '+1',
+  ]);
+  expect(parentsOf(factsOf({ 5: [128, 191] }))).toEqual(['+0', '+1', '+2']);
+});
+
+test('a lost change is in the earliest gap after the previous change', () => {
+  const indexesOf = (facts: TopicFacts) =>
+    findRangeHistory(facts)?.changes.map(({ index }) => index);
+  expect(indexesOf(factsOf({ 3: null }, { gaps: [2, 5, 9], changes: [surviving(3, 0)] }))).toEqual([
+    3, 5,
+  ]);
+  expect(indexesOf(factsOf({ 3: null }, { gaps: [2, 9], changes: [surviving(3, 7)] }))).toEqual([
+    2, 2,
+  ]);
+});
+
+test('a surviving merge was refused if either parent is written afterwards', () => {
+  const ranges = new Map([[2, { firstUse: 5, lastWrite: 5, keys: null }]]);
+  const changes = [surviving(1, 0), surviving(2, 1, 2)];
+  expect(parentsOf(factsOf({}, { gaps: [9], changes, ranges }))).toEqual(['0']);
+});
+
+test('a position is ambiguous if the keys do not show which range was split', () => {
+  expect(findRangeHistory(factsOf({ 3: null }))?.isUnambiguous(3, 0)).toBe(false);
+});
+
+test('a search that needs exactly its steps is complete', () => {
+  expect(findRangeHistory(factsOf({ 1: null }), 2)?.isUnambiguous(1, 0)).toBe(true);
+  expect(findRangeHistory(factsOf({ 1: null }), 1)).toBeNull();
+});

@@ -1,251 +1,225 @@
-import { expect, test } from 'vitest';
-import type { CopyEvidence } from '../../../src/policy/salvage/evidence.js';
+import { describe, expect, test } from 'vitest';
 import { salvageMetadata } from '../../../src/policy/salvage/salvage-metadata.js';
-import { Survivors } from '../../../src/policy/salvage/survivors.js';
-import { Traces, copyQueries } from '../../../src/policy/salvage/traces.js';
-import { TIME, atom, command, map, term, tuple } from '../../helpers/raft/encoder.js';
-import {
-  CREATE,
-  HOLD,
-  VOLUMES,
-  nodeName,
-  range,
-  register,
-  seal,
-  segment,
-} from '../../helpers/raft/volumes.js';
+import { NOW, inputsOf, salvaged, type SalvageCase } from '../../helpers/raft/salvage-notation.js';
 
-/** A lost entry. */
-const GAP = null;
-type Log = readonly (Buffer | null)[];
-const RECORD_BYTES = 10;
-const sealed = (seq: number, length: number): Buffer => seal(seq, length, length * RECORD_BYTES);
-const deletion = (seq: number): Buffer => command('delete_segment', segment(seq));
+const ONE = 's0 0-5';
+const OPEN = 'create, register s0 0';
+const SEALED = `${OPEN}, seal s0 5`;
+/** Range 3 has keys of both halves, so ranges 1 and 2 were merged. */
+const MERGED = 'r3s0 0-5 keys=0-255';
+const EARLY_RELEASE = { versions: [] };
 
-function copy(
-  seq: number,
-  start: number,
-  end: number,
-  more: Partial<CopyEvidence> = {},
-): CopyEvidence {
-  return {
-    segment: `orders-r0-s${seq}`,
-    start: BigInt(start),
-    end: BigInt(end),
-    isBatch: false,
-    offsets: [{ first: BigInt(start), last: BigInt(end - 1) }],
-    extents: Array.from({ length: end - start }, (_, n) => ({
-      end: BigInt(start + n + 1),
-      bytes: BigInt((n + 1) * RECORD_BYTES),
-    })),
-    earliest: BigInt(TIME),
-    keys: null,
-    ...more,
-  };
-}
-
-function inputsOf(
-  log: Log,
-  copies: readonly CopyEvidence[],
-  others: Record<string, CopyEvidence[]> = {},
-) {
-  const survivors = new Survivors();
-  for (const [at, entry] of log.entries()) if (entry) survivors.add(at + 1, term(entry));
-  const evidence = new Map([
-    ...VOLUMES.map((volume) => [nodeName(volume), copies] as const),
-    ...Object.entries(others),
-  ]);
-  const { commands } = survivors;
-  const gaps = [...log.flatMap((entry, at) => (entry ? [] : at + 1)), log.length + 1];
-  const versions = [{ index: 0, version: 12 }];
-  const losses = { gaps, lastSure: Infinity, isTailLost: false };
-  return {
-    ...losses,
-    commands,
-    traces: new Traces(commands, evidence),
-    evidence,
-    versions,
-    now: BigInt(TIME),
-  };
-}
-
-/** Insertions as `+name subject numbers`, and omissions as `-name index`. */
-function editsOf(inputs: Parameters<typeof salvageMetadata>[0]): string[] {
-  const { insertions, omitted } = salvageMetadata(inputs);
-  return [
-    ...insertions.map(({ name, subject, args }) => {
-      const numbers = args.filter((arg) => typeof arg === 'bigint' && arg < TIME).map(Number);
-      return [`+${name}`, subject.replace('orders-r0-', ''), ...numbers].join(' ');
-    }),
-    ...omitted.map(({ name, index }) => `-${name} ${index}`),
-  ];
-}
-
-const TWO = [copy(0, 0, 5), copy(1, 5, 8)];
-
-test.each<[string, Log, CopyEvidence[], string[]]>([
-  ['nothing', [CREATE, register(0, 0), GAP, sealed(0, 5), register(1, 5)], TWO, []],
-  ['a creation', [GAP, register(0, 0)], [copy(0, 0, 5)], ['+create_topic orders 8']],
-  ['a registration', [CREATE, GAP, sealed(0, 5), register(1, 5)], TWO, ['+register_segment s0 0']],
-  ['a seal', [CREATE, register(0, 0), GAP, register(1, 5)], TWO, ['+seal_segment s0 5 50']],
-  [
-    'a seal below an overrun',
-    [CREATE, register(0, 0), GAP, register(1, 5)],
-    [copy(0, 0, 7)].concat(TWO.slice(1)),
-    ['+seal_segment s0 5 50'],
-  ],
-  [
-    'a seal beyond short copies',
-    [CREATE, register(0, 0), GAP, register(1, 5)],
-    [copy(0, 0, 3)].concat(TWO.slice(1)),
-    ['+seal_segment s0 5 108'],
-  ],
-  [
-    'everything',
-    [],
-    TWO,
-    [
-      '+create_topic orders 8',
-      '+register_segment s0 0',
-      '+seal_segment s0 5 50',
-      '+register_segment s1 5',
-    ],
-  ],
-  [
-    'whole segments',
-    [CREATE, register(0, 0), sealed(0, 5)],
-    [copy(0, 0, 5), copy(3, 9, 12)],
-    ['+register_segment s1 5', '+seal_segment s1 4 156', '+register_segment s3 9'],
-  ],
-  [
-    'a deletion',
-    [CREATE, register(0, 0), sealed(0, 5), GAP, register(1, 5)],
-    TWO.slice(1),
-    ['+delete_segment s0'],
-  ],
-  [
-    'no deletion under a hold',
-    [CREATE, HOLD, register(0, 0), sealed(0, 5), GAP, register(1, 5)],
-    TWO.slice(1),
-    [],
-  ],
-  [
-    'no deletion without a loss after the seal',
-    [CREATE, GAP, register(0, 0), sealed(0, 5), register(1, 5)],
-    TWO.slice(1),
-    [],
-  ],
-  [
-    'the seal that won',
-    [CREATE, register(0, 0), GAP, sealed(0, 4), register(1, 5)],
-    TWO,
-    ['+seal_segment s0 5 50', '-seal_segment 4'],
-  ],
-  [
-    'nothing for a registration that lost a race',
-    [CREATE, register(0, 0), GAP, register(7, 5)],
-    [copy(0, 0, 5)],
-    [],
-  ],
-  [
-    'nothing for the orphan of a deletion',
-    [CREATE, register(0, 0), sealed(0, 5), deletion(0), GAP],
-    [copy(0, 0, 5)],
-    [],
-  ],
-])('infers %s', (_, log, copies, expected) => {
-  expect(editsOf(inputsOf(log, copies))).toEqual(expected);
-});
-
-test('presumes no expiry if a replica has lost its volume', () => {
-  const log = [CREATE, register(0, 0), sealed(0, 5), GAP, register(1, 5)];
-  expect(editsOf(inputsOf(log, TWO.slice(1), { [nodeName('n3')]: [] }))).toEqual([]);
-});
-
-test('adds the node that alone has some records to the replicas', () => {
-  const inputs = inputsOf([CREATE, register(0, 0), GAP], [copy(0, 0, 3)], {
-    'n4@h': [copy(0, 0, 5)],
+function testCases(cases: SalvageCase[]): void {
+  test.each(cases)('%s', (...[, log, copies, more]) => {
+    expect(salvaged(log, copies, more)).toBe(log);
   });
-  expect(editsOf(inputs)).toEqual(['+set_segment_replicas s0']);
+}
+
+describe('a lost creation', () => {
+  testCases([
+    ['gets 8 key bits', 'gap, +create 8, register s0 0', ONE],
+    ['is not proven by a registration alone', 'gap, !register s0 0'],
+    ['is not proven by a hold', 'gap, hold'],
+    ['is not presumed before a surviving one', 'gap, create 4, register s0 0', ONE],
+    ['precedes a commit', 'gap, +create 8, commit r0 0 1, +register s0 0', ONE],
+    ['precedes any other command', 'gap, +create 8, purge, +register s0 0', ONE],
+    ['does not precede an invalid creation', 'gap, create 99, +create 8, +register s0 0', ONE],
+    ['takes the key bits of a repeated one', 'gap, +create 4, register s0 0, create 4', ONE],
+    ['precedes a hold, although it is repeated', 'gap, +create 4, hold, create 4'],
+    ['precedes a split, although it is repeated', 'gap, +create 4, split r0, create 4'],
+    ['need not precede a commit or a purge', 'gap, commit r0 0 0, purge r0 0, create 4'],
+    [
+      'precedes a purge that reaches a segment',
+      'gap, +create 4, +register s0 0, purge r0 1, create 4',
+      ONE,
+    ],
+    ['cannot precede the first gap', 'hold, purge r0 1, create 4, gap, register s0 0', ONE],
+    ['is not inferred for a topic that was deleted', 'gap, register s0 0, seal s0 5, drop'],
+    [
+      'follows the deletion of an earlier topic',
+      `${SEALED}, drop, gap, +create 8, register s0 0`,
+      ONE,
+    ],
+  ]);
+});
+
+describe('a lost split or merge', () => {
+  testCases([
+    ['is proven by a directory', 'create, +split r0, +register r2s0 0', 'r2s0 0-5'],
+    ['follows a lost creation', '+create 8, +split r0, +register r2s0 0', 'r2s0 0-5'],
+    ['is not proven by a registration alone', 'create, gap, !register r1s0 0'],
+    ['is chosen by the keys', 'create, gap, +split r0, +merge r1 r2, register r3s0 0', MERGED],
+    [
+      'precedes a surviving one, which keeps its numbers',
+      'create, gap, +split r0, +split r1, split r2, +register r3s0 0, +register r5s0 0',
+      'r3s0 0-5 keys=0-63, r5s0 0-5 keys=128-191',
+    ],
+    [
+      'is inserted only when a survivor needs it',
+      'create, gap, +split r0, register r1s0 0, +split r2, register r3s0 0',
+      'r1s0 0-5, r3s0 0-5 keys=128-191',
+    ],
+    [
+      'follows the segments of its parent',
+      'create, gap, +register s0 0, +seal s0 5, +split r0, register r1s0 0',
+      's0 0-5, r1s0 0-5',
+    ],
+    [
+      'follows the last registration in its parent',
+      'create, gap, register s0 0, seal s0 5, commit r1 1 0, register s1 5, gap, +seal s1 3, +split r0, register r1s0 0',
+      's0 0-5, s1 5-8, r1s0 0-5',
+    ],
+    [
+      'may precede a repeated registration in its parent',
+      `${SEALED}, gap, +split r0, register r1s0 0, !register s0 0`,
+      's0 0-5, r1s0 0-5',
+    ],
+    ['precedes a commit', 'create, gap, +split r0, commit r1 1 2, register r1s0 0', 'r1s0 0-5'],
+    ['precedes a purge', 'create, gap, +split r0, +register r1s0 0, purge r1 2', 'r1s0 0-5'],
+    [
+      'waits for a creation that may be the first',
+      'gap, commit r1 1 0, create, +split r0, register r1s0 0',
+      'r1s0 0-5',
+    ],
+    [
+      'is not moved up for a registration that lost a race',
+      'create, gap, !register r2s0 0, +split r0, register r1s0 0',
+      'r1s0 0-5',
+    ],
+  ]);
+});
+
+describe('a surviving split', () => {
+  const CHILD = 'r1s0 0-2';
+  testCases([
+    ['is kept without any segment', 'create, split r0, merge r1 r2'],
+    ['is kept after a seal', `${SEALED}, split r0`, ONE],
+    ['was refused if its range is retired', 'create, split r0, !split r0, split r1'],
+    ['was refused if it names no range', 'create, split r0, !merge r1 nil'],
+    [
+      'was refused if a lost one retired its range',
+      'create, gap, +split r0, register r1s0 0, !split r0',
+      CHILD,
+    ],
+    [
+      'was refused if a segment was certainly active',
+      `${OPEN}, !split r0, gap, +seal s0 5, +split r0, register r1s0 0`,
+      `${ONE}, ${CHILD}`,
+    ],
+    [
+      'was refused if the only gap precedes that segment',
+      'create, gap, register s0 0, !split r0, +seal s0 5, +split r0, +register r1s0 0',
+      `${ONE} time=3, ${CHILD}`,
+    ],
+    [
+      'was refused if the first record of a segment is newer',
+      'create, gap, !split r0, +register s0 0, +seal s0 5, +split r0, +register r1s0 0',
+      `${ONE} time=4, ${CHILD}`,
+    ],
+    [
+      'proves a seal if the first record is not newer',
+      'create, gap, +register s0 0, +seal s0 5, split r0, +register r1s0 0',
+      `${ONE} time=3, ${CHILD}`,
+    ],
+    [
+      'proves a seal if the registration may repeat a lost one',
+      'create, gap, register s0 0, +seal s0 5, split r0, +register r1s0 0',
+      `${ONE} time=2, ${CHILD}`,
+    ],
+    [
+      'retires an active segment on release 0.7.8',
+      `${OPEN}, +seal s0 5, split r0, register r1s0 0`,
+      `${ONE}, ${CHILD}`,
+      EARLY_RELEASE,
+    ],
+    ['counts as refused if nothing needs the seal', `${OPEN}, gap, !split r0`, ONE],
+    [
+      'counts as refused if the last of several segments may be active',
+      `${SEALED}, register s1 5, seal s1 3, register s2 8, gap, !split r0`,
+      's0 0-5, s1 5-8, s2 8-9',
+    ],
+    ['counts as refused if an unproven segment may be active', `${OPEN}, !split r0`],
+    [
+      'of two ranges counts as refused if either may have an active segment',
+      'create, split r0, register r2s0 0, !merge r1 r2',
+    ],
+    [
+      'of two ranges was refused if either had an active segment',
+      'create, split r0, register r1s0 0, gap, register r2s0 0, !merge r1 r2, +seal r1s0 2, +seal r2s0 2, +merge r1 r2, +register r3s0 0',
+      `${CHILD}, r2s0 0-2, ${MERGED}`,
+    ],
+  ]);
+});
+
+describe('a commit after a gap', () => {
+  testCases([
+    [
+      'is omitted only if it depends on the order of a lost merge',
+      'create, gap, +split r0, +merge r1 r2, -commit r3 1 1, commit r3 3 1, commit r3 nil 0, +register r3s0 0',
+      MERGED,
+    ],
+    [
+      'is omitted if any of its positions does',
+      'create, gap, +split r0, +merge r1 r2, -commit r0 0 0 r3 1 0, +register r3s0 0',
+      MERGED,
+    ],
+    [
+      'is kept in a range from before the gap',
+      'create, split r0, gap, commit r1 0 1, commit r1 1 0',
+    ],
+    ['is omitted in a later range without a segment', 'create, gap, split r0, -commit r1 0 1'],
+    ['is omitted if it has read from a lost topic', 'gap, -commit r0 0 5'],
+    ['is omitted if it has read from a lost segment', 'create, gap, -commit r0 0 5'],
+    ['is omitted likewise in a child range', 'create, split r0, gap, -commit r1 1 5'],
+    ['is kept if it has read nothing', 'gap, commit r0 0 0'],
+    ['is kept if the segment is listed', 'create, gap, register s0 0, commit r0 0 5'],
+    ['is kept if the segment is on disk', 'create, gap, commit r0 0 5, +register s0 0', ONE],
+  ]);
+});
+
+describe('a purge after a gap', () => {
+  testCases([
+    ['is omitted if any range forbids it', `${OPEN}, gap, -purge r7 1 r0 6`, ONE],
+    ['is left to the state machine if it is malformed', `${OPEN}, gap, purge nil 6 r0 nil`, ONE],
+    [
+      'is left to the state machine if its range does not exist yet',
+      'create, gap, purge r1 9, register s0 0, seal s0 5, +split r0, +register r1s0 0',
+      's0 0-5, r1s0 0-2',
+    ],
+  ]);
+});
+
+test('a hold counts only from the machine version that introduces it', () => {
+  const log = `${SEALED}, hold, gap, register s1 5`;
+  const from = (index: number) => ({
+    versions: [
+      { index: 1, version: 1 },
+      { index, version: 11 },
+    ],
+  });
+  expect(salvaged(log, 's1 5-8', from(4))).toBe(log);
+  expect(salvaged(log, 's1 5-8', from(5))).toBe(`${log}, +delete s0`);
+});
+
+test('an insertion has the time of the next survivor, or the current time at the end', () => {
+  const inputs = inputsOf('gap, register s0 0', 's0 0-5, s1 5-8');
+  expect(salvageMetadata(inputs).insertions).toMatchObject([
+    { topic: 'orders', subject: 'orders', time: 2n, args: [{ text: 'orders' }, 8n] },
+    { topic: 'orders', subject: 'orders-r0-s0', time: NOW, args: [{}, 5n, 50n, NOW] },
+    { topic: 'orders', subject: 'orders-r0-s1', time: NOW },
+  ]);
 });
 
 test.each([
-  [3, []],
-  [2, ['-seal_segment 3']],
-])(
-  'with entries sure up to %i, a seal below the end of most copies gives %j',
-  (lastSure, expected) => {
-    const inputs = inputsOf([CREATE, register(0, 0), sealed(0, 4)], [copy(0, 0, 5)]);
-    expect(editsOf({ ...inputs, lastSure })).toEqual(expected);
-  },
-);
-
-const batches = (seq: number, start: number, end: number) =>
-  copy(seq, start, end, { isBatch: true, extents: [] });
-
-test.each<[string, Log, CopyEvidence[]]>([
-  ['the registration of orders-r0-s0 is lost', [CREATE, GAP], [batches(0, 0, 5)]],
+  ['orders-r0-s0 does not start at the offset', 'create, gap, register s0 2', ONE],
+  ['orders-r0-s0 has another size than its seal', `${OPEN}, seal s0 5 77`, ONE],
+  ['orders-r0-s1 has another size than its seal', 'create, register s1 5, seal s1 3 7', 's1 5-8'],
   [
-    'the seal of orders-r0-s0 is lost',
-    [CREATE, register(0, 0, atom('batch')), GAP],
-    [batches(0, 0, 5), copy(1, 5, 8)],
+    'orders-r0-s0 has records that are newer than its deletion',
+    `${SEALED}, delete s0`,
+    `${ONE} time=5`,
   ],
-  ['does not start at the offset', [CREATE, GAP, register(0, 2)], [copy(0, 0, 5)]],
-  [
-    'has another size than its seal',
-    [CREATE, register(0, 0), seal(0, 5, 77), GAP],
-    [copy(0, 0, 5)],
-  ],
-  [
-    'may belong to a deleted topic',
-    [CREATE, register(0, 0), command('delete_topic', 'orders'), GAP],
-    [copy(0, 0, 5)],
-  ],
-  [
-    'newer than its deletion',
-    [CREATE, register(0, 0), sealed(0, 5), deletion(0), GAP],
-    [copy(0, 0, 5, { earliest: BigInt(TIME + 1) })],
-  ],
-  [
-    'no history of splits and merges',
-    [],
-    [copy(0, 0, 5, { segment: 'orders-r1-s0', keys: { lowest: 0, highest: 200 } })],
-  ],
-  ['entry 2 is an unknown command', [CREATE, command('compact', 'orders')], []],
-  ['sharded', [command('begin_migration', 'orders')], []],
+  ['fits the keys of topic orders', '', 'r1s0 0-5 keys=0-200'],
 ])('refuses: %s', (reason, log, copies) => {
-  expect(() => salvageMetadata(inputsOf(log, copies))).toThrow(reason);
-});
-
-test('omits only the commits that depend on a lost merge', () => {
-  const commit = (group: string, source: number) =>
-    command('commit_offset', group, 'orders', map([range(3), tuple(source, 1)]));
-  const merged = copy(0, 0, 5, { segment: 'orders-r3-s0', keys: { lowest: 0, highest: 255 } });
-  const { ambiguousCommits } = salvageMetadata(
-    inputsOf([CREATE, GAP, commit('behind', 1), commit('current', 3)], [merged]),
-  );
-  expect([...ambiguousCommits].map(({ group }) => group)).toEqual(['behind']);
-});
-
-test.each<[string, Log, number, CopyEvidence[], number]>([
-  ['omits it if the topic is lost', [GAP], 5, [], 1],
-  ['omits it if the registration is lost', [CREATE, GAP], 5, [], 1],
-  ['keeps it if it has read nothing', [CREATE, GAP], 0, [], 0],
-  ['keeps it if the segment is listed', [CREATE, GAP, register(0, 0)], 5, [], 0],
-  ['keeps it if the segment is on disk', [CREATE, GAP], 5, [copy(0, 0, 5)], 0],
-])('for a commit after a gap, %s', (_, log, offset, copies, omitted) => {
-  const commit = command('commit_offset', 'billing', 'orders', map([range(), tuple(0, offset)]));
-  expect(salvageMetadata(inputsOf([...log, commit], copies)).ambiguousCommits.size).toBe(omitted);
-});
-
-test('asks for keys only in ranges that may be newer than the first gap, and spares copies with a surviving seal', () => {
-  const inRange = (seq: number) => copy(0, 0, 5, { segment: `orders-r${seq}-s0` });
-  const { traces, gaps } = inputsOf(
-    [CREATE, register(0, 0), sealed(0, 5), GAP],
-    [inRange(0), inRange(1)],
-  );
-  expect([...copyQueries(traces, Math.min(...gaps)).values()]).toEqual([
-    { segment: 'orders-r0-s0', probes: [5n], keyBits: null, seal: { end: 5n, bytes: 50n } },
-    { segment: 'orders-r1-s0', probes: [], keyBits: 8, seal: null },
-  ]);
+  expect(() => salvaged(log, copies)).toThrow(reason);
 });

@@ -1,0 +1,187 @@
+/*
+ * A short notation for the metadata log of the topic `orders`, and for its copies. Commas separate the items.
+ *
+ * A log: `create 8, register s0 0, gap, +seal s0 5, split r0`. `s1` is a segment of range 0, `r2s1` one of range 2,
+ * and `n1+n2` a replica set. A registration is on n1 to n3, a record has 10 bytes, and an entry's time is its index.
+ * Marks give the result of a salvage: `+` is inserted, `-` is omitted, and `!` is left out as refused.
+ *
+ * Copies: `s0 0-5, r1s0 0-2 n1+n4 keys=0-127 time=7 batch`. The end is exclusive, and `time` is the first record's.
+ */
+import { addTo } from '../../../src/basics/lists.js';
+import { nodeOf } from '../../../src/format/raft/term-access.js';
+import type { Insertion } from '../../../src/policy/salvage/draft.js';
+import type { CopyEvidence } from '../../../src/policy/salvage/evidence.js';
+import {
+  salvageMetadata,
+  type SalvageInputs,
+} from '../../../src/policy/salvage/salvage-metadata.js';
+import { Survivors } from '../../../src/policy/salvage/survivors.js';
+import { Traces, rangeOf, segmentOf } from '../../../src/policy/salvage/traces.js';
+import { atom, map, term, tuple, type Value } from './encoder.js';
+
+const ALL_NODES = 'n1+n2+n3';
+const RECORD_BYTES = 10;
+export const NOW = 1000n;
+
+const itemsOf = (text: string): string[] => (text === '' ? [] : text.split(', '));
+const entriesOf = (log: string): string[] =>
+  itemsOf(log).flatMap((item) => (item.startsWith('+') ? [] : item.replace(/^[-!]/, '')));
+
+function numbersOf(segment: string): [range: number, seq: number] {
+  const [range = '', seq] = segment.split('s');
+  return [Number(range.slice(1)), Number(seq)];
+}
+
+const rangeId = (seq: number): Buffer => tuple('orders', seq);
+
+function valueOf(word: string): Value {
+  if (/^\d+$/.test(word)) return Number(word);
+  if (/^r\d+$/.test(word)) return rangeId(Number(word.slice(1)));
+  if (/^(r\d+)?s\d+$/.test(word)) return tuple(rangeId(numbersOf(word)[0]), numbersOf(word)[1]);
+  if (!/^n\d/.test(word)) return atom(word);
+  return word.split('+').map((node) => tuple(atom('Elixir.Malachi.LogReplication'), atom(node)));
+}
+
+function commandOf(entry: string): [name: string, ...args: Value[]] {
+  const [verb = '', ...words] = entry.split(' ');
+  const args = words.map(valueOf);
+  const arg = (at: number, usual: Value = 0): Value => args[at] ?? usual;
+  const everyNth = (size: number) => args.flatMap((_, at) => (at % size === 0 ? at : []));
+  switch (verb) {
+    case 'create':
+      return ['create_topic', 'orders', arg(0, 8)];
+    case 'drop':
+      return ['delete_topic', 'orders'];
+    case 'hold':
+      return ['set_topic_hold', 'orders', { reason: 'audit', actor: 'legal' }];
+    case 'split':
+      return ['split_range', ...args];
+    case 'merge':
+      return ['merge_ranges', ...args];
+    case 'register': {
+      const [range] = numbersOf(String(words[0]));
+      const replicas = arg(2, valueOf(ALL_NODES));
+      return ['register_segment', rangeId(range), arg(0), replicas, arg(1), ...args.slice(3)];
+    }
+    case 'seal':
+      return ['seal_segment', arg(0), arg(1), arg(2, RECORD_BYTES * Number(words[1])), 0];
+    case 'delete':
+      return ['delete_segment', ...args];
+    case 'replicas':
+      return ['set_segment_replicas', ...args];
+    case 'purge': {
+      const starts = everyNth(2).map((at): [Value, Value] => [arg(at), arg(at + 1)]);
+      return ['set_range_starts', 'orders', map(...starts)];
+    }
+    case 'commit': {
+      const positions = everyNth(3).map((at): [Value, Value] => [
+        arg(at),
+        tuple(arg(at + 1), arg(at + 2)),
+      ]);
+      return ['commit_offset', 'billing', 'orders', map(...positions)];
+    }
+    default:
+      return [verb, ...args];
+  }
+}
+
+export function survivorsOf(log: string): Survivors {
+  const survivors = new Survivors();
+  for (const [at, entry] of entriesOf(log).entries()) {
+    if (entry === 'gap') continue;
+    const [name, ...args] = commandOf(entry);
+    const body = tuple(atom('$usr'), { ts: at + 1 }, tuple(atom(name), ...args), atom('noreply'));
+    survivors.add(at + 1, term(body));
+  }
+  return survivors;
+}
+
+/** By node. The volumes of n1 to n3 are always given. */
+export function evidenceOf(copies: string): Map<string, CopyEvidence[]> {
+  const evidence = new Map(ALL_NODES.split('+').map((node) => [node, [] as CopyEvidence[]]));
+  for (const item of itemsOf(copies)) {
+    const field = (pattern: RegExp) => pattern.exec(item)?.slice(1).map(Number) ?? [];
+    const [range, seq] = numbersOf(String(item.split(' ')[0]));
+    const [start = 0, end = 0] = field(/ (\d+)-(\d+)/);
+    const [[lowest, highest], [time]] = [field(/keys=(\d+)-(\d+)/), field(/time=(\d+)/)];
+    const isBatch = item.endsWith('batch');
+    const copy = {
+      segment: `orders-r${range}-s${seq}`,
+      start: BigInt(start),
+      end: BigInt(end),
+      isBatch,
+      offsets: end > start ? [{ first: BigInt(start), last: BigInt(end - 1) }] : [],
+      extents: Array.from({ length: isBatch ? 0 : end - start }, (_, n) => ({
+        end: BigInt(start + n + 1),
+        bytes: BigInt((n + 1) * RECORD_BYTES),
+      })),
+      earliest: time === undefined ? null : BigInt(time),
+      keys: lowest === undefined || highest === undefined ? null : { lowest, highest },
+    };
+    for (const node of item.match(/n\d/g) ?? ALL_NODES.split('+')) addTo(evidence, node, copy);
+  }
+  return evidence;
+}
+
+export function tracesOf(log: string, copies = ''): Traces {
+  return new Traces(survivorsOf(log).commands, evidenceOf(copies));
+}
+
+export function segmentIn(traces: Traces, segment: string) {
+  const [range, seq] = numbersOf(segment);
+  return segmentOf(rangeOf(traces.topic('orders'), range), seq);
+}
+
+export type Circumstances = Partial<Pick<SalvageInputs, 'lastSure' | 'isTailLost' | 'versions'>>;
+
+/** By default, every survivor was committed, and the group has machine version 12. */
+export function inputsOf(log: string, copies = '', circumstances: Circumstances = {}) {
+  const [{ commands, commits }, evidence] = [survivorsOf(log), evidenceOf(copies)];
+  return {
+    commands,
+    commits,
+    evidence,
+    traces: new Traces(commands, evidence),
+    gaps: [...entriesOf(log), 'gap'].flatMap((entry, at) => (entry === 'gap' ? at + 1 : [])),
+    lastSure: Infinity,
+    isTailLost: false,
+    versions: [{ index: 0, version: 12 }],
+    now: NOW,
+    ...circumstances,
+  };
+}
+
+function describeInsertion({ name, subject, args }: Insertion): string {
+  const numbers = args.filter((arg) => typeof arg === 'bigint').map(Number);
+  const nodes = args.flatMap((arg) => (Array.isArray(arg) ? arg.map(nodeOf).join('+') : []));
+  const [length = 0, bytes] = numbers;
+  const subjects = subject.replace(/orders-(r0-)?|and |-/g, '');
+  const words = {
+    create_topic: ['create', ...numbers],
+    register_segment: ['register', subjects, ...numbers, ...nodes.filter((n) => n !== ALL_NODES)],
+    seal_segment: ['seal', subjects, length, ...(bytes === RECORD_BYTES * length ? [] : [bytes])],
+    set_segment_replicas: ['replicas', subjects, ...nodes],
+  }[name] ?? [name.split('_')[0], subjects];
+  return `+${words.join(' ')}`;
+}
+
+/** Salvages the survivors of a log, whose marks are ignored. Returns the log with the marks of the result. */
+export function salvaged(log: string, copies = '', circumstances: Circumstances = {}): string {
+  const inputs = inputsOf(log, copies, circumstances);
+  const { insertions, omitted, refused, ambiguousCommits } = salvageMetadata(inputs);
+  const commits = [...ambiguousCommits].flatMap((shape) => inputs.commits.get(shape) ?? []);
+  const marks = new Map([
+    ...[...omitted.map(({ index }) => index), ...commits].map((index) => [index, '-'] as const),
+    ...refused.map(({ index }) => [index, '!'] as const),
+  ]);
+  const before = (at: number) =>
+    insertions.filter(({ index }) => index === at + 1).map(describeInsertion);
+  const entries = entriesOf(log);
+  return [
+    ...entries.flatMap((entry, at) => [...before(at), (marks.get(at + 1) ?? '') + entry]),
+    ...before(entries.length),
+  ].join(', ');
+}
+
+/** A title, a log with the expected marks, and the copies. */
+export type SalvageCase = [title: string, log: string, copies?: string, more?: Circumstances];
