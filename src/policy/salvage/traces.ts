@@ -1,6 +1,6 @@
 /* Collects what the surviving commands and the log directories say about each topic, range and segment. */
 import { smaller } from '../../basics/bigints.js';
-import { parseSegmentName, segmentName } from '../../format/layout/names.js';
+import { isTopicName, parseSegmentName, segmentName } from '../../format/layout/names.js';
 import { elementsOf, keyOf, nodeOf, unsignedOf } from '../../format/raft/term-access.js';
 import type { Term } from '../../format/raft/term.js';
 import type { ByNode, CopyQuery, ListedCopy } from './evidence.js';
@@ -15,7 +15,7 @@ export interface TopicTrace {
   readonly ranges: Map<number, RangeTrace>;
   /** The surviving splits and merges. */
   readonly changes: Command[];
-  /** `null` if no creation survives. */
+  /** `null` if no valid creation survives. */
   createdBits: number | null;
 }
 
@@ -152,7 +152,7 @@ export class Traces {
     const { name, args } = command;
     if (command.topic === null) return;
     const topic = this.topic(command.topic);
-    const bits = name === 'create_topic' ? unsignedOf(args[1]) : null;
+    const bits = name === 'create_topic' && isTopicName(topic.name) ? unsignedOf(args[1]) : null;
     if (bits !== null && bits >= 1n && bits <= 32n) topic.createdBits ??= Number(bits);
     if (RANGE_COMMANDS.includes(name)) topic.changes.push(command);
     if (!SEGMENT_COMMANDS.includes(name)) return;
