@@ -3,6 +3,7 @@
  *
  * A log: `create 8, register s0 0, gap, +seal s0 5, split r0`. `s1` is a segment of range 0, `r2s1` one of range 2,
  * and `n1+n2` a replica set. A registration is on n1 to n3, a record has 10 bytes, and an entry's time is its index.
+ * `other2` is a range of another topic, and any other word an atom.
  * Marks give the result of a salvage: `+` is inserted, `-` is omitted, and `!` is left out as refused.
  *
  * Copies: `s0 0-5, r1s0 0-2 n1+n4 keys=0-127 time=7 batch`. The end is exclusive, and `time` is the first record's.
@@ -38,6 +39,7 @@ function valueOf(word: string): Value {
   if (/^\d+$/.test(word)) return Number(word);
   if (/^r\d+$/.test(word)) return rangeId(Number(word.slice(1)));
   if (/^(r\d+)?s\d+$/.test(word)) return tuple(rangeId(numbersOf(word)[0]), numbersOf(word)[1]);
+  if (/^other\d+$/.test(word)) return tuple('other', Number(word.slice(5)));
   if (!/^n\d/.test(word)) return atom(word);
   return word.split('+').map((node) => tuple(atom('Elixir.Malachi.LogReplication'), atom(node)));
 }

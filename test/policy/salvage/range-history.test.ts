@@ -109,12 +109,19 @@ test.each<[string, TopicFacts['changes'], string[]]>([
     [surviving(1, 0), surviving(2, 1), surviving(3, 2), surviving(4, 4, 5), surviving(5, 6, 5)],
     ['0', '1', '2', '6&5'],
   ],
+  [
+    'a repeated merge in the upper half',
+    [surviving(1, 0), surviving(2, 2), surviving(3, 3, 4), surviving(4, 3, 4)],
+    ['0', '2', '3&4'],
+  ],
   ['a doubtful change that nothing needs', [doubtful(1, 0)], []],
 ])('leaves out %s', (_, changes, expected) => {
   expect(parentsOf(factsOf({}, { gaps: [9], changes }))).toEqual(expected);
 });
 
-test('a range of two keys can be split', () => {
+test('a range of two keys can be split, but its halves cannot', () => {
+  const changes = [surviving(2, 0), surviving(3, 1)];
+  expect(parentsOf(factsOf({}, { keyBits: 1, gaps: [9], changes }))).toEqual(['0']);
   expect(parentsOf(factsOf({ 1: [0, 0], 2: [1, 1] }, { keyBits: 1 }))).toEqual(['+0']);
 });
 
@@ -164,4 +171,41 @@ test('a position is ambiguous if the keys do not show which range was split', ()
 test('a search that needs exactly its steps is complete', () => {
   expect(findRangeHistory(factsOf({ 1: null }), 2)?.isUnambiguous(1, 0)).toBe(true);
   expect(findRangeHistory(factsOf({ 1: null }), 1)).toBeNull();
+});
+
+test('a valid change without an active segment is never taken for refused', () => {
+  const facts = factsOf({ 3: null }, { gaps: [9], changes: [surviving(1, 0), surviving(2, 1)] });
+  expect(findRangeHistory(facts)?.isUnambiguous(3, 0)).toBe(true);
+});
+
+const usedAt = (firstUse: number, lastWrite = 0) => ({ firstUse, lastWrite, keys: null });
+
+test.each<[string, Omit<TopicFacts, 'keyBits'>]>([
+  [
+    'follow a survivor if its gap precedes it',
+    { gaps: [2, 9], changes: [surviving(3, 0)], ranges: new Map([[3, usedAt(5)]]) },
+  ],
+  [
+    'precede a survivor if its gap follows it',
+    { gaps: [9], changes: [surviving(3, 1)], ranges: new Map([[3, usedAt(Infinity)]]) },
+  ],
+  [
+    'precede a survivor if its parent is written after the gap',
+    {
+      gaps: [2, 9],
+      changes: [surviving(5, 1)],
+      ranges: new Map([
+        [0, usedAt(3, 3)],
+        [3, usedAt(Infinity)],
+      ]),
+    },
+  ],
+])('a lost change cannot %s', (_, facts) => {
+  expect(parentsOf({ keyBits: 8, ...facts })).toEqual(['+0', '+1']);
+});
+
+test('of equally short histories, takes the one that splits the lowest range', () => {
+  const changes = [surviving(1, 0), surviving(5, 2, 1)];
+  const ranges = new Map([[4, usedAt(4)]]);
+  expect(parentsOf({ keyBits: 8, gaps: [3, 9], changes, ranges })).toEqual(['0', '+1']);
 });

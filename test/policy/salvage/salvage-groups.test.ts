@@ -171,6 +171,11 @@ test('a group with gaps keeps its configuration only if it lists the usual membe
     expect(modelWith(config)).toMatchObject({ uid: 'NEW_log', config: { voters: NODES } });
 });
 
+test('a configuration that lists other members is outvoted', () => {
+  const odd = { log: 'A.a', config: configOf(['n1@h', 'n2@h', 'n9@h']) };
+  expect(remains(members(odd, 'A', 'A')).model?.uid).toBe('U2');
+});
+
 describe('the machine version after a gap', () => {
   const survivors = () => [
     ...everywhere({ log: '.a' }),
@@ -269,6 +274,11 @@ describe('a rewritten group', () => {
     expect(rewrittenGroup(remains(survivors), null, NOW).rewrite?.firstTerm).toBe(8);
   });
 
+  test('starts above the term of the last entry if meta.dets is lost', () => {
+    const survivors = members({ log: '.c', term: 0 });
+    expect(rewrittenGroup(remains(survivors), null, NOW).rewrite?.firstTerm).toBe(4);
+  });
+
   test('has only an election if nothing survives', () => {
     expect(rewrittenGroup(remains([], {}, USERS), null, NOW)).toMatchObject({
       lastIndex: 1,
@@ -319,6 +329,7 @@ describe('a rewritten group', () => {
         [5, null],
       ],
     ],
+    ['a lost applied entry', { log: 'Aa', applied: 3 }, 'gap, create', [[3, 3]]],
     [
       'a known lost tail',
       { log: '.a', applied: 4 },

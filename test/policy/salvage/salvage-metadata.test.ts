@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { salvageMetadata } from '../../../src/policy/salvage/salvage-metadata.js';
+import { Traces } from '../../../src/policy/salvage/traces.js';
 import { NOW, inputsOf, salvaged, type SalvageCase } from '../../helpers/raft/salvage-notation.js';
 
 const ONE = 's0 0-5';
@@ -95,6 +96,7 @@ describe('a surviving split', () => {
     ['is kept without any segment', 'create, split r0, merge r1 r2'],
     ['is kept after a seal', `${SEALED}, split r0`, ONE],
     ['was refused if its range is retired', 'create, split r0, !split r0, split r1'],
+    ['was refused if it names a range of another topic', 'create, split r0, !merge r1 other2'],
     ['was refused if it names no range', 'create, split r0, !merge r1 nil'],
     [
       'was refused if a lost one retired its range',
@@ -167,6 +169,7 @@ describe('a commit after a gap', () => {
       'is kept in a range from before the gap',
       'create, split r0, gap, commit r1 0 1, commit r1 1 0',
     ],
+    ['is kept at the start of any range', 'create, gap, commit r3 nil 0'],
     ['is omitted in a later range without a segment', 'create, gap, split r0, -commit r1 0 1'],
     ['is omitted if it has read from a lost topic', 'gap, -commit r0 0 5'],
     ['is omitted if it has read from a lost segment', 'create, gap, -commit r0 0 5'],
@@ -180,6 +183,11 @@ describe('a commit after a gap', () => {
 describe('a purge after a gap', () => {
   testCases([
     ['is omitted if any range forbids it', `${OPEN}, gap, -purge r7 1 r0 6`, ONE],
+    [
+      'proves no split if it is malformed',
+      'create, gap, purge r1 nil, +split r0, register r1s0 0',
+      'r1s0 0-2',
+    ],
     ['is left to the state machine if it is malformed', `${OPEN}, gap, purge nil 6 r0 nil`, ONE],
     [
       'is left to the state machine if its range does not exist yet',
@@ -187,6 +195,33 @@ describe('a purge after a gap', () => {
       's0 0-5, r1s0 0-2',
     ],
   ]);
+});
+
+testCases([
+  [
+    'nothing is inserted for a purge before the first gap',
+    `${SEALED}, purge r0 6, +register s1 5`,
+    's0 0-5, s1 5-8',
+  ],
+  [
+    'the commands from before a range began again are kept as they are',
+    'create, gap, register s0 0, seal s0 5, delete s0, register s0 0',
+    's0 0-2',
+  ],
+]);
+
+test('a creation that was refused for its name is not inserted again', () => {
+  const inputs = inputsOf('create');
+  const args = [{ text: 'a/b' }, 8n];
+  const commands = inputs.commands.map((command) => ({ ...command, topic: 'a/b', args }));
+  const traces = new Traces(commands, inputs.evidence);
+  expect(salvageMetadata({ ...inputs, commands, traces }).insertions).toEqual([]);
+});
+
+test('a split without a time is not refused for the time of a record', () => {
+  const inputs = inputsOf('create, gap, split r0', 's0 0-5 time=9, r1s0 0-2');
+  for (const command of inputs.commands) Object.assign(command, { time: null });
+  expect(salvageMetadata(inputs).refused).toEqual([]);
 });
 
 test('a hold counts only from the machine version that introduces it', () => {

@@ -1,5 +1,6 @@
 /* The inference needs a draft with topics and ranges, so these tests run it through `salvageMetadata`. */
 import { describe, expect, test } from 'vitest';
+import { RefusedError } from '../../../src/errors.js';
 import { salvaged, type SalvageCase } from '../../helpers/raft/salvage-notation.js';
 
 const ONE = 's0 0-5';
@@ -20,6 +21,11 @@ describe('a lost registration', () => {
     ['precedes the seal', 'create, gap, +register s0 0, seal s0 5, register s1 5', TWO],
     ['precedes the successor', 'create, gap, +register s0 0, +seal s0 5, register s1 5', TWO],
     ['is proven by a directory', '+create 8, +register s0 0, +seal s0 5, +register s1 5', TWO],
+    [
+      'is inserted for each segment in turn',
+      'create, gap, +register s0 0, seal s0 5, +register s1 5, seal s1 3, +register s2 8',
+      `${TWO}, s2 8-9`,
+    ],
     ['starts at the first file', 'create, +register s4 20', 's4 20-25'],
     ['starts at 0 if nothing shows the start', 'create, gap, +register s0 0, seal s0 5'],
     ['otherwise continues the range', `${SEALED}, gap, +register s1 5, seal s1 3`],
@@ -44,6 +50,7 @@ describe('a lost registration', () => {
 describe('a surviving registration after a gap', () => {
   testCases([
     ['is kept without proof if nothing contradicts it', 'create, gap, register s0 0'],
+    ['is kept without proof after the last proven segment', `${SEALED}, gap, register s1 5`, ONE],
     ['lost a race against an active segment', `${OPEN}, gap, !register s7 5`, ONE],
     [
       'proves no seal if it lost a race',
@@ -98,6 +105,16 @@ describe('a lost seal', () => {
       `${OPEN}, gap, +seal s0 5, register s1 5, !seal s0 4`,
       TWO,
     ],
+    [
+      'is not copied from a seal that preceded the registration',
+      'create, !seal s0 3, register s0 0, +seal s0 5, +split r0, +register r1s0 0',
+      's0 0-5, r1s0 0-2',
+    ],
+    [
+      'is inserted although an older segment changed last',
+      `${SEALED}, register s1 5, replicas s0 n2+n1+n3, +seal s1 3, +register s2 8`,
+      `${TWO}, s2 8-9`,
+    ],
     ['is not proven by a replica change', `${OPEN}, gap, replicas s0 n1+n2`],
   ]);
 });
@@ -150,6 +167,11 @@ describe('a doubtful seal', () => {
       's0 0-5, s3 5-8',
     ],
     ['is omitted if the copies have another size', `${OPEN}, gap, -seal s0 5 77`, ONE],
+    [
+      'stays doubtful after a repeated registration or a replica change',
+      `${OPEN}, gap, !register s0 0, replicas s0 n2+n1+n3, -seal s0 5 77`,
+      ONE,
+    ],
     ['is omitted if it is malformed', `${OPEN}, gap, -seal s0 nil 50, -seal s0 9 nil`, ONE],
     [
       'is kept if nothing shows where the successor starts',
@@ -192,6 +214,11 @@ describe('a surviving deletion of a segment without a seal', () => {
       'was refused if the first record of the successor is newer',
       `${OPEN}, gap, !delete s0, +seal s0 5, +register s1 5`,
       `${TWO} time=5`,
+    ],
+    [
+      'was refused if the successor is registered later',
+      `${OPEN}, gap, !delete s0, +seal s0 5, register s1 5`,
+      TWO,
     ],
     [
       'was refused if the last registration of the successor follows',
@@ -265,6 +292,16 @@ describe('a lost deletion', () => {
       `${BOTH_SEALED}, gap, +delete s0, delete s1, hold`,
     ],
     [
+      'is not proven before a hold by a deletion that precedes the gap',
+      `${BOTH_SEALED}, register s2 8, delete s1, gap, seal s2 1, hold`,
+    ],
+    [
+      'spares a segment that is registered again',
+      `${OPEN}, gap, +seal s0 5, delete s0, register s0 0, seal s0 5`,
+      '',
+      { isTailLost: true },
+    ],
+    [
       'is not proven by an earlier deletion',
       `${BOTH_SEALED}, register s2 8, gap, delete s0, hold`,
       's2 8-9',
@@ -333,6 +370,7 @@ test.each([
   ['orders-r0-s1 needs a register_segment command that contradicts', SEALED, 's0 0-5, s1 4-8'],
 ])('refuses: %s', (reason, log, copies) => {
   expect(() => salvaged(log, copies)).toThrow(reason);
+  expect(() => salvaged(log, copies)).toThrow(RefusedError);
 });
 
 test('does not doubt an applied seal if no gap follows the registration', () => {

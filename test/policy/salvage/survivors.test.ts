@@ -55,7 +55,7 @@ test.each<[string, Buffer, RegExp]>([
   ['an unknown arity', command('create_topic', 'orders'), /unknown command/],
   [
     'a name that is no atom',
-    tuple(atom('$usr'), {}, tuple([]), atom('noreply')),
+    tuple(atom('$usr'), {}, tuple([atom('seal_topic')], 'orders'), atom('noreply')),
     /unknown command/,
   ],
   ...['begin_migration', 'extract_topic', 'insert_topic'].map((name): [string, Buffer, RegExp] => [

@@ -100,6 +100,12 @@ test.each<[string, string, string, boolean]>([
 test.each<[string, string, string, bigint | null]>([
   ['its lowest first file', '', 's1 6-8 n1, s1 5-8 n2, s1 7-8 n3', 5n],
   ['its first file, if one registration agrees', 'register s1 4, register s1 5', 's1 5-8', 5n],
+  [
+    'its first file, if only a doubtful registration agrees',
+    'register s0 0, register s1 5, register s1 6',
+    's1 5-8',
+    5n,
+  ],
   ['its first file, if the previous segment grew', 'register s0 0, register s1 4', 's1 5-8', 5n],
   ['its last registration', 'register s1 3, register s1 4, register s1 5, delete s1', '', 5n],
   ['its last valid registration', 'register s1 5, register s1 nil, delete s1', '', 5n],
@@ -132,6 +138,12 @@ test.each<[string, number, boolean]>([
   ['register s1 5, seal s0 5', 9, false],
 ])('in %s, an unproven segment may be active before entry %i: %s', (log, before, expected) => {
   expect(mayHaveUnprovenHead(segmentIn(tracesOf(log), 's0').range, before)).toBe(expected);
+});
+
+test('ignores a segment ID without a number', () => {
+  const args = [{ tuple: [{ tuple: [{ text: 'orders' }, 0n] }, 'nil'] }];
+  const deletion = { index: 1, time: null, name: 'delete_segment', args, topic: 'orders' };
+  expect(new Traces([deletion], evidenceOf('')).ranges()).toEqual([]);
 });
 
 test('refuses a directory of a deleted topic, unless it is registered again', () => {
