@@ -9,6 +9,7 @@ import type { OpenFileCheck, HeldBy, OpenMode } from '../../src/disk/disk.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { FilesOfRoot } from '../../src/disk/watched-files.js';
 import { FaultyDisk } from '../helpers/disk/faulty-disk.js';
+import { processName } from '../helpers/disk/process-name.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 
 /** Starts a process that holds a file open until the test ends. @returns its pid. */
@@ -48,7 +49,7 @@ describe('the in-use check', () => {
     expect(findFileHolders(nodeDisk, { root, directory: copy })).toMatchObject({ holders });
     for (const assumeUnused of [true, false]) {
       expect(() => requireUnused(nodeDisk, { root }, assumeUnused)).toThrow(
-        refusal('EINUSE', `process ${pid} (node) has ${file} open`),
+        refusal('EINUSE', `process ${pid} (${processName(pid)}) has ${file} open`),
       );
     }
   });
@@ -101,7 +102,7 @@ describe('the in-use check', () => {
       expect(() => requireUnused(nodeDisk, { root }, false)).toThrow(
         refusal(
           'EINUSE',
-          `process ${reader} (node) has ${file} open: wait for the process to finish`,
+          `process ${reader} (${processName(reader)}) has ${file} open: wait for the process to finish`,
         ),
       );
       expect(performance.now() - asked).toBeGreaterThan(least);

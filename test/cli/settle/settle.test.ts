@@ -8,6 +8,7 @@ import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { clusterRoot, expectedCluster, metadataPath } from '../../helpers/clusters/cluster.js';
 import { nodesOf } from '../../helpers/cli/plan.js';
+import { processName } from '../../helpers/disk/process-name.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
 
@@ -159,7 +160,7 @@ describe('refusals', () => {
     const before = readTree(join(cluster, 'n2'));
     const { status, answer, stderr } = settleAll(cluster, '--apply');
     expect(status).toBe(4);
-    expect(stderr).toContain(`process ${holder.pid} (node) has ${file} open`);
+    expect(stderr).toContain(`process ${holder.pid} (${processName(holder.pid)}) has ${file} open`);
     for (const { replica, outcome } of answer?.results ?? []) {
       if (replica === 'malachi@n2') expect(outcome).toBe('refused');
       else expect(outcome).not.toBe('refused');
