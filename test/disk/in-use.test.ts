@@ -44,7 +44,7 @@ describe('the in-use check', () => {
     const { root, copy, file } = makeCopy();
     expect(findFileHolders(nodeDisk, { root })).toMatchObject({ holders: [] });
     const pid = await holdOpen(file);
-    const holders = [{ pid, name: 'node', path: file, role: 'writer' }];
+    const holders = [{ pid, name: processName(pid), path: file, role: 'writer' }];
     expect(findFileHolders(nodeDisk, { root })).toMatchObject({ holders });
     expect(findFileHolders(nodeDisk, { root, directory: copy })).toMatchObject({ holders });
     for (const assumeUnused of [true, false]) {
