@@ -119,13 +119,7 @@ export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): S
         unsure.length === 0 && { readable: copyPreview.expected }),
     };
   });
-  const readableOffsets = copies.flatMap(({ readable }) => readable);
-  for (const [node, copy] of facts.strays) {
-    const agrees = strayAgrees(node, preview);
-    const need = conflictRecords > 0n ? 'keep' : needOfStray(copy, facts, readableOffsets, agrees);
-    const directory = preview.copies.get(node)?.directory ?? null;
-    copies.push({ ...baseDiagnosis(node, copy, 'stray', need), swept: true, directory });
-  }
+  copies.push(...diagnoseStrays(facts, preview, copies));
   copies.sort(compareCopySeverity);
   const primary = control?.state === 'active' ? facts.primary : null;
   const verified = mergeRanges([...preview.copies.values()].flatMap((copy) => copy.intact));
@@ -146,6 +140,22 @@ export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): S
     ...(unproven.length > 0 && { unproven }),
     ...(conflictCause && { conflictCause }),
   };
+}
+
+function diagnoseStrays(
+  facts: ComparedFacts,
+  preview: RepairPreview,
+  replicas: readonly Pick<CopyDiagnosis, 'readable'>[],
+): CopyDiagnosis[] {
+  const offsets = replicas.flatMap(({ readable }) => readable);
+  return [...facts.strays].map(([node, copy]) => {
+    const need =
+      preview.conflictRecords > 0n
+        ? 'keep'
+        : needOfStray(copy, facts, offsets, strayAgrees(node, preview));
+    const directory = preview.copies.get(node)?.directory ?? null;
+    return { ...baseDiagnosis(node, copy, 'stray', need), swept: true, directory };
+  });
 }
 
 /** The longest readable copy is behind if another has intact records after its corruption. */

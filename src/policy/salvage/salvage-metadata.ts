@@ -230,7 +230,7 @@ class MetadataSalvage {
     const listed = this.#draft.state.ranges.get(key);
     // No trace of the records that it read is left, so new records will reuse their offsets.
     const isEmpty = proven.length === 0 && !listed?.segments.size;
-    if (hasRead && isEmpty && source >= (listed?.parents.length ?? 0)) return true;
+    if (hasRead && isEmpty && (!listed || source >= listed.parents.length)) return true;
     const isCertain = seq === 0 || this.#certainRanges?.has(key) === true;
     return !isCertain && !this.#plans.get(topic)?.isUnambiguous(seq, source);
   }
