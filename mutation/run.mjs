@@ -59,6 +59,7 @@ for (const name of names) {
   const having = (...states) => mutants.filter(({ status }) => states.includes(status));
   const [killed, survivors] = [having('Killed', 'Timeout'), having('Survived', 'NoCoverage')];
   const lines = survivors.map(describe).sort(new Intl.Collator('en', { numeric: true }).compare);
+  if (lines.length > 0) console.log(`Survivors, to compare with mutation/equivalent/${name}.md:`);
   for (const line of lines) console.log(line);
   const total = killed.length + survivors.length;
   const score = (100 * killed.length) / total;
