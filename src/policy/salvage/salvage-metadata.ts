@@ -180,8 +180,10 @@ class MetadataSalvage {
       const verdict = isDoubtful ? this.#segments.prepare(command, segment) : 'keep';
       if (verdict !== 'keep') return verdict;
       if (!this.#segments.apply(command, segment)) return 'refused';
-      // A later hold would refuse the deletions that this one proves.
-      if (isDoubtful && name === 'delete_segment') this.#segments.expire(segment.range, 'early');
+      // A deletion proves that older segments were deleted too. Insert those deletions before a hold blocks them.
+      const precedesHold = index < segment.range.topic.lastHold;
+      if (isDoubtful && precedesHold && name === 'delete_segment')
+        this.#segments.expire(segment.range, 'early');
       return 'keep';
     }
     if (topic && RANGE_COMMANDS.includes(name)) {
@@ -228,7 +230,7 @@ class MetadataSalvage {
   #maySkip({ source, hasRead }: PositionShape, { topic, seq, key, proven }: RangeTrace): boolean {
     if (source === null) return false;
     const listed = this.#draft.state.ranges.get(key);
-    // No trace of the records that it read is left, so new records will reuse their offsets.
+    // A range without segments starts again at offset 0, so the consumer would skip its new records.
     const isEmpty = proven.length === 0 && !listed?.segments.size;
     if (hasRead && isEmpty && (!listed || source >= listed.parents.length)) return true;
     const isCertain = seq === 0 || this.#certainRanges?.has(key) === true;

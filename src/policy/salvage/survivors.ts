@@ -36,7 +36,7 @@ export interface CommitShape {
 
 export interface PositionShape {
   readonly range: number;
-  /** `null` for a position at the start of the range. */
+  /** The cursor's source; `null` if the consumer has no cursor in this range. */
   readonly source: number | null;
   /** The position is after the first offset of its source. */
   readonly hasRead: boolean;

@@ -17,6 +17,8 @@ export interface TopicTrace {
   readonly changes: Command[];
   /** `null` if no valid creation survives. */
   createdBits: number | null;
+  /** The index of the last surviving command that sets or releases a hold; 0 if there is none. */
+  lastHold: number;
 }
 
 export interface RangeTrace {
@@ -143,6 +145,7 @@ export class Traces {
       ranges: new Map(),
       changes: [],
       createdBits: null,
+      lastHold: 0,
     };
     this.topics.set(name, topic);
     return topic;
@@ -154,6 +157,7 @@ export class Traces {
     const topic = this.topic(command.topic);
     const bits = name === 'create_topic' && isTopicName(topic.name) ? unsignedOf(args[1]) : null;
     if (bits !== null && bits >= 1n && bits <= 32n) topic.createdBits ??= Number(bits);
+    if (name === 'set_topic_hold') topic.lastHold = command.index;
     if (RANGE_COMMANDS.includes(name)) topic.changes.push(command);
     if (!SEGMENT_COMMANDS.includes(name)) return;
     const id = segmentIdOf(command);
