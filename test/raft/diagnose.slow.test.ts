@@ -292,6 +292,19 @@ describe('unlisted segments', () => {
     expect(diagnose().steps).toEqual([]);
   });
 
+  test('are not attributed to a vnode if the cluster only has data shards', () => {
+    const { at, setLog, diagnose, page } = volumes('tail');
+    setLog(...TWO_SEGMENTS);
+    for (const volume of VOLUMES)
+      cpSync(at(`${volume}/log/orders-r0-s0`), at(`${volume}/log/shard_1/bills-r0-s0`), {
+        recursive: true,
+      });
+    expect(diagnose().steps).toContainEqual(
+      expect.objectContaining({ kind: 'metadata', segments: ['bills-r0-s0'] }),
+    );
+    expect(page()).not.toContain('vnode');
+  });
+
   test('need no salvage if they may have expired and only a minority is damaged', () => {
     const { setLog, diagnose, corrupt } = volumes('tail');
     setLog(...TWO_SEGMENTS, expire(0));

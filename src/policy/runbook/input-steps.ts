@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { hasShardedState } from '../start/offer-rebuild.js';
+import { usesVnodes } from '../start/offer-rebuild.js';
 import {
   type Command,
   metadataCall,
@@ -85,7 +85,7 @@ export function addUnlistedSegmentStep(
     ),
   }));
   const mayLackVnode =
-    inputs.usesRaftState && blockers.length > 0 && hasShardedState(inputs.raftRemains);
+    inputs.usesRaftState && blockers.length > 0 && usesVnodes(inputs.raftRemains.directories);
   const step = { commands: fetchMetadataCommands(inputs), choices };
   if (isOutdated) steps.addFor('retake', copies, { ...step, cause: 'outdated' });
   else steps.addFor('metadata', copies, { ...step, ...(mayLackVnode && { mayLackVnode }) });

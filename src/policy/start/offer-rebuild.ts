@@ -113,11 +113,15 @@ function hasLostAllState({ start, volumes, hasMetadata }: OfferFacts): boolean {
   );
 }
 
-export function hasShardedState({ directories, volumes }: RaftRemains): boolean {
+function hasShardedState({ directories, volumes }: RaftRemains): boolean {
+  return volumes.some(({ hasShards }) => hasShards) || usesVnodes(directories);
+}
+
+/** Whether the metadata is divided among vnode groups. Data shards are a separate feature. */
+export function usesVnodes(directories: readonly RaftNode[]): boolean {
   const members = directories.flatMap((directory) => directory.members);
-  return (
-    volumes.some(({ hasShards }) => hasShards) ||
-    areGroupsSharded(members.map(({ group, log }) => ({ group, hasCommands: log.hasCommands })))
+  return areGroupsSharded(
+    members.map(({ group, log }) => ({ group, hasCommands: log.hasCommands })),
   );
 }
 
