@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
-import { InvalidInputError, isStorageError, orNull, unlessMissing } from '../../errors.js';
+import { InvalidInputError, hasCode, isStorageError, orNull, unlessMissing } from '../../errors.js';
 import { NO_VOLUME, type FoundVolume } from '../../policy/naming/name-volumes.js';
 import { requireNoArchive } from '../archive/archive-kind.js';
 import {
@@ -52,13 +52,8 @@ export function describeTarget(disk: Disk, target: string): FoundVolume[] {
 }
 
 function isDenied(disk: Disk, directory: string): boolean {
-  try {
-    disk.readDirectory(directory);
-    return false;
-  } catch (error) {
-    if (!isStorageError(error)) throw error;
-    return error.code === 'EACCES';
-  }
+  const isListable = () => orNull(() => disk.readDirectory(directory), hasCode('EACCES')) !== null;
+  return orNull(isListable, isStorageError) === false;
 }
 
 function requireDirectory(disk: Disk, path: string): void {

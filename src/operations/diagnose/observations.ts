@@ -55,7 +55,7 @@ export class Placement {
   readonly volumes = new VolumeOwners();
   readonly shards = new ShardLayout();
   readonly fileless: FilelessSegment[] = [];
-  /** The segments with uncertain metadata that have a log file on some node. */
+  /** The uncertain segments for which at least one node has a log file. */
   readonly uncertainOnDisk = new Set<string>();
 
   add(entry: ListedSegment, facts: ComparedFacts, { copies, readings }: ExaminedSegment): void {
@@ -68,6 +68,7 @@ export class Placement {
       this.shards.add(entry, node, shard === null ? null : shardName(shard));
     }
     const { name, state, startOffset, openedAt = null } = entry;
+    if (state !== 'active' && !entry.uncertain) return;
     const isOnDisk = [...readings.values()].some(({ holding }) => hasLogFile(holding));
     if (isOnDisk && entry.uncertain) this.uncertainOnDisk.add(name);
     if (!isOnDisk && state === 'active' && facts.notSupplied.length === 0)

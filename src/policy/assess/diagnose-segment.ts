@@ -24,7 +24,7 @@ import {
   type ComparedFacts,
 } from './copy-state.js';
 import { NEEDS, needAtSeal, type Need } from '../model/need.js';
-import { needOfStray, strayAgrees } from './stray-copies.js';
+import { needOfStray } from './stray-copies.js';
 
 export interface CopyDiagnosis extends CopyNeed {
   /**
@@ -150,9 +150,7 @@ function diagnoseStrays(
   const offsets = replicas.flatMap(({ readable }) => readable);
   return [...facts.strays].map(([node, copy]) => {
     const need =
-      preview.conflictRecords > 0n
-        ? 'keep'
-        : needOfStray(copy, facts, offsets, strayAgrees(node, preview));
+      preview.conflictRecords > 0n ? 'keep' : needOfStray([node, copy], facts, offsets, preview);
     const directory = preview.copies.get(node)?.directory ?? null;
     return { ...baseDiagnosis(node, copy, 'stray', need), swept: true, directory };
   });

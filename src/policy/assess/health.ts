@@ -2,7 +2,7 @@ import { segmentVerdictOf, passes, type CompareVerdict } from '../model/compare-
 import { isMeasured, readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
 import type { RepairPreview } from './repair-preview.js';
 import { hasLogFile, stateOf, type ComparedFacts } from './copy-state.js';
-import { needOfStray, strayAgrees } from './stray-copies.js';
+import { needOfStray } from './stray-copies.js';
 
 /** Whether no copy of the segment needs any action. */
 export function isHealthy(facts: ComparedFacts, preview: RepairPreview): boolean {
@@ -50,8 +50,8 @@ function hasNoRecords({ control, copies }: ComparedFacts): boolean {
 
 /** Whether no copy outside the replica set needs any action. */
 export function areStraysHarmless(facts: ComparedFacts, preview: RepairPreview): boolean {
-  return [...facts.strays].every(([node, stray]) => {
+  return [...facts.strays].every((stray) => {
     const offsets = [...facts.copies.values()].flatMap(readableRangesOf);
-    return needOfStray(stray, facts, offsets, strayAgrees(node, preview)) === 'nothing';
+    return needOfStray(stray, facts, offsets, preview) === 'nothing';
   });
 }

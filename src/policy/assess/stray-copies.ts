@@ -14,13 +14,12 @@ import type { RepairPreview } from './repair-preview.js';
  * it must be backed up if it has records that no replica has.
  *
  * @param offsets the offsets readable from the replica set after repair.
- * @param agrees whether its records were found equal to those of the replicas at the same offsets.
  */
 export function needOfStray(
-  copy: CopyHolding,
+  [node, copy]: readonly [string, CopyHolding],
   { control, copies }: SegmentCopies,
   offsets: readonly OffsetRange[],
-  agrees: boolean,
+  preview: RepairPreview,
 ): Need {
   const others = mergeRanges(offsets);
   const isWanted = (range: OffsetRange): boolean => subtractFromRange(range, others).length > 0;
@@ -29,7 +28,7 @@ export function needOfStray(
   if (copy.status === 'unreadable') return 'look';
   const ownOffsets = [...readableRangesOf(copy), ...(copy.behindDamage ?? [])];
   if (seal) return withinSeal(ownOffsets, seal).some(isWanted) ? 'keep' : 'nothing';
-  if (agrees) return ownOffsets.some(isWanted) ? 'keep' : 'nothing';
+  if (matchesReplicas(node, preview)) return ownOffsets.some(isWanted) ? 'keep' : 'nothing';
   // A stray copy of an active segment may have diverged.
   const isCopy =
     copy.status === 'ok' &&
@@ -38,7 +37,7 @@ export function needOfStray(
 }
 
 /** Whether the assessment has compared every record of a stray copy, and found no other version. */
-export function strayAgrees(node: string, preview: RepairPreview): boolean {
+function matchesReplicas(node: string, preview: RepairPreview): boolean {
   const { copies, conflictRecords, unsure, notKnown } = preview;
   const isComplete = copies.get(node)?.unverified.length === 0;
   return isComplete && conflictRecords === 0n && unsure.length + notKnown.length === 0;

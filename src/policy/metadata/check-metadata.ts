@@ -81,19 +81,19 @@ export class MetadataCheck {
     const id = this.#snapshot.byName.has(segment) ? null : parseSegmentName(segment);
     if (!id) return null;
     const { retiredRanges } = this.#snapshot;
-    const [range, isRetired] = [this.#newest.get(rangeKey(id)), retiredRanges?.has(rangeKey(id))];
-    if (!range && isRetired) return 'older';
-    const newest = range ?? this.#newest.get(id.topic);
+    const newestInRange = this.#newest.get(rangeKey(id));
+    if (!newestInRange && retiredRanges?.has(rangeKey(id))) return 'older';
+    const newest = newestInRange ?? this.#newest.get(id.topic);
     if (!newest) return 'topic';
-    // The segments of other ranges say nothing about a range that is known not to be retired.
-    if (!range && retiredRanges) return 'newer';
+    // Raft state lists every retired range, so this range is active or new.
+    if (!newestInRange && retiredRanges) return 'newer';
     return compareSegmentIds(id, newest) > 0 ? 'newer' : 'older';
   }
 
   /**
    * Whether retention or a purge removed the segment from the metadata. The oldest listed segment
-   * must be on disk: otherwise the range may have expired completely and restarted at segment 0. Only in
-   * current metadata can that segment be an active one that has no files yet.
+   * must be on disk: otherwise the range may have expired completely and restarted at segment 0.
+   * If the metadata is current, an active segment is exempt, because it may have no files yet.
    */
   isLeftover(segment: string): boolean {
     if (isPurged(this.#snapshot.byName.get(segment))) return true;

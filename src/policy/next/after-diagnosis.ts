@@ -146,7 +146,7 @@ function isForbidden(steps: readonly Step[]): boolean {
   return offeredBan(steps) !== null || steps.some((step) => step.raftAction === 'keep_stopped');
 }
 
-/** Whether no node can start without one of the offered plans. A salvage is offered only then. */
+/** Whether a rebuild or salvage is required before any node can start. A salvage is never optional. */
 function needsOffer(steps: readonly Step[]): boolean {
   const offers = offersOf(steps);
   return offers.length > 0 && (isForbidden(steps) || offers.every(isLossy));
@@ -179,7 +179,7 @@ function actionsOf(corrections: readonly Step[]): string {
   return sentenceList([...new Set(corrections.flatMap((step) => correctionOf(step) ?? []))]);
 }
 
-/** A rebuild creates missing log directories itself. Any other obstacle must be gone before it is planned. */
+/** Prefixes an offer with the corrections that block its plan. The plan creates missing log directories itself. */
 function afterCorrections(offer: Candidate, facts: NextFacts): Candidate {
   const steps = facts.steps.filter(
     (step) => correctionOf(step) && preventsPlanning(step) && step.layout !== 'no_log_directory',
@@ -193,10 +193,10 @@ function afterCorrections(offer: Candidate, facts: NextFacts): Candidate {
 }
 
 function corrections(facts: NextFacts): Candidate[] {
-  // An offer that is needed anyway deals with whatever prevents its plan.
-  const isCovered = (step: Step): boolean => preventsPlanning(step) && needsOffer(facts.steps);
   const steps = facts.steps.filter(correctionOf);
-  if (steps.every(isCovered)) return [];
+  if (steps.length === 0) return [];
+  // A required rebuild or salvage already includes the corrections that block a plan.
+  if (needsOffer(facts.steps) && steps.every(preventsPlanning)) return [];
   const savesMetadata = steps.some(({ raftState }) => raftState === 'newer');
   const diagnosis = savesMetadata ? closingDiagnosis(facts) : facts.commands.diagnose([]);
   const commands = [...steps.flatMap((step) => runnable(step, facts)), diagnosis];

@@ -122,7 +122,7 @@ export function stepsWithPlan(
   return list.all;
 }
 
-/** The steps of such a plan assume the new Raft state, so they must not start a node before it is applied. */
+/** Whether the plan replaces the Raft state. Its steps assume the new state, so a start must wait for `apply`. */
 export function rebuildsRaft({ planOptions }: PlanCommands): boolean {
   return planOptions.some(({ flag }) => flag === '--rebuild-raft' || flag === '--salvage-raft');
 }

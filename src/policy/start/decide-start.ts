@@ -103,7 +103,7 @@ export interface StartFacts extends LogFacts {
   readonly replacedDisks: readonly string[];
   /** Nodes that should have copies but have none, and whose Raft directory was not found. */
   readonly emptyLogs: readonly string[];
-  /** Groups in which no majority is known to have the metadata of the segments on disk. */
+  /** Groups that were read from less than a majority, or whose majority may not list a segment on disk. */
   readonly outdatedGroups: readonly string[];
 }
 
