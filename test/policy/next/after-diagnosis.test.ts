@@ -118,6 +118,16 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
     {},
     [`chown x && ${PLAN} --rebuild-raft`, `chown x && ${PLAN}`],
   ],
+  [
+    'a stray file and a wrong owner before a salvage',
+    [
+      CHOWN,
+      { kind: 'volume', raftAction: 'remove_stray_files', commands: [['rm', 'y']] },
+      ban(SALVAGE),
+    ],
+    {},
+    [`chown x && rm y && ${PLAN}`, `!chown x && ${PLAN} --salvage-raft`],
+  ],
   ['an offer beside lossy moves', [ban(REBUILD, MOVE)], {}, [`${PLAN} --rebuild-raft`]],
   ['a conflict without an offer', [ban(MOVE), AGAIN], {}, [`!ssh n2 mv a b && ${PLAN}`]],
   [

@@ -292,6 +292,10 @@ describe('a lost deletion', () => {
       `${BOTH_SEALED}, gap, +delete s0, delete s1, hold`,
     ],
     [
+      'waits for the end if no hold follows',
+      `${BOTH_SEALED}, gap, delete s1, commit r0 0 0, +delete s0`,
+    ],
+    [
       'is not proven before a hold by a deletion that precedes the gap',
       `${BOTH_SEALED}, register s2 8, delete s1, gap, seal s2 1, hold`,
     ],
