@@ -55,8 +55,8 @@ export class Placement {
   readonly volumes = new VolumeOwners();
   readonly shards = new ShardLayout();
   readonly fileless: FilelessSegment[] = [];
-  /** The uncertain segments for which at least one node has a log file. */
-  readonly uncertainOnDisk = new Set<string>();
+  /** The listed segments for which at least one node has a log file. */
+  readonly onDisk = new Set<string>();
 
   add(entry: ListedSegment, facts: ComparedFacts, { copies, readings }: ExaminedSegment): void {
     this.volumes.add(entry, facts);
@@ -68,10 +68,9 @@ export class Placement {
       this.shards.add(entry, node, shard === null ? null : shardName(shard));
     }
     const { name, state, startOffset, openedAt = null } = entry;
-    if (state !== 'active' && !entry.uncertain) return;
     const isOnDisk = [...readings.values()].some(({ holding }) => hasLogFile(holding));
-    if (isOnDisk && entry.uncertain) this.uncertainOnDisk.add(name);
-    if (!isOnDisk && state === 'active' && facts.notSupplied.length === 0)
+    if (isOnDisk) this.onDisk.add(name);
+    else if (state === 'active' && facts.notSupplied.length === 0)
       this.fileless.push({ segment: name, startOffset, openedAt });
   }
 }

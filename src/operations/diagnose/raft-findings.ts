@@ -48,7 +48,9 @@ export function examineStart(
   );
   const directories = [...elsewhere, ...[...own].map(([node, state]) => ({ ...state, node }))];
   const lost = nodesWithoutRaftState(volumes);
-  const isComplete = raft !== null && absent.length + running.length === 0;
+  const isComplete = absent.length + running.length === 0;
+  // The nodes boot from their own Raft state, even if a file supplied the metadata.
+  const booted = raft ?? ownRaft;
   const usable = directories.filter(({ node }) => !without.includes(node));
   const start = decideStart({
     ...combineLogFacts(volumes),
@@ -61,7 +63,10 @@ export function examineStart(
     replacedDisks: lost.filter((node) => !own.has(node)),
     emptyLogs: emptyNodes.filter((node) => !own.has(node)),
     outdatedGroups: isComplete
-      ? [...groupsWithoutMajority(raft), ...groupsBehindDisks(raft, cluster.placement)]
+      ? [
+          ...(raft ? groupsWithoutMajority(raft) : []),
+          ...(booted ? groupsBehindDisks(booted, cluster.placement) : []),
+        ]
       : [],
   });
   // A plan creates the Raft directory on a volume that lacks one.
@@ -89,12 +94,9 @@ export function newerRaftState(
  * A node writes a segment only after its registration was committed. If no majority is known to store that
  * entry, some members have lost it, and a leader without it would have the segment deleted.
  */
-function groupsBehindDisks(
-  { uncommitted }: RaftState,
-  { uncertainOnDisk }: Survey['placement'],
-): string[] {
+function groupsBehindDisks({ uncommitted }: RaftState, { onDisk }: Survey['placement']): string[] {
   return [...uncommitted].flatMap(([group, segments]) =>
-    segments.some((segment) => uncertainOnDisk.has(segment)) ? group : [],
+    segments.some((segment) => onDisk.has(segment)) ? group : [],
   );
 }
 
