@@ -273,11 +273,6 @@ describe('unlisted segments', () => {
       start_order: 'forbidden',
       next: [{ command: `malachi ${line}`, data_loss: false }],
     });
-    run('metadata --ra-dir n1/ra --ra-dir n2/ra --ra-dir n3/ra --out saved.json');
-    expect(diagnose('. --metadata saved.json')).toMatchObject({
-      start_order: 'forbidden',
-      next: [{ command: `malachi ${line}` }],
-    });
     run(line);
     expect(run('apply plan.json . --apply').status).toBe(0);
   });

@@ -55,6 +55,8 @@ const replays = new WeakMap<readonly string[], RaftState>();
 export interface LoadedMetadata {
   readonly snapshot: Snapshot;
   readonly raft: RaftState | null;
+  /** The Raft state that the nodes would boot from, if the metadata comes from elsewhere. */
+  readonly own?: { readonly raft: RaftState; readonly snapshot: Snapshot | null };
 }
 
 const pinnedMetadata = new WeakMap<readonly string[], LoadedMetadata>();
@@ -69,8 +71,8 @@ export function pinMetadata(paths: readonly string[], metadata: LoadedMetadata):
   return key;
 }
 
-export function isPinned(paths: readonly string[]): boolean {
-  return pinnedMetadata.has(paths);
+export function pinnedMetadataOf(paths: readonly string[]): LoadedMetadata | undefined {
+  return pinnedMetadata.get(paths);
 }
 
 /** Replays the Raft directories among the paths; `null` if there are none. */

@@ -35,7 +35,7 @@ import type { DiagnoseRequest, Survey } from './survey.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 import type { FilelessSegment } from './observations.js';
 import { NO_START } from '../../engine/copies/boot-markers.js';
-import { faultProblems, findRaftDirectories } from '../../engine/raft/raft-sources.js';
+import { faultProblems } from '../../engine/raft/raft-sources.js';
 import { consumerGaps } from '../../policy/metadata/consumer-gaps.js';
 import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
 import { withoutPurged } from '../../policy/metadata/purges.js';
@@ -230,7 +230,7 @@ function stepInputs(
   }: Required<Pick<Diagnosis, 'segments' | 'errors' | 'consumerGroups'>>,
 ): StepInputs {
   const { metadata, hosts, without = [], backfill = false } = request;
-  const { nodes, fixes, raft, snapshot, outside, backups, cluster, backupRecords, start } =
+  const { boot, fixes, raft, snapshot, outside, backups, cluster, backupRecords, start } =
     examination;
   const { staleness, unlisted } = examination.review;
   const { comparison, isRemote, running } = cluster;
@@ -244,9 +244,10 @@ function stepInputs(
   return {
     ...cluster,
     newerRaftState:
-      isQuestioned && snapshot && !raft && running.length === 0 && !(isRemote && !hosts)
-        ? newerRaftState(disk, hosts?.raftDirectories ?? findRaftDirectories(disk, nodes), metadata)
+      (isQuestioned || boot.forgotten.length > 0) && running.length === 0 && !(isRemote && !hosts)
+        ? newerRaftState(disk, examination.own, metadata)
         : [],
+    boot,
     start: start ?? NOT_EXAMINED,
     raftRemains: examination.raftRemains,
     plannedRaft: request.salvagesRaft ? 'salvage' : request.plannedRaft ? 'rebuild' : null,

@@ -1,11 +1,11 @@
 import { join, relative, basename } from 'node:path';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import { raftMetadataOf } from '../../engine/cluster/metadata.js';
+import type { LoadedMetadata } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { volumeFacts } from '../../engine/cluster/volume-facts.js';
 import { outsideLogRoots } from '../../engine/copies/log-root.js';
-import { readMetadataWithPositions } from '../../engine/raft/raft-positions.js';
+import { readMetadataWithOwnState } from '../../engine/raft/own-state.js';
 import { faultProblems } from '../../engine/raft/raft-sources.js';
 import type { RaftState } from '../../engine/raft/read-raft.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
@@ -20,10 +20,11 @@ import {
   volumeFixes,
   type VolumeFix,
 } from '../../policy/start/assess-volumes.js';
+import type { BootFindings } from '../../policy/start/booted-state.js';
 import type { StartDecision } from '../../policy/start/decide-start.js';
 import { MetadataReview, isEarlierBackup, type MetadataFindings } from './metadata-review.js';
 import type { RaftRemains } from '../../policy/start/offer-rebuild.js';
-import { examineStart } from './raft-findings.js';
+import { examineBoot, examineStart } from './raft-findings.js';
 import { recordsOnlyInBackups } from './recheck.js';
 import { comparableWith } from './reread.js';
 import { confirmFindings, type RunningState } from './running-cluster.js';
@@ -39,6 +40,8 @@ export interface Examination extends RunningState {
   readonly fixes: readonly VolumeFix[];
   readonly raft: RaftState | null;
   readonly snapshot: Snapshot | null;
+  readonly own: LoadedMetadata['own'];
+  readonly boot: BootFindings;
   /** A working directory outside every log directory. */
   readonly outside: string;
   readonly problems: readonly Problem[];
@@ -75,11 +78,8 @@ export async function examine(
   const nodes = request.nodes.filter(
     ({ node }) => !fixes.some((fix) => fix.node === node && lacksLogDirectory(fix)),
   );
-  const raft = raftMetadataOf(disk, metadata);
-  const { snapshot, ownRaft } =
-    metadata.length > 0
-      ? readMetadataWithPositions(disk, metadata, nodes)
-      : { snapshot: null, ownRaft: null };
+  const loaded = metadata.length > 0 ? readMetadataWithOwnState(disk, metadata, nodes) : null;
+  const { snapshot = null, raft = null, own } = loaded ?? {};
   const outside = safeWorkingDirectory(disk, nodes);
   const problems: Problem[] = raft ? faultProblems(raft.faults) : [];
   const backups = findBackups(disk, nodes, problems);
@@ -98,6 +98,8 @@ export async function examine(
   );
   const findings = review.findings(disk, snapshot, cluster);
   const unhealthy = cluster.unhealthy.filter(({ segment }) => !findings.leftovers.has(segment));
+  const onDisk = [...cluster.placement.onDisk, ...(request.unread?.names ?? [])];
+  const boot = examineBoot(loaded, onDisk, findings.unlisted.keys());
   const backupRecords: BackupRecords[] = [];
   const earlierBackups: string[] = [];
   for (const facts of cluster.backedUp) {
@@ -114,6 +116,8 @@ export async function examine(
     fixes,
     raft,
     snapshot,
+    own,
+    boot,
     outside,
     problems,
     backups,
@@ -121,7 +125,7 @@ export async function examine(
     review: findings,
     ...(request.segments
       ? { start: null, raftRemains: { directories: [], volumes } }
-      : examineStart(disk, { ...request, nodes }, { raft, ownRaft, volumes }, cluster)),
+      : examineStart(disk, { ...request, nodes }, { raft, own, boot, volumes }, cluster)),
     unhealthy,
     ...runningState,
     backupRecords,

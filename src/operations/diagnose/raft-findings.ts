@@ -1,34 +1,42 @@
 import { basename, resolve } from 'node:path';
 import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
-import { raftMetadataOf, readMetadata } from '../../engine/cluster/metadata.js';
+import type { LoadedMetadata } from '../../engine/cluster/metadata.js';
 import { compareWithRaft } from '../../engine/raft/compare-file.js';
 import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
 import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
 import type { RaftMetadata, RaftState } from '../../engine/raft/read-raft.js';
 import { isExpected, orNull } from '../../errors.js';
 import { combineLogFacts } from '../../policy/start/boot-checks.js';
+import {
+  NO_BOOT_FINDINGS,
+  checkBootedState,
+  type BootFindings,
+} from '../../policy/start/booted-state.js';
 import { decideStart, type StartDecision } from '../../policy/start/decide-start.js';
 import type { RaftRemains } from '../../policy/start/offer-rebuild.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { nodesWithoutRaftState, type NodeVolume } from '../../policy/start/assess-volumes.js';
 
-interface StartInputs extends Readonly<Record<'raft' | 'ownRaft', RaftState | null>> {
+interface StartInputs {
+  readonly raft: RaftState | null;
+  readonly own: LoadedMetadata['own'];
+  readonly boot: BootFindings;
   readonly volumes: readonly NodeVolume[];
 }
 
 /**
  * Checks the Raft directory that each node would boot from, and decides how the nodes may start.
- * Directories in `raft`, which supplied the metadata, or in `ownRaft` are not read again.
+ * Directories in `raft`, which supplied the metadata, or in `own` are not read again.
  */
 export function examineStart(
   disk: Disk,
   { nodes, hosts, plannedRaft, without = [] }: DiagnoseRequest,
-  { raft, ownRaft, volumes }: StartInputs,
+  { raft, own: ownState, boot, volumes }: StartInputs,
   cluster: Survey,
 ): { readonly start: StartDecision; readonly raftRemains: RaftRemains } {
   const { absent, running, seenRunning, emptyNodes } = cluster;
-  const read = (raft ?? ownRaft)?.nodes ?? [];
+  const read = [raft, ownState?.raft].flatMap((state) => state?.nodes ?? []);
   const stateAt = (path: string, node: string): RaftNode => {
     const state = read.find(({ directory }) => resolve(directory) === resolve(path));
     const reading = running.includes(node) ? readRunningNode : readNode;
@@ -49,9 +57,13 @@ export function examineStart(
   const directories = [...elsewhere, ...[...own].map(([node, state]) => ({ ...state, node }))];
   const lost = nodesWithoutRaftState(volumes);
   const isComplete = absent.length + running.length === 0;
-  // The nodes boot from their own Raft state, even if a file supplied the metadata.
-  const booted = raft ?? ownRaft;
   const usable = directories.filter(({ node }) => !without.includes(node));
+  // A minority may only lag behind the nodes whose state was not found.
+  const isDecisive =
+    !ownState ||
+    groupsWithoutMajority(ownState.raft).length === 0 ||
+    [...cluster.nodes.keys()].every((node) => own.has(node));
+  const { groupsBehind, forgotten } = isComplete && isDecisive ? boot : NO_BOOT_FINDINGS;
   const start = decideStart({
     ...combineLogFacts(volumes),
     nodes: [...cluster.nodes.keys()],
@@ -62,12 +74,8 @@ export function examineStart(
     directories: usable,
     replacedDisks: lost.filter((node) => !own.has(node)),
     emptyLogs: emptyNodes.filter((node) => !own.has(node)),
-    outdatedGroups: isComplete
-      ? [
-          ...(raft ? groupsWithoutMajority(raft) : []),
-          ...(booted ? groupsBehindDisks(booted, cluster.placement) : []),
-        ]
-      : [],
+    outdatedGroups: [...(raft && isComplete ? groupsWithoutMajority(raft) : []), ...groupsBehind],
+    forgottenSegments: forgotten,
   });
   // A plan creates the Raft directory on a volume that lacks one.
   const planned = volumes.map((one) =>
@@ -76,28 +84,37 @@ export function examineStart(
   return { start, raftRemains: { directories: usable, volumes: planned } };
 }
 
-/** Returns the directories if a majority in them has newer metadata than the files. Takes a replay. */
-export function newerRaftState(
-  disk: Disk,
-  directories: readonly string[],
-  files: readonly string[],
-): readonly string[] {
-  const isNewer = (): boolean => {
-    const raft = raftMetadataOf(disk, directories);
-    if (!raft || groupsWithoutMajority(raft).length > 0) return false;
-    return compareWithRaft(disk, files, raft, readMetadata(disk, directories)) === 'raft';
-  };
-  return orNull(isNewer, isExpected) === true ? directories : [];
+/**
+ * Compares the segments on disk with the nodes' own Raft state. The state that supplied the metadata
+ * stands for it, unless it was read separately.
+ */
+export function examineBoot(
+  loaded: LoadedMetadata | null,
+  listed: Iterable<string>,
+  unlisted: Iterable<string>,
+): BootFindings {
+  const { raft, snapshot } = loaded?.own ?? loaded ?? {};
+  if (!loaded || !raft || !snapshot) return NO_BOOT_FINDINGS;
+  const replicasOf = (name: string) => loaded.snapshot.byName.get(name)?.replicaSet ?? [];
+  return checkBootedState(
+    { snapshot, uncommitted: raft.uncommitted },
+    {
+      listed: new Map([...listed].map((name) => [name, replicasOf(name)])),
+      unlisted: new Set(unlisted),
+    },
+  );
 }
 
-/**
- * A node writes a segment only after its registration was committed. If no majority is known to store that
- * entry, some members have lost it, and a leader without it would have the segment deleted.
- */
-function groupsBehindDisks({ uncommitted }: RaftState, { onDisk }: Survey['placement']): string[] {
-  return [...uncommitted].flatMap(([group, segments]) =>
-    segments.some((segment) => onDisk.has(segment)) ? group : [],
-  );
+/** Returns the nodes' own Raft directories if a majority in them has newer metadata than `paths`. */
+export function newerRaftState(
+  disk: Disk,
+  own: LoadedMetadata['own'],
+  paths: readonly string[],
+): readonly string[] {
+  if (!own?.snapshot || groupsWithoutMajority(own.raft).length > 0) return [];
+  const { raft, snapshot } = own;
+  const newer = orNull(() => compareWithRaft(disk, paths, raft, snapshot), isExpected);
+  return newer === 'raft' ? raft.nodes.map(({ directory }) => directory) : [];
 }
 
 /** A group without any intact member appears only among the uncertainties. */

@@ -35,8 +35,7 @@ export interface HostFacts {
   readonly algorithm: string;
   readonly running: readonly string[];
   readonly volumes: readonly NodeVolume[];
-  /** As `NODE:PATH`. */
-  readonly raftDirectories: readonly string[];
+  /** Paths start with `NODE:`. */
   readonly raftNodes: ReadonlyMap<string, RaftNode>;
   /** The hosts that did not answer. */
   readonly failures: readonly HostFailure[];

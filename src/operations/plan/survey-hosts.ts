@@ -186,7 +186,7 @@ export function requireSeparateVolumes(hosts: readonly SurveyedHost[]): void {
 
 function factsOf(
   hosts: readonly SurveyedHost[],
-  { raftDirectories, raftNodes }: ClusterMetadata,
+  { raftNodes }: ClusterMetadata,
 ): Omit<HostFacts, 'algorithm' | 'failures'> {
   return {
     running: hosts.flatMap(({ host, running }) => (running ? host.target.node : [])),
@@ -195,7 +195,6 @@ function factsOf(
       node: host.target.node,
       isRemote: host.isRemote,
     })),
-    raftDirectories,
     raftNodes,
   };
 }

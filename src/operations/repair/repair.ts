@@ -18,7 +18,7 @@ import {
 import type { ChangeOptions } from '../../engine/commit/change-copy.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
-import { readMetadataWithPositions } from '../../engine/raft/raft-positions.js';
+import { readMetadataWithOwnState } from '../../engine/raft/own-state.js';
 import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { refuseMisnamed, isUnlisted } from '../../engine/cluster/segment-targets.js';
 import { clusterInputAt, requireOneCluster } from '../../engine/cluster/one-cluster.js';
@@ -215,7 +215,7 @@ function checkRequest(disk: Disk, request: RepairRequest): Snapshot | null {
   checkPreferred(request);
   const snapshot =
     request.metadata.length > 0
-      ? readMetadataWithPositions(disk, request.metadata, request.nodes).snapshot
+      ? readMetadataWithOwnState(disk, request.metadata, request.nodes).snapshot
       : null;
   checkExcludedNodes(request, snapshot);
   if (request.reconstruction.fillLost === true && !snapshot)

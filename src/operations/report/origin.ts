@@ -40,9 +40,9 @@ export function metadataOrigins(
   disk: Disk,
   { metadata, hosts }: DiagnoseRequest,
 ): MetadataOrigin[] {
+  const onHosts = [...(hosts?.raftNodes.values() ?? [])].map(({ directory }) => directory);
   return metadata.map((path) => {
-    if (hosts?.raftDirectories.includes(path))
-      return { path, takenAt: null, writtenAt: null, readByAgent: true };
+    if (onHosts.includes(path)) return { path, takenAt: null, writtenAt: null, readByAgent: true };
     const { mtimeNs, linkCount } = withNamedFile(path, () => disk.stat(path));
     // Piped input is spooled to an unlinked file.
     const writtenAt = linkCount === 0 ? null : mtimeNs / 1_000_000n;

@@ -1,5 +1,6 @@
 /* Everything that a diagnosis says about starting the nodes. The decision is in policy/start. */
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import { listOrCount } from '../../basics/counting.js';
 import type { RaftAction, Step } from '../../policy/runbook/step.js';
 import { nodesIn, strandedNodes, type StartDecision } from '../../policy/start/decide-start.js';
 import { count, firstOf, sentenceList, shortList } from '../words.js';
@@ -70,8 +71,14 @@ export const RAFT_STEP_TEXT: Readonly<Record<RaftAction, (step: Step) => string>
 };
 
 /** Why no node may start. */
-export function startBan({ nodes, withoutRaftMajority, failsBoot, choices, cause }: Step): string {
+export function startBan(step: Step): string {
+  const { nodes, withoutRaftMajority, failsBoot, notInRaftState, choices, cause } = step;
   const isSingle = nodes.length === 1;
+  if (notInRaftState)
+    return (
+      `Do not start ${isSingle ? 'the' : 'any'} node: the Raft state on the ${isSingle ? 'volume' : 'volumes'} does not list ${listOrCount(notInRaftState, 'segment')}, which a start would delete. ` +
+      'Nodes boot from that state, not from the supplied metadata. If a newer backup of ra/ exists, restore it.'
+    );
   const state = isSingle
     ? 'The node is not known to have'
     : 'No majority of the nodes is known to have';

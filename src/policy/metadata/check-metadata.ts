@@ -1,10 +1,10 @@
-import { compareSegmentIds } from '../../control-plane/copy-key.js';
 import type { ListedSegment, SealedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, rangeKey } from '../../format/layout/names.js';
 import type { Unlisted, StalenessReason } from './staleness.js';
 import { sealOf } from '../seal/seal-decision.js';
 import { checkSeal, sealContextOf, type CopyProbe } from './check-seal.js';
+import { ListedSegments } from './unlisted.js';
 
 /** The segment directories of the given nodes. */
 export interface ClusterFiles {
@@ -21,8 +21,7 @@ export class MetadataCheck {
   readonly #files: ClusterFiles;
   /** By range. */
   readonly #oldest = new Map<string, ListedSegment>();
-  /** By range and by topic. */
-  readonly #newest = new Map<string, ListedSegment>();
+  readonly #listed: ListedSegments;
   /**
    * Ranges with an unlisted new segment, and topics with an unlisted new range (split or merge).
    */
@@ -32,6 +31,7 @@ export class MetadataCheck {
   constructor(snapshot: Snapshot, files: ClusterFiles) {
     this.#snapshot = snapshot;
     this.#files = files;
+    this.#listed = new ListedSegments(snapshot);
     // An excerpt shows neither the oldest segment of a range nor the ranges of a topic.
     const isComplete = snapshot.isExcerpt !== true;
     // Retention removes the segments of a range in order, so only a prefix can have expired.
@@ -42,7 +42,6 @@ export class MetadataCheck {
         this.#oldest.set(range, entry);
         isPrefix = snapshot.isCurrent !== true;
       }
-      this.#newest.set(range, entry).set(entry.topic, entry);
       if (entry.state === 'sealed' && entry.length === 0n) continue;
       isPrefix &&= entry.state === 'sealed' && this.#isMostlyMissing(entry);
       if (isPrefix) this.#expired.add(entry.name);
@@ -50,7 +49,7 @@ export class MetadataCheck {
     for (const name of files.segments) {
       const id = this.whyUnlisted(name) === 'newer' ? parseSegmentName(name) : null;
       if (!id) continue;
-      if (this.#newest.has(rangeKey(id))) this.#advanced.add(rangeKey(id));
+      if (this.#listed.hasRange(rangeKey(id))) this.#advanced.add(rangeKey(id));
       else if (isComplete) this.#advanced.add(id.topic);
     }
   }
@@ -78,16 +77,7 @@ export class MetadataCheck {
 
   /** Returns `null` for a listed segment and for an invalid name. */
   whyUnlisted(segment: string): Unlisted | null {
-    const id = this.#snapshot.byName.has(segment) ? null : parseSegmentName(segment);
-    if (!id) return null;
-    const { retiredRanges } = this.#snapshot;
-    const newestInRange = this.#newest.get(rangeKey(id));
-    if (!newestInRange && retiredRanges?.has(rangeKey(id))) return 'older';
-    const newest = newestInRange ?? this.#newest.get(id.topic);
-    if (!newest) return 'topic';
-    // Raft state lists every retired range, so this range is active or new.
-    if (!newestInRange && retiredRanges) return 'newer';
-    return compareSegmentIds(id, newest) > 0 ? 'newer' : 'older';
+    return this.#listed.whyUnlisted(segment);
   }
 
   /**

@@ -115,6 +115,7 @@ function waysOn(facts: NextFacts): Candidate[] {
   const candidates = [
     ...offers.map((offer) => afterCorrections(candidateOf(offer), facts)),
     ...corrections(facts),
+    ...omittingMetadata(facts),
     ...planning(facts),
     // A plan with the decisions replaces the written one, so a loss needs to be applied only once.
     ...replanning(commands.diagnose, decisions),
@@ -201,6 +202,17 @@ function corrections(facts: NextFacts): Candidate[] {
   const diagnosis = savesMetadata ? closingDiagnosis(facts) : facts.commands.diagnose([]);
   const commands = [...steps.flatMap((step) => runnable(step, facts)), diagnosis];
   return [lossless(commands, `First ${actionsOf(steps)}, and then plan the repair.`)];
+}
+
+/** No option overrides the metadata that a cluster file names, so the operator has to remove it. */
+function omittingMetadata({ steps, commands }: NextFacts): Candidate[] {
+  if (!steps.some(({ omitMetadata }) => omitMetadata)) return [];
+  const plan = commands.diagnose([]);
+  const file = plan.options?.find(({ flag, cluster }) => flag === '--metadata' && cluster)?.cluster;
+  const reason = file
+    ? `Once ${file} names no metadata, plan the repair.`
+    : "Plan the repair with the nodes' own Raft state.";
+  return [lossless([withoutOptions(plan, ['--metadata'])], reason)];
 }
 
 function planning({ steps, commands, decisions }: NextFacts): Candidate[] {

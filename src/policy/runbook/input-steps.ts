@@ -41,17 +41,23 @@ export function fetchMetadataCommands(inputs: StepInputs): Command[] {
 
 /**
  * Saves the Raft state as a file if it is newer than the supplied file, or if inventories are
- * requested: with inventories, every host needs the metadata as a file.
+ * requested: with inventories, every host needs the metadata as a file. Supplied metadata is to be
+ * omitted if it cannot be refreshed in this way, or if the nodes would look for a segment elsewhere.
  */
 export function addRaftMetadataStep(steps: StepList, inputs: StepInputs): void {
+  const isNewer = inputs.newerRaftState.length > 0;
+  const isDisplaced = inputs.boot.displaced.length > 0 && inputs.running.length === 0;
+  if (isNewer ? inputs.hasAgents || inputs.usesRaftState : isDisplaced) {
+    steps.add('retake', { omitMetadata: true });
+    return;
+  }
   if (inputs.hasAgents) return;
   const save = (directories: readonly string[]): Command[] => {
     const out = { flag: '--out', value: metadataFile(inputs) };
     const options = [...optionsOf('--ra-dir', directories), out];
     return [{ name: 'metadata', options }];
   };
-  if (inputs.newerRaftState.length > 0)
-    steps.add('retake', { raftState: 'newer', commands: save(inputs.newerRaftState) });
+  if (isNewer) steps.add('retake', { raftState: 'newer', commands: save(inputs.newerRaftState) });
   else if (inputs.usesRaftState && inputs.absent.length > 0 && inputs.running.length === 0)
     steps.add('metadata', {
       raftState: 'saved',
@@ -239,8 +245,9 @@ export function diagnoseStep(
     const isFetched = steps.all.some(({ kind, raftState }) =>
       raftState === 'saved' ? inventories.length > 0 : kind === 'metadata' || kind === 'retake',
     );
-    if (!isFetched || inputs.metadata.join() === file) return inputs.inputOptions;
     const others = inputs.inputOptions.filter(({ flag }) => flag !== '--metadata');
+    if (steps.all.some(({ omitMetadata }) => omitMetadata)) return others;
+    if (!isFetched || inputs.metadata.join() === file) return inputs.inputOptions;
     return [...others, ...optionsOf('--metadata', [file])];
   };
   const absentNodes = steps.has('look') ? inputs.absent : [];

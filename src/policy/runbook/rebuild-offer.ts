@@ -48,11 +48,20 @@ export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[]
       : `To keep the new node ${names}, plan a renaming`;
     choices.push({ ...planChoice(options, inputs), when });
   }
+  const offers = choices.map((choice) => withPrecondition(choice, inputs));
   return steps.map((step) =>
-    step === first && choices.length > 0
-      ? { ...step, choices: [...choices, ...(step.choices ?? [])] }
+    step === first && offers.length > 0
+      ? { ...step, choices: [...offers, ...(step.choices ?? [])] }
       : step,
   );
+}
+
+/** A rebuild refuses `--ra-dir`, and no option overrides that of a cluster file. */
+function withPrecondition(choice: Choice, { inputOptions }: StepInputs): Choice {
+  const file = inputOptions.find(
+    ({ flag, spelling = flag, cluster }) => spelling === '--ra-dir' && cluster,
+  )?.cluster;
+  return file ? { ...choice, when: `${choice.when}. First remove "ra_dirs" from ${file}` } : choice;
 }
 
 /** Why no node may start although the Raft files would allow it; `null` if there is no such reason. */
@@ -88,16 +97,12 @@ function offerFacts(steps: readonly Step[], inputs: StepInputs): OfferFacts {
   };
 }
 
-/** The segments that the Raft state lacks. A file shows them too, if a majority has nothing newer. */
-function unlistedSegments(inputs: StepInputs): string[] {
-  const { usesRaftState, newerRaftState, start, snapshot, unlisted } = inputs;
-  const isFileCurrent = newerRaftState.length === 0 && start.order.kind !== 'forbidden';
-  if (!usesRaftState && !isFileCurrent) return [];
+/** The segments that the nodes' Raft state lacks. */
+function unlistedSegments({ boot, start }: StepInputs): string[] {
   // An older segment may have expired, but incomplete Raft state is no evidence of that.
   // If only a minority is damaged, a rebuild completes the state.
-  const isDoubtful = snapshot?.isCurrent === false && start.order.kind !== 'staged';
-  const isLost = (name: string): boolean => unlisted.get(name) !== 'older' || isDoubtful;
-  return [...unlisted.keys()].filter(isLost);
+  const isDoubtful = !boot.isComplete && start.order.kind !== 'staged';
+  return [...boot.unlisted].flatMap(([name, why]) => (why !== 'older' || isDoubtful ? name : []));
 }
 
 function planChoice(flags: readonly GivenOption[], { inputOptions, without }: StepInputs) {

@@ -41,7 +41,7 @@ export function addRaftSteps(steps: StepList, inputs: StepInputs): void {
   addBackups(steps, inputs);
   addCleanup(steps, inputs);
   if (order.kind !== 'forbidden') return;
-  const { withoutMajority, conflicts, refusing = [] } = order;
+  const { withoutMajority, conflicts, refusing = [], forgotten = [] } = order;
   const missing = nodesIn(inputs.start, 'missing');
   const choices = conflictChoices(conflicts, inputs);
   steps.add('look', {
@@ -52,6 +52,7 @@ export function addRaftSteps(steps: StepList, inputs: StepInputs): void {
     ...(missing.length > 0 && { withoutRaftState: missing }),
     ...(withoutMajority.length > 0 && { withoutRaftMajority: withoutMajority }),
     ...(refusing.length > 0 && { failsBoot: refusing }),
+    ...(forgotten.length > 0 && { notInRaftState: forgotten }),
     ...(choices.length > 0 && { choices }),
   });
 }

@@ -12,6 +12,7 @@ import type { TargetCopy } from './step.js';
 import type { SegmentOffsetRange } from '../common/offset-ranges.js';
 import type { MisplacedCopy, SwappedVolume } from './placement.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { BootFindings } from '../start/booted-state.js';
 import type { StartDecision } from '../start/decide-start.js';
 import type { RaftRemains } from '../start/offer-rebuild.js';
 import type { VolumeFix } from '../start/assess-volumes.js';
@@ -40,8 +41,9 @@ export interface StepInputs extends BackupLocation {
   /** `metadata` lists Raft directories. */
   readonly usesRaftState: boolean;
   readonly snapshot: Snapshot | null;
-  /** Raft directories with newer metadata than the supplied file. */
+  /** The nodes' own Raft directories, if they have newer metadata than `metadata`. */
   readonly newerRaftState: readonly string[];
+  readonly boot: BootFindings;
   readonly start: StartDecision;
   readonly raftRemains: RaftRemains;
   /** How the plan that is being made replaces the Raft state; `null` if it does not. */

@@ -131,6 +131,8 @@ export interface Step {
   readonly needsRebuild?: readonly string[];
   /** For a step that forbids a start: the nodes that would fail their own boot checks. */
   readonly failsBoot?: readonly string[];
+  /** For a step that forbids a start: segments that only the supplied metadata lists. */
+  readonly notInRaftState?: readonly string[];
   /** For `start`: the nodes that must be ready first. */
   readonly waitFor?: readonly string[];
   /** For steps that start nodes: the nodes whose Raft state was not checked. */
@@ -146,6 +148,8 @@ export interface Step {
    * file, or must be `saved` as a file for use with inventories.
    */
   readonly raftState?: 'used' | 'newer' | 'saved';
+  /** For `retake`: the next diagnosis omits the supplied metadata, and uses the nodes' own Raft state. */
+  readonly omitMetadata?: true;
   /** For `fill`: placeholders that replace purged records. They are not in `lostRecords`. */
   readonly purgedRecords?: bigint;
   /** For a `volume` step: the log directories that appear to belong to other nodes. */

@@ -50,6 +50,8 @@ export type StartOrder =
       readonly conflicts: readonly RaftConflict[];
       /** Nodes with undamaged Raft files that would exit, or come up without metadata. */
       readonly refusing?: readonly string[];
+      /** Segments that the supplied metadata lists, but the nodes' own Raft state does not. */
+      readonly forgotten?: readonly string[];
     };
 
 /** What a node's Raft directory contains besides its state. */
@@ -72,7 +74,13 @@ export interface StartDecision {
 /** Forbids a start for a reason that the Raft files alone do not show. */
 export function forbidStart(decision: StartDecision): StartDecision {
   if (decision.order.kind === 'forbidden') return decision;
-  const causes = { unreadable: [], withoutMajority: [], conflicts: [], refusing: [] };
+  const causes = {
+    unreadable: [],
+    withoutMajority: [],
+    conflicts: [],
+    refusing: [],
+    forgotten: [],
+  };
   return { ...decision, order: { kind: 'forbidden', ...causes } };
 }
 
@@ -105,6 +113,8 @@ export interface StartFacts extends LogFacts {
   readonly emptyLogs: readonly string[];
   /** Groups that were read from less than a majority, or whose majority may not list a segment on disk. */
   readonly outdatedGroups: readonly string[];
+  /** Segments on disk that the supplied metadata lists, but the nodes' own Raft state does not. */
+  readonly forgottenSegments: readonly string[];
 }
 
 export function decideStart(facts: StartFacts): StartDecision {
@@ -148,10 +158,11 @@ function decideOrder(facts: StartFacts): StartDecision {
   const stranded = later.filter((node) =>
     groups.some(({ name, voters }) => isVnodeGroup(name) && voters.includes(node)),
   );
-  const obstacles = [withoutMajority, conflicts, unreadable, refusing];
+  const forgotten = facts.forgottenSegments;
+  const obstacles = [withoutMajority, conflicts, unreadable, refusing, forgotten];
   const order: StartOrder =
     isOutnumbered || obstacles.some(({ length }) => length > 0)
-      ? { kind: 'forbidden', unreadable, withoutMajority, conflicts, refusing }
+      ? { kind: 'forbidden', unreadable, withoutMajority, conflicts, refusing, forgotten }
       : later.length > 0
         ? { kind: 'staged', first, later, stranded }
         : { kind: 'together' };

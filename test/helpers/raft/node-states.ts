@@ -104,6 +104,7 @@ export function startFacts(specs: ClusterSpec, facts: Partial<StartFacts> = {}):
     replacedDisks: nodes.filter((_, at) => !specs[at]),
     emptyLogs: [],
     outdatedGroups: [],
+    forgottenSegments: [],
     clusterName: null,
     hasSegments: true,
     ...facts,

@@ -393,3 +393,16 @@ test('a refusal never repeats the refused command', () => {
     `!${PLAN} --fill-lost s`,
   ]);
 });
+
+test.each([
+  [{}, "Plan the repair with the nodes' own Raft state."],
+  [{ cluster: 'c.json' }, 'Once c.json names no metadata, plan the repair.'],
+])('omits metadata that was given as %j', (origin, reason) => {
+  const node = { flag: '--node', value: 'n1=log', cluster: 'other.json' };
+  const metadata = { flag: '--metadata', value: 'm', ...origin };
+  const { next } = advise([CHECK, { kind: 'retake', omitMetadata: true }], {
+    commands: { ...commands, diagnose: (options) => diagnose([node, metadata, ...options]) },
+  });
+  const command = 'malachi diagnose --cluster other.json --plan-out p';
+  expect(next).toEqual([{ command, dataLoss: false, reason }]);
+});

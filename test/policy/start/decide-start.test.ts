@@ -124,7 +124,13 @@ describe('a group that only some nodes have', () => {
   });
 });
 
-const NO_CAUSE = { unreadable: [], withoutMajority: [], conflicts: [], refusing: [] };
+const NO_CAUSE = {
+  unreadable: [],
+  withoutMajority: [],
+  conflicts: [],
+  refusing: [],
+  forgotten: [],
+};
 const UNREADABLE = { isReadable: false, damaged: ['names.dets'] };
 const RUNS = { running: ['n3'], seenRunning: new Set(['n3']) };
 
@@ -176,6 +182,11 @@ test('lists each group without a majority once, sorted', () => {
     ...NO_CAUSE,
     withoutMajority: [USERS_GROUP, 'a', 'log'],
   });
+});
+
+test('forbids a start that would delete a segment', () => {
+  const { order } = decide([[METADATA, USERS]], { forgottenSegments: ['t-r0-s1'] });
+  expect(order).toEqual({ kind: 'forbidden', ...NO_CAUSE, forgotten: ['t-r0-s1'] });
 });
 
 test('only the voters of a group count towards its majority', () => {

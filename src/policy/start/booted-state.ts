@@ -1,0 +1,69 @@
+/*
+ * Compares the segments on disk with the Raft state that the nodes would boot from. The orphan sweep
+ * deletes every segment that this state does not list, whatever a metadata file says.
+ */
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { Unlisted } from '../metadata/staleness.js';
+import { ListedSegments } from '../metadata/unlisted.js';
+
+export interface BootedState {
+  readonly snapshot: Snapshot;
+  /** By group, the segments whose registration is not known to be committed. */
+  readonly uncommitted: ReadonlyMap<string, readonly string[]>;
+}
+
+export interface SegmentsOnDisk {
+  /** The replicas of each segment that the metadata of the diagnosis lists. */
+  readonly listed: ReadonlyMap<string, readonly string[]>;
+  readonly unlisted: ReadonlySet<string>;
+}
+
+export interface BootFindings {
+  /** The segments on disk that the state does not list. */
+  readonly unlisted: ReadonlyMap<string, Unlisted>;
+  /** Those of them that the metadata of the diagnosis does list, and that cannot have expired. */
+  readonly forgotten: readonly string[];
+  /** Segments that the state assigns to none of the replicas that were checked. */
+  readonly displaced: readonly string[];
+  /** Groups whose majority may not list a segment on disk. */
+  readonly groupsBehind: readonly string[];
+  /** A segment that the state omits is known not to exist. */
+  readonly isComplete: boolean;
+}
+
+export const NO_BOOT_FINDINGS: BootFindings = {
+  unlisted: new Map(),
+  forgotten: [],
+  displaced: [],
+  groupsBehind: [],
+  isComplete: false,
+};
+
+export function checkBootedState(
+  { snapshot, uncommitted }: BootedState,
+  onDisk: SegmentsOnDisk,
+): BootFindings {
+  const listing = new ListedSegments(snapshot);
+  const unlisted = new Map<string, Unlisted>();
+  for (const segment of [...onDisk.listed.keys(), ...onDisk.unlisted]) {
+    const reason = listing.whyUnlisted(segment);
+    if (reason) unlisted.set(segment, reason);
+  }
+  return {
+    unlisted,
+    forgotten: [...unlisted].flatMap(([segment, reason]) =>
+      reason !== 'older' && onDisk.listed.has(segment) ? segment : [],
+    ),
+    displaced: [...onDisk.listed].flatMap(([segment, replicas]) =>
+      snapshot.byName.get(segment)?.replicaSet.every((node) => !replicas.includes(node))
+        ? segment
+        : [],
+    ),
+    // A node writes a segment only after its registration was committed. If no majority is known to
+    // store that entry, some members have lost it, and a leader without it would omit the segment.
+    groupsBehind: [...uncommitted].flatMap(([group, segments]) =>
+      segments.some((one) => onDisk.listed.has(one) || onDisk.unlisted.has(one)) ? group : [],
+    ),
+    isComplete: snapshot.isCurrent !== false,
+  };
+}

@@ -1,0 +1,176 @@
+/* The nodes boot from their own Raft state, whatever supplies the metadata of a diagnosis. */
+import { cpSync, rmSync, writeFileSync } from 'node:fs';
+import { afterAll, describe, expect, test } from 'vitest';
+import { Console } from '../helpers/advice/console.js';
+import { followNext } from '../helpers/advice/follow.js';
+import { schemaViolations } from '../helpers/cli/schema.js';
+import { contentState } from '../helpers/disk/tree-state.js';
+import { cluster } from '../helpers/raft/cluster.js';
+import { command, noop, numbered } from '../helpers/raft/encoder.js';
+import {
+  CREATE,
+  VOLUMES,
+  nodeName,
+  register,
+  replicas,
+  seal,
+  segment,
+  writeMember,
+} from '../helpers/raft/volumes.js';
+
+const HISTORY = [noop(12), CREATE, register(0, 0), seal(0, 15, 1099), register(1, 15)];
+const upTo = (entries: number): Buffer[] => HISTORY.slice(0, entries);
+const everywhere = (log: Buffer[]): Buffer[][] => VOLUMES.map(() => log);
+
+const LOCAL = VOLUMES.join(' ');
+const REMOTE = VOLUMES.map((volume) => `${volume}:${volume}`).join(' ');
+const FILE = '--metadata saved.json';
+const COPY = VOLUMES.map((volume) => `--ra-dir saved/${nodeName(volume)}`).join(' ');
+
+const shell = new Console();
+afterAll(() => shell.close());
+
+/** Saves one history as `saved.json` and `saved/`, and gives the nodes others. */
+function volumes(saved: Buffer[], own: Buffer[][]) {
+  const base = cluster('tail');
+  const { at, run } = base;
+  const install = (volume: string, log: Buffer[], directory: string, applied: number): void =>
+    cpSync(
+      writeMember(volume, numbered(log), { applied }),
+      at(`${directory}/${nodeName(volume)}`),
+      { recursive: true },
+    );
+  for (const [index, volume] of VOLUMES.entries()) {
+    install(volume, saved, 'saved', saved.length);
+    rmSync(at(`${volume}/ra`), { recursive: true });
+    install(volume, own[index] ?? [], `${volume}/ra`, 1);
+  }
+  expect(run(`metadata ${COPY} --out saved.json`).status).toBe(0);
+  return {
+    ...base,
+    logs: () => VOLUMES.map((volume) => contentState(at(`${volume}/log/orders-r0-s1`))),
+    json: (line: string): unknown => {
+      const { stdout } = shell.run(`malachi ${line} --json`, at('.'));
+      expect(schemaViolations(stdout)).toEqual([]);
+      return JSON.parse(stdout);
+    },
+    follow: (args: string) => followNext(shell, at('.'), `malachi diagnose ${args}`, false),
+  };
+}
+
+const HEALTHY = { start_order: 'together', summary: { segments: 2, is_healthy: true } };
+const ROUTES = [
+  `${LOCAL} ${FILE}`,
+  `${LOCAL} ${FILE} --quick`,
+  `${LOCAL} ${FILE} --plan-out plan.json`,
+  `${LOCAL} ${COPY}`,
+  `${REMOTE} ${FILE}`,
+];
+
+test('a start is allowed if the nodes have the supplied metadata', () => {
+  const { json } = volumes(HISTORY, everywhere(HISTORY));
+  for (const route of ROUTES) expect(json(`diagnose ${route}`), route).toMatchObject(HEALTHY);
+});
+
+describe.each([
+  ['only a minority stores a registration', [HISTORY, upTo(4), upTo(4)], '--rebuild-raft'],
+  ['no node stores a registration', everywhere(upTo(4)), '--salvage-raft'],
+  ['no node stores the topic', everywhere(upTo(1)), '--salvage-raft'],
+])('if %s', (_, own, flag) => {
+  test('every kind of diagnosis forbids a start', () => {
+    const { json } = volumes(HISTORY, own);
+    for (const route of ROUTES)
+      expect(json(`diagnose ${route}`), route).toMatchObject({
+        start_order: 'forbidden',
+        summary: { is_healthy: false },
+        next: [{ command: expect.stringContaining(flag) as string }],
+      });
+  });
+
+  test('the next commands make the nodes list every segment', () => {
+    const { json, follow, logs } = volumes(HISTORY, own);
+    const before = logs();
+    const journey = follow(`${LOCAL} ${FILE}`);
+    expect(journey).toMatchObject({ faults: [], deadEnd: null, commands: { length: 3 } });
+    expect(json(`diagnose ${LOCAL}`)).toMatchObject(HEALTHY);
+    expect(logs()).toEqual(before);
+  });
+});
+
+test.each([LOCAL, REMOTE])('apply on %s forbids a start after an old ra/ was restored', (nodes) => {
+  const { at, json, follow, setLog } = volumes(HISTORY, everywhere(HISTORY));
+  rmSync(at('n2/log/orders-r0-s0'), { recursive: true });
+  json(`diagnose ${nodes} ${FILE} --plan-out plan.json`);
+  setLog(register(0, 0), seal(0, 15, 1099));
+  expect(json(`apply plan.json ${nodes} --apply --yes`)).toMatchObject({
+    applied: true,
+    diagnosis: { start_order: 'forbidden' },
+  });
+  expect(follow(`${nodes} ${FILE}`)).toMatchObject({ faults: [], deadEnd: null });
+});
+
+test('a single lagging member does not speak for nodes whose state was not found', () => {
+  const { at, json } = volumes(HISTORY, everywhere(upTo(4)));
+  for (const volume of ['n2', 'n3']) rmSync(at(`${volume}/ra`), { recursive: true });
+  const nodes = VOLUMES.map((volume) => `--node ${nodeName(volume)}=${volume}/log`).join(' ');
+  expect(JSON.stringify(json(`diagnose ${nodes} ${FILE}`))).not.toContain('not_in_raft_state');
+});
+
+test('a segment that expired after the file was saved does not forbid a start', () => {
+  const { json } = volumes(
+    HISTORY,
+    everywhere([...HISTORY, command('delete_segment', segment(0))]),
+  );
+  for (const route of ROUTES) expect(json(`diagnose ${route}`), route).toMatchObject(HEALTHY);
+});
+
+test.each([`${REMOTE} ${FILE}`, `${LOCAL} ${COPY}`])(
+  'diagnose %s omits stale metadata, instead of offering a salvage',
+  (route) => {
+    const { follow } = volumes(upTo(3), everywhere(HISTORY));
+    expect(follow(route)).toMatchObject({
+      acceptedLoss: false,
+      commands: [expect.anything(), expect.not.stringMatching(/--metadata|--ra-dir/)],
+    });
+  },
+);
+
+test('a segment that the nodes assign to other replicas is diagnosed with their state', () => {
+  const moved = (volume: string) => command('set_segment_replicas', segment(0), replicas([volume]));
+  const { at, json, follow, run } = volumes(
+    [...HISTORY, moved('n1'), moved('n2')],
+    everywhere([...HISTORY, moved('n1')]),
+  );
+  for (const volume of ['n1', 'n3']) rmSync(at(`${volume}/log/orders-r0-s0`), { recursive: true });
+  expect(json(`diagnose ${LOCAL} ${FILE}`)).toMatchObject({
+    steps: [{ omit_metadata: true }, { kind: 'diagnose' }],
+  });
+  expect(follow(`${LOCAL} ${FILE}`).acceptedLoss).toBe(false);
+  expect(run('inspect n1/log/orders-r0-s0').status).toBe(0);
+  expect(json(`diagnose ${LOCAL}`)).toMatchObject(HEALTHY);
+});
+
+describe('a cluster file', () => {
+  const nodes = Object.fromEntries(VOLUMES.map((volume) => [nodeName(volume), `${volume}/log`]));
+
+  test('with a metadata file does not prevent the salvage', () => {
+    const { at, json, follow } = volumes(HISTORY, everywhere(upTo(4)));
+    writeFileSync(at('c.json'), JSON.stringify({ nodes, metadata: ['saved.json'] }));
+    expect(follow('--cluster c.json')).toMatchObject({ faults: [], deadEnd: null });
+    expect(json(`diagnose ${LOCAL}`)).toMatchObject(HEALTHY);
+  });
+
+  test('with Raft directories has to lose them before the salvage', () => {
+    const { at, json } = volumes(HISTORY, everywhere(upTo(4)));
+    const line = 'diagnose --cluster c.json --plan-out plan.json --salvage-raft';
+    writeFileSync(at('c.json'), JSON.stringify({ nodes, ra_dirs: ['saved'] }));
+    const reason = expect.stringMatching(/First remove "ra_dirs" from c.json.$/) as string;
+    expect(json('diagnose --cluster c.json')).toMatchObject({
+      next: [{ command: `malachi ${line}`, reason }],
+    });
+    writeFileSync(at('c.json'), JSON.stringify({ nodes }));
+    expect(json(line)).toMatchObject({
+      next: [{ command: expect.stringContaining(' apply ') as string }],
+    });
+  });
+});
