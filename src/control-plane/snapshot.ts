@@ -30,8 +30,10 @@ export interface Snapshot {
    * `false`: an unlisted segment may still exist in the control plane.
    */
   readonly isCurrent?: boolean;
-  /** Set only for Raft state: the keys of the ranges that a split or merge has replaced. */
+  /** The keys of the ranges that a split or merge has replaced. Only Raft state records them. */
   readonly retiredRanges?: ReadonlySet<string>;
+  /** The segments for which the nodes' own Raft state has other offsets or replicas. */
+  readonly contradicted?: ReadonlySet<string>;
 }
 
 export interface SourceText<Text = string> {

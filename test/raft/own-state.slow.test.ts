@@ -6,11 +6,12 @@ import { followNext } from '../helpers/advice/follow.js';
 import { schemaViolations } from '../helpers/cli/schema.js';
 import { contentState } from '../helpers/disk/tree-state.js';
 import { cluster } from '../helpers/raft/cluster.js';
-import { command, noop, numbered } from '../helpers/raft/encoder.js';
+import { command, noop, numbered, tuple } from '../helpers/raft/encoder.js';
 import {
   CREATE,
   VOLUMES,
   nodeName,
+  range,
   register,
   replicas,
   seal,
@@ -148,6 +149,75 @@ test('a segment that the nodes assign to other replicas is diagnosed with their 
   expect(follow(`${LOCAL} ${FILE}`).acceptedLoss).toBe(false);
   expect(run('inspect n1/log/orders-r0-s0').status).toBe(0);
   expect(json(`diagnose ${LOCAL}`)).toMatchObject(HEALTHY);
+});
+
+describe('a file with another seal', () => {
+  const SHORTER = [...upTo(3), seal(0, 14, 1025), register(1, 15)];
+
+  test.each([
+    [`settle ${LOCAL} ${FILE} --apply`, 4],
+    [`settle ${REMOTE} ${FILE} --apply`, 4],
+    [`repair ${LOCAL} ${FILE} --apply`, 1],
+  ])('makes %s leave the records that the nodes list', (line, exitCode) => {
+    const { at } = volumes(SHORTER, everywhere(HISTORY));
+    const before = VOLUMES.map((volume) => contentState(at(`${volume}/log/orders-r0-s0`)));
+    const { status, stdout, stderr } = shell.runAny(`malachi ${line}`, at('.'));
+    expect((stdout + stderr).replace(/\s+/g, ' ')).toContain("the nodes' own Raft state differs");
+    expect(status).toBe(exitCode);
+    expect(VOLUMES.map((volume) => contentState(at(`${volume}/log/orders-r0-s0`)))).toEqual(before);
+  });
+
+  test('is omitted by the next command, and a plan with it changes nothing', () => {
+    const { json, follow } = volumes(SHORTER, everywhere(HISTORY));
+    const { next } = json(`diagnose ${REMOTE} ${FILE} --plan-out plan.json`) as { next: unknown };
+    expect(next).toMatchObject([{ command: `malachi diagnose ${REMOTE} --plan-out plan.json` }]);
+    expect(follow(`${REMOTE} --plan-out plan.json`)).toMatchObject({
+      deadEnd: null,
+      commands: { length: 1 },
+    });
+  });
+});
+
+test('copies that agree are not healthy if the nodes have sealed them at another offset', () => {
+  const { json } = volumes(HISTORY, everywhere([...HISTORY, seal(1, 21, 2000)]));
+  for (const route of ROUTES)
+    expect(json(`diagnose ${route}`), route).toMatchObject({
+      summary: { is_healthy: false },
+      steps: [{ kind: 'retake' }, { kind: 'diagnose' }],
+    });
+});
+
+test('a member without replicas is checked too', () => {
+  const onTwo = (seq: number) =>
+    command('set_segment_replicas', segment(seq), replicas(['n1', 'n2']));
+  const history = [...HISTORY, onTwo(0), onTwo(1)];
+  const { at, json, follow } = volumes(history, everywhere(history));
+  for (const name of ['orders-r0-s0', 'orders-r0-s1'])
+    rmSync(at(`n3/log/${name}`), { recursive: true });
+  expect(json(`diagnose . ${FILE}`)).toMatchObject(HEALTHY);
+  for (const name of ['log', 'ra']) rmSync(at(`n3/${name}`), { recursive: true });
+  expect(json(`diagnose . ${FILE}`)).toMatchObject({
+    steps: [{ layout: 'no_log_directory', nodes: [nodeName('n3')] }, { kind: 'diagnose' }],
+  });
+  expect(follow(`. ${FILE}`)).toMatchObject({ faults: [], deadEnd: null });
+});
+
+test('expired segments of a retired range need no running node', () => {
+  const expire = (seq: number) => command('delete_segment', segment(seq));
+  const later = command('register_segment', range(2), tuple(range(2), 0), replicas(), 0);
+  const history = [
+    ...HISTORY,
+    seal(1, 20),
+    command('split_range', range()),
+    later,
+    expire(0),
+    expire(1),
+  ];
+  const { json } = volumes(history, everywhere(history));
+  expect(json(`diagnose ${LOCAL} ${FILE}`)).toMatchObject({
+    leftovers: ['orders-r0-s0', 'orders-r0-s1'],
+    summary: { is_healthy: true },
+  });
 });
 
 describe('a cluster file', () => {

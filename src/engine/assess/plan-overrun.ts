@@ -1,3 +1,4 @@
+import { readMetadataWithOwnState } from '../raft/own-state.js';
 import { renderCopyKey, type CopyKey } from '../../control-plane/copy-key.js';
 import {
   readInventory,
@@ -16,7 +17,7 @@ import {
   type OverrunPlan,
 } from '../../policy/seal/overrun-plan.js';
 import { problemsOf, type RootOptions } from '../copies/root-listing.js';
-import { readMetadata, withNamedFile } from '../cluster/metadata.js';
+import { withNamedFile } from '../cluster/metadata.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import { requireOneCluster, type ClusterInput } from '../cluster/one-cluster.js';
 import type { Problem } from '../runtime/problem.js';
@@ -119,7 +120,7 @@ export async function measureInputs(
   if (inputs.nodes.length + inputs.inventories.length + measured.nodes.length === 0) {
     throw new InvalidInputError('expected a --node or an --inventory, found neither');
   }
-  const metadata = readMetadata(disk, inputs.metadata);
+  const metadata = readMetadataWithOwnState(disk, inputs.metadata, inputs.nodes).snapshot;
   const snapshot = onlySegments(metadata, inputs.segments ?? []);
   const inventories = inputs.inventories.map((name) => {
     const read = () => withFile(disk, name, (source) => readInventory(name, source, metadata));

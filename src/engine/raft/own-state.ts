@@ -1,12 +1,11 @@
 /*
  * The nodes boot from their own Raft state, even if a file or a copy supplies the metadata. That state
- * decides whether they may start, and it has the current consumer positions.
+ * decides whether they may start, and completes the supplied metadata.
  */
 import { basename, resolve } from 'node:path';
-import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { isExpected, orNull } from '../../errors.js';
-import { newerSource } from '../../policy/metadata/compare-age.js';
+import { completeMetadata } from '../../policy/metadata/complete-metadata.js';
 import {
   pinnedMetadataOf,
   raftMetadataOf,
@@ -37,20 +36,14 @@ export function readMetadataWithOwnState(
   return raft ? withOwnState(disk, supplied, raft) : supplied;
 }
 
-/** A metadata file takes the positions from the Raft state if both list the same segments. */
 export function withOwnState(
   disk: Disk,
   supplied: LoadedMetadata,
   raft: RaftState,
 ): LoadedMetadata {
   const own = { raft, snapshot: orNull(() => snapshotOf(disk, [], raft), isExpected) };
-  const snapshot = supplied.raft
-    ? supplied.snapshot
-    : withPositions(supplied.snapshot, own.snapshot);
+  const snapshot = own.snapshot
+    ? completeMetadata(supplied.snapshot, own.snapshot)
+    : supplied.snapshot;
   return { ...supplied, snapshot, own };
-}
-
-function withPositions(file: Snapshot, raft: Snapshot | null): Snapshot {
-  const isSame = raft && newerSource(file, raft, { file: null, raft: null }) === 'neither';
-  return isSame && raft.positions ? { ...file, positions: raft.positions } : file;
 }

@@ -62,10 +62,12 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
   const source = search ? chooseMetadata(resolver, given, search, hasHosts ? null : local) : given;
   const { metadata, metadataSource } = source;
   const listKnown = async (): Promise<readonly string[]> => {
-    if (metadata.length > 0) return [...readMetadata(disk, metadata).nodes];
-    if (volumes.every(({ owner }) => owner !== null)) return [];
+    const listed = metadata.length > 0 ? [...readMetadata(disk, metadata).nodes] : [];
+    if (metadataSource === 'volumes' || volumes.every(({ owner }) => owner !== null)) return listed;
+    // A metadata file omits the members that have no replica.
     const owned = local.filter(({ owner }) => owner !== null);
-    return [...owned.flatMap(({ root }) => knownNodes(disk, root)), ...(await remote.knownNodes())];
+    const members = owned.flatMap(({ root }) => knownNodes(disk, root));
+    return [...listed, ...members, ...(await remote.knownNodes())];
   };
   const members = volumes.length > 0 ? [...new Set(plannedNodes ?? (await listKnown()))] : [];
   const named = nameVolumes(volumes, {

@@ -98,8 +98,14 @@ export async function examine(
   );
   const findings = review.findings(disk, snapshot, cluster);
   const unhealthy = cluster.unhealthy.filter(({ segment }) => !findings.leftovers.has(segment));
-  const onDisk = [...cluster.placement.onDisk, ...(request.unread?.names ?? [])];
-  const boot = examineBoot(loaded, onDisk, findings.unlisted.keys());
+  const unread = [...(request.unread?.names ?? [])].map((name) => [name, null] as const);
+  const listed = new Map([...cluster.placement.onDisk, ...unread]);
+  const boot = examineBoot(loaded, { listed, unlisted: new Set(findings.unlisted.keys()) });
+  // These need a doubt even if their copies agree. Running nodes seal segments at any time.
+  if (cluster.running.length === 0)
+    for (const name of [...boot.sealedElsewhere, ...(snapshot?.contradicted ?? [])])
+      if (listed.has(name) && !findings.staleness.has(name))
+        findings.staleness.set(name, 'contradicted');
   const backupRecords: BackupRecords[] = [];
   const earlierBackups: string[] = [];
   for (const facts of cluster.backedUp) {

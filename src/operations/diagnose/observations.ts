@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { larger } from '../../basics/bigints.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
@@ -55,8 +56,8 @@ export class Placement {
   readonly volumes = new VolumeOwners();
   readonly shards = new ShardLayout();
   readonly fileless: FilelessSegment[] = [];
-  /** The listed segments for which at least one node has a log file. */
-  readonly onDisk = new Set<string>();
+  /** The listed segments for which at least one node has a log file, with the end of each active one. */
+  readonly onDisk = new Map<string, bigint | null>();
 
   add(entry: ListedSegment, facts: ComparedFacts, { copies, readings }: ExaminedSegment): void {
     this.volumes.add(entry, facts);
@@ -69,10 +70,16 @@ export class Placement {
     }
     const { name, state, startOffset, openedAt = null } = entry;
     const isOnDisk = [...readings.values()].some(({ holding }) => hasLogFile(holding));
-    if (isOnDisk) this.onDisk.add(name);
+    if (isOnDisk) this.onDisk.set(name, state === 'active' ? endOf(facts) : null);
     else if (state === 'active' && facts.notSupplied.length === 0)
       this.fileless.push({ segment: name, startOffset, openedAt });
   }
+}
+
+/** The offset after the last record of the longest copy; `null` if no copy has a record. */
+function endOf({ copies }: ComparedFacts): bigint | null {
+  const ends = [...copies.values()].flatMap(({ nextOffset }) => nextOffset ?? []);
+  return ends.length > 0 ? ends.reduce(larger) : null;
 }
 
 /**

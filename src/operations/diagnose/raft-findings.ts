@@ -12,6 +12,7 @@ import {
   NO_BOOT_FINDINGS,
   checkBootedState,
   type BootFindings,
+  type SegmentsOnDisk,
 } from '../../policy/start/booted-state.js';
 import { decideStart, type StartDecision } from '../../policy/start/decide-start.js';
 import type { RaftRemains } from '../../policy/start/offer-rebuild.js';
@@ -88,21 +89,10 @@ export function examineStart(
  * Compares the segments on disk with the nodes' own Raft state. The state that supplied the metadata
  * stands for it, unless it was read separately.
  */
-export function examineBoot(
-  loaded: LoadedMetadata | null,
-  listed: Iterable<string>,
-  unlisted: Iterable<string>,
-): BootFindings {
+export function examineBoot(loaded: LoadedMetadata | null, onDisk: SegmentsOnDisk): BootFindings {
   const { raft, snapshot } = loaded?.own ?? loaded ?? {};
-  if (!loaded || !raft || !snapshot) return NO_BOOT_FINDINGS;
-  const replicasOf = (name: string) => loaded.snapshot.byName.get(name)?.replicaSet ?? [];
-  return checkBootedState(
-    { snapshot, uncommitted: raft.uncommitted },
-    {
-      listed: new Map([...listed].map((name) => [name, replicasOf(name)])),
-      unlisted: new Set(unlisted),
-    },
-  );
+  if (!raft || !snapshot) return NO_BOOT_FINDINGS;
+  return checkBootedState({ snapshot, uncommitted: raft.uncommitted }, onDisk);
 }
 
 /** Returns the nodes' own Raft directories if a majority in them has newer metadata than `paths`. */

@@ -1,3 +1,4 @@
+import { readMetadataWithOwnState } from '../../engine/raft/own-state.js';
 import { groupBy } from '../../basics/lists.js';
 import { renderCopyKey, copyName } from '../../control-plane/copy-key.js';
 import {
@@ -20,7 +21,7 @@ import { sealOf } from '../../policy/seal/seal-decision.js';
 import { findUnreached } from '../../policy/seal/unreached-segments.js';
 import type { CopyToSeal } from './plan-copy.js';
 import type { SealResult } from './seal-result.js';
-import { readMetadata, readText } from '../../engine/cluster/metadata.js';
+import { readText } from '../../engine/cluster/metadata.js';
 import {
   measureInputs,
   planMeasured,
@@ -101,7 +102,7 @@ export type AccessByNode = ReadonlyMap<string, boolean>;
 export function workFromOverrunPlan(
   disk: Disk,
   planPath: string,
-  { metadata, measured }: OverrunInputs,
+  { metadata, measured, nodes }: OverrunInputs,
   accessByNode: AccessByNode,
 ): SettleWork {
   const batch = parseOverrunPlan({ name: planPath, text: readText(disk, planPath) });
@@ -113,7 +114,8 @@ export function workFromOverrunPlan(
       `${planPath}: expected a --node that the plan is for (${planNodes}), found ${ownNodes}`,
     );
   }
-  const snapshot = metadata.length > 0 ? readMetadata(disk, metadata) : null;
+  const snapshot =
+    metadata.length > 0 ? readMetadataWithOwnState(disk, metadata, nodes).snapshot : null;
   const ownActions = batch.actions.filter(({ replica }) => accessByNode.has(replica));
   const items = ownActions
     .map(plannedCopy)

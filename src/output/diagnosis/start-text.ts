@@ -48,10 +48,17 @@ function assumption(unchecked: readonly string[], nodes: readonly string[]): str
   const who = isAll
     ? 'every node has its'
     : `${namesOf(unchecked)} ${unchecked.length === 1 ? 'has its' : 'have their'}`;
-  return (
-    `This assumes that ${who} Raft state, which was not checked. ` +
-    'A node that has lost it must start after the others are ready.'
-  );
+  return [
+    `This assumes that ${who} Raft state, which was not checked.`,
+    ...(isAll && nodes.length === 1
+      ? []
+      : ['A node that has lost it must start after the others are ready.']),
+    ...(isAll
+      ? [
+          'If no node has it, do not start: diagnose the volumes without --metadata, to get a salvage.',
+        ]
+      : []),
+  ].join(' ');
 }
 
 export const RAFT_STEP_TEXT: Readonly<Record<RaftAction, (step: Step) => string>> = {

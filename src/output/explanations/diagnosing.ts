@@ -59,13 +59,15 @@ export const needs: ExplanationGroup = {
         'rolled',
         'expired',
         'reused',
+        'contradicted',
       ],
       summary: 'refresh metadata that does not match the files',
       what:
         'The metadata omits the newest segment (outdated), assigns some offsets to no segment ' +
         '(unowned), or has a sealed size that no copy matches. It is probably stale or was ' +
         'edited. A listed segment may also have been sealed (rolled), removed by retention ' +
-        '(expired) or recreated (reused). repair and settle change such a segment only with ' +
+        "(expired) or recreated (reused), or the nodes' own Raft state may differ (contradicted). " +
+        'repair and settle change such a segment only with ' +
         '--trust-metadata.',
       next:
         `Run "${METADATA_LINE}" against a running node, and diagnose with the new file only. ` +

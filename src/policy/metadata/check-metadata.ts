@@ -65,6 +65,7 @@ export class MetadataCheck {
     const entry = this.#snapshot.byName.get(segment);
     if (!entry) return null;
     if (entry.uncertain) return 'uncertain';
+    if (this.#snapshot.contradicted?.has(segment)) return 'contradicted';
     if (entry.state === 'active')
       return this.#advanced.has(rangeKey(entry)) || this.#advanced.has(entry.topic)
         ? 'rolled'

@@ -2,7 +2,8 @@ import type { RaftFacts } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 
 /** Why the metadata entry of a segment may be stale. */
-export type StalenessReason = 'rolled' | 'expired' | 'reused' | 'unowned' | 'uncertain';
+export type StalenessReason =
+  'rolled' | 'expired' | 'reused' | 'unowned' | 'uncertain' | 'contradicted';
 
 export const TRUST_FLAG = '--trust-metadata';
 
@@ -14,6 +15,8 @@ export const STALENESS_TEXT: Readonly<Record<StalenessReason, string>> = {
   reused:
     'may have been deleted and recreated since the metadata was saved (the first record is newer than the seal)',
   uncertain: 'may be recorded differently after a restart (the Raft state is uncertain)',
+  contradicted:
+    "may have another length or other replicas (the nodes' own Raft state differs from the metadata)",
   unowned:
     'may have a wrong sealed length (the metadata assigns the following offsets to no segment)',
 };
@@ -77,5 +80,7 @@ export function requiresNewerMetadata(
   doubt: StalenessReason | undefined,
   hasNewerSegments: boolean,
 ): boolean {
-  return doubt === 'uncertain' || (doubt === 'rolled' && hasNewerSegments);
+  return (
+    doubt === 'uncertain' || doubt === 'contradicted' || (doubt === 'rolled' && hasNewerSegments)
+  );
 }

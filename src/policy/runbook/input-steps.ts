@@ -42,12 +42,12 @@ export function fetchMetadataCommands(inputs: StepInputs): Command[] {
 /**
  * Saves the Raft state as a file if it is newer than the supplied file, or if inventories are
  * requested: with inventories, every host needs the metadata as a file. Supplied metadata is to be
- * omitted if it cannot be refreshed in this way, or if the nodes would look for a segment elsewhere.
+ * omitted if it cannot be refreshed in this way, or if an older Raft state contradicts it.
  */
 export function addRaftMetadataStep(steps: StepList, inputs: StepInputs): void {
   const isNewer = inputs.newerRaftState.length > 0;
-  const isDisplaced = inputs.boot.displaced.length > 0 && inputs.running.length === 0;
-  if (isNewer ? inputs.hasAgents || inputs.usesRaftState : isDisplaced) {
+  const isContradicted = [...inputs.staleness.values()].includes('contradicted');
+  if (isNewer ? inputs.hasAgents || inputs.usesRaftState : isContradicted) {
     steps.add('retake', { omitMetadata: true });
     return;
   }

@@ -13,8 +13,8 @@ export interface BootedState {
 }
 
 export interface SegmentsOnDisk {
-  /** The replicas of each segment that the metadata of the diagnosis lists. */
-  readonly listed: ReadonlyMap<string, readonly string[]>;
+  /** The segments that the metadata of the diagnosis lists. An active one has the end of its records. */
+  readonly listed: ReadonlyMap<string, bigint | null>;
   readonly unlisted: ReadonlySet<string>;
 }
 
@@ -23,8 +23,8 @@ export interface BootFindings {
   readonly unlisted: ReadonlyMap<string, Unlisted>;
   /** Those of them that the metadata of the diagnosis does list, and that cannot have expired. */
   readonly forgotten: readonly string[];
-  /** Segments that the state assigns to none of the replicas that were checked. */
-  readonly displaced: readonly string[];
+  /** Segments that count as active, although the state has sealed them at another offset. */
+  readonly sealedElsewhere: readonly string[];
   /** Groups whose majority may not list a segment on disk. */
   readonly groupsBehind: readonly string[];
   /** A segment that the state omits is known not to exist. */
@@ -34,7 +34,7 @@ export interface BootFindings {
 export const NO_BOOT_FINDINGS: BootFindings = {
   unlisted: new Map(),
   forgotten: [],
-  displaced: [],
+  sealedElsewhere: [],
   groupsBehind: [],
   isComplete: false,
 };
@@ -54,11 +54,11 @@ export function checkBootedState(
     forgotten: [...unlisted].flatMap(([segment, reason]) =>
       reason !== 'older' && onDisk.listed.has(segment) ? segment : [],
     ),
-    displaced: [...onDisk.listed].flatMap(([segment, replicas]) =>
-      snapshot.byName.get(segment)?.replicaSet.every((node) => !replicas.includes(node))
-        ? segment
-        : [],
-    ),
+    sealedElsewhere: [...onDisk.listed].flatMap(([segment, end]) => {
+      const entry = end === null ? undefined : snapshot.byName.get(segment);
+      const isSealed = entry?.state === 'sealed' && !entry.uncertain;
+      return isSealed && entry.startOffset + entry.length !== end ? segment : [];
+    }),
     // A node writes a segment only after its registration was committed. If no majority is known to
     // store that entry, some members have lost it, and a leader without it would omit the segment.
     groupsBehind: [...uncommitted].flatMap(([group, segments]) =>

@@ -32,6 +32,10 @@ export class Console {
   /** @throws Error if the line runs a `malachi` command other than `diagnose` or `apply`. */
   run(line: string, cwd: string): CliResult {
     if (/(^|&& |; )malachi (?!diagnose |apply )/.test(line)) throw new Error(`unexpected: ${line}`);
+    return this.runAny(line, cwd);
+  }
+
+  runAny(line: string, cwd: string): CliResult {
     if (PLAIN.test(line)) return this.#standby.run(line.split(' ').slice(1), cwd);
     const ran = spawnSync('sh', ['-c', line], { cwd, env: this.#environment, encoding: 'utf8' });
     return { ...ran, status: ran.status ?? -1 };

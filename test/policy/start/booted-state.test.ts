@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Snapshot } from '../../../src/control-plane/snapshot.js';
 import { rangeKey } from '../../../src/format/layout/names.js';
 import { NO_BOOT_FINDINGS, checkBootedState } from '../../../src/policy/start/booted-state.js';
-import { NODES, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
+import { activeJson, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
 
 const STATE: Snapshot = {
   ...snapshotOf(topicJson('t', [sealedJson(1), sealedJson(2, { start_offset: 3 })])),
@@ -12,20 +12,20 @@ const STATE: Snapshot = {
 interface Facts {
   readonly listed?: readonly string[];
   readonly unlisted?: readonly string[];
-  readonly replicas?: readonly string[];
+  readonly end?: bigint | null;
   readonly uncommitted?: readonly string[];
   readonly snapshot?: Snapshot;
 }
 
-function check({ listed = [], unlisted = [], replicas = NODES, ...state }: Facts) {
+function check({ listed = [], unlisted = [], end = null, ...state }: Facts) {
   return checkBootedState(
     { snapshot: state.snapshot ?? STATE, uncommitted: new Map([['log', state.uncommitted ?? []]]) },
-    { listed: new Map(listed.map((name) => [name, replicas])), unlisted: new Set(unlisted) },
+    { listed: new Map(listed.map((name) => [name, end])), unlisted: new Set(unlisted) },
   );
 }
 
 test('finds nothing if the state lists every segment', () => {
-  const findings = { unlisted: new Map(), forgotten: [], displaced: [], groupsBehind: [] };
+  const findings = { unlisted: new Map(), forgotten: [], sealedElsewhere: [], groupsBehind: [] };
   expect(check({ listed: ['t-r0-s1', 't-r0-s2'] })).toEqual({ ...findings, isComplete: true });
   expect(NO_BOOT_FINDINGS).toEqual({ ...findings, isComplete: false });
 });
@@ -39,18 +39,21 @@ test.each([
 ])('%s is unlisted as %s, and forgotten: %s', (segment, reason, isForgotten) => {
   const unlisted = new Map([[segment, reason]]);
   const forgotten = isForgotten ? [segment] : [];
-  expect(check({ listed: [segment] })).toMatchObject({ unlisted, forgotten, displaced: [] });
+  expect(check({ listed: [segment] })).toMatchObject({ unlisted, forgotten, sealedElsewhere: [] });
   expect(check({ unlisted: [segment] })).toMatchObject({ unlisted, forgotten: [] });
 });
 
-test.each([
-  [NODES, false],
-  [['malachi@n3', 'malachi@n4'], false],
-  [['malachi@n4'], true],
-])('a segment with the replicas %j is displaced: %s', (replicas, isDisplaced) => {
-  expect(check({ listed: ['t-r0-s1'], replicas }).displaced).toEqual(
-    isDisplaced ? ['t-r0-s1'] : [],
-  );
+test.each<[string, bigint | null, object, boolean]>([
+  ['is sealed in both', null, {}, false],
+  ['ends at the seal', 6n, {}, false],
+  ['ends before the seal', 5n, {}, true],
+  ['ends after the seal', 7n, {}, true],
+  ['is active in both', 5n, activeJson(2, { start_offset: 3 }), false],
+  ['has an uncertain seal', 5n, { uncertain: 'uncommitted' }, false],
+])('whether a segment that %s is sealed elsewhere', (_, end, changes, expected) => {
+  const snapshot = snapshotOf(topicJson('t', [sealedJson(2, { start_offset: 3, ...changes })]));
+  const { sealedElsewhere } = check({ listed: ['t-r0-s2', 't-r0-s3'], end, snapshot });
+  expect(sealedElsewhere).toEqual(expected ? ['t-r0-s2'] : []);
 });
 
 test.each<[string, Facts, string[]]>([
