@@ -1,11 +1,20 @@
 import { readdirSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
+import { Console } from '../../helpers/advice/console.js';
 import { OFFERS, damagedVolumes, followOffer } from '../../helpers/raft/follow-offer.js';
 import { volumes } from '../../helpers/remote/ssh-volumes.js';
 
+const shell = new Console();
+afterAll(() => shell.close());
+
+/** One salvage and one rebuild start a process for each agent. The others run their agents in the controller. */
+const WITH_PROCESSES: readonly string[] = ['lagging-survivor', 'raft-replaced'];
+
 test.each(OFFERS)('%s becomes healthy over SSH with the offered %s', (name, flag) => {
-  const { cwd, run } = volumes();
+  const { cwd, run: start } = volumes();
+  const run = (words: string[]) =>
+    WITH_PROCESSES.includes(name) ? start(...words) : shell.run(`malachi ${words.join(' ')}`, cwd);
   const targets = readdirSync(damagedVolumes(name, cwd)).map((host) => `${host}:v/${host}`);
-  followOffer((words) => run(...words), targets, flag);
-  expect(run('diagnose', ...targets).status).toBe(0);
+  followOffer(run, targets, flag);
+  expect(run(['diagnose', ...targets]).status).toBe(0);
 });
