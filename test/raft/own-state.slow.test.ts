@@ -138,9 +138,14 @@ test.each([`${REMOTE} ${FILE}`, `${LOCAL} ${COPY}`])(
 
 test('a segment that the nodes assign to other replicas is diagnosed with their state', () => {
   const moved = (volume: string) => command('set_segment_replicas', segment(0), replicas([volume]));
-  const { at, json, follow, run } = volumes(
+  const { at, json, follow, run, text } = volumes(
     [...HISTORY, moved('n1'), moved('n2')],
     everywhere([...HISTORY, moved('n1')]),
+  );
+  // The file was saved after the seal, which is dated 2030.
+  writeFileSync(
+    at('saved.json'),
+    text('saved.json').replace(/("taken_at": ?)\d+/, '$12000000000000'),
   );
   for (const volume of ['n1', 'n3']) rmSync(at(`${volume}/log/orders-r0-s0`), { recursive: true });
   expect(json(`diagnose ${LOCAL} ${FILE}`)).toMatchObject({
@@ -220,6 +225,43 @@ test('expired segments of a retired range need no running node', () => {
   });
 });
 
+test('a stale file does not hide the loss of a later segment', () => {
+  const { at, json, run } = volumes(upTo(4), everywhere([...HISTORY, seal(1, 20)]));
+  for (const volume of VOLUMES) rmSync(at(`${volume}/log/orders-r0-s1`), { recursive: true });
+  for (const route of ROUTES)
+    expect(json(`diagnose ${route}`), route).toMatchObject({
+      steps: [{ kind: 'retake' }, { kind: 'diagnose' }],
+    });
+  run(`metadata ${VOLUMES.map((volume) => `--ra-dir ${volume}/ra`).join(' ')} --out saved.json`);
+  expect(json(`diagnose ${LOCAL} ${FILE}`)).toMatchObject({ summary: { lost_records: 20 } });
+});
+
+describe('supplied Raft directories', () => {
+  test.each([LOCAL, REMOTE])('do not replace a lost one on %s if they are a backup', (nodes) => {
+    const { at, json } = volumes(HISTORY, everywhere(HISTORY));
+    rmSync(at('n3/ra'), { recursive: true });
+    expect(json(`diagnose ${nodes} ${COPY}`)).toMatchObject({
+      start_order: 'staged',
+      raft_nodes: [{ state: 'intact' }, { state: 'intact' }, { state: 'missing' }],
+    });
+  });
+
+  test.each([LOCAL, REMOTE])('are a stated assumption if %s have none', (nodes) => {
+    const { at } = volumes(HISTORY, everywhere(HISTORY));
+    const page = () =>
+      shell.run(`malachi diagnose ${nodes} ${COPY}`, at('.')).stdout.replace(/\s+/g, ' ');
+    const assumption =
+      'If these are copies, do not start any node: put each on its volume as ra/NAME';
+    for (const volume of VOLUMES) rmSync(at(`${volume}/ra`), { recursive: true });
+    expect(page()).toContain(assumption);
+    for (const volume of VOLUMES)
+      cpSync(at(`saved/${nodeName(volume)}`), at(`${volume}/ra/${nodeName(volume)}`), {
+        recursive: true,
+      });
+    expect(page()).toMatch(/^Healthy(?!.*assumes)/);
+  });
+});
+
 describe('a cluster file', () => {
   const nodes = Object.fromEntries(VOLUMES.map((volume) => [nodeName(volume), `${volume}/log`]));
 
@@ -230,7 +272,15 @@ describe('a cluster file', () => {
     expect(json(`diagnose ${LOCAL}`)).toMatchObject(HEALTHY);
   });
 
-  test('with Raft directories has to lose them before the salvage', () => {
+  test('is named if its metadata is stale', () => {
+    const { at, json } = volumes(upTo(3), everywhere(HISTORY));
+    writeFileSync(at('c.json'), JSON.stringify({ nodes, ra_dirs: ['saved'] }));
+    expect(json('diagnose --cluster c.json')).toMatchObject({
+      steps: [{ omit_metadata: true, cluster_file: 'c.json' }, { kind: 'diagnose' }],
+    });
+  });
+
+  test('must not name Raft directories for a salvage', () => {
     const { at, json } = volumes(HISTORY, everywhere(upTo(4)));
     const line = 'diagnose --cluster c.json --plan-out plan.json --salvage-raft';
     writeFileSync(at('c.json'), JSON.stringify({ nodes, ra_dirs: ['saved'] }));
@@ -238,6 +288,7 @@ describe('a cluster file', () => {
     expect(json('diagnose --cluster c.json')).toMatchObject({
       next: [{ command: `malachi ${line}`, reason }],
     });
+    expect(shell.run(`malachi ${line}`, at('.')).stderr).toContain('c.json: "ra_dirs" cannot be');
     writeFileSync(at('c.json'), JSON.stringify({ nodes }));
     expect(json(line)).toMatchObject({
       next: [{ command: expect.stringContaining(' apply ') as string }],

@@ -187,10 +187,12 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
     throw new InvalidInputError(`${planOption.flag}: requires --plan-out FILE`);
   if (options.raftHistory.length > 0 && !options.rebuildRaft)
     throw new InvalidInputError('--raft-history: requires --rebuild-raft');
-  if (options.rebuildRaft && options.raDirs.length > 0)
+  if (options.rebuildRaft && options.raDirs.length > 0) {
+    const file = context.originalCall?.options?.find(({ flag }) => flag === '--ra-dir')?.cluster;
     throw new InvalidInputError(
-      '--ra-dir: cannot be combined with --rebuild-raft, which uses the Raft directory beside each log directory. For another location, set "ra_dir" under "hosts" in a cluster file',
+      `${file ? `${file}: "ra_dirs"` : '--ra-dir:'} cannot be combined with --rebuild-raft or --salvage-raft, which use the Raft directory beside each log directory. For another location, set "ra_dir" under "hosts" in a cluster file`,
     );
+  }
   if (options.rebuildRaft && options.metadata.length > 0)
     context.output.note('Using the merged Raft state instead of the metadata file.');
   requireCluster('diagnose', options);

@@ -136,7 +136,7 @@ function renderPlan(
   }
   const lines = [
     diagnosis.next?.length && plan.nodes.every((node) => countChanges(node) === 0)
-      ? `A decision is needed first, so ${out} has no changes yet.`
+      ? `Another step is needed first, so ${out} has no changes yet.`
       : `Wrote ${out}. The plan ${planSummary(plan)}.`,
     ...(previousPlan
       ? [

@@ -2,10 +2,11 @@
  * The nodes boot from their own Raft state, even if a file or a copy supplies the metadata. That state
  * decides whether they may start, and completes the supplied metadata.
  */
-import { basename, resolve } from 'node:path';
+import { basename } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isExpected, orNull } from '../../errors.js';
+import { isExpected, isStorageError, orNull } from '../../errors.js';
 import { completeMetadata } from '../../policy/metadata/complete-metadata.js';
+import { storedElsewhere } from '../../policy/start/stored-elsewhere.js';
 import {
   pinnedMetadataOf,
   raftMetadataOf,
@@ -27,12 +28,16 @@ export function readMetadataWithOwnState(
   if (pinned) return pinned;
   const supplied = { snapshot: readMetadata(disk, paths), raft: raftMetadataOf(disk, paths) };
   const own = findRaftDirectories(disk, nodes);
-  const given = supplied.raft?.nodes.map(({ directory }) => directory) ?? [];
-  const isGiven = (path: string): boolean => given.some((one) => resolve(one) === resolve(path));
-  if (own.every(isGiven)) return supplied;
-  // A node without a Raft directory on its volume may keep it where the operator says.
-  const elsewhere = given.filter((path) => own.every((one) => basename(one) !== basename(path)));
-  const raft = orNull(() => raftMetadataOf(disk, [...own, ...elsewhere]), isExpected);
+  const given = supplied.raft?.nodes ?? [];
+  const identify = (path: string): string => realPathOf(disk, path);
+  const named = own.map((directory) => ({ node: basename(directory), directory }));
+  const booted = [...named, ...storedElsewhere(given, named, identify)].map(
+    ({ directory }) => directory,
+  );
+  const givenPaths = given.map(({ directory }) => identify(directory));
+  if (booted.length === given.length && booted.every((path) => givenPaths.includes(identify(path))))
+    return supplied;
+  const raft = orNull(() => raftMetadataOf(disk, booted), isExpected);
   return raft ? withOwnState(disk, supplied, raft) : supplied;
 }
 
@@ -46,4 +51,9 @@ export function withOwnState(
     ? completeMetadata(supplied.snapshot, own.snapshot)
     : supplied.snapshot;
   return { ...supplied, snapshot, own };
+}
+
+/** A path that cannot be resolved, such as one on another host, stands for itself. */
+export function realPathOf(disk: Disk, path: string): string {
+  return orNull(() => disk.realPath(path), isStorageError) ?? path;
 }

@@ -46,6 +46,7 @@ import {
   nodesIn,
   type StartDecision,
 } from '../../policy/start/decide-start.js';
+import { omitsRecords } from '../../policy/start/booted-state.js';
 import { newerRaftState } from './raft-findings.js';
 import { basename, join } from 'node:path';
 import { withFile } from '../../disk/file-source.js';
@@ -230,7 +231,7 @@ function stepInputs(
   }: Required<Pick<Diagnosis, 'segments' | 'errors' | 'consumerGroups'>>,
 ): StepInputs {
   const { metadata, hosts, without = [], backfill = false } = request;
-  const { boot, fixes, raft, snapshot, outside, backups, cluster, backupRecords, start } =
+  const { boot, own, fixes, raft, snapshot, outside, backups, cluster, backupRecords, start } =
     examination;
   const { staleness, unlisted } = examination.review;
   const { comparison, isRemote, running } = cluster;
@@ -241,12 +242,20 @@ function stepInputs(
       unlisted.has(segment) ||
       copies.some(({ need }) => need === 'retake'),
   );
+  const usesOwnState = running.length === 0 && !(isRemote && !hosts);
+  const isIncomplete =
+    usesOwnState && !request.segments && snapshot && own?.snapshot
+      ? omitsRecords(snapshot, own.snapshot, {
+          nodes: [...cluster.nodes.keys()],
+          unlisted: [...unlisted.keys()],
+        })
+      : false;
+  const isContradicted = isIncomplete || [...staleness.values()].includes('contradicted');
+  const isDoubtful = isQuestioned || isContradicted || boot.forgotten.length > 0;
   return {
     ...cluster,
-    newerRaftState:
-      (isQuestioned || boot.forgotten.length > 0) && running.length === 0 && !(isRemote && !hosts)
-        ? newerRaftState(disk, examination.own, metadata)
-        : [],
+    newerRaftState: usesOwnState && isDoubtful ? newerRaftState(disk, own, metadata) : [],
+    isContradicted: usesOwnState && isContradicted,
     boot,
     start: start ?? NOT_EXAMINED,
     raftRemains: examination.raftRemains,

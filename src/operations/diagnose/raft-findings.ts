@@ -3,6 +3,8 @@ import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import type { LoadedMetadata } from '../../engine/cluster/metadata.js';
 import { compareWithRaft } from '../../engine/raft/compare-file.js';
+import { realPathOf } from '../../engine/raft/own-state.js';
+import { storedElsewhere } from '../../policy/start/stored-elsewhere.js';
 import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
 import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
 import type { RaftMetadata, RaftState } from '../../engine/raft/read-raft.js';
@@ -50,12 +52,9 @@ export function examineStart(
     ),
   );
   const own = new Map([...beside, ...(plannedRaft ?? hosts?.raftNodes ?? [])]);
-  const ownPaths = [...own.values()].map(({ directory }) => resolve(directory));
-  // A directory that was passed as metadata may be a copy, so the node's own one takes precedence.
-  const elsewhere = (raft?.nodes ?? []).filter(
-    ({ node, directory }) => !own.has(node) && !ownPaths.includes(resolve(directory)),
-  );
-  const directories = [...elsewhere, ...[...own].map(([node, state]) => ({ ...state, node }))];
+  const onVolumes = [...own].map(([node, state]) => ({ ...state, node }));
+  const elsewhere = storedElsewhere(raft?.nodes ?? [], onVolumes, (path) => realPathOf(disk, path));
+  const directories = [...elsewhere, ...onVolumes];
   const lost = nodesWithoutRaftState(volumes);
   const isComplete = absent.length + running.length === 0;
   const usable = directories.filter(({ node }) => !without.includes(node));
@@ -82,7 +81,11 @@ export function examineStart(
   const planned = volumes.map((one) =>
     plannedRaft?.has(one.node) ? { ...one, raft: 'present' as const } : one,
   );
-  return { start, raftRemains: { directories: usable, volumes: planned } };
+  // Inventories describe no volume, and their nodes' Raft directories are always copies.
+  const offVolume = volumes.flatMap(({ node }) =>
+    !running.includes(node) && elsewhere.some((one) => one.node === node) ? node : [],
+  );
+  return { start: { ...start, offVolume }, raftRemains: { directories: usable, volumes: planned } };
 }
 
 /**

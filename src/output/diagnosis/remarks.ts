@@ -197,13 +197,14 @@ function noticeSentences(diagnosis: Diagnosis): string[] {
 }
 
 /** Explains the uncertain segments that count as healthy. The others have a step. */
-function uncertaintySentences({ uncertainSegments = [], segments }: Diagnosis): string[] {
+function uncertaintySentences({ uncertainSegments = [], segments, start }: Diagnosis): string[] {
   const unhealthy = new Set(segments.map(({ segment }) => segment));
   const healthy = uncertainSegments.filter((name) => !unhealthy.has(name));
   if (healthy.length === 0) return [];
   const names = shortList(healthy, SHOWN_NAMES);
+  const finding = `The Raft state does not prove the metadata of ${names}. No copy needs a change.`;
+  if (start?.order.kind === 'forbidden') return [finding];
   return [
-    `The Raft state does not prove the metadata of ${names}. No copy needs a change. ` +
-      'Once the nodes are running, fetch the metadata with "malachi metadata --url" and diagnose again.',
+    `${finding} Once the nodes are running, fetch the metadata with "malachi metadata --url" and diagnose again.`,
   ];
 }

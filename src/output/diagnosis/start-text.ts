@@ -9,6 +9,7 @@ const SHOWN = 3;
 const SHOWN_FAULTS = 5;
 const ADOPT = 'MALACHI_ADOPT_ORPHANED_LOG_DIR';
 const SWEEP = 'MALACHI_RETENTION_ORPHAN_SWEEP=report';
+const SALVAGE_HINT = 'diagnose without the supplied metadata, to get a salvage.';
 const TOGETHER = 'together. Do not wait for one node to become ready before starting the next.';
 
 const namesOf = (names: readonly string[]): string => shortList(names, SHOWN);
@@ -50,14 +51,10 @@ function assumption(unchecked: readonly string[], nodes: readonly string[]): str
     : `${namesOf(unchecked)} ${unchecked.length === 1 ? 'has its' : 'have their'}`;
   return [
     `This assumes that ${who} Raft state, which was not checked.`,
-    ...(isAll && nodes.length === 1
-      ? []
-      : ['A node that has lost it must start after the others are ready.']),
-    ...(isAll
-      ? [
-          'If no node has it, do not start: diagnose the volumes without --metadata, to get a salvage.',
-        ]
-      : []),
+    isAll && nodes.length === 1
+      ? `If the node has lost it, do not start the node: ${SALVAGE_HINT}`
+      : 'A node that has lost it must start after the others are ready.',
+    ...(isAll && nodes.length > 1 ? [`If all have lost it, start none: ${SALVAGE_HINT}`] : []),
   ].join(' ');
 }
 
@@ -126,7 +123,15 @@ export function startWarning({ start }: Diagnosis): string {
 /** Notes on the Raft state, which apply whether or not the steps include a start. */
 export function raftSentences({ start }: Diagnosis): string[] {
   if (!start) return [];
-  const { order, findings, suspects, leftovers, omittedGroups, newGroups = [] } = start;
+  const {
+    order,
+    findings,
+    suspects,
+    leftovers,
+    omittedGroups,
+    newGroups = [],
+    offVolume = [],
+  } = start;
   const stranded = strandedNodes(start);
   const copies = leftovers.flatMap((one) => one.copies);
   const missing = nodesIn(start, 'missing');
@@ -154,6 +159,11 @@ export function raftSentences({ start }: Diagnosis): string[] {
           `Only some nodes have formed the empty Raft group ${namesOf(newGroups)}. This is normal during an upgrade.`,
         ]
       : []),
+    ...(offVolume.length > 0
+      ? [
+          `The Raft state of ${namesOf(offVolume)} is not on the ${offVolume.length === 1 ? 'volume' : 'volumes'}. This assumes that ${offVolume.length === 1 ? 'the node boots' : 'the nodes boot'} from the supplied Raft directories. If these are copies, do not start any node: put each on its volume as ra/NAME, and diagnose again.`,
+        ]
+      : []),
     ...(copies.length > 0 ? [`Ignored copies of Raft directories: ${namesOf(copies)}.`] : []),
     ...(omittedGroups.length > 0
       ? [
@@ -175,10 +185,16 @@ export function healthyStartSentences({
   const unchecked = nodesIn(start, 'unchecked');
   if (running.length > 0)
     return unchecked.length > 0 ? [`The Raft state of ${namesOf(unchecked)} was not checked.`] : [];
+  const condition =
+    unchecked.length > 0
+      ? nodes.length === 1
+        ? ' and has its Raft state'
+        : ' and have their Raft state'
+      : '';
   return [
     nodes.length === 1
-      ? `If the node is stopped, start ${without.length > 0 ? `only ${sentenceList(nodes)}` : 'it'}.`
-      : `If the nodes are stopped, start ${without.length > 0 ? `only ${sentenceList(nodes)}` : 'them'} ${TOGETHER}`,
+      ? `If the node is stopped${condition}, start ${without.length > 0 ? `only ${sentenceList(nodes)}` : 'it'}.`
+      : `If the nodes are stopped${condition}, start ${without.length > 0 ? `only ${sentenceList(nodes)}` : 'them'} ${TOGETHER}`,
     ...(unchecked.length > 0 ? [assumption(unchecked, nodes)] : []),
   ];
 }

@@ -321,7 +321,12 @@ function fetchMetadataText(segments: string, nodes: string, step: Step): string 
 function refreshText(segments: string, step: Step): string {
   const { cause, doubt, raftState } = step;
   if (step.omitMetadata)
-    return 'The nodes boot from their own Raft state, which differs from the supplied metadata. Diagnose without --metadata, --ra-dir and their keys in a cluster file.';
+    return (
+      'The nodes boot from their own Raft state, which differs from the supplied metadata. ' +
+      (step.clusterFile
+        ? `Remove "metadata" and "ra_dirs" from ${step.clusterFile}.`
+        : 'Omit --metadata and --ra-dir.')
+    );
   if (raftState === 'newer')
     return 'Refresh the metadata file from the Raft state on disk, which is newer. No node needs to be running.';
   if (step.unknownRules)

@@ -106,7 +106,7 @@ export class MetadataCheck {
 }
 
 /** Whether every record is below the range's purge point. The nodes delete such a segment. */
-function isPurged(entry: ListedSegment | undefined): boolean {
+export function isPurged(entry: ListedSegment | undefined): boolean {
   if (entry?.state !== 'sealed' || entry.uncertain || entry.legalHold) return false;
   return entry.logicalStart !== undefined && entry.logicalStart >= entry.startOffset + entry.length;
 }

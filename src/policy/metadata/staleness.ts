@@ -57,6 +57,8 @@ export function refusalText(
     return `${segment} ${UNKNOWN_RULES_TEXT}, so it is not changed. Upgrade malachi, or fetch the metadata from a running node with "malachi metadata --url"`;
   if (reason === 'uncertain')
     return `${segment} ${STALENESS_TEXT.uncertain}, so it is not changed. Run "malachi diagnose" with the Raft directories of all nodes`;
+  if (reason === 'contradicted')
+    return `${segment} ${STALENESS_TEXT.contradicted}, so it is not changed. To use that state, omit --metadata and --ra-dir, and their keys in a cluster file`;
   return (
     `${segment} ${STALENESS_TEXT[reason]}. Refresh the metadata with "malachi metadata". ` +
     `If the metadata is current, add ${TRUST_FLAG} ${segment}`

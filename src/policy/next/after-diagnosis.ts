@@ -204,15 +204,13 @@ function corrections(facts: NextFacts): Candidate[] {
   return [lossless(commands, `First ${actionsOf(steps)}, and then plan the repair.`)];
 }
 
-/** No option overrides the metadata that a cluster file names, so the operator has to remove it. */
 function omittingMetadata({ steps, commands }: NextFacts): Candidate[] {
-  if (!steps.some(({ omitMetadata }) => omitMetadata)) return [];
-  const plan = commands.diagnose([]);
-  const file = plan.options?.find(({ flag, cluster }) => flag === '--metadata' && cluster)?.cluster;
-  const reason = file
-    ? `Once ${file} names no metadata, plan the repair.`
+  const step = steps.find(({ omitMetadata }) => omitMetadata);
+  if (!step) return [];
+  const reason = step.clusterFile
+    ? `Once ${step.clusterFile} names no metadata, plan the repair.`
     : "Plan the repair with the nodes' own Raft state.";
-  return [lossless([withoutOptions(plan, ['--metadata'])], reason)];
+  return [lossless([withoutOptions(commands.diagnose([]), ['--metadata'])], reason)];
 }
 
 function planning({ steps, commands, decisions }: NextFacts): Candidate[] {

@@ -46,9 +46,12 @@ export function fetchMetadataCommands(inputs: StepInputs): Command[] {
  */
 export function addRaftMetadataStep(steps: StepList, inputs: StepInputs): void {
   const isNewer = inputs.newerRaftState.length > 0;
-  const isContradicted = [...inputs.staleness.values()].includes('contradicted');
-  if (isNewer ? inputs.hasAgents || inputs.usesRaftState : isContradicted) {
-    steps.add('retake', { omitMetadata: true });
+  // A refresh would also replace the only record of the segments that the nodes do not list.
+  const canRefresh =
+    !inputs.hasAgents && !inputs.usesRaftState && inputs.boot.forgotten.length === 0;
+  if (isNewer ? !canRefresh : inputs.isContradicted) {
+    const { cluster } = inputs.inputOptions.find(({ flag }) => flag === '--metadata') ?? {};
+    steps.add('retake', { omitMetadata: true, ...(cluster && { clusterFile: cluster }) });
     return;
   }
   if (inputs.hasAgents) return;

@@ -43,6 +43,8 @@ export interface StepInputs extends BackupLocation {
   readonly snapshot: Snapshot | null;
   /** The nodes' own Raft directories, if they have newer metadata than `metadata`. */
   readonly newerRaftState: readonly string[];
+  /** The nodes' own Raft state lists other records than `metadata`. */
+  readonly isContradicted: boolean;
   readonly boot: BootFindings;
   readonly start: StartDecision;
   readonly raftRemains: RaftRemains;

@@ -150,12 +150,14 @@ export interface Step {
   readonly raftState?: 'used' | 'newer' | 'saved';
   /** For `retake`: the next diagnosis omits the supplied metadata, and uses the nodes' own Raft state. */
   readonly omitMetadata?: true;
+  /** For `omitMetadata`: the cluster file that names the metadata. No option overrides that. */
+  readonly clusterFile?: string;
   /** For `fill`: placeholders that replace purged records. They are not in `lostRecords`. */
   readonly purgedRecords?: bigint;
   /** For a `volume` step: the log directories that appear to belong to other nodes. */
   readonly swapped?: readonly SwappedVolume[];
   /** For `retake`: why the metadata of these segments may be stale. */
-  readonly doubt?: StalenessReason;
+  readonly doubt?: Exclude<StalenessReason, 'contradicted'>;
   /** For `retake`: the Raft log cannot be replayed exactly, so more Raft directories cannot help. */
   readonly unknownRules?: true;
   /** `metadata`: the cluster is sharded, and a vnode group without any member would also explain the finding. */

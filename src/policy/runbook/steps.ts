@@ -293,7 +293,11 @@ function addMetadataSteps(
   for (const [doubt, group] of groupBy(unquestioned, ({ segment }) =>
     inputs.staleness.get(segment),
   )) {
-    if (doubt) steps.addFor('retake', replicasOf(group), { commands, doubt });
+    if (!doubt) continue;
+    steps.addFor('retake', replicasOf(group), {
+      commands,
+      ...(doubt !== 'contradicted' && { doubt }),
+    });
   }
 }
 

@@ -3,6 +3,7 @@
  * deletes every segment that this state does not list, whatever a metadata file says.
  */
 import type { Snapshot } from '../../control-plane/snapshot.js';
+import { isPurged } from '../metadata/check-metadata.js';
 import type { Unlisted } from '../metadata/staleness.js';
 import { ListedSegments } from '../metadata/unlisted.js';
 
@@ -66,4 +67,26 @@ export function checkBootedState(
     ),
     isComplete: snapshot.isCurrent !== false,
   };
+}
+
+/**
+ * Whether the nodes' own state lists records on `nodes` that neither the supplied metadata nor the
+ * `unlisted` segments on disk account for. Nothing else would show that they are lost.
+ */
+export function omitsRecords(
+  supplied: Snapshot,
+  own: Snapshot,
+  { nodes, unlisted }: { readonly nodes: readonly string[]; readonly unlisted: readonly string[] },
+): boolean {
+  const [listing, onDisk] = [new ListedSegments(supplied), new Set(unlisted)];
+  return own.segments.some(
+    (entry) =>
+      entry.state === 'sealed' &&
+      entry.length > 0n &&
+      !entry.uncertain &&
+      !onDisk.has(entry.name) &&
+      !isPurged(entry) &&
+      (listing.whyUnlisted(entry.name) ?? 'older') !== 'older' &&
+      entry.replicaSet.some((node) => nodes.includes(node)),
+  );
 }

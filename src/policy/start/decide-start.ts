@@ -67,6 +67,8 @@ export interface StartDecision {
   readonly omittedGroups: readonly string[];
   /** Empty groups that only some nodes have formed. They need no action. */
   readonly newGroups?: readonly string[];
+  /** Stopped nodes whose Raft directories were supplied, instead of found on their volumes. */
+  readonly offVolume?: readonly string[];
   /** Every finding, for the errors of a diagnosis. */
   readonly findings: readonly RaftFault[];
 }

@@ -396,13 +396,9 @@ test('a refusal never repeats the refused command', () => {
 
 test.each([
   [{}, "Plan the repair with the nodes' own Raft state."],
-  [{ cluster: 'c.json' }, 'Once c.json names no metadata, plan the repair.'],
-])('omits metadata that was given as %j', (origin, reason) => {
-  const node = { flag: '--node', value: 'n1=log', cluster: 'other.json' };
-  const metadata = { flag: '--metadata', value: 'm', ...origin };
-  const { next } = advise([CHECK, { kind: 'retake', omitMetadata: true }], {
-    commands: { ...commands, diagnose: (options) => diagnose([node, metadata, ...options]) },
-  });
-  const command = 'malachi diagnose --cluster other.json --plan-out p';
-  expect(next).toEqual([{ command, dataLoss: false, reason }]);
+  [{ clusterFile: 'c.json' }, 'Once c.json names no metadata, plan the repair.'],
+])('omits the supplied metadata with %j', (origin, reason) => {
+  const step: Draft = { kind: 'retake', omitMetadata: true, ...origin };
+  const { next } = advise([CHECK, step], given({ flag: '--metadata', value: 'm' }));
+  expect(next).toEqual([{ command: PLAN, dataLoss: false, reason }]);
 });

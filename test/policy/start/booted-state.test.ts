@@ -1,8 +1,18 @@
 import { expect, test } from 'vitest';
 import type { Snapshot } from '../../../src/control-plane/snapshot.js';
 import { rangeKey } from '../../../src/format/layout/names.js';
-import { NO_BOOT_FINDINGS, checkBootedState } from '../../../src/policy/start/booted-state.js';
-import { activeJson, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
+import {
+  NO_BOOT_FINDINGS,
+  checkBootedState,
+  omitsRecords,
+} from '../../../src/policy/start/booted-state.js';
+import {
+  NODES,
+  activeJson,
+  sealedJson,
+  snapshotOf,
+  topicJson,
+} from '../../helpers/clusters/snapshots.js';
 
 const STATE: Snapshot = {
   ...snapshotOf(topicJson('t', [sealedJson(1), sealedJson(2, { start_offset: 3 })])),
@@ -69,4 +79,29 @@ test.each<[string, Facts, string[]]>([
 
 test.each([true, false])('the findings are complete if the state is: %s', (isCurrent) => {
   expect(check({ snapshot: { ...STATE, isCurrent } }).isComplete).toBe(isCurrent);
+});
+
+test.each<[string, number, object, object, boolean]>([
+  ['a later segment', 3, {}, {}, true],
+  ['a later segment with one record', 3, { length: 1 }, {}, true],
+  ['a later segment on one of the nodes', 3, {}, { nodes: ['malachi@n3'] }, true],
+  ['a listed segment', 2, {}, {}, false],
+  ['an expired segment', 0, {}, {}, false],
+  ['an active segment', 3, activeJson(3), {}, false],
+  ['an empty segment', 3, { length: 0, byte_size: 0 }, {}, false],
+  ['an uncertain segment', 3, { uncertain: 'uncommitted' }, {}, false],
+  ['a segment on disk', 3, {}, { unlisted: ['t-r0-s3'] }, false],
+  ['a segment on other nodes', 3, {}, { nodes: ['malachi@n4'] }, false],
+])('whether metadata omits records if the own state has %s', (_, seq, changes, disks, expected) => {
+  const own = snapshotOf(topicJson('t', [sealedJson(seq, { ...changes })]));
+  expect(omitsRecords(STATE, own, { nodes: NODES, unlisted: [], ...disks })).toBe(expected);
+});
+
+test.each([
+  [2, true],
+  [3, false],
+])('with a purge up to offset %i, a later segment has records: %s', (start, expected) => {
+  const own = snapshotOf(topicJson('t', [sealedJson(3)], { logical_start: start }));
+  const withListed = { ...own, segments: [...STATE.segments, ...own.segments] };
+  expect(omitsRecords(STATE, withListed, { nodes: NODES, unlisted: [] })).toBe(expected);
 });
