@@ -28,14 +28,17 @@ export function readMetadataWithOwnState(
   if (pinned) return pinned;
   const supplied = { snapshot: readMetadata(disk, paths), raft: raftMetadataOf(disk, paths) };
   const own = findRaftDirectories(disk, nodes);
-  const given = supplied.raft?.nodes ?? [];
+  const candidates = supplied.raft?.nodes ?? [];
   const identify = (path: string): string => realPathOf(disk, path);
   const named = own.map((directory) => ({ node: basename(directory), directory }));
-  const booted = [...named, ...storedElsewhere(given, named, identify)].map(
+  const booted = [...named, ...storedElsewhere(candidates, named, identify)].map(
     ({ directory }) => directory,
   );
-  const givenPaths = given.map(({ directory }) => identify(directory));
-  if (booted.length === given.length && booted.every((path) => givenPaths.includes(identify(path))))
+  const suppliedPaths = candidates.map(({ directory }) => identify(directory));
+  if (
+    booted.length === candidates.length &&
+    booted.every((path) => suppliedPaths.includes(identify(path)))
+  )
     return supplied;
   const raft = orNull(() => raftMetadataOf(disk, booted), isExpected);
   return raft ? withOwnState(disk, supplied, raft) : supplied;

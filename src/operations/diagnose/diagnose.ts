@@ -46,8 +46,7 @@ import {
   nodesIn,
   type StartDecision,
 } from '../../policy/start/decide-start.js';
-import { omitsRecords } from '../../policy/start/booted-state.js';
-import { newerRaftState } from './raft-findings.js';
+import { compareOwnState } from './own-state-findings.js';
 import { basename, join } from 'node:path';
 import { withFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
@@ -231,31 +230,14 @@ function stepInputs(
   }: Required<Pick<Diagnosis, 'segments' | 'errors' | 'consumerGroups'>>,
 ): StepInputs {
   const { metadata, hosts, without = [], backfill = false } = request;
-  const { boot, own, fixes, raft, snapshot, outside, backups, cluster, backupRecords, start } =
+  const { boot, fixes, raft, snapshot, outside, backups, cluster, backupRecords, start } =
     examination;
   const { staleness, unlisted } = examination.review;
   const { comparison, isRemote, running } = cluster;
   const { volumes, shards } = cluster.placement;
-  const isQuestioned = segments.some(
-    ({ segment, copies }) =>
-      staleness.has(segment) ||
-      unlisted.has(segment) ||
-      copies.some(({ need }) => need === 'retake'),
-  );
-  const usesOwnState = running.length === 0 && !(isRemote && !hosts);
-  const isIncomplete =
-    usesOwnState && !request.segments && snapshot && own?.snapshot
-      ? omitsRecords(snapshot, own.snapshot, {
-          nodes: [...cluster.nodes.keys()],
-          unlisted: [...unlisted.keys()],
-        })
-      : false;
-  const isContradicted = isIncomplete || [...staleness.values()].includes('contradicted');
-  const isDoubtful = isQuestioned || isContradicted || boot.forgotten.length > 0;
   return {
     ...cluster,
-    newerRaftState: usesOwnState && isDoubtful ? newerRaftState(disk, own, metadata) : [],
-    isContradicted: usesOwnState && isContradicted,
+    ...compareOwnState(disk, request, examination, segments),
     boot,
     start: start ?? NOT_EXAMINED,
     raftRemains: examination.raftRemains,

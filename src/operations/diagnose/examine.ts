@@ -24,7 +24,8 @@ import type { BootFindings } from '../../policy/start/booted-state.js';
 import type { StartDecision } from '../../policy/start/decide-start.js';
 import { MetadataReview, isEarlierBackup, type MetadataFindings } from './metadata-review.js';
 import type { RaftRemains } from '../../policy/start/offer-rebuild.js';
-import { examineBoot, examineStart } from './raft-findings.js';
+import { examineBoot } from './own-state-findings.js';
+import { examineStart } from './raft-findings.js';
 import { recordsOnlyInBackups } from './recheck.js';
 import { comparableWith } from './reread.js';
 import { confirmFindings, type RunningState } from './running-cluster.js';
@@ -98,14 +99,7 @@ export async function examine(
   );
   const findings = review.findings(disk, snapshot, cluster);
   const unhealthy = cluster.unhealthy.filter(({ segment }) => !findings.leftovers.has(segment));
-  const unread = [...(request.unread?.names ?? [])].map((name) => [name, null] as const);
-  const listed = new Map([...cluster.placement.onDisk, ...unread]);
-  const boot = examineBoot(loaded, { listed, unlisted: new Set(findings.unlisted.keys()) });
-  // These need a doubt even if their copies agree. Running nodes seal segments at any time.
-  if (cluster.running.length === 0)
-    for (const name of [...boot.sealedElsewhere, ...(snapshot?.contradicted ?? [])])
-      if (listed.has(name) && !findings.staleness.has(name))
-        findings.staleness.set(name, 'contradicted');
+  const boot = examineBoot(loaded, request, cluster, findings);
   const backupRecords: BackupRecords[] = [];
   const earlierBackups: string[] = [];
   for (const facts of cluster.backedUp) {

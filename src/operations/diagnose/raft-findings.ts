@@ -2,20 +2,13 @@ import { basename, resolve } from 'node:path';
 import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import type { LoadedMetadata } from '../../engine/cluster/metadata.js';
-import { compareWithRaft } from '../../engine/raft/compare-file.js';
 import { realPathOf } from '../../engine/raft/own-state.js';
 import { storedElsewhere } from '../../policy/start/stored-elsewhere.js';
 import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
 import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
 import type { RaftMetadata, RaftState } from '../../engine/raft/read-raft.js';
-import { isExpected, orNull } from '../../errors.js';
 import { combineLogFacts } from '../../policy/start/boot-checks.js';
-import {
-  NO_BOOT_FINDINGS,
-  checkBootedState,
-  type BootFindings,
-  type SegmentsOnDisk,
-} from '../../policy/start/booted-state.js';
+import { NO_BOOT_FINDINGS, type BootFindings } from '../../policy/start/booted-state.js';
 import { decideStart, type StartDecision } from '../../policy/start/decide-start.js';
 import type { RaftRemains } from '../../policy/start/offer-rebuild.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
@@ -88,30 +81,8 @@ export function examineStart(
   return { start: { ...start, offVolume }, raftRemains: { directories: usable, volumes: planned } };
 }
 
-/**
- * Compares the segments on disk with the nodes' own Raft state. The state that supplied the metadata
- * stands for it, unless it was read separately.
- */
-export function examineBoot(loaded: LoadedMetadata | null, onDisk: SegmentsOnDisk): BootFindings {
-  const { raft, snapshot } = loaded?.own ?? loaded ?? {};
-  if (!raft || !snapshot) return NO_BOOT_FINDINGS;
-  return checkBootedState({ snapshot, uncommitted: raft.uncommitted }, onDisk);
-}
-
-/** Returns the nodes' own Raft directories if a majority in them has newer metadata than `paths`. */
-export function newerRaftState(
-  disk: Disk,
-  own: LoadedMetadata['own'],
-  paths: readonly string[],
-): readonly string[] {
-  if (!own?.snapshot || groupsWithoutMajority(own.raft).length > 0) return [];
-  const { raft, snapshot } = own;
-  const newer = orNull(() => compareWithRaft(disk, paths, raft, snapshot), isExpected);
-  return newer === 'raft' ? raft.nodes.map(({ directory }) => directory) : [];
-}
-
 /** A group without any intact member appears only among the uncertainties. */
-function groupsWithoutMajority({ groups, uncertainties }: RaftMetadata): string[] {
+export function groupsWithoutMajority({ groups, uncertainties }: RaftMetadata): string[] {
   const names = new Set([
     ...groups.map(({ name }) => name),
     ...uncertainties.map(({ group }) => group),

@@ -1,0 +1,73 @@
+/* Compares the supplied metadata and the disks with the Raft state that the nodes would boot from. */
+import type { Disk } from '../../disk/disk.js';
+import type { LoadedMetadata } from '../../engine/cluster/metadata.js';
+import { compareWithRaft } from '../../engine/raft/compare-file.js';
+import { isExpected, orNull } from '../../errors.js';
+import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import type { StepInputs } from '../../policy/runbook/step-inputs.js';
+import {
+  NO_BOOT_FINDINGS,
+  checkBootedState,
+  omitsRecords,
+  type BootFindings,
+} from '../../policy/start/booted-state.js';
+import type { MetadataFindings } from './metadata-review.js';
+import { groupsWithoutMajority } from './raft-findings.js';
+import type { DiagnoseRequest, Survey } from './survey.js';
+
+/**
+ * The state that supplied the metadata stands for the nodes' own, unless that was read separately.
+ * Adds a doubt to `review` for each segment that it contradicts, even if the copies agree.
+ */
+export function examineBoot(
+  loaded: LoadedMetadata | null,
+  { unread }: DiagnoseRequest,
+  { placement, running }: Survey,
+  review: MetadataFindings,
+): BootFindings {
+  const { raft, snapshot } = loaded?.own ?? loaded ?? {};
+  if (!raft || !snapshot) return NO_BOOT_FINDINGS;
+  const listed = new Map(placement.onDisk);
+  for (const name of unread?.names ?? []) listed.set(name, null);
+  const boot = checkBootedState(
+    { snapshot, uncommitted: raft.uncommitted },
+    { listed, unlisted: new Set(review.unlisted.keys()) },
+  );
+  // Running nodes seal and move segments at any time.
+  if (running.length > 0) return boot;
+  for (const name of [...boot.sealedElsewhere, ...(loaded?.snapshot.contradicted ?? [])])
+    if (listed.has(name) && !review.staleness.has(name)) review.staleness.set(name, 'contradicted');
+  return boot;
+}
+
+interface Findings {
+  readonly own: LoadedMetadata['own'];
+  readonly snapshot: LoadedMetadata['snapshot'] | null;
+  readonly boot: BootFindings;
+  readonly cluster: Survey;
+  readonly review: MetadataFindings;
+}
+
+/** Whether the own state of stopped nodes should replace the supplied metadata. */
+export function compareOwnState(
+  disk: Disk,
+  request: DiagnoseRequest,
+  { own, snapshot, boot, cluster, review: { staleness, unlisted } }: Findings,
+  segments: readonly SegmentDiagnosis[],
+): Pick<StepInputs, 'newerRaftState' | 'isContradicted'> {
+  const [current, usesInventories] = [own?.snapshot, cluster.isRemote && !request.hosts];
+  if (!own || !current || !snapshot || cluster.running.length > 0 || usesInventories)
+    return { newerRaftState: [], isContradicted: false };
+  const disks = { nodes: [...cluster.nodes.keys()], unlisted: [...unlisted.keys()] };
+  const isContradicted =
+    [...staleness.values()].includes('contradicted') ||
+    (!request.segments && omitsRecords(snapshot, current, disks));
+  const isQuestioned = ({ segment, copies }: SegmentDiagnosis): boolean =>
+    staleness.has(segment) || unlisted.has(segment) || copies.some(({ need }) => need === 'retake');
+  const isNewer =
+    (isContradicted || boot.forgotten.length > 0 || segments.some(isQuestioned)) &&
+    groupsWithoutMajority(own.raft).length === 0 &&
+    orNull(() => compareWithRaft(disk, request.metadata, own.raft, current), isExpected) === 'raft';
+  const newerRaftState = isNewer ? own.raft.nodes.map(({ directory }) => directory) : [];
+  return { newerRaftState, isContradicted };
+}
