@@ -1,9 +1,11 @@
 /* Gathers the facts from which `policy/next` decides the next command. */
-import { resolve } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
-import { RefusedError } from '../../errors.js';
+import { describeTarget } from '../../engine/cluster/describe-target.js';
+import { RefusedError, isExpected, orNull } from '../../errors.js';
 import { commandArgv } from '../../policy/common/command-call.js';
+import { NO_VOLUME } from '../../policy/naming/name-volumes.js';
 import { hostTarget, likelyRoot, volumeOf } from '../../policy/naming/other-volumes.js';
 import {
   adviseAfterDiagnosis,
@@ -134,8 +136,23 @@ function guessTargets(
   const local = guesses
     .filter(({ root }) => isLocal && root !== model.root && pathExists(disk, volumeOf(root)))
     .map(({ root }) => volumeOf(root));
+  if (isLocal && local.length === 0 && nodes.length === 1)
+    local.push(...blankSiblings(disk, volumes));
   const ifComplete = (targets: string[]) => (targets.length === nodes.length ? targets : null);
   // A command prefix cannot be derived for another node.
   const isDerivable = !access || 'ssh' in access;
   return { local: ifComplete(local), remote: isDerivable ? ifComplete(remote) : null };
+}
+
+/** If several volumes share a directory, an empty one beside them may be a replaced disk, whatever its name. */
+function blankSiblings(disk: Disk, nodes: ClusterRequest['nodes']): string[] {
+  const volumes = nodes.map(({ root }) => volumeOf(root));
+  const [parent, other] = new Set(volumes.map((path) => dirname(path)));
+  if (parent === undefined || other !== undefined || volumes.length < 2) return [];
+  return (orNull(() => describeTarget(disk, parent), isExpected) ?? []).flatMap(
+    ({ path, isBlank, obstacle }) =>
+      isBlank && obstacle === null && !NO_VOLUME.test(basename(path)) && !volumes.includes(path)
+        ? path
+        : [],
+  );
 }
