@@ -236,6 +236,36 @@ test('a stale file does not hide the loss of a later segment', () => {
   expect(json(`diagnose ${LOCAL} ${FILE}`)).toMatchObject({ summary: { lost_records: 20 } });
 });
 
+test('a stale file does not hide an active segment without files', () => {
+  const { at, json } = volumes(upTo(4), everywhere(HISTORY));
+  for (const volume of VOLUMES) rmSync(at(`${volume}/log/orders-r0-s1`), { recursive: true });
+  for (const route of ROUTES)
+    expect(json(`diagnose ${route}`), route).toMatchObject({
+      active_without_files: [{ segment: 'orders-r0-s1' }],
+    });
+});
+
+test('settle does not truncate a segment that is active on the nodes', () => {
+  const { contents, run } = volumes([...HISTORY, seal(1, 19, 1000)], everywhere(HISTORY));
+  const before = contents();
+  expect(run(`settle ${LOCAL} ${FILE} --apply`).status).toBe(4);
+  expect(contents()).toEqual(before);
+});
+
+test('segments that are lost on every node need no running node, even with a current file', () => {
+  const { at, follow } = volumes(HISTORY, everywhere(HISTORY));
+  for (const volume of VOLUMES) rmSync(at(`${volume}/log/orders-r0-s0`), { recursive: true });
+  const { commands } = follow(`${LOCAL} ${FILE}`);
+  expect(commands[1]).toBe(`malachi diagnose ${LOCAL} --plan-out plan.json`);
+});
+
+test('a report says that the Raft state was not checked', () => {
+  const { at, run } = volumes(HISTORY, everywhere(HISTORY));
+  for (const volume of VOLUMES) rmSync(at(`${volume}/ra`), { recursive: true });
+  const { stdout } = run(`report ${LOCAL} ${FILE} --format markdown --out -`);
+  expect(stdout).toContain('it is not known whether a start is safe');
+});
+
 describe('supplied Raft directories', () => {
   test.each([LOCAL, REMOTE])('do not replace a lost one on %s if they are a backup', (nodes) => {
     const { at, json } = volumes(HISTORY, everywhere(HISTORY));
@@ -250,8 +280,7 @@ describe('supplied Raft directories', () => {
     const { at } = volumes(HISTORY, everywhere(HISTORY));
     const page = () =>
       shell.run(`malachi diagnose ${nodes} ${COPY}`, at('.')).stdout.replace(/\s+/g, ' ');
-    const assumption =
-      'If these are copies, do not start any node: put each on its volume as ra/NAME';
+    const assumption = `copy each node's directory, such as saved/${nodeName('n1')}, into ra/ on its volume`;
     for (const volume of VOLUMES) rmSync(at(`${volume}/ra`), { recursive: true });
     expect(page()).toContain(assumption);
     for (const volume of VOLUMES)

@@ -16,7 +16,7 @@ import {
 } from '../cluster/metadata.js';
 import type { NodeRoot } from '../cluster/nodes.js';
 import { findRaftDirectories } from './raft-sources.js';
-import type { RaftState } from './read-raft.js';
+import { groupsWithoutMajority, type RaftState } from './read-raft.js';
 
 /** Reads the metadata and, unless it comes from there, the Raft state beside the local nodes. */
 export function readMetadataWithOwnState(
@@ -51,7 +51,7 @@ export function withOwnState(
 ): LoadedMetadata {
   const own = { raft, snapshot: orNull(() => snapshotOf(disk, [], raft), isExpected) };
   const snapshot = own.snapshot
-    ? completeMetadata(supplied.snapshot, own.snapshot)
+    ? completeMetadata(supplied.snapshot, own.snapshot, groupsWithoutMajority(raft).length === 0)
     : supplied.snapshot;
   return { ...supplied, snapshot, own };
 }

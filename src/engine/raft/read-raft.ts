@@ -8,7 +8,7 @@
 import { basename, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, isStorageError, orNull, unlessMissing } from '../../errors.js';
-import { combineMembers, type RaftState } from './combine-members.js';
+import { combineMembers, type RaftMetadata, type RaftState } from './combine-members.js';
 import { readNode } from './node-directory.js';
 import { replayGroups } from './replay-members.js';
 import { nodeDirectoriesIn } from './sibling-directories.js';
@@ -61,4 +61,14 @@ export function isComplete({ faults, conflicts, uncertainties, groups }: RaftSta
     faults.length + conflicts.length + uncertainties.length === 0 &&
     groups.every(({ hasMajority }) => hasMajority)
   );
+}
+
+/** A group without any intact member appears only among the uncertainties. */
+export function groupsWithoutMajority({ groups, uncertainties }: RaftMetadata): string[] {
+  const names = new Set([
+    ...groups.map(({ name }) => name),
+    ...uncertainties.map(({ group }) => group),
+  ]);
+  for (const { name, hasMajority } of groups) if (hasMajority) names.delete(name);
+  return [...names];
 }

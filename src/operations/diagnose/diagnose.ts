@@ -46,7 +46,7 @@ import {
   nodesIn,
   type StartDecision,
 } from '../../policy/start/decide-start.js';
-import { compareOwnState } from './own-state-findings.js';
+import { compareOwnState, type OwnStateFindings } from './own-state-findings.js';
 import { basename, join } from 'node:path';
 import { withFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
@@ -152,7 +152,8 @@ export function conclude(
     diagnoseSegment(facts, repairPreviews.get(facts.segment) ?? EMPTY_REPAIR_PREVIEW),
   );
   const segments = (backfill ? diagnoses.map(withBackfills) : diagnoses).sort(compareSeverity);
-  const { fileless } = cluster.placement;
+  const ownState = compareOwnState(disk, request, examination, segments);
+  const fileless = [...cluster.placement.fileless, ...ownState.fileless];
   const failures = request.hosts?.failures ?? [];
   const errors = uniqueProblems([
     ...comparison.errors,
@@ -166,7 +167,7 @@ export function conclude(
   const consumerGroups = consumerGaps(snapshot, repairPreviews, staleness, request.segments);
   const steps = recoverySteps(
     segments,
-    stepInputs(disk, request, examination, { segments, errors, consumerGroups }),
+    stepInputs(disk, request, examination, { segments, errors, consumerGroups, ownState }),
   );
   const start =
     examination.start && offeredBan(steps) ? forbidStart(examination.start) : examination.start;
@@ -227,7 +228,10 @@ function stepInputs(
     segments,
     errors,
     consumerGroups,
-  }: Required<Pick<Diagnosis, 'segments' | 'errors' | 'consumerGroups'>>,
+    ownState,
+  }: Required<Pick<Diagnosis, 'segments' | 'errors' | 'consumerGroups'>> & {
+    ownState: OwnStateFindings;
+  },
 ): StepInputs {
   const { metadata, hosts, without = [], backfill = false } = request;
   const { boot, fixes, raft, snapshot, outside, backups, cluster, backupRecords, start } =
@@ -237,7 +241,7 @@ function stepInputs(
   const { volumes, shards } = cluster.placement;
   return {
     ...cluster,
-    ...compareOwnState(disk, request, examination, segments),
+    ...ownState,
     boot,
     start: start ?? NOT_EXAMINED,
     raftRemains: examination.raftRemains,

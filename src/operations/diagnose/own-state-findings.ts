@@ -2,17 +2,18 @@
 import type { Disk } from '../../disk/disk.js';
 import type { LoadedMetadata } from '../../engine/cluster/metadata.js';
 import { compareWithRaft } from '../../engine/raft/compare-file.js';
+import { groupsWithoutMajority } from '../../engine/raft/read-raft.js';
 import { isExpected, orNull } from '../../errors.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import type { StepInputs } from '../../policy/runbook/step-inputs.js';
 import {
   NO_BOOT_FINDINGS,
   checkBootedState,
-  omitsRecords,
+  omittedSegments,
   type BootFindings,
 } from '../../policy/start/booted-state.js';
 import type { MetadataFindings } from './metadata-review.js';
-import { groupsWithoutMajority } from './raft-findings.js';
+import type { FilelessSegment } from './observations.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 
 /**
@@ -48,26 +49,48 @@ interface Findings {
   readonly review: MetadataFindings;
 }
 
-/** Whether the own state of stopped nodes should replace the supplied metadata. */
+export interface OwnStateFindings extends Pick<StepInputs, 'newerRaftState' | 'isContradicted'> {
+  /** The active segments without files that only the own state lists. */
+  readonly fileless: readonly FilelessSegment[];
+}
+
+/** Decides whether the own state of stopped nodes should replace the supplied metadata. */
 export function compareOwnState(
   disk: Disk,
   request: DiagnoseRequest,
   { own, snapshot, boot, cluster, review: { staleness, unlisted } }: Findings,
   segments: readonly SegmentDiagnosis[],
-): Pick<StepInputs, 'newerRaftState' | 'isContradicted'> {
+): OwnStateFindings {
   const [current, usesInventories] = [own?.snapshot, cluster.isRemote && !request.hosts];
   if (!own || !current || !snapshot || cluster.running.length > 0 || usesInventories)
-    return { newerRaftState: [], isContradicted: false };
-  const disks = { nodes: [...cluster.nodes.keys()], unlisted: [...unlisted.keys()] };
-  const isContradicted =
-    [...staleness.values()].includes('contradicted') ||
-    (!request.segments && omitsRecords(snapshot, current, disks));
-  const isQuestioned = ({ segment, copies }: SegmentDiagnosis): boolean =>
-    staleness.has(segment) || unlisted.has(segment) || copies.some(({ need }) => need === 'retake');
-  const isNewer =
-    (isContradicted || boot.forgotten.length > 0 || segments.some(isQuestioned)) &&
-    groupsWithoutMajority(own.raft).length === 0 &&
-    orNull(() => compareWithRaft(disk, request.metadata, own.raft, current), isExpected) === 'raft';
-  const newerRaftState = isNewer ? own.raft.nodes.map(({ directory }) => directory) : [];
-  return { newerRaftState, isContradicted };
+    return { newerRaftState: [], isContradicted: false, fileless: [] };
+  const nodes = request.segments ? [] : [...cluster.nodes.keys()];
+  const omitted = omittedSegments(snapshot, current, { nodes, unlisted: [...unlisted.keys()] });
+  const doubts = new Set(staleness.values());
+  const isDisproved = omitted.hasRecords || doubts.has('contradicted');
+  const isQuestioned = segments.some(
+    ({ segment, copies }) =>
+      staleness.has(segment) ||
+      unlisted.has(segment) ||
+      copies.some(({ need }) => need === 'retake'),
+  );
+  const hasMajority = groupsWithoutMajority(own.raft).length === 0;
+  const newer =
+    hasMajority && (isDisproved || isQuestioned || boot.forgotten.length > 0)
+      ? orNull(() => compareWithRaft(disk, request.metadata, own.raft, current), isExpected)
+      : null;
+  // These doubts arise only from the age of a file, so a complete state settles them even if it is the same.
+  const settlesDoubt =
+    newer === 'neither'
+      ? current.isCurrent === true && (doubts.has('expired') || doubts.has('reused'))
+      : newer !== null && isQuestioned;
+  return {
+    newerRaftState: newer === 'raft' ? own.raft.nodes.map(({ directory }) => directory) : [],
+    isContradicted: isDisproved || settlesDoubt,
+    fileless: omitted.active.map(({ name, startOffset, openedAt = null }) => ({
+      segment: name,
+      startOffset,
+      openedAt,
+    })),
+  };
 }

@@ -6,7 +6,7 @@ import { realPathOf } from '../../engine/raft/own-state.js';
 import { storedElsewhere } from '../../policy/start/stored-elsewhere.js';
 import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
 import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
-import type { RaftMetadata, RaftState } from '../../engine/raft/read-raft.js';
+import { groupsWithoutMajority, type RaftState } from '../../engine/raft/read-raft.js';
 import { combineLogFacts } from '../../policy/start/boot-checks.js';
 import { NO_BOOT_FINDINGS, type BootFindings } from '../../policy/start/booted-state.js';
 import { decideStart, type StartDecision } from '../../policy/start/decide-start.js';
@@ -79,14 +79,4 @@ export function examineStart(
     !running.includes(node) && elsewhere.some((one) => one.node === node) ? node : [],
   );
   return { start: { ...start, offVolume }, raftRemains: { directories: usable, volumes: planned } };
-}
-
-/** A group without any intact member appears only among the uncertainties. */
-export function groupsWithoutMajority({ groups, uncertainties }: RaftMetadata): string[] {
-  const names = new Set([
-    ...groups.map(({ name }) => name),
-    ...uncertainties.map(({ group }) => group),
-  ]);
-  for (const { name, hasMajority } of groups) if (hasMajority) names.delete(name);
-  return [...names];
 }

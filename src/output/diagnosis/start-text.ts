@@ -161,7 +161,7 @@ export function raftSentences({ start }: Diagnosis): string[] {
       : []),
     ...(offVolume.length > 0
       ? [
-          `The Raft state of ${namesOf(offVolume)} is not on the ${offVolume.length === 1 ? 'volume' : 'volumes'}. This assumes that ${offVolume.length === 1 ? 'the node boots' : 'the nodes boot'} from the supplied Raft directories. If these are copies, do not start any node: put each on its volume as ra/NAME, and diagnose again.`,
+          `The Raft state of ${namesOf(offVolume)} is not on the ${offVolume.length === 1 ? 'volume' : 'volumes'}. This assumes that ${offVolume.length === 1 ? 'the node boots' : 'the nodes boot'} from the supplied Raft directories. If these are copies, do not start any node: copy each node's directory, such as ${suppliedDirectory(start, offVolume)}, into ra/ on its volume, and diagnose again.`,
         ]
       : []),
     ...(copies.length > 0 ? [`Ignored copies of Raft directories: ${namesOf(copies)}.`] : []),
@@ -171,6 +171,20 @@ export function raftSentences({ start }: Diagnosis): string[] {
         ]
       : []),
   ];
+}
+
+function suppliedDirectory({ nodes }: StartDecision, [first]: readonly string[]): string {
+  return nodes.find(({ node }) => node === first)?.directory ?? 'ra/NAME';
+}
+
+/** For a report, which does not say how to start a healthy cluster. */
+export function uncheckedStateSentences({ summary, start }: Diagnosis): string[] {
+  const unchecked = summary.isHealthy && start ? nodesIn(start, 'unchecked') : [];
+  return unchecked.length > 0
+    ? [
+        `The Raft state of ${namesOf(unchecked)} was not checked, so it is not known whether a start is safe.`,
+      ]
+    : [];
 }
 
 /** How to start a healthy cluster. Otherwise the steps say so. */

@@ -322,7 +322,7 @@ function refreshText(segments: string, step: Step): string {
   const { cause, doubt, raftState } = step;
   if (step.omitMetadata)
     return (
-      'The nodes boot from their own Raft state, which differs from the supplied metadata. ' +
+      'The supplied metadata may be stale, and the nodes boot from their own Raft state. ' +
       (step.clusterFile
         ? `Remove "metadata" and "ra_dirs" from ${step.clusterFile}.`
         : 'Omit --metadata and --ra-dir.')

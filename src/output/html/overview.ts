@@ -5,6 +5,7 @@ import { MAPPED_COPIES } from '../../operations/report/report.js';
 import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';
+import { uncheckedStateSentences } from '../diagnosis/start-text.js';
 import { headlineOf, headlineText } from '../diagnosis/headline.js';
 import {
   nodeRemarks,
@@ -65,6 +66,7 @@ export function overviewOf(
     remarks: [
       ...(takenAt === null ? [] : [ageSentence(takenAt)]),
       ...nodeRemarks(diagnosis),
+      ...uncheckedStateSentences(diagnosis),
       ...workingDirectoryNotes(diagnosis, origin),
       ...firstOf(problems, SHOWN_ERRORS, (rest) => `Not read: ${number(rest)} more.`),
       ...(undetailed > 0

@@ -4,6 +4,7 @@ import { affectedCopies } from '../diagnosis/copy-table.js';
 import { headlineOf, headlineText } from '../diagnosis/headline.js';
 import { NEED_TEXT } from '../diagnosis/needs.js';
 import { readErrors, remarksOf, ageSentence, lossSentences } from '../diagnosis/remarks.js';
+import { uncheckedStateSentences } from '../diagnosis/start-text.js';
 import { shownStep, withPrerequisites } from '../diagnosis/step-text.js';
 import { safeText } from '../../basics/safe-text.js';
 import { count } from '../words.js';
@@ -40,6 +41,7 @@ export function renderReportMarkdown({ diagnosis, origin }: Report, now: number)
       ...lossSentences(segments, diagnosis.steps),
       ...consumerSentences(diagnosis.consumerGroups),
       ...remarksOf(diagnosis),
+      ...uncheckedStateSentences(diagnosis),
       ...workingDirectoryNotes(diagnosis, origin),
     ].map(escapeMarkdown),
     ...nextTexts(diagnosis.next ?? []).flatMap(({ text, command }) => [

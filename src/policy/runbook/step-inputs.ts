@@ -43,7 +43,7 @@ export interface StepInputs extends BackupLocation {
   readonly snapshot: Snapshot | null;
   /** The nodes' own Raft directories, if they have newer metadata than `metadata`. */
   readonly newerRaftState: readonly string[];
-  /** The nodes' own Raft state lists other records than `metadata`. */
+  /** The nodes' own Raft state contradicts `metadata`, or settles a doubt about it. */
   readonly isContradicted: boolean;
   readonly boot: BootFindings;
   readonly start: StartDecision;

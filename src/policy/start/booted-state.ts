@@ -2,8 +2,10 @@
  * Compares the segments on disk with the Raft state that the nodes would boot from. The orphan sweep
  * deletes every segment that this state does not list, whatever a metadata file says.
  */
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { isPurged } from '../metadata/check-metadata.js';
+import { gapsAfter } from '../metadata/consumer-gaps.js';
 import type { Unlisted } from '../metadata/staleness.js';
 import { ListedSegments } from '../metadata/unlisted.js';
 
@@ -69,24 +71,36 @@ export function checkBootedState(
   };
 }
 
+export interface OmittedSegments {
+  /** Some are known to have had records. Nothing else would show that these are lost. */
+  readonly hasRecords: boolean;
+  /** Active segments of which no record is known. They were never written, or are lost. */
+  readonly active: readonly ListedSegment[];
+}
+
 /**
- * Whether the nodes' own state lists records on `nodes` that neither the supplied metadata nor the
- * `unlisted` segments on disk account for. Nothing else would show that they are lost.
+ * Finds the segments on `nodes` that only the nodes' own state lists: they are neither in the supplied
+ * metadata nor among the `unlisted` segments on disk.
  */
-export function omitsRecords(
+export function omittedSegments(
   supplied: Snapshot,
   own: Snapshot,
   { nodes, unlisted }: { readonly nodes: readonly string[]; readonly unlisted: readonly string[] },
-): boolean {
+): OmittedSegments {
   const [listing, onDisk] = [new ListedSegments(supplied), new Set(unlisted)];
-  return own.segments.some(
+  const omitted = own.segments.filter(
     (entry) =>
-      entry.state === 'sealed' &&
-      entry.length > 0n &&
       !entry.uncertain &&
       !onDisk.has(entry.name) &&
-      !isPurged(entry) &&
       (listing.whyUnlisted(entry.name) ?? 'older') !== 'older' &&
       entry.replicaSet.some((node) => nodes.includes(node)),
   );
+  const hasRecords = (entry: ListedSegment): boolean =>
+    entry.state === 'sealed'
+      ? entry.length > 0n && !isPurged(entry)
+      : gapsAfter(entry.name, entry.startOffset, own).length > 0;
+  return {
+    hasRecords: omitted.some(hasRecords),
+    active: omitted.filter((entry) => entry.state === 'active' && !hasRecords(entry)),
+  };
 }

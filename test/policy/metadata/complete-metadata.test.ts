@@ -13,40 +13,56 @@ const listing = (segment: Record<string, unknown>): Snapshot =>
   snapshotOf(topicJson('t', [segment]));
 const FILE = listing(sealedJson(0));
 
+const OTHER = { primary: 'x@n4', replica_set: ['x@n4'] };
+
 test.each([
-  ['the same entry', sealedJson(0), false],
-  ['no such segment', sealedJson(1), false],
-  ['no seal yet', activeJson(0), false],
+  ['the same entry', sealedJson(0), false, false],
+  ['no such segment', sealedJson(1), false, false],
   [
     'one replica in common',
-    sealedJson(0, { primary: 'x@n4', replica_set: ['x@n4', NODES[2]] }),
+    sealedJson(0, { ...OTHER, replica_set: ['x@n4', NODES[2]] }),
+    false,
     false,
   ],
-  ['an uncertain length', sealedJson(0, { length: 4, uncertain: 'uncommitted' }), false],
-  ['another length', sealedJson(0, { length: 4 }), true],
-  ['another start', activeJson(0, { start_offset: 1 }), true],
-  ['no replica in common', sealedJson(0, { primary: 'x@n4', replica_set: ['x@n4'] }), true],
-])('whether an own state with %s contradicts the file', (_, own, expected) => {
-  const { contradicted } = completeMetadata(FILE, listing(own));
-  expect(contradicted).toEqual(new Set(expected ? ['t-r0-s0'] : []));
+  ['an uncertain length', sealedJson(0, { length: 4, uncertain: 'uncommitted' }), false, false],
+  ['no seal', activeJson(0), false, true],
+  ['no replica in common', sealedJson(0, OTHER), false, true],
+  ['another length', sealedJson(0, { length: 4 }), true, true],
+  ['another start', activeJson(0, { start_offset: 1 }), true, true],
+])('whether a minority and a majority with %s contradict the file', (_, own, ...expected) => {
+  const isContradicted = (hasMajority: boolean) =>
+    completeMetadata(FILE, listing(own), hasMajority).contradicted?.has('t-r0-s0');
+  expect([false, true].map(isContradicted)).toEqual(expected);
 });
 
 test('a later seal does not contradict the file', () => {
-  expect(completeMetadata(listing(activeJson(0)), FILE).contradicted).toEqual(new Set());
+  expect(completeMetadata(listing(activeJson(0)), FILE, true).contradicted).toEqual(new Set());
 });
 
 test('adds the members that have no replica', () => {
-  const { nodes } = completeMetadata(FILE, { ...FILE, nodes: new Set(['malachi@n4']) });
+  const { nodes } = completeMetadata(FILE, { ...FILE, nodes: new Set(['malachi@n4']) }, true);
   expect([...nodes]).toEqual([...NODES, 'malachi@n4']);
 });
 
-test.each<[string, Snapshot, boolean, string[]]>([
-  ['the same segments', FILE, true, ['positions', 'retiredRanges']],
-  ['other segments', listing(sealedJson(1)), true, []],
-  ['an excerpt', { ...FILE, isExcerpt: true }, true, ['positions']],
-  ['an incomplete state', FILE, false, ['positions']],
-])('takes from the own state only what is valid for %s', (_, supplied, isCurrent, keys) => {
-  const own = { ...FILE, isCurrent, positions: new Map(), retiredRanges: new Set(['t/1']) };
-  const completed = completeMetadata(supplied, own);
-  expect(['positions', 'retiredRanges'].filter((key) => key in completed)).toEqual(keys);
+test.each<[string, Snapshot, boolean, boolean]>([
+  ['the same segments', FILE, true, true],
+  ['other segments', listing(sealedJson(1)), true, false],
+  ['an excerpt', { ...FILE, isExcerpt: true }, true, false],
+  ['an incomplete state', FILE, false, false],
+])('whether the retired ranges are taken for %s', (_, supplied, isCurrent, expected) => {
+  const own = { ...FILE, isCurrent, retiredRanges: new Set(['t/1']) };
+  expect('retiredRanges' in completeMetadata(supplied, own, true)).toBe(expected);
+});
+
+test.each([
+  ['the same entry', sealedJson(0), 2n],
+  ['another entry', activeJson(0), 1n],
+  ['no entry', sealedJson(1), 1n],
+])('the consumer position depends on the own state having %s', (_, own, offset) => {
+  const at = (snapshot: Snapshot, position: bigint): Snapshot => ({
+    ...snapshot,
+    positions: new Map([['t-r0-s0', [{ group: 'g', topic: 't', range: 0n, offset: position }]]]),
+  });
+  const { positions } = completeMetadata(at(FILE, 1n), at(listing(own), 2n), true);
+  expect(positions?.get('t-r0-s0')).toMatchObject([{ offset }]);
 });

@@ -4,7 +4,7 @@ import { rangeKey } from '../../../src/format/layout/names.js';
 import {
   NO_BOOT_FINDINGS,
   checkBootedState,
-  omitsRecords,
+  omittedSegments,
 } from '../../../src/policy/start/booted-state.js';
 import {
   NODES,
@@ -94,7 +94,9 @@ test.each<[string, number, object, object, boolean]>([
   ['a segment on other nodes', 3, {}, { nodes: ['malachi@n4'] }, false],
 ])('whether metadata omits records if the own state has %s', (_, seq, changes, disks, expected) => {
   const own = snapshotOf(topicJson('t', [sealedJson(seq, { ...changes })]));
-  expect(omitsRecords(STATE, own, { nodes: NODES, unlisted: [], ...disks })).toBe(expected);
+  expect(omittedSegments(STATE, own, { nodes: NODES, unlisted: [], ...disks }).hasRecords).toBe(
+    expected,
+  );
 });
 
 test.each([
@@ -103,5 +105,21 @@ test.each([
 ])('with a purge up to offset %i, a later segment has records: %s', (start, expected) => {
   const own = snapshotOf(topicJson('t', [sealedJson(3)], { logical_start: start }));
   const withListed = { ...own, segments: [...STATE.segments, ...own.segments] };
-  expect(omitsRecords(STATE, withListed, { nodes: NODES, unlisted: [] })).toBe(expected);
+  expect(omittedSegments(STATE, withListed, { nodes: NODES, unlisted: [] }).hasRecords).toBe(
+    expected,
+  );
 });
+
+test.each([
+  [6n, { hasRecords: false, active: [{ name: 't-r0-s3' }] }],
+  [7n, { hasRecords: true, active: [] }],
+])(
+  'a consumer at offset %s decides whether an omitted active segment had records',
+  (offset, expected) => {
+    const segments = [sealedJson(2, { start_offset: 3 }), activeJson(3, { start_offset: 6 })];
+    const empty = topicJson('u', [sealedJson(0, { length: 0, byte_size: 0 })]);
+    const positions = new Map([['t-r0-s3', [{ group: 'g', topic: 't', range: 0n, offset }]]]);
+    const own = { ...snapshotOf(topicJson('t', segments), empty), positions };
+    expect(omittedSegments(STATE, own, { nodes: NODES, unlisted: [] })).toMatchObject(expected);
+  },
+);
