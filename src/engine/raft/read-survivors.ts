@@ -37,7 +37,10 @@ export function readSurvivors(
   const rowsOf = (name: string, isValid: typeof isNamesRow) =>
     readTable(disk, join(directory, name), isValid).rows;
   const groups = new Map(
-    rowsOf('names.dets', isNamesRow).map(([group, uid]) => [String(textOf(uid)), group as string]),
+    rowsOf('names.dets', isNamesRow)
+      .map(([group, uid]) => [String(textOf(uid)), group as string] as const)
+      // A row has no checksum, but no group name has a control character.
+      .filter(([, group]) => !/\p{Cc}/u.test(group)),
   );
   const progress = new Map(rowsOf('meta.dets', isMetaRow).map((row) => [textOf(row[0]), row]));
   const homes = pathsIn(disk, directory).filter((path) => realDirectory(disk, path) !== null);

@@ -33,9 +33,9 @@ export function nodeDirectoriesIn(disk: Disk, ra: string): NodeDirectories {
     .flatMap((config) =>
       config?.machine === METADATA_MACHINE ? [config.node, ...config.voters] : [],
     );
-  // A member whose configuration is unreadable may belong to a metadata group.
+  const withMetadata = originals.filter(({ path }) => mayHaveMetadata(disk, path));
   const otherNames = originals.filter(
-    ({ name, configs }) => voters.length > 0 && !voters.includes(name) && !configs.includes(null),
+    (one) => withMetadata.length > 0 && !withMetadata.includes(one) && !voters.includes(one.name),
   );
   const pathsOf = (list: typeof candidates): string[] => list.map(({ path }) => path);
   return {
@@ -56,9 +56,7 @@ export function describeSiblings(disk: Disk, directory: string): RaftSibling[] {
   const { nodes, copies, otherNames } = nodeDirectoriesIn(disk, dirname(directory));
   const paths = [...nodes, ...copies, ...otherNames].filter((path) => path !== directory);
   return paths.sort().map((path) => {
-    const hasMetadata = configsIn(disk, path).some(
-      (config) => config === null || config.machine === METADATA_MACHINE,
-    );
+    const hasMetadata = mayHaveMetadata(disk, path);
     return {
       name: basename(path),
       digest: orNull(() => digestAt(disk, path), isExpected),
@@ -81,10 +79,20 @@ export function marksIn(disk: Disk, ra: string): string[] {
   );
 }
 
+/** Without a readable configuration, only the uid shows the group: it starts like the group's name. */
+function mayHaveMetadata(disk: Disk, directory: string): boolean {
+  return subdirectories(disk, directory).some((member) => {
+    const config = configOf(disk, member);
+    return config ? config.machine === METADATA_MACHINE : !basename(member).startsWith('ELIXIR');
+  });
+}
+
 function configsIn(disk: Disk, directory: string) {
-  return subdirectories(disk, directory).map((member) =>
-    orFault(member, [], () => readConfig(disk, member).config),
-  );
+  return subdirectories(disk, directory).map((member) => configOf(disk, member));
+}
+
+function configOf(disk: Disk, member: string) {
+  return orFault(member, [], () => readConfig(disk, member).config);
 }
 
 function subdirectories(disk: Disk, path: string): string[] {

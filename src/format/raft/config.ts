@@ -45,6 +45,7 @@ export function parseConfig(
     machine:
       pairsOf(options) !== null &&
       rest.length === 0 &&
+      /^[\w.]+$/.test(machine) &&
       !KNOWN_MACHINES.some((name) => isMisspelling(machine, name, 2)),
     initial_members: ids.every(([name]) => name === group),
   };

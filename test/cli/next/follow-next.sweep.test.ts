@@ -23,7 +23,7 @@ const SEEDS = Array.from(
   (_, n) => Number(NEXT_FIRST ?? 1) + n,
 );
 /** Seeds that once failed. */
-const REGRESSIONS = NEXT_SEEDS ? [] : [371, 472, 752, 1906, 2309];
+const REGRESSIONS = NEXT_SEEDS ? [] : [371, 472, 752, 1906, 2309, 2802, 2830, 3039, 3050];
 const MAX_COMMANDS = 6;
 
 /** The cases that no command can resolve. docs/internals/next-command.md lists them. */

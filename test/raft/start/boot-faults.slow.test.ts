@@ -49,6 +49,7 @@ test.each<[string, RegExp, Damage]>([
   ['uid is missing or invalid', RING_CONFIG, replace('<<"E', '<<"F')],
   ['tick_timeout is missing or invalid', RING_CONFIG, replace('=> 1000', '=> q000')],
   ['machine is missing or invalid', RING_CONFIG, replace('RingMachine', 'RingMachind')],
+  ['machine is missing or invalid', RING_CONFIG, replace('RingMachine', 'Ring####ine')],
   ['has a wrong checksum', RING_SEGMENT, flipAt(-5)],
   ['the slot at byte 40 is corrupt', RING_SEGMENT, flipAt(slot(1, 23))],
   ['the file is empty', RING_SEGMENT, empty],
