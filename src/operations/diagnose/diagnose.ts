@@ -165,10 +165,8 @@ export function conclude(
   const total = countSegments(request, comparison);
   const sizeOnly = request.unread?.sizeOnly ?? null;
   const consumerGroups = consumerGaps(snapshot, repairPreviews, staleness, request.segments);
-  const steps = recoverySteps(
-    segments,
-    stepInputs(disk, request, examination, { segments, errors, consumerGroups, ownState }),
-  );
+  const findings = { segments, errors, consumerGroups, ownState };
+  const steps = recoverySteps(segments, stepInputs(disk, request, examination, findings));
   const start =
     examination.start && offeredBan(steps) ? forbidStart(examination.start) : examination.start;
   const reported = segments.map((one) =>
