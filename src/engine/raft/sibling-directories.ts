@@ -4,6 +4,7 @@ import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import { isExpected, isStorageError, orNull } from '../../errors.js';
 import { METADATA_MACHINE } from '../../format/raft/config.js';
+import { USERS_GROUP, uidPrefix } from '../../format/raft/groups.js';
 import { orFault, readConfig } from './member-directory.js';
 import type { RaftSibling } from '../../policy/raft-merge/rename-nodes.js';
 import { digestOf } from '../quarantine/file-pieces.js';
@@ -79,11 +80,13 @@ export function marksIn(disk: Disk, ra: string): string[] {
   );
 }
 
-/** Without a readable configuration, only the uid shows the group: it starts like the group's name. */
+/** Without a readable configuration, only the uid is left. Those of all groups without topics start alike. */
 function mayHaveMetadata(disk: Disk, directory: string): boolean {
   return subdirectories(disk, directory).some((member) => {
     const config = configOf(disk, member);
-    return config ? config.machine === METADATA_MACHINE : !basename(member).startsWith('ELIXIR');
+    return config
+      ? config.machine === METADATA_MACHINE
+      : !basename(member).startsWith(uidPrefix(USERS_GROUP));
   });
 }
 

@@ -16,6 +16,7 @@ import { readPieces, type PieceSink } from './read-pieces.js';
 import { orNull } from '../../errors.js';
 import { renameAtoms } from '../../format/raft/rename-atoms.js';
 import { RaftFormatError } from '../../format/raft/term.js';
+import { uidPrefix } from '../../format/raft/groups.js';
 import { refuseRename } from '../../policy/raft-merge/rename-nodes.js';
 
 const BUFFER_BYTES = 1024 * 1024;
@@ -190,5 +191,5 @@ export function writeNodeDirectory(
 function uidOf({ members, model, group, term }: MergedGroup, node: string): string {
   const own = members.find((member) => member.node === node && member.config);
   const digest = createHash('sha256').update(`${model.uid} ${node} ${term}`).digest('hex');
-  return own?.uid ?? (group.replace(/\W/g, '').slice(0, 6) + digest.slice(0, 12)).toUpperCase();
+  return own?.uid ?? uidPrefix(group) + digest.slice(0, 12).toUpperCase();
 }

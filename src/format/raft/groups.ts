@@ -37,6 +37,11 @@ export function storesTopics(group: string): boolean {
   return !group.startsWith('Elixir.');
 }
 
+/** The start of the uid that `ra` gives each member of a group. */
+export function uidPrefix(group: string): string {
+  return group.replace(/\W/g, '').slice(0, 6).toUpperCase();
+}
+
 /** A sharded cluster has `<cluster>_vn_<i>`, and `vn_<token>` for each group that a reshard added. */
 export function isVnodeGroup(group: string): boolean {
   return /(^|_)vn_\d+$/.test(group);
