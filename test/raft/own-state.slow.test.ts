@@ -289,6 +289,12 @@ describe('supplied Raft directories', () => {
       });
     expect(page()).toMatch(/^Healthy(?!.*assumes)/);
   });
+
+  test('are not assumed for a volume that has only lost its log directory', () => {
+    const { at, run } = volumes(HISTORY, everywhere(HISTORY));
+    rmSync(at('n3/log'), { recursive: true });
+    expect(run(`diagnose ${LOCAL}`).stdout).toMatch(/^(?!.*assumes).*has no log\s+directory/s);
+  });
 });
 
 describe('a cluster file', () => {

@@ -1,4 +1,3 @@
-import { readMetadataWithOwnState } from '../raft/own-state.js';
 import { renderCopyKey, type CopyKey } from '../../control-plane/copy-key.js';
 import {
   readInventory,
@@ -20,6 +19,7 @@ import { problemsOf, type RootOptions } from '../copies/root-listing.js';
 import { withNamedFile } from '../cluster/metadata.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import { requireOneCluster, type ClusterInput } from '../cluster/one-cluster.js';
+import { readMetadataWithOwnState } from '../raft/own-state.js';
 import type { Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
 import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';

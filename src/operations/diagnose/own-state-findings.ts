@@ -12,6 +12,7 @@ import {
   omittedSegments,
   type BootFindings,
 } from '../../policy/start/booted-state.js';
+import { prefersOwnState } from '../../policy/start/choose-source.js';
 import type { MetadataFindings } from './metadata-review.js';
 import type { FilelessSegment } from './observations.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
@@ -49,12 +50,12 @@ interface Findings {
   readonly review: MetadataFindings;
 }
 
-export interface OwnStateFindings extends Pick<StepInputs, 'newerRaftState' | 'isContradicted'> {
+export interface OwnStateFindings extends Pick<StepInputs, 'newerRaftState' | 'prefersOwnState'> {
   /** The active segments without files that only the own state lists. */
   readonly fileless: readonly FilelessSegment[];
 }
 
-/** Decides whether the own state of stopped nodes should replace the supplied metadata. */
+/** Compares the supplied metadata with the own state of stopped nodes. */
 export function compareOwnState(
   disk: Disk,
   request: DiagnoseRequest,
@@ -63,30 +64,25 @@ export function compareOwnState(
 ): OwnStateFindings {
   const [current, usesInventories] = [own?.snapshot, cluster.isRemote && !request.hosts];
   if (!own || !current || !snapshot || cluster.running.length > 0 || usesInventories)
-    return { newerRaftState: [], isContradicted: false, fileless: [] };
+    return { newerRaftState: [], prefersOwnState: false, fileless: [] };
   const nodes = request.segments ? [] : [...cluster.nodes.keys()];
   const omitted = omittedSegments(snapshot, current, { nodes, unlisted: [...unlisted.keys()] });
   const doubts = new Set(staleness.values());
-  const isDisproved = omitted.hasRecords || doubts.has('contradicted');
   const isQuestioned = segments.some(
     ({ segment, copies }) =>
       staleness.has(segment) ||
       unlisted.has(segment) ||
       copies.some(({ need }) => need === 'retake'),
   );
-  const hasMajority = groupsWithoutMajority(own.raft).length === 0;
+  const needsAge = isQuestioned || omitted.hasRecords || doubts.size + boot.forgotten.length > 0;
   const newer =
-    hasMajority && (isDisproved || isQuestioned || boot.forgotten.length > 0)
+    needsAge && groupsWithoutMajority(own.raft).length === 0
       ? orNull(() => compareWithRaft(disk, request.metadata, own.raft, current), isExpected)
       : null;
-  // These doubts arise only from the age of a file, so a complete state settles them even if it is the same.
-  const settlesDoubt =
-    newer === 'neither'
-      ? current.isCurrent === true && (doubts.has('expired') || doubts.has('reused'))
-      : newer !== null && isQuestioned;
+  const facts = { newer, isQuestioned, doubts, omitsRecords: omitted.hasRecords };
   return {
     newerRaftState: newer === 'raft' ? own.raft.nodes.map(({ directory }) => directory) : [],
-    isContradicted: isDisproved || settlesDoubt,
+    prefersOwnState: prefersOwnState({ ...facts, isOwnComplete: current.isCurrent === true }),
     fileless: omitted.active.map(({ name, startOffset, openedAt = null }) => ({
       segment: name,
       startOffset,

@@ -75,8 +75,10 @@ export function examineStart(
     plannedRaft?.has(one.node) ? { ...one, raft: 'present' as const } : one,
   );
   // Inventories describe no volume, and their nodes' Raft directories are always copies.
-  const offVolume = volumes.flatMap(({ node }) =>
-    !running.includes(node) && elsewhere.some((one) => one.node === node) ? node : [],
+  const offVolume = volumes.flatMap(({ node, raft: onVolume }) =>
+    onVolume !== 'present' && !running.includes(node) && elsewhere.some((one) => one.node === node)
+      ? node
+      : [],
   );
   return { start: { ...start, offVolume }, raftRemains: { directories: usable, volumes: planned } };
 }

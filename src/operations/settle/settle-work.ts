@@ -1,4 +1,3 @@
-import { readMetadataWithOwnState } from '../../engine/raft/own-state.js';
 import { groupBy } from '../../basics/lists.js';
 import { renderCopyKey, copyName } from '../../control-plane/copy-key.js';
 import {
@@ -22,6 +21,7 @@ import { findUnreached } from '../../policy/seal/unreached-segments.js';
 import type { CopyToSeal } from './plan-copy.js';
 import type { SealResult } from './seal-result.js';
 import { readText } from '../../engine/cluster/metadata.js';
+import { readMetadataWithOwnState } from '../../engine/raft/own-state.js';
 import {
   measureInputs,
   planMeasured,

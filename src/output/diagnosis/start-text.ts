@@ -178,8 +178,9 @@ function suppliedDirectory({ nodes }: StartDecision, [first]: readonly string[])
 }
 
 /** For a report, which does not say how to start a healthy cluster. */
-export function uncheckedStateSentences({ summary, start }: Diagnosis): string[] {
-  const unchecked = summary.isHealthy && start ? nodesIn(start, 'unchecked') : [];
+export function uncheckedStateSentences({ summary, start, running }: Diagnosis): string[] {
+  const unchecked =
+    summary.isHealthy && running.length === 0 && start ? nodesIn(start, 'unchecked') : [];
   return unchecked.length > 0
     ? [
         `The Raft state of ${namesOf(unchecked)} was not checked, so it is not known whether a start is safe.`,

@@ -42,14 +42,14 @@ export function fetchMetadataCommands(inputs: StepInputs): Command[] {
 /**
  * Saves the Raft state as a file if it is newer than the supplied file, or if inventories are
  * requested: with inventories, every host needs the metadata as a file. Supplied metadata is to be
- * omitted if it cannot be refreshed in this way, or if an older Raft state contradicts it.
+ * omitted if it cannot be refreshed in this way, or if a Raft state that is not newer should replace it.
  */
 export function addRaftMetadataStep(steps: StepList, inputs: StepInputs): void {
   const isNewer = inputs.newerRaftState.length > 0;
   // A refresh would also replace the only record of the segments that the nodes do not list.
   const canRefresh =
     !inputs.hasAgents && !inputs.usesRaftState && inputs.boot.forgotten.length === 0;
-  if (isNewer ? !canRefresh : inputs.isContradicted) {
+  if (isNewer ? !canRefresh : inputs.prefersOwnState) {
     const { cluster } = inputs.inputOptions.find(({ flag }) => flag === '--metadata') ?? {};
     steps.add('retake', { omitMetadata: true, ...(cluster && { clusterFile: cluster }) });
     return;

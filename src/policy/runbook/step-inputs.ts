@@ -44,7 +44,7 @@ export interface StepInputs extends BackupLocation {
   /** The nodes' own Raft directories, if they have newer metadata than `metadata`. */
   readonly newerRaftState: readonly string[];
   /** The nodes' own Raft state contradicts `metadata`, or settles a doubt about it. */
-  readonly isContradicted: boolean;
+  readonly prefersOwnState: boolean;
   readonly boot: BootFindings;
   readonly start: StartDecision;
   readonly raftRemains: RaftRemains;
