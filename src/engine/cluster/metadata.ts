@@ -56,7 +56,11 @@ export interface LoadedMetadata {
   readonly snapshot: Snapshot;
   readonly raft: RaftState | null;
   /** The Raft state that the nodes would boot from, if the metadata comes from elsewhere. */
-  readonly own?: { readonly raft: RaftState; readonly snapshot: Snapshot | null };
+  readonly own?: {
+    readonly raft: RaftState;
+    readonly hasMajority: boolean;
+    readonly snapshot: Snapshot | null;
+  };
 }
 
 const pinnedMetadata = new WeakMap<readonly string[], LoadedMetadata>();

@@ -4,7 +4,7 @@
  */
 import { basename } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { isExpected, isStorageError, orNull } from '../../errors.js';
+import { isExpected, orNull } from '../../errors.js';
 import { completeMetadata } from '../../policy/metadata/complete-metadata.js';
 import { storedElsewhere } from '../../policy/start/stored-elsewhere.js';
 import {
@@ -16,7 +16,7 @@ import {
 } from '../cluster/metadata.js';
 import type { NodeRoot } from '../cluster/nodes.js';
 import { findRaftDirectories } from './raft-sources.js';
-import { groupsWithoutMajority, type RaftState } from './read-raft.js';
+import { groupsWithoutMajority, realPathOf, type RaftState } from './read-raft.js';
 
 /** Reads the metadata and, unless it comes from there, the Raft state beside the local nodes. */
 export function readMetadataWithOwnState(
@@ -49,14 +49,10 @@ export function withOwnState(
   supplied: LoadedMetadata,
   raft: RaftState,
 ): LoadedMetadata {
-  const own = { raft, snapshot: orNull(() => snapshotOf(disk, [], raft), isExpected) };
+  const hasMajority = groupsWithoutMajority(raft).length === 0;
+  const own = { raft, hasMajority, snapshot: orNull(() => snapshotOf(disk, [], raft), isExpected) };
   const snapshot = own.snapshot
-    ? completeMetadata(supplied.snapshot, own.snapshot, groupsWithoutMajority(raft).length === 0)
+    ? completeMetadata(supplied.snapshot, own.snapshot, hasMajority)
     : supplied.snapshot;
   return { ...supplied, snapshot, own };
-}
-
-/** A path that cannot be resolved, such as one on another host, stands for itself. */
-export function realPathOf(disk: Disk, path: string): string {
-  return orNull(() => disk.realPath(path), isStorageError) ?? path;
 }

@@ -43,13 +43,15 @@ export function readRaft(disk: Disk, paths: readonly string[]): RaftState {
       );
     // If the path cannot be listed, reading it reports why.
     for (const directory of orNull(() => raftNodeDirectories(disk, path), isStorageError) ?? [path])
-      directories.set(
-        orNull(() => disk.realPath(directory), isStorageError) ?? directory,
-        directory,
-      );
+      directories.set(realPathOf(disk, directory), directory);
   }
   const readings = [...directories.values()].map((directory) => readNode(disk, directory));
   return combineMembers(readings, (groups) => replayGroups(disk, groups));
+}
+
+/** Returns the path unchanged if it cannot be resolved, for example because it is on another host. */
+export function realPathOf(disk: Disk, path: string): string {
+  return orNull(() => disk.realPath(path), isStorageError) ?? path;
 }
 
 /**

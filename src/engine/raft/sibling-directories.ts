@@ -21,20 +21,20 @@ export function nodeDirectoriesIn(disk: Disk, ra: string): NodeDirectories {
   const candidates = paths.map((path) => ({
     path,
     name: basename(path),
-    configs: configsIn(disk, path),
+    members: membersIn(disk, path),
   }));
   const names = candidates.map(({ name }) => name);
-  const copies = candidates.filter(({ name, configs }) => {
-    const owners = configs.flatMap((config) => config?.node ?? []);
+  const copies = candidates.filter(({ name, members }) => {
+    const owners = members.flatMap(({ config }) => config?.node ?? []);
     return !owners.includes(name) && owners.some((owner) => names.includes(owner));
   });
   const originals = candidates.filter((candidate) => !copies.includes(candidate));
   const voters = originals
-    .flatMap(({ configs }) => configs)
-    .flatMap((config) =>
+    .flatMap(({ members }) => members)
+    .flatMap(({ config }) =>
       config?.machine === METADATA_MACHINE ? [config.node, ...config.voters] : [],
     );
-  const withMetadata = originals.filter(({ path }) => mayHaveMetadata(disk, path));
+  const withMetadata = originals.filter(({ members }) => mayHaveMetadata(members));
   const otherNames = originals.filter(
     (one) => withMetadata.length > 0 && !withMetadata.includes(one) && !voters.includes(one.name),
   );
@@ -57,7 +57,7 @@ export function describeSiblings(disk: Disk, directory: string): RaftSibling[] {
   const { nodes, copies, otherNames } = nodeDirectoriesIn(disk, dirname(directory));
   const paths = [...nodes, ...copies, ...otherNames].filter((path) => path !== directory);
   return paths.sort().map((path) => {
-    const hasMetadata = mayHaveMetadata(disk, path);
+    const hasMetadata = mayHaveMetadata(membersIn(disk, path));
     return {
       name: basename(path),
       digest: orNull(() => digestAt(disk, path), isExpected),
@@ -80,22 +80,18 @@ export function marksIn(disk: Disk, ra: string): string[] {
   );
 }
 
-/** Without a readable configuration, only the uid is left. Those of all groups without topics start alike. */
-function mayHaveMetadata(disk: Disk, directory: string): boolean {
-  return subdirectories(disk, directory).some((member) => {
-    const config = configOf(disk, member);
-    return config
-      ? config.machine === METADATA_MACHINE
-      : !basename(member).startsWith(uidPrefix(USERS_GROUP));
-  });
+/** If a member's configuration is unreadable, its uid decides: all groups without topics share a uid prefix. */
+function mayHaveMetadata(members: ReturnType<typeof membersIn>): boolean {
+  return members.some(({ uid, config }) =>
+    config ? config.machine === METADATA_MACHINE : !uid.startsWith(uidPrefix(USERS_GROUP)),
+  );
 }
 
-function configsIn(disk: Disk, directory: string) {
-  return subdirectories(disk, directory).map((member) => configOf(disk, member));
-}
-
-function configOf(disk: Disk, member: string) {
-  return orFault(member, [], () => readConfig(disk, member).config);
+function membersIn(disk: Disk, directory: string) {
+  return subdirectories(disk, directory).map((member) => ({
+    uid: basename(member),
+    config: orFault(member, [], () => readConfig(disk, member).config),
+  }));
 }
 
 function subdirectories(disk: Disk, path: string): string[] {

@@ -51,6 +51,10 @@ export interface FilelessSegment {
   readonly openedAt: bigint | null;
 }
 
+export function asFileless({ name, startOffset, openedAt = null }: ListedSegment): FilelessSegment {
+  return { segment: name, startOffset, openedAt };
+}
+
 /** Collects the findings that depend on where copies are stored, not on their records. */
 export class Placement {
   readonly volumes = new VolumeOwners();
@@ -68,11 +72,11 @@ export class Placement {
       const shard = shardOf(place.path);
       this.shards.add(entry, node, shard === null ? null : shardName(shard));
     }
-    const { name, state, startOffset, openedAt = null } = entry;
+    const { name, state } = entry;
     const isOnDisk = [...readings.values()].some(({ holding }) => hasLogFile(holding));
     if (isOnDisk) this.onDisk.set(name, state === 'active' ? endOf(facts) : null);
     else if (state === 'active' && facts.notSupplied.length === 0)
-      this.fileless.push({ segment: name, startOffset, openedAt });
+      this.fileless.push(asFileless(entry));
   }
 }
 

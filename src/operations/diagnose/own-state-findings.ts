@@ -2,7 +2,6 @@
 import type { Disk } from '../../disk/disk.js';
 import type { LoadedMetadata } from '../../engine/cluster/metadata.js';
 import { compareWithRaft } from '../../engine/raft/compare-file.js';
-import { groupsWithoutMajority } from '../../engine/raft/read-raft.js';
 import { isExpected, orNull } from '../../errors.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import type { StepInputs } from '../../policy/runbook/step-inputs.js';
@@ -14,7 +13,7 @@ import {
 } from '../../policy/start/booted-state.js';
 import { prefersOwnState } from '../../policy/start/choose-source.js';
 import type { MetadataFindings } from './metadata-review.js';
-import type { FilelessSegment } from './observations.js';
+import { asFileless, type FilelessSegment } from './observations.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 
 /**
@@ -76,17 +75,13 @@ export function compareOwnState(
   );
   const needsAge = isQuestioned || omitted.hasRecords || doubts.size + boot.forgotten.length > 0;
   const newer =
-    needsAge && groupsWithoutMajority(own.raft).length === 0
+    needsAge && own.hasMajority
       ? orNull(() => compareWithRaft(disk, request.metadata, own.raft, current), isExpected)
       : null;
   const facts = { newer, isQuestioned, doubts, omitsRecords: omitted.hasRecords };
   return {
     newerRaftState: newer === 'raft' ? own.raft.nodes.map(({ directory }) => directory) : [],
     prefersOwnState: prefersOwnState({ ...facts, isOwnComplete: current.isCurrent === true }),
-    fileless: omitted.active.map(({ name, startOffset, openedAt = null }) => ({
-      segment: name,
-      startOffset,
-      openedAt,
-    })),
+    fileless: omitted.active.map(asFileless),
   };
 }

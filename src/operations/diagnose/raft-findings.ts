@@ -2,11 +2,10 @@ import { basename, resolve } from 'node:path';
 import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import type { LoadedMetadata } from '../../engine/cluster/metadata.js';
-import { realPathOf } from '../../engine/raft/own-state.js';
 import { storedElsewhere } from '../../policy/start/stored-elsewhere.js';
 import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
 import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
-import { groupsWithoutMajority, type RaftState } from '../../engine/raft/read-raft.js';
+import { groupsWithoutMajority, realPathOf, type RaftState } from '../../engine/raft/read-raft.js';
 import { combineLogFacts } from '../../policy/start/boot-checks.js';
 import { NO_BOOT_FINDINGS, type BootFindings } from '../../policy/start/booted-state.js';
 import { decideStart, type StartDecision } from '../../policy/start/decide-start.js';
@@ -53,9 +52,7 @@ export function examineStart(
   const usable = directories.filter(({ node }) => !without.includes(node));
   // A minority may only lag behind the nodes whose state was not found.
   const isDecisive =
-    !ownState ||
-    groupsWithoutMajority(ownState.raft).length === 0 ||
-    [...cluster.nodes.keys()].every((node) => own.has(node));
+    !ownState || ownState.hasMajority || [...cluster.nodes.keys()].every((node) => own.has(node));
   const { groupsBehind, forgotten } = isComplete && isDecisive ? boot : NO_BOOT_FINDINGS;
   const start = decideStart({
     ...combineLogFacts(volumes),

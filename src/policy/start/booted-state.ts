@@ -2,7 +2,7 @@
  * Compares the segments on disk with the Raft state that the nodes would boot from. The orphan sweep
  * deletes every segment that this state does not list, whatever a metadata file says.
  */
-import type { ListedSegment } from '../../control-plane/listed-segment.js';
+import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { isPurged } from '../metadata/check-metadata.js';
 import { gapsAfter } from '../metadata/consumer-gaps.js';
@@ -60,7 +60,7 @@ export function checkBootedState(
     sealedElsewhere: [...onDisk.listed].flatMap(([segment, end]) => {
       const entry = end === null ? undefined : snapshot.byName.get(segment);
       const isSealed = entry?.state === 'sealed' && !entry.uncertain;
-      return isSealed && entry.startOffset + entry.length !== end ? segment : [];
+      return isSealed && endOffset(entry) !== end ? segment : [];
     }),
     // A node writes a segment only after its registration was committed. If no majority is known to
     // store that entry, some members have lost it, and a leader without it would omit the segment.
