@@ -18,7 +18,7 @@ import type { NodeRoot } from '../cluster/nodes.js';
 import { findRaftDirectories } from './raft-sources.js';
 import { groupsWithoutMajority, realPathOf, type RaftState } from './read-raft.js';
 
-/** Reads the metadata and, unless it comes from there, the Raft state beside the local nodes. */
+/** Reads the metadata. If it does not come from the local nodes' Raft directories, also replays those. */
 export function readMetadataWithOwnState(
   disk: Disk,
   paths: readonly string[],

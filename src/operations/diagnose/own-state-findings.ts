@@ -17,8 +17,8 @@ import { asFileless, type FilelessSegment } from './observations.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 
 /**
- * The state that supplied the metadata stands for the nodes' own, unless that was read separately.
- * Adds a doubt to `review` for each segment that it contradicts, even if the copies agree.
+ * Checks the segments on disk against `loaded.own` or, if that is absent, the Raft state that supplied
+ * the metadata. Marks each contradicted segment as stale in `review`, even if its copies agree.
  */
 export function examineBoot(
   loaded: LoadedMetadata | null,
@@ -50,11 +50,11 @@ interface Findings {
 }
 
 export interface OwnStateFindings extends Pick<StepInputs, 'newerRaftState' | 'prefersOwnState'> {
-  /** The active segments without files that only the own state lists. */
+  /** Active segments that have no files and are missing from the supplied metadata. */
   readonly fileless: readonly FilelessSegment[];
 }
 
-/** Compares the supplied metadata with the own state of stopped nodes. */
+/** Compares the supplied metadata with the Raft state of stopped nodes. */
 export function compareOwnState(
   disk: Disk,
   request: DiagnoseRequest,

@@ -22,7 +22,7 @@ interface StartInputs {
 
 /**
  * Checks the Raft directory that each node would boot from, and decides how the nodes may start.
- * Directories in `raft`, which supplied the metadata, or in `own` are not read again.
+ * Reuses the directories that were already read into `raft` and `own`.
  */
 export function examineStart(
   disk: Disk,
@@ -50,7 +50,7 @@ export function examineStart(
   const lost = nodesWithoutRaftState(volumes);
   const isComplete = absent.length + running.length === 0;
   const usable = directories.filter(({ node }) => !without.includes(node));
-  // A minority may only lag behind the nodes whose state was not found.
+  // If some nodes' state was not found, a minority may just be lagging and cannot forbid a start.
   const isDecisive =
     !ownState || ownState.hasMajority || [...cluster.nodes.keys()].every((node) => own.has(node));
   const { groupsBehind, forgotten } = isComplete && isDecisive ? boot : NO_BOOT_FINDINGS;
@@ -71,7 +71,7 @@ export function examineStart(
   const planned = volumes.map((one) =>
     plannedRaft?.has(one.node) ? { ...one, raft: 'present' as const } : one,
   );
-  // Inventories describe no volume, and their nodes' Raft directories are always copies.
+  // Nodes known only from inventories are left out, because their Raft directories are always copies.
   const offVolume = volumes.flatMap(({ node, raft: onVolume }) =>
     onVolume !== 'present' && !running.includes(node) && elsewhere.some((one) => one.node === node)
       ? node

@@ -144,7 +144,7 @@ function guessTargets(
   return { local: ifComplete(local), remote: isDerivable ? ifComplete(remote) : null };
 }
 
-/** If several volumes share a directory, an empty one beside them may be a replaced disk, whatever its name. */
+/** Lists the empty directories in the common parent of the volumes. Each may be a replaced disk. */
 function blankSiblings(disk: Disk, nodes: ClusterRequest['nodes']): string[] {
   const volumes = nodes.map(({ root }) => volumeOf(root));
   const [parent, other] = new Set(volumes.map((path) => dirname(path)));

@@ -21,7 +21,7 @@ export interface ClusterMetadata {
   /** To pass to operations, which then all use the same snapshot. Empty without metadata. */
   readonly paths: readonly string[];
   readonly snapshot: Snapshot | null;
-  /** The contents of the hosts' Raft directories, by the node of the host. Paths start with `NODE:`. */
+  /** The Raft directory of each host, keyed by node name. Paths start with `NODE:`. */
   readonly raftNodes: ReadonlyMap<string, RaftNode>;
 }
 

@@ -1,14 +1,14 @@
-/* Completes metadata from a file or a copy of `ra/` with what only the nodes' own Raft state shows. */
+/* Completes metadata from a file or a copy of `ra/` with data from the nodes' Raft state. */
 import type { PlacedPosition } from '../../control-plane/consumer-positions.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
 import { newerSource } from './compare-age.js';
 
 /**
- * Adds the nodes that have no replica and the current consumer positions, and marks the entries that
- * the own state contradicts. If both list the same segments, also takes the retired ranges.
+ * Adds the current consumer positions and the nodes that have no replica, and marks the entries that
+ * `own` contradicts. If both snapshots list the same segments, also copies the retired ranges.
  *
- * @param hasMajority otherwise the own state may only be lagging.
+ * @param hasMajority whether `own` was read from a majority. A minority may just be lagging.
  */
 export function completeMetadata(
   supplied: Snapshot,
@@ -20,7 +20,7 @@ export function completeMetadata(
   );
   const isSame = newerSource(supplied, own, { file: null, raft: null }) === 'neither';
   const { retiredRanges } = own;
-  // An omitted segment has expired only if neither side can be incomplete.
+  // Retired ranges mark unlisted segments as expired, so both snapshots must be complete.
   const isComplete = own.isCurrent === true && supplied.isExcerpt !== true;
   return {
     ...supplied,
@@ -31,7 +31,7 @@ export function completeMetadata(
   };
 }
 
-/** A later seal in the own state is no contradiction: the older entry leads to the same records. */
+/** An active entry does not conflict with a later seal in `own`. */
 function contradicts(
   own: ListedSegment | undefined,
   entry: ListedSegment,
@@ -44,7 +44,7 @@ function contradicts(
   return own.state === 'sealed' ? own.length !== entry.length : hasMajority;
 }
 
-/** The own positions are valid for each segment that both list alike. */
+/** Uses the positions in `own` for each segment whose entry is the same in both snapshots. */
 function currentPositions(
   supplied: Snapshot,
   own: Snapshot,

@@ -41,8 +41,8 @@ export function fetchMetadataCommands(inputs: StepInputs): Command[] {
 
 /**
  * Saves the Raft state as a file if it is newer than the supplied file, or if inventories are
- * requested: with inventories, every host needs the metadata as a file. Supplied metadata is to be
- * omitted if it cannot be refreshed in this way, or if a Raft state that is not newer should replace it.
+ * requested: with inventories, every host needs the metadata as a file. If stale metadata cannot be
+ * refreshed in this way, adds a step to omit it instead.
  */
 export function addRaftMetadataStep(steps: StepList, inputs: StepInputs): void {
   const isNewer = inputs.newerRaftState.length > 0;

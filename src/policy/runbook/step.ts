@@ -131,7 +131,7 @@ export interface Step {
   readonly needsRebuild?: readonly string[];
   /** For a step that forbids a start: the nodes that would fail their own boot checks. */
   readonly failsBoot?: readonly string[];
-  /** For a step that forbids a start: segments that only the supplied metadata lists. */
+  /** For a step that forbids a start: segments that are in the supplied metadata, but not in the nodes' Raft state. */
   readonly notInRaftState?: readonly string[];
   /** For `start`: the nodes that must be ready first. */
   readonly waitFor?: readonly string[];

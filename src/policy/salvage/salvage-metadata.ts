@@ -180,7 +180,8 @@ class MetadataSalvage {
       const verdict = isDoubtful ? this.#segments.prepare(command, segment) : 'keep';
       if (verdict !== 'keep') return verdict;
       if (!this.#segments.apply(command, segment)) return 'refused';
-      // A deletion proves that older segments were deleted too. Insert those deletions before a hold blocks them.
+      // Deleting a segment implies that all older ones were deleted. Insert their deletions now,
+      // because a later hold would reject them.
       const precedesHold = index < segment.range.topic.lastHold;
       if (isDoubtful && precedesHold && name === 'delete_segment')
         this.#segments.expire(segment.range, 'early');

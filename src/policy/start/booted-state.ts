@@ -16,7 +16,7 @@ export interface BootedState {
 }
 
 export interface SegmentsOnDisk {
-  /** The segments that the metadata of the diagnosis lists. An active one has the end of its records. */
+  /** The segments that the metadata of the diagnosis lists. The value is the end offset of an active segment. */
   readonly listed: ReadonlyMap<string, bigint | null>;
   readonly unlisted: ReadonlySet<string>;
 }
@@ -24,9 +24,9 @@ export interface SegmentsOnDisk {
 export interface BootFindings {
   /** The segments on disk that the state does not list. */
   readonly unlisted: ReadonlyMap<string, Unlisted>;
-  /** Those of them that the metadata of the diagnosis does list, and that cannot have expired. */
+  /** The `unlisted` segments that are in the supplied metadata and cannot have expired. */
   readonly forgotten: readonly string[];
-  /** Segments that count as active, although the state has sealed them at another offset. */
+  /** Segments that the supplied metadata lists as active, but whose records do not end at the Raft state's seal. */
   readonly sealedElsewhere: readonly string[];
   /** Groups whose majority may not list a segment on disk. */
   readonly groupsBehind: readonly string[];
@@ -72,7 +72,7 @@ export function checkBootedState(
 }
 
 export interface OmittedSegments {
-  /** Some are known to have had records. Nothing else would show that these are lost. */
+  /** At least one omitted segment is known to have had records. */
   readonly hasRecords: boolean;
   /** Active segments of which no record is known. They were never written, or are lost. */
   readonly active: readonly ListedSegment[];

@@ -8,15 +8,15 @@ export interface SourceFacts {
   /** The files of some segment do not fit the supplied metadata. */
   readonly isQuestioned: boolean;
   readonly doubts: ReadonlySet<StalenessReason>;
-  /** The own state lists records that are neither in the supplied metadata nor on disk. */
+  /** The nodes' Raft state lists records that are neither in the supplied metadata nor on disk. */
   readonly omitsRecords: boolean;
 }
 
-/** Whether the own state of stopped nodes should replace the supplied metadata. */
+/** Whether the Raft state of stopped nodes should replace the supplied metadata. */
 export function prefersOwnState(facts: SourceFacts): boolean {
   const { newer, doubts } = facts;
   if (facts.omitsRecords || doubts.has('contradicted')) return true;
-  // These doubts arise only from the age of a file, so a complete state settles them even if it is the same.
+  // Only a saved file can have these doubts. Complete Raft state resolves them, even with identical entries.
   if (newer === 'neither')
     return facts.isOwnComplete && (doubts.has('expired') || doubts.has('reused'));
   return newer !== null && facts.isQuestioned;

@@ -4,8 +4,8 @@ export interface NodeDirectory {
 }
 
 /**
- * Selects the supplied Raft directories that stand for nodes without one on their volumes. If one of
- * them duplicates a node's own directory, they are taken for a backup, from which no node boots.
+ * Returns the supplied Raft directories that nodes are assumed to boot from, because their volumes have none.
+ * Returns none if a supplied directory duplicates one on a volume: the set is then treated as a backup.
  *
  * @param identify returns the same value for all paths of a directory.
  */
