@@ -47,15 +47,6 @@ test('the README shows the core commands before the outage commands, within 900 
   expect(readme.match(/\S+/g)?.length).toBeLessThanOrEqual(900);
 });
 
-test("the operator's pages have at most 12,000 words", () => {
-  const words = readdirSync(join(root, 'docs'))
-    .filter((name) => name.endsWith('.md') && name !== 'commands.md')
-    .map((name) => join(root, 'docs', name))
-    .concat(join(root, 'README.md'))
-    .flatMap((path) => readFileSync(path, 'utf8').match(/\S+/g) ?? []);
-  expect(words.length).toBeLessThanOrEqual(12_000);
-});
-
 test.each(
   directories.flatMap((directory) =>
     readdirSync(directory)

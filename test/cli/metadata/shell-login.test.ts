@@ -8,7 +8,7 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 import { runScriptAsync } from '../../helpers/network/beside.js';
 import { PASSWORD, startFakeNode, USER } from '../../helpers/network/played-node.js';
 
-const page = fileURLToPath(new URL('../../../docs/internals/metadata-files.md', import.meta.url));
+const page = fileURLToPath(new URL('../../../docs/metadata.md', import.meta.url));
 const orders = topicJson('orders', [activeJson(0)]);
 
 test('the curl commands in the manual fetch a topic', async () => {
