@@ -10,11 +10,12 @@ export const metadataTerms: ExplanationGroup = {
       summary: "the control plane's record of every segment",
       what:
         'The metadata lists the segments, their replicas, and each sealed length and size. It ' +
-        'is required to check that copies are complete. It is not stored in the log ' +
-        'directories; only a running node can serve it.',
+        'is required to check that copies are complete. Commands read it from the Raft state ' +
+        'in ra/ on each volume, so no node needs to run.',
       next:
-        `Fetch it with "${METADATA_LINE}". Add --every 5m to keep a recent file available for ` +
-        'outages.',
+        'Pass the volumes, which have log/ and ra/. Without ra/, fetch the metadata from a ' +
+        `running node with "${METADATA_LINE}", and pass the file as --metadata. Add --every 5m ` +
+        'to keep a recent file available for outages.',
     },
     code(
       'ELOGIN',

@@ -80,11 +80,11 @@ export const plans: ExplanationGroup = {
     },
     {
       term: 'agent',
-      summary: 'the process that serves one request on a remote host',
+      summary: "the process that does a command's work on a remote host",
       what:
         'A command with remote targets runs "malachi agent" through the ssh destination or ' +
         'command prefix of each host. The agent uses standard input and output, opens no port, ' +
-        'and exits after one request.',
+        'and exits when the command ends.',
       next: 'Nothing. Do not run the agent yourself.',
     },
     {

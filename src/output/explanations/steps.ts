@@ -23,18 +23,19 @@ export const steps: ExplanationGroup = {
         'A copy cannot be changed while its node is running. Resyncing an active segment ' +
         'requires stopping all its replicas.',
       next:
-        'Fetch the metadata first, because only a running node can serve it. Then stop the ' +
+        'If you use a metadata file, refresh it while a node is still running. Then stop the ' +
         'nodes and diagnose again.',
     },
     {
       term: 'volume',
-      summary: 'check that the correct volume is mounted',
+      summary: "a node's data directory, or the step that checks its mount",
       what:
-        'A log directory is empty or has many corrupt copies. If the volume is not mounted, ' +
-        'repair would write to the underlying file system.',
+        'A volume contains the log directory (log/) and the Raft state (ra/) of one node. diagnose ' +
+        'adds the volume step if a log directory is empty or has many corrupt copies. If the ' +
+        'volume is not mounted, a repair would write to the underlying file system.',
       next:
-        'Run "findmnt --target LOG_DIR". Continue if the disk is new or has never been written ' +
-        'to.',
+        'For the step, run "findmnt --target LOG_DIR". Continue if the disk is new or has never ' +
+        'been written to.',
     },
     {
       term: 'rewind',
