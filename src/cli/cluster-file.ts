@@ -52,8 +52,8 @@ export function addClusterOption(command: Command): void {
 }
 
 /**
- * @returns the values by commander's attribute name, all options of the call, and how to reach the remote
- *   nodes; `null` if no cluster file applies.
+ * @returns the values by commander's attribute name, all options of the call, the file's local nodes and
+ *   Raft directories, and how to reach the remote nodes; `null` if no cluster file applies.
  */
 export async function readClusterOptions(context: Context, command: ClusterCommand) {
   const path = command.getOptionValue('cluster') as string | undefined;
@@ -78,10 +78,14 @@ export async function readClusterOptions(context: Context, command: ClusterComma
       command.getOptionValue(name),
     );
   }
-  if (!('node' in values) || file.hosts.size === 0) return { values, options };
+  const nodes = [...cluster.nodes].flatMap(([node, root]) =>
+    file.hosts.has(node) ? [] : { node, root },
+  );
+  const local = { nodes, raDirs: cluster.raDirs };
+  if (!('node' in values) || file.hosts.size === 0) return { values, options, local };
   if (!command.reachesHosts) throw remoteNodesError(command.name(), path, file.hosts);
   const remoteQuarantine = 'quarantine' in values ? file.quarantine : null;
-  return { values, options, remote: { hosts: file.hosts, remoteQuarantine } };
+  return { values, options, local, remote: { hosts: file.hosts, remoteQuarantine } };
 }
 
 /** A remote path must never be opened locally, where it may belong to another node. */

@@ -48,7 +48,8 @@ export async function resolveInputs(context: Context, command: ClusterCommand) {
   nameDocuments(context, values);
   const { node: nodes = [], metadata = [] } = values;
   const named = namedCluster({ nodes, metadata, ...file?.remote });
-  const cluster = await resolve(context, command, values, named);
+  const resolved = await resolve(context, command, values, named);
+  const cluster = await withNamedRaft(context, resolved, values.raDir ?? [], file?.local);
   const options = clusterInputs(context.call.options ?? [], cluster);
   context.call = bindHostOptions({ ...context.call, options });
   return { cluster, values: { ...values, node: cluster.nodes, metadata: cluster.metadata } };
@@ -87,6 +88,25 @@ async function resolve(
       invents: values['salvageRaft'] === true,
     },
   );
+}
+
+/** The `ra_dirs` of a cluster file belong to its nodes, even if the command takes no metadata from there. */
+async function withNamedRaft(
+  { disk }: Context,
+  cluster: Cluster,
+  raDirs: readonly string[],
+  file: { readonly nodes: readonly NodeRoot[]; readonly raDirs: readonly string[] } = {
+    nodes: [],
+    raDirs: [],
+  },
+): Promise<Cluster> {
+  if (raDirs.length + file.raDirs.length === 0) return { ...cluster, knownNodes: file.nodes };
+  const { withRaftDirectories } = await import('../engine/raft/raft-sources.js');
+  const knownNodes = withRaftDirectories(disk, file.nodes, file.raDirs);
+  const described = cluster.nodes.map(
+    (one) => knownNodes.find(({ node, root }) => node === one.node && root === one.root) ?? one,
+  );
+  return { ...cluster, nodes: withRaftDirectories(disk, described, raDirs), knownNodes };
 }
 
 function searchOf(command: ClusterCommand, values: InputValues): MetadataSearch | null {

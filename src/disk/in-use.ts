@@ -105,11 +105,12 @@ function isLargeRoot(disk: Disk, watchedFiles: WatchedFiles): boolean {
 }
 
 /** Whether there is evidence of a running node. `false` does not prove that the node is stopped. */
-export function isNodeRunning(disk: Disk, root: string): boolean {
-  const { holders, unseen, visibilityLimit } = findFileHolders(disk, { root });
+export function isNodeRunning(disk: Disk, watchedFiles: WatchedFiles): boolean {
+  const { holders, unseen, visibilityLimit } = findFileHolders(disk, watchedFiles);
   if (holders.some(({ role }) => role === 'node' || role === 'writer')) return true;
   return (
-    (visibilityLimit !== null || unseen.length > 0) && checkRaftWals(disk, { root }).kind === 'held'
+    (visibilityLimit !== null || unseen.length > 0) &&
+    checkRaftWals(disk, watchedFiles).kind === 'held'
   );
 }
 

@@ -14,8 +14,8 @@ export const RAFT_DIRECTORY_NAMES = ['ra', 'malachi_ra'];
 const WAL_SUFFIX = '.wal';
 
 /** Lists the possible Raft directories. If `root` is a symbolic link, both of its ends count. */
-function raftDirectories(disk: Disk, root: string): string[] {
-  const volumes = [resolve(root), disk.realPath(root)].map((path) =>
+function raftDirectories(disk: Disk, { root, aliases = [] }: WatchedFiles): string[] {
+  const volumes = [resolve(root), disk.realPath(root), ...aliases].map((path) =>
     dirname(isShardName(basename(path)) ? dirname(path) : path),
   );
   return [...new Set(volumes)].flatMap((volume) =>
@@ -30,13 +30,14 @@ function raftDirectories(disk: Disk, root: string): string[] {
  */
 export function isRaftWal(
   disk: Disk,
-  { root, raftDirectories: known = [] }: WatchedFiles,
+  watched: WatchedFiles,
   path: string,
   stat: () => FileStat | null,
 ): boolean {
   const openFile = path.endsWith(WAL_SUFFIX) ? stat() : null;
   if (!openFile) return false;
-  const beside = raftDirectories(disk, root).map((ra) => join(ra, basename(dirname(path))));
+  const { raftDirectories: known = [] } = watched;
+  const beside = raftDirectories(disk, watched).map((ra) => join(ra, basename(dirname(path))));
   return [...beside, ...known].some((directory) => {
     const wal = join(directory, basename(path));
     return orNull(() => disk.stat(wal), isStorageError)?.identity === openFile.identity;
@@ -44,15 +45,13 @@ export function isRaftWal(
 }
 
 /** Asks the kernel whether any process, visible or not, writes to a Raft WAL beside `root`. */
-export function checkRaftWals(
-  disk: Disk,
-  { root, raftDirectories: known = [] }: WatchedFiles,
-): OpenFileCheck {
+export function checkRaftWals(disk: Disk, watched: WatchedFiles): OpenFileCheck {
+  const { raftDirectories: known = [] } = watched;
   const list = (directory: string): string[] =>
     (unlessMissing(() => disk.readDirectory(directory)) ?? []).map(({ name }) =>
       join(directory, name),
     );
-  const directories = raftDirectories(disk, root);
+  const directories = raftDirectories(disk, watched);
   try {
     const wals = directories
       .flatMap(list)

@@ -9,6 +9,8 @@ export interface WatchedFiles {
   readonly root: string;
   /** The copy about to be changed, if known. */
   readonly directory?: string;
+  /** Other paths to `root`. If one is a link, the node's Raft directory may be beside the link. */
+  readonly aliases?: readonly string[] | undefined;
   /** Directories that may hold the node's Raft WAL, in addition to those beside `root`. */
   readonly raftDirectories?: readonly string[] | undefined;
 }

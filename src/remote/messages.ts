@@ -129,6 +129,8 @@ export const target = v.object({
   root: v.string(),
   /** The Raft directory; `null` to look beside the log directory. */
   raDir: v.nullable(v.string()),
+  /** For a local node, its directories among those that `--ra-dir` names. */
+  raftDirectories: v.optional(v.pipe(v.array(v.string()), v.readonly())),
   ignoreFormat: v.boolean(),
   /** The log directory may be missing. It then counts as empty, and a plan creates it for this owner. */
   newRoot: v.optional(owner),

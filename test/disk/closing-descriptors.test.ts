@@ -53,7 +53,7 @@ test.each([
   const first = scan();
   expect(findFileHolders(first.disk, first).holders).toMatchObject([{ role: 'closed' }]);
   const second = scan();
-  expect(isNodeRunning(second.disk, second.root)).toBe(false);
+  expect(isNodeRunning(second.disk, second)).toBe(false);
   const third = scan();
   expect(requireUnused(third.disk, third, true).reading).toEqual([]);
 });

@@ -69,6 +69,7 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
   const request = {
     ...options,
     run: currentRun,
+    knownNodes: options.cluster.knownNodes,
     rules: options.release ?? undefined,
     assumeUnused: options.yes,
     onInterrupt: context.onInterrupt,

@@ -92,6 +92,7 @@ async function runRestore(context: Context, options: Options): Promise<void> {
   const request = {
     ...options,
     assumeUnused: options.yes,
+    knownNodes: options.cluster.knownNodes,
     record: startRun(context, options.cluster, { nodes: options.nodes }).record,
     progress: context.progress(options),
     onlyTheseNodes:

@@ -16,6 +16,8 @@ import { holdsCopy, logRootsBelow } from '../copies/roots-below.js';
 export interface NodeRoot {
   readonly node: string;
   readonly root: string;
+  /** The node's directories among the Raft directories that the operator has named. */
+  readonly raftDirectories?: readonly string[] | undefined;
 }
 
 /** Parses `NAME=LOG_DIR`. @throws InvalidInputError if the text is malformed. */
@@ -39,6 +41,15 @@ export function atRealRoot(disk: Disk, { node, root }: NodeRoot): NodeRoot {
     // The error is reported when the directory is read.
     return { node, root: resolve(root) };
   }
+}
+
+/** What the nodes whose log directory is `realRoot` add to the search for a running node. */
+export function walPathsAt(disk: Disk, realRoot: string, nodes: readonly NodeRoot[]) {
+  const matching = nodes.filter((node) => atRealRoot(disk, node).root === realRoot);
+  return {
+    aliases: matching.map(({ root }) => root),
+    raftDirectories: matching.flatMap(({ raftDirectories = [] }) => raftDirectories),
+  };
 }
 
 export interface RootRules {

@@ -6,6 +6,6 @@ import { orProblem } from '../runtime/problem.js';
 /** Lists the nodes that have their Raft WAL or a file of their log directory open. */
 export function runningNodes(disk: Disk, nodes: readonly NodeRoot[]): string[] {
   return nodes
-    .filter(({ root }) => orProblem(root, [], () => isNodeRunning(disk, root)))
+    .filter((volume) => orProblem(volume.root, [], () => isNodeRunning(disk, volume)))
     .map(({ node }) => node);
 }

@@ -33,12 +33,8 @@ import {
   writeIntentMarker,
   type Intent,
 } from './intent-markers.js';
-import {
-  finalCheck,
-  requireSameListing,
-  type InUseOptions,
-  type ListedDirectory,
-} from './final-check.js';
+import { finalCheck, requireSameListing, type ListedDirectory } from './final-check.js';
+import type { LockedVolume } from './write-session.js';
 import { requireWritableSteps } from './writable.js';
 
 /** A copy and its file listing at the time of the assessment. */
@@ -52,12 +48,14 @@ export type CopyChange = CopyToBackUp &
     readonly bringsBatches?: boolean;
   };
 
-export interface WriteOptions extends InUseOptions {
+export interface WriteOptions {
   /** `false` for a dry run. */
   readonly apply: boolean;
+  /** Proceed even if the check for open files is unavailable. */
+  readonly assumeUnused: boolean;
 }
 
-export interface ChangeOptions extends InUseOptions {
+export interface ChangeOptions {
   /** The directory returned by `resolveQuarantine`; `null` to make no backup. */
   readonly quarantine: string | null;
   /** The run to record in each entry that the change creates or reuses. */
@@ -65,7 +63,7 @@ export interface ChangeOptions extends InUseOptions {
 }
 
 /**
- * Backs up and changes a copy. The caller must hold the log directory's lock.
+ * Backs up and changes a copy.
  *
  * @param verify checks the changed copy. If it throws, the intent marker stays in place.
  * @returns the quarantine entry.
@@ -75,6 +73,7 @@ export interface ChangeOptions extends InUseOptions {
  */
 export function changeCopy(
   disk: Disk,
+  volume: LockedVolume,
   copy: CopyChange,
   options: ChangeOptions,
   verify?: () => void,
@@ -85,8 +84,8 @@ export function changeCopy(
     requireWritableSteps(disk, directory, changes);
     requireSpaceForLinkedFiles(disk, copy, changes);
     if (entry === null && changes.length > 0 && options.quarantine !== null)
-      entry = backUp(disk, copy, options.quarantine, options);
-    else requireUntouched(disk, copy, options);
+      entry = backUp(disk, volume, copy, options.quarantine, options.run);
+    else requireUntouched(disk, volume, copy);
     if (begun?.outcome === 'finished') options.run?.resume(disk, begun.entry);
     if (copy.bringsBatches === true) allowBatches(disk, logRoot);
     if (changes.length > 0) writeIntentMarker(disk, directory, copy, entry);
@@ -113,25 +112,26 @@ export function discardPreparedFiles(disk: Disk, directory: string): void {
  */
 export function finishChange(
   disk: Disk,
+  volume: LockedVolume,
   copy: ListedCopy,
   changes: readonly FileChange[],
   entry: string | null,
-  options: Omit<ChangeOptions, 'quarantine'>,
+  run: CurrentRun | undefined,
 ): void {
-  requireUntouched(disk, copy, options);
-  if (entry !== null) options.run?.resume(disk, entry);
+  requireUntouched(disk, volume, copy);
+  if (entry !== null) run?.resume(disk, entry);
   finish(disk, copy.directory, orderChanges(changes));
 }
 
 /** Rolls a copy back to the state saved in a quarantine entry. */
 export function undoChange(
   disk: Disk,
+  volume: LockedVolume,
   copy: ListedCopy,
   entry: string,
   undoing: readonly FileUndo[],
-  options: InUseOptions,
 ): void {
-  requireUntouched(disk, copy, options);
+  requireUntouched(disk, volume, copy);
   requireSpaceForLinkedFiles(disk, copy, undoing);
   if (undoing.length > 0)
     writeIntentMarker(disk, copy.directory, { operation: 'restore' }, disk.realPath(entry));
@@ -150,15 +150,26 @@ function finish(
   removeIntentMarkers(disk, directory);
 }
 
-function backUp(disk: Disk, copy: CopyChange, quarantine: string, options: ChangeOptions): string {
-  const sinceSeen = performance.now() - (unusedSince.get(copy.logRoot) ?? -Infinity);
-  if (sinceSeen > RECENT_CHECK_MS) requireUntouched(disk, copy, options);
+function backUp(
+  disk: Disk,
+  volume: LockedVolume,
+  copy: CopyChange,
+  quarantine: string,
+  run: CurrentRun | undefined,
+): string {
+  if (volume.sinceUnusedMs > RECENT_CHECK_MS) requireUntouched(disk, volume, copy);
   else requireSameListing(listedCopy(disk, copy));
   let entry: string | null = null;
   try {
-    entry = quarantineCopy(disk, quarantine, copy, new Date(), options.run?.record);
-    requireUntouched(disk, copy, options);
-    options.run?.add(entry);
+    entry = quarantineCopy(
+      disk,
+      quarantine,
+      { ...copy, walPaths: volume.walPaths },
+      new Date(),
+      run?.record,
+    );
+    requireUntouched(disk, volume, copy);
+    run?.add(entry);
     return entry;
   } catch (error) {
     if (entry !== null && isExpected(error)) discardEntry(disk, entry);
@@ -166,8 +177,6 @@ function backUp(disk: Disk, copy: CopyChange, quarantine: string, options: Chang
   }
 }
 
-/** When each log directory last passed the open-file check. */
-const unusedSince = new Map<string, number>();
 /**
  * Skip the open-file check before a backup if one passed this recently. That check only avoids a
  * wasted backup; the check after the backup always runs.
@@ -179,14 +188,8 @@ const RECENT_CHECK_MS = 1000;
  *
  * @throws RefusedError `EINUSE`, `EUNCHECKED`, `EOUTDATED`
  */
-export function requireUntouched(disk: Disk, copy: ListedCopy, options: InUseOptions): void {
-  finalCheck(
-    disk,
-    { root: copy.logRoot, directory: copy.directory },
-    listedCopy(disk, copy),
-    options,
-  );
-  unusedSince.set(copy.logRoot, performance.now());
+export function requireUntouched(disk: Disk, volume: LockedVolume, copy: ListedCopy): void {
+  finalCheck(disk, volume, listedCopy(disk, copy), copy.directory);
 }
 
 function listedCopy(disk: Disk, { logRoot, directory, presentFiles }: ListedCopy): ListedDirectory {

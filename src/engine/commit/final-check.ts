@@ -1,15 +1,8 @@
 /* The check that precedes every change to a node's files, after any slow preparation. */
 import type { Disk } from '../../disk/disk.js';
-import { requireUnused } from '../../disk/in-use.js';
-import type { WatchedFiles } from '../../disk/watched-files.js';
 import { RefusedError } from '../../errors.js';
 import { isSameListing, type ListedFile } from '../copies/copy-directory.js';
-import { withSessionPaths } from './write-session.js';
-
-export interface InUseOptions {
-  /** Proceed even if the check for open files is unavailable. */
-  readonly assumeUnused: boolean;
-}
+import type { LockedVolume } from './write-session.js';
 
 /** A directory that is about to be changed. */
 export interface ListedDirectory {
@@ -26,16 +19,17 @@ export interface ListedDirectory {
  * Checks for open files first and compares the listing second, so the comparison also catches a
  * process that writes between the two checks.
  *
+ * @param copy the directory of the copy, if `listed` is one.
  * @throws RefusedError `EINUSE`, `EUNCHECKED`, `EOUTDATED`
  */
 export function finalCheck(
   disk: Disk,
-  watched: WatchedFiles,
-  directory: ListedDirectory,
-  { assumeUnused }: InUseOptions,
+  volume: LockedVolume,
+  listed: ListedDirectory,
+  copy?: string,
 ): void {
-  requireUnused(disk, withSessionPaths(watched), assumeUnused);
-  requireSameListing(directory);
+  volume.requireUnused(disk, copy);
+  requireSameListing(listed);
 }
 
 /** @throws RefusedError `EOUTDATED` */

@@ -4,19 +4,21 @@ import { INTENT_MARKERS } from '../../format/layout/names.js';
 import type { CopyPlace } from '../copies/copy-targets.js';
 import { listWithIntentMarkers } from '../copies/copy-directory.js';
 import { LEFT_OVER, orProblem, type Problem } from '../runtime/problem.js';
-import { requireUntouched, type WriteOptions } from './change-copy.js';
+import { requireUntouched } from './change-copy.js';
 import { isLeftoverFile, removeLeftovers } from './apply-file-changes.js';
+import type { LockedVolume } from './write-session.js';
 
 /**
  * Removes the temporary files of an interrupted run, or reports them in a dry run. If the copy has
- * an intent marker, the files stay because resuming needs them. The caller must hold the lock.
+ * an intent marker, the files stay because resuming needs them.
  *
+ * @param volume `null` for a dry run.
  * @param problems receives the dry-run finding and any removal error.
  */
 export function clearLeftovers(
   disk: Disk,
+  volume: LockedVolume | null,
   place: CopyPlace,
-  options: WriteOptions,
   problems: Problem[],
 ): void {
   const { directory, logRoot } = place;
@@ -27,8 +29,8 @@ export function clearLeftovers(
     if (first === undefined) return;
     const { presentFiles, intentMarkers } = listWithIntentMarkers(disk, logRoot, directory);
     if (intentMarkers.length > 0) return;
-    if (options.apply) {
-      requireUntouched(disk, { ...place, presentFiles }, options);
+    if (volume) {
+      requireUntouched(disk, volume, { ...place, presentFiles });
       removeLeftovers(disk, directory);
       return;
     }

@@ -27,17 +27,11 @@ import {
 import type { ListedFile } from '../copies/copy-directory.js';
 import { existingAncestor } from '../quarantine/quarantine-durability.js';
 import { digestAt } from '../raft/raft-tree.js';
-import {
-  finalCheck,
-  requireSameListing,
-  type InUseOptions,
-  type ListedDirectory,
-} from './final-check.js';
+import { finalCheck, requireSameListing, type ListedDirectory } from './final-check.js';
 import { requireWritable } from './writable.js';
+import type { LockedVolume } from './write-session.js';
 
 export interface RaftChange {
-  /** The log directory of the node that must not be running. */
-  readonly logRoot: string;
   readonly directory: string;
   /** Unused paths beside `directory`, which must be the same in every run. */
   readonly staged: string;
@@ -67,15 +61,13 @@ export class RaftSwap {
   readonly progress: SwapProgress;
   readonly #disk: Disk;
   readonly #change: RaftChange;
-  readonly #options: InUseOptions;
   /** `directory` as it was when `progress` was determined. */
   readonly #listed: ListedDirectory;
 
   /** @throws RefusedError `EOUTDATED` if anything but this change has modified the directory. */
-  constructor(disk: Disk, change: RaftChange, options: InUseOptions) {
+  constructor(disk: Disk, change: RaftChange) {
     this.#disk = disk;
     this.#change = change;
-    this.#options = options;
     const { directory, superseded } = change;
     this.#listed = listed(disk, directory);
     const progress = swapProgress(change, digestAt(disk, directory), digestAt(disk, superseded));
@@ -87,11 +79,15 @@ export class RaftSwap {
     this.progress = progress;
   }
 
-  /** Finds every reason why the swap or its undo would stop halfway. A dry run writes nothing. */
-  check(goal: 'apply' | 'undo', dryRun: boolean): void {
+  /**
+   * Finds every reason why the swap or its undo would stop halfway.
+   *
+   * @param volume `null` for a dry run, which writes nothing.
+   */
+  check(volume: LockedVolume | null, goal: 'apply' | 'undo'): void {
     const [disk, { directory, superseded, backup }] = [this.#disk, this.#change];
     if (this.progress === (goal === 'apply' ? 'after' : 'before')) return;
-    this.#finalCheck();
+    if (volume) this.#finalCheck(volume);
     const movesCurrent = goal === 'undo' || this.progress === 'before';
     const trees = [...(movesCurrent ? [directory] : []), superseded];
     const moved = trees.filter((path) => pathExists(disk, path));
@@ -99,7 +95,7 @@ export class RaftSwap {
     requireWritable(disk, existingAncestor(disk, dirname(directory)));
     for (const path of [...moved, backup]) requireRemovable(disk, path);
     if (!moved.includes(directory)) return;
-    if (!dryRun) this.#probeRename();
+    if (volume) this.#probeRename();
     else if (isPinnedByOverlay(disk, directory)) throw notRenamable(directory, 'EXDEV');
   }
 
@@ -107,7 +103,10 @@ export class RaftSwap {
    * @param prepare creates the parent of `backup` and, if it is given a path, the new directory there.
    * @throws RefusedError `EINUSE`, `EUNCHECKED`, `EOUTDATED`: the directory is unchanged.
    */
-  async install(prepare: (staged: string | null) => Promise<void>): Promise<void> {
+  async install(
+    volume: LockedVolume,
+    prepare: (staged: string | null) => Promise<void>,
+  ): Promise<void> {
     const [disk, { directory, staged, superseded, after }] = [this.#disk, this.#change];
     this.#removeStaged();
     if (this.progress === 'after') return;
@@ -115,7 +114,7 @@ export class RaftSwap {
     try {
       await prepare(builds ? staged : null);
       if (builds) this.#verify(staged, after);
-      this.#finalCheck();
+      this.#finalCheck(volume);
     } catch (error) {
       if (isExpected(error)) bestEffort(() => this.#removeStaged());
       throw error;
@@ -130,7 +129,7 @@ export class RaftSwap {
    * @param source an intact backup, if the undo needs one. Any path but `backup` is left unchanged.
    * @throws RefusedError `EINUSE`, `EUNCHECKED`, `EOUTDATED`: the directory is unchanged.
    */
-  undo(source = this.#change.backup): void {
+  undo(volume: LockedVolume, source = this.#change.backup): void {
     const [disk, { directory, staged, superseded, backup, before }] = [this.#disk, this.#change];
     this.#removeStaged();
     if (this.progress === 'before') return;
@@ -138,7 +137,7 @@ export class RaftSwap {
     if (fetches && source === backup) this.#transfer(backup, superseded, staged);
     else if (fetches) this.#copy(source, superseded, staged);
     try {
-      this.#finalCheck();
+      this.#finalCheck(volume);
     } catch (error) {
       if (fetches && isExpected(error))
         bestEffort(() => (source === backup ? this.#archive() : this.#discard(superseded)));
@@ -149,10 +148,10 @@ export class RaftSwap {
     this.#removeStaged();
   }
 
-  #finalCheck(): void {
-    const { logRoot: root, directory, superseded } = this.#change;
-    const watched = { root, raftDirectories: [directory, superseded] };
-    finalCheck(this.#disk, watched, this.#listed, this.#options);
+  #finalCheck(volume: LockedVolume): void {
+    const { directory, superseded } = this.#change;
+    volume.watch({ raftDirectories: [directory, superseded] });
+    finalCheck(this.#disk, volume, this.#listed);
   }
 
   /** Moves `superseded`, if it exists, to the backup path. */

@@ -1,15 +1,27 @@
-/* The locks and access checks that every writing command uses. */
+/* The locks and access checks of a writing command. Every writer needs a `LockedVolume` from here. */
 import { basename, dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
-import { requireUnused } from '../../disk/in-use.js';
+import { requireUnused, type Bystanders } from '../../disk/in-use.js';
 import { lockLogRoot, type LogRootLock } from '../../disk/lock.js';
+import type { WatchedFiles } from '../../disk/watched-files.js';
 import { MalachiError } from '../../errors.js';
 import { isShardName } from '../../format/layout/names.js';
 import type { NodeRoot } from '../cluster/nodes.js';
+import { requireOwnVolume } from '../cluster/volumes.js';
 import { checkFormat } from '../copies/log-root.js';
 import type { OnInterrupt } from '../runtime/interrupt.js';
-import type { WatchedFiles } from '../../disk/watched-files.js';
+
+/** The paths at which a node's Raft WAL can be found. The real path of a log directory may lead to none. */
+export type WalPaths = Pick<WatchedFiles, 'aliases' | 'raftDirectories'>;
+
+/** A log directory to write to. */
+export interface Volume extends WalPaths {
+  /** As the operator named it. */
+  readonly root: string;
+  /** The node that the volume must belong to; `null` if the change does not depend on a node's name. */
+  readonly node: string | null;
+}
 
 /** The result of the access checks on a node's log directory. */
 export interface NodeAccess extends NodeRoot {
@@ -19,13 +31,15 @@ export interface NodeAccess extends NodeRoot {
   readonly accessError: MalachiError | null;
   /** The directory can be read, even if an error prevents writing. */
   readonly readable: boolean;
+  /** `null` in a dry run, and if a check failed. */
+  readonly volume: LockedVolume | null;
 }
 
-export interface NodeAccessOptions {
-  /** Prepare for writing: take the locks and check for open files. */
-  readonly apply: boolean;
+export interface SessionOptions {
+  /** Proceed even if the check for open files is unavailable. */
   readonly assumeUnused: boolean;
-  readonly ignoreFormat: boolean;
+  /** Accept an unsupported `malachi.format`. */
+  readonly ignoreFormat?: boolean | undefined;
 }
 
 /** The caller's side of a session. */
@@ -38,72 +52,140 @@ export interface SessionListener {
   readonly reading?: (processes: readonly FileHolder[]) => void;
 }
 
-/** For each locked log directory, by its real path: the paths by which its node was given. */
-const sessionPaths = new Map<string, WatchedFiles>();
+/** A locked log directory that has a supported format and belongs to the expected node. */
+class LockedVolume {
+  /** With symlinks resolved. */
+  readonly root: string;
+  readonly #lock: LogRootLock;
+  readonly #assumeUnused: boolean;
+  readonly #aliases = new Set<string>();
+  readonly #raftDirectories = new Set<string>();
+  #isHeld = true;
+  #lastUnusedAt = -Infinity;
 
-/**
- * Adds what the session that holds the lock knows about the node. The real path of a log directory
- * does not lead to the Raft WAL if the directory is a link, or if the Raft state is stored elsewhere.
- */
-export function withSessionPaths(watched: WatchedFiles): WatchedFiles {
-  const { root, raftDirectories = [] } = sessionPaths.get(watched.root) ?? { root: watched.root };
-  return {
-    ...watched,
-    root,
-    raftDirectories: [...raftDirectories, ...(watched.raftDirectories ?? [])],
-  };
+  constructor(root: string, lock: LogRootLock, assumeUnused: boolean) {
+    this.root = root;
+    this.#lock = lock;
+    this.#assumeUnused = assumeUnused;
+  }
+
+  /** Omits empty lists. */
+  get walPaths(): WalPaths {
+    return {
+      ...(this.#aliases.size > 0 && { aliases: [...this.#aliases] }),
+      ...(this.#raftDirectories.size > 0 && { raftDirectories: [...this.#raftDirectories] }),
+    };
+  }
+
+  /** The milliseconds since `requireUnused` last passed. */
+  get sinceUnusedMs(): number {
+    return performance.now() - this.#lastUnusedAt;
+  }
+
+  /** Adds paths that every later check watches. */
+  watch({ aliases = [], raftDirectories = [] }: WalPaths): void {
+    for (const path of aliases) if (resolve(path) !== this.root) this.#aliases.add(resolve(path));
+    for (const path of raftDirectories) this.#raftDirectories.add(resolve(path));
+  }
+
+  /**
+   * Checks that no node is running. The lock does not exclude a node, so each write repeats this.
+   *
+   * @param directory the copy that is about to change.
+   * @throws RefusedError `EINUSE`, `EUNCHECKED`
+   */
+  requireUnused(disk: Disk, directory?: string): Bystanders {
+    const { root } = this;
+    if (!this.#isHeld || directory?.startsWith(root) === false)
+      throw new RangeError(`${directory ?? root} is not locked`);
+    const watched = { root, ...this.walPaths, ...(directory !== undefined && { directory }) };
+    const bystanders = requireUnused(disk, watched, this.#assumeUnused);
+    this.#lastUnusedAt = performance.now();
+    return bystanders;
+  }
+
+  release(): void {
+    this.#isHeld = false;
+    this.#lock.release();
+  }
 }
+
+// Only the type is exported, so that only a session can construct one.
+export type { LockedVolume };
 
 /** Holds the locks of one command until `close` is called or the process is interrupted. */
 export class WriteSession {
   readonly #disk: Disk;
+  readonly #options: SessionOptions;
   readonly #listener: SessionListener;
-  readonly #locks = new Map<string, LogRootLock | MalachiError>();
+  readonly #volumes = new Map<string, LockedVolume | MalachiError>();
   #unregister: (() => void) | undefined;
 
-  constructor(disk: Disk, listener: SessionListener = {}) {
+  constructor(disk: Disk, options: SessionOptions, listener: SessionListener = {}) {
     this.#disk = disk;
+    this.#options = options;
     this.#listener = listener;
     this.#unregister = listener.onInterrupt?.(() => this.#release());
   }
 
   /**
-   * Locks a log directory, unless this session has already done so.
+   * Checks a volume's owner and format, and locks it unless this session has already done so.
    *
-   * @throws RefusedError `ELOCKED`, StorageError. Later calls rethrow without retrying.
+   * @throws InvalidInputError for another node's volume.
+   * @throws RefusedError `EFORMAT`, `ELOCKED`; StorageError. Later calls rethrow without retrying.
    */
-  lock(root: string): void {
-    const lock = this.#locks.get(root) ?? orError(() => lockLogRoot(this.#disk, root));
-    this.#locks.set(root, lock);
-    if (lock instanceof MalachiError) throw lock;
+  open(volume: Volume): LockedVolume {
+    const disk = this.#disk;
+    this.#requireOwner(volume);
+    const root = lockedRoot(disk.realPath(volume.root));
+    const locked =
+      this.#volumes.get(root) ??
+      orError(() => {
+        this.#requireFormat(root);
+        return new LockedVolume(root, lockLogRoot(disk, root), this.#options.assumeUnused);
+      });
+    this.#volumes.set(root, locked);
+    if (locked instanceof MalachiError) throw locked;
+    const { aliases = [], raftDirectories } = volume;
+    locked.watch({ aliases: [volume.root, ...aliases], raftDirectories });
+    return locked;
   }
 
-  /** Checks each log directory and, with `apply`, locks it. A failure affects only that node. */
+  /**
+   * Checks each node's log directory. With `apply`, also opens it and checks that the node is stopped.
+   * A failure affects only that node.
+   *
+   * @param usesNames whether the changes depend on the node names. Otherwise they are only labels.
+   * @throws InvalidInputError for another node's volume.
+   */
   acquire(
-    nodes: readonly (NodeRoot & Pick<WatchedFiles, 'raftDirectories'>)[],
-    options: NodeAccessOptions,
+    nodes: readonly NodeRoot[],
+    { apply, usesNames }: Readonly<Record<'apply' | 'usesNames', boolean>>,
   ): Map<string, NodeAccess> {
     const disk = this.#disk;
     const unseen = new Map<number, NamedProcess>();
     const reading = new Map<number, FileHolder>();
     const accessByNode = new Map<string, NodeAccess>();
+    if (usesNames) for (const volume of nodes) this.#requireOwner(volume);
     for (const { node, root, raftDirectories } of nodes) {
       let realRoot = root;
       let readable = false;
-      const accessError = orError(() => {
+      const outcome = orError(() => {
         realRoot = disk.realPath(root);
-        if (!options.ignoreFormat) checkFormat(disk, lockedRoot(realRoot));
+        this.#requireFormat(lockedRoot(realRoot));
         readable = true;
-        if (!options.apply) return null;
-        this.lock(lockedRoot(realRoot));
-        const watched = { root: resolve(root), raftDirectories };
-        if (lockedRoot(realRoot) === realRoot) sessionPaths.set(realRoot, watched);
-        const bystanders = requireUnused(disk, watched, options.assumeUnused);
+        if (!apply) return null;
+        const volume = this.open({ node: null, root, raftDirectories });
+        const bystanders = volume.requireUnused(disk);
         for (const bystander of bystanders.unseen) unseen.set(bystander.pid, bystander);
         for (const bystander of bystanders.reading) reading.set(bystander.pid, bystander);
-        return null;
+        return volume;
       });
-      accessByNode.set(node, { node, root, realRoot, accessError, readable });
+      const access =
+        outcome instanceof MalachiError
+          ? { accessError: outcome, volume: null }
+          : { accessError: null, volume: outcome };
+      accessByNode.set(node, { node, root, realRoot, readable, ...access });
     }
     this.#listener.unseen?.([...unseen.values()]);
     this.#listener.reading?.([...reading.values()]);
@@ -117,13 +199,18 @@ export class WriteSession {
     this.#unregister = undefined;
   }
 
+  #requireOwner({ node, root }: Volume): void {
+    if (node !== null) requireOwnVolume(this.#disk, { node, root });
+  }
+
+  #requireFormat(root: string): void {
+    if (this.#options.ignoreFormat !== true) checkFormat(this.#disk, root);
+  }
+
   #release(): void {
-    for (const [root, lock] of this.#locks) {
-      if (lock instanceof MalachiError) continue;
-      sessionPaths.delete(root);
-      lock.release();
-    }
-    this.#locks.clear();
+    for (const volume of this.#volumes.values())
+      if (!(volume instanceof MalachiError)) volume.release();
+    this.#volumes.clear();
   }
 }
 

@@ -20,6 +20,11 @@ export function placeOf(disk: Disk, target: FileTarget): CopyPlace {
   return { directory, logRoot: logRootOfCopy(directory), segment: target.segment };
 }
 
+/** The volume of a copy. Its alias is the log directory in the file's path, which may be a link. */
+export function volumeOfTarget({ logRoot }: CopyPlace, { path }: FileTarget) {
+  return { node: null, root: logRoot, aliases: [logRootOfCopy(dirname(resolve(path)))] };
+}
+
 /** How to finish or roll back the interrupted command, by intent marker. */
 const UNFINISHED: Readonly<Record<string, string>> = {
   [SETTLING_MARKER]:

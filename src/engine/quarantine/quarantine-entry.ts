@@ -48,6 +48,7 @@ export interface CopyToBackUp {
   readonly after?: readonly (Digested & { readonly name: string })[] | null;
   /** The command created the copy's directory, so a restore removes it. */
   readonly directoryMade?: boolean;
+  readonly walPaths?: Manifest['walPaths'];
 }
 
 /** Space reserved for a manifest: a fixed amount plus an amount per file. */
@@ -88,8 +89,8 @@ export function quarantineCopy(
   try {
     const files = backups.map((backup) => backUpFile(disk, entry, backup));
     const head = { operation, createdAt: now.toISOString(), node, segment, logRoot, directory };
-    const { directoryMade = false } = copy;
-    const manifest: Manifest = { ...head, fromByte, toByte, directoryMade, run, files };
+    const { directoryMade = false, walPaths } = copy;
+    const manifest: Manifest = { ...head, fromByte, toByte, directoryMade, walPaths, run, files };
     replaceFile(disk, join(entry, MANIFEST_NAME), Buffer.from(renderManifest(manifest)));
     disk.syncDirectory(quarantine);
     return entry;

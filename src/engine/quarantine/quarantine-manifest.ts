@@ -17,6 +17,7 @@ import {
 import { InvalidInputError, unlessMissing } from '../../errors.js';
 import { parseCopyFileName, copyFileOf } from '../../format/layout/names.js';
 import type { Hole } from '../../format/scan/tolerant-source.js';
+import type { WatchedFiles } from '../../disk/watched-files.js';
 
 export const MANIFEST_NAME = 'manifest.json';
 const MANIFEST_SCHEMA = 'malachi.quarantine/1';
@@ -85,6 +86,8 @@ export interface Manifest {
   readonly toByte: number;
   /** The change created the copy's directory. */
   readonly directoryMade: boolean;
+  /** Where the change looked for a running node, apart from `logRoot`. A restore looks there too. */
+  readonly walPaths?: Pick<WatchedFiles, 'aliases' | 'raftDirectories'> | undefined;
   /** Every file of the copy that exists before or after the change. */
   readonly files: readonly ManifestFile[];
 }
@@ -109,6 +112,8 @@ export function renderManifest(manifest: Manifest): string {
     node: head.node,
     segment: head.segment,
     log_root: head.logRoot,
+    log_root_aliases: head.walPaths?.aliases,
+    raft_directories: head.walPaths?.raftDirectories,
     directory: head.directory,
     from_byte: head.fromByte,
     to_byte: head.toByte,
@@ -173,6 +178,8 @@ function parseManifest(path: string, text: string): Manifest {
   const schema = root.field('schema');
   if (schema.value !== MANIFEST_SCHEMA && schema.value !== APPENDED_SCHEMA)
     throw schema.error(`"${MANIFEST_SCHEMA}" or "${APPENDED_SCHEMA}"`);
+  const paths = (key: string): string[] =>
+    root.has(key) ? [...root.field(key).elements('an array')].map((one) => one.text('a path')) : [];
   const manifest = {
     operation: root.field('operation').text('the name of a command'),
     createdAt: root.field('created_at').text('a time'),
@@ -180,6 +187,7 @@ function parseManifest(path: string, text: string): Manifest {
     node: root.field('node').nullable((node) => node.text('the name of a node')),
     segment: root.field('segment').text("a segment's name"),
     logRoot: root.field('log_root').text('a path'),
+    walPaths: { aliases: paths('log_root_aliases'), raftDirectories: paths('raft_directories') },
     directory: root.field('directory').text('a path'),
     fromByte: size(root.field('from_byte')),
     toByte: size(root.field('to_byte')),

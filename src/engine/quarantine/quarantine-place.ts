@@ -1,8 +1,9 @@
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists, realDirectory } from '../../disk/durable.js';
 import { InvalidInputError, RefusedError, StorageError, hasCode, orNull } from '../../errors.js';
 import { enclosingLogRoot } from '../copies/log-root.js';
+import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 
 /** What to do about a quarantine that cannot be used. */
 export const QUARANTINE_ADVICE = 'choose another location with --quarantine DIR';
@@ -32,6 +33,34 @@ export function resolveQuarantine(disk: Disk, path: string, logRoots: readonly s
   }
   const names = missingPaths.map((parent) => parent.slice(dirname(parent).length));
   return join(realPath, ...names);
+}
+
+/**
+ * Like `resolveQuarantine`, for a command that makes backups.
+ *
+ * @throws RefusedError `EINSIDE` also if the path is in a node's Raft directory.
+ */
+export function resolveNewQuarantine(
+  disk: Disk,
+  path: string,
+  logRoots: readonly string[],
+): string {
+  const quarantine = resolveQuarantine(disk, path, logRoots);
+  for (let at = quarantine; dirname(at) !== at; at = dirname(at))
+    if (isRaftNodeDirectory(disk, at))
+      throw new RefusedError(
+        'EINSIDE',
+        `${path}: refused as a quarantine, it is inside the Raft directory ${at}, which a rebuild replaces: ${QUARANTINE_ADVICE}`,
+      );
+  return quarantine;
+}
+
+function isRaftNodeDirectory(disk: Disk, path: string): boolean {
+  if (!basename(path).includes('@')) return false;
+  return (
+    RAFT_DIRECTORY_NAMES.includes(basename(dirname(path))) ||
+    pathExists(disk, join(path, 'names.dets'))
+  );
 }
 
 /** Returns the resolved path of `ancestor` and its enclosing log directory, if any. */

@@ -5,7 +5,7 @@ import { pathExists, requireFreeSpace } from '../../disk/durable.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
 import { parseLogName } from '../../format/layout/names.js';
 import { orderUndoing, undoSteps, type FileUndo } from '../../policy/changes/copy-change.js';
-import { undoChange, type WriteOptions } from '../commit/change-copy.js';
+import { undoChange } from '../commit/change-copy.js';
 import { listForChange, type PresentFile } from '../copies/copy-directory.js';
 import { removeIfEmpty, makeIfMissing } from '../copies/copy-place.js';
 import { fileStates, requireIntactEntry, type FileStates, type FileState } from './file-states.js';
@@ -17,9 +17,10 @@ import {
   type Manifest,
   type ManifestFile,
 } from './quarantine-manifest.js';
-import { removeIntentMarkers, interruptedOperations } from '../commit/intent-markers.js';
+import { interruptedOperations } from '../commit/intent-markers.js';
 import { existingAncestor } from './quarantine-durability.js';
 import { requireWritable, requireWritableSteps } from '../commit/writable.js';
+import type { LockedVolume } from '../commit/write-session.js';
 
 /** A file that is restored, or removed because it did not exist before the change. */
 export interface RestoredFile {
@@ -48,19 +49,20 @@ export interface Restoration {
  * Rerunning completes an interrupted restore. Until then, the copy remains a valid log with every
  * record that survived the truncation.
  *
+ * @param volume `null` for a dry run.
  * @param manifest the entry's manifest, from `readManifest`.
  * @throws RefusedError if the entry is corrupt or the copy was modified after the change.
  */
 export function restoreEntry(
   disk: Disk,
+  volume: LockedVolume | null,
   entry: string,
   manifest: Manifest,
-  options: WriteOptions,
 ): Restoration {
   requireIntactEntry(disk, entry, manifest);
   const { directory, node, segment } = manifest;
   const presentFiles = listCopy(disk, manifest);
-  const states = fileStatesOrAbandon(disk, entry, manifest, presentFiles, options);
+  const states = fileStatesOrAbandon(disk, volume, entry, manifest, presentFiles);
   const files = filesToUndo(states, presentFiles);
   const undoing = orderUndoing(
     files.map((file) => ({ ...undoOf(entry, file), report: describe(file, states.get(file)) })),
@@ -68,11 +70,14 @@ export function restoreEntry(
   if (undoing.length > 0) requireWritable(disk, existingAncestor(disk, directory));
   requireWritableSteps(disk, directory, undoSteps(undoing));
   const neededBytes = spaceNeeded(files, presentFiles);
-  if (options.apply && leavesNothing(manifest)) makeIfMissing(disk, directory);
+  if (volume && leavesNothing(manifest)) {
+    volume.requireUnused(disk);
+    makeIfMissing(disk, directory);
+  }
   if (neededBytes > 0)
     requireFreeSpace(disk, existingAncestor(disk, directory), neededBytes, 'to restore it');
-  if (options.apply && pathExists(disk, directory)) {
-    undoChange(disk, { ...manifest, presentFiles }, entry, undoing, options);
+  if (volume && pathExists(disk, directory)) {
+    undoChange(disk, volume, { ...manifest, presentFiles }, entry, undoing);
     if (manifest.directoryMade) removeIfEmpty(disk, directory);
   }
   const restoredBytes = sumOf(logsBefore(files), ({ bytes, leftBytes }) => bytes - leftBytes);
@@ -117,10 +122,10 @@ function undoOf(entry: string, { name, before }: ManifestFile): FileUndo {
  */
 function fileStatesOrAbandon(
   disk: Disk,
+  volume: LockedVolume | null,
   entry: string,
   manifest: Manifest,
   presentFiles: readonly PresentFile[],
-  { apply }: WriteOptions,
 ): FileStates {
   const { directory } = manifest;
   const operations = interruptedOperations(disk, directory, entry);
@@ -128,8 +133,8 @@ function fileStatesOrAbandon(
     return fileStates(disk, entry, manifest, presentFiles, operations.length > 0);
   } catch (error) {
     if (!(error instanceof RefusedError && operations.includes('restore'))) throw error;
-    if (apply) removeIntentMarkers(disk, directory);
-    const verb = apply ? 'was abandoned' : 'would be abandoned';
+    if (volume) undoChange(disk, volume, { ...manifest, presentFiles }, entry, []);
+    const verb = volume ? 'was abandoned' : 'would be abandoned';
     const outcome = `the interrupted restore ${verb}, and the removed data remains in the quarantine entry`;
     throw new RefusedError(error.code, `${error.message}; ${outcome}`);
   }

@@ -31,6 +31,22 @@ export function findRaftDirectories(disk: Disk, nodes: readonly NodeRoot[]): str
   );
 }
 
+/** Gives each node its directories among the Raft directories at `paths`. Other paths are ignored. */
+export function withRaftDirectories(
+  disk: Disk,
+  nodes: readonly NodeRoot[],
+  paths: readonly string[],
+): NodeRoot[] {
+  const directories = paths.flatMap((path) => nodeDirectoriesAt(disk, path));
+  return nodes.map((entry) => {
+    const { node, raftDirectories = [] } = entry;
+    const own = directories.filter((path) => basename(path) === node);
+    return own.length > 0
+      ? { ...entry, raftDirectories: [...new Set([...raftDirectories, ...own])] }
+      : entry;
+  });
+}
+
 /** Finds the directories that a node would boot from, including one that cannot be listed. */
 export function ownRaftDirectories(disk: Disk, entry: NodeRoot): string[] {
   const denied = RAFT_DIRECTORY_NAMES.map((name) =>

@@ -19,6 +19,7 @@ import { sumOf } from '../../basics/lists.js';
 import { bestEffort } from '../../disk/durable.js';
 import { StorageError, isExpected } from '../../errors.js';
 import { listForChange } from '../copies/copy-directory.js';
+import type { LockedVolume } from '../commit/write-session.js';
 
 export interface RebuildOptions extends ChangeOptions {
   readonly onInterrupt: OnInterrupt;
@@ -34,12 +35,12 @@ export type RebuildOutcome =
 /**
  * Repairs a set of copies. An interrupt during preparation leaves all copies unchanged; a later
  * interrupt is deferred until the renames finish. A failure on one copy does not stop the others.
- * The caller must hold the locks of the log directories.
  *
  * @returns one outcome per plan, in order.
  */
 export async function rebuildCopies(
   disk: Disk,
+  volumeOf: (rebuild: CopyRebuild) => LockedVolume,
   rebuilds: readonly CopyRebuild[],
   options: RebuildOptions,
 ): Promise<RebuildOutcome[]> {
@@ -60,7 +61,10 @@ export async function rebuildCopies(
   return preparations.map((prepared) => {
     if ('kind' in prepared) return prepared;
     try {
-      return { kind: 'mended', quarantine: applyRepair(disk, prepared, options) };
+      return {
+        kind: 'mended',
+        quarantine: applyRepair(disk, volumeOf(prepared.rebuild), prepared, options),
+      };
     } catch (error) {
       return outcomeOf(prepared.rebuild, error);
     }
@@ -74,8 +78,7 @@ function outcomeOf({ directory }: CopyRebuild, error: unknown): RebuildOutcome {
 }
 
 /**
- * Renames the prepared files into place: logs, then indexes and seals, then the fence. The caller
- * must hold the log directory's lock.
+ * Renames the prepared files into place: logs, then indexes and seals, then the fence.
  *
  * @returns the quarantine entry; `null` if there was no change or no backup.
  * @throws RefusedError if the copy is in use or has changed; StorageError. A failure before the
@@ -83,6 +86,7 @@ function outcomeOf({ directory }: CopyRebuild, error: unknown): RebuildOutcome {
  */
 export function applyRepair(
   disk: Disk,
+  volume: LockedVolume,
   prepared: PreparedRepair,
   options: ChangeOptions,
 ): string | null {
@@ -95,7 +99,7 @@ export function applyRepair(
     bringsBatches: hasBatches(rebuild),
   } as const;
   try {
-    return changeCopy(disk, change, options, () => requireRepaired(disk, prepared));
+    return changeCopy(disk, volume, change, options, () => requireRepaired(disk, prepared));
   } catch (error) {
     if (isExpected(error)) bestEffort(() => removeIfMade(disk, rebuild));
     throw error;

@@ -26,6 +26,7 @@ import { loadMetadata, metadataDigest, type ClusterMetadata } from '../plan/clus
 import { isSamePlace, readAppliedPlaces, type AppliedPlace } from '../plan/applied-file.js';
 import { checkProcedure, unlockProcedure } from '../../remote/agent/handlers.js';
 import { underOldNames } from '../cluster/node-names.js';
+import { withRaftDirectories } from '../../engine/raft/raft-sources.js';
 
 export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
   readonly goal: 'apply' | 'undo';
@@ -79,7 +80,13 @@ export async function withPlanHosts<T>(
   request: PlanRunRequest,
   work: (hosts: readonly Host[]) => Promise<T>,
 ): Promise<T> {
-  const hosts = openHosts(controller, clusterOf(request));
+  const cluster = clusterOf(request);
+  const nodes = withRaftDirectories(
+    controller.disk,
+    cluster.nodes,
+    metadataPaths(controller, request),
+  );
+  const hosts = openHosts(controller, { ...cluster, nodes });
   try {
     return await work(hosts);
   } finally {

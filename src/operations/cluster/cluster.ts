@@ -18,6 +18,8 @@ export interface Cluster {
   readonly metadata: readonly string[];
   /** `volumes`: no option named the Raft directories in `metadata`. */
   readonly metadataSource: 'given' | 'ra-dir' | 'volumes';
+  /** The local nodes of the cluster file, even if the command takes paths instead of nodes. */
+  readonly knownNodes: readonly NodeRoot[];
   /** The quarantine on remote hosts, if it differs from the local one. */
   readonly remoteQuarantine: string | null;
 }
@@ -31,6 +33,7 @@ export function namedCluster(fields: Partial<Cluster>): Cluster {
     targets: [],
     metadata: [],
     metadataSource: 'given',
+    knownNodes: [],
     remoteQuarantine: null,
     ...fields,
   };

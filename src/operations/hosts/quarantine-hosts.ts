@@ -8,7 +8,7 @@ import { readHistory, runIdsOf, unknownRun } from '../../engine/quarantine/quara
 import { entriesIn } from '../../engine/quarantine/quarantine-manifest.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { InvalidInputError, MultipleErrors } from '../../errors.js';
-import { ownPath, type Procedure } from '../../remote/agent/agent.js';
+import { ownPath, volumeOf, type Procedure } from '../../remote/agent/agent.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEachHost, problemsAmong, valuesAmong } from '../../remote/transport/hosts.js';
 import { listRuns, type ListedRun, type RunList } from '../quarantine/list-runs.js';
@@ -56,10 +56,13 @@ export const findProcedure: Procedure<readonly string[], Quarantine[]> = {
     const path = realDirectory(disk, ownPath(agent));
     if (path === null)
       throw new InvalidInputError(`${ownPath(agent)}: no such directory`, 'ENOENT');
-    const roots = findUsedRoots(disk, path);
+    const roots = [...new Set([path, ownPath(agent)].flatMap((one) => findUsedRoots(disk, one)))];
     const candidates = [
       ...(roots.length === 0 || entriesIn(disk, path).length > 0 ? [path] : []),
-      ...roots.flatMap((root) => locations.map((location) => resolve(dirname(root), location))),
+      // If a log directory is a link, the quarantine may be beside either end.
+      ...[...roots, ...roots.flatMap((root) => realDirectory(disk, root) ?? [])].flatMap((root) =>
+        locations.map((location) => resolve(dirname(root), location)),
+      ),
     ];
     const quarantines: Quarantine[] = [];
     for (const real of new Set(candidates.flatMap((one) => realDirectory(disk, one) ?? [])))
@@ -106,7 +109,11 @@ export const restoreProcedure: Procedure<InQuarantine<RestoreOptions>, RestoreRe
     }),
   ),
   response: shaped(v.object({ ...commonResult, applied: flag, results: v.array(restoration) })),
-  run: ({ disk }, input) => restoreEntries(disk, [input.path], input),
+  run: (agent, input) => {
+    const roots = findUsedRoots(agent.disk, ownPath(agent));
+    const knownNodes = roots.map((root) => ({ ...volumeOf(agent), root }));
+    return restoreEntries(agent.disk, [input.path], { ...input, knownNodes });
+  },
 };
 
 interface CommonResult {

@@ -8,9 +8,9 @@ import { itemAt } from '../../basics/lists.js';
 import { WriteSession } from '../../engine/commit/write-session.js';
 import { CurrentRun } from '../../engine/quarantine/current-run.js';
 import { volatileQuarantine } from '../../engine/quarantine/quarantine-durability.js';
-import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
+import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
-import type { Procedure } from '../../remote/agent/agent.js';
+import { volumeOf, type Procedure } from '../../remote/agent/agent.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { onEachHost } from '../../remote/transport/hosts.js';
 import { warnOfVolatileQuarantine, type VolatileKind } from '../apply/check-hosts.js';
@@ -69,11 +69,20 @@ export const sealProcedure: Procedure<SealInput, SealOutput> = {
     const { disk, target } = agent;
     const root = disk.realPath(target.root);
     const quarantine =
-      input.quarantine && resolveQuarantine(disk, resolve(dirname(root), input.quarantine), [root]);
+      input.quarantine &&
+      resolveNewQuarantine(disk, resolve(dirname(root), input.quarantine), [root]);
     const run = input.run ? new CurrentRun(input.run) : undefined;
-    const session = new WriteSession(disk, agent);
+    const { assumeUnused, apply } = input;
+    const session = new WriteSession(
+      disk,
+      { assumeUnused, ignoreFormat: target.ignoreFormat },
+      agent,
+    );
     try {
-      const access = session.acquire([target], { ...target, ...input });
+      const access = session.acquire([volumeOf(agent)], {
+        apply,
+        usesNames: target.raDir === null,
+      });
       const sealed = await sealCopies(disk, access, items, { ...input, quarantine, run }, agent);
       const volatileKind =
         quarantine === null ? null : volatileQuarantine(disk, quarantine, [root]);

@@ -78,7 +78,8 @@ export async function prune(
 
   const pruned: PrunedEntry[] = [];
   const mountedRoots = new Set<string>();
-  const session = new WriteSession(disk, request);
+  // Only the quarantine changes, so the lock is enough.
+  const session = new WriteSession(disk, { assumeUnused: false, ignoreFormat: true }, request);
   try {
     for (const stored of selectEntries(history.entries, request)) {
       await yieldToEventLoop();
@@ -97,7 +98,7 @@ export async function prune(
           throw uncheckable(entry, root);
         mountedRoots.add(root);
         // A running change has an entry before it has an intent marker.
-        if (apply) session.lock(root);
+        if (apply) session.open({ node: null, root });
         requireNoInterruptedChange(disk, stored);
         const names = ownFiles(disk, entry);
         if (apply) {
@@ -132,7 +133,7 @@ function pruneRaftBackup(
   session: WriteSession | null,
 ): void {
   const { entry, directory } = stored;
-  for (const root of logRootsOfRaftBackup(disk, stored)) session?.lock(root);
+  for (const root of logRootsOfRaftBackup(disk, stored)) session?.open({ node: null, root });
   if (!pathExists(disk, directory)) throw uncheckable(entry, directory);
   if (!session) return;
   removeRaftBackup(disk, entry);

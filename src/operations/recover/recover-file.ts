@@ -39,6 +39,7 @@ import {
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { findExtentSteps } from '../../engine/reading/find-extent.js';
 import type { FileTarget } from '../../engine/copies/file-targets.js';
+import type { LockedVolume } from '../../engine/commit/write-session.js';
 
 export type RecoveryRuleOptions = RecoveryOptions & Pick<InspectFileOptions, 'rules'>;
 
@@ -154,20 +155,20 @@ function* gapsBefore(
 }
 
 /**
- * Synchronously quarantines the tail and applies the plan. The caller must hold the lock on the log
- * directory.
+ * Synchronously quarantines the tail and applies the plan.
  *
  * @throws RefusedError if the file is in use or changed after planning.
  * @throws StorageError
  */
 export function recoverAsPlanned(
   disk: Disk,
+  volume: LockedVolume,
   { report, change }: PendingRecovery,
   options: ChangeOptions,
 ): RecoveredFileReport {
   const { begun } = report;
   if (change.changes.length === 0 && !begun) return report;
-  return { ...report, quarantine: changeCopy(disk, { ...change, begun }, options) };
+  return { ...report, quarantine: changeCopy(disk, volume, { ...change, begun }, options) };
 }
 
 function requireLast(target: FileTarget, presentFiles: readonly PresentFile[]): void {

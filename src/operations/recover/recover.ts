@@ -6,7 +6,7 @@ import { dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { clearLeftovers } from '../../engine/commit/leftovers.js';
-import { placeOf } from '../../engine/copies/copy-targets.js';
+import { placeOf, volumeOfTarget, type CopyPlace } from '../../engine/copies/copy-targets.js';
 import {
   fileJob,
   resolveTargets,
@@ -14,14 +14,15 @@ import {
   type TargetOptions,
 } from '../../engine/copies/file-targets.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
-import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
+import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import { inProcessRunner, runEach, type JobRunner } from '../../engine/runtime/jobs.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { AnswerStream } from '../../engine/runtime/stream.js';
 import { recoverAsPlanned, type RecoveredFileReport, type RecoverOptions } from './recover-file.js';
 import { recoverJob } from './recover-job.js';
-import { WriteSession } from '../../engine/commit/write-session.js';
+import { WriteSession, type LockedVolume } from '../../engine/commit/write-session.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
+import { walPathsAt, type NodeRoot } from '../../engine/cluster/nodes.js';
 
 /** Results that are available after every file has been processed. */
 export interface RecoveryEnd {
@@ -43,6 +44,8 @@ export interface RecoveryEnd {
 
 export interface RecoverRequest extends RecoverOptions, TargetOptions {
   readonly onInterrupt: OnInterrupt;
+  /** Nodes whose Raft directories are known, for finding a running node. */
+  readonly knownNodes?: readonly NodeRoot[];
 }
 
 /**
@@ -71,13 +74,13 @@ export async function* recoverStream(
     preserved: 0,
     refused: 0,
   };
-  const session = new WriteSession(disk, request);
+  const session = new WriteSession(disk, request, request);
   try {
     const last = lastOfEach(targets.files, paths);
     // Resolve and lock every log directory before making any change.
-    const { files, quarantine } = apply
-      ? prepare(disk, last, request.quarantine, session, errors)
-      : { files: last, quarantine: null };
+    const prepared = apply ? prepare(disk, last, request, session, errors) : null;
+    const files = prepared?.volumes.keys() ?? last;
+    const options = { quarantine: prepared?.quarantine ?? null, run: request.run };
     const jobOf = (target: FileTarget) =>
       fileJob(disk, target, { preallocBytes, discardRecoverable, rules });
     for await (const [target, outcome] of runEach(runner, recoverJob, files, jobOf)) {
@@ -87,13 +90,12 @@ export async function* recoverStream(
       }
       const { value } = outcome;
       gaps.push(...value.gaps);
-      const result = apply
-        ? orProblem(target.path, errors, () =>
-            recoverAsPlanned(disk, value, { ...request, quarantine }),
-          )
+      const volume = prepared?.volumes.get(target) ?? null;
+      const result = volume
+        ? orProblem(target.path, errors, () => recoverAsPlanned(disk, volume, value, options))
         : value.report;
       const report = result ?? (errors.at(-1)?.exitCode === 4 ? refusedReport(value.report) : null);
-      if (result) clearLeftovers(disk, value.change, request, errors);
+      if (result) clearLeftovers(disk, volume, value.change, errors);
       if (!report) continue;
       const { outcome: finalOutcome, beyond, begun } = report;
       summary.files++;
@@ -142,17 +144,21 @@ function* lastOfEach(
 function prepare(
   disk: Disk,
   files: Iterable<FileTarget>,
-  quarantine: string | null,
+  { quarantine, knownNodes = [] }: RecoverRequest,
   session: WriteSession,
   errors: Problem[],
-): { readonly files: readonly FileTarget[]; readonly quarantine: string | null } {
-  const rootOf = new Map<FileTarget, string>();
+): { readonly volumes: Map<FileTarget, LockedVolume>; readonly quarantine: string | null } {
+  const places = new Map<FileTarget, CopyPlace>();
   for (const target of files)
-    orProblem(target.path, errors, () => rootOf.set(target, placeOf(disk, target).logRoot));
-  const logRoots = [...new Set(rootOf.values())];
-  const place = quarantine === null ? null : resolveQuarantine(disk, quarantine, logRoots);
-  const lockedFiles = [...rootOf]
-    .filter(([{ path }, logRoot]) => orProblem(path, errors, () => session.lock(logRoot)) !== null)
-    .map(([target]) => target);
-  return { files: lockedFiles, quarantine: place };
+    orProblem(target.path, errors, () => places.set(target, placeOf(disk, target)));
+  const logRoots = [...new Set([...places.values()].map(({ logRoot }) => logRoot))];
+  const resolved = quarantine === null ? null : resolveNewQuarantine(disk, quarantine, logRoots);
+  const volumes = new Map<FileTarget, LockedVolume>();
+  for (const [target, place] of places)
+    orProblem(target.path, errors, () =>
+      volumes.set(target, session.open(volumeOfTarget(place, target))),
+    );
+  for (const volume of new Set(volumes.values()))
+    volume.watch(walPathsAt(disk, volume.root, knownNodes));
+  return { volumes, quarantine: resolved };
 }

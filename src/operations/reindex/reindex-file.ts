@@ -27,7 +27,7 @@ import {
   validateIndex,
   endInIndex,
 } from '../../engine/reading/check-index.js';
-import { listPlace, placeOf } from '../../engine/copies/copy-targets.js';
+import { listPlace, placeOf, volumeOfTarget } from '../../engine/copies/copy-targets.js';
 import { withLogFile } from '../../engine/reading/scan-log-file.js';
 import type { WriteSession } from '../../engine/commit/write-session.js';
 
@@ -90,12 +90,12 @@ export interface ReindexedFile {
 export function* reindexFilesSteps(
   disk: Disk,
   targets: readonly [FileTarget, ...FileTarget[]],
-  session: Pick<WriteSession, 'lock'>,
+  session: Pick<WriteSession, 'open'>,
   options: ReindexOptions,
   onFailed: (path: string, error: unknown) => void,
 ): Interruptible<ReindexedFile[]> {
   const place = placeOf(disk, targets[0]);
-  if (options.apply) session.lock(place.logRoot);
+  const volume = options.apply ? session.open(volumeOfTarget(place, targets[0])) : null;
   const { presentFiles } = listPlace(disk, place);
   const changesByFile = new Map<ReindexedFile, FileChange[]>();
   let doneBytes = 0;
@@ -115,7 +115,7 @@ export function* reindexFilesSteps(
     if (changesByFile.delete(file)) onFailed(file.path, error);
   };
   try {
-    if (rebuilds.length > 0) requireUntouched(disk, { ...place, presentFiles }, options);
+    if (volume && rebuilds.length > 0) requireUntouched(disk, volume, { ...place, presentFiles });
   } catch (error) {
     for (const [file] of rebuilds.splice(0)) fail(file, error);
   }

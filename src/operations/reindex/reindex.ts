@@ -5,7 +5,7 @@
 import { dirname } from 'node:path';
 import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { placeOf } from '../../engine/copies/copy-targets.js';
+import { placeOf, volumeOfTarget } from '../../engine/copies/copy-targets.js';
 import {
   resolveTargets,
   sizeOf,
@@ -65,7 +65,7 @@ export async function reindex(
   );
   const groups = inGroups(disk, indexedFiles);
   const onFailed = (path: string, error: unknown) => void errors.push(toProblem(path, error));
-  const session = new WriteSession(disk, request);
+  const session = new WriteSession(disk, request, request);
   const { progress } = request;
   try {
     await withProgress(progress, totalBytes(groups), 'bytes', async () => {
@@ -126,8 +126,8 @@ function clearAll(
   for (const [directory, target] of copies) {
     orProblem(directory, [], () => {
       const place = placeOf(disk, target);
-      if (request.apply) session.lock(place.logRoot);
-      clearLeftovers(disk, place, request, errors);
+      const volume = request.apply ? session.open(volumeOfTarget(place, target)) : null;
+      clearLeftovers(disk, volume, place, errors);
     });
   }
 }

@@ -23,17 +23,22 @@ import type { RepairedCopy } from './repair-result.js';
 import type { InterruptedRepair, RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
 import type { PendingSegment } from './segment-result.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
+import type { LockedVolume } from '../../engine/commit/write-session.js';
+
+/** The volumes that the run may change, by their real log directory. Empty in a dry run. */
+export type LockedVolumes = ReadonlyMap<string, LockedVolume>;
 
 /**
- * Detects interrupted repairs. With `apply`, completes them first, so that each copy is assessed in
+ * Detects interrupted repairs. On a locked volume, completes them first, so that each copy is assessed in
  * its repaired state.
  *
  * @param leftOvers collects problems with leftover files that belong to no known operation.
  */
 export function* resumeInterruptedRepairs(
   disk: Disk,
+  volumes: LockedVolumes,
   tasks: Iterable<RepairTask>,
-  options: ChangeOptions & { readonly apply: boolean },
+  options: ChangeOptions,
   leftOvers: Problem[],
 ): Generator<RepairTask, void> {
   const resumeCopy = (segment: string, copy: TaskCopy): TaskCopy => {
@@ -43,11 +48,9 @@ export function* resumeInterruptedRepairs(
     const problems: Problem[] = [];
     const interrupted = orProblem(directory, problems, () => {
       const place = { directory, logRoot, segment };
-      const work = resumeInterruptedRepair(disk, place, {
-        ...options,
-        apply: options.apply && !writeError,
-      });
-      if (!writeError) clearLeftovers(disk, place, options, leftOvers);
+      const volume = writeError ? null : (volumes.get(logRoot) ?? null);
+      const work = resumeInterruptedRepair(disk, volume, place, options);
+      if (!writeError) clearLeftovers(disk, volume, place, leftOvers);
       return work;
     });
     const [problem] = problems;
@@ -81,6 +84,7 @@ function describeInterruptedRepair(work: InterruptedChange): InterruptedRepair {
 /** Applies every repair plan. A failure on one copy does not stop the others. */
 export async function* applyRepairs(
   disk: Disk,
+  volumes: LockedVolumes,
   pendingSegments: readonly PendingSegment[],
   options: ChangeOptions,
   { progress, onInterrupt }: ApplyListener,
@@ -90,7 +94,7 @@ export async function* applyRepairs(
   progress?.begin(bytes, 'bytes');
   try {
     for (const pending of pendingSegments) {
-      yield await applySegmentRepairs(disk, pending, { ...options, onInterrupt, onBytes });
+      yield await applySegmentRepairs(disk, volumes, pending, { ...options, onInterrupt, onBytes });
     }
   } finally {
     progress?.end();
@@ -110,12 +114,18 @@ function totalBytes(rebuilds: readonly (CopyRebuild | null)[]): number {
 /** Repairs the copies of a segment together, because they may supply records to each other. */
 async function applySegmentRepairs(
   disk: Disk,
+  volumes: LockedVolumes,
   pending: PendingSegment,
   options: RebuildOptions,
 ): Promise<PendingSegment> {
   const { segment, rebuilds } = pending;
   const pendingRebuilds = rebuilds.flatMap((rebuild) => rebuild ?? []);
-  const outcomes = (await rebuildCopies(disk, pendingRebuilds, options)).values();
+  const volumeOf = ({ logRoot }: CopyRebuild): LockedVolume => {
+    const volume = volumes.get(logRoot);
+    if (!volume) throw new RangeError(`${logRoot} is not locked`);
+    return volume;
+  };
+  const outcomes = (await rebuildCopies(disk, volumeOf, pendingRebuilds, options)).values();
   let { problems } = pending;
   const copies = segment.copies.map((copy, at) => {
     const outcome = rebuilds[at] ? outcomes.next().value : undefined;

@@ -23,7 +23,7 @@ import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { refuseMisnamed, isUnlisted } from '../../engine/cluster/segment-targets.js';
 import { clusterInputAt, requireOneCluster } from '../../engine/cluster/one-cluster.js';
 import type { CurrentRun } from '../../engine/quarantine/current-run.js';
-import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
+import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { runEach, type JobRunner } from '../../engine/runtime/jobs.js';
 import { uniqueProblems, toProblem, type Problem } from '../../engine/runtime/problem.js';
@@ -31,7 +31,12 @@ import type { Progress } from '../../engine/runtime/progress.js';
 import { collectStream, type AnswerStream } from '../../engine/runtime/stream.js';
 import { DonorArchives } from '../../engine/donors/donor-archives.js';
 import { checkDonorFormat, isPartOfDonor, loadDonors } from '../../engine/donors/load-donors.js';
-import { resumeInterruptedRepairs, applyRepairs, type ApplyListener } from './apply-repairs.js';
+import {
+  resumeInterruptedRepairs,
+  applyRepairs,
+  type ApplyListener,
+  type LockedVolumes,
+} from './apply-repairs.js';
 import { metadataGuard, additiveRepair, withoutMetadata } from './metadata-guard.js';
 import {
   planTasks,
@@ -68,6 +73,7 @@ import { allowBatches } from '../../engine/copies/root-release.js';
 import { writeFreshCopySteps } from '../../engine/rebuild/fresh-copy.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { unprovenOf, withoutSample, type SegmentUnproven } from '../../policy/model/unproven.js';
+import { withRaftDirectories } from '../../engine/raft/raft-sources.js';
 
 export interface RepairRequest {
   readonly nodes: readonly NodeRoot[];
@@ -135,13 +141,18 @@ export async function* repairStream(
   const snapshot = checkRequest(disk, request);
   const roots = nodes.map(({ root }) => root);
   const quarantine =
-    request.quarantine === null ? null : resolveQuarantine(disk, request.quarantine, roots);
+    request.quarantine === null ? null : resolveNewQuarantine(disk, request.quarantine, roots);
   const changes = apply && out === null;
-  const session = new WriteSession(disk, listener);
+  const session = new WriteSession(disk, { assumeUnused: yes, ignoreFormat }, listener);
   const archives = listener.archives ?? new DonorArchives(disk, listener.onInterrupt);
   try {
-    const how = { apply: changes, assumeUnused: yes, ignoreFormat };
-    const accessByNode = session.acquire(nodes, how);
+    const accessByNode = session.acquire(withRaftDirectories(disk, nodes, request.metadata), {
+      apply: changes,
+      usesNames: snapshot !== null,
+    });
+    const volumes = new Map(
+      [...accessByNode.values()].flatMap(({ volume }) => (volume ? [[volume.root, volume]] : [])),
+    );
     const listedNodes: NodeToRepair[] = [];
     for (const access of accessByNode.values()) {
       const listing = access.readable
@@ -151,11 +162,11 @@ export async function* repairStream(
     }
     const inputs = { ...request, nodes: listedNodes, snapshot };
     const bySegment = await taskDonors(disk, inputs, { ...listener, archives });
-    const changeOptions = { quarantine, assumeUnused: yes, run: request.run };
+    const changeOptions = { quarantine, run: request.run };
     const leftOvers: Problem[] = [];
     const resumed = (tasks: Iterable<RepairTask>) =>
       out === null
-        ? resumeInterruptedRepairs(disk, tasks, { ...changeOptions, apply: changes }, leftOvers)
+        ? resumeInterruptedRepairs(disk, volumes, tasks, changeOptions, leftOvers)
         : tasks;
     const needs = new RepairCounter(emptyRoots(disk, nodes));
     const guard = metadataGuard(disk, snapshot, listedNodes, request, listener.legalHold);
@@ -169,7 +180,7 @@ export async function* repairStream(
     const pendingStream = planSegments(disk, tasks, snapshot, review, needs, listener.runner);
     const isWritten = changes || out !== null;
     const results = isWritten
-      ? executeRepairs(disk, request, pendingStream, needs, changeOptions, listener)
+      ? executeRepairs(disk, volumes, request, pendingStream, needs, changeOptions, listener)
       : pendingStream;
     const summary = emptySummary();
     const unproven: SegmentUnproven[] = [];
@@ -259,6 +270,7 @@ async function* planSegments(
 /** Waits for all plans, then applies them in place or writes them to `out`. */
 async function* executeRepairs(
   disk: Disk,
+  volumes: LockedVolumes,
   { nodes, out, yes, maxMend }: RepairRequest,
   pendingStream: AsyncIterable<PendingSegment>,
   needs: RepairCounter,
@@ -269,7 +281,7 @@ async function* executeRepairs(
   for await (const pending of pendingStream) pendingSegments.push(pending);
   if (out === null) {
     if (!yes) refuseTooMany(nodesPastLimit(needs.nodes, maxMend));
-    yield* applyRepairs(disk, pendingSegments, changeOptions, listener);
+    yield* applyRepairs(disk, volumes, pendingSegments, changeOptions, listener);
     return;
   }
   const roots = nodes.map(({ root }) => root);

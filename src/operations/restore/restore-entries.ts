@@ -39,7 +39,7 @@ import {
 import { restoreEntry, type Restoration } from '../../engine/quarantine/restore-entry.js';
 import { WriteSession } from '../../engine/commit/write-session.js';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { walPathsAt, type NodeRoot } from '../../engine/cluster/nodes.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
 import { directoriesIn } from '../../engine/copies/roots-below.js';
 import { isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
@@ -47,6 +47,7 @@ import { isUndoFileName, recordUndo, undoneChangeOf } from '../../engine/quarant
 import { restoredView } from './restored-view.js';
 import { isLeftoverFile } from '../../engine/commit/apply-file-changes.js';
 import { RAFT_LABEL, raftBackupsIn } from '../../engine/quarantine/raft-backup.js';
+import { isFullNodeName, requireOwnVolume } from '../../engine/cluster/volumes.js';
 
 export interface RestoreResult {
   readonly applied: boolean;
@@ -65,6 +66,8 @@ export interface RestoreEntriesOptions extends WriteOptions, RelocateOptions {
   readonly ignoreFormat?: boolean;
   /** Restore only these runs. Every path must then be a quarantine. */
   readonly runs?: readonly string[];
+  /** Nodes whose Raft directories are known, for finding a running node. They move no entry. */
+  readonly knownNodes?: readonly NodeRoot[];
   /** The run to record in each restored entry. */
   readonly record?: RunRecord;
   readonly onRelocated?: (recordedRoot: string, currentRoot: string) => void;
@@ -145,7 +148,7 @@ function restoreCopy(
       continue;
     }
     if (names.size === 0 && pathExists(disk, manifest.directory))
-      clearLeftovers(disk, manifest, options, errors);
+      clearLeftovers(disk, null, manifest, errors);
     view = restoredView(view, entry, manifest, names);
   }
   return results;
@@ -254,11 +257,16 @@ function restoreOne(
   requireCopy(disk, manifest);
   const logRoot = logRootOfCopy(directory);
   if (options.ignoreFormat !== true) checkFormat(disk, logRoot);
-  const session = new WriteSession(disk);
+  const session = new WriteSession(disk, options);
   try {
-    if (options.apply && (pathExists(disk, directory) || leavesNothing(manifest)))
-      session.lock(logRoot);
-    return restoreEntry(disk, entry, manifest, options);
+    const writes = options.apply && (pathExists(disk, directory) || leavesNothing(manifest));
+    const volume = writes
+      ? session.open({ ...manifest.walPaths, node: null, root: logRoot })
+      : null;
+    volume?.watch(
+      walPathsAt(disk, logRoot, [...(options.nodes ?? []), ...(options.knownNodes ?? [])]),
+    );
+    return restoreEntry(disk, volume, entry, manifest);
   } finally {
     session.close();
   }
@@ -297,7 +305,8 @@ function relocate(disk: Disk, manifest: Manifest, options: RelocateOptions): Man
   return manifest;
 }
 
-function moveTo(disk: Disk, manifest: Manifest, { node, root }: NodeRoot): Manifest {
+function moveTo(disk: Disk, manifest: Manifest, target: NodeRoot): Manifest {
+  const { node, root } = target;
   const realRoot = realDirectory(disk, root);
   if (realRoot === null)
     throw new InvalidInputError(
@@ -306,5 +315,8 @@ function moveTo(disk: Disk, manifest: Manifest, { node, root }: NodeRoot): Manif
     );
   const logRoot = isShardName(basename(realRoot)) ? dirname(realRoot) : realRoot;
   const pathInRoot = relative(logRootOfCopy(manifest.directory), manifest.directory);
-  return { ...manifest, logRoot, directory: join(logRoot, pathInRoot) };
+  if (logRoot === manifest.logRoot) return { ...manifest, directory: join(logRoot, pathInRoot) };
+  // Settled replicas are identical, so the checksums cannot tell the nodes apart.
+  if (node === manifest.node && isFullNodeName(node)) requireOwnVolume(disk, target);
+  return { ...manifest, logRoot, directory: join(logRoot, pathInRoot), walPaths: undefined };
 }

@@ -14,10 +14,14 @@ import { removeLeftovers } from '../../engine/commit/apply-file-changes.js';
 import { planSealSteps, type CopyToSeal, type PendingSeal } from './plan-copy.js';
 import { prepareRewrite } from './rewrite.js';
 import { failedResult, resultOf, type SealResult } from './seal-result.js';
+import { isFullNodeName } from '../../engine/cluster/volumes.js';
+import { WriteSession, type LockedVolume } from '../../engine/commit/write-session.js';
 
 export interface SealOptions extends ChangeOptions, WriteOptions {
   /** Also discard corrupt data (rot) after the sealed end. */
   readonly dropRot: boolean;
+  /** Proceed even if `malachi.format` is not recognized. */
+  readonly ignoreFormat?: boolean;
 }
 
 /**
@@ -30,24 +34,35 @@ export function* sealAtSteps(
   copy: CopyToSeal,
   options: SealOptions,
 ): Interruptible<SealResult> {
+  const session = new WriteSession(disk, options);
   try {
-    return sealAsPlanned(disk, copy, yield* planSealSteps(disk, copy, options.dropRot), options);
+    const pending = yield* planSealSteps(disk, copy, options.dropRot);
+    // A cancelled generator does not reach `finally`, so the lock is taken after the last yield.
+    const node = isFullNodeName(copy.replica) ? copy.replica : null;
+    const volume = options.apply ? session.open({ node, root: copy.logRoot }) : null;
+    return sealAsPlanned(disk, volume, copy, pending, options);
   } catch (error) {
     if (!(error instanceof MalachiError)) throw error;
     return failedResult(disk, copy, error);
+  } finally {
+    session.close();
   }
 }
 
-/** Applies an existing plan, unless this is a dry run or the copy changed after it was read. */
+/**
+ * Applies an existing plan, unless the copy changed after it was read.
+ *
+ * @param volume `null` for a dry run.
+ */
 export function sealAsPlanned(
   disk: Disk,
+  volume: LockedVolume | null,
   copy: CopyToSeal,
   pending: PendingSeal,
-  options: SealOptions,
+  options: ChangeOptions,
 ): SealResult {
   try {
-    const quarantine = options.apply ? apply(disk, copy, pending, options) : null;
-    return resultOf(copy, pending, quarantine);
+    return resultOf(copy, pending, volume && apply(disk, volume, copy, pending, options));
   } catch (error) {
     if (!(error instanceof MalachiError)) throw error;
     return failedResult(disk, copy, error);
@@ -56,9 +71,10 @@ export function sealAsPlanned(
 
 function apply(
   disk: Disk,
+  volume: LockedVolume,
   copy: CopyToSeal,
   { presentFiles, changes, rewrite, noted }: PendingSeal,
-  options: SealOptions,
+  options: ChangeOptions,
 ): string | null {
   if (changes.length === 0 && !noted) return null;
   let change: CopyChange = {
@@ -70,7 +86,7 @@ function apply(
   };
   try {
     if (rewrite) {
-      requireUntouched(disk, change, options);
+      requireUntouched(disk, volume, change);
       const replacement = prepareRewrite(disk, copy.directory, rewrite);
       change = {
         ...change,
@@ -78,7 +94,7 @@ function apply(
       };
     }
     const interrupted = noted ? checkInterruptedChange(disk, change) : null;
-    return changeCopy(disk, { ...change, begun: interrupted }, options);
+    return changeCopy(disk, volume, { ...change, begun: interrupted }, options);
   } catch (error) {
     if (rewrite && isExpected(error)) bestEffort(() => removeLeftovers(disk, copy.directory));
     throw error;

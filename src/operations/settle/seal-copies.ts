@@ -1,7 +1,7 @@
 /* Settles selected copies in local log directories. Jobs read them; the calling thread changes one at a time. */
 import type { Disk } from '../../disk/disk.js';
 import { clearLeftovers } from '../../engine/commit/leftovers.js';
-import type { NodeAccess } from '../../engine/commit/write-session.js';
+import type { LockedVolume, NodeAccess } from '../../engine/commit/write-session.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
 import type { CurrentRun } from '../../engine/quarantine/current-run.js';
@@ -41,6 +41,7 @@ export interface SealedCopies {
 /** A copy with a blocker is rejected without being read. */
 interface LocatedCopy {
   readonly copy: CopyToSeal;
+  readonly volume: LockedVolume | null;
   readonly blocker: Blocker | null;
 }
 
@@ -53,25 +54,26 @@ export async function sealCopies(
   { progress, runner = inProcessRunner(disk, progress) }: SealServices,
 ): Promise<SealedCopies> {
   const copies = await locate(disk, accessByNode, items);
-  const readable = copies.flatMap(({ copy, blocker }) => (blocker ? [] : copy));
-  const jobs = readable.map((copy) => jobOf(copy, options.dropRot));
+  const readable = copies.filter(({ blocker }) => !blocker);
+  const jobs = readable.map(({ copy }) => jobOf(copy, options.dropRot));
   const results: SealResult[] = [];
   await withProgress(progress, totalBytes(jobs), 'bytes', async () => {
     const outcomes = runner.run(settleJob, jobs);
     try {
-      for (const { copy, blocker } of copies) {
+      for (const { copy, volume, blocker } of copies) {
         await yieldToEventLoop();
         const outcome = blocker ? null : (await outcomes.next()).value;
         const problem = blocker ?? (outcome?.ok === false ? outcome.problem : null);
         if (problem) results.push(failedResult(disk, copy, problem));
-        else if (outcome?.ok) results.push(sealAsPlanned(disk, copy, outcome.value, options));
+        else if (outcome?.ok)
+          results.push(sealAsPlanned(disk, volume, copy, outcome.value, options));
       }
     } finally {
       await outcomes.return();
     }
   });
   const errors: Problem[] = [];
-  for (const copy of readable) clearLeftovers(disk, copy, options, errors);
+  for (const { copy, volume } of readable) clearLeftovers(disk, volume, copy, errors);
   return { results, errors };
 }
 
@@ -90,7 +92,7 @@ async function locate(
   items: readonly WorkItem[],
 ): Promise<LocatedCopy[]> {
   const located = new Map<WorkItem, LocatedCopy>();
-  for (const { node, realRoot: logRoot, accessError } of accessByNode.values()) {
+  for (const { node, realRoot: logRoot, accessError, volume } of accessByNode.values()) {
     const ownItems = items.filter(({ copy }) => copy.replica === node);
     if (ownItems.length === 0) continue;
     const listing = await RootListing.of(disk, logRoot, ANY_FORMAT);
@@ -101,6 +103,7 @@ async function locate(
       const exitCode = problem?.code === 'EDUPLICATE' ? 4 : 3;
       located.set(item, {
         copy: { logRoot, directory: listing.directoryOf(copy.segment), ...copy },
+        volume,
         blocker: conflict ?? accessError ?? (problem && { ...problem, exitCode }) ?? doubt ?? null,
       });
     }

@@ -11,7 +11,7 @@ import { checkNodeRoots } from '../../engine/cluster/nodes.js';
 import type { OverrunInputs } from '../../engine/assess/plan-overrun.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
-import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
+import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import {
   sealCopies,
   type SealedCopies,
@@ -46,6 +46,7 @@ import {
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
 import { clusterFiles, metadataProblem } from '../../engine/cluster/cluster-files.js';
+import { withRaftDirectories } from '../../engine/raft/raft-sources.js';
 
 export interface SettleRequest extends SealOptions {
   readonly inputs: OverrunInputs;
@@ -91,11 +92,14 @@ export async function settle(
   checkNodeRoots(disk, nodes, { ignoreFormat: true });
   const roots = nodes.map(({ root }) => root);
   const quarantine =
-    request.quarantine === null ? null : resolveQuarantine(disk, request.quarantine, roots);
+    request.quarantine === null ? null : resolveNewQuarantine(disk, request.quarantine, roots);
 
-  const session = new WriteSession(disk, listener);
+  const session = new WriteSession(disk, { assumeUnused, ignoreFormat }, listener);
   try {
-    const access = session.acquire(nodes, { apply, assumeUnused, ignoreFormat });
+    const access = session.acquire(withRaftDirectories(disk, nodes, inputs.metadata), {
+      apply,
+      usesNames: true,
+    });
     const cluster: SettleCluster = {
       nodes: new Map([...access].map(([node, { accessError }]) => [node, accessError === null])),
       withFiles: async (check) => check(await localFiles(disk, access.values())),

@@ -1,10 +1,13 @@
 import { homedir } from 'node:os';
+import { join } from 'node:path';
 import type { GenericSchema } from 'valibot';
 import type { WriteSession } from '../../engine/commit/write-session.js';
 import type { Disk } from '../../disk/disk.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
 import type { Target } from '../messages.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { requireOwnVolume } from '../../engine/cluster/volumes.js';
 
 /** What a procedure needs, whether it runs in `malachi agent` or in the controller. */
 export interface Agent {
@@ -38,6 +41,18 @@ export interface Procedure<Input = unknown, Output = unknown> {
   /** The total size of the blocks that the controller accepts. By default it accepts none. */
   readonly maxBlockBytes?: number;
   run(agent: Agent, input: Input): Promise<Output>;
+}
+
+/** The target's volume, with the directories in which `ra_dir` can have the node's WAL. */
+export function volumeOf({ target }: Agent): NodeRoot {
+  const { node, root, raDir } = target;
+  const raftDirectories = raDir === null ? target.raftDirectories : [raDir, join(raDir, node)];
+  return { node, root, raftDirectories };
+}
+
+/** @throws InvalidInputError if the target is another node's volume. With `ra_dir`, the volume names no node. */
+export function requireOwnTarget({ disk, target }: Agent): void {
+  if (target.raDir === null) requireOwnVolume(disk, target, target.newName);
 }
 
 /** The target's path. No shell has expanded a leading tilde. */

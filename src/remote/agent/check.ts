@@ -21,12 +21,11 @@ import {
 } from '../../policy/plan/copy-files.js';
 import type { FileContents } from '../../policy/plan/plan.js';
 import type { Requests, Responses } from '../messages.js';
-import type { Agent } from './agent.js';
+import { volumeOf, type Agent } from './agent.js';
 import { requireResumable } from './install.js';
 import { readOwnRaft } from './inventory.js';
 import {
   comparePlan,
-  watchedFilesOf,
   holdLock,
   stalePlan,
   type PlannedCopy,
@@ -46,6 +45,7 @@ import {
 } from '../../engine/commit/writable.js';
 import { findCopyBackups } from '../../engine/quarantine/backup-origin.js';
 import { parseLogName } from '../../format/layout/names.js';
+import type { LockedVolume } from '../../engine/commit/write-session.js';
 
 const UNCHANGED = 'nothing was changed';
 
@@ -53,22 +53,21 @@ const UNCHANGED = 'nothing was changed';
 export function check(agent: Agent, request: Requests['check']): Promise<Responses['check']> {
   const { disk } = agent;
   const { goal, dryRun, assumeUnused, readsRaft } = request;
-  const inspect = async (): Promise<Responses['check']> => {
+  const inspect = async (volume: LockedVolume | null): Promise<Responses['check']> => {
     const planned = await comparePlan(agent, request, goal);
     const { root, quarantine, copies } = planned;
     for (const copy of copies) {
       if (goal === 'apply') requireResumable(disk, copy);
-      else undoCopy(disk, copy, quarantine, { apply: false, assumeUnused });
+      else undoCopy(disk, null, copy, quarantine);
     }
-    const raft = compareRaft(agent, request.plan.raft, planned, request);
+    const raft = compareRaft(agent, request.plan.raft, planned);
     const target = goal === 'apply' ? 'after' : 'before';
     const changesRaft = raft !== undefined && raft.progress !== target;
     if (changesRaft || copies.some(({ state }) => state !== target))
       requireWritableCopies(agent, planned, goal);
     const lacksBackups = goal === 'apply' && checkOwnChanges(disk, planned);
     if (goal === 'apply') requireRoom(disk, planned, dryRun);
-    // Without a log directory there is no lock, so nothing may be written.
-    raft?.check(goal, dryRun || agent.lacksRoot === true);
+    raft?.check(volume, goal);
     if (goal === 'apply' && changesRaft)
       requireUsableQuarantine(disk, existingAncestor(disk, quarantine), quarantine, dryRun);
     return {
@@ -81,10 +80,11 @@ export function check(agent: Agent, request: Requests['check']): Promise<Respons
       raft: readsRaft ? readOwnRaft(agent) : [],
     };
   };
+  // Without a log directory there is no lock, so nothing may be written.
   if (!dryRun && !agent.lacksRoot) return holdLock(agent, assumeUnused).then(inspect);
   requireUnlocked(disk, resolveRoot(agent));
-  requireUnused(disk, watchedFilesOf(agent), assumeUnused);
-  return inspect();
+  requireUnused(disk, volumeOf(agent), assumeUnused);
+  return inspect(null);
 }
 
 /** The lock is created in the log directory, and new files in each copy or its parent. */

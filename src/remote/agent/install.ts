@@ -26,27 +26,28 @@ import { lastChangeOf } from './root-state.js';
 import { compareRaft } from './planned-raft.js';
 import { comparePlan, makeNewRoot, stalePlan, withLock, type PlannedCopy } from './planned-root.js';
 import { requireWritableSteps } from '../../engine/commit/writable.js';
+import type { LockedVolume } from '../../engine/commit/write-session.js';
 
 export function install(agent: Agent, request: Requests['install']): Promise<Responses['install']> {
   const { disk } = agent;
   const { assumeUnused, pending } = request;
   makeNewRoot(agent, assumeUnused);
-  return withLock(agent, assumeUnused, async () => {
+  return withLock(agent, assumeUnused, async (volume) => {
     const planned = await comparePlan(agent, request, 'apply', true);
     const { root, quarantine, copies } = planned;
     const waiting = copies.flatMap(({ state, plan }) => (state === 'before' ? plan.path : []));
-    const raft = compareRaft(agent, request.plan.raft, planned, request);
+    const raft = compareRaft(agent, request.plan.raft, planned);
     const raftProgress = raft?.progress;
     if (waiting.join() !== pending.join() || raftProgress !== request.raftProgress)
       throw stalePlan(root, 'another run has changed the files');
-    const options = { quarantine, assumeUnused, run: request.run && new CurrentRun(request.run) };
+    const options = { quarantine, run: request.run && new CurrentRun(request.run) };
     const verified: Responses['install']['verified'] = [];
     for (const copy of copies) {
       if (copy.state === 'before')
-        await installCopy(agent, copy, options, request.plan.upgradesFormat);
+        await installCopy(agent, volume, copy, options, request.plan.upgradesFormat);
       if (copy.state === 'interrupted') {
         requireResumable(disk, copy);
-        resumeInterruptedRepair(disk, copy, { ...options, apply: true });
+        resumeInterruptedRepair(disk, volume, copy, options);
         requireInstalled(disk, copy);
       }
       if (copy.plan.after === null) removeIfEmpty(disk, copy.directory);
@@ -55,7 +56,7 @@ export function install(agent: Agent, request: Requests['install']): Promise<Res
       await yieldToEventLoop();
     }
     // The Raft state comes last, because it allows the node to start.
-    await raft?.install(request.run);
+    await raft?.install(volume, request.run);
     const states = [...copies.map(({ state }) => state), raftProgress ?? 'after'];
     return { changedCopies: states.filter((state) => state !== 'after').length, verified };
   });
@@ -65,9 +66,7 @@ export function install(agent: Agent, request: Requests['install']): Promise<Res
 export function requireResumable(disk: Disk, copy: PlannedCopy): void {
   if (!copy.marker) return;
   const work =
-    copy.marker.operation === 'repair'
-      ? resumeInterruptedRepair(disk, copy, { apply: false, assumeUnused: false })
-      : null;
+    copy.marker.operation === 'repair' ? resumeInterruptedRepair(disk, null, copy) : null;
   if (work?.outcome === 'finished') return requireWritableSteps(disk, copy.directory, work.changes);
   const reason = work ? `the change cannot resume (${work.reason})` : 'an undo was interrupted';
   throw new RefusedError(
@@ -78,6 +77,7 @@ export function requireResumable(disk: Disk, copy: PlannedCopy): void {
 
 async function installCopy(
   agent: Agent,
+  volume: LockedVolume,
   copy: PlannedCopy,
   options: ChangeOptions,
   bringsBatches: boolean,
@@ -103,7 +103,7 @@ async function installCopy(
       directoryMade: plan.before === null,
       bringsBatches,
     } as const;
-    changeCopy(disk, change, options, () => requireInstalled(disk, copy));
+    changeCopy(disk, volume, change, options, () => requireInstalled(disk, copy));
   });
 }
 

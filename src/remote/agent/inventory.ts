@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename } from 'node:path';
 import { pathExists } from '../../disk/durable.js';
 import { currentProcess } from '../../disk/process-identity.js';
 import { compareClusters } from '../../engine/cluster/one-cluster.js';
@@ -14,13 +14,11 @@ import { DEFAULT_RANGE_RULE } from '../../policy/model/digested-range.js';
 import { BLOCK_BYTES } from '../../policy/plan/plan.js';
 import type { Requests, Responses } from '../messages.js';
 import { measureCopies } from './stamps.js';
-import type { Agent } from './agent.js';
+import { requireOwnTarget, volumeOf, type Agent } from './agent.js';
 import { RootState, resolveRoot } from './root-state.js';
 import { runningNodes } from '../../engine/cluster/running-nodes.js';
-import { LOG_DIRECTORY } from '../../engine/copies/find-volumes.js';
 import { withDirectory } from '../../disk/empty-directories.js';
 import { volumeFacts } from '../../engine/cluster/volume-facts.js';
-import { nodeOfVolume } from '../../engine/cluster/volumes.js';
 import { ROOT_USER, type VolumeFacts } from '../../policy/start/assess-volumes.js';
 
 export function inventory(
@@ -45,12 +43,12 @@ async function describe(
   volume: VolumeFacts,
   { records, readsRaft, stamps, measures, key, segments = [], except = [] }: Requests['inventory'],
 ): Promise<Responses['inventory']> {
-  const { disk, target } = agent;
+  const { disk } = agent;
   const root = resolveRoot(agent);
-  requireOwnVolume(agent);
+  requireOwnTarget(agent);
   const state = stamps ? await RootState.of(agent, root) : null;
   const { host, bootId } = currentProcess(disk);
-  const running = runningNodes(disk, [target]).length > 0;
+  const running = runningNodes(disk, [volumeOf(agent)]).length > 0;
   const response = {
     identity: `${host} ${bootId} ${disk.stat(root).identity}`,
     stamp: state && state.fingerprint(),
@@ -63,16 +61,6 @@ async function describe(
   };
   if (records) await sendInventory(agent, root, key, { segments, except });
   return response;
-}
-
-/** Catches a cluster file that maps a node to the wrong host. */
-function requireOwnVolume({ disk, target: { node, root, raDir, newName } }: Agent): void {
-  const isVolume = raDir === null && basename(root) === LOG_DIRECTORY;
-  const owner = isVolume ? nodeOfVolume(disk, join(root, '..')) : null;
-  if (owner !== null && owner !== node && owner !== newName)
-    throw new InvalidInputError(
-      `${root}: expected the volume of ${node}, found the Raft directory of ${owner} on it. Correct the node name or the host`,
-    );
 }
 
 export function raftDirectoriesOf({ disk, target }: Agent): string[] {

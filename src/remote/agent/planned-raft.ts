@@ -5,7 +5,7 @@ import { applyAccess, type FileAccess } from '../../disk/access.js';
 import type { Disk } from '../../disk/disk.js';
 import { bestEffort, pathExists, requireFreeSpace, writeFully } from '../../disk/durable.js';
 import { makeDirectoryWith } from '../../disk/tree.js';
-import type { InUseOptions } from '../../engine/commit/final-check.js';
+import type { LockedVolume } from '../../engine/commit/write-session.js';
 import { RaftSwap, type RaftChange, type SwapProgress } from '../../engine/commit/swap-raft.js';
 import { requireWritable } from '../../engine/commit/writable.js';
 import { removeIfEmpty } from '../../engine/copies/copy-place.js';
@@ -35,7 +35,6 @@ export function compareRaft(
   agent: Agent,
   plan: RaftPlan | undefined,
   root: PlannedRoot,
-  options: InUseOptions,
 ): PlannedRaft | undefined {
   if (!plan) return undefined;
   const { disk, target } = agent;
@@ -45,7 +44,7 @@ export function compareRaft(
     const isOwn = name === target.node;
     const place = isOwn ? own : siblingPlace(own, target.node, name);
     const label = isOwn ? name : `${target.node}+${name}`;
-    return new PlannedSwap(agent, { ...plan, ...change, place, own, label }, root, options);
+    return new PlannedSwap(agent, { ...plan, ...change, place, own, label }, root);
   };
   const swaps = leftovers
     .filter(({ name }) => name !== newName)
@@ -87,17 +86,17 @@ export class PlannedRaft {
     return this.#swaps.some((swap) => swap.lacksBackup);
   }
 
-  /** Finds every reason to refuse. A dry run writes nothing. */
-  check(goal: 'apply' | 'undo', dryRun: boolean): void {
-    for (const swap of this.#swaps) swap.check(goal, dryRun);
+  /** Finds every reason to refuse. Without `volume`, writes nothing. */
+  check(volume: LockedVolume | null, goal: 'apply' | 'undo'): void {
+    for (const swap of this.#swaps) swap.check(volume, goal);
   }
 
-  async install(run: RunRecord | undefined): Promise<void> {
-    for (const swap of this.#swaps) await swap.install(run);
+  async install(volume: LockedVolume, run: RunRecord | undefined): Promise<void> {
+    for (const swap of this.#swaps) await swap.install(volume, run);
   }
 
-  undo(): void {
-    for (const swap of this.#swaps.toReversed()) swap.undo();
+  undo(volume: LockedVolume): void {
+    for (const swap of this.#swaps.toReversed()) swap.undo(volume);
   }
 }
 
@@ -115,30 +114,26 @@ class PlannedSwap {
   readonly #agent: Agent;
   readonly #disk: Disk;
   readonly #plan: DirectoryPlan;
+  readonly #logRoot: string;
   readonly #entries: RaftBackups;
   readonly #change: RaftChange;
   readonly #swap: RaftSwap;
   #intactEntry: string | null | undefined;
 
-  constructor(
-    agent: Agent,
-    plan: DirectoryPlan,
-    { root: logRoot, quarantine }: PlannedRoot,
-    options: InUseOptions,
-  ) {
+  constructor(agent: Agent, plan: DirectoryPlan, { root: logRoot, quarantine }: PlannedRoot) {
     const [{ disk }, { place, label }] = [agent, plan];
     this.#agent = agent;
     this.#disk = disk;
     this.#plan = plan;
+    this.#logRoot = logRoot;
     this.#entries = findRaftBackups(disk, quarantine, label, place.directory);
     this.#change = {
       ...place,
-      logRoot,
       backup: join(this.#entries.own, RAFT_STATE),
       before: plan.before,
       after: plan.after && treeDigest(plan.after),
     };
-    this.#swap = new RaftSwap(disk, this.#change, options);
+    this.#swap = new RaftSwap(disk, this.#change);
     this.progress = this.#swap.progress;
   }
 
@@ -153,12 +148,12 @@ class PlannedSwap {
     return this.#needsBackup() && this.#entryWithBackup() === null;
   }
 
-  /** Finds every reason to refuse. A dry run writes nothing. */
-  check(goal: 'apply' | 'undo', dryRun: boolean): void {
+  /** Finds every reason to refuse. Without `volume`, writes nothing. */
+  check(volume: LockedVolume | null, goal: 'apply' | 'undo'): void {
     const [disk, { directory }] = [this.#disk, this.#change];
     if (this.progress === (goal === 'apply' ? 'after' : 'before')) return;
     if (goal === 'undo') this.#requireBackup();
-    this.#swap.check(goal, dryRun);
+    this.#swap.check(volume, goal);
     const { own } = this.#entries;
     if (pathExists(disk, own)) for (const path of [own, dirname(own)]) requireWritable(disk, path);
     if (goal === 'undo' || !this.#plan.after) return;
@@ -168,12 +163,12 @@ class PlannedSwap {
   }
 
   /** Receives the blocks of the new files, unless the new directory is already in place. */
-  async install(run: RunRecord | undefined): Promise<void> {
-    const [disk, { directory, superseded, backup, logRoot }] = [this.#disk, this.#change];
+  async install(volume: LockedVolume, run: RunRecord | undefined): Promise<void> {
+    const [disk, { directory, superseded, backup }] = [this.#disk, this.#change];
     const { node } = this.#agent.target;
     try {
-      await this.#swap.install(async (staged) => {
-        recordRaftBackup(disk, this.#entries.own, { run, node, directory, logRoot });
+      await this.#swap.install(volume, async (staged) => {
+        recordRaftBackup(disk, this.#entries.own, { run, node, directory, logRoot: this.#logRoot });
         if (staged !== null && this.#plan.after) await this.#build(staged, this.#plan.after);
       });
     } catch (error) {
@@ -184,9 +179,9 @@ class PlannedSwap {
     }
   }
 
-  undo(): void {
+  undo(volume: LockedVolume): void {
     this.#requireBackup();
-    this.#swap.undo(join(this.entry, RAFT_STATE));
+    this.#swap.undo(volume, join(this.entry, RAFT_STATE));
     this.#removeTraces();
   }
 

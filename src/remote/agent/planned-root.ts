@@ -11,7 +11,10 @@ import {
   type CopyListing,
   type PresentFile,
 } from '../../engine/copies/copy-directory.js';
-import { resolveQuarantine } from '../../engine/quarantine/quarantine-place.js';
+import {
+  resolveNewQuarantine,
+  resolveQuarantine,
+} from '../../engine/quarantine/quarantine-place.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { RefusedError } from '../../errors.js';
 import { upgradeFormatMarker } from '../../format/layout/markers.js';
@@ -20,13 +23,12 @@ import { areSameFiles, segmentOf } from '../../policy/plan/copy-files.js';
 import type { CopyPlan } from '../../policy/plan/plan.js';
 import { hashCopy } from '../copy-contents.js';
 import type { CopyProgress, Requests } from '../messages.js';
-import type { Agent } from './agent.js';
+import { requireOwnTarget, volumeOf, type Agent } from './agent.js';
 import { RootState, copyStamp, readMarker, resolveRoot } from './root-state.js';
-import { WriteSession } from '../../engine/commit/write-session.js';
+import { WriteSession, type LockedVolume } from '../../engine/commit/write-session.js';
 import { withDirectory } from '../../disk/empty-directories.js';
 import { requireUnused } from '../../disk/in-use.js';
 import { makeDirectoryWith } from '../../disk/tree.js';
-import type { WatchedFiles } from '../../disk/watched-files.js';
 
 export interface PlannedCopy {
   readonly plan: CopyPlan;
@@ -53,17 +55,12 @@ export interface PlannedRoot {
 const LOCK_ATTEMPTS = 50;
 const LOCK_RETRY_MS = 100;
 
-/** The files that show whether the node is running. */
-export function watchedFilesOf({ target: { node, root, raDir } }: Agent): WatchedFiles {
-  return { root: resolve(root), raftDirectories: raDir === null ? [] : [raDir, join(raDir, node)] };
-}
-
 /** Creates the log directory if the plan says that it is new, unless the node is running. */
 export function makeNewRoot(agent: Agent, assumeUnused: boolean): void {
   const { disk } = agent;
   const { root, newRoot } = agent.target;
   if (!newRoot || pathExists(disk, root)) return;
-  requireUnused(withDirectory(disk, root, newRoot), watchedFilesOf(agent), assumeUnused);
+  requireUnused(withDirectory(disk, root, newRoot), volumeOf(agent), assumeUnused);
   const { permissions } = disk.stat(dirname(root));
   makeDirectoryWith(disk, root, { ...newRoot, permissions: permissions & 0o755 });
   disk.syncDirectory(dirname(root));
@@ -73,21 +70,23 @@ export function makeNewRoot(agent: Agent, assumeUnused: boolean): void {
  * Locks the log directory, unless an earlier call has left it locked, and checks that no node is
  * running. The lock is held until `releaseLock`, or until the agent ends.
  */
-export async function holdLock(agent: Agent, assumeUnused: boolean): Promise<void> {
+export async function holdLock(agent: Agent, assumeUnused: boolean): Promise<LockedVolume> {
   const { disk, target, locks } = agent;
   resolveRoot(agent);
   for (let attempt = 1; ; attempt++) {
-    const session = locks.get(target.node) ?? new WriteSession(disk, agent);
+    const options = { assumeUnused, ignoreFormat: target.ignoreFormat };
+    const session = locks.get(target.node) ?? new WriteSession(disk, options, agent);
     locks.set(target.node, session);
-    const access = session.acquire([{ ...target, ...watchedFilesOf(agent) }], {
-      ...target,
-      apply: true,
-      assumeUnused,
-    });
-    const obstacle = access.get(target.node)?.accessError;
-    if (!obstacle) return;
-    releaseLock(agent);
-    if (obstacle.code !== 'ELOCKED' || attempt === LOCK_ATTEMPTS) throw obstacle;
+    try {
+      // `comparePlan` checks whose volume it is, in a dry run too.
+      const volume = session.open({ ...volumeOf(agent), node: null });
+      volume.requireUnused(disk);
+      return volume;
+    } catch (error) {
+      releaseLock(agent);
+      if (!(error instanceof RefusedError && error.code === 'ELOCKED') || attempt === LOCK_ATTEMPTS)
+        throw error;
+    }
     await sleep(LOCK_RETRY_MS);
   }
 }
@@ -102,11 +101,10 @@ export function releaseLock({ target, locks }: Agent): void {
 export async function withLock<T>(
   agent: Agent,
   assumeUnused: boolean,
-  work: () => Promise<T>,
+  work: (volume: LockedVolume) => Promise<T>,
 ): Promise<T> {
   try {
-    await holdLock(agent, assumeUnused);
-    return await work();
+    return await work(await holdLock(agent, assumeUnused));
   } finally {
     releaseLock(agent);
   }
@@ -128,7 +126,8 @@ export async function comparePlan(
 ): Promise<PlannedRoot> {
   const { disk, target } = agent;
   const root = resolveRoot(agent);
-  const quarantine = resolveQuarantine(disk, resolve(dirname(root), location, id), [root]);
+  const locate = goal === 'apply' ? resolveNewQuarantine : resolveQuarantine;
+  const quarantine = locate(disk, resolve(dirname(root), location, id), [root]);
   const state = await RootState.of(agent, root);
   // Undoing a later plan restores contents, but not modification times.
   const isUnchanged =
@@ -137,6 +136,8 @@ export async function comparePlan(
       : state.fingerprint(plan.copies) === plan.fingerprint;
   if (!isUnchanged)
     throw stalePlan(root, 'files have changed since it was made, or this is another volume');
+  // A plan for the Raft state identifies its directories by their digests, also during a rename.
+  if (!plan.raft) requireOwnTarget(agent);
   const format = readMarker(disk, root, FORMAT_MARKER);
   const isUpgraded =
     plan.upgradesFormat && format === upgradeFormatMarker(plan.format ?? undefined);

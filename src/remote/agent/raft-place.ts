@@ -13,7 +13,7 @@ import { readBlock } from '../../engine/reading/read-block.js';
 import type { Requests, Responses } from '../messages.js';
 import { readTree, treeDigest } from '../../engine/raft/raft-tree.js';
 import { encodeJson } from '../transport/frames.js';
-import type { Agent } from './agent.js';
+import { volumeOf, type Agent } from './agent.js';
 import { raftDirectoriesOf } from './inventory.js';
 
 export interface RaftPlace {
@@ -71,7 +71,7 @@ export async function exportRaft(
   const place = raftPlaceOf(agent);
   const [{ directory }, superseded] = [place, findSuperseded(disk, place)];
   const root = unlessMissing(() => disk.stat(target.root));
-  if (root && runningNodes(disk, [target]).length > 0)
+  if (root && runningNodes(disk, [volumeOf(agent)]).length > 0)
     throw new RefusedError(
       'EINUSE',
       'refused, the node is running. Stop all nodes to rebuild the Raft state',

@@ -10,7 +10,7 @@ import {
 } from '../../disk/durable.js';
 import { removeTree } from '../../disk/tree.js';
 import { removeLeftovers } from '../../engine/commit/apply-file-changes.js';
-import type { WriteOptions } from '../../engine/commit/change-copy.js';
+import type { LockedVolume } from '../../engine/commit/write-session.js';
 import { removeIfEmpty } from '../../engine/copies/copy-place.js';
 import { readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
@@ -40,19 +40,19 @@ export async function undo(agent: Agent, request: Requests['undo']): Promise<Res
   const { disk } = agent;
   const { assumeUnused, plan } = request;
   makeNewRoot(agent, assumeUnused);
-  const result = await withLock(agent, assumeUnused, async () => {
+  const result = await withLock(agent, assumeUnused, async (volume) => {
     const planned = await comparePlan(agent, request, 'undo');
     const { copies, quarantine } = planned;
-    const raft = compareRaft(agent, plan.raft, planned, request);
+    const raft = compareRaft(agent, plan.raft, planned);
     const restoresRaft = raft !== undefined && raft.progress !== 'before';
-    raft?.check('undo', true);
+    raft?.check(null, 'undo');
     const raftEntry = restoresRaft ? raft.entry : null;
     const changed = copies.filter(({ state }) => state !== 'before');
     const entries = changed.map((copy) => entryToUndo(disk, copy, quarantine));
     if (request.run) recordPlanUndo(agent, quarantine, request.run, entries, raftEntry);
-    raft?.undo();
+    raft?.undo(volume);
     for (const copy of copies) {
-      undoCopy(disk, copy, quarantine, { apply: true, assumeUnused });
+      undoCopy(disk, volume, copy, quarantine);
       // The backups are redundant now. Removing them at once frees space for the next copy.
       for (const entry of findCopyBackups(disk, quarantine, copy).own) removeTree(disk, entry);
       if (copy.state !== 'before') agent.advance(1);
@@ -90,21 +90,21 @@ function recordPlanUndo(
   if (undone.length > 0) recordUndo(disk, quarantine, run, undone);
 }
 
-/** Restores a copy and verifies it. A dry run only checks that the backup is usable. */
+/** Restores a copy and verifies it. Without `volume`, only checks that the backup is usable. */
 export function undoCopy(
   disk: Disk,
+  volume: LockedVolume | null,
   copy: PlannedCopy,
   quarantine: string,
-  options: WriteOptions,
 ): void {
   const { directory, logRoot, plan } = copy;
   if (copy.state !== 'before') {
     const entry = entryToUndo(disk, copy, quarantine);
     // The plan determines the location, because the volume may have been mounted elsewhere.
     const manifest = { ...readManifest(disk, entry), directory, logRoot };
-    restoreEntry(disk, entry, manifest, options);
+    restoreEntry(disk, volume, entry, manifest);
   }
-  if (!options.apply) return;
+  if (!volume) return;
   if (pathExists(disk, directory)) removeLeftovers(disk, directory);
   if (plan.before === null) removeIfEmpty(disk, directory);
   if (copy.state === 'before' || areSameFiles(hashCopy(disk, directory, false), plan.before))

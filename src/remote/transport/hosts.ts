@@ -28,12 +28,13 @@ export interface ClusterHosts {
 }
 
 export function openHosts(controller: Controller, cluster: ClusterHosts): Host[] {
-  return cluster.nodes.map(({ node, root }) => {
+  return cluster.nodes.map(({ node, root, raftDirectories }) => {
     const access = cluster.hosts.get(node);
     const target = {
       node,
       root,
       raDir: access?.raDir ?? null,
+      ...(!access && { raftDirectories }),
       ignoreFormat: cluster.ignoreFormat,
       newRoot: cluster.newRoots?.get(node),
       newName: cluster.newNames?.get(node),

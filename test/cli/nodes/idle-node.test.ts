@@ -88,9 +88,9 @@ test.runIf(nodeDisk.whoHolds([bin], 'writers').kind === 'free')(
       readLink: (path) => (path === '/proc/self/ns/pid' ? 'pid:[1]' : nodeDisk.readLink(path)),
     });
     openWal(volume, 'r');
-    expect(isNodeRunning(disk, root)).toBe(false);
+    expect(isNodeRunning(disk, { root })).toBe(false);
     openWal(volume);
-    expect(isNodeRunning(disk, root)).toBe(true);
+    expect(isNodeRunning(disk, { root })).toBe(true);
     expect(() => requireUnused(disk, { root }, true)).toThrow(`${WAL} open: stop the node first`);
   },
 );

@@ -8,8 +8,6 @@ import { readSnapshot } from '../../../src/control-plane/snapshot.js';
 import { endOffset } from '../../../src/control-plane/listed-segment.js';
 import { readText } from '../../../src/engine/cluster/metadata.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { runToEnd } from '../../../src/format/scan/walk.js';
-import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
 import { bareEnvironment, bin, malachi, parseResult } from '../../helpers/cli/cli.js';
 import { clusterRoot, metadataPath } from '../../helpers/clusters/cluster.js';
 import { CrashError, FaultyDisk } from '../../helpers/disk/faulty-disk.js';
@@ -17,6 +15,7 @@ import { nodesOf } from '../../helpers/cli/plan.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
+import { settle as settleCopy } from '../../helpers/operations/settling.js';
 
 function command(cluster: string): string[] {
   const nodes = nodesOf(cluster);
@@ -74,14 +73,13 @@ function halfSettled(cluster: string): string {
     plannedBytes: null,
   };
   const quarantine = `${cluster}-quarantine`;
-  const options = { apply: true, quarantine, dropRot: false, assumeUnused: false };
   const disk = new FaultyDisk();
   let isTruncated = false;
   disk.inject({ kind: 'crash', when: 'before' }, ({ name }) => {
     isTruncated ||= name === 'truncate';
     return isTruncated && name === 'rename';
   });
-  expect(() => runToEnd(sealAtSteps(disk, copy, options))).toThrow(CrashError);
+  expect(() => settleCopy(disk, { ...copy, root: cluster }, quarantine)).toThrow(CrashError);
   expect(readdirSync(copy.directory)).toContain('SETTLING');
   expect(readdirSync(copy.directory)).not.toContain('SEALED');
   return copy.directory;

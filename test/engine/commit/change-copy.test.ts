@@ -21,6 +21,7 @@ import {
   planNow,
 } from '../../helpers/operations/repair-scenarios.js';
 import { SCENARIOS } from '../../helpers/operations/settling.js';
+import { lockedVolume } from '../../helpers/operations/locking.js';
 
 /** A disk that calls `meanwhile` once the removed data is durable in the quarantine. */
 function afterQuarantineSync({ root }: MadeCopy, meanwhile: () => void): Disk {
@@ -55,7 +56,10 @@ const WRITERS: Record<string, Writer> = {
     prepare: () => makeBroken(tempDirectory(), broken),
     run: (disk, copy) => {
       const prepared = runToEnd(prepareRepairSteps(disk, planNow(copy, broken)));
-      applyRepair(disk, prepared, { ...OPTIONS, quarantine: quarantineOf(copy) });
+      applyRepair(disk, lockedVolume(copy), prepared, {
+        ...OPTIONS,
+        quarantine: quarantineOf(copy),
+      });
     },
   },
   recover: {
@@ -65,7 +69,10 @@ const WRITERS: Record<string, Writer> = {
       if (!target) throw new Error('the copy has no file');
       const options = { ...OPTIONS, preallocBytes: 0, discardRecoverable: false };
       const looked = runToEnd(planRecoverySteps(disk, target, options));
-      recoverAsPlanned(disk, looked, { ...options, quarantine: quarantineOf(copy) });
+      recoverAsPlanned(disk, lockedVolume(copy), looked, {
+        ...options,
+        quarantine: quarantineOf(copy),
+      });
     },
   },
 };

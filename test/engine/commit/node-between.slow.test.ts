@@ -4,7 +4,6 @@ import { describe, expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { latestFirst, readManifest } from '../../../src/engine/quarantine/quarantine-manifest.js';
-import { restoreEntry } from '../../../src/engine/quarantine/restore-entry.js';
 import { makeCopy, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { forEachCrash } from '../../helpers/disk/crashes.js';
 import { goldenCases } from '../../helpers/clusters/golden.js';
@@ -21,6 +20,7 @@ import { reindexCopy } from '../../helpers/operations/reindexing.js';
 import { SCENARIOS, settle } from '../../helpers/operations/settling.js';
 import { resettableFixture } from '../../helpers/disk/resettable-fixture.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
+import { restoreLocked } from '../../helpers/operations/locking.js';
 
 /*
  * Kills a change at every step, lets the node append records, then resumes the change. Every record
@@ -41,8 +41,7 @@ function undoAll(disk: Disk, { root }: CopyInRoot): void {
     .filter((entry) => existsSync(join(entry, 'manifest.json')))
     .map((entry) => ({ entry, manifest: readManifest(nodeDisk, entry) }));
   for (const { entry, manifest } of found.sort(latestFirst)) {
-    const options = { apply: true, assumeUnused: false };
-    nullIfRefused(() => restoreEntry(withoutProcesses(disk), entry, manifest, options));
+    nullIfRefused(() => restoreLocked(withoutProcesses(disk), entry, manifest));
   }
 }
 

@@ -32,8 +32,7 @@ function halfRepaired(): MadeCopy & { readonly entry: string; readonly quarantin
   return { ...copy, quarantine, entry: join(quarantine, readdirSync(quarantine)[0] ?? '') };
 }
 
-const look = (copy: MadeCopy) =>
-  resumeInterruptedRepair(nodeDisk, copy, { apply: false, assumeUnused: false });
+const look = (copy: MadeCopy) => resumeInterruptedRepair(nodeDisk, null, copy);
 
 test.each<[string, string | null]>([
   ['the same quarantine', 'quarantine'],

@@ -17,6 +17,7 @@ import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
+import { lockedVolume } from '../../helpers/operations/locking.js';
 
 const LOG = '00000000000000000000.log';
 
@@ -55,9 +56,8 @@ function range(
 }
 
 function run(plans: readonly CopyRebuild[], onBytes?: () => void): Promise<RebuildOutcome[]> {
-  return rebuildCopies(withoutProcesses(nodeDisk), plans, {
+  return rebuildCopies(withoutProcesses(nodeDisk), lockedVolume, plans, {
     quarantine: join(tempDirectory(), 'quarantine'),
-    assumeUnused: false,
     onInterrupt: (cleanUp) => {
       interrupt = cleanUp;
       return () => undefined;

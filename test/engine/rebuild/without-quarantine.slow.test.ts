@@ -16,6 +16,8 @@ import {
   repairScenarioCopy,
 } from '../../helpers/operations/repair-scenarios.js';
 import { restoreAll } from '../../helpers/operations/settling.js';
+import { lockedVolume } from '../../helpers/operations/locking.js';
+import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 
 test.each(Object.entries(REPAIR_SCENARIOS))(
   'a killed repair resumes to the same files: %s',
@@ -74,7 +76,7 @@ test.each<[string, string, (path: string) => void]>([
   change(join(copy.directory, name));
   const logs = logsOf(copy);
   expect(
-    resumeInterruptedRepair(nodeDisk, copy, { apply: true, assumeUnused: true })?.outcome,
+    resumeInterruptedRepair(withoutProcesses(nodeDisk), lockedVolume(copy), copy)?.outcome,
   ).toBe('dropped');
   expect(logsOf(copy)).toEqual(logs);
 });

@@ -11,9 +11,9 @@ import {
   type RecoveredFileReport,
   type RecoverOptions,
 } from '../../../src/operations/recover/recover-file.js';
-import { restoreEntry } from '../../../src/engine/quarantine/restore-entry.js';
 import type { GoldenCase } from '../clusters/golden.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
+import { lockedVolume, restoreLocked } from './locking.js';
 
 /** A golden case installed as a copy in its own log directory. */
 export interface CopyInRoot {
@@ -50,7 +50,9 @@ export function recoverCopy(
     ...options,
   };
   const looked = runToEnd(planRecoverySteps(quiet, target, all));
-  return all.apply ? recoverAsPlanned(quiet, looked, all) : looked.report;
+  return all.apply
+    ? recoverAsPlanned(quiet, lockedVolume(looked.change), looked, all)
+    : looked.report;
 }
 
 /** Restores every complete quarantine entry, newest first. */
@@ -60,6 +62,6 @@ export function restoreAll(disk: Disk, { root }: CopyInRoot): void {
   const whole = entries.filter((entry) => readdirSync(entry).includes('manifest.json'));
   const found = whole.map((entry) => ({ entry, manifest: readManifest(nodeDisk, entry) }));
   for (const { entry, manifest } of found.sort(latestFirst)) {
-    restoreEntry(withoutProcesses(disk), entry, manifest, { apply: true, assumeUnused: false });
+    restoreLocked(withoutProcesses(disk), entry, manifest);
   }
 }

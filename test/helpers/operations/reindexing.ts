@@ -9,11 +9,12 @@ import {
 } from '../../../src/operations/reindex/reindex-file.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
 import type { CopyInRoot } from './recovering.js';
+import { lockedVolume } from './locking.js';
 
 /** Rebuilds the index of the copy's last file. */
 export function reindexCopy(
   disk: Disk,
-  { directory }: CopyInRoot,
+  { directory, logRoot }: CopyInRoot,
   indexInterval: number | null,
   apply = true,
 ): ReindexedFile {
@@ -21,13 +22,14 @@ export function reindexCopy(
   const target = [...resolveTargets(quiet, [directory], {}).files].at(-1);
   if (!target) throw new Error(`${directory} has no file`);
   const options = { apply, indexInterval, assumeUnused: false };
+  const volume = lockedVolume({ logRoot });
   const errors: unknown[] = [];
   const [report] = runToEnd(
-    reindexFilesSteps(quiet, [target], { lock: () => undefined }, options, (_, error) =>
+    reindexFilesSteps(quiet, [target], { open: () => volume }, options, (_, error) =>
       errors.push(error),
     ),
   );
   if (!report) throw errors[0];
-  if (apply) clearLeftovers(quiet, placeOf(quiet, target), options, []);
+  if (apply) clearLeftovers(quiet, volume, placeOf(quiet, target), []);
   return report;
 }

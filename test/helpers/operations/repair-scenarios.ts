@@ -27,6 +27,7 @@ import {
   type MadeCopy,
 } from '../clusters/copies.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
+import { lockedVolume } from './locking.js';
 
 /** The initial state of a copy and its expected files after repair. */
 export interface RepairScenario {
@@ -125,13 +126,10 @@ export function repairScenarioCopy(
 ): RepairRunOptions {
   const quiet = withoutProcesses(disk);
   const place = { directory: copy.directory, logRoot: copy.logRoot, segment: copy.segment };
-  const begun = resumeInterruptedRepair(quiet, place, {
-    apply: true,
-    assumeUnused: false,
-    quarantine,
-  });
+  const volume = lockedVolume(copy);
+  const begun = resumeInterruptedRepair(quiet, volume, place, { quarantine });
   const prepared = runToEnd(prepareRepairSteps(quiet, planNow(copy, scenario)));
-  return { begun, entry: applyRepair(quiet, prepared, { quarantine, assumeUnused: false }) };
+  return { begun, entry: applyRepair(quiet, volume, prepared, { quarantine }) };
 }
 
 /** Plans a repair for the current state of the copy. */

@@ -9,11 +9,13 @@ import { parseLogName } from '../../../src/format/layout/names.js';
 import { verifySidecar } from '../../../src/format/sidecar/sidecar.js';
 import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';
 import { latestFirst, readManifest } from '../../../src/engine/quarantine/quarantine-manifest.js';
-import { restoreEntry } from '../../../src/engine/quarantine/restore-entry.js';
-import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
-import type { SealResult } from '../../../src/operations/settle/seal-result.js';
+import { planSealSteps } from '../../../src/operations/settle/plan-copy.js';
+import { sealAsPlanned } from '../../../src/operations/settle/seal-at.js';
+import { failedResult, type SealResult } from '../../../src/operations/settle/seal-result.js';
 import { frames, rotAt, tornAt, type CopySpec, type MadeCopy } from '../clusters/copies.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
+import { lockedVolume, restoreLocked } from './locking.js';
+import { MalachiError } from '../../../src/errors.js';
 
 const zeros = Buffer.alloc(100);
 
@@ -78,8 +80,14 @@ export function settle(
   copy: MadeCopy,
   quarantine: string | null = join(copy.root, 'quarantine'),
 ): SealResult {
-  const options = { apply: true, dropRot: false, assumeUnused: false };
-  return runToEnd(sealAtSteps(withoutProcesses(disk), copy, { ...options, quarantine }));
+  const quiet = withoutProcesses(disk);
+  try {
+    const pending = runToEnd(planSealSteps(quiet, copy, false));
+    return sealAsPlanned(quiet, lockedVolume(copy), copy, pending, { quarantine });
+  } catch (error) {
+    if (!(error instanceof MalachiError)) throw error;
+    return failedResult(quiet, copy, error);
+  }
 }
 
 /** Restores every complete quarantine entry, newest first. */
@@ -94,7 +102,7 @@ export function restoreAll(disk: Disk, { root }: MadeCopy): void {
   });
   whole.sort(latestFirst);
   for (const { entry, manifest } of whole) {
-    restoreEntry(withoutProcesses(disk), entry, manifest, { apply: true, assumeUnused: false });
+    restoreLocked(withoutProcesses(disk), entry, manifest);
   }
 }
 

@@ -13,7 +13,6 @@ import { lockLogRoot } from '../../../src/disk/lock.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
 import { readManifest } from '../../../src/engine/quarantine/quarantine-manifest.js';
-import { restoreEntry } from '../../../src/engine/quarantine/restore-entry.js';
 import { restoreEntries } from '../../../src/operations/restore/restore-entries.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
 import { frames, makeCopy, rotAt, tornAt, type MadeCopy } from '../../helpers/clusters/copies.js';
@@ -22,6 +21,7 @@ import { recoverCopy } from '../../helpers/operations/recovering.js';
 import { settle } from '../../helpers/operations/settling.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
+import { restoreLocked } from '../../helpers/operations/locking.js';
 
 const cutFile = '00000000000000000003.log';
 
@@ -56,7 +56,7 @@ describe('restore', () => {
     const path = join(copy.directory, '00000000000000000000.manifest');
     if (text === null) rmSync(path);
     else writeFileSync(path, text);
-    restoreEntry(nodeDisk, entry, readManifest(nodeDisk, entry), applied);
+    restoreLocked(nodeDisk, entry, readManifest(nodeDisk, entry));
     expect(existsSync(path) ? readFileSync(path, 'utf8') : null).toBe(text);
     expect(readFileSync(join(copy.directory, cutFile))).toEqual(frames(3, 5));
   });
@@ -234,7 +234,7 @@ describe('restore', () => {
     writeFileSync(join(copy.directory, 'RECOVERING'), entry);
     appendFileSync(path, frames(2, 3));
     const written = readFileSync(path);
-    expect(() => restoreEntry(nodeDisk, entry, readManifest(nodeDisk, entry), applied)).toThrow(
+    expect(() => restoreLocked(nodeDisk, entry, readManifest(nodeDisk, entry))).toThrow(
       expect.objectContaining({ code: 'EOUTDATED' }) as Error,
     );
     expect(readFileSync(path)).toEqual(written);

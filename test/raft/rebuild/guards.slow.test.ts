@@ -23,6 +23,7 @@ import { readTree } from '../../helpers/disk/tree.js';
 import { N1, N3, pathsBelow, remove } from '../../helpers/raft/real-volumes.js';
 import { remoteVolumes } from '../../helpers/raft/rebuild.js';
 import { MemoryHosts, quietDisk } from '../../helpers/remote/memory-hosts.js';
+import { lockedVolume } from '../../helpers/operations/locking.js';
 
 test.each([
   ['old', 'new', 'old', null, 'before'],
@@ -51,7 +52,6 @@ test('moves a directory aside without a replacement, and puts it back', async ()
   writeFileSync(at('ra/a@b/1.wal'), 'entries');
   const original = readTree(volume);
   const change = {
-    logRoot: at('log'),
     directory: at('ra/a@b'),
     staged: at('ra/.new'),
     superseded: at('ra/.old'),
@@ -59,10 +59,11 @@ test('moves a directory aside without a replacement, and puts it back', async ()
     before: digestAt(quietDisk, at('ra/a@b')),
     after: null,
   };
-  const swap = () => new RaftSwap(quietDisk, change, { assumeUnused: false });
-  await swap().install(() => Promise.resolve());
+  const swap = () => new RaftSwap(quietDisk, change);
+  const locked = lockedVolume({ logRoot: at('log') });
+  await swap().install(locked, () => Promise.resolve());
   expect(pathsBelow(volume, /\.wal$/)).toEqual([at('backup/1.wal')]);
-  swap().undo();
+  swap().undo(locked);
   expect(readTree(volume)).toEqual(original);
 });
 
