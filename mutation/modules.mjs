@@ -2,6 +2,10 @@
 export const MODULES = {
   tail: { source: 'src/format/scan/tail.ts', tests: 'test/format/scan/tail.test.ts' },
   seal: { source: 'src/policy/seal/*.ts', tests: 'test/policy/seal/' },
+  gate: {
+    source: 'src/policy/metadata/{authorize,check-seal,contradictions}.ts',
+    tests: 'test/policy/metadata/authorize.test.ts',
+  },
   start: { source: 'src/policy/start/*.ts', tests: 'test/policy/start/' },
   'raft-merge': {
     source: 'src/policy/raft-merge/*.ts',

@@ -40,7 +40,7 @@ const NODES = [
   'engine/cluster/volume-facts',
   'operations/cluster/resolve-cluster',
   'engine/cluster/metadata',
-  'engine/raft/own-state',
+  'engine/cluster/cluster-state',
   'engine/inventory/take-inventory',
   'engine/quarantine/quarantine-name',
   'policy/seal/overrun-plan',

@@ -5,6 +5,7 @@ import type { SettleListener } from '../operations/settle/settle.js';
 import { shortList } from '../output/words.js';
 import type { Context } from './context.js';
 import type { RunnerOptions } from './options/common.js';
+import { legalHoldText } from '../policy/metadata/staleness.js';
 
 /** Maximum number of unchecked processes to list by name. */
 const MAX_LISTED_PROCESSES = 3;
@@ -51,11 +52,13 @@ export function warnOfVolatileQuarantine(
   );
 }
 
-/** Printed even with --quiet. */
-export function warnOfLegalHold({ output }: Context, topic: string): void {
-  output.error(
-    `warning: topic ${topic} is under legal hold. Check that changing its files is permitted, and keep the quarantine`,
-  );
+/** Returns a function that warns once for each topic, even with --quiet. */
+export function legalHoldWarner({ output }: Context): (topic: string) => void {
+  const warned = new Set<string>();
+  return (topic) => {
+    if (!warned.has(topic)) output.error(`warning: ${legalHoldText(topic)}`);
+    warned.add(topic);
+  };
 }
 
 /** Connects repair and settle events to the CLI's warnings, progress line and signal handling. */
@@ -63,12 +66,8 @@ export function listenerFor(
   context: Context,
   options: RunnerOptions,
 ): RepairListener & SettleListener {
-  const heldTopics = new Set<string>();
   return {
-    legalHold: (topic) => {
-      if (!heldTopics.has(topic)) warnOfLegalHold(context, topic);
-      heldTopics.add(topic);
-    },
+    legalHold: legalHoldWarner(context),
     onInterrupt: context.onInterrupt,
     unseen: (processes) => warnOfUncheckedProcesses(context, processes),
     reading: (processes) => warnOfReaders(context, processes),

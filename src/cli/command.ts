@@ -8,7 +8,10 @@ import { resolveInputs } from './resolve-inputs.js';
 import type { PlanContents } from '../policy/plan/plan.js';
 
 /** What a command receives: the values of its options, and the cluster that they name. */
-export type CommandOptions<Table> = ValuesOf<Table> & { readonly cluster: Cluster };
+export type CommandOptions<Table> = ValuesOf<Table> & {
+  readonly cluster: Cluster;
+  readonly replays: Cluster['replays'];
+};
 
 /** Defines a command. Its parser, help, completions and man page are generated from this. */
 export interface CommandSpec<Table extends OptionTable = OptionTable> extends Guide {
@@ -101,7 +104,8 @@ export class MalachiCommand extends Command implements ClusterCommand {
     this.addHelpText('after', () => guideText(spec, this.createHelp()));
     this.action(async (operand: unknown) => {
       const { cluster, values } = await resolveInputs(context, this);
-      await spec.run(context, { ...readOptions(spec.options, values), cluster }, operand, program);
+      const options = { ...readOptions(spec.options, values), cluster, replays: cluster.replays };
+      await spec.run(context, options, operand, program);
     });
   }
 }

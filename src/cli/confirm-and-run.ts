@@ -17,10 +17,11 @@ import type { OutputOptions } from './options/common.js';
 import type { ClusterOptions } from './options/nodes.js';
 import { renderCommand } from '../policy/common/command-call.js';
 import { isRemote, type Cluster } from '../operations/cluster/cluster.js';
+import type { Preview } from '../engine/commit/preview.js';
 
 type ConfirmOptions = OutputOptions &
   ApplyOptions & { readonly cluster: Cluster } & Partial<
-    QuarantineOptions & Pick<ClusterOptions, 'nodes' | 'metadata'>
+    QuarantineOptions & Pick<ClusterOptions, 'nodes'>
   >;
 
 /** A command that modifies files and can preview its changes. */
@@ -33,7 +34,8 @@ interface PreviewableRun<End> {
   readonly currentRun?: CurrentRun;
   /** The result itself includes the undo command. */
   readonly printsUndo?: true;
-  readonly run: (apply: boolean) => Printable<End> | Promise<Printable<End>>;
+  /** With `preview`, a confirmed run must make only the changes that the dry run has recorded there. */
+  readonly run: (apply: boolean, preview?: Preview) => Printable<End> | Promise<Printable<End>>;
   /** Counts the planned changes. */
   readonly changes: (preview: End) => number;
   readonly question: (changes: number, preview: End) => string;
@@ -61,7 +63,8 @@ export async function confirmAndRun<End extends WithProblems>(
   // Hosts check their own quarantines.
   if (options.apply && typeof quarantine === 'string' && !isRemote(options.cluster))
     warnOfVolatileQuarantine(context, quarantine, logPaths);
-  if (options.apply && !options.yes) await confirm(context, options, command);
+  const preview =
+    options.apply && !options.yes ? await confirm(context, options, command) : undefined;
 
   // Buffer the output so that a slow or closed pipe cannot stall the changes.
   const result = writes ? new BufferedResult() : undefined;
@@ -72,7 +75,7 @@ export async function confirmAndRun<End extends WithProblems>(
   const release = writes ? warnOnInterrupt(context, options, noteUndo) : undefined;
   let end: End | null;
   try {
-    end = await printResult(context, options, await command.run(options.apply), result);
+    end = await printResult(context, options, await command.run(options.apply, preview), result);
   } catch (error) {
     noteUndo();
     throw error;
@@ -93,9 +96,9 @@ async function confirm<End>(
   context: Context,
   options: ConfirmOptions,
   command: PreviewableRun<End>,
-): Promise<void> {
+): Promise<Preview | undefined> {
   if (!canPrompt()) {
-    if (options.hasQuarantine !== false) return;
+    if (options.hasQuarantine !== false) return undefined;
     throw new RefusedError(
       'EWANTSYES',
       'refused: --no-quarantine discards removed data permanently; add --yes to confirm',
@@ -103,15 +106,15 @@ async function confirm<End>(
   }
   const sink = new BufferedResult();
   const form = { ...(await viewOf(context, options, process.stderr)), willPrompt: true };
-  const print = await command.run(false);
-  const preview = await print({ sink, form, raise: () => undefined });
-  if (preview === null || command.changes(preview) === 0) return;
+  const preview = new (await import('../engine/commit/preview.js')).Preview();
+  const print = await command.run(false, preview);
+  const end = await print({ sink, form, raise: () => undefined });
+  if (end === null || command.changes(end) === 0) return preview;
   await sink.writeTo({ result: (text) => Promise.resolve(void process.stderr.write(text)) });
   process.stderr.write('\n');
-  if (!(await ask(command.question(command.changes(preview), preview))))
+  if (!(await ask(command.question(command.changes(end), end))))
     throw new RefusedError('EDECLINED', 'nothing was changed');
-  const { forgetRaftMetadata } = await import('../engine/cluster/metadata.js');
-  if (options.metadata) forgetRaftMetadata(options.metadata);
+  return preview;
 }
 
 /** On interrupt, warns that files may have changed. Returns a function that cancels the warning. */

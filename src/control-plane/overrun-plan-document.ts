@@ -26,6 +26,10 @@ export interface SealContext {
   readonly sealedAt: bigint | null;
   /** The next segment starts later than this segment ends. */
   readonly gapFollows: boolean;
+  /** The metadata lists the direct successor at the end of this segment. */
+  readonly successorFollows: boolean;
+  /** Replaces `sealedAt` for complete Raft state: the time of its last change. */
+  readonly currentAt: bigint | null;
 }
 
 /** The parts of a saved plan that `settle` needs. */
@@ -75,6 +79,10 @@ function readSeal(node: JsonNode): SealContext {
     segment: node.field('segment').text("a segment's name"),
     sealedAt: node.field('sealed_at').nullable((time) => time.u64()),
     gapFollows: gapFollows.value,
+    successorFollows: node.field('successor_follows').value === true,
+    currentAt: node.has('current_at')
+      ? node.field('current_at').nullable((time) => time.u64())
+      : null,
   };
 }
 

@@ -32,7 +32,9 @@ export interface Snapshot {
   readonly isCurrent?: boolean;
   /** The keys of the ranges that a split or merge has replaced. Only Raft state records them. */
   readonly retiredRanges?: ReadonlySet<string>;
-  /** The segments for which the nodes' own Raft state has other offsets or replicas. */
+  /** Set only for Raft state: the time of its last change, in epoch milliseconds; `null` if unknown. */
+  readonly changedAt?: bigint | null;
+  /** @deprecated Never set. */
   readonly contradicted?: ReadonlySet<string>;
 }
 

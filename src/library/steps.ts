@@ -9,6 +9,7 @@ import type { CopyToSeal } from '../operations/settle/plan-copy.js';
 import type { SealOptions } from '../operations/settle/seal-at.js';
 import * as settle from '../operations/settle/seal-at.js';
 import type { SealResult } from '../operations/settle/seal-result.js';
+import { RaftReplays } from '../engine/raft/raft-replays.js';
 
 type OnFrame = (frame: FoundFrame) => void;
 
@@ -47,14 +48,17 @@ export function beyondSteps(
   return resync.beyondSteps(source, from, nextOffset, onFrame, kernel);
 }
 
+/** A program settles one copy after another, and need not replay unchanged Raft state for each. */
+const replays = new RaftReplays();
+
 /**
  * Like the server's `seal_at`: truncates one copy to its sealed length and fences it, or returns
- * the reason why it cannot.
+ * the reason why it cannot. Locks the log directory while it writes.
  */
 export function sealAtSteps(
   disk: OwnDisk,
   copy: CopyToSeal,
   options: SealOptions,
 ): Interruptible<SealResult> {
-  return settle.sealAtSteps(withDiskDefaults(disk), copy, options);
+  return settle.sealAtSteps(withDiskDefaults(disk), copy, options, replays);
 }

@@ -21,6 +21,7 @@ import type { NodeRaft } from '../engine/raft/node-report.js';
 import type { FoundVolume } from '../policy/naming/name-volumes.js';
 import type { VolumeFacts } from '../policy/start/assess-volumes.js';
 import type { CopyEvidence } from '../policy/salvage/evidence.js';
+import type { Permit } from '../policy/metadata/authorize.js';
 
 const faults = v.array(v.object({ path: v.string(), message: v.string() }));
 
@@ -138,6 +139,9 @@ export const target = v.object({
   newName: v.optional(nodeName),
 });
 
+/** Only the controller sees every volume, so a host receives its verdicts. */
+export const permit = v.custom<Permit>((input) => v.is(v.object({ segment: v.string() }), input));
+
 const planned = {
   id: planId,
   plan: nodePlan,
@@ -237,6 +241,7 @@ export const REQUESTS = {
   install: v.object({
     ...planned,
     pending: v.array(copyPath),
+    permits: v.array(permit),
     raftProgress: v.optional(raftProgress),
     run: v.optional(runRecord),
   }),
@@ -395,6 +400,8 @@ export const RESPONSES = {
     raftProgress: v.optional(raftProgress),
     /** The log directory, with symlinks resolved. */
     root: v.string(),
+    /** The segments of which it has a copy. */
+    segments: v.array(v.string()),
     /** A change of the plan was made, but its backup is not in this quarantine. */
     lacksBackups: v.boolean(),
     /** The plan's directory in the quarantine. */

@@ -9,6 +9,7 @@ import { flagOption } from '../options/kinds.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { CLUSTER_OPTIONS, snapshotOf } from '../options/nodes.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
+import type { StateSources } from '../../engine/cluster/cluster-state.js';
 
 const OPTIONS = {
   ...CLUSTER_OPTIONS,
@@ -61,20 +62,20 @@ async function runCompare(context: Context, options: Options): Promise<void> {
   }
   if (!isRemote(options.cluster)) return printComparison(context, options, []);
   const { withHostSurvey } = await import('../remote/diagnose.js');
-  await withHostSurvey(context, options, ({ nodes, inventories = [], metadata }, failures) =>
-    printComparison(context, { ...options, nodes, inventories, metadata }, failures),
+  await withHostSurvey(context, options, ({ nodes, inventories = [], metadata, state }, failures) =>
+    printComparison(context, { ...options, nodes, inventories, metadata, state }, failures),
   );
 }
 
 async function printComparison(
   context: Context,
-  options: Options,
+  options: Options & StateSources,
   hostErrors: readonly Problem[],
 ): Promise<void> {
   const { compareStream } = await import('../../operations/compare/compare.js');
   const { isSound } = await import('../../operations/compare/compared-segment.js');
   const { nodes, inventories, ignoreFormat, copies, onlyFindings } = options;
-  const snapshot = await snapshotOf(context.disk, options.metadata);
+  const snapshot = await snapshotOf(context.disk, options);
   const progress = context.progress(options);
   const md5 = options.json || copies;
   const request = { inventories, ignoreFormat, onlyLooks: true, progress, md5 };

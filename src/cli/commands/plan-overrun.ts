@@ -27,7 +27,7 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
   description:
     "Compares each replica's size with the sealed size in the metadata, and plans a batch of " +
     'seal_at calls for the copies that overrun it. Run malachi settle to carry out the plan. ' +
-    'No segment file is opened and nothing is changed.',
+    'A copy whose seal the volumes contradict is listed as refused. Nothing is changed.',
   takesTargets: true,
   reachesHosts: true,
   options: OPTIONS,

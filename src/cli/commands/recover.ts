@@ -78,15 +78,18 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
   await confirmAndRun(context, options, {
     currentRun,
     logPaths: paths,
-    run: (isApplied) =>
-      streamedResult(recoverStream(disk, paths, { ...request, apply: isApplied }, runner), {
-        head: { applied: isApplied },
-        list: 'files',
-        page: async (view) =>
-          new RecoveryPage({ ...view, applied: isApplied }, await context.salvageDirectory()),
-        isShown: ({ outcome, begun }) =>
-          !options.onlyFindings || outcome !== 'none' || begun !== null,
-      }),
+    run: (isApplied, preview) =>
+      streamedResult(
+        recoverStream(disk, paths, { ...request, apply: isApplied, preview }, runner),
+        {
+          head: { applied: isApplied },
+          list: 'files',
+          page: async (view) =>
+            new RecoveryPage({ ...view, applied: isApplied }, await context.salvageDirectory()),
+          isShown: ({ outcome, begun }) =>
+            !options.onlyFindings || outcome !== 'none' || begun !== null,
+        },
+      ),
     changes: ({ summary }) => summary.due,
     question: (files, { summary: { discardedRecords: records } }) => {
       const loss =

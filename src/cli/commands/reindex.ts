@@ -59,8 +59,11 @@ async function runReindex(context: Context, options: Options, paths: string[]): 
     progress,
   };
   await confirmAndRun(context, options, {
-    run: async (apply) =>
-      completeResult(await reindex(context.disk, paths, { ...request, apply }), renderReindex),
+    run: async (apply, preview) =>
+      completeResult(
+        await reindex(context.disk, paths, { ...request, apply, preview }),
+        renderReindex,
+      ),
     changes: ({ summary }) => summary.rebuilt,
     question: (indexes) => `The node must be stopped. Write ${count(indexes, 'index', 'indexes')}?`,
     exitCodes: ({ summary }) => [summary.damaged + summary.lost_end > 0 ? 1 : 0],

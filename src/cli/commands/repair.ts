@@ -14,6 +14,7 @@ import { METADATA, RA_DIRS, NODES, TRUST_METADATA } from '../options/nodes.js';
 import { integerParser, parseOffset } from '../options/parsers.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { startRun } from '../quarantine/start-run.js';
+import type { Preview } from '../../engine/commit/preview.js';
 
 const OPTIONS = {
   ...applyOptions('change the copies'),
@@ -144,10 +145,10 @@ async function repairWith(
   const listener = listenerFor(context, options);
   const note = (text: string): void => context.output.note(text);
   const writes = (apply: boolean): boolean => apply || options.out !== null;
-  async function* repair(apply: boolean): ReturnType<typeof repairStream> {
+  async function* repair(apply: boolean, preview?: Preview): ReturnType<typeof repairStream> {
     const end = yield* repairStream(
       context.disk,
-      { ...request, apply },
+      { ...request, apply, preview },
       { ...listener, archives, note },
     );
     warnOfEmptyLogDirs(context, options.cluster);
@@ -156,8 +157,8 @@ async function repairWith(
   await confirmAndRun(context, options, {
     currentRun,
     writes: writes(options.apply),
-    run: (apply) =>
-      streamedResult(repair(apply), {
+    run: (apply, preview) =>
+      streamedResult(repair(apply, preview), {
         head: { applied: writes(apply) },
         list: 'segments',
         page: (view) => Promise.resolve(new RepairPage({ ...view, applied: writes(apply) })),

@@ -16,6 +16,7 @@ import { requirePaths } from '../places.js';
 import { hostQuarantines, namesNodes } from '../quarantine/host-quarantines.js';
 import { startRun } from '../quarantine/start-run.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
+import type { Preview } from '../../engine/commit/preview.js';
 
 const OPTIONS = {
   runs: listOption(
@@ -107,15 +108,15 @@ async function runRestore(context: Context, options: Options): Promise<void> {
     throw new InvalidInputError(
       'restore: expected a plan or --run ID for these nodes (see malachi quarantine list)',
     );
-  const restore = async (apply: boolean) => {
-    if (!isCluster) return restoreEntries(disk, entries, { ...request, apply });
+  const restore = async (apply: boolean, preview?: Preview) => {
+    if (!isCluster) return restoreEntries(disk, entries, { ...request, apply, preview });
     const { runs, assumeUnused, ignoreFormat, record } = request;
     const cluster = entries.length > 0 ? { ...options.cluster, nodes: [] } : options.cluster;
     const quarantines = await hostQuarantines(context, { ...options, cluster }, entries);
-    return quarantines.restore({ runs, assumeUnused, ignoreFormat, record, apply });
+    return quarantines.restore({ runs, assumeUnused, ignoreFormat, record, apply }, preview);
   };
   const result = await confirmAndRun(context, options, {
-    run: async (apply) => completeResult(await restore(apply), renderRestoration),
+    run: async (apply, preview) => completeResult(await restore(apply, preview), renderRestoration),
     changes: ({ results }) => results.filter(({ files }) => files.length > 0).length,
     question: (changes) =>
       `The node must be stopped. Restore ${count(changes, 'entry', 'entries')}?`,

@@ -107,7 +107,7 @@ async function runScrub(context: Context, options: Options): Promise<void> {
   const { systemClock } = await import('../../operations/scrub/clock.js');
   const { checkOutputFile, writeMetrics } = await import('../../operations/scrub/output-file.js');
   const { renderScrubMetrics } = await import('../../output/scrub/scrub-metrics.js');
-  const snapshot = await snapshotOf(disk, options.metadata);
+  const snapshot = await snapshotOf(disk, options);
   if (metrics !== null) {
     if (!metrics.endsWith('.prom')) {
       const message = `--metrics: expected a name that ends in .prom, found ${JSON.stringify(metrics)}`;

@@ -11,7 +11,7 @@ import { warnOfEmptyLogDirs } from '../warnings.js';
 import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
 import { RUNNER_OPTIONS } from '../options/common.js';
 import { flagOption, textOption } from '../options/kinds.js';
-import { TRUST_METADATA, requireNodes } from '../options/nodes.js';
+import { requireNodes } from '../options/nodes.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { OVERRUN_OPTIONS } from '../options/overrun.js';
 import { confirmAndRun } from '../confirm-and-run.js';
@@ -39,7 +39,6 @@ const OPTIONS = {
     '--plan <file>',
     'use a plan saved by malachi plan-overrun --json, on the given nodes only',
   ),
-  trustMetadata: TRUST_METADATA,
   all: flagOption('--all', 'settle all copies, ignoring --batch-size'),
   dropRot: flagOption('--drop-rot', 'also truncate corrupt bytes after the sealed length'),
 };
@@ -92,8 +91,8 @@ async function runSettle(context: Context, options: Options): Promise<void> {
   const end = await confirmAndRun(context, options, {
     currentRun,
     printsUndo: true,
-    run: async (apply) => {
-      const result = await settleAnywhere(context, options, { ...request, apply });
+    run: async (apply, preview) => {
+      const result = await settleAnywhere(context, options, { ...request, apply, preview });
       return completeResult(result, renderSettling);
     },
     changes: ({ results }) => results.filter(({ changedFiles }) => changedFiles > 0).length,

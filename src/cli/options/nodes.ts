@@ -3,6 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError } from '../../errors.js';
 import { parseNodeRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { flagOption, listOption, type ValuesOf } from './kinds.js';
+import type { StateSources } from '../../engine/cluster/cluster-state.js';
 
 export const NODES = listOption(
   '--node <name=root>',
@@ -72,11 +73,12 @@ export function requireNodes(nodes: readonly NodeRoot[]): void {
 /** Reads the `--metadata` files. Returns `null` if none were given. */
 export async function snapshotOf(
   disk: Disk,
-  metadata: readonly string[],
+  { metadata, replays, state }: StateSources,
 ): Promise<Snapshot | null> {
+  if (state) return state.snapshot;
   if (metadata.length === 0) return null;
   const { readMetadata } = await import('../../engine/cluster/metadata.js');
-  return readMetadata(disk, metadata);
+  return readMetadata(disk, metadata, replays);
 }
 
 /** @throws InvalidInputError if there are no nodes and no inventories. */

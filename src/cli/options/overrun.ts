@@ -1,7 +1,7 @@
 import { parseCopyKey } from '../../control-plane/copy-key.js';
 import { IGNORE_FORMAT } from './common.js';
 import { defaultOption, flagOption, listOption, parsedOption } from './kinds.js';
-import { CLUSTER_OPTIONS } from './nodes.js';
+import { CLUSTER_OPTIONS, TRUST_METADATA } from './nodes.js';
 import { integerParser } from './parsers.js';
 
 /** Options that select the batch of copies for `plan-overrun` and `settle`. */
@@ -29,5 +29,6 @@ export const OVERRUN_OPTIONS = {
     'exclude this copy because its node has marked it as failed',
     (text) => parseCopyKey(text, '--failed'),
   ),
+  trustMetadata: TRUST_METADATA,
   ignoreFormat: IGNORE_FORMAT,
 };

@@ -13,6 +13,7 @@ import { NODES } from '../options/nodes.js';
 import { hostQuarantines, namesNodes } from './host-quarantines.js';
 import { parseSeconds } from '../options/parsers.js';
 import { completeResult, printResult, reportProblems } from '../print-result.js';
+import type { Preview } from '../../engine/commit/preview.js';
 
 const OPTIONS = {
   olderThanSeconds: parsedOption(
@@ -116,14 +117,15 @@ async function runPrune(
   const { prune } = await import('../../operations/quarantine/prune.js');
   const { renderPruning } = await import('../../output/pages/quarantine.js');
   const directory = soleQuarantine(context, options, operands);
-  const run = async (apply: boolean) => {
+  const run = async (apply: boolean, preview?: Preview) => {
     const request = { ...selectionOf(options), apply };
     return directory === null
-      ? (await hostQuarantines(context, options, operands)).prune(request)
-      : prune(context.disk, directory, { ...request, onInterrupt: context.onInterrupt });
+      ? (await hostQuarantines(context, options, operands)).prune(request, preview)
+      : prune(context.disk, directory, { ...request, preview, onInterrupt: context.onInterrupt });
   };
   await confirmAndRun(context, options, {
-    run: async (apply) => completeResult(await run(apply), renderPruning, documentOf('prune')),
+    run: async (apply, preview) =>
+      completeResult(await run(apply, preview), renderPruning, documentOf('prune')),
     changes: ({ pruned, partlyPruned }) => pruned.length + partlyPruned.length,
     question: (entries) => `Permanently delete ${count(entries, 'entry', 'entries')}?`,
   });

@@ -21,6 +21,7 @@ import { completeResult } from '../print-result.js';
 import { startRun } from '../quarantine/start-run.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
 import { quarantineLocations } from '../places.js';
+import { legalHoldWarner } from '../change-warnings.js';
 
 export interface PlanRunOptions extends ApplyOptions, HostOptions, ProgressOptions {
   readonly cluster: Cluster;
@@ -56,37 +57,34 @@ export async function runPlanCommand(
     assumeUnused: options.yes,
     inputs: inputsOf(context.call),
     call: context.call,
+    replays: cluster.replays,
+    legalHold: legalHoldWarner(context),
   };
   const controller = controllerOf(context, options);
-  const run = await confirmAndRun<PlanRun>(
-    context,
-    { ...options, metadata: [] },
-    {
-      run: async (apply) =>
-        completeResult(
-          await runPlan(controller, { ...request, apply }),
-          (result, view) =>
-            renderPlanRun(result, {
-              ...view,
-              applied: apply,
-              goal,
-              copies,
-              path,
-              runId: record.id,
-              replacedPlans: () => keptPlans(context.disk, path),
-            }),
-          (result) => planRunDocument(result, { goal, call: context.call, runId: record.id }, path),
-        ),
-      errorsBesideText: ({ diagnosis, errors }) =>
-        diagnosis ? errorsBesidePage(diagnosis) : errors,
-      // A failed check must not skip the prompt, because the next check may pass.
-      changes: (result) => countPending(result) + result.errors.length,
-      question: (_, result) => {
-        const loss = goal === 'apply' && losesData(plan) ? 'DATA LOSS is listed above. ' : '';
-        const action = goal === 'apply' ? 'Apply' : 'Undo';
-        return `${loss}The nodes must be stopped. ${action} the plan on ${changesText(plan, countPending(result))}?`;
-      },
+  const run = await confirmAndRun<PlanRun>(context, options, {
+    run: async (apply) =>
+      completeResult(
+        await runPlan(controller, { ...request, apply }),
+        (result, view) =>
+          renderPlanRun(result, {
+            ...view,
+            applied: apply,
+            goal,
+            copies,
+            path,
+            runId: record.id,
+            replacedPlans: () => keptPlans(context.disk, path),
+          }),
+        (result) => planRunDocument(result, { goal, call: context.call, runId: record.id }, path),
+      ),
+    errorsBesideText: ({ diagnosis, errors }) => (diagnosis ? errorsBesidePage(diagnosis) : errors),
+    // A failed check must not skip the prompt, because the next check may pass.
+    changes: (result) => countPending(result) + result.errors.length,
+    question: (_, result) => {
+      const loss = goal === 'apply' && losesData(plan) ? 'DATA LOSS is listed above. ' : '';
+      const action = goal === 'apply' ? 'Apply' : 'Undo';
+      return `${loss}The nodes must be stopped. ${action} the plan on ${changesText(plan, countPending(result))}?`;
     },
-  );
+  });
   if (run?.diagnosis?.summary.isHealthy === false) context.raise(1);
 }

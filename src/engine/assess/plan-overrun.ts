@@ -19,18 +19,27 @@ import { problemsOf, type RootOptions } from '../copies/root-listing.js';
 import { withNamedFile } from '../cluster/metadata.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import { requireOneCluster, type ClusterInput } from '../cluster/one-cluster.js';
-import { readMetadataWithOwnState } from '../raft/own-state.js';
+import {
+  readClusterState,
+  type ClusterState,
+  type StateSources,
+} from '../cluster/cluster-state.js';
 import type { Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
 import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
 import { blockedByUncertainty } from '../../policy/seal/skipped-copies.js';
 import { refusalText } from '../../policy/metadata/staleness.js';
-import { metadataProblem } from '../cluster/cluster-files.js';
+import { metadataProblem, withLocalFiles, type WithFiles } from '../cluster/cluster-files.js';
 import { readSettlingMarker } from '../commit/intent-markers.js';
+import {
+  authorize,
+  evidenceOf,
+  type Evidence,
+  type Refusal,
+} from '../../policy/metadata/authorize.js';
+import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 
-export interface OverrunInputs extends RootOptions {
-  /** Paths of metadata snapshots. */
-  readonly metadata: readonly string[];
+export interface OverrunInputs extends RootOptions, StateSources {
   readonly nodes: readonly NodeRoot[];
   /** Paths of inventories that were taken on other hosts. */
   readonly inventories: readonly string[];
@@ -40,11 +49,14 @@ export interface OverrunInputs extends RootOptions {
   readonly partial: boolean;
   /** Copies that the Malachi server has marked as failed. */
   readonly failed: readonly CopyKey[];
+  /** Segments to change even if their metadata looks stale. */
+  readonly trustMetadata?: readonly string[] | undefined;
   /** Nodes that were measured on their own hosts, and the errors of the hosts that failed. */
   readonly measured?: {
     readonly nodes: readonly MeasuredNode[];
     readonly clusters: readonly ClusterInput[];
     readonly errors: readonly Problem[];
+    readonly withFiles: WithFiles;
   };
 }
 
@@ -54,14 +66,22 @@ export interface MeasuredNode extends NodeCopies {
   readonly errors: readonly Problem[];
 }
 
+export interface RefusedCopy extends CopyName {
+  readonly reason: Refusal['reason'];
+  readonly message: string;
+}
+
 export interface OverrunPlanResult extends OverrunPlan {
   /** One entry per segment with an action. */
   readonly seals?: readonly SealContext[];
+  /** Copies of this batch that `settle` would refuse; absent if there are none. */
+  readonly refused?: readonly RefusedCopy[];
   /** Measurement failures, both local and recorded in inventories. */
   readonly errors: readonly Problem[];
 }
 
 export interface Measured {
+  readonly state: ClusterState;
   /** The complete metadata; `snapshot` has only the selected segments. */
   readonly metadata: Snapshot;
   readonly snapshot: Snapshot;
@@ -85,12 +105,49 @@ export async function overrunPlanFromInputs(
   progress?: Progress,
 ): Promise<PlannedFrom> {
   const measures = await measureInputs(disk, inputs, progress);
-  const answer = planMeasured(measures, inputs);
-  const seals = [...new Set(answer.actions.map(({ segment }) => segment))].flatMap((name) => {
-    const entry = measures.metadata.byName.get(name);
+  const batch = planMeasured(measures, inputs);
+  const segments = [...new Set(batch.actions.map(({ segment }) => segment))];
+  const verdicts =
+    segments.length === 0
+      ? []
+      : await judge(disk, inputs, measures.state, (evidence) =>
+          segments.map((segment) => [segment, authorize(evidence, { segment })] as const),
+        );
+  const refusals = new Map(
+    verdicts.flatMap(([segment, verdict]) =>
+      verdict.kind === 'refused' ? [[segment, verdict]] : [],
+    ),
+  );
+  const refused = batch.actions.flatMap(({ replica, segment }) => {
+    const refusal = refusals.get(segment);
+    return refusal ? { replica, segment, reason: refusal.reason, message: refusal.message } : [];
+  });
+  const seals = segments.flatMap((name) => {
+    const entry = refusals.has(name) ? undefined : measures.metadata.byName.get(name);
     return entry?.state === 'sealed' ? sealContextOf(entry, measures.metadata) : [];
   });
-  return { ...measures, answer: { ...answer, seals } };
+  const answer = {
+    ...batch,
+    actions: batch.actions.filter(({ segment }) => !refusals.has(segment)),
+    errors: [
+      ...batch.errors,
+      ...[...refusals].map(([segment, { message }]) => metadataProblem(segment, message)),
+    ],
+    seals,
+    ...(refused.length > 0 && { refused }),
+  };
+  return { ...measures, answer };
+}
+
+/** Runs `decide`, which must be pure, on the evidence of the local or remote nodes. */
+export function judge<T>(
+  disk: Disk,
+  { measured, nodes, trustMetadata }: OverrunInputs,
+  state: ClusterState,
+  decide: (evidence: Evidence) => T,
+): Promise<T> {
+  const withFiles = measured?.withFiles ?? withLocalFiles(disk, nodes);
+  return withFiles((files) => decide(evidenceOf(state, files, trustMetadata)));
 }
 
 export function planMeasured(
@@ -100,7 +157,7 @@ export function planMeasured(
   const failedCopies = new Set(inputs.failed.map(renderCopyKey));
   const batch = planOverrun(snapshot, supplied, { ...inputs, failed: failedCopies });
   const refusals = blockedByUncertainty(snapshot, supplied, failedCopies).map((segment) =>
-    metadataProblem(segment, refusalText(segment, 'uncertain', snapshot)),
+    metadataProblem(segment, refusalText(segment, { reason: 'uncertain' }, snapshot)),
   );
   return { ...batch, errors: [...errors, ...refusals] };
 }
@@ -112,7 +169,8 @@ export async function measureInputs(
   progress?: Progress,
 ): Promise<Measured> {
   const { measured = { nodes: [], clusters: [], errors: [] } } = inputs;
-  if (inputs.metadata.length === 0) {
+  const state = inputs.metadata.length > 0 ? readClusterState(disk, inputs, inputs.nodes) : null;
+  if (!state?.snapshot) {
     throw new InvalidInputError(
       'expected a --metadata, found none: run "malachi metadata" to fetch it from a running node',
     );
@@ -120,7 +178,7 @@ export async function measureInputs(
   if (inputs.nodes.length + inputs.inventories.length + measured.nodes.length === 0) {
     throw new InvalidInputError('expected a --node or an --inventory, found neither');
   }
-  const metadata = readMetadataWithOwnState(disk, inputs.metadata, inputs.nodes).snapshot;
+  const metadata = state.snapshot;
   const snapshot = onlySegments(metadata, inputs.segments ?? []);
   const inventories = inputs.inventories.map((name) => {
     const read = () => withFile(disk, name, (source) => readInventory(name, source, metadata));
@@ -145,7 +203,7 @@ export async function measureInputs(
     ...inventories.flatMap(({ problems }) => problems),
   ];
   const relevant = problemsOf(inputs.segments ?? [], errors);
-  return { metadata, snapshot, supplied, errors: [...relevant, ...measured.errors] };
+  return { state, metadata, snapshot, supplied, errors: [...relevant, ...measured.errors] };
 }
 
 /** @param metadata shares its segment names between nodes to save memory: there may be a million copies. */

@@ -11,9 +11,24 @@ import { runToEnd } from '../../format/scan/walk.js';
 import type { ClusterFiles } from '../../policy/metadata/check-metadata.js';
 import type { CopyProbe } from '../../policy/metadata/check-seal.js';
 import { listCopyFiles, type LogFile } from '../copies/copy-files.js';
-import type { RootListing } from '../copies/root-listing.js';
+import { RootListing } from '../copies/root-listing.js';
 import { probeFile } from '../reading/probe.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
+import type { NodeRoot } from './nodes.js';
+import { RefusedError } from '../../errors.js';
+import type { Refusal } from '../../policy/metadata/authorize.js';
+
+/** Runs a check on the nodes' files. The check must be pure, because it may be repeated. */
+export type WithFiles = <T>(check: (files: ClusterFiles) => T) => Promise<T>;
+
+export function withLocalFiles(disk: Disk, nodes: readonly NodeRoot[]): WithFiles {
+  return async (check) => {
+    const listings = new Map<string, RootListing>();
+    for (const { node, root } of nodes)
+      listings.set(node, await RootListing.of(disk, root, { ignoreFormat: true }));
+    return check(clusterFiles(disk, listings));
+  };
+}
 
 /** Provides the input of the metadata check from the listing of each node. */
 export function clusterFiles(disk: Disk, listings: ReadonlyMap<string, RootListing>): ClusterFiles {
@@ -67,6 +82,10 @@ function firstTimestamp(disk: Disk, { path, baseOffset }: LogFile): bigint | nul
       }),
     );
   });
+}
+
+export function refusalOf({ reason, message }: Refusal): RefusedError {
+  return new RefusedError(reason === 'outdated' ? 'EOUTDATED' : 'EMETADATA', message);
 }
 
 /** Reports work that is left undone because the metadata is stale or missing. */

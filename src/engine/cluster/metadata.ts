@@ -7,7 +7,8 @@ import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
 import { rangeKey } from '../../format/layout/names.js';
 import { topicJson } from '../../control-plane/raft/topic-json.js';
 import { isRaftDirectory } from '../raft/raft-sources.js';
-import { isComplete, readRaft, type RaftState } from '../raft/read-raft.js';
+import { isComplete, lastChangeOf, type RaftState } from '../raft/read-raft.js';
+import { RaftReplays } from '../raft/raft-replays.js';
 
 const NO_TEXT_FILE = new Set(['EISDIR', 'ENOTREG', 'EFBIG']);
 
@@ -16,15 +17,24 @@ const NO_TEXT_FILE = new Set(['EISDIR', 'ENOTREG', 'EFBIG']);
  *
  * @throws InvalidInputError if a file is missing, is not valid text or is not a snapshot.
  */
-export function readMetadata(disk: Disk, paths: readonly string[]): Snapshot {
-  const pinned = pinnedMetadata.get(paths);
-  if (pinned) return pinned.snapshot;
-  const raft = raftMetadataOf(disk, paths);
-  return snapshotOf(
-    disk,
-    raft ? paths.filter((path) => !isRaftDirectory(disk, path)) : paths,
-    raft,
-  );
+export function readMetadata(
+  disk: Disk,
+  paths: readonly string[],
+  replays = new RaftReplays(),
+): Snapshot {
+  return readSupplied(disk, paths, replays).snapshot;
+}
+
+/** Like `readMetadata`, and also returns the replay of the Raft directories among the paths. */
+export function readSupplied(
+  disk: Disk,
+  paths: readonly string[],
+  replays: RaftReplays,
+): { readonly snapshot: Snapshot; readonly raft: RaftState | null } {
+  const directories = paths.filter((path) => isRaftDirectory(disk, path));
+  const files = paths.filter((path) => !directories.includes(path));
+  const raft = directories.length > 0 ? replays.read(disk, directories) : null;
+  return { snapshot: snapshotOf(disk, files, raft), raft };
 }
 
 /** Builds a snapshot from metadata files and a Raft state. @throws InvalidInputError */
@@ -39,6 +49,7 @@ export function snapshotOf(disk: Disk, files: readonly string[], raft: RaftState
     ...snapshot,
     nodes: new Set([...snapshot.nodes, ...raft.groups.flatMap(({ voters }) => voters)]),
     isCurrent: isComplete(raft),
+    changedAt: lastChangeOf(raft),
     retiredRanges: new Set(
       raft.topics.flatMap(({ name: topic, ranges }) =>
         ranges.flatMap(({ seq: range, state }) =>
@@ -47,52 +58,6 @@ export function snapshotOf(disk: Disk, files: readonly string[], raft: RaftState
       ),
     ),
   };
-}
-
-/** One command asks several times with the same array, and a replay can take seconds. */
-const replays = new WeakMap<readonly string[], RaftState>();
-
-export interface LoadedMetadata {
-  readonly snapshot: Snapshot;
-  readonly raft: RaftState | null;
-  /** The Raft state that the nodes would boot from, if the metadata comes from elsewhere. */
-  readonly own?: {
-    readonly raft: RaftState;
-    readonly hasMajority: boolean;
-    readonly snapshot: Snapshot | null;
-  };
-}
-
-const pinnedMetadata = new WeakMap<readonly string[], LoadedMetadata>();
-
-/**
- * Returns a list of paths for which operations use the given metadata instead of reading it. The
- * paths may be on other hosts. Pass on the returned array itself, not a copy.
- */
-export function pinMetadata(paths: readonly string[], metadata: LoadedMetadata): readonly string[] {
-  const key = [...paths];
-  pinnedMetadata.set(key, metadata);
-  return key;
-}
-
-export function pinnedMetadataOf(paths: readonly string[]): LoadedMetadata | undefined {
-  return pinnedMetadata.get(paths);
-}
-
-/** Replays the Raft directories among the paths; `null` if there are none. */
-export function raftMetadataOf(disk: Disk, paths: readonly string[]): RaftState | null {
-  const pinned = pinnedMetadata.get(paths);
-  if (pinned) return pinned.raft;
-  const directories = paths.filter((path) => isRaftDirectory(disk, path));
-  if (directories.length === 0) return null;
-  const raft = replays.get(paths) ?? readRaft(disk, directories);
-  replays.set(paths, raft);
-  return raft;
-}
-
-/** Call after waiting for the operator, because a node may have run in the meantime. */
-export function forgetRaftMetadata(paths: readonly string[]): void {
-  replays.delete(paths);
 }
 
 /** Returns the earliest fetch time of any topic in Unix milliseconds; `null` if one is unknown. */

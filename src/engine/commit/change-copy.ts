@@ -36,6 +36,7 @@ import {
 import { finalCheck, requireSameListing, type ListedDirectory } from './final-check.js';
 import type { LockedVolume } from './write-session.js';
 import { requireWritableSteps } from './writable.js';
+import type { Permit } from '../../policy/metadata/authorize.js';
 
 /** A copy and its file listing at the time of the assessment. */
 type ListedCopy = Pick<CopyToBackUp, 'logRoot' | 'directory' | 'presentFiles'>;
@@ -48,11 +49,25 @@ export type CopyChange = CopyToBackUp &
     readonly bringsBatches?: boolean;
   };
 
+interface Permitted {
+  readonly segment: string;
+  readonly permit: Permit;
+}
+
+/** A recovery discards only a torn tail, as a restart would. Every other change relies on a seal. */
+export type AuthorizedChange = CopyChange & ({ readonly operation: 'recover' } | Permitted);
+
 export interface WriteOptions {
   /** `false` for a dry run. */
   readonly apply: boolean;
   /** Proceed even if the check for open files is unavailable. */
   readonly assumeUnused: boolean;
+}
+
+/** What a change that relies on a seal needs. */
+export interface Clearance {
+  readonly volume: LockedVolume;
+  readonly permit: Permit;
 }
 
 export interface ChangeOptions {
@@ -74,11 +89,12 @@ export interface ChangeOptions {
 export function changeCopy(
   disk: Disk,
   volume: LockedVolume,
-  copy: CopyChange,
+  copy: AuthorizedChange,
   options: ChangeOptions,
   verify?: () => void,
 ): string | null {
   const { directory, logRoot, changes, begun } = copy;
+  if ('permit' in copy) requirePermit(copy);
   let entry = begun?.outcome === 'finished' ? begun.entry : null;
   try {
     requireWritableSteps(disk, directory, changes);
@@ -113,11 +129,12 @@ export function discardPreparedFiles(disk: Disk, directory: string): void {
 export function finishChange(
   disk: Disk,
   volume: LockedVolume,
-  copy: ListedCopy,
+  copy: ListedCopy & Permitted,
   changes: readonly FileChange[],
   entry: string | null,
   run: CurrentRun | undefined,
 ): void {
+  requirePermit(copy);
   requireUntouched(disk, volume, copy);
   if (entry !== null) run?.resume(disk, entry);
   finish(disk, copy.directory, orderChanges(changes));
@@ -136,6 +153,11 @@ export function undoChange(
   if (undoing.length > 0)
     writeIntentMarker(disk, copy.directory, { operation: 'restore' }, disk.realPath(entry));
   finish(disk, copy.directory, undoSteps(undoing));
+}
+
+function requirePermit({ segment, permit }: Permitted): void {
+  if (permit.segment !== segment)
+    throw new RangeError(`${segment} has the permit of ${permit.segment}`);
 }
 
 function finish(

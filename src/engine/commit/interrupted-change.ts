@@ -31,11 +31,15 @@ import {
 } from '../quarantine/quarantine-manifest.js';
 import { isEntryName } from '../quarantine/quarantine-name.js';
 import { resolveQuarantine } from '../quarantine/quarantine-place.js';
-import { finishChange, type ChangeOptions, type CopyChange } from './change-copy.js';
+import {
+  finishChange,
+  type ChangeOptions,
+  type Clearance,
+  type CopyChange,
+} from './change-copy.js';
 import { remainingChanges } from './repair-intent.js';
 import { PREPARED_SUFFIX } from './apply-file-changes.js';
 import { entryInMarker, readRepairIntent } from './intent-markers.js';
-import type { LockedVolume } from './write-session.js';
 
 /*
  * Resumes interrupted changes. The intent marker is not trusted: anyone could have written it, and
@@ -88,12 +92,12 @@ export function checkInterruptedChange(disk: Disk, copy: CopyChange): Interrupte
  * Resumes or abandons an interrupted repair; a dry run only reports which. Resuming needs no
  * donors, provided that all remaining prepared files are intact.
  *
- * @param volume `null` for a dry run.
+ * @param clearance `null` for a dry run.
  * @throws RefusedError if a process has a file open, or `ELINK`; StorageError.
  */
 export function resumeInterruptedRepair(
   disk: Disk,
-  volume: LockedVolume | null,
+  clearance: Clearance | null,
   place: CopyPlace,
   options: Partial<ChangeOptions> = {},
 ): InterruptedChange | null {
@@ -107,8 +111,17 @@ export function resumeInterruptedRepair(
       [...states].flatMap(([file, state]) => remainingChange(disk, directory, file, state) ?? []),
     );
   const { changes = [], entry = NO_ENTRY } = work?.outcome === 'finished' ? work : {};
-  if (volume)
-    finishChange(disk, volume, copy, changes, entry === NO_ENTRY ? null : entry, options.run);
+  if (clearance) {
+    const { volume, permit } = clearance;
+    finishChange(
+      disk,
+      volume,
+      { ...copy, permit },
+      changes,
+      entry === NO_ENTRY ? null : entry,
+      options.run,
+    );
+  }
   return work;
 }
 

@@ -178,8 +178,12 @@ function parseManifest(path: string, text: string): Manifest {
   const schema = root.field('schema');
   if (schema.value !== MANIFEST_SCHEMA && schema.value !== APPENDED_SCHEMA)
     throw schema.error(`"${MANIFEST_SCHEMA}" or "${APPENDED_SCHEMA}"`);
-  const paths = (key: string): string[] =>
-    root.has(key) ? [...root.field(key).elements('an array')].map((one) => one.text('a path')) : [];
+  const paths = (key: string): string[] | undefined =>
+    root.has(key)
+      ? [...root.field(key).elements('an array')].map((one) => one.text('a path'))
+      : undefined;
+  const aliases = paths('log_root_aliases');
+  const raftDirectories = paths('raft_directories');
   const manifest = {
     operation: root.field('operation').text('the name of a command'),
     createdAt: root.field('created_at').text('a time'),
@@ -187,7 +191,7 @@ function parseManifest(path: string, text: string): Manifest {
     node: root.field('node').nullable((node) => node.text('the name of a node')),
     segment: root.field('segment').text("a segment's name"),
     logRoot: root.field('log_root').text('a path'),
-    walPaths: { aliases: paths('log_root_aliases'), raftDirectories: paths('raft_directories') },
+    ...((aliases ?? raftDirectories) && { walPaths: { aliases, raftDirectories } }),
     directory: root.field('directory').text('a path'),
     fromByte: size(root.field('from_byte')),
     toByte: size(root.field('to_byte')),

@@ -12,6 +12,7 @@ import { combineMembers, type RaftMetadata, type RaftState } from './combine-mem
 import { readNode } from './node-directory.js';
 import { replayGroups } from './replay-members.js';
 import { nodeDirectoriesIn } from './sibling-directories.js';
+import { larger } from '../../basics/bigints.js';
 
 export type { RaftGroup, RaftMetadata, RaftState, RaftUncertainty } from './combine-members.js';
 
@@ -63,6 +64,12 @@ export function isComplete({ faults, conflicts, uncertainties, groups }: RaftSta
     faults.length + conflicts.length + uncertainties.length === 0 &&
     groups.every(({ hasMajority }) => hasMajority)
   );
+}
+
+/** The time of the last change to a topic, in epoch milliseconds; `null` if unknown. */
+export function lastChangeOf({ groups }: RaftMetadata): bigint | null {
+  const times = groups.flatMap(({ changedAt }) => changedAt ?? []);
+  return times.length > 0 ? times.reduce(larger) : null;
 }
 
 /** A group without any intact member appears only among the uncertainties. */

@@ -5,7 +5,12 @@
  */
 import type { Disk } from '../../disk/disk.js';
 import { hasBatches, type CopyRebuild } from '../../policy/model/rebuild.js';
-import { failureOf, changeCopy, type ChangeOptions } from '../commit/change-copy.js';
+import {
+  failureOf,
+  changeCopy,
+  type ChangeOptions,
+  type Clearance,
+} from '../commit/change-copy.js';
 import { runCooperatively } from '../runtime/event-loop.js';
 import type { OnInterrupt } from '../runtime/interrupt.js';
 import { toProblem, type Problem } from '../runtime/problem.js';
@@ -19,7 +24,6 @@ import { sumOf } from '../../basics/lists.js';
 import { bestEffort } from '../../disk/durable.js';
 import { StorageError, isExpected } from '../../errors.js';
 import { listForChange } from '../copies/copy-directory.js';
-import type { LockedVolume } from '../commit/write-session.js';
 
 export interface RebuildOptions extends ChangeOptions {
   readonly onInterrupt: OnInterrupt;
@@ -40,7 +44,7 @@ export type RebuildOutcome =
  */
 export async function rebuildCopies(
   disk: Disk,
-  volumeOf: (rebuild: CopyRebuild) => LockedVolume,
+  clearanceOf: (rebuild: CopyRebuild) => Clearance,
   rebuilds: readonly CopyRebuild[],
   options: RebuildOptions,
 ): Promise<RebuildOutcome[]> {
@@ -63,7 +67,7 @@ export async function rebuildCopies(
     try {
       return {
         kind: 'mended',
-        quarantine: applyRepair(disk, volumeOf(prepared.rebuild), prepared, options),
+        quarantine: applyRepair(disk, clearanceOf(prepared.rebuild), prepared, options),
       };
     } catch (error) {
       return outcomeOf(prepared.rebuild, error);
@@ -86,7 +90,7 @@ function outcomeOf({ directory }: CopyRebuild, error: unknown): RebuildOutcome {
  */
 export function applyRepair(
   disk: Disk,
-  volume: LockedVolume,
+  { volume, permit }: Clearance,
   prepared: PreparedRepair,
   options: ChangeOptions,
 ): string | null {
@@ -95,6 +99,7 @@ export function applyRepair(
   const change = {
     ...rebuild,
     ...prepared,
+    permit,
     operation: 'repair',
     bringsBatches: hasBatches(rebuild),
   } as const;

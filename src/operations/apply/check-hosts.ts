@@ -1,13 +1,13 @@
 /* Checks every host against a plan before any of them is changed. */
-import { dirname } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { pathExists } from '../../disk/durable.js';
 import { shellWord } from '../../basics/safe-text.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
-import type { Problem } from '../../engine/runtime/problem.js';
+import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { InvalidInputError } from '../../errors.js';
 import type { CommandCall, GivenOption } from '../../policy/common/command-call.js';
-import { changedCopies, segmentOf } from '../../policy/plan/copy-files.js';
+import { changedCopies } from '../../policy/plan/copy-files.js';
 import type { ClusterPlan, CopyPlan } from '../../policy/plan/plan.js';
 import type { Requests, Responses } from '../../remote/messages.js';
 import { hostError } from '../../remote/transport/agent-link.js';
@@ -22,11 +22,19 @@ import {
   type ClusterHosts,
   type HostOutcome,
 } from '../../remote/transport/hosts.js';
-import { loadMetadata, metadataDigest, type ClusterMetadata } from '../plan/cluster-metadata.js';
+import { loadMetadata, metadataDigest } from '../plan/cluster-metadata.js';
 import { isSamePlace, readAppliedPlaces, type AppliedPlace } from '../plan/applied-file.js';
 import { checkProcedure, unlockProcedure } from '../../remote/agent/handlers.js';
 import { underOldNames } from '../cluster/node-names.js';
-import { withRaftDirectories } from '../../engine/raft/raft-sources.js';
+import { findRaftDirectories, withRaftDirectories } from '../../engine/raft/raft-sources.js';
+import type { ClusterState } from '../../engine/cluster/cluster-state.js';
+import type { RaftReplays } from '../../engine/raft/raft-replays.js';
+import { realPathOf } from '../../engine/raft/read-raft.js';
+import type { Permit } from '../../policy/metadata/authorize.js';
+import { legalHoldText } from '../../policy/metadata/staleness.js';
+import { stalePlan } from '../../remote/agent/planned-root.js';
+import { localNodes } from '../cluster/cluster.js';
+import { authorizePlan } from './authorize-plan.js';
 
 export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
   readonly goal: 'apply' | 'undo';
@@ -46,6 +54,9 @@ export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
   readonly run?: RunRecord;
   /** Options that select the cluster, for the commands in the final diagnosis. */
   readonly inputs?: readonly GivenOption[];
+  readonly replays?: RaftReplays | undefined;
+  /** Called before a topic under legal hold is changed. By default, the warning is a note. */
+  readonly legalHold?: (topic: string) => void;
   /** The command of this run, for the next command. */
   readonly call?: CommandCall;
 }
@@ -54,8 +65,10 @@ export interface CheckedHost extends Omit<Responses['check'], 'states'> {
   readonly host: Host;
   /** The host's part of the plan, which is sent with every later request. */
   readonly body: Requests['undo'];
-  /** The number of copies that are not in the target state. */
+  /** The number of copies and Raft directories that are not in the target state. */
   readonly unfinished: number;
+  /** The copies that are not in the target state. */
+  readonly pending: readonly CopyPlan[];
   /** The copies whose change has not begun. */
   readonly untouched: readonly CopyPlan[];
 }
@@ -66,6 +79,8 @@ export interface CheckedCluster {
   /** In the order of the plan's nodes. */
   readonly checks: readonly HostOutcome<CheckedHost>[];
   readonly hosts: readonly CheckedHost[];
+  /** For the segments of the pending copies. */
+  readonly permits: readonly Permit[];
   /** Any error forbids every change. */
   readonly errors: readonly Problem[];
 }
@@ -118,8 +133,8 @@ export async function checkHosts(
   const cluster = clusterOf(request);
   const metadata = metadataPaths(controller, request);
   // The digests of the Raft directories cover the metadata of a plan that rebuilds them.
-  const readsRaft =
-    goal === 'apply' && !plan.raftGroups && metadata.length === 0 && cluster.hosts.size > 0;
+  const usesRaft = goal === 'apply' && !plan.raftGroups;
+  const readsRaft = usesRaft && cluster.hosts.size > 0;
   const items = planHosts.map((host, index) => {
     const quarantine = request.quarantine[host.isRemote ? 'remote' : 'local'];
     return {
@@ -144,23 +159,30 @@ export async function checkHosts(
       const all = [...states, response.raftProgress ?? target];
       const unfinished = all.filter((state) => state !== target).length;
       const untouched = copies.filter((_, index) => states[index] === 'before');
-      return { ...response, host, body, unfinished, untouched };
+      const pending = copies.filter((_, index) => states[index] !== target);
+      return { ...response, host, body, unfinished, pending, untouched };
     },
   );
   const hosts = valuesAmong(checks);
   const errors: Problem[] = problemsAmong(checks);
+  const permits: Permit[] = [];
   if (goal === 'apply' && errors.length === 0) {
-    const current = loadMetadata(controller, metadata, hosts);
+    const local = usesRaft && !readsRaft ? cluster.nodes : [];
+    const { state } = loadMetadata(controller, { metadata, replays: request.replays }, hosts, {
+      localNodes: local,
+    });
     for (const { host, quarantine, volatileQuarantine, unfinished } of hosts)
       if (unfinished > 0)
         warnOfVolatileQuarantine(controller, host, quarantine, volatileQuarantine);
-    warnOfLegalHolds(controller, current, hosts);
-    errors.push(...refusals(request, current, hosts));
+    const isStale = usesRaft && metadataDigest(state) !== plan.metadata.sha256;
+    if (isStale) errors.push(staleProblem(request, 'the metadata has changed'));
+    else permits.push(...(await collectPermits(controller, request, state, hosts, errors)));
+    if (errors.length === 0) errors.push(...unconfirmedVolumes(request, hosts));
     if (errors.length === 0) errors.push(...splitBackups(controller, request, hosts));
   }
   if (goal === 'undo' && errors.some(({ code }) => code === 'ENOCOPY'))
     noteQuarantines(controller, request);
-  return { cluster, metadata, checks, hosts, errors };
+  return { cluster, metadata, checks, hosts, permits, errors };
 }
 
 /** The plan supplies locations only for local nodes, and only if no cluster was given. */
@@ -191,15 +213,24 @@ export function clusterOf(request: PlanRunRequest): ClusterHosts {
   };
 }
 
-export function metadataPaths(
-  { disk }: Controller,
-  { plan, metadata, hasExplicitMetadata }: PlanRunRequest,
-): readonly string[] {
+/** If the plan took its metadata from the volumes, the volumes that it is applied to supply it. */
+export function metadataPaths({ disk }: Controller, request: PlanRunRequest): readonly string[] {
+  const { plan, metadata, hasExplicitMetadata } = request;
   if (plan.raftGroups) return [];
   const { paths, explicit } = plan.metadata;
   const keepsOwn =
     explicit && !hasExplicitMetadata && paths.every((path) => pathExists(disk, path));
-  return metadata.length === 0 || keepsOwn ? paths : metadata;
+  if (metadata.length > 0 && !keepsOwn) return metadata;
+  const isOnVolume = (path: string): boolean =>
+    plan.nodes.some(
+      ({ node, root }) =>
+        basename(path) === node && realPathOf(disk, join(path, '../..')) === dirname(root),
+    );
+  const own =
+    paths.length > 0 && paths.every(isOnVolume)
+      ? findRaftDirectories(disk, localNodes(clusterOf(request)))
+      : [];
+  return own.length > 0 ? own.map((path) => resolve(path)) : paths;
 }
 
 const VOLATILE = { memory: 'in memory', container: "in a container's writable layer" };
@@ -218,21 +249,34 @@ export function warnOfVolatileQuarantine(
     );
 }
 
-function warnOfLegalHolds(
-  { note }: Controller,
-  { snapshot }: ClusterMetadata,
+/** Warns about legal holds, and adds each refusal to `errors`. */
+async function collectPermits(
+  controller: Controller,
+  request: PlanRunRequest,
+  state: ClusterState,
   hosts: readonly CheckedHost[],
-): void {
-  const topics = hosts
-    .flatMap(({ untouched }) => untouched)
-    .flatMap((copy) => {
-      const entry = snapshot?.byName.get(segmentOf(copy));
-      return entry?.legalHold ? entry.topic : [];
-    });
-  for (const topic of new Set(topics))
-    note(
-      `Warning: topic ${topic} is under legal hold. Check that changing its files is permitted, and keep the quarantine.`,
-    );
+  errors: Problem[],
+): Promise<Permit[]> {
+  const { legalHold = (topic) => controller.note(`Warning: ${legalHoldText(topic)}.`) } = request;
+  const listed = hosts.map(({ host, segments }) => ({
+    host,
+    node: host.target.node,
+    copies: new Set(segments),
+    complete: true,
+  }));
+  const pending = hosts.flatMap((host) => host.pending);
+  const verdicts = await authorizePlan(controller, request.plan, state, listed, pending);
+  for (const verdict of verdicts)
+    if (verdict.kind === 'refused')
+      errors.push(staleProblem(request, `${verdict.message}, and plan again`));
+  const authorized = verdicts.filter((verdict) => verdict.kind === 'authorized');
+  for (const topic of new Set(authorized.flatMap((verdict) => verdict.legalHold ?? [])))
+    legalHold(topic);
+  return authorized.map(({ permit }) => permit);
+}
+
+function staleProblem({ path }: PlanRunRequest, finding: string): Problem {
+  return toProblem(path, stalePlan(path, finding));
 }
 
 export function appliedPlaceOf(
@@ -280,20 +324,10 @@ function noteQuarantines({ disk, note }: Controller, { path, plan }: PlanRunRequ
     note(`The plan was applied with the quarantine ${quarantine}.`);
 }
 
-/** The reasons not to apply the plan that no single host can see. */
-function refusals(
-  { plan, path, apply, confirmedVolumes }: PlanRunRequest,
-  metadata: ClusterMetadata,
+function unconfirmedVolumes(
+  { path, apply, confirmedVolumes }: PlanRunRequest,
   hosts: readonly CheckedHost[],
 ): Problem[] {
-  const refusal = (code: string, message: string): Problem => ({
-    path,
-    code,
-    message,
-    exitCode: 4,
-  });
-  if (!plan.raftGroups && metadataDigest(metadata) !== plan.metadata.sha256)
-    return [refusal('EOUTDATED', `${path}: refused, the plan is stale: the metadata has changed`)];
   return hosts.flatMap(({ body, untouched, raftProgress }) => {
     const { node, root, volumeDoubt } = body.plan;
     if (
@@ -305,9 +339,7 @@ function refusals(
       return [];
     const finding =
       volumeDoubt === 'empty' ? 'is empty or missing' : 'seems to belong to another node';
-    return refusal(
-      'EWANTSYES',
-      `${node}: refused, ${root} ${finding}. Check that the right volume is mounted, then add --confirm-volume ${node}`,
-    );
+    const message = `${node}: refused, ${root} ${finding}. Check that the right volume is mounted, then add --confirm-volume ${node}`;
+    return { path, code: 'EWANTSYES', message, exitCode: 4 };
   });
 }

@@ -133,7 +133,7 @@ async function runOnHosts(
   if (goal === 'apply') record(hosts.filter(({ unfinished }) => unfinished > 0));
   const verified = new Map<string, ReadonlyMap<string, bigint | null>>();
   const changes = await (goal === 'apply'
-    ? install(controller, request, hosts, verified)
+    ? install(controller, request, checked, verified)
     : onEachHost(controller, changePhase('Restoring', hosts), hosts, (host) =>
         undo(controller, host, request),
       ));
@@ -155,6 +155,7 @@ async function runOnHosts(
         // The stored decisions use the old names, so the next plan has to state them again.
         ...(plan.renamedNodes?.length && { decisions: [] }),
       },
+      replays: request.replays,
       verified: withKeys(verified, newName),
       // Agents read their own Raft state.
       metadata:
@@ -200,14 +201,15 @@ function verifyBlocks({ disk }: Controller, path: string, hosts: readonly Checke
 async function install(
   controller: Controller,
   { path, run }: PlanRunRequest,
-  hosts: readonly CheckedHost[],
+  { hosts, permits }: CheckedCluster,
   verified: Map<string, ReadonlyMap<string, bigint | null>>,
 ): Promise<HostOutcome<number>[]> {
   const store = new BlockReader(controller.disk, blockFileOf(path));
   const installOn = async (checked: CheckedHost): Promise<number> => {
     const { host, body, untouched, raftProgress } = checked;
     if (countChanges(body.plan) === 0) return 0;
-    const request = { ...body, run, raftProgress, pending: untouched.map((copy) => copy.path) };
+    const pending = untouched.map((copy) => copy.path);
+    const request = { ...body, run, raftProgress, pending, permits: [...permits] };
     const send = outgoingBlocks(checked, hosts, store);
     try {
       const response = await host.call(installProcedure, request, { send });

@@ -3,6 +3,7 @@ import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { HostFailure } from '../../remote/transport/hosts.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
 import { MultipleErrors } from '../../errors.js';
+import type { RaftReplays } from '../../engine/raft/raft-replays.js';
 
 /** The nodes that a command works on, and how to reach them. It is resolved once, before the command runs. */
 export interface Cluster {
@@ -18,6 +19,8 @@ export interface Cluster {
   readonly metadata: readonly string[];
   /** `volumes`: no option named the Raft directories in `metadata`. */
   readonly metadataSource: 'given' | 'ra-dir' | 'volumes';
+  /** Set if finding the metadata took a replay, which the command then reuses. */
+  readonly replays?: RaftReplays;
   /** The local nodes of the cluster file, even if the command takes paths instead of nodes. */
   readonly knownNodes: readonly NodeRoot[];
   /** The quarantine on remote hosts, if it differs from the local one. */

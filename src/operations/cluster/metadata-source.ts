@@ -1,7 +1,7 @@
 /* Chooses between metadata files and the Raft state. Operations take one list of paths, which can be either. */
 import { basename } from 'node:path';
 import { sentenceList } from '../../basics/counting.js';
-import { raftMetadataOf, readMetadata } from '../../engine/cluster/metadata.js';
+import { readMetadata, snapshotOf } from '../../engine/cluster/metadata.js';
 import { compareWithRaft } from '../../engine/raft/compare-file.js';
 import {
   findRaftDirectories,
@@ -13,6 +13,7 @@ import { InvalidInputError, isExpected } from '../../errors.js';
 import type { NewerSource } from '../../policy/metadata/compare-age.js';
 import type { Controller } from '../../remote/transport/host.js';
 import type { Cluster } from './cluster.js';
+import type { RaftReplays } from '../../engine/raft/raft-replays.js';
 
 export interface MetadataSearch {
   /** The Raft directories that the operator has named. */
@@ -23,7 +24,7 @@ export interface MetadataSearch {
   readonly listsFaults: boolean;
 }
 
-type Services = Pick<Controller, 'disk' | 'note'>;
+type Services = Pick<Controller, 'disk' | 'note'> & { readonly replays: RaftReplays };
 type Source = Pick<Cluster, 'metadata' | 'metadataSource'>;
 
 const COMPARISON: Readonly<Record<Exclude<NewerSource, 'neither'>, string>> = {
@@ -35,14 +36,14 @@ const COMPARISON: Readonly<Record<Exclude<NewerSource, 'neither'>, string>> = {
 
 /** Unless the Raft state is required, a failure to read it is only a note. */
 function readRaftSource(
-  { disk, note }: Services,
+  { disk, note, replays }: Services,
   paths: readonly string[],
   { isRequired, listsFaults }: Readonly<Record<'isRequired' | 'listsFaults', boolean>>,
 ) {
+  if (paths.length === 0) return null;
   try {
-    const raft = raftMetadataOf(disk, paths);
-    if (!raft) return null;
-    if (raft.groups.length > 0 || isRequired) return { raft, snapshot: readMetadata(disk, paths) };
+    const raft = replays.read(disk, paths);
+    if (raft.groups.length > 0 || isRequired) return { raft, snapshot: snapshotOf(disk, [], raft) };
     if (!listsFaults)
       for (const { message } of raft.faults) note(`Cannot use the Raft state: ${message}`);
   } catch (error) {
@@ -62,7 +63,7 @@ export function chooseMetadata(
   { raDirs, usesVolumes, listsFaults }: MetadataSearch,
   volumes: readonly { readonly root: string }[] | null,
 ): Source {
-  const { disk, note } = services;
+  const { disk, note, replays } = services;
   const { nodes, metadata: files } = cluster;
   const isExplicit = raDirs.length > 0;
   const invalid = raDirs.find((path) => !isRaftDirectory(disk, path));
@@ -85,7 +86,7 @@ export function chooseMetadata(
   const { raft, snapshot } = source;
   const faults = listsFaults ? [] : raft.faults;
   if (files.length > 0) {
-    const newer = compareWithRaft(disk, files, raft, snapshot);
+    const newer = compareWithRaft(disk, files, readMetadata(disk, files, replays), snapshot);
     const usesFile = !isExplicit || newer !== 'raft';
     const action = usesFile
       ? ` Using the file.${newer === 'file' ? '' : ' Omit --metadata to use the Raft state.'}`

@@ -20,6 +20,7 @@ import { chooseMetadata, type MetadataSearch } from './metadata-source.js';
 import { remoteTargetOf } from './remote-target.js';
 import { swapMark } from '../../engine/raft/sibling-directories.js';
 import type { NodeRename, PlanContents } from '../../policy/plan/plan.js';
+import { RaftReplays } from '../../engine/raft/raft-replays.js';
 
 export interface ClusterSpec {
   /** The nodes, hosts and metadata that the options and the cluster file name. */
@@ -59,10 +60,12 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
   const plannedNodes = plan?.nodes.map(({ node }) => node);
   const hasHosts = isRemote(given) || remote.volumes.length > 0;
   if (search && !hasHosts) foreignVolumeWarnings(disk, given.nodes).forEach(resolver.note);
-  const source = search ? chooseMetadata(resolver, given, search, hasHosts ? null : local) : given;
+  const replays = new RaftReplays();
+  const services = { disk, note: resolver.note, replays };
+  const source = search ? chooseMetadata(services, given, search, hasHosts ? null : local) : given;
   const { metadata, metadataSource } = source;
   const listKnown = async (): Promise<readonly string[]> => {
-    const listed = metadata.length > 0 ? [...readMetadata(disk, metadata).nodes] : [];
+    const listed = metadata.length > 0 ? [...readMetadata(disk, metadata, replays).nodes] : [];
     if (metadataSource === 'volumes' || volumes.every(({ owner }) => owner !== null)) return listed;
     // A metadata file omits the members that have no replica.
     const owned = local.filter(({ owner }) => owner !== null);
@@ -91,6 +94,7 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
     })),
     metadata,
     metadataSource,
+    replays,
   };
 }
 

@@ -1,13 +1,15 @@
 import { join, relative, basename } from 'node:path';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import type { LoadedMetadata } from '../../engine/cluster/metadata.js';
+import {
+  NO_STATE,
+  readClusterState,
+  type ClusterState,
+} from '../../engine/cluster/cluster-state.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { volumeFacts } from '../../engine/cluster/volume-facts.js';
 import { outsideLogRoots } from '../../engine/copies/log-root.js';
-import { readMetadataWithOwnState } from '../../engine/raft/own-state.js';
 import { faultProblems } from '../../engine/raft/raft-sources.js';
-import type { RaftState } from '../../engine/raft/read-raft.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
@@ -35,13 +37,10 @@ import { pathExists } from '../../disk/durable.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
 
 /** Everything that a diagnosis reads from the copies, the backups and the metadata. */
-export interface Examination extends RunningState {
+export interface Examination extends RunningState, ClusterState {
   /** The local log directories that exist. */
   readonly nodes: readonly NodeRoot[];
   readonly fixes: readonly VolumeFix[];
-  readonly raft: RaftState | null;
-  readonly snapshot: Snapshot | null;
-  readonly own: LoadedMetadata['own'];
   readonly boot: BootFindings;
   /** A working directory outside every log directory. */
   readonly outside: string;
@@ -79,8 +78,8 @@ export async function examine(
   const nodes = request.nodes.filter(
     ({ node }) => !fixes.some((fix) => fix.node === node && lacksLogDirectory(fix)),
   );
-  const loaded = metadata.length > 0 ? readMetadataWithOwnState(disk, metadata, nodes) : null;
-  const { snapshot = null, raft = null, own } = loaded ?? {};
+  const state = metadata.length > 0 ? readClusterState(disk, request, nodes) : NO_STATE;
+  const { snapshot, raft } = state;
   const outside = safeWorkingDirectory(disk, nodes);
   const problems: Problem[] = raft ? faultProblems(raft.faults) : [];
   const backups = findBackups(disk, nodes, problems);
@@ -97,9 +96,9 @@ export async function examine(
     { disk, request: { ...request, nodes }, snapshot, usesRaft: raft !== null, backups, runner },
     firstPass,
   );
-  const findings = review.findings(disk, snapshot, cluster);
+  const findings = review.findings(disk, state, cluster);
   const unhealthy = cluster.unhealthy.filter(({ segment }) => !findings.leftovers.has(segment));
-  const boot = examineBoot(loaded, request, cluster, findings);
+  const boot = examineBoot(state, request, cluster, findings);
   const backupRecords: BackupRecords[] = [];
   const earlierBackups: string[] = [];
   for (const facts of cluster.backedUp) {
@@ -114,9 +113,7 @@ export async function examine(
   return {
     nodes,
     fixes,
-    raft,
-    snapshot,
-    own,
+    ...state,
     boot,
     outside,
     problems,
@@ -125,7 +122,7 @@ export async function examine(
     review: findings,
     ...(request.segments
       ? { start: null, raftRemains: { directories: [], volumes } }
-      : examineStart(disk, { ...request, nodes }, { raft, own, boot, volumes }, cluster)),
+      : examineStart(disk, { ...request, nodes }, { state, boot, volumes }, cluster)),
     unhealthy,
     ...runningState,
     backupRecords,

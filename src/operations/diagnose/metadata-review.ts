@@ -1,17 +1,25 @@
 import { sumOf } from '../../basics/lists.js';
-import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import type { BackupRecords } from '../../policy/runbook/backups.js';
 import type { Unlisted, StalenessReason } from '../../policy/metadata/staleness.js';
-import { recordsAmong } from '../../policy/findings/segments.js';
 import { isMeasured } from '../../policy/model/copy-holding.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
-import { MetadataCheck } from '../../policy/metadata/check-metadata.js';
+import type { ClusterState } from '../../engine/cluster/cluster-state.js';
+import {
+  authorize,
+  evidenceOf,
+  type Change,
+  type Evidence,
+} from '../../policy/metadata/authorize.js';
+import { NO_FILES, type ClusterFiles } from '../../policy/metadata/check-metadata.js';
+import type { CopyProbe } from '../../policy/metadata/check-seal.js';
+import { endOf } from './observations.js';
 import { isOfEarlierSegment } from '../../policy/runbook/earlier-backup.js';
 import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
 import { probeCopy } from '../../engine/cluster/cluster-files.js';
 import type { LocatedSegment } from './recheck.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
 
 export interface MetadataFindings {
   readonly staleness: Map<string, StalenessReason>;
@@ -24,6 +32,8 @@ export interface MetadataFindings {
 export class MetadataReview {
   /** Only unhealthy segments and their successors are stored. */
   readonly #locations = new Map<string, readonly CopyToCompare[]>();
+  /** By stored segment and node. Copies on other hosts cannot be probed, but their inventories list the offsets. */
+  readonly #firstOffsets = new Map<string, bigint | null>();
   readonly #populatedNodes = new Set<string>();
   #unread: ReadonlySet<string> = new Set();
 
@@ -35,7 +45,11 @@ export class MetadataReview {
       ...request,
       onCompared: (examined, healthy) => {
         const { segment, copies } = examined;
-        if (!healthy || !wasHealthy) this.#locations.set(segment.segment, copies);
+        if (!healthy || !wasHealthy) {
+          this.#locations.set(segment.segment, copies);
+          for (const [node, { holding }] of examined.readings)
+            this.#firstOffsets.set(`${segment.segment}/${node}`, holding.firstOffset);
+        }
         wasHealthy = healthy;
         for (const copy of copies) if (exists(copy)) this.#populatedNodes.add(copy.node);
         request.onCompared?.(examined, healthy);
@@ -43,49 +57,73 @@ export class MetadataReview {
     };
   }
 
-  findings(
-    disk: Disk,
-    snapshot: Snapshot | null,
-    { unhealthy, repairPreviews }: Survey,
-  ): MetadataFindings {
+  /** Reports the verdicts that a write would get. */
+  findings(disk: Disk, state: ClusterState, survey: Survey): MetadataFindings {
+    const { unhealthy, repairPreviews, placement, running } = survey;
     const findings: MetadataFindings = {
       staleness: new Map(),
       unlisted: new Map(),
       leftovers: new Set(),
     };
-    if (!snapshot || unhealthy.length === 0) return findings;
+    if (!state.snapshot || (unhealthy.length === 0 && !state.separate)) return findings;
+    const judge = (evidence: Evidence, change: Change): void => {
+      const verdict = authorize(evidence, change);
+      if (
+        verdict.kind === 'refused' &&
+        verdict.reason !== 'outdated' &&
+        !findings.staleness.has(change.segment)
+      )
+        findings.staleness.set(change.segment, verdict.reason);
+    };
+    const evidence = evidenceOf(state, this.#files(disk, state.snapshot));
+    for (const facts of unhealthy) {
+      const { segment, copies, control } = facts;
+      const agreeing =
+        repairPreviews.get(segment)?.conflictRecords === 0n ? [...copies.values()] : [];
+      const agreeingSizes = agreeing
+        .filter(isMeasured)
+        .map(({ files }) => sumOf(files, ({ size }) => size));
+      // Running nodes seal segments at any time.
+      const endOfCopies = running.length > 0 && control?.state === 'active' ? null : endOf(facts);
+      judge(evidence, { segment, endOfCopies, agreeingSizes });
+      const unlisted = evidence.check?.whyUnlisted(segment);
+      if (unlisted) findings.unlisted.set(segment, unlisted);
+      if (evidence.check?.isLeftover(segment)) findings.leftovers.add(segment);
+    }
+    if (!state.separate || running.length > 0) return findings;
+    // Copies that agree with each other are still not healthy if the nodes' own state contradicts their entry.
+    const ownOnly = evidenceOf(state, NO_FILES);
+    for (const segment of [...placement.onDisk.keys(), ...this.#unread]) {
+      const endOfCopies = placement.onDisk.get(segment) ?? null;
+      judge(ownOnly, { segment, endOfCopies, ignores: ['uncertain'] });
+    }
+    return findings;
+  }
+
+  #files(disk: Disk, snapshot: Snapshot): ClusterFiles {
     const locationsOf = (segment: string) => this.#locations.get(segment) ?? [];
     const unreadOn = (segment: string): readonly string[] =>
       (this.#unread.has(segment) && snapshot.byName.get(segment)?.replicaSet) || [];
     for (const node of [...this.#unread].flatMap(unreadOn)) this.#populatedNodes.add(node);
-    const check = new MetadataCheck(snapshot, {
+    const probeOf = (segment: string, copy: CopyToCompare): CopyProbe => ({
+      ...probeCopy(disk, copy.node, directoriesOf([copy])[0] ?? null),
+      ...(copy.place.kind === 'inventory' && {
+        baseOffset: () => this.#firstOffsets.get(`${segment}/${copy.node}`) ?? null,
+      }),
+    });
+    return {
       segments: this.#locations.keys(),
       copiesOf: (segment) => [
         ...locationsOf(segment)
           .filter(exists)
-          .map((copy) => probeCopy(disk, copy.node, directoriesOf([copy])[0] ?? null)),
+          .map((copy) => probeOf(segment, copy)),
         ...unreadOn(segment).map((node) => probeCopy(disk, node, null)),
       ],
       missingOn: (segment) =>
         locationsOf(segment).flatMap(({ node, place }) =>
           place.kind === 'missing' && this.#populatedNodes.has(node) ? node : [],
         ),
-    });
-    for (const { segment, unowned, copies } of unhealthy) {
-      // Copies on other hosts cannot be probed, but their inventories list the offsets.
-      const hasUnowned = unowned && recordsAmong(unowned, copies).length > 0;
-      const agreeing =
-        repairPreviews.get(segment)?.conflictRecords === 0n ? [...copies.values()] : [];
-      const sizes = agreeing
-        .filter(isMeasured)
-        .map(({ files }) => sumOf(files, ({ size }) => size));
-      const doubt = check.stalenessOf(segment, sizes) ?? (hasUnowned ? 'unowned' : null);
-      const unlisted = check.whyUnlisted(segment);
-      if (doubt !== null) findings.staleness.set(segment, doubt);
-      if (unlisted !== null) findings.unlisted.set(segment, unlisted);
-      if (check.isLeftover(segment)) findings.leftovers.add(segment);
-    }
-    return findings;
+    };
   }
 }
 

@@ -81,7 +81,7 @@ export class Placement {
 }
 
 /** The offset after the last record of the longest copy; `null` if no copy has a record. */
-function endOf({ copies }: ComparedFacts): bigint | null {
+export function endOf({ copies }: ComparedFacts): bigint | null {
   const ends = [...copies.values()].flatMap(({ nextOffset }) => nextOffset ?? []);
   return ends.length > 0 ? ends.reduce(larger) : null;
 }

@@ -1,11 +1,11 @@
 import { basename, resolve } from 'node:path';
 import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
-import type { LoadedMetadata } from '../../engine/cluster/metadata.js';
+import type { ClusterState } from '../../engine/cluster/cluster-state.js';
 import { storedElsewhere } from '../../policy/start/stored-elsewhere.js';
 import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
 import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
-import { groupsWithoutMajority, realPathOf, type RaftState } from '../../engine/raft/read-raft.js';
+import { groupsWithoutMajority, realPathOf } from '../../engine/raft/read-raft.js';
 import { combineLogFacts } from '../../policy/start/boot-checks.js';
 import { NO_BOOT_FINDINGS, type BootFindings } from '../../policy/start/booted-state.js';
 import { decideStart, type StartDecision } from '../../policy/start/decide-start.js';
@@ -14,24 +14,23 @@ import type { DiagnoseRequest, Survey } from './survey.js';
 import { nodesWithoutRaftState, type NodeVolume } from '../../policy/start/assess-volumes.js';
 
 interface StartInputs {
-  readonly raft: RaftState | null;
-  readonly own: LoadedMetadata['own'];
+  readonly state: ClusterState;
   readonly boot: BootFindings;
   readonly volumes: readonly NodeVolume[];
 }
 
 /**
  * Checks the Raft directory that each node would boot from, and decides how the nodes may start.
- * Reuses the directories that were already read into `raft` and `own`.
+ * Reuses the directories that were already read into `state`.
  */
 export function examineStart(
   disk: Disk,
   { nodes, hosts, plannedRaft, without = [] }: DiagnoseRequest,
-  { raft, own: ownState, boot, volumes }: StartInputs,
+  { state: { raft, separate }, boot, volumes }: StartInputs,
   cluster: Survey,
 ): { readonly start: StartDecision; readonly raftRemains: RaftRemains } {
   const { absent, running, seenRunning, emptyNodes } = cluster;
-  const read = [raft, ownState?.raft].flatMap((state) => state?.nodes ?? []);
+  const read = [raft, separate].flatMap((state) => state?.nodes ?? []);
   const stateAt = (path: string, node: string): RaftNode => {
     const state = read.find(({ directory }) => resolve(directory) === resolve(path));
     const reading = running.includes(node) ? readRunningNode : readNode;
@@ -52,7 +51,9 @@ export function examineStart(
   const usable = directories.filter(({ node }) => !without.includes(node));
   // If some nodes' state was not found, a minority may just be lagging and cannot forbid a start.
   const isDecisive =
-    !ownState || ownState.hasMajority || [...cluster.nodes.keys()].every((node) => own.has(node));
+    !separate ||
+    groupsWithoutMajority(separate).length === 0 ||
+    [...cluster.nodes.keys()].every((node) => own.has(node));
   const { groupsBehind, forgotten } = isComplete && isDecisive ? boot : NO_BOOT_FINDINGS;
   const start = decideStart({
     ...combineLogFacts(volumes),

@@ -49,8 +49,9 @@ export function reread(
   readsRaft: boolean,
 ): Promise<Rereading> {
   const read = async (source: DiagnoseRequest): Promise<Rereading> => {
-    const { nodes, inventories = [], metadata, ignoreFormat, without = [], hosts } = source;
-    const replay = (): Snapshot | null => orNull(() => readMetadata(disk, metadata), isExpected);
+    const { nodes, inventories = [], metadata, state, ignoreFormat, without = [], hosts } = source;
+    const replay = (): Snapshot | null =>
+      state?.snapshot ?? orNull(() => readMetadata(disk, metadata), isExpected);
     const current = (readsRaft && metadata.length > 0 ? replay() : null) ?? snapshot;
     const options = {
       ignoreFormat,
@@ -74,9 +75,7 @@ export function reread(
     );
     return { snapshot: current, readings };
   };
-  // Replays are cached per array of paths.
   return (
-    request.resurvey?.({ segments, readsRaft }, read) ??
-    read({ ...request, metadata: [...request.metadata] })
+    request.resurvey?.({ segments, readsRaft }, read) ?? read({ ...request, state: undefined })
   );
 }

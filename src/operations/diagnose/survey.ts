@@ -28,6 +28,7 @@ import { RangeGaps, type RangeGap } from '../../policy/metadata/range-gaps.js';
 import { runningNodes } from '../../engine/cluster/running-nodes.js';
 import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
 import type { NodeVolume } from '../../policy/start/assess-volumes.js';
+import type { StateSources } from '../../engine/cluster/cluster-state.js';
 
 /** What agents found on their hosts, in addition to the inventories. */
 export interface HostFacts {
@@ -48,7 +49,8 @@ export interface UnreadSegments {
   readonly sizeOnly: number | null;
 }
 
-export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'drawn'> {
+export interface DiagnoseRequest
+  extends StateSources, Pick<ListOptions, 'onInventories' | 'drawn'> {
   readonly nodes: readonly NodeRoot[];
   /** Paths of record-level inventories, for nodes on other hosts. */
   readonly inventories?: readonly string[];
@@ -69,8 +71,6 @@ export interface DiagnoseRequest extends Pick<ListOptions, 'onInventories' | 'dr
   /** `plannedRaft` is the result of a salvage. */
   readonly salvagesRaft?: boolean;
   readonly unread?: UnreadSegments | undefined;
-  /** Paths of metadata files. */
-  readonly metadata: readonly string[];
   readonly ignoreFormat: boolean;
   /** Names of the segments to diagnose; all if not given. */
   readonly segments?: readonly string[];

@@ -2,7 +2,8 @@ import type { Procedure } from '../../remote/agent/agent.js';
 import * as planProcedures from '../../remote/agent/handlers.js';
 import { dumpProcedure, selectProcedure } from './dump-hosts.js';
 import { inspectProcedure } from './inspect-hosts.js';
-import { measureProcedure, probeProcedure } from './measure-hosts.js';
+import { probeProcedure } from './host-files.js';
+import { measureProcedure } from './measure-hosts.js';
 import {
   findProcedure,
   listRunsProcedure,

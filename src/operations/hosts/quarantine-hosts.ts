@@ -32,6 +32,7 @@ import {
   texts,
 } from './schemas.js';
 import { runRecord } from '../../remote/messages.js';
+import { Preview } from '../../engine/commit/preview.js';
 
 /** For local nodes, an absolute path. On a volume, a relative path starts beside the log directory. */
 type Locations = Readonly<Record<'local' | 'remote', string>>;
@@ -42,8 +43,9 @@ interface Quarantine {
 }
 
 const inQuarantine = { path: text, runs: texts };
+const previewed = { previewed: v.optional(texts) };
 const selection = { ...inQuarantine, olderThanSeconds: v.nullable(amount), topics: texts };
-const commonResult = { unfinished: texts, errors: problems };
+const commonResult = { unfinished: texts, errors: problems, ...previewed };
 
 /** Finds the quarantines of a volume. Any other directory is itself taken for a quarantine. */
 export const findProcedure: Procedure<readonly string[], Quarantine[]> = {
@@ -71,7 +73,22 @@ export const findProcedure: Procedure<readonly string[], Quarantine[]> = {
   },
 };
 
-type InQuarantine<Options> = Options & { readonly path: string; readonly runs: readonly string[] };
+/** The changes of a `Preview`, if the command has one. */
+interface WithPreviewed {
+  readonly previewed?: readonly string[] | undefined;
+}
+
+/** Runs `work` on a host with the controller's preview, and returns what a dry run has added to it. */
+async function withPreview<Result extends object>(
+  { previewed }: WithPreviewed,
+  work: (preview: Preview | undefined) => Promise<Result>,
+): Promise<Result & WithPreviewed> {
+  const preview = previewed && new Preview(previewed);
+  return { ...(await work(preview)), previewed: preview?.changes };
+}
+
+type InQuarantine<Options> = Options &
+  WithPreviewed & { readonly path: string; readonly runs: readonly string[] };
 type PruneOptions = Selection & { readonly apply: boolean };
 type RestoreOptions = Pick<
   RestoreEntriesOptions,
@@ -89,11 +106,12 @@ export const listRunsProcedure: Procedure<InQuarantine<Selection>, RunList> = {
 export const pruneProcedure: Procedure<InQuarantine<PruneOptions>, PruneResult> = {
   name: 'prune',
   isReadOnly: false,
-  request: shaped(v.object({ ...selection, apply: flag })),
+  request: shaped(v.object({ ...selection, ...previewed, apply: flag })),
   response: shaped(
     v.object({ ...commonResult, applied: flag, pruned: v.array(prunedEntry), partlyPruned: texts }),
   ),
-  run: ({ disk, onInterrupt }, input) => prune(disk, input.path, { ...input, onInterrupt }),
+  run: ({ disk, onInterrupt }, input) =>
+    withPreview(input, (preview) => prune(disk, input.path, { ...input, preview, onInterrupt })),
 };
 
 export const restoreProcedure: Procedure<InQuarantine<RestoreOptions>, RestoreResult> = {
@@ -102,6 +120,7 @@ export const restoreProcedure: Procedure<InQuarantine<RestoreOptions>, RestoreRe
   request: shaped(
     v.object({
       ...inQuarantine,
+      ...previewed,
       apply: flag,
       assumeUnused: flag,
       ignoreFormat: v.optional(flag),
@@ -112,11 +131,13 @@ export const restoreProcedure: Procedure<InQuarantine<RestoreOptions>, RestoreRe
   run: (agent, input) => {
     const roots = findUsedRoots(agent.disk, ownPath(agent));
     const knownNodes = roots.map((root) => ({ ...volumeOf(agent), root }));
-    return restoreEntries(agent.disk, [input.path], { ...input, knownNodes });
+    return withPreview(input, (preview) =>
+      restoreEntries(agent.disk, [input.path], { ...input, knownNodes, preview }),
+    );
   },
 };
 
-interface CommonResult {
+interface CommonResult extends WithPreviewed {
   readonly unfinished: readonly string[];
   readonly errors: readonly Problem[];
 }
@@ -145,16 +166,16 @@ export class HostQuarantines {
     return { runs, partlyPruned: collect((list) => list.partlyPruned, pathOn), ...rest };
   }
 
-  async prune(options: PruneOptions): Promise<PruneResult> {
-    const { collect, ...rest } = await this.#run(pruneProcedure, options);
+  async prune(options: PruneOptions, preview?: Preview): Promise<PruneResult> {
+    const { collect, ...rest } = await this.#run(pruneProcedure, options, preview);
     const pruned = collect((result) => result.pruned, entryOn);
     const partlyPruned = collect((result) => result.partlyPruned, pathOn);
     return { applied: options.apply, pruned, partlyPruned, ...rest };
   }
 
   /** Changes nothing unless every host answers, because each may have a part of the run. */
-  async restore(options: RestoreOptions): Promise<RestoreResult> {
-    const { collect, ...rest } = await this.#run(restoreProcedure, options, true);
+  async restore(options: RestoreOptions, preview?: Preview): Promise<RestoreResult> {
+    const { collect, ...rest } = await this.#run(restoreProcedure, options, preview, true);
     const results = collect(
       (result) => result.results,
       (host, one) => ({ ...entryOn(host, one), directory: pathOn(host, one.directory) }),
@@ -166,6 +187,7 @@ export class HostQuarantines {
   async #run<Options extends Pick<Selection, 'runs'>, Result extends CommonResult>(
     procedure: Procedure<InQuarantine<Options>, Result>,
     options: Options,
+    preview?: Preview,
     needsAllHosts = false,
   ) {
     const { quarantines, failures } = await this.#find();
@@ -182,9 +204,10 @@ export class HostQuarantines {
       selected,
       async ({ host, path, runs }) => ({
         host,
-        result: await host.call(procedure, { ...options, path, runs }),
+        result: await host.call(procedure, { ...options, path, runs, previewed: preview?.changes }),
       }),
     );
+    for (const { result } of valuesAmong(outcomes)) preview?.add(result.previewed ?? []);
     /** Joins one list of every result. `convert` prefixes the paths. */
     const collect = <T>(
       list: (result: Result) => readonly T[],

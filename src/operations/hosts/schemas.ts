@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import { TAIL_CLASSES } from '../../format/scan/tail.js';
 import { SEAL_OUTCOMES } from '../../policy/seal/seal-decision.js';
+import { permit } from '../../remote/messages.js';
 
 /**
  * Validates a value and passes on the original. A parsed copy would have its keys in the schema's order,
@@ -114,15 +115,16 @@ export const measuredCopy = v.object({
 
 const blocker = v.omit(problems.item, ['path']);
 
-export const workItem = v.object({
-  copy: v.object({
-    ...each(['replica', 'segment'], text),
-    seal: v.object(each(['startOffset', 'endOffset', 'byteSize'], big)),
-    plannedBytes: nullable(big),
-  }),
-  conflict: v.nullish(blocker),
-  doubt: optional(blocker),
+const pendingCopy = v.object({
+  ...each(['replica', 'segment'], text),
+  seal: v.object(each(['startOffset', 'endOffset', 'byteSize'], big)),
+  plannedBytes: nullable(big),
 });
+
+export const workItem = v.union([
+  v.object({ copy: pendingCopy, refusal: blocker }),
+  v.object({ copy: pendingCopy, permit }),
+]);
 
 export const sealResult = v.object({
   ...each(['replica', 'segment'], text),

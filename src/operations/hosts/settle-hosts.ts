@@ -1,6 +1,6 @@
 /*
  * `settle` on other hosts. The controller selects the batch exactly as for local nodes. Each host then
- * locks its log directory and settles its copies, unless their size has changed since it was measured.
+ * locks its log directory and settles its copies, unless their size or its Raft state has changed since.
  */
 import * as v from 'valibot';
 import { dirname, resolve } from 'node:path';
@@ -16,26 +16,25 @@ import { onEachHost } from '../../remote/transport/hosts.js';
 import { warnOfVolatileQuarantine, type VolatileKind } from '../apply/check-hosts.js';
 import { sealCopies, type SealedCopies, type SealOptions } from '../settle/seal-copies.js';
 import { unknownResult, type SealResult } from '../settle/seal-result.js';
-import type { WorkItem } from '../settle/settle-work.js';
+import type { Blocker, WorkItem } from '../settle/settle-work.js';
 import {
   settleCluster,
   type SettleListener,
   type SettleRequest,
   type SettleResult,
 } from '../settle/settle.js';
-import {
-  measureHosts,
-  withHostFiles,
-  type HostOverrunInputs,
-  type MeasuredHost,
-} from './measure-hosts.js';
+import { measureHosts, type HostOverrunInputs, type MeasuredHost } from './measure-hosts.js';
 import { flag, problems, sealResult, shaped, text, texts, workItem } from './schemas.js';
 import { RESPONSES, runRecord } from '../../remote/messages.js';
 import { protocolError } from '../../remote/transport/frames.js';
+import { raftStamp } from '../../engine/raft/raft-replays.js';
+import { raftDirectoriesOf } from '../../remote/agent/inventory.js';
 
 interface SealInput extends Omit<SealOptions, 'run'> {
   readonly items: readonly WorkItem[];
   readonly run: RunRecord | null;
+  /** The Raft state from which the verdicts were derived. */
+  readonly raftStamp: string;
 }
 
 interface SealOutput extends SealedCopies {
@@ -44,6 +43,13 @@ interface SealOutput extends SealedCopies {
   readonly quarantine: string | null;
   readonly volatileKind: VolatileKind | null;
 }
+
+const RAFT_CHANGED: Blocker = {
+  code: 'EOUTDATED',
+  message:
+    'refused, the Raft state changed after it was read: stop the node and run the command again',
+  exitCode: 4,
+};
 
 export const sealProcedure: Procedure<SealInput, SealOutput> = {
   name: 'seal',
@@ -54,6 +60,7 @@ export const sealProcedure: Procedure<SealInput, SealOutput> = {
       items: v.array(workItem),
       quarantine: v.nullable(text),
       run: v.nullable(runRecord),
+      raftStamp: text,
     }),
   ),
   response: shaped(
@@ -83,7 +90,9 @@ export const sealProcedure: Procedure<SealInput, SealOutput> = {
         apply,
         usesNames: target.raDir === null,
       });
-      const sealed = await sealCopies(disk, access, items, { ...input, quarantine, run }, agent);
+      const isStale = apply && raftStamp(disk, raftDirectoriesOf(agent)) !== input.raftStamp;
+      const current = isStale ? items.map(({ copy }) => ({ copy, refusal: RAFT_CHANGED })) : items;
+      const sealed = await sealCopies(disk, access, current, { ...input, quarantine, run }, agent);
       const volatileKind =
         quarantine === null ? null : volatileQuarantine(disk, quarantine, [root]);
       return { ...sealed, runIds: run?.ids ?? [], quarantine, volatileKind };
@@ -110,7 +119,6 @@ export async function settleHosts(
     { ...request, inputs },
     {
       nodes: new Map(hosts.map(({ node }) => [node, true])),
-      withFiles: (check) => withHostFiles(controller, hosts, check),
       seal: (items) => sealOnHosts(controller, request, hosts, items),
     },
     { ...(legalHold && { legalHold }) },
@@ -125,22 +133,36 @@ async function sealOnHosts(
 ): Promise<SealedCopies> {
   const { apply, dropRot, assumeUnused, quarantine: local, remoteQuarantine, run } = request;
   const batches = hosts
-    .map(({ host, node }) => ({
+    .map(({ host, node, raftStamp }) => ({
       host,
+      raftStamp,
       items: allItems.filter(({ copy }) => copy.replica === node),
     }))
     .filter(({ items }) => items.length > 0);
   const phase = { label: apply ? 'Settling' : 'Reading' };
-  const outcomes = await onEachHost(controller, phase, batches, async ({ host, items }) => {
-    const quarantine = host.isRemote ? remoteQuarantine : local && resolve(local);
-    const input = { items, apply, dropRot, assumeUnused, quarantine, run: run?.record ?? null };
-    const output = await host.call({ ...sealProcedure, isReadOnly: !apply }, input);
-    if (output.results.length !== items.length) throw protocolError('the wrong number of copies');
-    for (const id of output.runIds) run?.addRun(id);
-    if (apply && output.quarantine !== null)
-      warnOfVolatileQuarantine(controller, host, output.quarantine, output.volatileKind);
-    return output;
-  });
+  const outcomes = await onEachHost(
+    controller,
+    phase,
+    batches,
+    async ({ host, items, raftStamp }) => {
+      const quarantine = host.isRemote ? remoteQuarantine : local && resolve(local);
+      const input = {
+        items,
+        apply,
+        dropRot,
+        assumeUnused,
+        quarantine,
+        raftStamp,
+        run: run?.record ?? null,
+      };
+      const output = await host.call({ ...sealProcedure, isReadOnly: !apply }, input);
+      if (output.results.length !== items.length) throw protocolError('the wrong number of copies');
+      for (const id of output.runIds) run?.addRun(id);
+      if (apply && output.quarantine !== null)
+        warnOfVolatileQuarantine(controller, host, output.quarantine, output.volatileKind);
+      return output;
+    },
+  );
   const results = new Map<WorkItem, SealResult>();
   const errors = outcomes.flatMap((outcome, index) => {
     const { host, items } = itemAt(batches, index);

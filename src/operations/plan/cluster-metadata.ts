@@ -2,12 +2,18 @@ import { createHash } from 'node:crypto';
 import { sentenceList } from '../../basics/counting.js';
 import { itemAt } from '../../basics/lists.js';
 import type { RaftNode } from '../../control-plane/raft/node-state.js';
-import type { Snapshot } from '../../control-plane/snapshot.js';
-import { pinMetadata, snapshotOf, pinnedMetadataOf } from '../../engine/cluster/metadata.js';
+import {
+  NO_STATE,
+  readClusterState,
+  suppliedState,
+  withOwnState,
+  type ClusterState,
+  type StateSources,
+} from '../../engine/cluster/cluster-state.js';
+import { snapshotOf } from '../../engine/cluster/metadata.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { compareWithRaft } from '../../engine/raft/compare-file.js';
 import { combineRaftReports, type NodeRaft } from '../../engine/raft/node-report.js';
-import { readMetadataWithOwnState, withOwnState } from '../../engine/raft/own-state.js';
 import { raftWarnings } from '../../engine/raft/raft-sources.js';
 import { jsonLine } from '../../basics/json-output.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
@@ -18,9 +24,9 @@ export interface HostRaft {
 }
 
 export interface ClusterMetadata {
-  /** To pass to operations, which then all use the same snapshot. Empty without metadata. */
+  /** Where the metadata is from. Paths on a host start with `NODE:`. Empty without metadata. */
   readonly paths: readonly string[];
-  readonly snapshot: Snapshot | null;
+  readonly state: ClusterState;
   /** The Raft directory of each host, keyed by node name. Paths start with `NODE:`. */
   readonly raftNodes: ReadonlyMap<string, RaftNode>;
 }
@@ -30,16 +36,18 @@ export interface ClusterMetadata {
  *
  * @param localNodes nodes whose Raft state is not in `hosts`, but beside their log directories.
  * @param listsFaults the result of the command lists the faults of the Raft state, so they need no note.
+ * @param needsMetadata `false` for a saved batch, which the hosts' state checks but does not replace.
  * @throws InvalidInputError for an invalid metadata file.
  */
 export function loadMetadata(
   { disk, note }: Controller,
-  paths: readonly string[],
+  sources: StateSources,
   hosts: readonly HostRaft[],
   {
     localNodes = [],
     listsFaults = false,
-  }: { localNodes?: readonly NodeRoot[]; listsFaults?: boolean } = {},
+    needsMetadata = true,
+  }: { localNodes?: readonly NodeRoot[]; listsFaults?: boolean; needsMetadata?: boolean } = {},
 ): ClusterMetadata {
   const reports = hosts.flatMap(({ host, raft }) =>
     raft.map((report) => [`${host.target.node}:`, report] as const),
@@ -48,32 +56,35 @@ export function loadMetadata(
   const raftDirectories = raft.nodes.map(({ directory }) => directory);
   const owners = hosts.flatMap(({ host, raft }) => raft.map(() => host.target.node));
   const raftNodes = new Map(raft.nodes.map((state, at) => [itemAt(owners, at), state]));
-  if (paths.length > 0) {
-    // Replays are cached per array. A node may have run while the operator was being asked.
-    const uncached = pinnedMetadataOf(paths) ? paths : [...paths];
-    const supplied = readMetadataWithOwnState(disk, uncached, localNodes);
-    const loaded = reports.length > 0 ? withOwnState(disk, supplied, raft) : supplied;
-    const onHosts = reports.length > 0 && !loaded.raft && loaded.own?.snapshot;
-    if (onHosts && compareWithRaft(disk, paths, raft, onHosts) === 'raft')
+  const paths = sources.metadata;
+  if (paths.length > 0 || !needsMetadata) {
+    const supplied = readClusterState(disk, sources, localNodes);
+    if (reports.length === 0) return { paths, state: supplied, raftNodes };
+    const state = withOwnState(disk, supplied, raft);
+    const { snapshot, own } = state;
+    const isFile = snapshot && !state.raft && own.kind !== 'absent';
+    if (isFile && compareWithRaft(disk, paths, snapshot, own.snapshot) === 'raft')
       note(
         'The Raft state on the hosts is newer than the metadata file. Using the file. To use the Raft state, omit --metadata and the "metadata" key of the cluster file.',
       );
-    return { paths: pinMetadata(paths, loaded), snapshot: loaded.snapshot, raftNodes };
+    return { paths, state, raftNodes };
   }
   if (raft.groups.length === 0) {
     if (!listsFaults)
       for (const { message } of raft.faults) note(`Cannot use the Raft state: ${message}`);
-    return { paths: [], snapshot: null, raftNodes };
+    return { paths: [], state: NO_STATE, raftNodes };
   }
   note(`Using the metadata in the Raft state of ${sentenceList([...raftNodes.keys()])}.`);
   for (const warning of raftWarnings(raft)) note(warning);
-  const current = snapshotOf(disk, [], raft);
-  const pinned = pinMetadata(raftDirectories, { snapshot: current, raft });
-  return { paths: pinned, snapshot: current, raftNodes };
+  return {
+    paths: raftDirectories,
+    state: suppliedState(snapshotOf(disk, [], raft), raft),
+    raftNodes,
+  };
 }
 
 /** Ignores when and how the metadata was saved, so that refreshing it does not outdate a plan. */
-export function metadataDigest({ snapshot }: ClusterMetadata): string | null {
+export function metadataDigest({ snapshot }: ClusterState): string | null {
   if (!snapshot) return null;
   const hash = createHash('sha256');
   for (const segment of snapshot.segments) hash.update(jsonLine(segment));

@@ -166,7 +166,8 @@ async function planIn(
   }, controller.disk);
   const inputs = request.inputs ?? inputsOfRequest({ ...request, metadata: [] });
   const raft = { plannedRaft, salvagesRaft: request.choices.salvageRaft === true };
-  const planned = { ...request, ...raft, inputs, metadata: rebuild.metadata, newRoots };
+  const { metadata, state } = rebuild;
+  const planned = { ...request, ...raft, inputs, metadata, state, newRoots };
   const result = await planSegments({ ...controller, disk }, planned, workspace, rebuild);
   const { start, summary, steps } = result.diagnosis;
   const diagnosis = {

@@ -30,7 +30,7 @@ export function planContentsOf(
     metadata: {
       paths: request.metadata.map((path) => resolve(path)),
       explicit: hasExplicitMetadata,
-      sha256: metadataDigest(survey.metadata),
+      sha256: metadataDigest(survey.metadata.state),
     },
     options: {
       prefer: choices.prefer,

@@ -7,7 +7,7 @@ import { sentenceList } from '../../basics/counting.js';
 import { faultAt, type RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
-import { pinMetadata, snapshotOf } from '../../engine/cluster/metadata.js';
+import { snapshotOf } from '../../engine/cluster/metadata.js';
 import { combineMembers } from '../../engine/raft/combine-members.js';
 import { readNode, type NodeReading } from '../../engine/raft/node-directory.js';
 import { readSurvivors } from '../../engine/raft/read-survivors.js';
@@ -58,10 +58,12 @@ import {
   newNameOf,
   renamedGroup,
 } from '../../policy/raft-merge/rename-nodes.js';
+import { suppliedState, type ClusterState } from '../../engine/cluster/cluster-state.js';
 
 export interface RaftRebuild {
   /** The merged metadata, for operations. */
   readonly metadata: readonly string[];
+  readonly state: ClusterState;
   readonly groups: readonly PlannedGroup[];
   /** Everything else here uses the old names, so that the segments are planned as usual. */
   readonly renames: readonly NodeRename[];
@@ -140,9 +142,9 @@ export async function rebuildRaft(
       'no surviving group stores topics. Restore the Raft directories from a backup',
       salvageIfPossible(groups.map(({ group }) => group)),
     );
-  const metadata = pinMetadata([scratch], { snapshot: snapshotOf(disk, [], raft), raft });
   return {
-    metadata,
+    metadata: [scratch],
+    state: suppliedState(snapshotOf(disk, [], raft), raft),
     groups: groups.map(({ summary }) => summary),
     renames,
     nodes: rebuilt,

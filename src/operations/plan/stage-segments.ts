@@ -119,7 +119,7 @@ export async function stageSegments(
   const largest = work.reduce((most, { bytes }) => Math.max(most, bytes), 0);
   requireRoom(largest + missingBytes(request, segments), 'for staging');
 
-  const { metadata, ignoreFormat, without, backfill } = survey.request;
+  const { metadata, state, ignoreFormat, without, backfill } = survey.request;
   const roots = nodes.map(({ node, root }) => ({ node, root }));
   const runner = autoRunner(disk, controller.jobs);
   const effects = new Effects();
@@ -129,7 +129,15 @@ export async function stageSegments(
     requireRoom(bytes, 'for staging');
     const loaded = withNeighbours(request, batch);
     await staging.load(loaded);
-    const staged = { nodes: roots, segments: batch, metadata, ignoreFormat, without, backfill };
+    const staged = {
+      nodes: roots,
+      segments: batch,
+      metadata,
+      state,
+      ignoreFormat,
+      without,
+      backfill,
+    };
     const run = { staging, request: { ...staged, donorsBySegment: donors }, choices, runner };
     const first = await diagnoseStaged(run);
     const effective = await findEffectiveOptions(run, first, batch);

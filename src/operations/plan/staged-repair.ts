@@ -159,12 +159,18 @@ function reconstructionOf({ healBits = false, splice = false }: PlanChoices, cal
 
 /** The parts of a request that `repair` and `settle` share. */
 function commonInputs({ request, choices, runner }: StagedRun, call: CommandCall) {
-  const { metadata, ignoreFormat } = request;
+  const { metadata, state, ignoreFormat } = request;
   const named = valuesOf(call, '--node').map(parseNodeRoot);
   const ignore = (): void => undefined;
   return {
-    cluster: { nodes: named.length > 0 ? named : request.nodes, metadata, ignoreFormat },
-    common: { quarantine: null, trustMetadata: choices.trustMetadata },
+    cluster: {
+      nodes: named.length > 0 ? named : request.nodes,
+      metadata,
+      state,
+      ignoreFormat,
+      trustMetadata: choices.trustMetadata,
+    },
+    common: { quarantine: null },
     listener: { runner, onInterrupt: () => ignore },
   };
 }

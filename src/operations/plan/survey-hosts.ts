@@ -99,8 +99,9 @@ export async function surveyHosts(
   requireSeparateVolumes(hosts);
   noteOtherHostNames(controller, hosts);
   const use = { localNodes: isRemote ? [] : nodes, listsFaults: !scope && !request.requiresRoots };
-  const metadata = loadMetadata(controller, request.metadata, hosts, use);
-  const { snapshot } = metadata;
+  const metadata = loadMetadata(controller, request, hosts, use);
+  const { state } = metadata;
+  const { snapshot } = state;
   const unread =
     hasShortcut && snapshot ? selectUnread(controller, request, hosts, snapshot) : undefined;
   const rest = { ...records, readsRaft: false, stamps: false, except: [...(unread?.names ?? [])] };
@@ -122,7 +123,7 @@ export async function surveyHosts(
     hosts,
     metadata,
     unread,
-    request: { ...request, ...remote, unread, metadata: metadata.paths },
+    request: { ...request, ...remote, unread, metadata: metadata.paths, state },
   };
 }
 

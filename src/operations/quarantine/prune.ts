@@ -30,8 +30,9 @@ import {
   removeRaftBackup,
 } from '../../engine/quarantine/raft-backup.js';
 import { directoriesIn } from '../../engine/copies/roots-below.js';
+import type { Previewed } from '../../engine/commit/preview.js';
 
-export interface PruneRequest extends Selection {
+export interface PruneRequest extends Selection, Previewed {
   readonly apply: boolean;
   readonly onInterrupt: OnInterrupt;
 }
@@ -85,6 +86,7 @@ export async function prune(
       await yieldToEventLoop();
       const { entry, node, segment, directory, bytes, creator } = stored;
       orProblem(entry, errors, () => {
+        request.preview?.require(apply, entry);
         if (segment === RAFT_LABEL) {
           pruneRaftBackup(disk, quarantine, stored, apply ? session : null);
           return pruned.push({ entry, runId: creator.id, node, segment, bytes });

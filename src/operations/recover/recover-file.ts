@@ -75,7 +75,7 @@ export interface RecoveredFileReport extends Pick<FileReport, 'format' | 'otherR
 export interface PendingRecovery {
   readonly report: RecoveredFileReport;
   /** The changes that a restart would make, limited to what the options allow. */
-  readonly change: CopyChange;
+  readonly change: CopyChange & { readonly operation: 'recover' };
   /** Offset discontinuities between the log's files. */
   readonly gaps: readonly SegmentGap[];
 }
@@ -100,7 +100,7 @@ export function* planRecoverySteps(
   const { format, records, validBytes, fileBytes, otherRules } = report;
   const { outcome, afterBytes, reason, cut } = decideRecovery(report, options);
   const changes = cut ? toFileChanges(target, presentFiles, cut) : [];
-  const change: CopyChange = { ...place, operation: 'recover', node: null, presentFiles, changes };
+  const change = { ...place, operation: 'recover', node: null, presentFiles, changes } as const;
   const hasIntentMarker = outcome !== 'refused' && intentMarkers.includes(RECOVERING_MARKER);
   const file = { path, segment, baseOffset, sealed, classification, action, beyond, mayBeRecord };
   const sizes = { format, records, validBytes, fileBytes, ...(otherRules && { otherRules }) };

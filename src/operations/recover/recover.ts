@@ -23,6 +23,7 @@ import { recoverJob } from './recover-job.js';
 import { WriteSession, type LockedVolume } from '../../engine/commit/write-session.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { walPathsAt, type NodeRoot } from '../../engine/cluster/nodes.js';
+import type { Previewed } from '../../engine/commit/preview.js';
 
 /** Results that are available after every file has been processed. */
 export interface RecoveryEnd {
@@ -42,7 +43,7 @@ export interface RecoveryEnd {
   };
 }
 
-export interface RecoverRequest extends RecoverOptions, TargetOptions {
+export interface RecoverRequest extends RecoverOptions, TargetOptions, Previewed {
   readonly onInterrupt: OnInterrupt;
   /** Nodes whose Raft directories are known, for finding a running node. */
   readonly knownNodes?: readonly NodeRoot[];
@@ -91,9 +92,12 @@ export async function* recoverStream(
       const { value } = outcome;
       gaps.push(...value.gaps);
       const volume = prepared?.volumes.get(target) ?? null;
-      const result = volume
-        ? orProblem(target.path, errors, () => recoverAsPlanned(disk, volume, value, options))
-        : value.report;
+      const result = orProblem(target.path, errors, () => {
+        const { changes, presentFiles } = value.change;
+        const sizes = presentFiles.map(({ sizeBytes }) => sizeBytes);
+        if (changes.length > 0) request.preview?.require(apply, target.path, { changes, sizes });
+        return volume ? recoverAsPlanned(disk, volume, value, options) : value.report;
+      });
       const report = result ?? (errors.at(-1)?.exitCode === 4 ? refusedReport(value.report) : null);
       if (result) clearLeftovers(disk, volume, value.change, errors);
       if (!report) continue;

@@ -30,8 +30,9 @@ import {
 import { listPlace, placeOf, volumeOfTarget } from '../../engine/copies/copy-targets.js';
 import { withLogFile } from '../../engine/reading/scan-log-file.js';
 import type { WriteSession } from '../../engine/commit/write-session.js';
+import type { Previewed } from '../../engine/commit/preview.js';
 
-export interface ReindexOptions extends WriteOptions {
+export interface ReindexOptions extends WriteOptions, Previewed {
   /**
    * Minimum distance between index entries, in bytes. `null` uses the server's default and
    * preserves valid indexes that have another interval.
@@ -104,7 +105,9 @@ export function* reindexFilesSteps(
       const steps = withLogFile(disk, target.path, (source, kernel) =>
         planSteps(disk, target, source, kernel, options),
       );
-      changesByFile.set(...(yield* mapPositions(steps, (at) => doneBytes + at)));
+      const [file, changes] = yield* mapPositions(steps, (at) => doneBytes + at);
+      if (file.rebuilt) options.preview?.require(options.apply, file.path);
+      changesByFile.set(file, changes);
     } catch (error) {
       onFailed(target.path, error);
     }

@@ -8,7 +8,7 @@ import {
   resumeInterruptedRepair,
   type InterruptedChange,
 } from '../../engine/commit/interrupted-change.js';
-import type { ChangeOptions } from '../../engine/commit/change-copy.js';
+import type { ChangeOptions, Clearance } from '../../engine/commit/change-copy.js';
 import { clearLeftovers, isFromInterruptedRun } from '../../engine/commit/leftovers.js';
 import { prefetchListing } from '../../engine/copies/copy-files.js';
 import {
@@ -24,9 +24,18 @@ import type { InterruptedRepair, RepairTask, TaskCopy } from '../../engine/asses
 import type { PendingSegment } from './segment-result.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 import type { LockedVolume } from '../../engine/commit/write-session.js';
+import { refusalOf } from '../../engine/cluster/cluster-files.js';
+import { entryInMarker } from '../../engine/commit/intent-markers.js';
+import type { Previewed } from '../../engine/commit/preview.js';
+import { authorize, type Evidence, type Permit } from '../../policy/metadata/authorize.js';
 
 /** The volumes that the run may change, by their real log directory. Empty in a dry run. */
 export type LockedVolumes = ReadonlyMap<string, LockedVolume>;
+
+interface ResumeOptions extends ChangeOptions, Previewed {
+  readonly apply: boolean;
+  readonly legalHold?: ((topic: string) => void) | undefined;
+}
 
 /**
  * Detects interrupted repairs. On a locked volume, completes them first, so that each copy is assessed in
@@ -36,11 +45,23 @@ export type LockedVolumes = ReadonlyMap<string, LockedVolume>;
  */
 export function* resumeInterruptedRepairs(
   disk: Disk,
-  volumes: LockedVolumes,
+  { volumes, evidence }: { readonly volumes: LockedVolumes; readonly evidence: Evidence },
   tasks: Iterable<RepairTask>,
-  options: ChangeOptions,
+  options: ResumeOptions,
   leftOvers: Problem[],
 ): Generator<RepairTask, void> {
+  const permitToResume = (segment: string, directory: string): Permit => {
+    // These doubts concern the choice of records, and the new files are already written.
+    const verdict = authorize(evidence, {
+      segment,
+      copiesRecords: true,
+      ignores: ['rolled', 'expired'],
+    });
+    if (verdict.kind === 'refused') throw refusalOf(verdict);
+    options.preview?.require(options.apply, directory);
+    if (verdict.legalHold !== null) options.legalHold?.(verdict.legalHold);
+    return verdict.permit;
+  };
   const resumeCopy = (segment: string, copy: TaskCopy): TaskCopy => {
     const { directory, logRoot, exists, skipped, readError, writeError } = copy;
     if (!exists || skipped !== null || readError) return copy;
@@ -49,7 +70,16 @@ export function* resumeInterruptedRepairs(
     const interrupted = orProblem(directory, problems, () => {
       const place = { directory, logRoot, segment };
       const volume = writeError ? null : (volumes.get(logRoot) ?? null);
-      const work = resumeInterruptedRepair(disk, volume, place, options);
+      const permit =
+        entryInMarker(disk, directory, 'repair') === null
+          ? null
+          : permitToResume(segment, directory);
+      const work = resumeInterruptedRepair(
+        disk,
+        volume && permit && { volume, permit },
+        place,
+        options,
+      );
       if (!writeError) clearLeftovers(disk, volume, place, leftOvers);
       return work;
     });
@@ -118,14 +148,15 @@ async function applySegmentRepairs(
   pending: PendingSegment,
   options: RebuildOptions,
 ): Promise<PendingSegment> {
-  const { segment, rebuilds } = pending;
+  const { segment, rebuilds, permit } = pending;
   const pendingRebuilds = rebuilds.flatMap((rebuild) => rebuild ?? []);
-  const volumeOf = ({ logRoot }: CopyRebuild): LockedVolume => {
+  const clearanceOf = ({ logRoot, directory }: CopyRebuild): Clearance => {
     const volume = volumes.get(logRoot);
-    if (!volume) throw new RangeError(`${logRoot} is not locked`);
-    return volume;
+    if (!volume || !permit)
+      throw new RangeError(`${directory} has a plan, but no lock or no permit`);
+    return { volume, permit };
   };
-  const outcomes = (await rebuildCopies(disk, volumeOf, pendingRebuilds, options)).values();
+  const outcomes = (await rebuildCopies(disk, clearanceOf, pendingRebuilds, options)).values();
   let { problems } = pending;
   const copies = segment.copies.map((copy, at) => {
     const outcome = rebuilds[at] ? outcomes.next().value : undefined;

@@ -1,75 +1,65 @@
-import type { Snapshot } from '../../control-plane/snapshot.js';
+/* Applies the verdicts of `authorize` to the planned repairs. */
+import { larger } from '../../basics/bigints.js';
 import type { Disk } from '../../disk/disk.js';
-import { MetadataCheck } from '../../policy/metadata/check-metadata.js';
-import { refusalText, isTrusted } from '../../policy/metadata/staleness.js';
+import { authorize, type Evidence } from '../../policy/metadata/authorize.js';
 import { NOTHING_TO_REBUILD } from '../../engine/assess/segment-rebuild.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
-import { clusterFiles, metadataProblem } from '../../engine/cluster/cluster-files.js';
-import type { NodeToRepair } from './plan-tasks.js';
+import { metadataProblem } from '../../engine/cluster/cluster-files.js';
 import { pendingSegmentOf, type PendingSegment } from './segment-result.js';
 import { jobFor, repairJob } from './repair-job.js';
 import { runEachInProcess } from '../../engine/runtime/jobs.js';
 import { segmentTargetOf } from '../../policy/model/assessment-request.js';
 
-export type MetadataGuard = (task: RepairTask, pending: PendingSegment) => PendingSegment;
-
-interface GuardOptions {
+export interface GuardOptions {
+  /** The segments that the operator has selected. */
   readonly segments: readonly string[];
-  readonly trustMetadata?: readonly string[] | undefined;
+  readonly legalHold?: ((topic: string) => void) | undefined;
 }
 
-/**
- * Returns a filter that cancels plans based on possibly stale metadata and reports the segments
- * that are left unrepaired.
- */
-export function metadataGuard(
-  disk: Disk,
-  snapshot: Snapshot | null,
-  nodes: readonly NodeToRepair[],
-  { segments: selected, trustMetadata: trusted = [] }: GuardOptions,
-  onLegalHold?: (topic: string) => void,
-): MetadataGuard {
-  if (!snapshot) return (_, pending) => reportOutOfSync(pending);
-  const listings = new Map(
-    nodes.flatMap(({ access, listing }) => (listing ? [[access.node, listing]] : [])),
-  );
-  const check = new MetadataCheck(snapshot, clusterFiles(disk, listings));
-  return (task, pending) => {
-    const { segment } = task;
-    if (check.whyUnlisted(segment) !== null && !check.isLeftover(segment)) {
-      return withheld(
-        pending,
-        `${segment} is not in the metadata and was not checked. Refresh the metadata with "malachi metadata"`,
-      );
-    }
-    const entry = snapshot.byName.get(segment) ?? null;
-    const skip = (reason: string): PendingSegment => {
-      const copies = task.copies.map((copy) => ({ ...copy, skipped: reason }));
-      return pendingSegmentOf({ ...task, copies }, entry, { ok: true, value: NOTHING_TO_REBUILD });
-    };
-    if (entry && check.isLeftover(segment)) return skip('all of its records were purged');
-    const isIntact =
-      pending.rebuilds.every((rebuild) => rebuild === null) &&
-      pending.segment.copies.every(({ outcome }) => outcome === 'whole' || outcome === 'skipped');
-    const agree = pending.segment.conflictRecords === 0n && task.prefer === null;
-    const sizes = agree
-      ? task.copies.flatMap(({ cachedListing }) => cachedListing?.bytes ?? [])
-      : [];
-    const doubt =
-      isIntact || isTrusted(segment, trusted, snapshot) ? null : check.stalenessOf(segment, sizes);
-    // Naming a segment and supplying its backup is an explicit request to restore it.
-    const isRestore = task.donors.length > 0 && selected.includes(segment);
-    if (doubt === null || (doubt === 'expired' && isRestore)) {
-      if (entry?.legalHold && pending.rebuilds.some(Boolean)) onLegalHold?.(entry.topic);
-      return pending;
-    }
-    const skipped = skip('the metadata may be stale');
-    const problems = [
-      ...pending.problems,
-      ...pending.segment.copies.flatMap(({ error }) => error ?? []),
-    ];
-    return withheld({ ...skipped, problems }, refusalText(segment, doubt, snapshot));
+/** Gives a segment's plans their permit, or cancels them and reports the segment as unrepaired. */
+export function guardRepair(
+  evidence: Evidence,
+  task: RepairTask,
+  pending: PendingSegment,
+  { segments: selected, legalHold }: GuardOptions,
+): PendingSegment {
+  const { snapshot, check } = evidence;
+  const { segment } = task;
+  const entry = snapshot?.byName.get(segment) ?? null;
+  const skip = (reason: string): PendingSegment => {
+    const copies = task.copies.map((copy) => ({ ...copy, skipped: reason }));
+    return pendingSegmentOf({ ...task, copies }, entry, { ok: true, value: NOTHING_TO_REBUILD });
   };
+  if (check?.whyUnlisted(segment) && !check.isLeftover(segment)) {
+    return withheld(
+      pending,
+      `${segment} is not in the metadata and was not checked. Refresh the metadata with "malachi metadata"`,
+    );
+  }
+  if (entry && check?.isLeftover(segment)) return skip('all of its records were purged');
+  const { copies, conflictRecords } = pending.segment;
+  const hasChanges = pending.rebuilds.some(Boolean);
+  const reported = snapshot ? pending : reportOutOfSync(pending);
+  if (!hasChanges && copies.every(({ outcome }) => outcome === 'whole' || outcome === 'skipped'))
+    return reported;
+  const agree = conflictRecords === 0n && task.prefer === null;
+  const counts = copies.flatMap(({ records }) => records ?? []);
+  // Naming a segment and supplying its backup is an explicit request to restore it.
+  const isRestore = task.donors.length > 0 && selected.includes(segment);
+  const verdict = authorize(evidence, {
+    segment,
+    endOfCopies: entry && counts.length > 0 ? entry.startOffset + counts.reduce(larger) : null,
+    agreeingSizes: agree
+      ? task.copies.flatMap(({ cachedListing }) => cachedListing?.bytes ?? [])
+      : [],
+    ignores: isRestore ? ['expired'] : [],
+  });
+  if (verdict.kind === 'refused') {
+    const problems = [...pending.problems, ...copies.flatMap(({ error }) => error ?? [])];
+    return withheld({ ...skip('the metadata may be stale'), problems }, verdict.message);
+  }
+  if (verdict.legalHold !== null && hasChanges) legalHold?.(verdict.legalHold);
+  return { ...reported, permit: verdict.permit };
 }
 
 /** Without metadata, a truncated copy looks the same as an overrun on the other replicas. */
@@ -110,6 +100,7 @@ export async function additiveRepair(
   disk: Disk,
   tasks: Iterable<RepairTask>,
   fallback: PendingSegment,
+  guard: (task: RepairTask, pending: PendingSegment) => PendingSegment,
 ): Promise<PendingSegment> {
   const jobOf = (task: RepairTask) => jobFor(disk, task);
   for await (const [task, outcome] of runEachInProcess(disk, repairJob, tasks, jobOf)) {
@@ -121,7 +112,7 @@ export async function additiveRepair(
       new Set(copies.map(({ records }) => records)).size === 1;
     // A doubt about a listed segment remains a finding if there is nothing to add.
     const isUseful = fallback.segment.control === null || pending.rebuilds.some(Boolean);
-    if (isAdditive && isUseful) return pending;
+    if (isAdditive && isUseful) return guard(task, pending);
   }
   return fallback;
 }

@@ -18,7 +18,7 @@ import {
 import type { ChangeOptions } from '../../engine/commit/change-copy.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
-import { readMetadataWithOwnState } from '../../engine/raft/own-state.js';
+import { readClusterState, type StateSources } from '../../engine/cluster/cluster-state.js';
 import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { refuseMisnamed, isUnlisted } from '../../engine/cluster/segment-targets.js';
 import { clusterInputAt, requireOneCluster } from '../../engine/cluster/one-cluster.js';
@@ -37,7 +37,7 @@ import {
   type ApplyListener,
   type LockedVolumes,
 } from './apply-repairs.js';
-import { metadataGuard, additiveRepair, withoutMetadata } from './metadata-guard.js';
+import { guardRepair, additiveRepair, withoutMetadata } from './metadata-guard.js';
 import {
   planTasks,
   chooseNames,
@@ -53,8 +53,12 @@ import {
 } from './repair-result.js';
 import { jobFor, repairJob } from './repair-job.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
-import { pendingSegmentOf, type PendingSegment } from './segment-result.js';
-import { WriteSession, type SessionListener } from '../../engine/commit/write-session.js';
+import { pendingSegmentOf, withRefusals, type PendingSegment } from './segment-result.js';
+import {
+  WriteSession,
+  type NodeAccess,
+  type SessionListener,
+} from '../../engine/commit/write-session.js';
 import { number } from '../../basics/counting.js';
 import { groupName } from '../../policy/findings/consumer-groups.js';
 import { gapsAfter } from '../../policy/metadata/consumer-gaps.js';
@@ -67,18 +71,19 @@ import { join } from 'node:path';
 import { createFile, pathExists } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { CLUSTER_MARKER, FORMAT_MARKER } from '../../format/layout/names.js';
-import { hasBatches } from '../../policy/model/rebuild.js';
+import { hasBatches, type CopyRebuild } from '../../policy/model/rebuild.js';
 import { makeNewDirectory } from '../../engine/commit/new-directory.js';
 import { allowBatches } from '../../engine/copies/root-release.js';
 import { writeFreshCopySteps } from '../../engine/rebuild/fresh-copy.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { unprovenOf, withoutSample, type SegmentUnproven } from '../../policy/model/unproven.js';
 import { withRaftDirectories } from '../../engine/raft/raft-sources.js';
+import { clusterFiles } from '../../engine/cluster/cluster-files.js';
+import type { Previewed } from '../../engine/commit/preview.js';
+import { evidenceOf, type Evidence } from '../../policy/metadata/authorize.js';
 
-export interface RepairRequest {
+export interface RepairRequest extends StateSources, Previewed {
   readonly nodes: readonly NodeRoot[];
-  /** Paths of metadata files. */
-  readonly metadata: readonly string[];
   /** The operator did not ask for this metadata, so it must not prevent adding records. */
   readonly isMetadataImplicit?: boolean;
   /** Segment names; empty selects all segments. */
@@ -138,7 +143,7 @@ export async function* repairStream(
   listener: RepairListener,
 ): AnswerStream<RepairedSegment, RepairEnd> {
   const { nodes, apply, out, yes, ignoreFormat } = request;
-  const snapshot = checkRequest(disk, request);
+  checkRequest(disk, request);
   const roots = nodes.map(({ root }) => root);
   const quarantine =
     request.quarantine === null ? null : resolveNewQuarantine(disk, request.quarantine, roots);
@@ -148,34 +153,39 @@ export async function* repairStream(
   try {
     const accessByNode = session.acquire(withRaftDirectories(disk, nodes, request.metadata), {
       apply: changes,
-      usesNames: snapshot !== null,
+      usesNames: request.metadata.length > 0,
     });
+    const state = readClusterState(disk, request, nodes);
+    const { snapshot } = state;
+    checkAgainstMetadata(request, snapshot);
     const volumes = new Map(
       [...accessByNode.values()].flatMap(({ volume }) => (volume ? [[volume.root, volume]] : [])),
     );
-    const listedNodes: NodeToRepair[] = [];
-    for (const access of accessByNode.values()) {
-      const listing = access.readable
-        ? await RootListing.of(disk, access.realRoot, request, listener.progress)
-        : null;
-      listedNodes.push({ access, listing });
-    }
+    const listedNodes = await listNodes(disk, accessByNode.values(), request, listener.progress);
+    const listings = listedNodes.flatMap(({ access, listing }) =>
+      listing ? [[access.node, listing] as const] : [],
+    );
+    const evidence = evidenceOf(
+      state,
+      clusterFiles(disk, new Map(listings)),
+      request.trustMetadata,
+    );
     const inputs = { ...request, nodes: listedNodes, snapshot };
     const bySegment = await taskDonors(disk, inputs, { ...listener, archives });
     const changeOptions = { quarantine, run: request.run };
+    const resumeOptions = {
+      ...changeOptions,
+      apply,
+      preview: request.preview,
+      legalHold: listener.legalHold,
+    };
     const leftOvers: Problem[] = [];
     const resumed = (tasks: Iterable<RepairTask>) =>
       out === null
-        ? resumeInterruptedRepairs(disk, volumes, tasks, changeOptions, leftOvers)
+        ? resumeInterruptedRepairs(disk, { volumes, evidence }, tasks, resumeOptions, leftOvers)
         : tasks;
     const needs = new RepairCounter(emptyRoots(disk, nodes));
-    const guard = metadataGuard(disk, snapshot, listedNodes, request, listener.legalHold);
-    const review: Review = async (task, pending) => {
-      const guarded = guard(task, pending);
-      return guarded.isWithheld && request.isMetadataImplicit
-        ? additiveRepair(disk, resumed([withoutMetadata(task)]), guarded)
-        : guarded;
-    };
+    const review = reviewer(disk, evidence, request, listener, resumed);
     const tasks = resumed(planTasks(disk, inputs, bySegment));
     const pendingStream = planSegments(disk, tasks, snapshot, review, needs, listener.runner);
     const isWritten = changes || out !== null;
@@ -206,6 +216,49 @@ export async function* repairStream(
   }
 }
 
+async function listNodes(
+  disk: Disk,
+  nodes: Iterable<NodeAccess>,
+  request: RepairRequest,
+  progress: Progress | undefined,
+): Promise<NodeToRepair[]> {
+  const listed: NodeToRepair[] = [];
+  for (const access of nodes) {
+    const listing = access.readable
+      ? await RootListing.of(disk, access.realRoot, request, progress)
+      : null;
+    listed.push({ access, listing });
+  }
+  return listed;
+}
+
+function reviewer(
+  disk: Disk,
+  evidence: Evidence,
+  { segments, isMetadataImplicit, apply, preview }: RepairRequest,
+  { legalHold }: RepairListener,
+  resumed: (tasks: Iterable<RepairTask>) => Iterable<RepairTask>,
+): Review {
+  const guardWith = (facts: Evidence) => (task: RepairTask, pending: PendingSegment) =>
+    guardRepair(facts, task, pending, { segments, legalHold });
+  const unconfirmed = ({ directory, files }: CopyRebuild): Problem | null => {
+    const refusal = preview?.review(
+      apply,
+      directory,
+      files.map(({ name, bytes }) => [name, bytes]),
+    );
+    return refusal ? toProblem(directory, refusal) : null;
+  };
+  return async (task, pending) => {
+    let guarded = guardWith(evidence)(task, pending);
+    if (guarded.isWithheld && isMetadataImplicit) {
+      const guard = guardWith(evidenceOf({ snapshot: null, own: evidence.own }, evidence.files));
+      guarded = await additiveRepair(disk, resumed([withoutMetadata(task)]), guarded, guard);
+    }
+    return preview ? withRefusals(guarded, unconfirmed) : guarded;
+  };
+}
+
 /** Collects `repairStream` into a single result. */
 export async function repair(
   disk: Disk,
@@ -216,28 +269,27 @@ export async function repair(
   return { segments, ...end };
 }
 
-/** Validates the request and returns its metadata. @throws InvalidInputError */
-function checkRequest(disk: Disk, request: RepairRequest): Snapshot | null {
+/** @throws InvalidInputError */
+function checkRequest(disk: Disk, request: RepairRequest): void {
   const { nodes, ignoreFormat } = request;
   checkNodeRoots(disk, nodes, { ignoreFormat: true });
   const donors = request.donors.map((donor) => clusterInputAt(disk, donor));
   requireOneCluster(disk, nodes, donors);
   if (!ignoreFormat) for (const donor of request.donors) checkDonorFormat(disk, donor);
   checkPreferred(request);
-  const snapshot =
-    request.metadata.length > 0
-      ? readMetadataWithOwnState(disk, request.metadata, request.nodes).snapshot
-      : null;
+}
+
+/** @throws InvalidInputError */
+function checkAgainstMetadata(request: RepairRequest, snapshot: Snapshot | null): void {
   checkExcludedNodes(request, snapshot);
   if (request.reconstruction.fillLost === true && !snapshot)
     throw new InvalidInputError(
       '--fill-lost: expected --metadata, which is needed to verify that every replica was checked',
     );
   refuseMisnamed(
-    nodes.map(({ node }) => node),
+    request.nodes.map(({ node }) => node),
     snapshot,
   );
-  return snapshot;
 }
 
 /** Replaces a plan that the metadata does not justify. */

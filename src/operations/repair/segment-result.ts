@@ -9,6 +9,7 @@ import {
 } from '../../engine/assess/segment-rebuild.js';
 import type { RepairedCopy, RepairedSegment } from './repair-result.js';
 import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
+import type { Permit } from '../../policy/metadata/authorize.js';
 
 /** A segment's provisional result and the repair plans for its copies. */
 export interface PendingSegment {
@@ -16,6 +17,8 @@ export interface PendingSegment {
   /** Parallel to `segment.copies`; `null` for a copy that is left unchanged. */
   readonly rebuilds: readonly (CopyRebuild | null)[];
   readonly problems: readonly Problem[];
+  /** Absent until the plans are authorized. Without it, they cannot be applied. */
+  readonly permit?: Permit;
   /** The segment is skipped because its metadata is missing or may be stale. */
   readonly isWithheld?: true;
   /** See `Assessment.endBeforeCommit`. */
@@ -52,6 +55,20 @@ export function pendingSegmentOf(
     problems,
     endBeforeCommit,
   };
+}
+
+/** Cancels the plans for which `refusalOf` returns a problem. */
+export function withRefusals(
+  pending: PendingSegment,
+  refusalOf: (rebuild: CopyRebuild) => Problem | null,
+): PendingSegment {
+  const copies = pending.segment.copies.map((copy, at): PendingCopy => {
+    const rebuild = pending.rebuilds[at] ?? null;
+    const refusal = rebuild && refusalOf(rebuild);
+    return refusal ? failedCopy(copy.replica, copy.directory, refusal) : { copy, rebuild };
+  });
+  const segment = { ...pending.segment, copies: copies.map(({ copy }) => copy) };
+  return { ...pending, segment, rebuilds: copies.map(({ rebuild }) => rebuild) };
 }
 
 interface PendingCopy {

@@ -48,6 +48,7 @@ import { restoredView } from './restored-view.js';
 import { isLeftoverFile } from '../../engine/commit/apply-file-changes.js';
 import { RAFT_LABEL, raftBackupsIn } from '../../engine/quarantine/raft-backup.js';
 import { isFullNodeName, requireOwnVolume } from '../../engine/cluster/volumes.js';
+import type { Previewed } from '../../engine/commit/preview.js';
 
 export interface RestoreResult {
   readonly applied: boolean;
@@ -61,7 +62,7 @@ export interface RestoreResult {
   readonly errors: readonly Problem[];
 }
 
-export interface RestoreEntriesOptions extends WriteOptions, RelocateOptions {
+export interface RestoreEntriesOptions extends WriteOptions, RelocateOptions, Previewed {
   /** Also accept log directories with an unsupported `malachi.format`. */
   readonly ignoreFormat?: boolean;
   /** Restore only these runs. Every path must then be a quarantine. */
@@ -97,7 +98,10 @@ export async function restoreEntries(
   const unfinishedEntries = errors.filter(isUnfinished).map(({ path }) => path);
   errors = errors.filter((problem) => !isUnfinished(problem));
   const located = validEntries.sort(latestFirst).flatMap(({ entry, manifest: recorded }) => {
-    const manifest = orProblem(entry, errors, () => relocate(disk, recorded, options));
+    const manifest = orProblem(entry, errors, () => {
+      options.preview?.require(options.apply, entry);
+      return relocate(disk, recorded, options);
+    });
     if (manifest && manifest.directory !== recorded.directory)
       options.onRelocated?.(recorded.logRoot, manifest.logRoot);
     return manifest ? { entry, manifest } : [];

@@ -1,27 +1,31 @@
+/* Settles one copy for a library call, with the checks of `malachi settle --plan` on that node alone. */
+import { dirname, join } from 'node:path';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
-import { bestEffort } from '../../disk/durable.js';
-import { MalachiError, isExpected } from '../../errors.js';
-import { checkInterruptedChange } from '../../engine/commit/interrupted-change.js';
-import {
-  changeCopy,
-  requireUntouched,
-  type ChangeOptions,
-  type CopyChange,
-  type WriteOptions,
-} from '../../engine/commit/change-copy.js';
-import { removeLeftovers } from '../../engine/commit/apply-file-changes.js';
-import { planSealSteps, type CopyToSeal, type PendingSeal } from './plan-copy.js';
-import { prepareRewrite } from './rewrite.js';
-import { failedResult, resultOf, type SealResult } from './seal-result.js';
-import { isFullNodeName } from '../../engine/cluster/volumes.js';
-import { WriteSession, type LockedVolume } from '../../engine/commit/write-session.js';
+import { pathExists } from '../../disk/durable.js';
+import { probeCopy, refusalOf } from '../../engine/cluster/cluster-files.js';
+import { readClusterState } from '../../engine/cluster/cluster-state.js';
+import { isFullNodeName, ownerOfRoot } from '../../engine/cluster/volumes.js';
+import type { ChangeOptions, WriteOptions } from '../../engine/commit/change-copy.js';
+import { WriteSession } from '../../engine/commit/write-session.js';
+import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
+import type { RaftReplays } from '../../engine/raft/raft-replays.js';
+import { MalachiError } from '../../errors.js';
+import { authorize, evidenceOf, type Verdict } from '../../policy/metadata/authorize.js';
+import { NO_FILES } from '../../policy/metadata/check-metadata.js';
+import { planSealSteps, type CopyToSeal } from './plan-copy.js';
+import { sealAsPlanned } from './seal-as-planned.js';
+import { failedResult, type SealResult } from './seal-result.js';
 
 export interface SealOptions extends ChangeOptions, WriteOptions {
   /** Also discard corrupt data (rot) after the sealed end. */
   readonly dropRot: boolean;
   /** Proceed even if `malachi.format` is not recognized. */
   readonly ignoreFormat?: boolean;
+  /** Proceed even if the node's Raft state or its next segment contradicts the seal. */
+  readonly trustMetadata?: boolean;
+  /** Called if the node's Raft state has the copy's topic under legal hold. */
+  readonly onLegalHold?: (topic: string) => void;
 }
 
 /**
@@ -33,6 +37,7 @@ export function* sealAtSteps(
   disk: Disk,
   copy: CopyToSeal,
   options: SealOptions,
+  replays?: RaftReplays,
 ): Interruptible<SealResult> {
   const session = new WriteSession(disk, options);
   try {
@@ -40,7 +45,13 @@ export function* sealAtSteps(
     // A cancelled generator does not reach `finally`, so the lock is taken after the last yield.
     const node = isFullNodeName(copy.replica) ? copy.replica : null;
     const volume = options.apply ? session.open({ node, root: copy.logRoot }) : null;
-    return sealAsPlanned(disk, volume, copy, pending, options);
+    const verdict = verdictOn(disk, copy, options, replays);
+    if (verdict.kind === 'refused') throw refusalOf(verdict);
+    if (verdict.legalHold !== null) options.onLegalHold?.(verdict.legalHold);
+    const quarantine =
+      options.quarantine && resolveNewQuarantine(disk, options.quarantine, [copy.logRoot]);
+    const clearance = volume && { volume, permit: verdict.permit };
+    return sealAsPlanned(disk, clearance, copy, pending, { quarantine, run: options.run });
   } catch (error) {
     if (!(error instanceof MalachiError)) throw error;
     return failedResult(disk, copy, error);
@@ -49,54 +60,19 @@ export function* sealAtSteps(
   }
 }
 
-/**
- * Applies an existing plan, unless the copy changed after it was read.
- *
- * @param volume `null` for a dry run.
- */
-export function sealAsPlanned(
+function verdictOn(
   disk: Disk,
-  volume: LockedVolume | null,
-  copy: CopyToSeal,
-  pending: PendingSeal,
-  options: ChangeOptions,
-): SealResult {
-  try {
-    return resultOf(copy, pending, volume && apply(disk, volume, copy, pending, options));
-  } catch (error) {
-    if (!(error instanceof MalachiError)) throw error;
-    return failedResult(disk, copy, error);
-  }
-}
-
-function apply(
-  disk: Disk,
-  volume: LockedVolume,
-  copy: CopyToSeal,
-  { presentFiles, changes, rewrite, noted }: PendingSeal,
-  options: ChangeOptions,
-): string | null {
-  if (changes.length === 0 && !noted) return null;
-  let change: CopyChange = {
-    ...copy,
-    operation: 'settle',
-    node: copy.replica,
-    presentFiles,
-    changes,
+  { replica, segment, logRoot: root, directory, seal }: CopyToSeal,
+  { trustMetadata }: SealOptions,
+  replays: RaftReplays | undefined,
+): Verdict {
+  const node = ownerOfRoot(disk, root) ?? replica;
+  const state = readClusterState(disk, { metadata: [], replays }, [{ node, root }]);
+  // The segments of a topic are in one shard.
+  const copiesOf = (name: string) => {
+    const path = name === segment ? directory : join(dirname(directory), name);
+    return pathExists(disk, path) ? [probeCopy(disk, node, path)] : [];
   };
-  try {
-    if (rewrite) {
-      requireUntouched(disk, volume, change);
-      const replacement = prepareRewrite(disk, copy.directory, rewrite);
-      change = {
-        ...change,
-        changes: changes.map((one) => (one.name === rewrite.name ? replacement : one)),
-      };
-    }
-    const interrupted = noted ? checkInterruptedChange(disk, change) : null;
-    return changeCopy(disk, volume, { ...change, begun: interrupted }, options);
-  } catch (error) {
-    if (rewrite && isExpected(error)) bestEffort(() => removeLeftovers(disk, copy.directory));
-    throw error;
-  }
+  const evidence = evidenceOf(state, { ...NO_FILES, copiesOf }, trustMetadata ? [segment] : []);
+  return authorize(evidence, { segment, saved: { replica: node, seal, context: null } });
 }

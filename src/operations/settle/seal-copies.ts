@@ -1,7 +1,8 @@
 /* Settles selected copies in local log directories. Jobs read them; the calling thread changes one at a time. */
 import type { Disk } from '../../disk/disk.js';
 import { clearLeftovers } from '../../engine/commit/leftovers.js';
-import type { LockedVolume, NodeAccess } from '../../engine/commit/write-session.js';
+import type { Clearance } from '../../engine/commit/change-copy.js';
+import type { NodeAccess } from '../../engine/commit/write-session.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
 import type { CurrentRun } from '../../engine/quarantine/current-run.js';
@@ -11,7 +12,7 @@ import { inProcessRunner, type JobRunner } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { totalBytes, withProgress, type Progress } from '../../engine/runtime/progress.js';
 import type { CopyToSeal } from './plan-copy.js';
-import { sealAsPlanned } from './seal-at.js';
+import { sealAsPlanned } from './seal-as-planned.js';
 import { failedResult, type SealResult } from './seal-result.js';
 import { settleJob, type SettleInput } from './settle-job.js';
 import type { Blocker, WorkItem } from './settle-work.js';
@@ -41,7 +42,8 @@ export interface SealedCopies {
 /** A copy with a blocker is rejected without being read. */
 interface LocatedCopy {
   readonly copy: CopyToSeal;
-  readonly volume: LockedVolume | null;
+  /** `null` in a dry run. */
+  readonly clearance: Clearance | null;
   readonly blocker: Blocker | null;
 }
 
@@ -60,20 +62,21 @@ export async function sealCopies(
   await withProgress(progress, totalBytes(jobs), 'bytes', async () => {
     const outcomes = runner.run(settleJob, jobs);
     try {
-      for (const { copy, volume, blocker } of copies) {
+      for (const { copy, clearance, blocker } of copies) {
         await yieldToEventLoop();
         const outcome = blocker ? null : (await outcomes.next()).value;
         const problem = blocker ?? (outcome?.ok === false ? outcome.problem : null);
         if (problem) results.push(failedResult(disk, copy, problem));
         else if (outcome?.ok)
-          results.push(sealAsPlanned(disk, volume, copy, outcome.value, options));
+          results.push(sealAsPlanned(disk, clearance, copy, outcome.value, options));
       }
     } finally {
       await outcomes.return();
     }
   });
   const errors: Problem[] = [];
-  for (const { copy, volume } of readable) clearLeftovers(disk, volume, copy, errors);
+  for (const { copy, clearance } of readable)
+    clearLeftovers(disk, clearance?.volume ?? null, copy, errors);
   return { results, errors };
 }
 
@@ -97,14 +100,17 @@ async function locate(
     if (ownItems.length === 0) continue;
     const listing = await RootListing.of(disk, logRoot, ANY_FORMAT);
     for (const item of ownItems) {
-      const { copy, conflict, doubt } = item;
+      const { copy } = item;
       const problem = listing.obstacleOf(copy.segment);
       // A duplicate copy is a refusal (exit 4), not an I/O failure (exit 3).
       const exitCode = problem?.code === 'EDUPLICATE' ? 4 : 3;
       located.set(item, {
         copy: { logRoot, directory: listing.directoryOf(copy.segment), ...copy },
-        volume,
-        blocker: conflict ?? accessError ?? (problem && { ...problem, exitCode }) ?? doubt ?? null,
+        clearance: volume && 'permit' in item ? { volume, permit: item.permit } : null,
+        blocker:
+          accessError ??
+          (problem && { ...problem, exitCode }) ??
+          ('refusal' in item ? item.refusal : null),
       });
     }
   }

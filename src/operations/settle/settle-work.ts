@@ -1,10 +1,6 @@
 import { groupBy } from '../../basics/lists.js';
 import { renderCopyKey, copyName } from '../../control-plane/copy-key.js';
-import {
-  parseOverrunPlan,
-  type PlannedAction,
-  type SealContext,
-} from '../../control-plane/overrun-plan-document.js';
+import { parseOverrunPlan, type PlannedAction } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
@@ -21,7 +17,7 @@ import { findUnreached } from '../../policy/seal/unreached-segments.js';
 import type { CopyToSeal } from './plan-copy.js';
 import type { SealResult } from './seal-result.js';
 import { readText } from '../../engine/cluster/metadata.js';
-import { readMetadataWithOwnState } from '../../engine/raft/own-state.js';
+import { readClusterState, type ClusterState } from '../../engine/cluster/cluster-state.js';
 import {
   measureInputs,
   planMeasured,
@@ -31,7 +27,7 @@ import {
 } from '../../engine/assess/plan-overrun.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import { endOffset } from '../../control-plane/listed-segment.js';
+import type { Permit, SavedSeal } from '../../policy/metadata/authorize.js';
 
 /** A reason to reject a copy without reading it. */
 export type Blocker = Omit<Problem, 'path'>;
@@ -39,14 +35,10 @@ export type Blocker = Omit<Problem, 'path'>;
 /** A copy to settle whose directory has not been located yet. */
 export type PendingCopy = Omit<CopyToSeal, 'logRoot' | 'directory'>;
 
-/** One copy to settle, as plain data. */
-export interface WorkItem {
-  readonly copy: PendingCopy;
-  /** Newer metadata contradicts the saved plan. */
-  readonly conflict?: Blocker | null;
-  /** The seal may be stale. */
-  readonly doubt?: Blocker;
-}
+/** One copy of a batch with its verdict, as plain data. */
+export type WorkItem = { readonly copy: PendingCopy } & (
+  { readonly permit: Permit } | { readonly refusal: Blocker }
+);
 
 /** Findings about copies that this run does not change. */
 export interface OverrunFindings {
@@ -78,9 +70,8 @@ export interface BatchCounts {
 }
 
 export interface SettleWork {
-  readonly items: readonly WorkItem[];
-  readonly metadata: Snapshot | null;
-  readonly plannedSeals: readonly SealContext[];
+  readonly copies: readonly { readonly copy: PendingCopy; readonly saved?: SavedSeal }[];
+  readonly state: ClusterState;
   /** Selected segments that were skipped because the metadata lists them as active. */
   readonly activeSegments: readonly string[];
   readonly counts: BatchCounts;
@@ -102,7 +93,7 @@ export type AccessByNode = ReadonlyMap<string, boolean>;
 export function workFromOverrunPlan(
   disk: Disk,
   planPath: string,
-  { metadata, measured, nodes }: OverrunInputs,
+  inputs: OverrunInputs,
   accessByNode: AccessByNode,
 ): SettleWork {
   const batch = parseOverrunPlan({ name: planPath, text: readText(disk, planPath) });
@@ -114,22 +105,33 @@ export function workFromOverrunPlan(
       `${planPath}: expected a --node that the plan is for (${planNodes}), found ${ownNodes}`,
     );
   }
-  const snapshot =
-    metadata.length > 0 ? readMetadataWithOwnState(disk, metadata, nodes).snapshot : null;
-  const ownActions = batch.actions.filter(({ replica }) => accessByNode.has(replica));
-  const items = ownActions
+  const state = readClusterState(disk, inputs, inputs.nodes);
+  const contexts = new Map(batch.seals?.map((context) => [context.segment, context]));
+  const copies = batch.actions
+    .filter(({ replica }) => accessByNode.has(replica))
     .map(plannedCopy)
-    .map((copy) => ({ copy, conflict: snapshot && metadataConflict(copy, snapshot) }));
+    .map((copy) => ({
+      copy,
+      saved: {
+        replica: copy.replica,
+        seal: copy.seal,
+        context: contexts.get(copy.segment) ?? null,
+      },
+    }));
   const { nextAfter, remaining } = batch;
   return {
-    items,
-    metadata: snapshot,
-    plannedSeals: batch.seals ?? [],
+    copies,
+    state,
     activeSegments: [],
     counts: { nextAfter, remaining: Number(remaining), measured: null, waiting: 0 },
-    findings: { shortCopies: null, orphanedFences: null, unowned: unownedIn(snapshot), elsewhere },
+    findings: {
+      shortCopies: null,
+      orphanedFences: null,
+      unowned: unownedIn(state.snapshot),
+      elsewhere,
+    },
     unreached: null,
-    errors: measured?.errors ?? [],
+    errors: inputs.measured?.errors ?? [],
   };
 }
 
@@ -184,9 +186,8 @@ export async function workFromInputs(
   );
   const last = batch.at(-1);
   return {
-    items: [...unfinished, ...batch].map((copy) => ({ copy })),
-    metadata: measurement.metadata,
-    plannedSeals: [],
+    copies: [...unfinished, ...batch].map((copy) => ({ copy })),
+    state: measurement.state,
     activeSegments: snapshot.segments.flatMap(({ state, name }) =>
       state === 'active' ? name : [],
     ),
@@ -257,34 +258,5 @@ function interruptedCopies(
         ({ seal }) => endOffset === null || endOffset === seal.endOffset,
       ),
     ),
-  );
-}
-
-export function refusal(code: string, message: string): Blocker {
-  return { code, message, exitCode: 4 };
-}
-
-/** Returns an error if newer metadata contradicts a planned action. */
-function metadataConflict(
-  { segment, replica, seal }: PendingCopy,
-  snapshot: Snapshot,
-): Blocker | null {
-  const listing = snapshot.byName.get(segment);
-  const difference = !listing
-    ? 'does not list the segment'
-    : listing.state === 'active'
-      ? 'lists it as active'
-      : listing.startOffset !== seal.startOffset || endOffset(listing) !== seal.endOffset
-        ? `has it sealed from ${listing.startOffset} to ${endOffset(listing)}`
-        : listing.byteSize !== seal.byteSize
-          ? `records ${listing.byteSize} bytes`
-          : !listing.replicaSet.includes(replica)
-            ? `does not list ${replica} in its replica set`
-            : null;
-  if (difference === null) return null;
-  return refusal(
-    'EOUTDATED',
-    `${segment}: refused, planned as sealed from ${seal.startOffset} to ${seal.endOffset} with ` +
-      `${seal.byteSize} bytes, but the metadata ${difference}: plan again`,
   );
 }

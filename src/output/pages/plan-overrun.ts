@@ -48,6 +48,7 @@ export function renderOverrunPlan(batch: OverrunPlanResult, { call, style }: Run
     renderSummary(batch, style),
     unreachedText(batch.unreached, style),
     renderBatch(batch, call, style),
+    renderRefused(batch, style),
     renderShort(batch, style),
     renderFences(batch.orphanedFences, style),
     renderConfirmed(batch.confirmed, style),
@@ -73,15 +74,24 @@ function renderBatch(batch: OverrunPlanResult, call: CommandCall, style: Style):
         style,
       )
     : '';
-  const sum = `This batch covers ${number(actions.length)} of ${count(unsettled, 'copy', 'copies')}`;
+  const sum = `This batch covers ${number(unsettled - remaining)} of ${count(unsettled, 'copy', 'copies')}`;
   const rest =
     remaining === 0
       ? ''
       : batch.isLast
         ? paragraph(`${sum}, and is the last batch.`, style)
         : suggestCommand(`${sum}. Next batch`, nextBatchLine(call, nextAfter), style);
-  const table = section(style.chalk.yellow(title), ACTION_COLUMNS, rows, style);
+  const table =
+    rows.length === 0 ? '' : section(style.chalk.yellow(title), ACTION_COLUMNS, rows, style);
   return table + legend + wrapAroundText(batch, style) + rest;
+}
+
+/** The errors that follow the page say why. */
+function renderRefused({ refused = [] }: OverrunPlanResult, style: Style): string {
+  if (refused.length === 0) return '';
+  const title = `Refused: ${count(refused.length, 'copy', 'copies')} whose seal may be wrong`;
+  const rows = refused.map((copy) => [copyName(copy), copy.reason]);
+  return section(style.chalk.red(title), SKIP_COLUMNS, rows, style);
 }
 
 /** The cursor is circular, so without this notice paging with --after would seem endless. */

@@ -1,9 +1,8 @@
 import type { ListedSegment, SealedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, rangeKey } from '../../format/layout/names.js';
-import type { Unlisted, StalenessReason } from './staleness.js';
-import { sealOf } from '../seal/seal-decision.js';
-import { checkSeal, sealContextOf, type CopyProbe } from './check-seal.js';
+import type { Unlisted } from './staleness.js';
+import type { CopyProbe } from './check-seal.js';
 import { ListedSegments } from './unlisted.js';
 
 /** The segment directories of the given nodes. */
@@ -15,7 +14,9 @@ export interface ClusterFiles {
   readonly missingOn: (segment: string) => readonly string[];
 }
 
-/** Checks, per segment, whether saved metadata still describes the files. */
+export const NO_FILES: ClusterFiles = { segments: [], copiesOf: () => [], missingOn: () => [] };
+
+/** Relates saved metadata to the segments on disk. */
 export class MetadataCheck {
   readonly #snapshot: Snapshot;
   readonly #files: ClusterFiles;
@@ -54,26 +55,16 @@ export class MetadataCheck {
     }
   }
 
-  /**
-   * Returns why a listed segment's entry may be stale. May read records, so avoid calling it for
-   * healthy segments.
-   *
-   * @param agreeingSizes the sizes of the copies, if a full read found no divergence. A match saves
-   *   reading them again.
-   */
-  stalenessOf(segment: string, agreeingSizes: readonly number[] = []): StalenessReason | null {
+  /** Whether the disks have a newer segment than one that is listed as active. */
+  hasRolled(segment: string): boolean {
     const entry = this.#snapshot.byName.get(segment);
-    if (!entry) return null;
-    if (entry.uncertain) return 'uncertain';
-    if (this.#snapshot.contradicted?.has(segment)) return 'contradicted';
-    if (entry.state === 'active')
-      return this.#advanced.has(rangeKey(entry)) || this.#advanced.has(entry.topic)
-        ? 'rolled'
-        : null;
-    if (this.#expired.has(segment)) return 'expired';
-    const context = sealContextOf(entry, this.#snapshot);
-    if (agreeingSizes.includes(Number(entry.byteSize)) && !context.gapFollows) return null;
-    return checkSeal(sealOf(entry), context, this.#files.copiesOf);
+    if (entry?.state !== 'active') return false;
+    return this.#advanced.has(rangeKey(entry)) || this.#advanced.has(entry.topic);
+  }
+
+  /** Whether a sealed segment is among the oldest of its range, and missing on most replicas. */
+  mayHaveExpired(segment: string): boolean {
+    return this.#expired.has(segment);
   }
 
   /** Returns `null` for a listed segment and for an invalid name. */

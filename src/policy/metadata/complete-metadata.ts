@@ -1,23 +1,13 @@
 /* Completes metadata from a file or a copy of `ra/` with data from the nodes' Raft state. */
 import type { PlacedPosition } from '../../control-plane/consumer-positions.js';
-import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
 import { newerSource } from './compare-age.js';
 
 /**
- * Adds the current consumer positions and the nodes that have no replica, and marks the entries that
- * `own` contradicts. If both snapshots list the same segments, also copies the retired ranges.
- *
- * @param hasMajority whether `own` was read from a majority. A minority may just be lagging.
+ * Adds the current consumer positions and the nodes that have no replica. If both snapshots list the
+ * same segments, also copies the retired ranges.
  */
-export function completeMetadata(
-  supplied: Snapshot,
-  own: Snapshot,
-  hasMajority: boolean,
-): Snapshot {
-  const contradicted = supplied.segments.flatMap((entry) =>
-    contradicts(own.byName.get(entry.name), entry, hasMajority) ? entry.name : [],
-  );
+export function completeMetadata(supplied: Snapshot, own: Snapshot): Snapshot {
   const isSame = newerSource(supplied, own, { file: null, raft: null }) === 'neither';
   const { retiredRanges } = own;
   // Retired ranges mark unlisted segments as expired, so both snapshots must be complete.
@@ -25,23 +15,9 @@ export function completeMetadata(
   return {
     ...supplied,
     nodes: new Set([...supplied.nodes, ...own.nodes]),
-    contradicted: new Set(contradicted),
     ...(own.positions && { positions: currentPositions(supplied, own) }),
     ...(isSame && isComplete && retiredRanges && { retiredRanges }),
   };
-}
-
-/** An active entry does not conflict with a later seal in `own`. */
-function contradicts(
-  own: ListedSegment | undefined,
-  entry: ListedSegment,
-  hasMajority: boolean,
-): boolean {
-  if (!own || own.uncertain) return false;
-  if (own.startOffset !== entry.startOffset) return true;
-  if (hasMajority && own.replicaSet.every((node) => !entry.replicaSet.includes(node))) return true;
-  if (entry.state === 'active') return false;
-  return own.state === 'sealed' ? own.length !== entry.length : hasMajority;
 }
 
 /** Uses the positions in `own` for each segment whose entry is the same in both snapshots. */

@@ -5,6 +5,12 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 export type StalenessReason =
   'rolled' | 'expired' | 'reused' | 'unowned' | 'uncertain' | 'contradicted';
 
+export interface Doubt {
+  readonly reason: StalenessReason;
+  /** A clause with the conflicting numbers and their sources. */
+  readonly detail?: string;
+}
+
 export const TRUST_FLAG = '--trust-metadata';
 
 /** Each text follows the name of one or more segments. */
@@ -50,19 +56,23 @@ export function isTrusted(
 
 export function refusalText(
   segment: string,
-  reason: StalenessReason,
+  { reason, detail }: Doubt,
   snapshot: Snapshot | null,
 ): string {
   if (reason === 'uncertain' && dependsOnUnknownRules([segment], snapshot))
     return `${segment} ${UNKNOWN_RULES_TEXT}, so it is not changed. Upgrade malachi, or fetch the metadata from a running node with "malachi metadata --url"`;
   if (reason === 'uncertain')
     return `${segment} ${STALENESS_TEXT.uncertain}, so it is not changed. Run "malachi diagnose" with the Raft directories of all nodes`;
-  if (reason === 'contradicted')
-    return `${segment} ${STALENESS_TEXT.contradicted}, so it is not changed. To use that state, omit --metadata and --ra-dir, and their keys in a cluster file`;
-  return (
-    `${segment} ${STALENESS_TEXT[reason]}. Refresh the metadata with "malachi metadata". ` +
-    `If the metadata is current, add ${TRUST_FLAG} ${segment}`
-  );
+  const finding = `${segment} ${STALENESS_TEXT[reason]}${detail ? `: ${detail}` : ''}`;
+  const override = `${TRUST_FLAG} ${segment}`;
+  if (reason !== 'contradicted')
+    return `${finding}. Refresh the metadata with "malachi metadata". If the metadata is current, add ${override}`;
+  const options = snapshot ? '--metadata and --ra-dir, and their keys in a cluster file' : '--plan';
+  return `${finding}, so it is not changed. To use that state, omit ${options}. To overrule it, add ${override}`;
+}
+
+export function legalHoldText(topic: string): string {
+  return `topic ${topic} is under legal hold. Check that changing its files is permitted, and keep the quarantine`;
 }
 
 /**

@@ -2,7 +2,7 @@
  * Compares the segments on disk with the Raft state that the nodes would boot from. The orphan sweep
  * deletes every segment that this state does not list, whatever a metadata file says.
  */
-import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { isPurged } from '../metadata/check-metadata.js';
 import { gapsAfter } from '../metadata/consumer-gaps.js';
@@ -16,8 +16,8 @@ export interface BootedState {
 }
 
 export interface SegmentsOnDisk {
-  /** The segments that the metadata of the diagnosis lists. The value is the end offset of an active segment. */
-  readonly listed: ReadonlyMap<string, bigint | null>;
+  /** The segments that the metadata of the diagnosis lists. */
+  readonly listed: ReadonlySet<string>;
   readonly unlisted: ReadonlySet<string>;
 }
 
@@ -26,8 +26,6 @@ export interface BootFindings {
   readonly unlisted: ReadonlyMap<string, Unlisted>;
   /** The `unlisted` segments that are in the supplied metadata and cannot have expired. */
   readonly forgotten: readonly string[];
-  /** Segments that the supplied metadata lists as active, but whose records do not end at the Raft state's seal. */
-  readonly sealedElsewhere: readonly string[];
   /** Groups whose majority may not list a segment on disk. */
   readonly groupsBehind: readonly string[];
   /** A segment that the state omits is known not to exist. */
@@ -37,7 +35,6 @@ export interface BootFindings {
 export const NO_BOOT_FINDINGS: BootFindings = {
   unlisted: new Map(),
   forgotten: [],
-  sealedElsewhere: [],
   groupsBehind: [],
   isComplete: false,
 };
@@ -48,7 +45,7 @@ export function checkBootedState(
 ): BootFindings {
   const listing = new ListedSegments(snapshot);
   const unlisted = new Map<string, Unlisted>();
-  for (const segment of [...onDisk.listed.keys(), ...onDisk.unlisted]) {
+  for (const segment of [...onDisk.listed, ...onDisk.unlisted]) {
     const reason = listing.whyUnlisted(segment);
     if (reason) unlisted.set(segment, reason);
   }
@@ -57,11 +54,6 @@ export function checkBootedState(
     forgotten: [...unlisted].flatMap(([segment, reason]) =>
       reason !== 'older' && onDisk.listed.has(segment) ? segment : [],
     ),
-    sealedElsewhere: [...onDisk.listed].flatMap(([segment, end]) => {
-      const entry = end === null ? undefined : snapshot.byName.get(segment);
-      const isSealed = entry?.state === 'sealed' && !entry.uncertain;
-      return isSealed && endOffset(entry) !== end ? segment : [];
-    }),
     // A node writes a segment only after its registration was committed. If no majority is known to
     // store that entry, some members have lost it, and a leader without it would omit the segment.
     groupsBehind: [...uncommitted].flatMap(([group, segments]) =>

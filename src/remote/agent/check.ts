@@ -72,6 +72,7 @@ export function check(agent: Agent, request: Requests['check']): Promise<Respons
       requireUsableQuarantine(disk, existingAncestor(disk, quarantine), quarantine, dryRun);
     return {
       root,
+      segments: planned.segments,
       raftProgress: raft?.progress,
       lacksBackups: lacksBackups || raft?.lacksBackup === true,
       states: copies.map(({ state }) => state),

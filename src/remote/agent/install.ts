@@ -10,6 +10,7 @@ import {
   changeCopy,
   discardPreparedFiles,
   type ChangeOptions,
+  type Clearance,
 } from '../../engine/commit/change-copy.js';
 import { resumeInterruptedRepair } from '../../engine/commit/interrupted-change.js';
 import { makeIfMissing, removeIfEmpty } from '../../engine/copies/copy-place.js';
@@ -26,7 +27,6 @@ import { lastChangeOf } from './root-state.js';
 import { compareRaft } from './planned-raft.js';
 import { comparePlan, makeNewRoot, stalePlan, withLock, type PlannedCopy } from './planned-root.js';
 import { requireWritableSteps } from '../../engine/commit/writable.js';
-import type { LockedVolume } from '../../engine/commit/write-session.js';
 
 export function install(agent: Agent, request: Requests['install']): Promise<Responses['install']> {
   const { disk } = agent;
@@ -42,12 +42,18 @@ export function install(agent: Agent, request: Requests['install']): Promise<Res
       throw stalePlan(root, 'another run has changed the files');
     const options = { quarantine, run: request.run && new CurrentRun(request.run) };
     const verified: Responses['install']['verified'] = [];
+    const permits = new Map(request.permits.map((permit) => [permit.segment, permit]));
+    const clearanceOf = ({ segment }: PlannedCopy): Clearance => {
+      const permit = permits.get(segment);
+      if (!permit) throw stalePlan(root, 'another run has changed the files');
+      return { volume, permit };
+    };
     for (const copy of copies) {
       if (copy.state === 'before')
-        await installCopy(agent, volume, copy, options, request.plan.upgradesFormat);
+        await installCopy(agent, clearanceOf(copy), copy, options, request.plan.upgradesFormat);
       if (copy.state === 'interrupted') {
         requireResumable(disk, copy);
-        resumeInterruptedRepair(disk, volume, copy, options);
+        resumeInterruptedRepair(disk, clearanceOf(copy), copy, options);
         requireInstalled(disk, copy);
       }
       if (copy.plan.after === null) removeIfEmpty(disk, copy.directory);
@@ -77,7 +83,7 @@ export function requireResumable(disk: Disk, copy: PlannedCopy): void {
 
 async function installCopy(
   agent: Agent,
-  volume: LockedVolume,
+  { volume, permit }: Clearance,
   copy: PlannedCopy,
   options: ChangeOptions,
   bringsBatches: boolean,
@@ -97,6 +103,7 @@ async function installCopy(
     disk.syncDirectory(directory);
     const change = {
       ...copy,
+      permit,
       operation: 'repair',
       changes,
       after: plan.after,

@@ -79,7 +79,9 @@ export function raftDirectoriesOf({ disk, target }: Agent): string[] {
 /** Replays the groups that store topics. Entries of other groups never leave the host. */
 export function readOwnRaft(agent: Agent, isRunning = false): NodeRaft[] {
   const read = isRunning ? readRunningNode : readNode;
-  return raftDirectoriesOf(agent).map((path) => reportRaftNode(agent.disk, read(agent.disk, path)));
+  const own = raftDirectoriesOf(agent);
+  const directories = own.length > 0 ? own : (agent.target.raftDirectories ?? []);
+  return directories.map((path) => reportRaftNode(agent.disk, read(agent.disk, path)));
 }
 
 async function sendInventory(

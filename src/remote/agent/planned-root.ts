@@ -47,6 +47,8 @@ export interface PlannedRoot {
   readonly root: string;
   /** The plan's own directory in the quarantine. It may not exist. */
   readonly quarantine: string;
+  /** Every segment of which the log directory has a copy. */
+  readonly segments: string[];
   /** The copies that the plan changes. */
   readonly copies: readonly PlannedCopy[];
 }
@@ -157,7 +159,7 @@ export async function comparePlan(
     const progress = marker ? 'interrupted' : stateOf(agent, directory, copy, wasChecked);
     copies.push({ ...place, plan: copy, presentFiles, state: progress, marker });
   }
-  return { root, quarantine, copies };
+  return { root, quarantine, segments: [...state.listing.segments()], copies };
 }
 
 function stateOf(

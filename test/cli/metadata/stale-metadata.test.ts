@@ -175,10 +175,13 @@ describe('reused segment names', () => {
 
   test.each(['w', 'longer'])('an old seal does not truncate records with value %s', (value) => {
     const cwd = recreated(value);
-    writeFileSync(
-      join(cwd, 'plan.json'),
-      malachi(['plan-overrun', ...INPUTS, '--json'], { cwd }).stdout,
-    );
+    const plan = (...options: string[]) =>
+      malachi(['plan-overrun', ...INPUTS, '--json', ...options], { cwd }).stdout;
+    expect(JSON.parse(plan())).toMatchObject({
+      actions: [],
+      refused: NODES.map(() => ({ reason: 'reused' })),
+    });
+    writeFileSync(join(cwd, 'plan.json'), plan('--trust-metadata', 't-r0-s0'));
     expectUnchanged(cwd, ['settle', ...INPUTS], 4, 'recreated');
     expectUnchanged(
       cwd,

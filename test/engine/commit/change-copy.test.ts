@@ -21,7 +21,7 @@ import {
   planNow,
 } from '../../helpers/operations/repair-scenarios.js';
 import { SCENARIOS } from '../../helpers/operations/settling.js';
-import { lockedVolume } from '../../helpers/operations/locking.js';
+import { clearanceOf, lockedVolume } from '../../helpers/operations/locking.js';
 
 /** A disk that calls `meanwhile` once the removed data is durable in the quarantine. */
 function afterQuarantineSync({ root }: MadeCopy, meanwhile: () => void): Disk {
@@ -56,7 +56,7 @@ const WRITERS: Record<string, Writer> = {
     prepare: () => makeBroken(tempDirectory(), broken),
     run: (disk, copy) => {
       const prepared = runToEnd(prepareRepairSteps(disk, planNow(copy, broken)));
-      applyRepair(disk, lockedVolume(copy), prepared, {
+      applyRepair(disk, clearanceOf(copy), prepared, {
         ...OPTIONS,
         quarantine: quarantineOf(copy),
       });

@@ -17,7 +17,7 @@ import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
-import { lockedVolume } from '../../helpers/operations/locking.js';
+import { clearanceOf } from '../../helpers/operations/locking.js';
 
 const LOG = '00000000000000000000.log';
 
@@ -56,7 +56,7 @@ function range(
 }
 
 function run(plans: readonly CopyRebuild[], onBytes?: () => void): Promise<RebuildOutcome[]> {
-  return rebuildCopies(withoutProcesses(nodeDisk), lockedVolume, plans, {
+  return rebuildCopies(withoutProcesses(nodeDisk), clearanceOf, plans, {
     quarantine: join(tempDirectory(), 'quarantine'),
     onInterrupt: (cleanUp) => {
       interrupt = cleanUp;

@@ -16,7 +16,7 @@ import {
   repairScenarioCopy,
 } from '../../helpers/operations/repair-scenarios.js';
 import { restoreAll } from '../../helpers/operations/settling.js';
-import { lockedVolume } from '../../helpers/operations/locking.js';
+import { clearanceOf } from '../../helpers/operations/locking.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 
 test.each(Object.entries(REPAIR_SCENARIOS))(
@@ -76,7 +76,7 @@ test.each<[string, string, (path: string) => void]>([
   change(join(copy.directory, name));
   const logs = logsOf(copy);
   expect(
-    resumeInterruptedRepair(withoutProcesses(nodeDisk), lockedVolume(copy), copy)?.outcome,
+    resumeInterruptedRepair(withoutProcesses(nodeDisk), clearanceOf(copy), copy)?.outcome,
   ).toBe('dropped');
   expect(logsOf(copy)).toEqual(logs);
 });

@@ -3,6 +3,10 @@ import { WriteSession, type LockedVolume } from '../../../src/engine/commit/writ
 import type { Disk } from '../../../src/disk/disk.js';
 import type { Manifest } from '../../../src/engine/quarantine/quarantine-manifest.js';
 import { restoreEntry, type Restoration } from '../../../src/engine/quarantine/restore-entry.js';
+import { NO_STATE } from '../../../src/engine/cluster/cluster-state.js';
+import type { Clearance } from '../../../src/engine/commit/change-copy.js';
+import { authorize, evidenceOf, type Permit } from '../../../src/policy/metadata/authorize.js';
+import { NO_FILES } from '../../../src/policy/metadata/check-metadata.js';
 
 /** Its locks leave no file, so that a simulated crash need not be followed by a new process. */
 const unmarkedDisk: Disk = { ...nodeDisk, symbolicLink: () => undefined };
@@ -13,6 +17,20 @@ export function lockedVolume({ logRoot }: { readonly logRoot: string }): LockedV
     node: null,
     root: logRoot,
   });
+}
+
+/** The verdict for a copy about which nothing else is known. */
+export function permitFor(segment: string): Permit {
+  const verdict = authorize(evidenceOf(NO_STATE, NO_FILES), { segment });
+  if (verdict.kind === 'refused') throw new Error(verdict.message);
+  return verdict.permit;
+}
+
+export function clearanceOf(copy: {
+  readonly logRoot: string;
+  readonly segment: string;
+}): Clearance {
+  return { volume: lockedVolume(copy), permit: permitFor(copy.segment) };
 }
 
 export function restoreLocked(disk: Disk, entry: string, manifest: Manifest): Restoration {

@@ -27,7 +27,7 @@ import {
   type MadeCopy,
 } from '../clusters/copies.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
-import { lockedVolume } from './locking.js';
+import { clearanceOf } from './locking.js';
 
 /** The initial state of a copy and its expected files after repair. */
 export interface RepairScenario {
@@ -126,10 +126,10 @@ export function repairScenarioCopy(
 ): RepairRunOptions {
   const quiet = withoutProcesses(disk);
   const place = { directory: copy.directory, logRoot: copy.logRoot, segment: copy.segment };
-  const volume = lockedVolume(copy);
-  const begun = resumeInterruptedRepair(quiet, volume, place, { quarantine });
+  const clearance = clearanceOf(copy);
+  const begun = resumeInterruptedRepair(quiet, clearance, place, { quarantine });
   const prepared = runToEnd(prepareRepairSteps(quiet, planNow(copy, scenario)));
-  return { begun, entry: applyRepair(quiet, volume, prepared, { quarantine }) };
+  return { begun, entry: applyRepair(quiet, clearance, prepared, { quarantine }) };
 }
 
 /** Plans a repair for the current state of the copy. */

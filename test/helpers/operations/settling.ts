@@ -10,11 +10,11 @@ import { verifySidecar } from '../../../src/format/sidecar/sidecar.js';
 import { runToEnd, walkSteps } from '../../../src/format/scan/walk.js';
 import { latestFirst, readManifest } from '../../../src/engine/quarantine/quarantine-manifest.js';
 import { planSealSteps } from '../../../src/operations/settle/plan-copy.js';
-import { sealAsPlanned } from '../../../src/operations/settle/seal-at.js';
+import { sealAsPlanned } from '../../../src/operations/settle/seal-as-planned.js';
 import { failedResult, type SealResult } from '../../../src/operations/settle/seal-result.js';
 import { frames, rotAt, tornAt, type CopySpec, type MadeCopy } from '../clusters/copies.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
-import { lockedVolume, restoreLocked } from './locking.js';
+import { clearanceOf, restoreLocked } from './locking.js';
 import { MalachiError } from '../../../src/errors.js';
 
 const zeros = Buffer.alloc(100);
@@ -83,7 +83,7 @@ export function settle(
   const quiet = withoutProcesses(disk);
   try {
     const pending = runToEnd(planSealSteps(quiet, copy, false));
-    return sealAsPlanned(quiet, lockedVolume(copy), copy, pending, { quarantine });
+    return sealAsPlanned(quiet, clearanceOf(copy), copy, pending, { quarantine });
   } catch (error) {
     if (!(error instanceof MalachiError)) throw error;
     return failedResult(quiet, copy, error);

@@ -1,5 +1,5 @@
 import { readdirSync, rmSync, lutimesSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { itemAt } from '../../../src/basics/lists.js';
 import type { Disk } from '../../../src/disk/disk.js';
@@ -21,6 +21,7 @@ import {
   undoProcedure,
   unlockProcedure,
 } from '../../../src/remote/agent/handlers.js';
+import { permitFor } from '../operations/locking.js';
 
 const [N1] = NODES;
 
@@ -65,12 +66,13 @@ export async function damagedHost(cluster: TestCluster = outage({ batches: true 
       .call(checkProcedure, { ...body, goal, dryRun: false, readsRaft: false })
       .finally(() => host.call(unlockProcedure, {}));
   };
+  const permits = body.plan.copies.map((copy) => permitFor(basename(copy.path)));
   const run = async (goal: 'apply' | 'undo', disk = quietDisk): Promise<void> => {
     const { states } = await check(goal);
     const pending = [...blocks.keys()].filter((_, index) => states[index] === 'before');
     const send = Readable.from(pending.flatMap((path) => blocks.get(path) ?? []));
     if (goal === 'undo') await hostOn(disk).call(undoProcedure, body);
-    else await hostOn(disk).call(installProcedure, { ...body, pending }, { send });
+    else await hostOn(disk).call(installProcedure, { ...body, pending, permits }, { send });
   };
   /** Runs until the `nth` change fails, then optionally loses power. Returns whether it got that far. */
   const fail = async (

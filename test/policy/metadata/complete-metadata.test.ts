@@ -13,34 +13,8 @@ const listing = (segment: Record<string, unknown>): Snapshot =>
   snapshotOf(topicJson('t', [segment]));
 const FILE = listing(sealedJson(0));
 
-const OTHER = { primary: 'x@n4', replica_set: ['x@n4'] };
-
-test.each([
-  ['the same entry', sealedJson(0), false, false],
-  ['no such segment', sealedJson(1), false, false],
-  [
-    'one replica in common',
-    sealedJson(0, { ...OTHER, replica_set: ['x@n4', NODES[2]] }),
-    false,
-    false,
-  ],
-  ['an uncertain length', sealedJson(0, { length: 4, uncertain: 'uncommitted' }), false, false],
-  ['no seal', activeJson(0), false, true],
-  ['no replica in common', sealedJson(0, OTHER), false, true],
-  ['another length', sealedJson(0, { length: 4 }), true, true],
-  ['another start', activeJson(0, { start_offset: 1 }), true, true],
-])('whether a minority and a majority with %s contradict the file', (_, own, ...expected) => {
-  const isContradicted = (hasMajority: boolean) =>
-    completeMetadata(FILE, listing(own), hasMajority).contradicted?.has('t-r0-s0');
-  expect([false, true].map(isContradicted)).toEqual(expected);
-});
-
-test('a later seal does not contradict the file', () => {
-  expect(completeMetadata(listing(activeJson(0)), FILE, true).contradicted).toEqual(new Set());
-});
-
 test('adds the members that have no replica', () => {
-  const { nodes } = completeMetadata(FILE, { ...FILE, nodes: new Set(['malachi@n4']) }, true);
+  const { nodes } = completeMetadata(FILE, { ...FILE, nodes: new Set(['malachi@n4']) });
   expect([...nodes]).toEqual([...NODES, 'malachi@n4']);
 });
 
@@ -51,7 +25,7 @@ test.each<[string, Snapshot, boolean, boolean]>([
   ['an incomplete state', FILE, false, false],
 ])('whether the retired ranges are taken for %s', (_, supplied, isCurrent, expected) => {
   const own = { ...FILE, isCurrent, retiredRanges: new Set(['t/1']) };
-  expect('retiredRanges' in completeMetadata(supplied, own, true)).toBe(expected);
+  expect('retiredRanges' in completeMetadata(supplied, own)).toBe(expected);
 });
 
 test.each([
@@ -63,6 +37,6 @@ test.each([
     ...snapshot,
     positions: new Map([['t-r0-s0', [{ group: 'g', topic: 't', range: 0n, offset: position }]]]),
   });
-  const { positions } = completeMetadata(at(FILE, 1n), at(listing(own), 2n), true);
+  const { positions } = completeMetadata(at(FILE, 1n), at(listing(own), 2n));
   expect(positions?.get('t-r0-s0')).toMatchObject([{ offset }]);
 });

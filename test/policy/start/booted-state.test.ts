@@ -22,20 +22,19 @@ const STATE: Snapshot = {
 interface Facts {
   readonly listed?: readonly string[];
   readonly unlisted?: readonly string[];
-  readonly end?: bigint | null;
   readonly uncommitted?: readonly string[];
   readonly snapshot?: Snapshot;
 }
 
-function check({ listed = [], unlisted = [], end = null, ...state }: Facts) {
+function check({ listed = [], unlisted = [], ...state }: Facts) {
   return checkBootedState(
     { snapshot: state.snapshot ?? STATE, uncommitted: new Map([['log', state.uncommitted ?? []]]) },
-    { listed: new Map(listed.map((name) => [name, end])), unlisted: new Set(unlisted) },
+    { listed: new Set(listed), unlisted: new Set(unlisted) },
   );
 }
 
 test('finds nothing if the state lists every segment', () => {
-  const findings = { unlisted: new Map(), forgotten: [], sealedElsewhere: [], groupsBehind: [] };
+  const findings = { unlisted: new Map(), forgotten: [], groupsBehind: [] };
   expect(check({ listed: ['t-r0-s1', 't-r0-s2'] })).toEqual({ ...findings, isComplete: true });
   expect(NO_BOOT_FINDINGS).toEqual({ ...findings, isComplete: false });
 });
@@ -49,21 +48,8 @@ test.each([
 ])('%s is unlisted as %s, and forgotten: %s', (segment, reason, isForgotten) => {
   const unlisted = new Map([[segment, reason]]);
   const forgotten = isForgotten ? [segment] : [];
-  expect(check({ listed: [segment] })).toMatchObject({ unlisted, forgotten, sealedElsewhere: [] });
+  expect(check({ listed: [segment] })).toMatchObject({ unlisted, forgotten });
   expect(check({ unlisted: [segment] })).toMatchObject({ unlisted, forgotten: [] });
-});
-
-test.each<[string, bigint | null, object, boolean]>([
-  ['is sealed in both', null, {}, false],
-  ['ends at the seal', 6n, {}, false],
-  ['ends before the seal', 5n, {}, true],
-  ['ends after the seal', 7n, {}, true],
-  ['is active in both', 5n, activeJson(2, { start_offset: 3 }), false],
-  ['has an uncertain seal', 5n, { uncertain: 'uncommitted' }, false],
-])('whether a segment that %s is sealed elsewhere', (_, end, changes, expected) => {
-  const snapshot = snapshotOf(topicJson('t', [sealedJson(2, { start_offset: 3, ...changes })]));
-  const { sealedElsewhere } = check({ listed: ['t-r0-s2', 't-r0-s3'], end, snapshot });
-  expect(sealedElsewhere).toEqual(expected ? ['t-r0-s2'] : []);
 });
 
 test.each<[string, Facts, string[]]>([

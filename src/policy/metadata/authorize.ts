@@ -1,0 +1,141 @@
+/*
+ * The one decision on whether a segment's copies may be truncated or rewritten. A metadata file, a saved
+ * batch and a plan only claim to know a segment's seal, so every route compares that claim with the
+ * volumes here. The commit protocol accepts a settle or a repair only with the resulting `Permit`.
+ */
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
+import type { SealContext } from '../../control-plane/overrun-plan-document.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import { sealOf, type Seal } from '../seal/seal-decision.js';
+import { MetadataCheck, type ClusterFiles } from './check-metadata.js';
+import { checkSeal, sealContextOf } from './check-seal.js';
+import {
+  batchDifference,
+  contradiction,
+  ownEntryOf,
+  sealedElsewhere,
+  type Claim,
+  type OwnState,
+} from './contradictions.js';
+import { isTrusted, refusalText, type Doubt, type StalenessReason } from './staleness.js';
+
+/** Everything that is known about the volumes that are to change. */
+export interface Evidence {
+  /** The supplied metadata; `null` if there is none. */
+  readonly snapshot: Snapshot | null;
+  readonly own: OwnState;
+  readonly files: ClusterFiles;
+  /** The segments of `--trust-metadata`. */
+  readonly trusted: readonly string[];
+  /** Set together with `snapshot`. */
+  readonly check: MetadataCheck | null;
+}
+
+export function evidenceOf(
+  { snapshot, own }: Pick<Evidence, 'snapshot' | 'own'>,
+  files: ClusterFiles,
+  trusted: readonly string[] = [],
+): Evidence {
+  return { snapshot, own, files, trusted, check: snapshot && new MetadataCheck(snapshot, files) };
+}
+
+/** A change to the copies of one segment. Unless it is `saved`, it relies on the supplied metadata. */
+export interface Change {
+  readonly segment: string;
+  /** The seal that a saved batch or a library call has for one copy. */
+  readonly saved?: SavedSeal | undefined;
+  /** The offset after the last record of the longest copy, if the copies were read. */
+  readonly endOfCopies?: bigint | null;
+  /** Set if the change copies records between replicas, and `endOfCopies` is not known. */
+  readonly copiesRecords?: boolean;
+  /** The sizes of the copies, if a full read found no divergence. A match saves reading them again. */
+  readonly agreeingSizes?: readonly number[];
+  /** Doubts that do not concern this change. */
+  readonly ignores?: readonly StalenessReason[];
+}
+
+export interface SavedSeal {
+  readonly replica: string;
+  readonly seal: Seal;
+  /** `null` if nothing more was saved. */
+  readonly context: SealContext | null;
+}
+
+declare const authorized: unique symbol;
+
+/** Proof that `authorize` has accepted a change to the segment. Plain data, so that a host can receive it. */
+export interface Permit {
+  readonly segment: string;
+  readonly [authorized]: true;
+}
+
+export type Verdict =
+  | {
+      readonly kind: 'authorized';
+      readonly permit: Permit;
+      /** The topic, if it is under legal hold. The operator must be warned. */
+      readonly legalHold: string | null;
+    }
+  | Refusal;
+
+export interface Refusal {
+  readonly kind: 'refused';
+  /** `outdated`: the supplied metadata differs from a saved batch. */
+  readonly reason: StalenessReason | 'outdated';
+  readonly message: string;
+}
+
+/** Pure, but may ask `evidence.files` for facts that take a read, so avoid calling it for healthy segments. */
+export function authorize(evidence: Evidence, change: Change): Verdict {
+  const { snapshot, own, trusted } = evidence;
+  const { segment, saved, ignores } = change;
+  const entry = snapshot?.byName.get(segment);
+  const difference = snapshot && saved && batchDifference(segment, saved, entry);
+  if (difference) return { kind: 'refused', reason: 'outdated', message: difference };
+  const doubts = isTrusted(segment, trusted, snapshot) ? [] : doubtsAbout(evidence, change, entry);
+  for (const doubt of doubts)
+    if (doubt && !ignores?.includes(doubt.reason))
+      return {
+        kind: 'refused',
+        reason: doubt.reason,
+        message: refusalText(segment, doubt, snapshot),
+      };
+  const legalHold = [entry, ownEntryOf(segment, own)].find((one) => one?.legalHold)?.topic ?? null;
+  return { kind: 'authorized', permit: { segment } as Permit, legalHold };
+}
+
+/** Yields the result of each check, most decisive first. Later checks may read files. */
+function* doubtsAbout(
+  { snapshot, own, files, check }: Evidence,
+  change: Change,
+  entry: ListedSegment | undefined,
+): Generator<Doubt | null, void> {
+  const { segment, saved, endOfCopies = null, agreeingSizes = [] } = change;
+  const claim = claimOf(entry, saved);
+  // Without a claim, a repair only restores records within the extent of each copy.
+  if (!claim) return;
+  if (entry?.uncertain) yield { reason: 'uncertain' };
+  yield contradiction(segment, claim, own);
+  if (!claim.seal) {
+    if (check?.hasRolled(segment)) yield { reason: 'rolled' };
+    const sizes = () => files.copiesOf(segment).flatMap((copy) => copy.logicalBytes() ?? []);
+    yield sealedElsewhere(segment, own, endOfCopies, change.copiesRecords ? sizes : () => []);
+    return;
+  }
+  if (check?.mayHaveExpired(segment)) yield { reason: 'expired' };
+  const context =
+    snapshot && entry?.state === 'sealed' ? sealContextOf(entry, snapshot) : saved?.context;
+  const facts = { segment, source: claim.source, own, endOfCopies, agreeingSizes };
+  yield checkSeal(claim.seal, context ?? null, facts, files.copiesOf);
+}
+
+function claimOf(entry: ListedSegment | undefined, saved: SavedSeal | undefined): Claim | null {
+  if (entry) {
+    const { startOffset, replicaSet } = entry;
+    const seal = entry.state === 'sealed' ? sealOf(entry) : null;
+    return { source: 'the metadata', startOffset, seal, replicaSet };
+  }
+  if (!saved) return null;
+  const { seal, replica } = saved;
+  return { source: 'the batch', startOffset: seal.startOffset, seal, replicaSet: [replica] };
+}

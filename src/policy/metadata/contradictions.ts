@@ -1,0 +1,97 @@
+/* Compares what a file, a batch or a plan claims about a segment with better sources. */
+import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { Seal } from '../seal/seal-decision.js';
+import type { Doubt } from './staleness.js';
+
+/** The Raft state on the given volumes. A minority may lag. */
+export type OwnState =
+  | { readonly kind: 'absent' }
+  | { readonly kind: 'majority' | 'minority'; readonly snapshot: Snapshot };
+
+export interface Claim {
+  /** Who makes the claim, for messages. */
+  readonly source: string;
+  readonly startOffset: bigint;
+  /** `null` for an active segment. */
+  readonly seal: Seal | null;
+  /** A batch knows only the replica that it changes. */
+  readonly replicaSet: readonly string[];
+}
+
+const OWN = "the nodes' Raft state";
+
+export function ownEntryOf(segment: string, own: OwnState): ListedSegment | undefined {
+  return own.kind === 'absent' ? undefined : own.snapshot.byName.get(segment);
+}
+
+/**
+ * A majority decides. A minority may have missed a seal or a move, so only its offsets count. An entry
+ * that may not be committed counts only if it protects more records.
+ */
+export function contradiction(segment: string, claim: Claim, own: OwnState): Doubt | null {
+  const entry = ownEntryOf(segment, own);
+  const detail = entry && differenceFrom(entry, claim, own.kind === 'majority');
+  return detail ? { reason: 'contradicted', detail } : null;
+}
+
+function differenceFrom(entry: ListedSegment, claim: Claim, isMajority: boolean): string | null {
+  const { source, startOffset, seal, replicaSet } = claim;
+  if (seal && entry.state === 'sealed' && endOffset(entry) !== seal.endOffset) {
+    if (!entry.uncertain || endOffset(entry) > seal.endOffset)
+      return `${source} seals it at offset ${seal.endOffset}, but ${OWN} at ${endOffset(entry)}`;
+  }
+  if (entry.uncertain) return null;
+  if (entry.startOffset !== startOffset)
+    return `${source} starts it at offset ${startOffset}, but ${OWN} at ${entry.startOffset}`;
+  if (!isMajority) return null;
+  if (seal && entry.state === 'active')
+    return `${source} seals it at offset ${seal.endOffset}, but ${OWN} lists it as active`;
+  return entry.replicaSet.some((node) => replicaSet.includes(node))
+    ? null
+    : `${source} has it on ${replicaSet.join(', ')}, but ${OWN} on ${entry.replicaSet.join(', ')}`;
+}
+
+/**
+ * A segment that is claimed to be active may be sealed by now. That is harmless only if its records end at the seal.
+ *
+ * @param sizes of the copies. They stand in for an unknown `endOfCopies`.
+ */
+export function sealedElsewhere(
+  segment: string,
+  own: OwnState,
+  endOfCopies: bigint | null,
+  sizes: () => readonly bigint[],
+): Doubt | null {
+  const entry = ownEntryOf(segment, own);
+  if (entry?.state !== 'sealed' || entry.uncertain) return null;
+  const doubt = (extent: string, seal: string): Doubt => ({
+    reason: 'contradicted',
+    detail: `the metadata lists it as active and a copy ${extent}, but ${OWN} seals it at ${seal}`,
+  });
+  if (endOfCopies !== null)
+    return endOfCopies === endOffset(entry)
+      ? null
+      : doubt(`ends at offset ${endOfCopies}`, `${endOffset(entry)}`);
+  const size = sizes().find((bytes) => bytes > entry.byteSize);
+  return size === undefined ? null : doubt(`has ${size} bytes`, `${entry.byteSize} bytes`);
+}
+
+/** Returns an error message if the supplied metadata differs from an action of a saved batch. */
+export function batchDifference(
+  segment: string,
+  { replica, seal }: { readonly replica: string; readonly seal: Seal },
+  entry: ListedSegment | undefined,
+): string | null {
+  const planned = `planned as sealed from ${seal.startOffset} to ${seal.endOffset} with ${seal.byteSize} bytes`;
+  const differs = (difference: string): string =>
+    `${segment}: refused, ${planned}, but the metadata ${difference}: plan again`;
+  if (!entry) return differs('does not list the segment');
+  if (entry.state === 'active') return differs('lists it as active');
+  if (entry.startOffset !== seal.startOffset || endOffset(entry) !== seal.endOffset)
+    return differs(`has it sealed from ${entry.startOffset} to ${endOffset(entry)}`);
+  if (entry.byteSize !== seal.byteSize) return differs(`records ${entry.byteSize} bytes`);
+  return entry.replicaSet.includes(replica)
+    ? null
+    : differs(`does not list ${replica} in its replica set`);
+}

@@ -1,0 +1,367 @@
+import { describe, expect, test } from 'vitest';
+import type { SealContext } from '../../../src/control-plane/overrun-plan-document.js';
+import type { Snapshot } from '../../../src/control-plane/snapshot.js';
+import {
+  authorize,
+  evidenceOf,
+  type Change,
+  type Verdict,
+} from '../../../src/policy/metadata/authorize.js';
+import type { OwnState } from '../../../src/policy/metadata/contradictions.js';
+import {
+  NODES,
+  activeJson,
+  sealedJson,
+  snapshotOf,
+  topicJson,
+} from '../../helpers/clusters/snapshots.js';
+
+type Json = Record<string, unknown>;
+
+const [N1, N2, N3] = NODES as [string, string, string];
+const [S0, S1] = ['t-r0-s0', 't-r0-s1'];
+const SEALED_AT = 1_000_000;
+const SEAL = { startOffset: 0n, endOffset: 3n, byteSize: 100n };
+const sealed = (changes: Json = {}): Json =>
+  sealedJson(0, { length: 3, byte_size: 100, sealed_at: SEALED_AT, ...changes });
+const successor = (start: number): Json => activeJson(1, { start_offset: start });
+const listing = (...segments: Json[]): Snapshot => snapshotOf(topicJson('t', segments));
+const majority = (...segments: Json[]): OwnState => ({
+  kind: 'majority',
+  snapshot: listing(...segments),
+});
+const minority = (...segments: Json[]): OwnState => ({
+  kind: 'minority',
+  snapshot: listing(...segments),
+});
+
+interface Copy {
+  readonly segment?: string;
+  readonly node?: string;
+  readonly base?: bigint;
+  readonly time?: number;
+  readonly bytes?: bigint;
+}
+
+interface Situation extends Partial<Change> {
+  readonly snapshot?: Snapshot | null;
+  readonly own?: OwnState;
+  readonly copies?: readonly Copy[];
+  readonly missing?: readonly string[];
+  readonly trusted?: readonly string[];
+}
+
+const OVERRUN: Copy = { base: 0n, bytes: 150n };
+
+function verdictOf({
+  snapshot = listing(sealed()),
+  own = { kind: 'absent' },
+  copies = [OVERRUN],
+  missing = [],
+  trusted,
+  ...change
+}: Situation): Verdict {
+  const files = {
+    segments: copies.map(({ segment = S0 }) => segment),
+    missingOn: () => missing,
+    copiesOf: (name: string) =>
+      copies
+        .filter(({ segment = S0 }) => segment === name)
+        .map(({ node = N1, base = null, time, bytes = null }) => ({
+          node,
+          baseOffset: () => base,
+          firstTimestamp: () => (time === undefined ? null : BigInt(time)),
+          logicalBytes: () => bytes,
+        })),
+  };
+  return authorize(evidenceOf({ snapshot, own }, files, trusted), { segment: S0, ...change });
+}
+
+function reasonOf(situation: Situation): string | null {
+  const verdict = verdictOf(situation);
+  return verdict.kind === 'refused' ? verdict.reason : null;
+}
+
+function messageOf(situation: Situation): string {
+  const verdict = verdictOf(situation);
+  return verdict.kind === 'refused' ? verdict.message : '';
+}
+
+/** The same seal, from a saved batch without metadata. */
+function batch(context: Partial<SealContext> | null = null): Situation {
+  const empty = {
+    segment: S0,
+    sealedAt: null,
+    gapFollows: false,
+    successorFollows: false,
+    currentAt: null,
+  };
+  return {
+    snapshot: null,
+    saved: { replica: N1, seal: SEAL, context: context && { ...empty, ...context } },
+  };
+}
+
+test('the snapshot decides if nothing contradicts it', () => {
+  expect(verdictOf({})).toEqual({ kind: 'authorized', permit: { segment: S0 }, legalHold: null });
+});
+
+test('a change that relies on no seal is authorized', () => {
+  expect(reasonOf({ snapshot: null, own: majority(sealed({ length: 9 })) })).toBeNull();
+});
+
+describe("the nodes' own state", () => {
+  const elsewhere = { primary: 'x@n4', replica_set: ['x@n4'] };
+  const uncertain = { uncertain: 'uncommitted' };
+
+  test.each<[string, Json, boolean, boolean]>([
+    ['the same entry', sealed(), false, false],
+    ['no such segment', sealedJson(1), false, false],
+    ['one replica in common', sealed({ ...elsewhere, replica_set: ['x@n4', N1] }), false, false],
+    ['no seal', activeJson(0), false, true],
+    ['no replica in common', sealed(elsewhere), false, true],
+    ['a longer seal', sealed({ length: 4 }), true, true],
+    ['a shorter seal', sealed({ length: 2 }), true, true],
+    ['another start', activeJson(0, { start_offset: 1 }), true, true],
+    ['another start and the same end', sealed({ start_offset: 1, length: 2 }), true, true],
+    ['an uncertain longer seal', sealed({ length: 4, ...uncertain }), true, true],
+    ['an uncertain equal seal', sealed(uncertain), false, false],
+    ['an uncertain shorter seal', sealed({ length: 2, ...uncertain }), false, false],
+    ['an uncertain active entry', activeJson(0, uncertain), false, false],
+  ])(
+    'whether a minority and a majority with %s contradict a file and a batch',
+    (_, entry, ...expected) => {
+      for (const claim of [{}, batch()])
+        expect(
+          [minority(entry), majority(entry)].map((own) => reasonOf({ ...claim, own })),
+        ).toEqual(expected.map((isRefused) => (isRefused ? 'contradicted' : null)));
+    },
+  );
+
+  test.each<[Situation, string]>([
+    [
+      { own: minority(sealed({ length: 4 })) },
+      "the metadata seals it at offset 3, but the nodes' Raft state at 4",
+    ],
+    [
+      { ...batch(), own: majority(activeJson(0)) },
+      "the batch seals it at offset 3, but the nodes' Raft state lists it as active",
+    ],
+    [
+      { own: majority(activeJson(0, { start_offset: 1 })) },
+      "starts it at offset 0, but the nodes' Raft state at 1",
+    ],
+    [
+      { own: majority(sealed(elsewhere)) },
+      `has it on ${N1}, ${N2}, ${N3}, but the nodes' Raft state on x@n4`,
+    ],
+  ])('a refusal names both values, their sources and the override', (situation, detail) => {
+    expect(messageOf(situation)).toContain(detail);
+    expect(messageOf(situation)).toContain(`--trust-metadata ${S0}`);
+    expect(messageOf(situation)).toContain(situation.saved ? 'omit --plan' : 'omit --metadata');
+  });
+
+  test.each<[string, Situation, string | null]>([
+    ['ends at the seal', { endOfCopies: 3n }, null],
+    [
+      'ends before the seal',
+      { endOfCopies: 2n },
+      "a copy ends at offset 2, but the nodes' Raft state seals it at 3",
+    ],
+    ['ends after the seal', { endOfCopies: 4n }, 'ends at offset 4'],
+    ['was not read', {}, null],
+    ['is active in both', { endOfCopies: 4n, own: majority(activeJson(0)) }, null],
+    ['has an uncertain seal', { endOfCopies: 4n, own: majority(sealed(uncertain)) }, null],
+    [
+      'would spread its overrun',
+      { copiesRecords: true },
+      "a copy has 150 bytes, but the nodes' Raft state seals it at 100 bytes",
+    ],
+    [
+      'would spread its sealed records',
+      { copiesRecords: true, copies: [{ bytes: 100n }, {}] },
+      null,
+    ],
+  ])('whether a later seal contradicts an active segment that %s', (_, situation, detail) => {
+    const message = messageOf({
+      snapshot: listing(activeJson(0)),
+      own: minority(sealed()),
+      ...situation,
+    });
+    if (detail === null) expect(message).toBe('');
+    else expect(message).toContain(detail);
+  });
+});
+
+describe('the offsets after the seal', () => {
+  const next = (base: bigint): Copy => ({ segment: S1, base });
+
+  test.each<[string, Situation, boolean]>([
+    ['starts at the seal', { copies: [OVERRUN, next(3n)] }, false],
+    ['starts before the seal', { copies: [OVERRUN, next(2n)] }, false],
+    ['starts after the seal', { copies: [OVERRUN, next(4n)] }, true],
+    ['starts after the seal on one replica only', { copies: [OVERRUN, next(4n), next(3n)] }, false],
+    ['has no log file', { copies: [OVERRUN, { segment: S1 }] }, false],
+    [
+      'starts later, and no copy is overrun',
+      { copies: [{ bytes: 100n }, next(4n)], endOfCopies: 3n },
+      false,
+    ],
+    [
+      'starts later, and an inventory shows the overrun',
+      { copies: [{}, next(4n)], endOfCopies: 4n },
+      true,
+    ],
+    [
+      'starts later, and one copy has the sealed size',
+      { copies: [OVERRUN, { bytes: 100n }, next(4n)], agreeingSizes: [100] },
+      true,
+    ],
+    [
+      'starts later, but is listed at the seal',
+      { copies: [OVERRUN, next(4n)], snapshot: listing(sealed(), successor(3)) },
+      false,
+    ],
+    [
+      'starts later, but the nodes list it at the seal',
+      { copies: [OVERRUN, next(4n)], own: minority(successor(3)) },
+      false,
+    ],
+    [
+      'starts later, and the nodes list it there',
+      { copies: [OVERRUN, next(4n)], own: minority(successor(4)) },
+      true,
+    ],
+    ['starts later than a batch says', { copies: [OVERRUN, next(4n)], ...batch() }, true],
+    [
+      'starts later, but a batch has it at the seal',
+      { copies: [OVERRUN, next(4n)], ...batch({ successorFollows: true }) },
+      false,
+    ],
+    ['is listed later', { snapshot: listing(sealed(), successor(4)) }, true],
+    ['was listed later when a batch was made', batch({ gapFollows: true }), true],
+    [
+      'is omitted from an excerpt',
+      { snapshot: { ...listing(sealed(), activeJson(2, { start_offset: 9 })), isExcerpt: true } },
+      false,
+    ],
+    [
+      'is listed later in an excerpt',
+      { snapshot: { ...listing(sealed(), successor(4)), isExcerpt: true } },
+      true,
+    ],
+  ])('whether they are unowned if the successor %s', (_, situation, expected) => {
+    expect(reasonOf(situation)).toBe(expected ? 'unowned' : null);
+  });
+
+  test('a refusal names both offsets', () => {
+    expect(messageOf({ copies: [OVERRUN, next(4n)] })).toContain(
+      'the metadata seals it at offset 3, but t-r0-s1 starts at 4 on disk',
+    );
+    expect(messageOf(batch({ gapFollows: true }))).toContain(
+      'the batch seals it at offset 3, but starts the next segment later',
+    );
+  });
+});
+
+describe('a reused name', () => {
+  const LIMIT = SEALED_AT + 60_000;
+  const later: Copy = { ...OVERRUN, time: LIMIT + 1 };
+  const current = (changedAt: number | null): Snapshot => ({
+    ...listing(sealed()),
+    isCurrent: true,
+    changedAt: changedAt === null ? null : BigInt(changedAt),
+  });
+
+  test.each<[string, Situation, boolean]>([
+    ['is within the clock skew', { copies: [{ ...OVERRUN, time: LIMIT }] }, false],
+    ['is newer than the seal', {}, true],
+    [
+      'is newer than a seal of unknown time',
+      { snapshot: listing(sealed({ sealed_at: null })) },
+      false,
+    ],
+    ['is newer than the seal of a batch', batch({ sealedAt: BigInt(SEALED_AT) }), true],
+    ['is newer than the Raft state of a batch', batch({ currentAt: BigInt(SEALED_AT) }), true],
+    ['is in a copy of the sealed size', { copies: [later, { ...later, bytes: 100n }] }, false],
+    ['is beside an older copy of the sealed size', { copies: [later, { bytes: 100n }] }, true],
+    ['agrees with a copy of the sealed size', { agreeingSizes: [100] }, false],
+    ['has a successor at the seal', { copies: [later, { segment: S1, base: 3n }] }, false],
+    ['has a successor before the seal', { copies: [later, { segment: S1, base: 2n }] }, true],
+    [
+      'has a successor on another node only',
+      { copies: [later, { segment: S1, base: 3n, node: N2 }] },
+      true,
+    ],
+    ['is newer than complete Raft state', { snapshot: current(SEALED_AT) }, true],
+    ['is newer than the seal in Raft state without a time', { snapshot: current(null) }, true],
+    [
+      'is older than the last change of complete Raft state',
+      { snapshot: current(SEALED_AT + 1) },
+      false,
+    ],
+    [
+      'is newer than a seal in Raft state with gaps',
+      { snapshot: { ...current(SEALED_AT + 1), isCurrent: false } },
+      true,
+    ],
+  ])('whether it is suspected if the first record %s', (_, situation, expected) => {
+    expect(reasonOf({ copies: [later], ...situation })).toBe(expected ? 'reused' : null);
+  });
+
+  test.each([
+    [LIMIT + 1, '1970-01-01T00:17:40.001Z'],
+    [2 ** 60, `${2n ** 60n} ms`],
+  ])('a refusal names both times', (time, text) => {
+    expect(messageOf({ copies: [{ ...OVERRUN, time }] })).toContain(
+      `as of 1970-01-01T00:16:40.000Z, but its first record on ${N1} is from ${text}`,
+    );
+  });
+});
+
+describe('a batch with metadata', () => {
+  test.each<[Json, string]>([
+    [sealedJson(1), 'does not list the segment'],
+    [activeJson(0), 'lists it as active'],
+    [sealed({ length: 4 }), 'has it sealed from 0 to 4'],
+    [sealed({ start_offset: 1, length: 2 }), 'has it sealed from 1 to 3'],
+    [sealed({ byte_size: 101 }), 'records 101 bytes'],
+    [sealed({ primary: N2, replica_set: [N2, N3] }), `does not list ${N1} in its replica set`],
+  ])('is outdated by another entry, even if it is trusted', (entry, difference) => {
+    expect(verdictOf({ ...batch(), snapshot: listing(entry), trusted: [S0] })).toEqual({
+      kind: 'refused',
+      reason: 'outdated',
+      message: `${S0}: refused, planned as sealed from 0 to 3 with 100 bytes, but the metadata ${difference}: plan again`,
+    });
+  });
+
+  test('passes with the same entry', () => {
+    expect(reasonOf({ ...batch(), snapshot: listing(sealed()) })).toBeNull();
+  });
+});
+
+test.each<[NonNullable<Change['ignores']>[number], Situation, boolean]>([
+  ['contradicted', { own: majority(activeJson(0)) }, true],
+  ['unowned', { snapshot: listing(sealed(), successor(4)) }, true],
+  ['reused', { copies: [{ ...OVERRUN, time: 2 * SEALED_AT }] }, true],
+  ['rolled', { snapshot: listing(activeJson(0)), copies: [{ segment: S1 }] }, true],
+  ['expired', { missing: [N1, N2] }, true],
+  ['uncertain', { snapshot: listing(sealed({ uncertain: 'uncommitted' })) }, false],
+])('whether trust overrides the doubt %s', (reason, situation, isOverridden) => {
+  expect(reasonOf({ ...situation, trusted: [S1] })).toBe(reason);
+  expect(reasonOf({ ...situation, trusted: [S0] })).toBe(isOverridden ? null : reason);
+  expect(reasonOf({ ...situation, ignores: [reason] })).toBeNull();
+});
+
+test('an ignored doubt does not hide a later one', () => {
+  const situation = { missing: [N1, N2], snapshot: listing(sealed(), successor(4)) };
+  expect(reasonOf({ ...situation, ignores: ['expired'] })).toBe('unowned');
+});
+
+test('reports a legal hold from either source', () => {
+  const onHold = snapshotOf({ ...topicJson('t', [sealed()]), legal_hold: true });
+  expect(verdictOf({ snapshot: onHold })).toMatchObject({ legalHold: 't' });
+  expect(verdictOf({ own: { kind: 'minority', snapshot: onHold } })).toMatchObject({
+    legalHold: 't',
+  });
+});
