@@ -1,4 +1,5 @@
 // Preload with `node --require` to kill the process after file change number KILL_AFTER.
+// If KILL_AT names a function of `fs`, only the calls of that function count.
 const fs = require('node:fs');
 const { syncBuiltinESMExports } = require('node:module');
 
@@ -7,7 +8,7 @@ const CHANGES = [
   ...['unlinkSync', 'mkdirSync', 'rmdirSync', 'symlinkSync'],
 ];
 let left = Number(process.env.KILL_AFTER);
-for (const name of CHANGES) {
+for (const name of process.env.KILL_AT ? [process.env.KILL_AT] : CHANGES) {
   const call = fs[name];
   fs[name] = (...args) => {
     const answer = call(...args);

@@ -16,11 +16,12 @@ export function putLeft(name, place) {
   renamePlace(place, PLACE, place);
 }
 
-/** Rewrites the absolute paths stored in manifests and intent markers. */
+const WITH_PATHS = /^((manifest|backup|run|undo.*)\.json|plan\.json\.applied|[A-Z]+)$/;
+
+/** Rewrites the absolute paths stored in manifests, intent markers and `PLAN.applied`. */
 export function renamePlace(directory, from, to) {
   for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true })) {
-    if (!entry.isFile() || !/^((manifest|backup|run|undo.*)\.json|[A-Z]+)$/.test(entry.name))
-      continue;
+    if (!entry.isFile() || !WITH_PATHS.test(entry.name)) continue;
     const path = join(entry.parentPath, entry.name);
     const text = readFileSync(path, 'utf8');
     if (text.includes(from)) writeFileSync(path, text.replaceAll(from, to));

@@ -2,20 +2,24 @@
 // the release built in CHECKOUT.
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { root } from '../source.mjs';
+import { PLACE } from './left.mjs';
 
 const [checkout, commit] = [resolve(process.argv[2]), process.argv[3]];
 const released = join(root, 'fixtures/released');
 const documentPath = (name) => join(released, 'documents', `${commit}-${name}`);
-const cwd = mkdtempSync(join(tmpdir(), 'malachi-documents-'));
+// An inventory's checksum covers its absolute paths, so they cannot be made anonymous afterwards.
+// This fails if the directory exists, because the recording deletes it.
+const cwd = PLACE;
+mkdirSync(cwd);
 
 /** Resolves to stdout. Exit code 1 reports findings and is not a failure. */
 function run(...args) {
-  const command = [join(checkout, 'bin/malachi.js'), ...args];
+  const anonymous = `--require=${root}/scripts/released/anonymous.cjs`;
+  const command = [anonymous, join(checkout, 'bin/malachi.js'), ...args];
   return new Promise((succeed, fail) => {
     execFile(
       process.execPath,

@@ -5,21 +5,24 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } 
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { root } from '../source.mjs';
-import { PLACE, renamePlace } from './left.mjs';
+import { PLACE } from './left.mjs';
 import { mockHosts, RUNS } from './runs.mjs';
 
 const [checkout, commit, ...names] = process.argv.slice(2);
 const target = join(root, 'fixtures/released', commit, 'runs');
+// A plan's ID covers its absolute paths, so they cannot be made anonymous afterwards.
+// This fails if the directory exists, because the recording deletes it.
+mkdirSync(PLACE);
 const work = mkdtempSync(join(tmpdir(), 'malachi-runs-'));
-const [cwd, planned] = [join(work, 'place'), join(work, 'planned')];
+const [cwd, planned] = [PLACE, join(work, 'planned')];
 const PATH = mockHosts(work, [
   process.execPath,
   ...['anonymous', 'kill-after'].map((name) => `--require=${root}/scripts/released/${name}.cjs`),
   join(resolve(checkout), 'bin/malachi.js'),
 ]);
 
-function run(args, killAfter = -1) {
-  const env = { PATH, KILL_AFTER: String(killAfter) };
+function run(args, killAfter = -1, killAt = '') {
+  const env = { PATH, KILL_AFTER: String(killAfter), KILL_AT: killAt };
   const result = spawnSync('malachi', args, { cwd, env, encoding: 'utf8' });
   if (killAfter < 0 && result.status > 1) throw new Error(`${args.join(' ')}: ${result.stderr}`);
   return result;
@@ -29,7 +32,6 @@ function save(name) {
   const paths = readdirSync(cwd, { recursive: true });
   for (const path of paths.filter((one) => one.includes('malachi-toolkit.lock')))
     rmSync(join(cwd, path));
-  renamePlace(cwd, cwd, PLACE);
   // A plan covers modification times to the nanosecond, which only this format preserves.
   const format = ['--format=posix', '--pax-option=delete=atime,delete=ctime'];
   execFileSync('tar', [...format, '-czf', join(target, `${name}.tar.gz`), '.'], { cwd });
@@ -45,7 +47,7 @@ const logBytes = (copy) =>
     .filter((name) => name.endsWith('.log'))
     .reduce((sum, name) => sum + statSync(join(cwd, copy, name)).size, 0);
 
-function record(name, { prepare, plan, apply, isHalfApplied }) {
+function record(name, { prepare, plan, apply, killAt, isHalfApplied }) {
   for (const path of [cwd, planned]) rmSync(path, { recursive: true, force: true });
   prepare(cwd);
   const { stdout } = run(plan);
@@ -56,9 +58,9 @@ function record(name, { prepare, plan, apply, isHalfApplied }) {
   reset();
   run(args);
   save(`${name}-applied`);
-  for (let changes = 1; ; changes += 2) {
+  for (let changes = 1; ; changes += killAt ? 1 : 2) {
     reset();
-    const { status } = run(args, changes);
+    const { status } = run(args, changes, killAt);
     if (isHalfApplied(readdirSync(cwd, { recursive: true }), logBytes)) break;
     if (status === 0 || status === 1) throw new Error(`${name}: no kill left the run half applied`);
   }
@@ -69,5 +71,5 @@ try {
   mkdirSync(target, { recursive: true });
   for (const name of names.length > 0 ? names : Object.keys(RUNS)) record(name, RUNS[name]);
 } finally {
-  rmSync(work, { recursive: true });
+  for (const path of [work, cwd]) rmSync(path, { recursive: true, force: true });
 }

@@ -4,5 +4,6 @@ export interface Run {
   readonly apply: readonly string[];
   readonly undo: readonly string[];
 }
-export const RUNS: Readonly<Record<string, Run>>;
+type RunName = 'byte-ranges' | 'raft-rebuild' | 'raft-salvage' | 'raft-rename' | 'remote-settle';
+export const RUNS: Readonly<Record<RunName, Run>>;
 export function mockHosts(directory: string, argv: readonly string[]): string;

@@ -15,9 +15,21 @@ function halveLog(directory) {
 
 const CLUSTER = ['--cluster', 'cluster.json'];
 
+/** A plan that replaces the Raft state of a single node. */
+const singleNodeRun = (volumes, options) => ({
+  prepare: (cwd) => unpack(fixture(`golden-raft/${volumes}/volumes.tar.gz`), cwd),
+  plan: ['diagnose', 'n1', '--plan-out', 'plan.json', ...options],
+  apply: ['apply', 'plan.json', 'n1'],
+  undo: ['restore', 'plan.json', 'n1'],
+  killAt: 'renameSync',
+  // An old directory has been moved aside, but is not in the quarantine yet.
+  isHalfApplied: (paths) => count(paths, /^n1\/ra\/\.malachi-old-[^/]+$/) > 0,
+});
+
 /**
  * `prepare` creates the damaged cluster, and `plan`, `apply` and `undo` are command lines.
  * `isHalfApplied` recognizes the state to record from the paths that a killed `apply` left.
+ * `killAt` limits the kills to the calls of one function of `fs`.
  */
 export const RUNS = {
   // The plan appends byte ranges of intact copies, and truncates overruns, in place.
@@ -42,6 +54,11 @@ export const RUNS = {
     // Between the two renames, the node has no Raft directory.
     isHalfApplied: (paths) => count(paths, /^n\d\/ra\/malachi@n\d$/) < NODES.length,
   },
+  'raft-salvage': singleNodeRun('single-wal', ['--salvage-raft']),
+  'raft-rename': singleNodeRun('single-hostname-changed', [
+    '--rename-node',
+    'malachi@n1=malachi@new',
+  ]),
   'remote-settle': {
     prepare(cwd) {
       for (const node of NODES)
