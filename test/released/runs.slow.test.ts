@@ -1,3 +1,4 @@
+import { readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { PLACE, renamePlace } from '../../scripts/released/left.mjs';
@@ -11,15 +12,28 @@ import { contentState } from '../helpers/disk/tree-state.js';
 type State = 'unapplied' | 'half-applied' | 'applied';
 
 const contentsOf = (cwd: string): string[] =>
-  ['n1', 'n2', 'n3']
+  readdirSync(cwd)
+    .filter((name) => /^n\d$/.test(name))
+    .sort()
     .flatMap((node) => [...contentState(join(cwd, node))])
     .filter(([path]) => !path.includes('malachi-quarantine'))
     .map(([path, bytes]) => `${relative(cwd, path)} ${bytes}`);
 
-describe.each(Object.entries(RUNS))('a %s run of 82c7f2fc', (name, { apply, undo }) => {
+const RECORDED = [
+  ['byte-ranges', '82c7f2fc'],
+  ['raft-rebuild', '82c7f2fc'],
+  ['remote-settle', '82c7f2fc'],
+  ['byte-ranges', '07433049'],
+  ['raft-salvage', '07433049'],
+  ['raft-rename', '07433049'],
+] as const;
+
+describe.each(RECORDED)('a %s run of %s', (name, commit) => {
+  const { apply, undo } = RUNS[name];
+
   function stored(state: State): string {
     const cwd = tempDirectory();
-    unpack(join(fixtures, 'released/82c7f2fc/runs', `${name}-${state}.tar.gz`), cwd);
+    unpack(join(fixtures, 'released', commit, 'runs', `${name}-${state}.tar.gz`), cwd);
     renamePlace(cwd, PLACE, cwd);
     return cwd;
   }
