@@ -76,10 +76,16 @@ const systemDisk: Disk = {
       fs.accessSync(path, fs.statSync(path).isDirectory() ? W_OK | X_OK : W_OK),
     ),
   storageKind: (path) => withStorageError(path, () => storageKind(path)),
+  // The interpreter keeps the working directory in which it was started.
   whoHolds: (paths, by) =>
     paths[0] === undefined
       ? { kind: 'free' }
-      : withStorageError(paths[0], () => checkLeases(paths, by)),
+      : withStorageError(paths[0], () =>
+          checkLeases(
+            paths.map((path) => resolve(path)),
+            by,
+          ),
+        ),
 };
 
 /** The real file system. */
