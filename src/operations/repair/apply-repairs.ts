@@ -23,7 +23,7 @@ import type { RepairedCopy } from './repair-result.js';
 import type { InterruptedRepair, RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
 import type { PendingSegment } from './segment-result.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
-import type { LockedVolume } from '../../engine/commit/write-session.js';
+import type { LockedVolume, NodeAccess } from '../../engine/commit/write-session.js';
 import { refusalOf } from '../../engine/cluster/cluster-files.js';
 import { entryInMarker } from '../../engine/commit/intent-markers.js';
 import type { Previewed } from '../../engine/commit/preview.js';
@@ -31,6 +31,10 @@ import { authorize, type Evidence, type Permit } from '../../policy/metadata/aut
 
 /** The volumes that the run may change, by their real log directory. Empty in a dry run. */
 export type LockedVolumes = ReadonlyMap<string, LockedVolume>;
+
+export function lockedVolumesOf(nodes: Iterable<NodeAccess>): LockedVolumes {
+  return new Map([...nodes].flatMap(({ volume }) => (volume ? [[volume.root, volume]] : [])));
+}
 
 interface ResumeOptions extends ChangeOptions, Previewed {
   readonly apply: boolean;

@@ -35,6 +35,7 @@ import {
   resumeInterruptedRepairs,
   applyRepairs,
   type ApplyListener,
+  lockedVolumesOf,
   type LockedVolumes,
 } from './apply-repairs.js';
 import { guardRepair, additiveRepair, withoutMetadata } from './metadata-guard.js';
@@ -81,6 +82,7 @@ import { withRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { clusterFiles } from '../../engine/cluster/cluster-files.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { evidenceOf, type Evidence } from '../../policy/metadata/authorize.js';
+import type { ClusterFiles } from '../../policy/metadata/check-metadata.js';
 
 export interface RepairRequest extends StateSources, Previewed {
   readonly nodes: readonly NodeRoot[];
@@ -158,27 +160,14 @@ export async function* repairStream(
     const state = readClusterState(disk, request, nodes);
     const { snapshot } = state;
     checkAgainstMetadata(request, snapshot);
-    const volumes = new Map(
-      [...accessByNode.values()].flatMap(({ volume }) => (volume ? [[volume.root, volume]] : [])),
-    );
+    const volumes = lockedVolumesOf(accessByNode.values());
     const listedNodes = await listNodes(disk, accessByNode.values(), request, listener.progress);
-    const listings = listedNodes.flatMap(({ access, listing }) =>
-      listing ? [[access.node, listing] as const] : [],
-    );
-    const evidence = evidenceOf(
-      state,
-      clusterFiles(disk, new Map(listings)),
-      request.trustMetadata,
-    );
+    const evidence = evidenceOf(state, filesOf(disk, listedNodes), request.trustMetadata);
     const inputs = { ...request, nodes: listedNodes, snapshot };
     const bySegment = await taskDonors(disk, inputs, { ...listener, archives });
     const changeOptions = { quarantine, run: request.run };
-    const resumeOptions = {
-      ...changeOptions,
-      apply,
-      preview: request.preview,
-      legalHold: listener.legalHold,
-    };
+    const { preview } = request;
+    const resumeOptions = { ...changeOptions, apply, preview, legalHold: listener.legalHold };
     const leftOvers: Problem[] = [];
     const resumed = (tasks: Iterable<RepairTask>) =>
       out === null
@@ -230,6 +219,13 @@ async function listNodes(
     listed.push({ access, listing });
   }
   return listed;
+}
+
+function filesOf(disk: Disk, nodes: readonly NodeToRepair[]): ClusterFiles {
+  const listings = nodes.flatMap(({ access, listing }) =>
+    listing ? [[access.node, listing] as const] : [],
+  );
+  return clusterFiles(disk, new Map(listings));
 }
 
 function reviewer(

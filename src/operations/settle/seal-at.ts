@@ -48,10 +48,9 @@ export function* sealAtSteps(
     const verdict = verdictOn(disk, copy, options, replays);
     if (verdict.kind === 'refused') throw refusalOf(verdict);
     if (verdict.legalHold !== null) options.onLegalHold?.(verdict.legalHold);
-    const quarantine =
-      options.quarantine && resolveNewQuarantine(disk, options.quarantine, [copy.logRoot]);
+    if (volume && options.quarantine) resolveNewQuarantine(disk, options.quarantine, [volume.root]);
     const clearance = volume && { volume, permit: verdict.permit };
-    return sealAsPlanned(disk, clearance, copy, pending, { quarantine, run: options.run });
+    return sealAsPlanned(disk, clearance, copy, pending, options);
   } catch (error) {
     if (!(error instanceof MalachiError)) throw error;
     return failedResult(disk, copy, error);
