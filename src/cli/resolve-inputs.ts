@@ -49,7 +49,12 @@ export async function resolveInputs(context: Context, command: ClusterCommand) {
   const { node: nodes = [], metadata = [] } = values;
   const named = namedCluster({ nodes, metadata, ...file?.remote });
   const resolved = await resolve(context, command, values, named);
-  const cluster = await withNamedRaft(context, resolved, values.raDir ?? [], file?.local);
+  const cluster = await withNamedRaft(
+    context,
+    resolved,
+    [...(values.raDir ?? []), ...metadata],
+    file?.local,
+  );
   const options = clusterInputs(context.call.options ?? [], cluster);
   context.call = bindHostOptions({ ...context.call, options });
   return { cluster, values: { ...values, node: cluster.nodes, metadata: cluster.metadata } };

@@ -28,6 +28,7 @@ import {
 import { resolveCluster, type ClusterSpec } from '../operations/cluster/resolve-cluster.js';
 import { optionsOf, type GivenOption } from '../policy/common/command-call.js';
 import { hasTerminal } from '../disk/terminal.js';
+import { withRaftDirectories } from '../engine/raft/raft-sources.js';
 
 type Options = HostOptions & Pick<ClusterOptions, 'nodes' | 'metadata' | 'jobs' | 'progress'>;
 
@@ -45,10 +46,11 @@ export async function resolveOptions(
   spec: Pick<ClusterSpec, 'search' | 'plan' | 'renames' | 'without' | 'invents'>,
 ): Promise<Cluster & Pick<ClusterRequest, 'inputs'>> {
   const { hosts = {}, nodes = {} } = options;
+  const metadata = listOf('metadata', options.metadata);
   const explicit = namedCluster({
-    nodes: nodeRoots(nodes),
+    nodes: withRaftDirectories(controller.disk, nodeRoots(nodes), metadata),
     hosts: readHosts(new JsonNode(hosts, 'hosts', null, ''), Object.keys(nodes)),
-    metadata: listOf('metadata', options.metadata),
+    metadata,
   });
   const targets = listOf('targets', options.targets);
   if (targets.length === 0 && !isRemote(explicit)) return explicit;

@@ -34,7 +34,6 @@ import { STALENESS_TEXT } from '../../policy/metadata/staleness.js';
 import { metadataProblem, refusalOf } from '../../engine/cluster/cluster-files.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { copyName } from '../../control-plane/copy-key.js';
-import { withRaftDirectories } from '../../engine/raft/raft-sources.js';
 
 export interface SettleRequest extends SealOptions, Previewed {
   readonly inputs: OverrunInputs;
@@ -82,7 +81,7 @@ export async function settle(
 
   const session = new WriteSession(disk, { assumeUnused, ignoreFormat }, listener);
   try {
-    const access = session.acquire(withRaftDirectories(disk, nodes, inputs.metadata), {
+    const access = session.acquire(nodes, {
       apply,
       usesNames: true,
     });
