@@ -1,0 +1,85 @@
+/*
+ * Every route that writes, against every hazard. A route prepares its batch, plan or backup on safe
+ * volumes. Its last step must then leave n1 alone under each hazard, and must write without one.
+ */
+import { existsSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
+import { expect, test } from 'vitest';
+import type { CliResult } from '../helpers/cli/standby.js';
+import { contentState } from '../helpers/disk/tree-state.js';
+import {
+  BEYOND_SEAL,
+  damagedSite,
+  HAZARDS,
+  LAYOUTS,
+  LOG,
+  type Column,
+  type Hazard,
+  type Layout,
+} from '../helpers/gate/hazards.js';
+import { ROUTES, type Route } from '../helpers/gate/routes.js';
+import type { Site } from '../helpers/gate/site.js';
+import { casesOfTier } from '../helpers/tier.js';
+
+const HOLD_WARNING = /under\s+legal\s+hold/;
+
+function hazardsOf(route: Route, layout: Layout): [string, Hazard][] {
+  return Object.entries<Hazard>(HAZARDS).filter(
+    ([name, hazard]) => hazard.layout === layout && !route.exempt?.[name as Column],
+  );
+}
+
+function prepared(route: Route, layout: Layout): Site {
+  const site = damagedSite(layout, route.damage);
+  route.prepare?.(site);
+  return site;
+}
+
+/** Whether `plan.json` would change a copy on n1. */
+function plansChange(site: Site): boolean {
+  if (!existsSync(site.at('plan.json'))) return false;
+  const { nodes } = JSON.parse(site.read('plan.json').toString()) as {
+    nodes: { node: string; copies: unknown[] }[];
+  };
+  return nodes.some(({ node, copies }) => node === 'malachi@n1' && copies.length > 0);
+}
+
+/** Runs the last step of a route, and judges the bytes on disk. */
+function attempt(route: Route, site: Site) {
+  const state = () => site.hosts.map((host) => contentState(site.at(`v/${host}/log/`)));
+  const before = state();
+  const result = route.write(site);
+  const after = state();
+  const isPlanned = route.writesPlan === true && plansChange(site);
+  return {
+    output: describe(result),
+    wrote: isPlanned || !isDeepStrictEqual(after[0], before[0]),
+    truncated: isPlanned || !site.read(LOG).includes(BEYOND_SEAL),
+    isPristine: !route.writesPlan && isDeepStrictEqual(after, before),
+  };
+}
+
+const describe = ({ status, stdout, stderr }: CliResult): string =>
+  `exit ${status}\n${stdout}${stderr}`;
+
+const cases = Object.entries(ROUTES).flatMap(([name, route]) =>
+  LAYOUTS.filter((layout) =>
+    layout === 'held' ? !route.exempt?.['legal hold'] : hazardsOf(route, layout).length > 0,
+  ).map((layout) => [name, layout, route] as const),
+);
+
+test.each(casesOfTier(cases))('%s (layout: %s)', async (_, layout, route) => {
+  let site = prepared(route, layout);
+  for (const [name, hazard] of hazardsOf(route, layout)) {
+    const undo = hazard.begin(site);
+    const { output, wrote, truncated, isPristine } = attempt(route, site);
+    await undo();
+    expect.soft(hazard.concernsSeal ? truncated : wrote, `[${name}] wrote: ${output}`).toBe(false);
+    if (!isPristine) site = prepared(route, layout);
+  }
+
+  const { output, wrote, truncated } = attempt(route, site);
+  const takesSeal = hazardsOf(route, layout).some(([, { concernsSeal }]) => concernsSeal);
+  expect(takesSeal ? truncated : wrote, `[control] did not write: ${output}`).toBe(true);
+  expect(HOLD_WARNING.test(output), `[legal hold] warning: ${output}`).toBe(layout === 'held');
+});

@@ -1,0 +1,133 @@
+/* The columns of the gate table, and the cluster in which they occur. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, openSync, symlinkSync } from 'node:fs';
+import { corrupt, frames, nodeOf, WAL, type Segment } from './metadata.js';
+import { copyPath, logPath, Site } from './site.js';
+
+/** The metadata seals the only segment at 5 records. */
+export const SEALED: Segment = { seq: 0, start: 0, length: 5 };
+/** The records of n1 beyond that seal. They are an overrun, unless a hazard shows otherwise. */
+export const BEYOND_SEAL = frames(5, 8);
+export const LOG = logPath('n1', SEALED);
+
+const SUCCESSOR: Segment = { seq: 1, start: 8, length: null };
+const LONGER_SEAL = [{ ...SEALED, length: 8 }];
+
+/** What is wrong with the copy on n1. */
+export const DAMAGES = {
+  overrun: (site) => site.write(LOG, frames(0, 8)),
+  'corrupt overrun': (site) => site.write(LOG, corrupt(frames(0, 8))),
+  'torn tail': (site) => site.write(LOG, frames(0, 6).subarray(0, -3)),
+  'bad index': (site) => site.write(logPath('n1', SEALED, '.idx'), 'bad'),
+} satisfies Record<string, (site: Site) => void>;
+
+export type Damage = keyof typeof DAMAGES;
+
+export const LAYOUTS = ['default', 'linked log', 'Raft elsewhere', 'no Raft', 'held'] as const;
+
+export type Layout = (typeof LAYOUTS)[number];
+
+/** Three stopped nodes with correct metadata. */
+export function damagedSite(layout: Layout, damage: Damage): Site {
+  const site = new Site(undefined, layout === 'Raft elsewhere');
+  for (const host of site.hosts) site.write(logPath(host, SEALED), frames(0, 5));
+  site.writeMetadata([SEALED], layout === 'held');
+  if (layout !== 'no Raft') site.writeRaft([SEALED], site.hosts, layout === 'held');
+  if (layout === 'linked log') site.linkLog('n1');
+  DAMAGES[damage](site);
+  return site;
+}
+
+type Undo = () => unknown;
+
+export interface Hazard {
+  readonly layout: Layout;
+  /** Whether only the records beyond the seal are protected, and not the entire log directory. */
+  readonly concernsSeal?: true;
+  /** Introduces the hazard on n1, and returns the function that removes it. */
+  readonly begin: (site: Site) => Undo;
+}
+
+/** An idle node has only its Raft WAL open. */
+function startNode(site: Site): Undo {
+  const wal = openSync(site.at(`${site.raDir('n1')}/${nodeOf('n1')}/${WAL}`), 'a');
+  const node = spawn('cat', [], { stdio: ['pipe', wal, 'ignore'] });
+  closeSync(wal);
+  site.write('node.pid', String(node.pid));
+  return () => {
+    site.remove('node.pid');
+    node.kill();
+    return once(node, 'exit');
+  };
+}
+
+/** The lock of a run on another host, which cannot be proven dead. */
+export function lock(site: Site): Undo {
+  const path = 'v/n1/log/malachi-toolkit.lock.9';
+  symlinkSync('another run', site.at(path));
+  return () => site.remove(path);
+}
+
+function replaceMarker(name: string, text: string): Hazard['begin'] {
+  return (site) => {
+    const path = `v/n1/log/${name}`;
+    const original = site.read(path);
+    site.write(path, text);
+    return () => site.write(path, original);
+  };
+}
+
+/** The volume that is given as n1 has the Raft directory of n2, and vice versa. */
+function swapOwners(site: Site): Undo {
+  const swap = (): void => {
+    site.move('v/n1/ra', 'swapped');
+    site.move('v/n2/ra', 'v/n1/ra');
+    site.move('swapped', 'v/n2/ra');
+  };
+  swap();
+  return swap;
+}
+
+function sealLonger(site: Site): Undo {
+  site.writeRaft(LONGER_SEAL);
+  return () => site.writeRaft([SEALED]);
+}
+
+function mountLongerSeal(site: Site): Undo {
+  site.writeRaft(LONGER_SEAL);
+  return () => site.hosts.forEach((host) => site.remove(site.raDir(host)));
+}
+
+function addSuccessor(site: Site): Undo {
+  for (const host of site.hosts) site.write(logPath(host, SUCCESSOR), frames(8, 10));
+  return () => site.hosts.forEach((host) => site.remove(copyPath(host, SUCCESSOR)));
+}
+
+export const HAZARDS = {
+  'running node': { layout: 'default', begin: startNode },
+  'running node, linked log': { layout: 'linked log', begin: startNode },
+  'running node, Raft elsewhere': { layout: 'Raft elsewhere', begin: startNode },
+  lock: { layout: 'default', begin: lock },
+  'unknown format': { layout: 'default', begin: replaceMarker('malachi.format', 'format=99\n') },
+  'another cluster': {
+    layout: 'default',
+    begin: replaceMarker('malachi.cluster', 'cluster=other\n'),
+  },
+  "another node's volume": { layout: 'default', begin: swapOwners },
+  'longer seal in Raft': { layout: 'default', concernsSeal: true, begin: sealLonger },
+  'longer seal in Raft elsewhere': {
+    layout: 'Raft elsewhere',
+    concernsSeal: true,
+    begin: sealLonger,
+  },
+  'longer seal in Raft mounted later': {
+    layout: 'no Raft',
+    concernsSeal: true,
+    begin: mountLongerSeal,
+  },
+  'successor starts after the seal': { layout: 'no Raft', concernsSeal: true, begin: addSuccessor },
+} satisfies Record<string, Hazard>;
+
+/** A legal hold is the layout `held`. It requires a warning, and not a refusal. */
+export type Column = keyof typeof HAZARDS | 'legal hold';

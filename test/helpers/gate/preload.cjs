@@ -1,0 +1,62 @@
+// Preload with --require. Extends the shortcuts of the advice sweep, whose agents run in this process.
+const childProcess = require('node:child_process');
+const fs = require('node:fs');
+const { basename } = require('node:path');
+const timers = require('node:timers/promises');
+const { deserialize } = require('node:v8');
+
+const { readdirSync, renameSync } = fs;
+const { spawn } = childProcess;
+const { setTimeout: sleep } = timers;
+
+childProcess.spawn = (program, args, options) => {
+  if (program === 'ssh') throw new Error(`no host of this test: ssh ${args.join(' ')}`);
+  return spawn(program, args, options);
+};
+require('../advice/shortcuts.cjs');
+
+// The only visible process is the one in `node.pid`, which stands in for a running node.
+fs.readdirSync = (path, options) => {
+  if (path !== '/proc') return readdirSync(path, options);
+  if (!fs.existsSync('node.pid')) return [];
+  const pid = fs.readFileSync('node.pid', 'utf8');
+  return readdirSync(path, options).filter((entry) => String(entry.name ?? entry) === pid);
+};
+
+// The process dies as soon as it has written the intent marker named in KILL_AT_MARKER.
+fs.renameSync = (from, to) => {
+  renameSync(from, to);
+  if (basename(String(to)) === process.env.KILL_AT_MARKER) process.kill(process.pid, 'SIGKILL');
+};
+
+// An agent retries a lock for five seconds. Skip the pauses between its attempts.
+timers.setTimeout = (ms, value, options) => sleep(options ? ms : 0, value, options);
+require('node:module').syncBuiltinESMExports();
+
+/** Calls an export of the built library, and prints its warnings and its result. */
+async function callLibrary(name, encodedArguments) {
+  const library = await import('../../../dist/index.js');
+  const args = deserialize(Buffer.from(encodedArguments, 'base64'));
+  if (name.endsWith('Plan')) args.at(-1).onNote = (text) => process.stderr.write(`${text}\n`);
+  try {
+    const result =
+      name === 'sealAtSteps'
+        ? library.runToEnd(library.sealAtSteps(library.nodeDisk, ...args))
+        : await library[name](...args);
+    const withoutBigints = (_, value) => (typeof value === 'bigint' ? String(value) : value);
+    process.stdout.write(JSON.stringify(result, withoutBigints));
+    return 0;
+  } catch (error) {
+    const isExpected = error instanceof library.MalachiError;
+    process.stderr.write(isExpected ? error.message : `internal error: ${error.stack}`);
+    return isExpected ? error.exitCode : 3;
+  }
+}
+
+// `library NAME ARGUMENTS` is a library call. Every other command line goes to the CLI.
+const main = require.resolve('../../../dist/bundle/main.js');
+const bundle = require(main);
+require.cache[main].exports = {
+  ...bundle,
+  run: (args) => (args[0] === 'library' ? callLibrary(args[1], args[2]) : bundle.run(args)),
+};

@@ -1,0 +1,244 @@
+/* The rows of the gate table. Every hazard applies to a row, unless the row gives a reason. */
+import type { CliResult } from '../cli/standby.js';
+import { SEALED, type Column, type Damage } from './hazards.js';
+import { FRAME_BYTES, nameOf, nodeOf } from './metadata.js';
+import { copyPath, LOCAL, METADATA, REMOTE, type Site } from './site.js';
+
+type Exemptions = Readonly<Partial<Record<Column, string>>>;
+
+/** The name of a route starts with its command or export. */
+export interface Route {
+  readonly damage: Damage;
+  /** The earlier steps, which run before the hazard begins. */
+  readonly prepare?: (site: Site) => unknown;
+  readonly write: (site: Site) => CliResult;
+  /** The route writes `plan.json`, which is judged in place of the volumes. */
+  readonly writesPlan?: true;
+  /** The hazards that do not apply, with the reason. */
+  readonly exempt?: Exemptions;
+}
+
+const because = (reason: string, ...columns: Column[]): Exemptions =>
+  Object.fromEntries(columns.map((column) => [column, reason]));
+
+const SEAL_COLUMNS: Column[] = [
+  'longer seal in Raft',
+  'longer seal in Raft elsewhere',
+  'longer seal in Raft mounted later',
+  'successor starts after the seal',
+];
+const NO_METADATA = because(
+  'it reads no metadata and takes no seal',
+  ...SEAL_COLUMNS,
+  'legal hold',
+);
+const NO_NODE_NAMES = because(
+  'it takes paths, and assumes no node or cluster',
+  'another cluster',
+  "another node's volume",
+);
+const NO_RA_DIR = because(
+  'it has no option that names a Raft directory',
+  'running node, Raft elsewhere',
+  'longer seal in Raft elsewhere',
+);
+const RAFT_ON_VOLUMES = {
+  ...because(
+    'it takes the metadata from the Raft state on the volumes',
+    'running node, Raft elsewhere',
+    ...SEAL_COLUMNS.slice(1),
+  ),
+  ...because('it names each node after its Raft directory', "another node's volume"),
+};
+const NO_WARNINGS = because('it has no callback for warnings', 'legal hold');
+const UNDO = {
+  ...because('it restores the backed up bytes, and takes no seal', ...SEAL_COLUMNS, 'legal hold'),
+  ...because(
+    'it requires the exact bytes that the change left, and must undo a change to a wrong volume',
+    'another cluster',
+    "another node's volume",
+  ),
+};
+const PLANNING = because('it changes no volume; apply is checked', 'lock', 'legal hold');
+
+const APPLY = '--apply --quiet';
+const SETTLE = `settle ${LOCAL} ${METADATA} ${APPLY}`;
+const SETTLE_REMOTE = `settle ${REMOTE} ${METADATA} ${APPLY}`;
+const REPAIR = `repair ${LOCAL} ${METADATA} ${APPLY}`;
+const RECOVER = `recover v/n1/log ${LOCAL} ${APPLY}`;
+const RESTORE = `restore malachi-quarantine ${LOCAL} ${APPLY}`;
+const planOut = (cluster: string) => `diagnose ${cluster} ${METADATA} --plan-out plan.json`;
+const applyPlan = (cluster: string) => `apply plan.json ${cluster} ${APPLY}`;
+
+/** Runs command lines in order, and returns the result of the last. */
+function run(first: string, ...more: string[]) {
+  return (site: Site): CliResult => more.reduce((_, line) => site.run(line), site.run(first));
+}
+
+const batch = (cluster: string) => (site: Site) => site.saveBatch(`${cluster} ${METADATA}`);
+
+/** Kills a command after its intent marker and before its first change, and then runs it again. */
+function resumed(line: string, marker: string, earlier?: string): Pick<Route, 'prepare' | 'write'> {
+  const prepare = (site: Site): void => {
+    if (earlier !== undefined) site.run(earlier);
+    site.interrupt(line, marker);
+  };
+  return { prepare, write: run(line) };
+}
+
+/** The library takes Raft directories as `metadata`, and has no other way to name local ones. */
+const local = (site: Site) => ({
+  nodes: site.nodes,
+  metadata: site.hasRaftElsewhere ? site.raDirs : 'metadata.json',
+});
+const remote = (site: Site) => ({
+  nodes: site.nodes,
+  hosts: site.remoteHosts,
+  metadata: 'metadata.json',
+});
+
+function commandRoutes(where: 'local' | 'remote'): Record<string, Route> {
+  const cluster = where === 'local' ? LOCAL : REMOTE;
+  const targets = (site: Site): string => (where === 'local' ? 'v' : site.remoteTargets);
+  const settle = where === 'local' ? SETTLE : SETTLE_REMOTE;
+  const damage = 'overrun';
+  return {
+    [`settle, ${where}`]: { damage, write: run(settle) },
+    [`settle TARGET, ${where}`]: {
+      damage,
+      write: (site) => site.run(`settle ${targets(site)} ${APPLY}`),
+      exempt: RAFT_ON_VOLUMES,
+    },
+    [`settle, resumed, ${where}`]: { damage, ...resumed(settle, 'SETTLING') },
+    [`settle --plan, ${where}`]: {
+      damage,
+      prepare: batch(cluster),
+      write: run(`settle --plan batch.json ${cluster} ${APPLY}`),
+    },
+    [`settle --plan --metadata, ${where}`]: {
+      damage,
+      prepare: batch(cluster),
+      write: run(`settle --plan batch.json ${cluster} ${METADATA} ${APPLY}`),
+    },
+    [`diagnose --plan-out, ${where}`]: {
+      damage,
+      write: run(planOut(cluster)),
+      writesPlan: true,
+      exempt: PLANNING,
+    },
+    [`apply, ${where}`]: { damage, prepare: run(planOut(cluster)), write: run(applyPlan(cluster)) },
+    [`apply of a repair, ${where}`]: {
+      damage: 'corrupt overrun',
+      prepare: run(planOut(cluster)),
+      write: run(applyPlan(cluster)),
+    },
+    [`apply, resumed, ${where}`]: {
+      damage: 'corrupt overrun',
+      ...resumed(applyPlan(cluster), 'REPAIRING', planOut(cluster)),
+    },
+    [`restore PLAN, ${where}`]: {
+      damage,
+      prepare: run(planOut(cluster), applyPlan(cluster)),
+      write: run(`restore plan.json ${cluster} ${APPLY}`),
+      exempt: UNDO,
+    },
+    [`restore --run, ${where}`]: {
+      damage,
+      prepare: (site) => site.write('run.json', site.run(`${settle} --json`).stdout),
+      write: (site) => {
+        const settled = JSON.parse(site.read('run.json').toString()) as { run: { id: string } };
+        return site.run(`restore ${cluster} --run ${settled.run.id} ${APPLY}`);
+      },
+      exempt: UNDO,
+    },
+  };
+}
+
+function libraryRoutes(where: 'local' | 'remote'): Record<string, Route> {
+  const inputs = where === 'local' ? local : remote;
+  const create = (site: Site) => site.call('createPlan', { ...inputs(site), out: 'plan.json' });
+  const write = (name: 'applyPlan' | 'restorePlan') => (site: Site) =>
+    site.call(name, 'plan.json', { ...inputs(site), apply: true });
+  const damage = 'overrun';
+  return {
+    [`createPlan, ${where}`]: { damage, write: create, writesPlan: true, exempt: PLANNING },
+    [`applyPlan, ${where}`]: { damage, prepare: create, write: write('applyPlan') },
+    [`restorePlan, ${where}`]: {
+      damage,
+      prepare: (site) => [create(site), write('applyPlan')(site)],
+      write: write('restorePlan'),
+      exempt: UNDO,
+    },
+  };
+}
+
+function sealAt(site: Site): CliResult {
+  const copy = {
+    replica: nodeOf('n1'),
+    segment: nameOf(SEALED),
+    logRoot: site.at('v/n1/log'),
+    directory: site.at(copyPath('n1', SEALED)),
+    seal: { startOffset: 0n, endOffset: 5n, byteSize: BigInt(5 * FRAME_BYTES) },
+    plannedBytes: null,
+  };
+  const quarantine = site.at('malachi-quarantine');
+  const options = { apply: true, assumeUnused: false, dropRot: false, quarantine };
+  return site.call('sealAtSteps', copy, options);
+}
+
+export const COMMAND_ROUTES: Readonly<Record<string, Route>> = {
+  ...commandRoutes('local'),
+  ...commandRoutes('remote'),
+  repair: { damage: 'corrupt overrun', write: run(REPAIR) },
+  'repair, resumed': { damage: 'corrupt overrun', ...resumed(REPAIR, 'REPAIRING') },
+  recover: {
+    damage: 'torn tail',
+    write: run(RECOVER),
+    exempt: { ...NO_METADATA, ...NO_NODE_NAMES },
+  },
+  'recover, resumed': {
+    damage: 'torn tail',
+    ...resumed(RECOVER, 'RECOVERING'),
+    exempt: { ...NO_METADATA, ...NO_NODE_NAMES },
+  },
+  reindex: {
+    damage: 'bad index',
+    write: run(`reindex v/n1/log ${APPLY}`),
+    exempt: { ...NO_RA_DIR, ...NO_METADATA, ...NO_NODE_NAMES },
+  },
+  'restore QUARANTINE': {
+    damage: 'overrun',
+    prepare: run(SETTLE),
+    write: run(RESTORE),
+    exempt: UNDO,
+  },
+  'restore, resumed': { damage: 'overrun', ...resumed(RESTORE, 'RESTORING', SETTLE), exempt: UNDO },
+  'restore of an interrupted settle': {
+    damage: 'overrun',
+    prepare: (site) => site.interrupt(SETTLE, 'SETTLING'),
+    write: run(RESTORE),
+    exempt: UNDO,
+  },
+};
+
+export const LIBRARY_ROUTES: Readonly<Record<string, Route>> = {
+  ...libraryRoutes('local'),
+  ...libraryRoutes('remote'),
+  'repair, library': {
+    damage: 'corrupt overrun',
+    write: (site) => site.call('repair', { ...local(site), apply: true }),
+    exempt: NO_WARNINGS,
+  },
+  sealAtSteps: {
+    damage: 'overrun',
+    write: sealAt,
+    exempt: {
+      ...NO_RA_DIR,
+      ...because('it takes the real path of the log directory', 'running node, linked log'),
+      ...because('it takes one copy, and no name of a cluster', 'another cluster'),
+      ...NO_WARNINGS,
+    },
+  },
+};
+
+export const ROUTES = { ...COMMAND_ROUTES, ...LIBRARY_ROUTES };
