@@ -13,7 +13,7 @@ import { GROUP, metadataText, nameOf, nodeOf, raftFiles, type Segment } from './
 const PRELOAD = fileURLToPath(new URL('preload.cjs', import.meta.url));
 const ENVIRONMENT = { ...bareEnvironment, NODE_OPTIONS: `--require ${JSON.stringify(PRELOAD)}` };
 
-export const HOSTS = ['n1', 'n2', 'n3'];
+export const HOSTS: readonly string[] = ['n1', 'n2', 'n3'];
 export const LOCAL = '--cluster local.json';
 export const REMOTE = '--cluster remote.json';
 export const METADATA = '--metadata metadata.json';
