@@ -100,8 +100,7 @@ export async function surveyHosts(
   noteOtherHostNames(controller, hosts);
   const use = { localNodes: isRemote ? [] : nodes, listsFaults: !scope && !request.requiresRoots };
   const metadata = loadMetadata(controller, request, hosts, use);
-  const { state } = metadata;
-  const { snapshot } = state;
+  const { snapshot } = metadata.state;
   const unread =
     hasShortcut && snapshot ? selectUnread(controller, request, hosts, snapshot) : undefined;
   const rest = { ...records, readsRaft: false, stamps: false, except: [...(unread?.names ?? [])] };
@@ -123,7 +122,7 @@ export async function surveyHosts(
     hosts,
     metadata,
     unread,
-    request: { ...request, ...remote, unread, metadata: metadata.paths, state },
+    request: { ...request, ...remote, unread, metadata: metadata.paths, state: metadata.state },
   };
 }
 
