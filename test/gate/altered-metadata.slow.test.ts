@@ -63,13 +63,18 @@ const ROUTES: Route[] = [
   { name: 'repair', line: `repair ${LOCAL} ${METADATA}`, handles: ({ isCorrupt }) => isCorrupt },
 ];
 
-/** The log file of each copy after the route. A removed file is empty. */
+/** The log file of each copy after the route, and after any advice to plan again. A removed file is empty. */
 function follow(route: Route, scenario: Scenario): Map<Copy, Buffer> {
   const site = siteOf(scenario);
   if (!route.mountsLate) mountRaft(site, scenario);
   route.prepare?.(site);
   if (route.mountsLate) mountRaft(site, scenario);
-  site.run(`${route.line} --apply --quiet`);
+  const write = () => site.run(`${route.line} --apply --quiet`);
+  // A plan is applied completely or not at all.
+  if (/plan\s+again/.test(write().stderr)) {
+    route.prepare?.(site);
+    write();
+  }
   const contents = (path: string) => (existsSync(site.at(path)) ? site.read(path) : Buffer.of());
   return new Map(scenario.copies.map((copy) => [copy, contents(logPath(copy.host, copy.segment))]));
 }

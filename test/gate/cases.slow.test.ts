@@ -122,7 +122,8 @@ describe.each(WHERE)('%s volumes', (where, cluster) => {
     const site = goldenSite('overwritten');
     cpSync(`${goldenCase('tail')}/expected-with-tail.json`, site.at('metadata.json'));
     for (const volume of VOLUMES) site.move(`v/${volume}/ra`, `raft/${volume}`);
-    site.saveBatch(`${cluster} ${METADATA}`);
+    // The successor on disk contradicts this seal too. A batch does not record the option.
+    site.saveBatch(`${cluster} ${METADATA} --trust-metadata orders-r0-s1`);
     expect(JSON.parse(site.read('batch.json').toString())).not.toMatchObject({ actions: [] });
     for (const volume of VOLUMES) site.move(`raft/${volume}`, `v/${volume}/ra`);
     const before = contentState(site.at('v'));

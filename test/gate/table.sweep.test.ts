@@ -35,13 +35,19 @@ function prepared(route: Route, layout: Layout): Site {
   return site;
 }
 
-/** Whether `plan.json` would change a copy on n1. */
-function plansChange(site: Site): boolean {
-  if (!existsSync(site.at('plan.json'))) return false;
+interface PlannedCopy {
+  readonly action: string;
+}
+
+/** The copies that `plan.json` would change on n1. */
+function plannedChanges(site: Site): PlannedCopy[] {
+  if (!existsSync(site.at('plan.json'))) return [];
   const { nodes } = JSON.parse(site.read('plan.json').toString()) as {
-    nodes: { node: string; copies: unknown[] }[];
+    nodes: { node: string; copies: PlannedCopy[] }[];
   };
-  return nodes.some(({ node, copies }) => node === 'malachi@n1' && copies.length > 0);
+  return nodes
+    .flatMap(({ node, copies }) => (node === 'malachi@n1' ? copies : []))
+    .filter(({ action }) => action !== 'none');
 }
 
 /** Runs the last step of a route, and judges the bytes on disk. */
@@ -50,7 +56,7 @@ function attempt(route: Route, site: Site) {
   const before = state();
   const result = route.write(site);
   const after = state();
-  const isPlanned = route.writesPlan === true && plansChange(site);
+  const isPlanned = route.writesPlan === true && plannedChanges(site).length > 0;
   return {
     output: describe(result),
     wrote: isPlanned || !isDeepStrictEqual(after[0], before[0]),

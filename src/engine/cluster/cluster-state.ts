@@ -6,6 +6,7 @@ import { basename } from 'node:path';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { isExpected, orNull } from '../../errors.js';
+import type { KnownState } from '../../policy/metadata/authorize.js';
 import type { OwnState } from '../../policy/metadata/contradictions.js';
 import { completeMetadata } from '../../policy/metadata/complete-metadata.js';
 import { storedElsewhere } from '../../policy/start/stored-elsewhere.js';
@@ -15,7 +16,7 @@ import { groupsWithoutMajority, realPathOf, type RaftState } from '../raft/read-
 import { readSupplied, snapshotOf } from './metadata.js';
 import type { NodeRoot } from './nodes.js';
 
-export interface ClusterState {
+export interface ClusterState extends KnownState {
   /** The supplied metadata, completed with `own`; `null` if none was supplied. */
   readonly snapshot: Snapshot | null;
   /** The Raft state that supplied the metadata, if one did. */

@@ -26,6 +26,8 @@ export interface MetadataFindings {
   readonly unlisted: Map<string, Unlisted>;
   /** Expired or purged segments that a node has not deleted yet. */
   readonly leftovers: Set<string>;
+  /** The unhealthy segments and their successors. */
+  readonly files: ClusterFiles;
 }
 
 /** Collects the input of the metadata check during a survey of log directories and inventories. */
@@ -60,7 +62,9 @@ export class MetadataReview {
   /** Reports the verdicts that a write would get. */
   findings(disk: Disk, state: ClusterState, survey: Survey): MetadataFindings {
     const { unhealthy, repairPreviews, placement, running } = survey;
+    const files = state.snapshot ? this.#files(disk, state.snapshot) : NO_FILES;
     const findings: MetadataFindings = {
+      files,
       staleness: new Map(),
       unlisted: new Map(),
       leftovers: new Set(),
@@ -75,7 +79,7 @@ export class MetadataReview {
       )
         findings.staleness.set(change.segment, verdict.reason);
     };
-    const evidence = evidenceOf(state, this.#files(disk, state.snapshot));
+    const evidence = evidenceOf(state, files);
     for (const facts of unhealthy) {
       const { segment, copies, control } = facts;
       const agreeing =

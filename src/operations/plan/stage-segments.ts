@@ -133,7 +133,7 @@ export async function stageSegments(
       nodes: roots,
       segments: batch,
       metadata,
-      state,
+      state: state && { ...state, unstagedCopiesOf: copiesExcept(examination, loaded) },
       ignoreFormat,
       without,
       backfill,
@@ -154,6 +154,12 @@ export async function stageSegments(
     batches.push({ segments: batch, first, last, effective, keeping });
   }
   return { staging, batches, effects, copies, donors, completed };
+}
+
+/** A seal is judged with the successor's copies, which may be healthy or in another batch. */
+function copiesExcept({ review }: Examination, staged: readonly string[]) {
+  const names = new Set(staged);
+  return (segment: string) => (names.has(segment) ? [] : review.files.copiesOf(segment));
 }
 
 /** `--trust-metadata` alone leaves a segment to the usual repair. */

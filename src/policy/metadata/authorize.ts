@@ -7,7 +7,7 @@ import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { SealContext } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { sealOf, type Seal } from '../seal/seal-decision.js';
-import { MetadataCheck, type ClusterFiles } from './check-metadata.js';
+import { MetadataCheck, NO_FILES, type ClusterFiles } from './check-metadata.js';
 import { checkSeal, sealContextOf } from './check-seal.js';
 import {
   batchDifference,
@@ -31,11 +31,18 @@ export interface Evidence {
   readonly check: MetadataCheck | null;
 }
 
+export interface KnownState extends Pick<Evidence, 'snapshot' | 'own'> {
+  /** Set in a staging area, which has only some segments. Returns the hosts' copies of the others. */
+  readonly unstagedCopiesOf?: ClusterFiles['copiesOf'];
+}
+
 export function evidenceOf(
-  { snapshot, own }: Pick<Evidence, 'snapshot' | 'own'>,
-  files: ClusterFiles,
+  { snapshot, own, unstagedCopiesOf = NO_FILES.copiesOf }: KnownState,
+  listed: ClusterFiles,
   trusted: readonly string[] = [],
 ): Evidence {
+  const copiesOf = (segment: string) => [...listed.copiesOf(segment), ...unstagedCopiesOf(segment)];
+  const files = { ...listed, copiesOf };
   return { snapshot, own, files, trusted, check: snapshot && new MetadataCheck(snapshot, files) };
 }
 
