@@ -268,7 +268,12 @@ async function collectPermits(
   const verdicts = await authorizePlan(controller, request.plan, state, listed, pending);
   for (const verdict of verdicts)
     if (verdict.kind === 'refused')
-      errors.push(staleProblem(request, `${verdict.message}, and plan again`));
+      errors.push(
+        staleProblem(
+          request,
+          `${verdict.message}. Use these options with diagnose, and plan again`,
+        ),
+      );
   const authorized = verdicts.filter((verdict) => verdict.kind === 'authorized');
   for (const topic of new Set(authorized.flatMap((verdict) => verdict.legalHold ?? [])))
     legalHold(topic);

@@ -29,7 +29,7 @@ type Source = Pick<Cluster, 'metadata' | 'metadataSource'>;
 
 const COMPARISON: Readonly<Record<Exclude<NewerSource, 'neither'>, string>> = {
   raft: 'The Raft state on disk is newer than the metadata file.',
-  file: 'The metadata file is newer than the Raft state on disk.',
+  file: 'The metadata file differs from the Raft state on disk, and appears to be newer.',
   unknown:
     'The metadata file and the Raft state on disk differ, and it is not known which is newer.',
 };

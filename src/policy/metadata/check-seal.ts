@@ -74,16 +74,16 @@ function gapAfter(
   copiesOf: CopiesOf,
 ): string | null {
   const claim = `${source} seals it at offset ${seal.endOffset}`;
-  if (context?.gapFollows) return `${claim}, but starts the next segment later`;
   const successor = successorOf(segment);
-  if (context?.successorFollows || ownEntryOf(successor, own)?.startOffset === seal.endOffset)
-    return null;
+  const isFollowed =
+    context?.successorFollows || ownEntryOf(successor, own)?.startOffset === seal.endOffset;
+  if (isFollowed && !context?.gapFollows) return null;
   // A copy that has lost its first file starts later, so the earliest start counts.
   const starts = copiesOf(successor).flatMap((copy) => copy.baseOffset() ?? []);
   const start = starts.length > 0 ? starts.reduce(smaller) : null;
-  return exceeds(start, seal.endOffset)
-    ? `${claim}, but ${successor} starts at ${start} on disk`
-    : null;
+  if (exceeds(start, seal.endOffset))
+    return `${claim}, but ${successor} starts at ${start} on disk`;
+  return context?.gapFollows ? `${claim}, but starts the next segment later` : null;
 }
 
 /** A range that has expired completely restarts at segment 0, so a name can be used again. */

@@ -25,8 +25,8 @@ export function consumerGaps(
 ): ConsumerGap[] {
   if (!snapshot?.positions) return [];
   return [...snapshot.positions.keys()].flatMap((segment) => {
-    // A range that has rolled over ends in a segment that the metadata does not list.
-    if (selected?.includes(segment) === false || staleness.get(segment) === 'rolled') return [];
+    // If the entry may be stale, the range may end later, in this segment or in an unlisted one.
+    if (selected?.includes(segment) === false || staleness.has(segment)) return [];
     const entry = snapshot.byName.get(segment);
     const end =
       entry?.state === 'sealed' ? endOffset(entry) : previews.get(segment)?.endBeforeCommit;

@@ -63,12 +63,13 @@ export function refusalText(
     return `${segment} ${UNKNOWN_RULES_TEXT}, so it is not changed. Upgrade malachi, or fetch the metadata from a running node with "malachi metadata --url"`;
   if (reason === 'uncertain')
     return `${segment} ${STALENESS_TEXT.uncertain}, so it is not changed. Run "malachi diagnose" with the Raft directories of all nodes`;
-  const finding = `${segment} ${STALENESS_TEXT[reason]}${detail ? `: ${detail}` : ''}`;
+  const doubt = reason === 'contradicted' ? 'is not changed' : STALENESS_TEXT[reason];
+  const finding = `${segment} ${doubt}${detail ? `: ${detail}` : ''}`;
   const override = `${TRUST_FLAG} ${segment}`;
   if (reason !== 'contradicted')
     return `${finding}. Refresh the metadata with "malachi metadata". If the metadata is current, add ${override}`;
   const options = snapshot ? '--metadata and --ra-dir, and their keys in a cluster file' : '--plan';
-  return `${finding}, so it is not changed. To use that state, omit ${options}. To overrule it, add ${override}`;
+  return `${finding}. To use the Raft state, omit ${options}. DATA LOSS: to overrule it, add ${override}`;
 }
 
 export function legalHoldText(topic: string): string {
