@@ -10,7 +10,7 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { itemAt } from '../../src/basics/lists.js';
 import { overlay } from '../../src/disk/overlay.js';
@@ -20,6 +20,7 @@ import { readPlanFile } from '../../src/operations/plan/plan-file.js';
 import { encodeFrame } from '../../src/remote/transport/frames.js';
 import { writeMetadata } from '../helpers/clusters/faulty-cluster.js';
 import { logName, writeLog, framesOf } from '../helpers/clusters/log-files.js';
+import { withOpenFile } from '../helpers/disk/open-file.js';
 import { readTree } from '../helpers/disk/tree.js';
 import { hostsOf, quietDisk, type MemoryHosts } from '../helpers/remote/memory-hosts.js';
 import { NODES, outage, type Outage } from '../helpers/remote/outage.js';
@@ -103,6 +104,38 @@ test('changes no host if another has a running node or cannot be reached', async
     { code: 'EHOST', exitCode: 3 },
   ]);
   expect(hosts.volumes()).toEqual(before);
+});
+
+test.each(['raft', `raft/${N1}`])(
+  'refuses to apply a plan while a WAL is open in the ra_dir %s',
+  async (raDir) => {
+    const { cluster, hosts } = await planned();
+    const wal = join(cluster.directory, 'raft', N1, '0000000000000001.wal');
+    mkdirSync(dirname(wal), { recursive: true });
+    writeFileSync(wal, '');
+    hosts.disks.set(N1, withOpenFile(wal));
+    const access = new Map(hosts.cluster.hosts);
+    access.set(N1, { exec: [N1], program: 'malachi', raDir: join(cluster.directory, raDir) });
+    const before = hosts.volumes();
+    expect((await hosts.run('apply', { hosts: access })).errors).toMatchObject([
+      { code: 'EINUSE' },
+    ]);
+    expect(hosts.volumes()).toEqual(before);
+  },
+);
+
+test('reports a copy that the disk has altered during its installation', async () => {
+  const { cluster, hosts } = await planned();
+  const log = logOf(cluster, 1, 3);
+  const rename = (from: string, to: string): void => {
+    nodeDisk.rename(from, to);
+    if (to === log) writeFileSync(log, readFileSync(log).fill(0x55, 25, 26));
+  };
+  hosts.disks.set(N1, overlay(quietDisk, { rename }));
+  expect((await hosts.run('apply')).errors).toMatchObject([
+    { code: 'ECHANGED', message: expect.stringContaining('does not match the plan after writing') },
+  ]);
+  expect(readdirSync(dirname(log))).toContain('REPAIRING');
 });
 
 test('refuses an undo without the backups', async () => {

@@ -10,6 +10,7 @@ import { readManifest } from '../../../src/engine/quarantine/quarantine-manifest
 import { entryName } from '../../../src/engine/quarantine/quarantine-name.js';
 import {
   makeQuarantine,
+  resolveNewQuarantine,
   resolveQuarantine,
 } from '../../../src/engine/quarantine/quarantine-place.js';
 import { makeCopy } from '../../helpers/clusters/copies.js';
@@ -57,6 +58,25 @@ describe('the quarantine directory', () => {
     expect(resolveQuarantine(nodeDisk, join(root, 'n1/../q'), [join(root, 'n1')])).toBe(
       join(root, 'q'),
     );
+  });
+
+  test.each([
+    ['ra/malachi@n1', true],
+    ['ra/malachi@n1/a/b', true],
+    ['malachi_ra/malachi@n1/q', true],
+    ['raft/malachi@n1/q', true],
+    ['link/q', true],
+    ['ra/q', false],
+    ['home/user@example/q', false],
+  ])('whether %s is refused for new backups as part of a Raft directory', (name, isRefused) => {
+    const root = tempDirectory();
+    mkdirSync(join(root, 'raft/malachi@n1'), { recursive: true });
+    writeFileSync(join(root, 'raft/malachi@n1/names.dets'), '');
+    symlinkSync(join(root, 'raft/malachi@n1'), join(root, 'link'));
+    const path = join(root, name);
+    const resolve = () => resolveNewQuarantine(nodeDisk, path, []);
+    if (isRefused) expect(resolve).toThrow(expect.objectContaining({ code: 'EINSIDE' }));
+    else expect(resolve()).toBe(path);
   });
 
   test('must not be a regular file', () => {

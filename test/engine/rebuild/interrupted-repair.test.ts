@@ -11,7 +11,10 @@ import {
   makeBroken,
   repairScenarioCopy,
 } from '../../helpers/operations/repair-scenarios.js';
+import { withOpenFile } from '../../helpers/disk/open-file.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
+import { readTree } from '../../helpers/disk/tree.js';
+import { clearanceOf } from '../../helpers/operations/locking.js';
 
 const scenario = REPAIR_SCENARIOS['a file missing, the last one torn'];
 if (!scenario) throw new Error('the scenario is gone');
@@ -45,6 +48,17 @@ test.each<[string, string | null]>([
   const { begun, entry } = repairScenarioCopy(nodeDisk, copy, scenario, kept);
   expect([begun?.outcome, entry]).toEqual(['finished', null]);
   expect(Buffer.concat([...logsOf(copy).values()]).equals(frames(0, end))).toBe(true);
+});
+
+test('does not resume if a node has started since the log directory was locked', () => {
+  const copy = halfRepaired();
+  const clearance = clearanceOf(copy);
+  const before = readTree(copy.root);
+  const disk = withOpenFile(join(copy.directory, String([...logsOf(copy).keys()][0])));
+  expect(() => resumeInterruptedRepair(disk, clearance, copy)).toThrow(
+    expect.objectContaining({ code: 'EINUSE' }),
+  );
+  expect(readTree(copy.root)).toEqual(before);
 });
 
 const firstPiece = ({ entry }: { readonly entry: string }): string =>

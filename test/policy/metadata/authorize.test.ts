@@ -138,6 +138,14 @@ describe("the nodes' own state", () => {
     },
   );
 
+  test('a majority contradicts a batch whose replica has moved, although the others remain', () => {
+    const own = majority(sealed({ primary: N2, replica_set: [N2, N3, 'x@n4'] }));
+    expect(reasonOf({ own })).toBeNull();
+    expect(messageOf({ ...batch(), own })).toContain(
+      `the batch has it on ${N1}, but the nodes' Raft state on ${N2}, ${N3}, x@n4`,
+    );
+  });
+
   test.each<[Situation, string]>([
     [
       { own: minority(sealed({ length: 4 })) },

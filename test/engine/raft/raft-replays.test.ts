@@ -1,0 +1,121 @@
+import {
+  appendFileSync,
+  cpSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { RaftReplays } from '../../../src/engine/raft/raft-replays.js';
+import { readRaft } from '../../../src/engine/raft/read-raft.js';
+import { runInProcess } from '../../helpers/cli/in-process.js';
+import { framesOf } from '../../helpers/clusters/log-files.js';
+import { FaultyDisk, type DiskCall } from '../../helpers/disk/faulty-disk.js';
+import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
+import { noop, numbered } from '../../helpers/raft/encoder.js';
+import {
+  CREATE,
+  findFile,
+  goldenCase,
+  memberWal,
+  raDirs,
+  register,
+  segmentsOf,
+  writeMember,
+} from '../../helpers/raft/volumes.js';
+
+const COMMANDS = [noop(12), CREATE, register(0, 0)];
+/** In whole seconds, so that a test can restore it exactly. */
+const MODIFIED_AT = 1e9;
+
+function member() {
+  const directory = writeMember('n1', numbered(COMMANDS));
+  const wal = findFile(directory, '.wal');
+  utimesSync(wal, MODIFIED_AT, MODIFIED_AT);
+  return { directory, wal };
+}
+
+test('opens no file while the files are unchanged, under any of their paths', () => {
+  const { directory } = member();
+  const link = join(tempDirectory(), 'ra');
+  symlinkSync(dirname(directory), link);
+  const replays = new RaftReplays();
+  const first = replays.read(nodeDisk, [directory]);
+  const disk = new FaultyDisk();
+  for (const path of [directory, dirname(directory), link])
+    expect(replays.read(disk, [path])).toBe(first);
+  expect(disk.calls.filter(({ name }) => name === 'open')).toEqual([]);
+});
+
+test('keeps the replays of different directories apart', () => {
+  const paths = [member().directory, member().directory];
+  const replays = new RaftReplays();
+  const states = paths.map((path) => replays.read(nodeDisk, [path]));
+  expect(states[0]).not.toBe(states[1]);
+  for (const [at, path] of paths.entries()) expect(replays.read(nodeDisk, [path])).toBe(states[at]);
+});
+
+test('returns the entries that a node has appended since the last replay', () => {
+  const { directory, wal } = member();
+  const replays = new RaftReplays();
+  expect(segmentsOf(replays.read(nodeDisk, [directory]))).toHaveLength(1);
+  writeFileSync(wal, memberWal(numbered([...COMMANDS, register(1, 5)])));
+  expect(segmentsOf(replays.read(nodeDisk, [directory]))).toHaveLength(2);
+});
+
+test.each<[string, (wal: string) => void]>([
+  ['only the time of a file', (wal) => utimesSync(wal, 1, 1)],
+  [
+    'only the size of a file',
+    (wal) => {
+      appendFileSync(wal, Buffer.alloc(1));
+      utimesSync(wal, MODIFIED_AT, MODIFIED_AT);
+    },
+  ],
+  [
+    'only the inode of a file',
+    (wal) => {
+      cpSync(wal, `${wal}.new`, { preserveTimestamps: true });
+      renameSync(`${wal}.new`, wal);
+    },
+  ],
+  ['a file in a subdirectory', (wal) => appendFileSync(join(dirname(wal), 'UID/config'), '\n')],
+  ['the list of files', (wal) => rmSync(wal)],
+])('replays once more after %s has changed', (_, change) => {
+  const { directory, wal } = member();
+  const replays = new RaftReplays();
+  const first = replays.read(nodeDisk, [directory]);
+  change(wal);
+  const second = replays.read(nodeDisk, [directory]);
+  expect(second).not.toBe(first);
+  expect(replays.read(nodeDisk, [directory])).toBe(second);
+});
+
+describe('a writing command', () => {
+  const walOpens = (calls: readonly DiskCall[]): number =>
+    calls.filter(({ name, path }) => name === 'open' && path.endsWith('.wal')).length;
+
+  test.each(['settle', 'repair', 'apply'])('%s replays once before it writes', async (command) => {
+    const cluster = tempCopy(goldenCase('clean'));
+    const log = findFile(join(cluster, 'n1/log/orders-r0-s0'), '.log');
+    const sealedBytes = statSync(log).size;
+    appendFileSync(log, framesOf(15, 16));
+    const plan = join(tempDirectory(), 'plan.json');
+    if (command === 'apply') await runInProcess(['diagnose', cluster, '--plan', plan]);
+    const oneReplay = new FaultyDisk();
+    readRaft(oneReplay, raDirs(cluster));
+
+    const disk = new FaultyDisk();
+    const operands = command === 'apply' ? [plan] : [cluster, '--apply'];
+    const options = ['--yes', '--quarantine', tempDirectory()];
+    const { stderr } = await runInProcess([command, ...operands, ...options], disk);
+    expect(statSync(log).size, stderr).toBe(sealedBytes);
+    const written = disk.calls.findIndex(({ changes, path }) => changes && path.startsWith(log));
+    expect(walOpens(disk.calls.slice(0, written))).toBe(walOpens(oneReplay.calls));
+  });
+});
