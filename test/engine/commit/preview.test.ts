@@ -95,8 +95,8 @@ const COMMANDS = {
   repair: {
     addWork: ({ root }, segment) =>
       writeLog(join(root, segment), 0, framesOf(0, 5).fill(0x55, 25, 26)),
-    run: ({ root, peer, quarantine }, apply, preview) =>
-      repair(
+    run: async ({ root, peer, quarantine }, apply, preview) => {
+      const { segments, errors } = await repair(
         quietDisk,
         {
           nodes: [{ node: 'malachi@n1', root }],
@@ -115,7 +115,10 @@ const COMMANDS = {
           preview,
         },
         { onInterrupt, runner: inProcessRunner(quietDisk) },
-      ),
+      );
+      const copies = segments.flatMap((segment) => segment.copies);
+      return { errors: [...errors, ...copies.flatMap(({ error }) => error ?? [])] };
+    },
   },
   restore: {
     addWork: addBackup,
