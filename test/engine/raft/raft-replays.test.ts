@@ -1,9 +1,9 @@
 import {
   appendFileSync,
   cpSync,
+  readFileSync,
   renameSync,
   rmSync,
-  statSync,
   symlinkSync,
   utimesSync,
   writeFileSync,
@@ -21,10 +21,12 @@ import { noop, numbered } from '../../helpers/raft/encoder.js';
 import {
   CREATE,
   findFile,
+  flip,
   goldenCase,
   memberWal,
   raDirs,
   register,
+  seal,
   segmentsOf,
   writeMember,
 } from '../../helpers/raft/volumes.js';
@@ -64,7 +66,7 @@ test('returns the entries that a node has appended since the last replay', () =>
   const { directory, wal } = member();
   const replays = new RaftReplays();
   expect(segmentsOf(replays.read(nodeDisk, [directory]))).toHaveLength(1);
-  writeFileSync(wal, memberWal(numbered([...COMMANDS, register(1, 5)])));
+  writeFileSync(wal, memberWal(numbered([...COMMANDS, seal(0, 5), register(1, 5)])));
   expect(segmentsOf(replays.read(nodeDisk, [directory]))).toHaveLength(2);
 });
 
@@ -103,19 +105,21 @@ describe('a writing command', () => {
   test.each(['settle', 'repair', 'apply'])('%s replays once before it writes', async (command) => {
     const cluster = tempCopy(goldenCase('clean'));
     const log = findFile(join(cluster, 'n1/log/orders-r0-s0'), '.log');
-    const sealedBytes = statSync(log).size;
-    appendFileSync(log, framesOf(15, 16));
+    const intact = readFileSync(log);
+    if (command === 'settle') appendFileSync(log, framesOf(15, 16));
+    else flip(log, 25);
     const plan = join(tempDirectory(), 'plan.json');
-    if (command === 'apply') await runInProcess(['diagnose', cluster, '--plan', plan]);
+    if (command === 'apply') await runInProcess(['diagnose', cluster, '--plan-out', plan]);
     const oneReplay = new FaultyDisk();
     readRaft(oneReplay, raDirs(cluster));
 
     const disk = new FaultyDisk();
-    const operands = command === 'apply' ? [plan] : [cluster, '--apply'];
-    const options = ['--yes', '--quarantine', tempDirectory()];
-    const { stderr } = await runInProcess([command, ...operands, ...options], disk);
-    expect(statSync(log).size, stderr).toBe(sealedBytes);
+    const operand = command === 'apply' ? plan : cluster;
+    const options = ['--apply', '--yes', '--quarantine', tempDirectory()];
+    const { stderr } = await runInProcess([command, operand, ...options], disk);
+    expect(readFileSync(log), stderr).toEqual(intact);
     const written = disk.calls.findIndex(({ changes, path }) => changes && path.startsWith(log));
+    expect(written).toBeGreaterThan(0);
     expect(walOpens(disk.calls.slice(0, written))).toBe(walOpens(oneReplay.calls));
   });
 });
