@@ -13,9 +13,11 @@ import {
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { itemAt } from '../../src/basics/lists.js';
+import type { Disk } from '../../src/disk/disk.js';
 import { overlay } from '../../src/disk/overlay.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import type { ClusterPlan, CopyPlan } from '../../src/policy/plan/plan.js';
+import { StorageError } from '../../src/errors.js';
 import { readPlanFile } from '../../src/operations/plan/plan-file.js';
 import { encodeFrame } from '../../src/remote/transport/frames.js';
 import { writeMetadata } from '../helpers/clusters/faulty-cluster.js';
@@ -124,18 +126,40 @@ test.each(['raft', `raft/${N1}`])(
   },
 );
 
-test('reports a copy that the disk has altered during its installation', async () => {
-  const { cluster, hosts } = await planned();
-  const log = logOf(cluster, 1, 3);
+/** A disk that silently alters `log` when a file is renamed to it. */
+function altering(log: string): Disk {
   const rename = (from: string, to: string): void => {
     nodeDisk.rename(from, to);
     if (to === log) writeFileSync(log, readFileSync(log).fill(0x55, 25, 26));
   };
-  hosts.disks.set(N1, overlay(quietDisk, { rename }));
-  expect((await hosts.run('apply')).errors).toMatchObject([
-    { code: 'ECHANGED', message: expect.stringContaining('does not match the plan after writing') },
-  ]);
+  return overlay(quietDisk, { rename });
+}
+
+const ALTERED = {
+  code: 'ECHANGED',
+  message: expect.stringContaining('does not match the plan after writing') as string,
+};
+
+test('reports a copy that the disk has altered during its installation', async () => {
+  const { cluster, hosts } = await planned();
+  const log = logOf(cluster, 1, 3);
+  hosts.disks.set(N1, altering(log));
+  expect((await hosts.run('apply')).errors).toMatchObject([ALTERED]);
   expect(readdirSync(dirname(log))).toContain('REPAIRING');
+});
+
+test('reports a copy that the disk has altered during a resumed installation', async () => {
+  const { cluster, hosts } = await planned();
+  const log = logOf(cluster, 1, 3);
+  const rename = (from: string, to: string): void => {
+    if (to === log) throw new StorageError('EIO', log, 'the rename failed');
+    nodeDisk.rename(from, to);
+  };
+  hosts.disks.set(N1, overlay(quietDisk, { rename }));
+  expect((await hosts.run('apply')).errors).toMatchObject([{ code: 'EIO' }]);
+  expect(readdirSync(dirname(log))).toContain('REPAIRING');
+  hosts.disks.set(N1, altering(log));
+  expect((await hosts.run('apply')).errors).toMatchObject([ALTERED]);
 });
 
 test('refuses an undo without the backups', async () => {

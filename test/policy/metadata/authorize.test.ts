@@ -191,13 +191,9 @@ describe("the nodes' own state", () => {
       null,
     ],
   ])('whether a later seal contradicts an active segment that %s', (_, situation, detail) => {
-    const message = messageOf({
-      snapshot: listing(activeJson(0)),
-      own: minority(sealed()),
-      ...situation,
-    });
-    if (detail === null) expect(message).toBe('');
-    else expect(message).toContain(detail);
+    const active = { snapshot: listing(activeJson(0)), own: minority(sealed()), ...situation };
+    expect(reasonOf(active)).toBe(detail === null ? null : 'contradicted');
+    if (detail !== null) expect(messageOf(active)).toContain(detail);
   });
 });
 
@@ -210,6 +206,11 @@ describe('the offsets after the seal', () => {
     ['starts after the seal', { copies: [OVERRUN, next(4n)] }, true],
     ['starts after the seal on one replica only', { copies: [OVERRUN, next(4n), next(3n)] }, false],
     ['has no log file', { copies: [OVERRUN, { segment: S1 }] }, false],
+    [
+      'starts later, and has no log file on another replica',
+      { copies: [OVERRUN, next(4n), { segment: S1, node: N2 }] },
+      true,
+    ],
     [
       'starts later, and no copy is overrun',
       { copies: [{ bytes: 100n }, next(4n)], endOfCopies: 3n },
@@ -275,8 +276,8 @@ describe('the offsets after the seal', () => {
 describe('a reused name', () => {
   const LIMIT = SEALED_AT + 60_000;
   const later: Copy = { ...OVERRUN, time: LIMIT + 1 };
-  const current = (changedAt: number | null): Snapshot => ({
-    ...listing(sealed()),
+  const current = (changedAt: number | null, entry = sealed()): Snapshot => ({
+    ...listing(entry),
     isCurrent: true,
     changedAt: changedAt === null ? null : BigInt(changedAt),
   });
@@ -302,6 +303,11 @@ describe('a reused name', () => {
       true,
     ],
     ['is newer than complete Raft state', { snapshot: current(SEALED_AT) }, true],
+    [
+      'is newer than complete Raft state whose seal has no time',
+      { snapshot: current(SEALED_AT, sealed({ sealed_at: null })) },
+      false,
+    ],
     ['is newer than the seal in Raft state without a time', { snapshot: current(null) }, true],
     [
       'is older than the last change of complete Raft state',
