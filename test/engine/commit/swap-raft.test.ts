@@ -31,8 +31,9 @@ function plannedSwap() {
     after: digestAt(quietDisk, raftDirectory(tempDirectory(), 'new')),
   };
   const install = (stored: string) =>
-    new RaftSwap(quietDisk, change).install(lockedVolume({ logRoot }), async (staged) => {
+    new RaftSwap(quietDisk, change).install(lockedVolume({ logRoot }), (staged) => {
       if (staged !== null) raftDirectory(staged, stored);
+      return Promise.resolve();
     });
   return { ...change, volume, install };
 }
