@@ -160,6 +160,7 @@ test('reports a copy that the disk has altered during a resumed installation', a
   expect(readdirSync(dirname(log))).toContain('REPAIRING');
   hosts.disks.set(N1, altering(log));
   expect((await hosts.run('apply')).errors).toMatchObject([ALTERED]);
+  expect(readdirSync(dirname(log))).toContain('REPAIRING');
 });
 
 test('refuses an undo without the backups', async () => {

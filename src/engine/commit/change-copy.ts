@@ -125,6 +125,7 @@ export function discardPreparedFiles(disk: Disk, directory: string): void {
  * Applies the rest of an interrupted change, whose backup and intent marker already exist.
  *
  * @param entry the backup that is reused, if any.
+ * @param verify checks the changed copy. If it throws, the intent marker stays in place.
  */
 export function finishChange(
   disk: Disk,
@@ -133,11 +134,12 @@ export function finishChange(
   changes: readonly FileChange[],
   entry: string | null,
   run: CurrentRun | undefined,
+  verify?: () => void,
 ): void {
   requirePermit(copy);
   requireUntouched(disk, volume, copy);
   if (entry !== null) run?.resume(disk, entry);
-  finish(disk, copy.directory, orderChanges(changes));
+  finish(disk, copy.directory, orderChanges(changes), verify);
 }
 
 /** Rolls a copy back to the state saved in a quarantine entry. */

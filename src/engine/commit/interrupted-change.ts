@@ -100,6 +100,7 @@ export function resumeInterruptedRepair(
   clearance: Clearance | null,
   place: CopyPlace,
   options: Partial<ChangeOptions> = {},
+  verify?: () => void,
 ): InterruptedChange | null {
   const { directory, logRoot } = place;
   if (entryInMarker(disk, directory, 'repair') === null) return null;
@@ -120,6 +121,7 @@ export function resumeInterruptedRepair(
       changes,
       entry === NO_ENTRY ? null : entry,
       options.run,
+      verify,
     );
   }
   return work;

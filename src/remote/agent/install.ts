@@ -53,8 +53,9 @@ export function install(agent: Agent, request: Requests['install']): Promise<Res
         await installCopy(agent, clearanceOf(copy), copy, options, request.plan.upgradesFormat);
       if (copy.state === 'interrupted') {
         requireResumable(disk, copy);
-        resumeInterruptedRepair(disk, clearanceOf(copy), copy, options);
-        requireInstalled(disk, copy);
+        resumeInterruptedRepair(disk, clearanceOf(copy), copy, options, () =>
+          requireInstalled(disk, copy),
+        );
       }
       if (copy.plan.after === null) removeIfEmpty(disk, copy.directory);
       else verified.push([copy.segment, lastChangeOf(disk, copy.directory)]);
