@@ -25,13 +25,17 @@ export function consumerGaps(
 ): ConsumerGap[] {
   if (!snapshot?.positions) return [];
   return [...snapshot.positions.keys()].flatMap((segment) => {
-    // If the entry may be stale, the range may end later, in this segment or in an unlisted one.
-    if (selected?.includes(segment) === false || staleness.has(segment)) return [];
+    if (selected?.includes(segment) === false || mayEndLater(staleness.get(segment))) return [];
     const entry = snapshot.byName.get(segment);
     const end =
       entry?.state === 'sealed' ? endOffset(entry) : previews.get(segment)?.endBeforeCommit;
     return end === undefined ? [] : gapsAfter(segment, end, snapshot);
   });
+}
+
+/** Whether the range may have more records than the metadata lists, in this segment or in a later one. */
+function mayEndLater(doubt: StalenessReason | undefined): boolean {
+  return doubt === 'rolled' || doubt === 'contradicted' || doubt === 'unowned';
 }
 
 /** Only an active segment can be extended. */
