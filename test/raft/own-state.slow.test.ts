@@ -167,7 +167,9 @@ describe('a file with another seal', () => {
     const { at } = volumes(SHORTER, everywhere(HISTORY));
     const before = VOLUMES.map((volume) => contentState(at(`${volume}/log/orders-r0-s0`)));
     const { status, stdout, stderr } = shell.runAny(`malachi ${line}`, at('.'));
-    expect((stdout + stderr).replace(/\s+/g, ' ')).toContain("the nodes' own Raft state differs");
+    expect((stdout + stderr).replace(/\s+/g, ' ')).toContain(
+      "seals it at offset 14, but the nodes' Raft state at 15",
+    );
     expect(status).toBe(exitCode);
     expect(VOLUMES.map((volume) => contentState(at(`${volume}/log/orders-r0-s0`)))).toEqual(before);
   });
