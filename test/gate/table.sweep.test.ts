@@ -35,19 +35,15 @@ function prepared(route: Route, layout: Layout): Site {
   return site;
 }
 
-interface PlannedCopy {
-  readonly action: string;
-}
-
-/** The copies that `plan.json` would change on n1. */
-function plannedChanges(site: Site): PlannedCopy[] {
-  if (!existsSync(site.at('plan.json'))) return [];
+/** Whether `plan.json` would change a copy on n1. */
+function plansChange(site: Site): boolean {
+  if (!existsSync(site.at('plan.json'))) return false;
   const { nodes } = JSON.parse(site.read('plan.json').toString()) as {
-    nodes: { node: string; copies: PlannedCopy[] }[];
+    nodes: { node: string; copies: { action: string }[] }[];
   };
-  return nodes
-    .flatMap(({ node, copies }) => (node === 'malachi@n1' ? copies : []))
-    .filter(({ action }) => action !== 'none');
+  return nodes.some(
+    ({ node, copies }) => node === 'malachi@n1' && copies.some(({ action }) => action !== 'none'),
+  );
 }
 
 /** Runs the last step of a route, and judges the bytes on disk. */
@@ -56,7 +52,7 @@ function attempt(route: Route, site: Site) {
   const before = state();
   const result = route.write(site);
   const after = state();
-  const isPlanned = route.writesPlan === true && plannedChanges(site).length > 0;
+  const isPlanned = route.writesPlan === true && plansChange(site);
   return {
     output: describe(result),
     wrote: isPlanned || !isDeepStrictEqual(after[0], before[0]),

@@ -102,7 +102,10 @@ describe('choice of the metadata source', () => {
       `metadata-old.json ${RA_DIRS}`,
       /Raft state on disk is newer.*Using the metadata in the Raft/s,
     ],
-    ['expected.json --ra-dir n3/ra', /metadata file .*appears to be newer.*Using the file/s],
+    [
+      'expected.json --ra-dir n3/ra',
+      /metadata file differs from the Raft state on disk, and appears to be newer.*Using the file/s,
+    ],
     ['expected.json', /^$/],
   ])('compares --metadata %s with the Raft state', (args, note) => {
     expect(cluster('lagging').run(`plan-overrun ${NODES} --metadata ${args}`).stderr).toMatch(note);

@@ -156,7 +156,7 @@ export async function stageSegments(
   return { staging, batches, effects, copies, donors, completed };
 }
 
-/** A seal is judged with the successor's copies, which may be healthy or in another batch. */
+/** Looks up the copies of unstaged segments. Checking a seal needs the successor, which may not be staged. */
 function copiesExcept({ review }: Examination, staged: readonly string[]) {
   const names = new Set(staged);
   return (segment: string) => (names.has(segment) ? [] : review.files.copiesOf(segment));

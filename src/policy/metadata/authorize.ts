@@ -32,7 +32,7 @@ export interface Evidence {
 }
 
 export interface KnownState extends Pick<Evidence, 'snapshot' | 'own'> {
-  /** Set in a staging area, which has only some segments. Returns the hosts' copies of the others. */
+  /** Returns the hosts' copies of a segment that is not staged. Set only while a plan is being staged. */
   readonly unstagedCopiesOf?: ClusterFiles['copiesOf'];
 }
 
