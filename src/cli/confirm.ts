@@ -1,4 +1,5 @@
 import { createInterface } from 'node:readline/promises';
+import { wrap } from '../output/words.js';
 
 /** Whether prompting is possible. Prompts are written to stderr and answered on stdin. */
 export function canPrompt(): boolean {
@@ -7,7 +8,11 @@ export function canPrompt(): boolean {
 
 /** Asks a yes-or-no question; anything but yes is no. */
 export async function ask(question: string): Promise<boolean> {
-  return /^y(es)?$/i.test(await askLine(`${question} [y/N] `));
+  // The terminal would break a long line inside a word. Leave room for the answer.
+  const lines = wrap(`${question} [y/N]`, (process.stderr.columns || 80) - 5);
+  const last = lines.pop();
+  for (const line of lines) process.stderr.write(`${line}\n`);
+  return /^y(es)?$/i.test(await askLine(`${last} `));
 }
 
 /** Prompts for a line and trims it. Returns an empty string if the terminal is closed. */

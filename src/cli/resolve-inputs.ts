@@ -88,6 +88,7 @@ async function resolve(
       targets,
       search,
       plan,
+      batchNodes: targets.length > 0 ? await batchNodesOf(context, values) : undefined,
       renames: values.renameNode,
       without: values.without,
       invents: values['salvageRaft'] === true,
@@ -112,6 +113,16 @@ async function withNamedRaft(
     (one) => knownNodes.find(({ node, root }) => node === one.node && root === one.root) ?? one,
   );
   return { ...cluster, nodes: withRaftDirectories(disk, described, raDirs), knownNodes };
+}
+
+async function batchNodesOf(
+  { disk }: Context,
+  { plan }: InputValues,
+): Promise<readonly string[] | undefined> {
+  if (plan === undefined) return undefined;
+  const { parseOverrunPlan } = await import('../control-plane/overrun-plan-document.js');
+  const { readText } = await import('../engine/cluster/metadata.js');
+  return parseOverrunPlan({ name: plan, text: readText(disk, plan) }).nodes;
 }
 
 function searchOf(command: ClusterCommand, values: InputValues): MetadataSearch | null {

@@ -41,6 +41,11 @@ export interface SavedOverrunPlan {
   /** Absent in plans from earlier releases. */
   readonly seals?: readonly SealContext[];
   readonly nextAfter: string | null;
+  readonly isLast: boolean;
+  /** The nodes of the metadata. Empty in plans from earlier releases. */
+  readonly nodes: readonly string[];
+  /** The node of each copy that was refused instead of planned. */
+  readonly refusedOn: readonly string[];
   /** Total number of unsettled copies, including this batch. */
   readonly unsettled: bigint;
   /** Number of unsettled copies outside this batch. */
@@ -59,6 +64,9 @@ export function parseOverrunPlan({ name, text }: SourceText): SavedOverrunPlan {
   if (schema.value !== OVERRUN_PLAN_SCHEMA) throw schema.error(`"${OVERRUN_PLAN_SCHEMA}"`);
   const batchSize = root.field('batch_size');
   if (batchSize.u64() === 0n) throw batchSize.error('a whole number of 1 or more');
+  const list = (key: string): JsonNode[] =>
+    root.has(key) ? [...root.field(key).elements('an array')] : [];
+  const remaining = root.field('remaining').u64();
   return {
     batchSize: batchSize.u64(),
     after: root.field('after').nullable(readKey),
@@ -68,7 +76,13 @@ export function parseOverrunPlan({ name, text }: SourceText): SavedOverrunPlan {
     }),
     nextAfter: root.field('next_after').nullable(readKey),
     unsettled: root.field('unsettled').u64(),
-    remaining: root.field('remaining').u64(),
+    remaining,
+    // Earlier releases omit is_last if nothing remains.
+    isLast: root.field('is_last').value === true || remaining === 0n,
+    nodes: list('nodes').map((node) => node.text('the name of a node')),
+    refusedOn: list('refused').map((copy) =>
+      copy.object('an object').field('replica').text('the name of a node'),
+    ),
   };
 }
 

@@ -37,7 +37,7 @@ export function applyCommandLine(
 
 /** Returns the command for the batch that starts after `cursor`. */
 export function nextBatchLine(call: CommandCall, cursor: string): string {
-  return commandWithOptions(call, [{ flag: '--after', value: cursor }]);
+  return commandWithOptions(call, [{ flag: '--no-wrap' }, { flag: '--after', value: cursor }]);
 }
 
 /** Returns the `settle` command for a plan, or `null` if the plan includes remote copies. */
@@ -45,7 +45,13 @@ export function settleCommandLine(call: CommandCall): string | null {
   if (hasOption(call, '--inventory')) return null;
   return renderCommand({
     name: 'settle',
-    options: inputsOf(call, [...INPUTS, '--batch-size', '--after']),
+    options: inputsOf(call, [
+      ...INPUTS,
+      '--trust-metadata',
+      '--batch-size',
+      '--no-wrap',
+      '--after',
+    ]),
   });
 }
 

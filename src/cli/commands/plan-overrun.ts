@@ -37,7 +37,7 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi plan-overrun /mnt/nodes --metadata topics.json',
     '$ malachi plan-overrun --metadata events.json --metadata audit.json \\',
     '    --inventory n1.json --inventory n2.json --json > batch.json',
-    "$ malachi plan-overrun … --after 'events-r0-s1/malachi@n3'  # next batch",
+    "$ malachi plan-overrun … --no-wrap --after 'events-r0-s1/malachi@n3'",
     '$ malachi plan-overrun … --down malachi@n4  # also list nodes to keep up',
   ],
   exitCodes: {
@@ -51,11 +51,11 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
 };
 
 async function runPlanOverrun(context: Context, options: Options): Promise<void> {
-  const { needsAttention, overrunPlanFromInputs, unknownCopies } =
+  const { needsAttention, overrunPlanFromInputs } =
     await import('../../engine/assess/plan-overrun.js');
   const { renderOverrunPlan } = await import('../../output/pages/plan-overrun.js');
   const { disk, output } = context;
-  const { snapshot, answer } = await overrunPlanFromInputs(
+  const { metadata, snapshot, answer } = await overrunPlanFromInputs(
     disk,
     isRemote(options.cluster) ? await measureRemotely(context, options) : options,
     context.progress(options),
@@ -66,9 +66,9 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
   await printResult(context, options, completeResult({ ...answer, keepUp }, renderOverrunPlan));
   reportProblems(context, answer.errors);
   if (keepUp && !options.json) output.note(keepUpText(keepUp));
-  for (const key of unknownCopies(snapshot, options.failed)) {
-    output.note(`--failed ${key}: the metadata has no such replica`);
-  }
+  const { unmatchedOptions } = await import('../../policy/metadata/unmatched-options.js');
+  for (const { message } of unmatchedOptions(metadata, options.failed, options.trustMetadata))
+    output.note(message);
 }
 
 async function measureRemotely(context: Context, options: Options) {

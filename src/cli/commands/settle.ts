@@ -17,12 +17,14 @@ import { OVERRUN_OPTIONS } from '../options/overrun.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { startRun } from '../quarantine/start-run.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
+import { hasOption } from '../../policy/common/command-call.js';
 
 /** Planning options, which conflict with a saved plan (`--plan`). */
 const PLANNING = [
   '--inventory',
   '--segment',
   '--after',
+  '--no-wrap',
   '--replication-factor',
   '--partial',
   '--failed',
@@ -59,13 +61,13 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
   examples: [
     '$ malachi settle n{1,2,3}:/var/lib/malachi    # dry run',
     '$ malachi settle n{1,2,3}:/var/lib/malachi --apply',
-    "$ malachi settle … --apply --after 'events-r0-s1/malachi@n3'  # next batch",
+    "$ malachi settle … --apply --no-wrap --after 'events-r0-s1/malachi@n3'",
     '$ malachi settle /mnt/nodes --metadata topics.json --all --apply',
     '$ malachi settle --plan batch.json --node malachi@n1=/mnt/n1 --apply',
   ],
   exitCodes: {
-    0: 'all copies are settled',
-    1: 'short or corrupt copies, orphaned fences, or copies still to settle',
+    0: 'no overrun is left on the given nodes',
+    1: 'short or corrupt copies, orphaned fences, copies still to settle, or skipped overruns',
     2: 'invalid input',
     3: 'I/O or system error, or a host could not be reached',
     4: 'refused: a file is open, the log directory is locked, or the plan or metadata is stale',
@@ -87,7 +89,15 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     paths: options.inventories,
     metadata: [...options.metadata, ...(options.plan === null ? [] : [options.plan])],
   });
-  const request = { ...options, run: currentRun, inputs: options, assumeUnused: options.yes };
+  const planLimit = hasOption(context.call, '--batch-size') ? options.batchSize : undefined;
+  if (options.all && planLimit !== undefined) context.output.note('--all overrides --batch-size.');
+  const request = {
+    ...options,
+    planLimit,
+    run: currentRun,
+    inputs: options,
+    assumeUnused: options.yes,
+  };
   const end = await confirmAndRun(context, options, {
     currentRun,
     printsUndo: true,
@@ -107,7 +117,10 @@ async function runSettle(context: Context, options: Options): Promise<void> {
 
 async function settleAnywhere(context: Context, options: Options, request: SettleRequest) {
   const { hosts, failedHosts } = options.cluster;
-  const listener = listenerFor(context, options);
+  const listener = {
+    ...listenerFor(context, options),
+    note: (text: string) => context.output.note(text),
+  };
   if (!isRemote(options.cluster)) {
     const { settle } = await import('../../operations/settle/settle.js');
     const result = await settle(context.disk, request, listener);

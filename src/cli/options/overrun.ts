@@ -11,9 +11,12 @@ export const OVERRUN_OPTIONS = {
   batchSize: defaultOption('--batch-size <n>', 'maximum copies per batch', integerParser(1), '64'),
   after: parsedOption(
     '--after <segment/node>',
-    'start after this copy; the list wraps around to the beginning, so stop paging when a ' +
-      'copy repeats',
+    'start after this copy: pass next_after of the previous batch, until is_last is true',
     (text) => parseCopyKey(text, '--after'),
+  ),
+  wraps: flagOption(
+    '--no-wrap',
+    'end the last batch at the end of the list, instead of filling it from the start',
   ),
   replicationFactor: parsedOption(
     '--replication-factor <n>',

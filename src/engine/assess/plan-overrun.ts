@@ -14,6 +14,7 @@ import {
   planOverrun,
   validateNodeNames,
   type OverrunPlan,
+  type OverrunPlanOptions,
 } from '../../policy/seal/overrun-plan.js';
 import { problemsOf, type RootOptions } from '../copies/root-listing.js';
 import { withNamedFile } from '../cluster/metadata.js';
@@ -38,6 +39,7 @@ import {
   type Refusal,
 } from '../../policy/metadata/authorize.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
+import { compareUtf8 } from '../../control-plane/utf8-order.js';
 
 export interface OverrunInputs extends RootOptions, StateSources {
   readonly nodes: readonly NodeRoot[];
@@ -45,6 +47,8 @@ export interface OverrunInputs extends RootOptions, StateSources {
   readonly inventories: readonly string[];
   readonly batchSize: number;
   readonly after: CopyKey | null;
+  /** `false` ends the last batch at the end of the list. */
+  readonly wraps?: boolean;
   readonly replicationFactor: number | null;
   readonly partial: boolean;
   /** Copies that the Malachi server has marked as failed. */
@@ -74,6 +78,8 @@ export interface RefusedCopy extends CopyName {
 export interface OverrunPlanResult extends OverrunPlan {
   /** One entry per segment with an action. */
   readonly seals?: readonly SealContext[];
+  /** The nodes of the metadata, by which `settle` names the same targets. */
+  readonly nodes?: readonly string[];
   /** Copies of this batch that `settle` would refuse; absent if there are none. */
   readonly refused?: readonly RefusedCopy[];
   /** Measurement failures, both local and recorded in inventories. */
@@ -134,6 +140,7 @@ export async function overrunPlanFromInputs(
       ...[...refusals].map(([segment, { message }]) => metadataProblem(segment, message)),
     ],
     seals,
+    nodes: [...measures.metadata.nodes].sort(compareUtf8),
     ...(refused.length > 0 && { refused }),
   };
   return { ...measures, answer };
@@ -152,7 +159,7 @@ export function judge<T>(
 
 export function planMeasured(
   { snapshot, supplied, errors }: Measured,
-  inputs: OverrunInputs,
+  inputs: OverrunInputs & Pick<OverrunPlanOptions, 'selects' | 'dropRot'>,
 ): OverrunPlanResult {
   const failedCopies = new Set(inputs.failed.map(renderCopyKey));
   const batch = planOverrun(snapshot, supplied, { ...inputs, failed: failedCopies });
@@ -172,11 +179,13 @@ export async function measureInputs(
   const state = inputs.metadata.length > 0 ? readClusterState(disk, inputs, inputs.nodes) : null;
   if (!state?.snapshot) {
     throw new InvalidInputError(
-      'expected a --metadata, found none: run "malachi metadata" to fetch it from a running node',
+      'the sealed lengths are unknown: pass a snapshot with --metadata FILE (see: malachi explain snapshot), or volumes with usable Raft state. To check the Raft state, run malachi diagnose',
     );
   }
   if (inputs.nodes.length + inputs.inventories.length + measured.nodes.length === 0) {
-    throw new InvalidInputError('expected a --node or an --inventory, found neither');
+    throw new InvalidInputError(
+      'no copies were given: pass a log directory, --node or --inventory',
+    );
   }
   const metadata = state.snapshot;
   const snapshot = onlySegments(metadata, inputs.segments ?? []);
@@ -266,12 +275,4 @@ export function needsAttention(batch: OverrunPlan): boolean {
  */
 export function measuredNothing({ measured, skipped }: OverrunPlan): boolean {
   return measured === 0 && skipped.some(({ reason }) => reason !== 'active');
-}
-
-/** Returns the keys that match no replica in the snapshot, which are probably typos. */
-export function unknownCopies(snapshot: Snapshot, keys: readonly CopyKey[]): string[] {
-  return keys.map(renderCopyKey).filter((key) => {
-    const [segment = '', replica = ''] = key.split('/');
-    return snapshot.byName.get(segment)?.replicaSet.includes(replica) !== true;
-  });
 }

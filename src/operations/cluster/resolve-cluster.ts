@@ -30,6 +30,8 @@ export interface ClusterSpec {
   readonly search: MetadataSearch | null;
   /** The plan to apply or undo. Its nodes take the place of those in the metadata. */
   readonly plan?: PlanContents | undefined;
+  /** The nodes of a saved batch. They take the place of those in the metadata, if there is none. */
+  readonly batchNodes?: readonly string[] | undefined;
   /** The renames of the plan to create. */
   readonly renames?: readonly NodeRename[] | undefined;
   /** Raft state will be written for the nodes, so a volume that nothing names still gets a full node name. */
@@ -65,7 +67,10 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
   const source = search ? chooseMetadata(services, given, search, hasHosts ? null : local) : given;
   const { metadata, metadataSource } = source;
   const listKnown = async (): Promise<readonly string[]> => {
-    const listed = metadata.length > 0 ? [...readMetadata(disk, metadata, replays).nodes] : [];
+    const listed =
+      metadata.length > 0
+        ? [...readMetadata(disk, metadata, replays).nodes]
+        : (spec.batchNodes ?? []);
     if (metadataSource === 'volumes' || volumes.every(({ owner }) => owner !== null)) return listed;
     // A metadata file omits the members that have no replica.
     const owned = local.filter(({ owner }) => owner !== null);

@@ -121,7 +121,7 @@ export async function settleHosts(
       nodes: new Map(hosts.map(({ node }) => [node, true])),
       seal: (items) => sealOnHosts(controller, request, hosts, items),
     },
-    { ...(legalHold && { legalHold }) },
+    { note: controller.note, ...(legalHold && { legalHold }) },
   );
 }
 

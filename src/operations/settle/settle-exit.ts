@@ -1,6 +1,7 @@
 import type { ExitCode } from '../../errors.js';
 import type { SealOutcome } from '../../policy/seal/seal-decision.js';
 import type { SettleResult } from './settle.js';
+import type { SkipReason } from '../../policy/seal/skipped-copies.js';
 
 const CODE_OF: Readonly<Record<SealOutcome, ExitCode>> = {
   trimmed: 0,
@@ -13,12 +14,23 @@ const CODE_OF: Readonly<Record<SealOutcome, ExitCode>> = {
   stale: 4,
 };
 
+/** The reasons that leave a sealed segment unmeasured. */
+const SEALED_SKIPS: readonly SkipReason[] = [
+  'replica_not_supplied',
+  'under_replicated',
+  'unreadable',
+  'failed',
+  'uncertain',
+];
+
 /** Remaining work, including the changes planned by a dry run, yields exit code 1. */
 export function settleExitCodes(result: SettleResult): ExitCode[] {
-  const { applied, results, remaining, measured, waiting, errors } = result;
+  const { applied, results, remaining, measured, skipped, skippedOverruns, errors } = result;
   const { shortCopies, orphanedFences, unreached } = result;
   const hasPendingChanges = !applied && results.some(({ changedFiles }) => changedFiles > 0);
-  const isWorkLeft = hasPendingChanges || remaining > 0 || (waiting > 0 && measured === 0);
+  const measuredNothing =
+    measured === 0 && skipped.some(({ reason }) => SEALED_SKIPS.includes(reason));
+  const isWorkLeft = hasPendingChanges || remaining > 0 || skippedOverruns > 0 || measuredNothing;
   return [
     isWorkLeft || [shortCopies, orphanedFences, unreached?.length].some(Boolean) ? 1 : 0,
     ...results.map(({ outcome }) => CODE_OF[outcome]),

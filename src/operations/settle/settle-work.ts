@@ -28,6 +28,8 @@ import {
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
 import type { Permit, SavedSeal } from '../../policy/metadata/authorize.js';
+import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
+import type { SkipCounts, SkippedCopy } from '../../policy/seal/skipped-copies.js';
 
 /** A reason to reject a copy without reading it. */
 export type Blocker = Omit<Problem, 'path'>;
@@ -47,6 +49,11 @@ export interface OverrunFindings {
   readonly orphanedFences: number | null;
   /** Offsets after a segment's sealed end that the metadata assigns to no other segment. */
   readonly unowned: readonly (OffsetRange & { readonly segment: string })[];
+  /** The copies and segments that were not compared with a seal. Empty with a saved plan. */
+  readonly skipped: readonly SkippedCopy[];
+  readonly skippedByReason: SkipCounts;
+  /** Overrun copies on the given nodes that no batch covers. */
+  readonly skippedOverruns: number;
   /** Per-node counts of a saved plan's copies on nodes that were not given. */
   readonly elsewhere: readonly CopiesOfNode[];
 }
@@ -59,7 +66,7 @@ export interface CopiesOfNode {
 export interface BatchCounts {
   /** Cursor for the next batch; `null` if this batch is empty. */
   readonly nextAfter: string | null;
-  /** The batch reaches the end of the list, but leaves out earlier copies. */
+  /** The batch reaches the end of the list. */
   readonly isLast?: true;
   /** Number of copies left for later batches. */
   readonly remaining: number;
@@ -88,13 +95,15 @@ export type AccessByNode = ReadonlyMap<string, boolean>;
 /**
  * Selects the copies of a saved plan that are on the given nodes.
  *
- * @throws InvalidInputError if the plan is invalid or only covers other nodes.
+ * @param limit an explicit `--batch-size`.
+ * @throws InvalidInputError if the plan is invalid, only covers other nodes, or exceeds `limit`.
  */
 export function workFromOverrunPlan(
   disk: Disk,
   planPath: string,
   inputs: OverrunInputs,
   accessByNode: AccessByNode,
+  limit = Infinity,
 ): SettleWork {
   const batch = parseOverrunPlan({ name: planPath, text: readText(disk, planPath) });
   const elsewhere = copiesElsewhere(batch.actions, accessByNode);
@@ -102,7 +111,7 @@ export function workFromOverrunPlan(
     const planNodes = elsewhere.map(({ replica }) => replica).join(', ');
     const ownNodes = [...accessByNode.keys()].map((node) => JSON.stringify(node)).join(', ');
     throw new InvalidInputError(
-      `${planPath}: expected a --node that the plan is for (${planNodes}), found ${ownNodes}`,
+      `${planPath}: the batch is for ${planNodes}, but the given nodes are ${ownNodes}. Name each log directory with --node NAME=LOG_DIR`,
     );
   }
   const state = readClusterState(disk, inputs, inputs.nodes);
@@ -118,16 +127,29 @@ export function workFromOverrunPlan(
         context: contexts.get(copy.segment) ?? null,
       },
     }));
-  const { nextAfter, remaining } = batch;
+  if (copies.length > limit)
+    throw new InvalidInputError(
+      `--batch-size ${limit}: ${planPath} has ${copies.length} copies for these nodes. Plan again with that batch size, or omit the option`,
+    );
+  const { nextAfter, isLast, remaining, refusedOn } = batch;
   return {
     copies,
     state,
     activeSegments: [],
-    counts: { nextAfter, remaining: Number(remaining), measured: null, waiting: 0 },
+    counts: {
+      nextAfter,
+      ...(isLast && { isLast }),
+      remaining: Number(remaining),
+      measured: null,
+      waiting: 0,
+    },
     findings: {
       shortCopies: null,
       orphanedFences: null,
       unowned: unownedIn(state.snapshot),
+      skipped: [],
+      skippedByReason: {},
+      skippedOverruns: refusedOn.filter((node) => accessByNode.has(node)).length,
       elsewhere,
     },
     unreached: null,
@@ -156,45 +178,52 @@ export interface BatchOptions {
   /** Discard rot. Copies previously confirmed with rot are selected again. */
   readonly dropRot: boolean;
   readonly progress?: Progress | undefined;
+  readonly note?: ((text: string) => void) | undefined;
 }
 
-/** Plans from metadata and log directories: interrupted settles first, then one batch. */
+/**
+ * Plans from metadata and log directories: interrupted settles first, then one batch.
+ *
+ * @throws InvalidInputError for a `--failed` copy that may be a typo.
+ */
 export async function workFromInputs(
   disk: Disk,
   inputs: OverrunInputs,
   accessByNode: AccessByNode,
-  { all, dropRot, progress }: BatchOptions,
+  { all, dropRot, progress, note }: BatchOptions,
 ): Promise<SettleWork> {
   const measurement = await measureInputs(disk, inputs, progress);
   const { snapshot, supplied } = measurement;
+  for (const { message, isUnsafe } of unmatchedOptions(
+    measurement.metadata,
+    inputs.failed,
+    inputs.trustMetadata ?? [],
+  )) {
+    if (isUnsafe) throw new InvalidInputError(message);
+    note?.(message);
+  }
   const failedKeys = new Set(inputs.failed.map(renderCopyKey));
   const unfinished = interruptedCopies(snapshot, supplied, accessByNode).filter(
     (copy) => !failedKeys.has(copyName(copy)),
   );
   const unfinishedKeys = new Set(unfinished.map(copyName));
-  // If some actions will be filtered out, plan all of them and apply the batch size afterwards.
-  const plansAll = all || unfinishedKeys.size > 0 || supplied.length > accessByNode.size;
-  const batchSize = plansAll ? Number.MAX_SAFE_INTEGER : inputs.batchSize;
-  const result = planMeasured(measurement, { ...inputs, batchSize });
-  const ownCopies = [
-    ...result.actions.filter((action) => !unfinishedKeys.has(copyName(action))),
-    ...(dropRot ? result.confirmed : []),
-  ].filter(({ replica }) => accessByNode.has(replica));
-  const batch = (all ? ownCopies : ownCopies.slice(0, inputs.batchSize)).flatMap(
-    (copy: PlannedAction | CopyName) =>
-      'storedBytes' in copy ? plannedCopy(copy) : sealedCopy(snapshot, copy),
-  );
-  const last = batch.at(-1);
+  const result = planMeasured(measurement, {
+    ...inputs,
+    batchSize: all ? Number.MAX_SAFE_INTEGER : inputs.batchSize,
+    dropRot,
+    selects: (copy) => accessByNode.has(copy.replica) && !unfinishedKeys.has(copyName(copy)),
+  });
+  const { actions, nextAfter, isLast, skipped, skippedByReason, skippedOverruns } = result;
   return {
-    copies: [...unfinished, ...batch].map((copy) => ({ copy })),
+    copies: [...unfinished, ...actions.map(plannedCopy)].map((copy) => ({ copy })),
     state: measurement.state,
     activeSegments: snapshot.segments.flatMap(({ state, name }) =>
       state === 'active' ? name : [],
     ),
     counts: {
-      nextAfter: last ? copyName(last) : null,
-      ...(result.isLast && { isLast: true }),
-      remaining: result.remaining + ownCopies.length - batch.length,
+      nextAfter,
+      ...(isLast && { isLast }),
+      remaining: result.remaining,
       measured: result.measured,
       waiting: inputs.partial ? 0 : waitingSegments(result),
     },
@@ -202,6 +231,9 @@ export async function workFromInputs(
       shortCopies: result.short.length,
       orphanedFences: result.orphanedFences.length,
       unowned: unownedIn(snapshot),
+      skipped,
+      skippedByReason,
+      skippedOverruns,
       elsewhere: [],
     },
     unreached: (results) => {

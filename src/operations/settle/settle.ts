@@ -39,6 +39,8 @@ export interface SettleRequest extends SealOptions, Previewed {
   readonly inputs: OverrunInputs;
   /** Path of a saved plan to follow, instead of planning now. */
   readonly plan: string | null;
+  /** The most copies that a saved plan may change, if the operator has set a batch size. */
+  readonly planLimit?: number | undefined;
   readonly all: boolean;
 }
 
@@ -58,6 +60,8 @@ export interface SettleResult extends OverrunFindings, BatchCounts {
 export interface SettleListener extends SessionListener, SealServices {
   /** Called before a topic under legal hold is changed. */
   readonly legalHold?: (topic: string) => void;
+  /** Reports options that match nothing, before any write. */
+  readonly note?: (text: string) => void;
 }
 
 /**
@@ -106,13 +110,13 @@ export async function settleCluster(
   disk: Disk,
   request: SettleRequest,
   cluster: SettleCluster,
-  { progress, legalHold }: SettleListener,
+  { progress, legalHold, note }: SettleListener,
 ): Promise<SettleResult> {
   const { inputs, plan, apply } = request;
   const work =
     plan === null
-      ? await workFromInputs(disk, inputs, cluster.nodes, { ...request, progress })
-      : workFromOverrunPlan(disk, plan, inputs, cluster.nodes);
+      ? await workFromInputs(disk, inputs, cluster.nodes, { ...request, progress, note })
+      : workFromOverrunPlan(disk, plan, inputs, cluster.nodes, request.planLimit);
   const { verdicts, rolled } = await judge(disk, inputs, work.state, (evidence) => ({
     verdicts: work.copies.map(({ copy, saved }) => ({
       copy,

@@ -47,7 +47,28 @@ export const glossary: ExplanationGroup = {
       what:
         '"malachi settle" truncates an overrun, and "malachi recover" truncates a torn tail. ' +
         'Both save the removed bytes in the quarantine (see undo). A restarting node truncates ' +
-        'a torn tail without saving it.',
+        'a torn tail without saving it. Where the text of settle says "truncated", its JSON has ' +
+        '"trimmed" for an overrun, or "fenced" for a torn or blank tail.',
+    },
+    {
+      term: 'snapshot',
+      summary: 'a JSON file with the metadata, for --metadata',
+      what:
+        'It lists the segments of each topic, with their replicas and sealed lengths. Save one with ' +
+        '"malachi metadata", or write one as docs/overruns.md and schemas/snapshot.schema.json describe.',
+    },
+    {
+      term: 'cursor',
+      summary: 'the last copy of a batch, as SEGMENT/NODE',
+      what:
+        'plan-overrun and settle print it as next_after. Pass it as --after for the next batch, ' +
+        'until is_last is true. With --no-wrap, the batches cover each copy exactly once.',
+    },
+    {
+      term: 'extra records',
+      aliases: ['extra bytes'],
+      summary: 'columns of settle and plan-overrun: the overrun',
+      what: 'The records and bytes after the sealed end, which settle removes.',
     },
     {
       term: 'data loss',

@@ -1,16 +1,13 @@
 import { compareCopyKeys, copyName, parseCopyKey } from '../../control-plane/copy-key.js';
-import { legendOf, type Legend } from '../../policy/findings/finding.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import { measuredNothing, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
-import type { SkipReason } from '../../policy/seal/skipped-copies.js';
 import type { CommandCall } from '../../policy/common/command-call.js';
 import { nextBatchLine, planCommandLine, settleCommandLine } from '../command-line.js';
-import { SKIP_TERMS } from '../explanations/copies.js';
 import type { RunView } from '../page.js';
 import { joinSections, paragraph, paragraphs, suggestCommand } from '../prose.js';
 import type { Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Row, type Column } from '../table.js';
-import { unreachedText } from './seal-lines.js';
+import { skippedText, unreachedText } from './seal-lines.js';
 import { count, number, sentenceList } from '../words.js';
 
 /** Row limit for text output. JSON output lists every row. */
@@ -18,29 +15,18 @@ const SHOWN_ROWS = 1000;
 
 const ACTION_COLUMNS: readonly Column[] = [
   COPY_COLUMN,
-  { head: 'START', align: 'right' },
-  { head: 'END', align: 'right' },
+  { head: 'START OFFSET', align: 'right' },
+  { head: 'END OFFSET', align: 'right' },
   { head: 'EXTRA BYTES', align: 'right' },
 ];
 
 const SHORT_COLUMNS: readonly Column[] = [
   COPY_COLUMN,
-  { head: 'SEALED', align: 'right' },
-  { head: 'STORED', align: 'right' },
+  { head: 'SEALED BYTES', align: 'right' },
+  { head: 'STORED BYTES', align: 'right' },
 ];
 
 const SKIP_COLUMNS: readonly Column[] = [COPY_COLUMN, { head: 'REASON' }];
-
-const REASONS: Readonly<Record<SkipReason, Legend>> = {
-  ...SKIP_TERMS,
-  // These terms have broader definitions in `explain`.
-  active: { summary: 'the segment is not sealed, so it has no final length yet' },
-  unreadable: {
-    summary:
-      'this copy could not be measured, so the segment is skipped; use --partial to plan its other copies',
-  },
-  failed: { summary: 'the copy is marked as failed' },
-};
 
 /** Text output of `plan-overrun`: the totals, the batch and its cursor, the excluded copies and the next command. */
 export function renderOverrunPlan(batch: OverrunPlanResult, { call, style }: RunView): string {
@@ -61,7 +47,8 @@ export function renderOverrunPlan(batch: OverrunPlanResult, { call, style }: Run
 function renderBatch(batch: OverrunPlanResult, call: CommandCall, style: Style): string {
   const { actions, unsettled, remaining, nextAfter } = batch;
   if (nextAfter === null) return '';
-  const title = `Overrun: ${count(unsettled, 'copy', 'copies')} above the sealed size`;
+  const shown = actions.length < unsettled ? `${number(actions.length)} of ` : '';
+  const title = `Overrun: ${shown}${count(unsettled, 'copy', 'copies')} above the sealed size`;
   const rows = actions.map((action) => [
     copyName(action),
     action.startOffset.toString(),
@@ -74,16 +61,12 @@ function renderBatch(batch: OverrunPlanResult, call: CommandCall, style: Style):
         style,
       )
     : '';
-  const sum = `This batch covers ${number(unsettled - remaining)} of ${count(unsettled, 'copy', 'copies')}`;
-  const rest =
-    remaining === 0
-      ? ''
-      : batch.isLast
-        ? paragraph(`${sum}, and is the last batch.`, style)
-        : suggestCommand(`${sum}. Next batch`, nextBatchLine(call, nextAfter), style);
+  const next = batch.isLast
+    ? 'This is the last batch.\n'
+    : suggestCommand('Next batch', nextBatchLine(call, nextAfter), style);
   const table =
     rows.length === 0 ? '' : section(style.chalk.yellow(title), ACTION_COLUMNS, rows, style);
-  return table + legend + wrapAroundText(batch, style) + rest;
+  return table + legend + wrapAroundText(batch, style) + (remaining === 0 ? '' : next);
 }
 
 /** The errors that follow the page say why. */
@@ -94,7 +77,7 @@ function renderRefused({ refused = [] }: OverrunPlanResult, style: Style): strin
   return section(style.chalk.red(title), SKIP_COLUMNS, rows, style);
 }
 
-/** The cursor is circular, so without this notice paging with --after would seem endless. */
+/** Explains why the batch has copies from before the cursor. */
 function wrapAroundText({ after, actions }: OverrunPlanResult, style: Style): string {
   if (after === null) return '';
   const keyOf = (name: string) => parseCopyKey(name, '--after');
@@ -102,7 +85,7 @@ function wrapAroundText({ after, actions }: OverrunPlanResult, style: Style): st
     .map(copyName)
     .find((name) => compareCopyKeys(keyOf(name), keyOf(after)) <= 0);
   if (first === undefined) return '';
-  const text = `Reached the end of the list and wrapped around to ${first}. Copies are listed again until they are settled.`;
+  const text = `Reached the end of the list and wrapped around to ${first}. To stop at the end instead, add --no-wrap.`;
   return paragraphs([text], style);
 }
 
@@ -154,15 +137,16 @@ function renderConfirmed(copies: readonly CopyName[], style: Style): string {
   return section(style.chalk.green(title), [COPY_COLUMN], rows, style);
 }
 
-function renderSkipped({ skipped }: OverrunPlanResult, style: Style): string {
-  if (skipped.length === 0) return '';
-  const rows = skipped.map(({ segment, replica, reason }) => [
-    replica === null ? segment : copyName({ segment, replica }),
-    reason,
-  ]);
-  const reasons = [...new Set(skipped.map(({ reason }) => reason))].sort();
-  const legend = reasons.map((reason) => legendOf(reason, REASONS[reason]));
-  return section(style.chalk.dim('Skipped'), SKIP_COLUMNS, rows, style) + paragraphs(legend, style);
+/** Every range has an active segment, so those are only counted. */
+function renderSkipped(batch: OverrunPlanResult, style: Style): string {
+  const rows = batch.skipped.flatMap(({ segment, replica, reason }) =>
+    reason === 'active'
+      ? []
+      : [[replica === null ? segment : copyName({ segment, replica }), reason]],
+  );
+  const table =
+    rows.length > 0 ? section(style.chalk.dim('Skipped'), SKIP_COLUMNS, rows, style) : '';
+  return table + skippedText(batch, style);
 }
 
 /** Also warns that a matching size does not prove that the records are intact. */
@@ -184,6 +168,7 @@ function renderSummary(batch: OverrunPlanResult, style: Style): string {
   const { yellow, red, green } = style.chalk;
   const parts: string[] = [];
   if (batch.unsettled > 0) parts.push(yellow(`${number(batch.unsettled)} overrun`));
+  else if (batch.measured > 0) parts.push('none overrun');
   if (batch.short.length > 0) parts.push(red(`${number(batch.short.length)} short`));
   if (batch.confirmed.length > 0) parts.push(green(`${number(batch.confirmed.length)} confirmed`));
   if (batch.orphanedFences.length > 0) {

@@ -2,6 +2,8 @@ import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
 import { paragraph, paragraphs } from '../prose.js';
 import { type Style } from '../style.js';
 import { count, number, firstOf, numberOr } from '../words.js';
+import type { OverrunPlan } from '../../policy/seal/overrun-plan.js';
+import type { SkipReason } from '../../policy/seal/skipped-copies.js';
 
 /** Limit for text output. JSON output lists every segment. */
 const SHOWN = 10;
@@ -19,6 +21,41 @@ export function unreachedText(segments: readonly UnreachedSegment[], style: Styl
     'Backfill needs a complete copy, so it cannot fix this. Back up every copy. Do not start the nodes: they may ' +
     'discard the remaining records. Run malachi diagnose --plan-out to see whether the copies together contain every record.';
   return style.chalk.red.bold(paragraphs(heads, style)) + paragraph(advice, style);
+}
+
+const SKIP_TEXTS: Readonly<Record<SkipReason, (amount: number) => string>> = {
+  active: (amount) => `${count(amount, 'active segment')}, which cannot be overrun`,
+  replica_not_supplied: (amount) =>
+    `${copies(amount)} on a node that was not checked. Their segments wait: add or reach that node, or use --partial`,
+  unreadable: (amount) =>
+    `${copies(amount)} that could not be measured. Their segments wait: use --partial for the other copies`,
+  failed: (amount) => `${copies(amount)} that --failed excludes`,
+  under_replicated: (amount) =>
+    `${count(amount, 'segment')} with fewer replicas than --replication-factor`,
+  uncertain: (amount) => `${count(amount, 'segment')} whose seal the Raft state does not prove`,
+  foreign_id: (amount) => `${count(amount, 'segment ID')} without a matching directory name`,
+  not_in_metadata: (amount) =>
+    `${copies(amount)} that the metadata does not list. Refresh the metadata of all topics`,
+  not_a_replica: (amount) => `${copies(amount)} on a node outside the replica set`,
+};
+
+function copies(amount: number): string {
+  return count(amount, 'copy', 'copies');
+}
+
+/** Counts what was not compared with a seal, by reason. Empty if nothing was skipped. */
+export function skippedText(
+  { skippedByReason, skippedOverruns }: Pick<OverrunPlan, 'skippedByReason' | 'skippedOverruns'>,
+  style: Style,
+): string {
+  const lines = (Object.entries(skippedByReason) as [SkipReason, number][]).map(
+    ([reason, amount]) => `Skipped ${SKIP_TEXTS[reason](amount)} (${reason}).`,
+  );
+  const overruns = `${count(skippedOverruns, 'skipped copy is', 'skipped copies are')} overrun.`;
+  return (
+    paragraphs(lines, style) +
+    (skippedOverruns > 0 ? style.chalk.yellow(paragraph(overruns, style)) : '')
+  );
 }
 
 function headOf({ segment, length, byteSize, best, unknown }: UnreachedSegment): string {

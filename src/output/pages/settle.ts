@@ -20,14 +20,14 @@ import { outcomeLabel } from '../labels.js';
 import { sumOf } from '../../basics/lists.js';
 import { offsetsText } from '../../basics/counting.js';
 import { nextBatchLine, METADATA_LINE } from '../command-line.js';
-import { unreachedText } from './seal-lines.js';
+import { skippedText, unreachedText } from './seal-lines.js';
 import { hasOption } from '../../policy/common/command-call.js';
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
   { head: 'OUTCOME' },
   { head: 'RECORDS', align: 'right' },
-  { head: 'EXTRA', align: 'right' },
+  { head: 'EXTRA RECORDS', align: 'right' },
   { head: 'EXTRA BYTES', align: 'right' },
 ];
 
@@ -42,12 +42,7 @@ export function renderSettling(result: SettleResult, view: RunView): string {
   const { results, applied } = result;
   const run = { ...view, applied };
   const rows = results.map((copy) => rowOf(copy, run));
-  const summary =
-    results.length === 0
-      ? result.waiting > 0
-        ? 'Nothing can be settled yet.'
-        : 'Nothing to settle.'
-      : summaryLine(result, run);
+  const summary = results.length === 0 ? emptyBatchLine(result) : summaryLine(result, run);
   return (
     dryRunBanner(run) +
     joinSections([
@@ -114,6 +109,15 @@ function caveatsText(result: SettleResult, { style, quarantineDisabled }: Change
 /** Outcomes that need --apply to take effect. The other outcomes are findings. */
 const SETTLED_OUTCOMES: readonly SealOutcome[] = ['trimmed', 'fenced', 'confirmed'];
 
+function emptyBatchLine({ measured, remaining, skippedOverruns, skipped }: SettleResult): string {
+  if (remaining > 0)
+    return `Nothing to settle in this batch. Before --after, ${count(remaining, 'copy is', 'copies are')} not settled.`;
+  if (skippedOverruns > 0 || (measured === 0 && skipped.some(({ reason }) => reason !== 'active')))
+    return 'Nothing can be settled yet.';
+  if (!measured) return 'Nothing to settle.';
+  return `Nothing to settle: ${count(measured, 'copy', 'copies')} compared with the sealed size, none overrun.`;
+}
+
 function summaryLine(result: SettleResult, view: ChangeView): string {
   const { results, remaining, summary, isLast } = result;
   const tails = results.filter((copy) => shownOutcome(copy) !== copy.outcome).length;
@@ -121,10 +125,9 @@ function summaryLine(result: SettleResult, view: ChangeView): string {
   const outcomes = outcomesText(SEAL_OUTCOMES, SETTLED_OUTCOMES, shown, view);
   const head = `${count(results.length, 'copy', 'copies')}${outcomes}`;
   if (remaining === 0) return `${head}.${hasOption(view.call, '--after') ? ` ${LAST_BATCH}` : ''}`;
-  const rest = count(remaining, 'copy is', 'copies are');
   return isLast
-    ? `${head}. ${LAST_BATCH} Before --after, ${rest} not settled.`
-    : `${head}; ${rest} left for a later batch.`;
+    ? `${head}. ${LAST_BATCH} Before --after, ${count(remaining, 'copy is', 'copies are')} not settled.`
+    : `${head}. ${count(remaining, 'other copy is', 'other copies are')} not settled yet.`;
 }
 
 const LAST_BATCH = 'This is the last batch.';
@@ -152,7 +155,7 @@ function nextText(result: SettleResult, view: ChangeView): string {
     return applyText(view, true);
   if (!hasNextBatch) return beforeStartText(view);
   return measured === null
-    ? `For the next batch, plan again with --after ${shellWord(nextAfter)}.\n`
+    ? `For the next batch, plan again with --no-wrap --after ${shellWord(nextAfter)}.\n`
     : suggestCommand('Next batch', nextBatchLine(call, nextAfter), style);
 }
 
@@ -165,20 +168,15 @@ function sizesText({ measured, results }: SettleResult, style: Style): string {
 }
 
 /** Lists the problems that this run could not address and that still need attention. */
-function unresolvedText(
-  { waiting, shortCopies, orphanedFences, elsewhere }: SettleResult,
-  style: Style,
-): string {
+function unresolvedText(result: SettleResult, style: Style): string {
+  const { shortCopies, orphanedFences, elsewhere } = result;
   let text = '';
   const findings: string[] = [];
   if (shortCopies) findings.push(count(shortCopies, 'short copy', 'short copies'));
   if (orphanedFences) findings.push(count(orphanedFences, 'orphaned fence'));
   if (findings.length > 0)
     text += paragraph(`Found ${sentenceList(findings)}, which settle cannot fix.`, style);
-  if (waiting > 0) {
-    const line = `Skipped ${count(waiting, 'segment')} with a replica whose node was not checked. Add or reach that node, or use --partial.`;
-    text += paragraph(line, style);
-  }
+  text += skippedText(result, style);
   if (elsewhere.length > 0) {
     const total = sumOf(elsewhere, ({ copies }) => copies);
     const nodes = elsewhere.map(({ replica, copies }) => `${number(copies)} on ${replica}`);

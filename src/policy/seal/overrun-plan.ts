@@ -4,12 +4,12 @@ import type { PlannedAction } from '../../control-plane/overrun-plan-document.js
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { InvalidInputError } from '../../errors.js';
-import { probeIntegrity, type ProbeOptions } from './integrity-probe.js';
+import { probeIntegrity, type MeasuredAgainstSeal, type ProbeOptions } from './integrity-probe.js';
 import { findOrphanedFences, type CopyName } from './orphaned-fence.js';
 import { plan, type SealAction } from './sealed-overrun.js';
 import type { UnreachedSegment } from './seal-standing.js';
 import { findUnreached } from './unreached-segments.js';
-import { listSkipped, type SkippedCopy } from './skipped-copies.js';
+import { countSkips, listSkipped, type SkipCounts, type SkippedCopy } from './skipped-copies.js';
 
 export interface ShortCopy extends CopyName {
   readonly recordedBytes: bigint;
@@ -24,7 +24,7 @@ export interface OverrunPlan {
   readonly actions: readonly PlannedAction[];
   /** The key of the last action; `null` if there is none. */
   readonly nextAfter: string | null;
-  /** The batch reaches the end of the list, but leaves out earlier copies. */
+  /** The batch reaches the end of the list. */
   readonly isLast?: true;
   /** Number of copies compared with their seal. */
   readonly measured: number;
@@ -35,6 +35,9 @@ export interface OverrunPlan {
   readonly short: readonly ShortCopy[];
   readonly confirmed: readonly CopyName[];
   readonly skipped: readonly SkippedCopy[];
+  readonly skippedByReason: SkipCounts;
+  /** Copies above the sealed size in segments that `skipped` excludes from every batch. */
+  readonly skippedOverruns: number;
   readonly orphanedFences: readonly CopyName[];
   /** Segments for which every supplied copy is below the sealed size. */
   readonly unreached: readonly UnreachedSegment[];
@@ -43,6 +46,12 @@ export interface OverrunPlan {
 export interface OverrunPlanOptions extends ProbeOptions {
   readonly batchSize: number;
   readonly after: CopyKey | null;
+  /** `false` ends the last batch at the end of the list. By default it continues at the start, like the server's. */
+  readonly wraps?: boolean;
+  /** Selects the copies that can be settled. By default, all. */
+  readonly selects?: (copy: CopyName) => boolean;
+  /** Also plan the copies that were confirmed with rot after their sealed records. */
+  readonly dropRot?: boolean;
 }
 
 /**
@@ -60,21 +69,29 @@ export function planOverrun(
     nodeCopies.map(({ node }) => node),
   );
   const nodes = new Map(nodeCopies.map((copies) => [copies.node, copies]));
-  const { batchSize, after } = options;
+  const { batchSize, after, wraps = true, selects = () => true } = options;
+  const isSelected = ({ replica, segment }: MeasuredAgainstSeal): boolean =>
+    selects({ replica, segment: segment.name });
   const probe = probeIntegrity(snapshot, nodes, options);
-  const batch = plan(snapshot, probe.unsettled, batchSize, after);
+  const candidates = [...probe.unsettled, ...(options.dropRot ? probe.confirmed : [])].filter(
+    isSelected,
+  );
+  const later = candidates.filter((copy) => !after || compareCopyKeys(copy, after) > 0);
+  const batch = plan(snapshot, wraps ? candidates : later, batchSize, after);
   const last = batch.at(-1);
-  const later = after && probe.unsettled.filter((copy) => compareCopyKeys(copy, after) > 0).length;
-  const isLast = later !== null && later <= batch.length && batch.length < probe.unsettled.length;
+  const skipped = listSkipped(snapshot, nodeCopies, probe.skipped);
+  const isComplete = probe.skipped.every(({ reason }) => reason === 'active');
+  const everyCopy = { replicationFactor: null, partial: true, failed: options.failed };
+  const overruns = isComplete ? probe : probeIntegrity(snapshot, nodes, everyCopy);
   return {
     batchSize,
     after: after && renderCopyKey(after),
     actions: batch.map((action) => describeAction(action, nodes)),
     nextAfter: last ? renderCopyKey(last) : null,
-    ...(isLast && { isLast }),
+    ...(later.length <= batchSize && { isLast: true }),
     measured: probe.measured,
     unsettled: probe.unsettled.length,
-    remaining: probe.unsettled.length - batch.length,
+    remaining: candidates.length - batch.length,
     short: probe.short.map(({ replica, segment, storedBytes }) => ({
       replica,
       segment: segment.name,
@@ -82,7 +99,10 @@ export function planOverrun(
       storedBytes,
     })),
     confirmed: probe.confirmed.map(({ replica, segment }) => ({ replica, segment: segment.name })),
-    skipped: listSkipped(snapshot, nodeCopies, probe.skipped),
+    skipped,
+    skippedByReason: countSkips(skipped),
+    skippedOverruns:
+      overruns.unsettled.filter(isSelected).length - probe.unsettled.filter(isSelected).length,
     orphanedFences: findOrphanedFences(snapshot, nodes),
     unreached: findUnreached(snapshot, nodes),
   };
@@ -107,8 +127,9 @@ export function validateNodeNames(snapshot: Snapshot, names: readonly string[]):
 
 /** The error message for an unknown node, with the list of valid names. */
 export function unknownNodeText({ nodes }: Snapshot, name: string): string {
-  const names = [...nodes].sort(compareUtf8).join(', ') || 'none';
-  return `node ${JSON.stringify(name)}: expected a node of the metadata's replica sets (${names}), found it in none`;
+  const names = [...nodes].sort(compareUtf8).join(', ');
+  const finding = names ? `its nodes are ${names}` : 'it lists no segment';
+  return `node ${JSON.stringify(name)} is in no replica set of the metadata: ${finding}`;
 }
 
 function describeAction(

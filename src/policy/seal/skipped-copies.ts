@@ -4,6 +4,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { isForeignName, parseSegmentName } from '../../format/layout/names.js';
 import { probeIntegrity, type ProbeSkip, type ProbeSkipReason } from './integrity-probe.js';
+import { groupBy } from '../../basics/lists.js';
 
 /**
  * - `foreign_id`: the segment ID cannot be mapped to a directory
@@ -18,6 +19,14 @@ export interface SkippedCopy {
   /** `null` if the reason applies to the entire segment. */
   readonly replica: string | null;
   readonly reason: SkipReason;
+}
+
+/** Omits the reasons that do not occur. */
+export type SkipCounts = Readonly<Partial<Record<SkipReason, number>>>;
+
+export function countSkips(skipped: readonly SkippedCopy[]): SkipCounts {
+  const groups = groupBy(skipped, ({ reason }) => reason);
+  return Object.fromEntries([...groups].map(([reason, { length }]) => [reason, length]));
 }
 
 interface NamedSkip extends NamedSegment {

@@ -263,7 +263,7 @@ test('reports the majority as short when only the minority matches the seal', ()
 test('warns about one unknown node name and exits 2 if all names are unknown', () => {
   const { root, nodes } = cluster(3);
   const metadata = metadataFile(root, ['x@a', 'x@b', 'x@c']);
-  const unknown = `node "a": expected a node of the metadata's replica sets (x@a, x@b, x@c), found it in none\n`;
+  const unknown = `node "a" is in no replica set of the metadata: its nodes are x@a, x@b, x@c\n`;
   const refused = compare(nodes, '--metadata', metadata);
   expect(refused).toMatchObject({ status: 2, stderr: `malachi: ${unknown}` });
   const mixed = compare([nodes[0] ?? '', `x@b=${root}/b`, `x@c=${root}/c`], '--metadata', metadata);

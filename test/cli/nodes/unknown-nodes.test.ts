@@ -17,8 +17,7 @@ function nodes(...names: string[]): string[] {
 }
 
 const UNKNOWN_NODE_ERROR =
-  `malachi: node "malachi.n3": expected a node of the metadata's replica sets (malachi@n1, malachi@n2, malachi@n3), ` +
-  'found it in none';
+  'malachi: node "malachi.n3" is in no replica set of the metadata: its nodes are malachi@n1, malachi@n2, malachi@n3';
 const DONOR_HINT =
   '; if the node is a former replica, pass its log directory to repair with --donor';
 

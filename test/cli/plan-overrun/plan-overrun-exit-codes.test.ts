@@ -68,9 +68,13 @@ describe('exit codes', () => {
     [
       'no metadata',
       ['--node', n1],
-      /^malachi: expected a --metadata, found none: run "malachi metadata" to fetch it/,
+      /^malachi: the sealed lengths are unknown: pass a snapshot with --metadata FILE .* run malachi diagnose$/,
     ],
-    ['no copies', metadata, /^malachi: expected a --node or an --inventory, found neither$/],
+    [
+      'no copies',
+      metadata,
+      /^malachi: no copies were given: pass a log directory, --node or --inventory$/,
+    ],
     [
       'no such snapshot',
       ['--node', n1, '--metadata', '/no/such'],
@@ -95,7 +99,7 @@ describe('exit codes', () => {
     [
       'a node in no replica set',
       [...all, '--node', 'malachi@n9=/'],
-      /^malachi: node "malachi@n9": expected a node of the metadata's replica sets \(malachi@n1, malachi@n2, malachi@n3\), found it in none$/,
+      /^malachi: node "malachi@n9" is in no replica set of the metadata: its nodes are malachi@n1, malachi@n2, malachi@n3$/,
     ],
     [
       'a duplicate node',

@@ -72,7 +72,9 @@ describe('the golden cluster', () => {
       replica: 'malachi@n1',
       reason: 'failed',
     });
-    expect(stderr).toBe('--failed Z-r0-s0/malachi@n7: the metadata has no such replica\n');
+    expect(stderr).toBe(
+      '--failed Z-r0-s0/malachi@n7: the metadata has no such replica (its replicas are malachi@n3, malachi@n1, malachi@n2)\n',
+    );
   });
 });
 

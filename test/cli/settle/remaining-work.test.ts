@@ -70,7 +70,7 @@ describe('a saved plan', () => {
     const run = malachi(['settle', '--plan', plan, '--node', node], { cwd: tempDirectory() });
     expect([run.status, run.stdout]).toEqual([2, '']);
     expect(run.stderr).toBe(
-      `malachi: ${plan}: expected a --node that the plan is for (malachi@n1, malachi@n2, malachi@n3), found "malachi@N2"\n`,
+      `malachi: ${plan}: the batch is for malachi@n1, malachi@n2, malachi@n3, but the given nodes are "malachi@N2". Name each log directory with --node NAME=LOG_DIR\n`,
     );
   });
 

@@ -22,6 +22,8 @@ const nothing: OverrunPlanResult = {
   short: [],
   confirmed: [],
   skipped: [],
+  skippedByReason: {},
+  skippedOverruns: 0,
   orphanedFences: [],
   unreached: [],
   errors: [],
@@ -38,11 +40,11 @@ test('fits the golden cluster in 80 columns, including offsets above 2^53', () =
   const lines = renderOverrunPlan({ ...plan, errors: [] }, { call, style }).split('\n');
   const prose = lines.filter((line) => !line.startsWith('  malachi '));
   expect(Math.max(...prose.map((line) => line.length))).toBeLessThanOrEqual(80);
-  expect(lines).toContain('Overrun: 68 copies above the sealed size');
+  expect(lines).toContain('Overrun: 64 of 68 copies above the sealed size');
   expect(lines.find((line) => line.startsWith('events-r0-s0/malachi@n2'))).toMatch(
     / 9007199254740995 +9007199254741003 +300$/,
   );
-  expect(lines.find((line) => line.startsWith('Z-r0-s6 '))).toMatch(/ active$/);
+  expect(lines).toContainEqual(expect.stringMatching(/^Skipped \d+ active segments/));
   expect(lines).toContain('Z-r1-s6/malachi@n1');
   expect(lines.join(' ')).toMatch(/Before starting any node, .* malachi diagnose --plan-out/);
 });
@@ -67,7 +69,7 @@ test('shell-quotes the next cursor', () => {
     nextAfter,
   };
   expect(renderOverrunPlan(plan, { call, style })).toContain(
-    "This batch covers 1 of 2 copies. Next batch:\n  malachi plan-overrun --node 'o'\\''neil@n1=/x' --after 'events-r0-s1/o'\\''neil@n1'\n",
+    "Next batch:\n  malachi plan-overrun --node 'o'\\''neil@n1=/x' --no-wrap --after 'events-r0-s1/o'\\''neil@n1'\n",
   );
   expect(renderOverrunPlan(plan, { call, style })).toContain(
     "To settle the overrun copies, first as a dry run:\n  malachi settle --node 'o'\\''neil@n1=/x'\n",
@@ -76,7 +78,7 @@ test('shell-quotes the next cursor', () => {
 
 test('summarizes an empty plan, including paths that could not be measured', () => {
   expect(renderOverrunPlan({ ...nothing, measured: 3 }, { call, style })).toBe(
-    '3 copies compared with the sealed size.\n\nOnly sizes were checked: a copy of the correct size can still be corrupt. To\nverify ' +
+    '3 copies compared with the sealed size: none overrun.\n\nOnly sizes were checked: a copy of the correct size can still be corrupt. To\nverify ' +
       "the records and plan any repair, with the nodes stopped:\n  malachi diagnose --node 'o'\\''neil@n1=/x' --plan-out plan.json\n",
   );
   const problem = { path: '/x', code: 'EACCES', message: 'no', exitCode: 3 } as const;
@@ -85,23 +87,26 @@ test('summarizes an empty plan, including paths that could not be measured', () 
   );
 });
 
-test('explains each skip reason once', () => {
+test('counts the skips by reason, and lists all but the active segments', () => {
   const skipped = (['active', 'failed', 'active'] as const).map((reason, at) => ({
     segment: `a-r0-s${at}`,
     replica: reason === 'failed' ? 'n1' : null,
     reason,
   }));
-  const text = renderOverrunPlan({ ...nothing, skipped }, { call, style });
-  expect(text).toContain('a-r0-s1/n1  failed\n');
-  expect(text.match(/^active: /gm)).toHaveLength(1);
-  expect(text.match(/^failed: /gm)).toHaveLength(1);
+  const skippedByReason = { active: 2, failed: 1 };
+  const text = renderOverrunPlan({ ...nothing, skipped, skippedByReason }, { call, style });
+  expect(text).toContain(
+    'COPY        REASON\na-r0-s1/n1  failed\n' +
+      'Skipped 2 active segments, which cannot be overrun (active).\n' +
+      'Skipped 1 copy that --failed excludes (failed).\n',
+  );
 });
 
 test('prints the first 1,000 rows and counts the rest', () => {
   const skipped = Array.from({ length: 200_001 }, (_, at) => ({
     segment: `a-r0-s${at}`,
     replica: null,
-    reason: 'active' as const,
+    reason: 'under_replicated' as const,
   }));
   const text = renderOverrunPlan({ ...nothing, skipped }, { call, style });
   expect(text).toContain('a-r0-s999 ');

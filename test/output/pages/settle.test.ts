@@ -47,6 +47,9 @@ function resultWith(results: SealResult[], more: Partial<SettleResult> = {}): Se
     waiting: 0,
     shortCopies: 0,
     orphanedFences: 0,
+    skipped: [],
+    skippedByReason: {},
+    skippedOverruns: 0,
     elsewhere: [],
     unowned: [],
     unreached: [],
@@ -124,7 +127,7 @@ describe('settle output', () => {
     const idle = resultWith([{ ...trimmed, changedFiles: 0 }]);
     expect(renderSettling(idle, { call, style })).not.toContain('To apply');
     expect(renderSettling(resultWith([]), { call, style })).toBe(
-      'Dry run: nothing was changed.\n\nNothing to settle.\n\n' +
+      'Dry run: nothing was changed.\n\nNothing to settle: 3 copies compared with the sealed size, none overrun.\n\n' +
         'Only sizes were checked: a copy of the correct size can still be corrupt.\n' +
         'Before starting any node, check for remaining problems:\n' +
         "  malachi diagnose --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --plan-out plan.json\n",
@@ -136,19 +139,21 @@ describe('settle output', () => {
     const applied = resultWith([{ ...trimmed, quarantine }], {
       applied: true,
       remaining: 7,
-      waiting: 2,
+      skippedByReason: { replica_not_supplied: 2 },
+      skippedOverruns: 1,
     });
     const options = [...inputs, { flag: '--after', value: 'a-r0-s0/n' }, { flag: '--apply' }];
     const appliedCall = { ...call, options };
     const text = renderSettling(applied, { call: appliedCall, style });
-    expect(text).toMatch(/^1 copy: 1 truncated; 7 copies are left for a later batch\.\n/);
+    expect(text).toMatch(/^1 copy: 1 truncated\. 7 other copies are not settled yet\.\n/);
     const wanted = [
-      'Skipped 2 segments with a replica whose node was not checked. Add or reach that',
-      'node, or use --partial.',
+      'Skipped 2 copies on a node that was not checked. Their segments wait: add or',
+      'reach that node, or use --partial (replica_not_supplied).',
+      '1 skipped copy is overrun.',
       'Only sizes were checked for the other copies: a copy of the correct size can',
       'still be corrupt.',
       'Next batch:',
-      "  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply --after events-r0-s1/malachi@n3",
+      "  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply --no-wrap --after events-r0-s1/malachi@n3",
     ];
     expect(text.trimEnd().split('\n').slice(-wanted.length)).toEqual(wanted);
   });
@@ -159,7 +164,7 @@ describe('settle output', () => {
     const followed = { name: 'settle', options };
     const text = renderSettling(applied, { call: followed, style });
     expect(text).toContain(
-      'For the next batch, plan again with --after events-r0-s1/malachi@n3.\n',
+      'For the next batch, plan again with --no-wrap --after events-r0-s1/malachi@n3.\n',
     );
   });
 
@@ -178,7 +183,7 @@ describe('settle output', () => {
     expect(text.split('\n')).toEqual([
       'Dry run: nothing was changed.',
       '',
-      'Nothing to settle.',
+      'Nothing to settle: 3 copies compared with the sealed size, none overrun.',
       '',
       'Found 1,200 short copies and 1 orphaned fence, which settle cannot fix.',
       '5 planned copies are on nodes that were not given: 4 on malachi@n1 and 1 on',

@@ -62,13 +62,15 @@ test('returns a batch with sizes, the next cursor and the remaining count', () =
     short: [],
     confirmed: [],
     skipped: [{ segment: 'büro-r0-s0', replica: null, reason: 'foreign_id' }],
+    skippedByReason: { foreign_id: 1 },
+    skippedOverruns: 0,
     orphanedFences: [],
   });
 });
 
-test('returns no cursor for an empty plan', () => {
-  const { nextAfter, actions } = planOverrun(snapshot, [node(n1, {})], options);
-  expect({ nextAfter, actions }).toEqual({ nextAfter: null, actions: [] });
+test('an empty batch has no cursor and is the last', () => {
+  const batch = planOverrun(snapshot, [node(n1, {})], options);
+  expect(batch).toMatchObject({ nextAfter: null, actions: [], isLast: true });
 });
 
 test.each<[string | null, number, string[], true | undefined]>([
@@ -76,7 +78,9 @@ test.each<[string | null, number, string[], true | undefined]>([
   [n1, 1, ['n2'], undefined],
   [n1, 2, ['n2', 'n3'], true],
   [n2, 2, ['n3', 'n1'], true],
-  [n2, 3, ['n3', 'n1', 'n2'], undefined],
+  [n2, 3, ['n3', 'n1', 'n2'], true],
+  [null, 3, ['n1', 'n2', 'n3'], true],
+  [n3, 1, ['n1'], true],
 ])('after %s, a batch of %i has %j, and isLast is %s', (replica, batchSize, replicas, isLast) => {
   const nodes = NODES.map((name) => node(name, { s2: 200, s10: 123 }));
   const after = replica === null ? null : parseCopyKey(`events-r0-s2/${replica}`, '--after');
@@ -84,6 +88,17 @@ test.each<[string | null, number, string[], true | undefined]>([
   expect(batch.actions.map((action) => action.replica.slice(-2))).toEqual(replicas);
   expect(batch.nextAfter).toBe(`events-r0-s2/malachi@${replicas.at(-1)}`);
   expect(batch.isLast).toBe(isLast);
+});
+
+test.each<[string, Partial<OverrunPlanOptions>, string[], number]>([
+  ['a replica is missing', {}, [n1, n2], 2],
+  ['a replica is missing, with --partial', { partial: true }, [n1, n2], 0],
+  ['the segment is under-replicated', { replicationFactor: 4 }, [n1, n2, n3], 3],
+  ['only one node can be settled', { selects: ({ replica }) => replica === n1 }, [n1, n2], 1],
+  ['the operator excludes a copy', { failed: new Set([`events-r0-s2/${n1}`]) }, [n1, n2, n3], 0],
+])('counts the overruns that no batch covers if %s', (_, more, names, expected) => {
+  const nodes = names.map((name) => node(name, { s2: 200, s10: 123 }));
+  expect(planOverrun(snapshot, nodes, { ...options, ...more }).skippedOverruns).toBe(expected);
 });
 
 test('lists short and confirmed copies without planning an action', () => {
@@ -101,7 +116,7 @@ test('rejects unknown and duplicate nodes', () => {
   const nodes = (...names: string[]) => names.map((name) => node(name, {}));
   expect(() => planOverrun(snapshot, nodes(n1, 'malachi@n9'), options)).toThrow(
     new InvalidInputError(
-      'node "malachi@n9": expected a node of the metadata\'s replica sets (malachi@n1, malachi@n2, malachi@n3), found it in none',
+      'node "malachi@n9" is in no replica set of the metadata: its nodes are malachi@n1, malachi@n2, malachi@n3',
     ),
   );
   expect(() => planOverrun(snapshot, nodes(n1, n1), options)).toThrow(
@@ -111,6 +126,6 @@ test('rejects unknown and duplicate nodes', () => {
 
 test('lists the valid node names in order, or says that there are none', () => {
   const unsorted = snapshotOf(topicJson('events', [sealedJson(0, { replica_set: [n1, n3, n2] })]));
-  expect(unknownNodeText(unsorted, 'x')).toContain(`(${n1}, ${n2}, ${n3})`);
-  expect(unknownNodeText({ ...unsorted, nodes: new Set() }, 'x')).toContain('(none)');
+  expect(unknownNodeText(unsorted, 'x')).toContain(`its nodes are ${n1}, ${n2}, ${n3}`);
+  expect(unknownNodeText({ ...unsorted, nodes: new Set() }, 'x')).toContain('it lists no segment');
 });
