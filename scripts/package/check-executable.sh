@@ -9,6 +9,7 @@ host=$(mktemp -d)
 trap 'umount "$host/proc" 2>/dev/null || true; rm -rf "$host"' EXIT
 mkdir -p "$host"/{tmp,proc,dev}
 tar -xzf "$tarball" -C "$host" --strip-components=1
+test -s "$host/share/malachi/schemas/snapshot.schema.json"
 (cd "$host/share/man/man1" && mandoc -T lint ./*.1)
 
 for library in $(ldd "$host/bin/malachi" | grep -o '/[^ ]*'); do

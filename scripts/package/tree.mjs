@@ -1,4 +1,4 @@
-// Builds the installation tree: manual pages, shell completions and documentation.
+// Builds the installation tree: manual pages, shell completions and JSON schemas.
 import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
@@ -24,6 +24,8 @@ const COMPLETIONS = {
 /** Writes the architecture-independent files. */
 export async function layOutPapers(prefix) {
   await writeManualPages(`${prefix}/share/man/man1`);
+  for (const name of readdirSync(`${root}schemas`))
+    put(`${root}schemas/${name}`, `${prefix}/share/malachi/schemas/${name}`);
   for (const [shell, path] of Object.entries(COMPLETIONS)) {
     const args = [`${root}bin/malachi.js`, 'completion', shell];
     write(`${prefix}/${path}`, execFileSync(process.execPath, args));

@@ -1,7 +1,7 @@
 import type { EventEmitter } from 'node:events';
 import { Command, CommanderError } from 'commander';
 import { InvalidInputError } from '../errors.js';
-import { nearest } from '../policy/common/nearest.js';
+import { nearest } from '../basics/nearest.js';
 import { safeText } from '../basics/safe-text.js';
 import { commandGroups, commandTable, HELP_GROUP, hiddenCommands } from './command-table.js';
 import { MalachiCommand } from './command.js';

@@ -1,6 +1,5 @@
 import { isNodeName } from './copy-key.js';
-import { isObject, parseJson, type JsonNode } from './json-node.js';
-import { requireUniqueKeys } from './json-text.js';
+import { parseJson, type JsonNode } from './json-node.js';
 import type { SourceText } from './snapshot.js';
 import { InvalidInputError } from '../errors.js';
 
@@ -48,9 +47,8 @@ const HOST_KEYS = ['ssh', 'exec', 'program', 'ra_dir'];
 export function readClusterFile({ name, text }: SourceText): ClusterFile {
   if (/^(---|[a-z_]+:)\s/m.test(text) && !text.includes('"nodes"'))
     throw new InvalidInputError(`${name}: expected JSON, found YAML, which is not supported`);
-  const root = parseJson(name, text).object('a cluster description object');
-  requireUniqueKeys(name, text);
-  requireKnownKeys(root, KEYS);
+  const root = parseJson(name, text);
+  root.onlyKeys(KEYS, 'a cluster description object');
   const schema = root.field('schema');
   if (root.has('schema') && schema.value !== CLUSTER_SCHEMA) {
     throw schema.error(`"${CLUSTER_SCHEMA}"`);
@@ -58,7 +56,7 @@ export function readClusterFile({ name, text }: SourceText): ClusterFile {
   const nodes = new Map<string, string>();
   const nodesField = root.field('nodes');
   if (root.has('nodes')) nodesField.object('an object mapping node names to log directories');
-  for (const node of keysOf(nodesField)) {
+  for (const node of nodesField.keys()) {
     if (!isNodeName(node))
       throw nodesField
         .field(node)
@@ -78,13 +76,13 @@ export function readClusterFile({ name, text }: SourceText): ClusterFile {
 
 /** @throws InvalidInputError */
 export function readHosts(hosts: JsonNode, nodes: readonly string[]): Map<string, HostAccess> {
-  requireKnownKeys(hosts.object('an object mapping node names to hosts'), nodes);
-  return new Map(keysOf(hosts).map((node) => [node, readHost(hosts.field(node))]));
+  hosts.onlyKeys(nodes, 'an object mapping node names to hosts');
+  return new Map(hosts.keys().map((node) => [node, readHost(hosts.field(node))]));
 }
 
 function readHost(host: JsonNode): HostAccess {
   const expectation = 'an object with either "ssh" or "exec"';
-  requireKnownKeys(host.object(expectation), HOST_KEYS);
+  host.onlyKeys(HOST_KEYS, expectation);
   if (host.has('ssh') === host.has('exec'))
     throw host.error(expectation, host.has('ssh') ? 'both' : 'neither');
   const program = host.has('program') ? wordOf(host.field('program'), 'a path') : null;
@@ -113,16 +111,6 @@ function wordOf(word: JsonNode, expectation: string): string {
   const text = word.text(expectation);
   if (text.includes('\0')) throw word.error(expectation);
   return text;
-}
-
-function requireKnownKeys(object: JsonNode, keys: readonly string[]): void {
-  const unknownKey = keysOf(object).find((key) => !keys.includes(key));
-  if (unknownKey !== undefined)
-    throw object.field(unknownKey).error(`one of the keys ${keys.join(', ')}`, 'an unknown key');
-}
-
-function keysOf({ value }: JsonNode): string[] {
-  return isObject(value) ? Object.keys(value) : [];
 }
 
 function pathsOf(root: JsonNode, key: string): string[] {

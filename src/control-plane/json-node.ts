@@ -1,6 +1,7 @@
 import { LosslessNumber } from 'lossless-json';
 import { itemAt } from '../basics/lists.js';
 import { MAX_U64 } from '../basics/bigints.js';
+import { similarNames } from '../basics/nearest.js';
 import { InvalidInputError } from '../errors.js';
 import { parseJsonText } from './json-text.js';
 
@@ -73,9 +74,37 @@ export class JsonNode {
     return this.placed.toString();
   }
 
-  /** Builds a "LOCATION: expected X, found Y" error. */
-  error(expectation: string, finding: string = describe(this.value)): InvalidInputError {
+  /** Builds a "LOCATION: expected X, found Y" error. For a missing key, lists similar keys. */
+  error(expectation: string, finding: string = this.#describe()): InvalidInputError {
     return new InvalidInputError(`${this.place}: expected ${expectation}, found ${finding}`);
+  }
+
+  #describe(): string {
+    if (this.value !== undefined) return describe(this.value);
+    const similar = this.#parent?.keysLike(String(this.#key)) ?? [];
+    if (similar.length === 0) return 'nothing';
+    return `nothing (is ${similar.map(describe).join(' or ')} a misspelling of "${this.#key}"?)`;
+  }
+
+  /** The keys of an object; empty for any other value. */
+  keys(): string[] {
+    return isObject(this.value) ? Object.keys(this.value) : [];
+  }
+
+  /** The keys that equal or resemble `name`. */
+  keysLike(name: string): string[] {
+    return similarNames(name, this.keys());
+  }
+
+  /**
+   * Rejects unknown keys, so that a misspelled key is not silently ignored. The root of a document
+   * may also have `$schema`, which editors use.
+   */
+  onlyKeys(names: readonly string[], expectation = 'an object'): void {
+    for (const key of this.object(expectation).keys()) {
+      if (names.includes(key) || (key === '$schema' && !this.#parent)) continue;
+      throw this.field(key).error(`one of the keys ${names.join(', ')}`, 'an unknown key');
+    }
   }
 
   isArray(): boolean {
@@ -151,7 +180,6 @@ export function isObject(value: unknown): value is Record<string, unknown> {
 }
 
 function describe(value: unknown): string {
-  if (value === undefined) return 'nothing';
   if (Array.isArray(value)) return value.length === 0 ? 'an empty array' : 'an array';
   if (isObject(value)) return 'an object';
   if (value instanceof LosslessNumber) return shorten(value.value);

@@ -1,5 +1,6 @@
-import { LosslessNumber, parse } from 'lossless-json';
+import { LosslessNumber, parse, type DuplicateKeyInfo } from 'lossless-json';
 import { InvalidInputError } from '../errors.js';
+import { QUOTE } from './json-bytes.js';
 
 /** Numbers parsed as integers. Negative zero, fractions and exponents are preserved as text. */
 const WHOLE_NUMBER = /^(0|-?[1-9]\d{0,19})$/;
@@ -9,54 +10,62 @@ const WHOLE_NUMBER = /^(0|-?[1-9]\d{0,19})$/;
  */
 const NEEDS_LOSSLESS = /(?:^|[:,[])\s*(?:-?\d{16}|-?\d+[.eE]|-0)/;
 
-type OnDuplicateKey = (duplicate: { key: string; position: number; newValue: unknown }) => unknown;
-
 /**
  * Parses JSON. Integers of up to 20 digits become an exact `number` or `bigint`; other numbers
- * become `LosslessNumber`. The last duplicate key wins. Uses `JSON.parse` whenever that is
- * lossless, because it is ten times as fast and needs less memory.
+ * become `LosslessNumber`. A key may repeat only with the same value. Uses `JSON.parse` whenever
+ * that is lossless, because it is ten times as fast and needs less memory.
  * @param source the document's name, for error messages.
  * @param linesBefore number of lines that precede `text` in the document.
- * @throws {InvalidInputError} with the line number of a syntax error.
+ * @throws {InvalidInputError} with the line number of a syntax error or a conflicting key.
  */
 export function parseJsonText(source: string, text: string, linesBefore = 0): unknown {
   // Invalid JSON is parsed a second time to locate the error.
-  return (
-    parsePlainJson(text) ?? parseExactly(source, text, linesBefore, ({ newValue }) => newValue)
-  );
+  return parsePlainJson(text) ?? parseExactly(source, text, linesBefore);
 }
 
 /**
- * Fast path using `JSON.parse`. Returns `undefined` on a syntax error or possible precision loss.
+ * Fast path using `JSON.parse`. Returns `undefined` on a syntax error, possible precision loss or
+ * a possible duplicate key.
  */
 export function parsePlainJson(text: string): unknown {
   if (NEEDS_LOSSLESS.test(text)) return undefined;
   try {
-    return JSON.parse(text) as unknown;
+    const value: unknown = JSON.parse(text);
+    return countKeys(value) === maxKeysIn(text) ? value : undefined;
   } catch {
     return undefined;
   }
 }
 
-/**
- * Rejects duplicate keys, which are a mistake in hand-written files.
- * @throws {InvalidInputError} for the first duplicate.
- */
-export function requireUniqueKeys(source: string, text: string): void {
-  parseExactly(source, text, 0, ({ key, position }) => {
-    const line = text.slice(0, position).split('\n').length;
-    throw new InvalidInputError(
-      `${source}: expected unique keys, found a duplicate ${JSON.stringify(key)} on line ${line}`,
-    );
-  });
+/** Counts the colons that follow a quote or white space. Every key has one, and few strings do. */
+function maxKeysIn(text: string): number {
+  let keys = 0;
+  for (let at = text.indexOf(':'); at >= 0; at = text.indexOf(':', at + 1)) {
+    if (text.charCodeAt(at - 1) <= QUOTE) keys++;
+  }
+  return keys;
 }
 
-function parseExactly(
-  source: string,
-  text: string,
-  linesBefore: number,
-  onDuplicateKey: OnDuplicateKey,
-): unknown {
+function countKeys(root: unknown): number {
+  let keys = 0;
+  const pending = [root];
+  for (let value = pending.pop(); value !== undefined; value = pending.pop()) {
+    if (typeof value !== 'object' || value === null) continue;
+    const members: unknown[] = Array.isArray(value) ? value : Object.values(value);
+    if (members !== value) keys += members.length;
+    for (const member of members) if (typeof member === 'object') pending.push(member);
+  }
+  return keys;
+}
+
+function parseExactly(source: string, text: string, linesBefore: number): unknown {
+  // The parser calls this only if the values differ.
+  const onDuplicateKey = ({ key, position }: DuplicateKeyInfo): never => {
+    const line = linesBefore + text.slice(0, position).split('\n').length;
+    throw new InvalidInputError(
+      `${source}: expected unique keys, found a duplicate ${JSON.stringify(key)} on line ${line} with a different value: keep only one`,
+    );
+  };
   try {
     return parse(text, undefined, { parseNumber, onDuplicateKey });
   } catch (error) {

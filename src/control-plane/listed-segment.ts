@@ -46,6 +46,6 @@ export interface ForeignSegment {
 }
 
 /** The end of a sealed segment: the offset just past its last record. */
-export function endOffset(segment: SealedSegment): bigint {
+export function endOffset(segment: Pick<SealedSegment, 'startOffset' | 'length'>): bigint {
   return segment.startOffset + segment.length;
 }

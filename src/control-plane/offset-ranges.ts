@@ -1,24 +1,33 @@
 import { compareBigints } from '../basics/bigints.js';
 import { InvalidInputError } from '../errors.js';
+import type { JsonLocation } from './json-node.js';
 import { endOffset, type ListedSegment } from './listed-segment.js';
 import { compareUtf8 } from './utf8-order.js';
-import type { PlacedSegment } from './topic-response.js';
+
+/** The offsets that a segment covers. */
+type Extent = Pick<ListedSegment, 'topic' | 'range' | 'name' | 'startOffset'> &
+  ({ readonly state: 'active' } | { readonly state: 'sealed'; readonly length: bigint });
+
+export interface PlacedExtent {
+  readonly entry: Extent;
+  readonly place: JsonLocation;
+}
 
 /**
  * Rejects segments of the same range with overlapping offsets, because reads would be ambiguous. An
  * active segment has no upper bound. An empty sealed segment covers no offsets.
  * @throws {InvalidInputError} pointing at the later segment's start offset.
  */
-export function refuseOverlaps(segments: readonly PlacedSegment[]): void {
+export function refuseOverlaps(segments: readonly PlacedExtent[]): void {
   const sequence = segments.filter(({ entry }) => !isEmpty(entry)).sort(compareStarts);
-  let previous: PlacedSegment | null = null;
+  let previous: PlacedExtent | null = null;
   for (const next of sequence) {
     if (previous && isSameRange(previous.entry, next.entry)) refuseOverlap(previous, next);
     previous = next;
   }
 }
 
-function refuseOverlap({ entry: previous }: PlacedSegment, next: PlacedSegment): void {
+function refuseOverlap({ entry: previous }: PlacedExtent, next: PlacedExtent): void {
   const { startOffset } = next.entry;
   const error = (expectation: string): InvalidInputError =>
     new InvalidInputError(
@@ -35,15 +44,15 @@ function refuseOverlap({ entry: previous }: PlacedSegment, next: PlacedSegment):
   }
 }
 
-function isEmpty(segment: ListedSegment): boolean {
+function isEmpty(segment: Extent): boolean {
   return segment.state === 'sealed' && segment.length === 0n;
 }
 
-function isSameRange(a: ListedSegment, b: ListedSegment): boolean {
+function isSameRange(a: Extent, b: Extent): boolean {
   return a.topic === b.topic && a.range === b.range;
 }
 
-function compareStarts({ entry: a }: PlacedSegment, { entry: b }: PlacedSegment): number {
+function compareStarts({ entry: a }: PlacedExtent, { entry: b }: PlacedExtent): number {
   return (
     compareUtf8(a.topic, b.topic) ||
     compareBigints(a.range, b.range) ||

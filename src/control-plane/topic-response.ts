@@ -44,8 +44,9 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
   }
   for (const position of readPositions(node, topic)) parsed.positions.push(position);
   const labels = new Set<string>();
-  for (const range of node.field('ranges').elements('an array of ranges')) {
-    const rangeSeq = readSeq(range.object('a range, an object'));
+  const ranges = [...node.field('ranges').elements('an array of ranges')];
+  for (const range of ranges) {
+    const rangeSeq = readSeq(range.object('a range, an object'), ranges);
     const logicalStart = range.has('logical_start')
       ? range.field('logical_start').nullable((start) => start.u64())
       : null;
@@ -53,6 +54,7 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
     for (const segment of range.field('segments').elements('an array of segments')) {
       readSegment(segment, {
         topic,
+        ranges,
         rangeSeq,
         logicalStart,
         legalHold,
@@ -66,6 +68,8 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
 
 interface SegmentContext {
   readonly topic: string;
+  /** All ranges of the topic. */
+  readonly ranges: readonly JsonNode[];
   readonly rangeSeq: bigint | null;
   readonly logicalStart: bigint | null;
   readonly legalHold: boolean;
@@ -76,9 +80,9 @@ interface SegmentContext {
 }
 
 function readSegment(node: JsonNode, context: SegmentContext): void {
-  const { topic, rangeSeq, seen, answers, replicaSets } = context;
-  const seq = readSeq(node.object('a segment, an object'));
-  const replicaSet = internReplicaSet(readReplicaSet(node), replicaSets);
+  const { topic, ranges, rangeSeq, seen, answers, replicaSets } = context;
+  const seq = readSeq(node.object('a segment, an object'), ranges);
+  const replicaSet = internReplicaSet(readReplicaSet(node, ranges), replicaSets);
   const primary = readPrimary(node, replicaSet);
   const startOffset = node.field('start_offset').u64();
   const seal = readSeal(node, startOffset);
@@ -152,8 +156,8 @@ function readTime(node: JsonNode, key: string): bigint | null {
 }
 
 /** The number of a range or a segment; `null` for a foreign id. */
-function readSeq(node: JsonNode): bigint | null {
-  return requireCurrentField(node, 'seq').nullable((seq) => seq.u64('a whole number or null'));
+function readSeq(node: JsonNode, ranges: readonly JsonNode[]): bigint | null {
+  return currentField(node, 'seq', ranges).nullable((seq) => seq.u64('a whole number or null'));
 }
 
 type Seal =
@@ -187,8 +191,8 @@ function readSeal(node: JsonNode, startOffset: bigint): Seal {
   return { state: 'sealed', length, byteSize, sealedAt: readTime(node, 'sealed_at') };
 }
 
-function readReplicaSet(node: JsonNode): readonly string[] {
-  const list = requireCurrentField(node, 'replica_set');
+function readReplicaSet(node: JsonNode, ranges: readonly JsonNode[]): readonly string[] {
+  const list = currentField(node, 'replica_set', ranges);
   const replicas = new Set<string>();
   for (const element of list.elements('an array of node names')) {
     const expectation = 'the name of a node, without a slash';
@@ -214,18 +218,34 @@ function internReplicaSet(
 
 function readPrimary(node: JsonNode, [first = '']: readonly string[]): string {
   const primary = node.field('primary');
-  if (primary.value !== first) {
+  if (node.has('primary') && primary.value !== first) {
     throw primary.error(`${JSON.stringify(first)}, the first node of the replica set`);
   }
   return first;
 }
 
-function requireCurrentField(node: JsonNode, name: string): JsonNode {
-  if (!node.has(name)) {
-    throw node.error(
-      `a "${name}"`,
-      'none: this Malachi release is too old; upgrade the node and refresh the metadata',
-    );
-  }
-  return node.field(name);
+/** The keys that a node writes in a range or a segment. */
+const RESPONSE_KEYS = [
+  ...['seq', 'state', 'key_start', 'key_end', 'parents', 'segments', 'start_offset', 'length'],
+  ...['byte_size', 'opened_at', 'sealed_at', 'primary', 'replica_set'],
+];
+
+/**
+ * Returns a field that old releases do not report. A missing key is blamed on the release only if
+ * the topic looks like an unedited response: its ranges have `key_start`, the key is missing
+ * everywhere, and no unknown key takes its place.
+ */
+function currentField(node: JsonNode, name: string, ranges: readonly JsonNode[]): JsonNode {
+  if (node.has(name) || !ranges.every((range) => range.has('key_start'))) return node.field(name);
+  const peers = ranges.includes(node)
+    ? ranges
+    : ranges.flatMap((range) => [...range.field('segments').elements('an array of segments')]);
+  const isOld = peers.every((peer) =>
+    peer.keys().every((key) => key !== name && RESPONSE_KEYS.includes(key)),
+  );
+  if (!isOld) return node.field(name);
+  throw node.error(
+    `a "${name}"`,
+    'none: this Malachi release is too old; upgrade the node and refresh the metadata',
+  );
 }

@@ -52,11 +52,13 @@ function* topicsIn(part: Part): Generator<JsonNode, void> {
     value = parseJsonText(source, wholeText, part.linesBefore);
   }
   const root = new JsonNode(value, source, null, '');
-  if (root.isArray() || root.has('topics')) {
+  // A misspelled key also selects a form, so that the error can point at that key.
+  const isTopic = !root.has('topics') && (root.has('name') || root.keysLike('ranges').length > 0);
+  if (isTopic) {
+    yield root;
+  } else if (root.isArray() || root.keysLike('topics').length > 0) {
     const topics = root.isArray() ? root : root.field('topics');
     yield* topics.elements('an array of /topic responses');
-  } else if (root.has('ranges')) {
-    yield root;
   } else {
     throw root.error(
       'a /topic response (an object with "name" and "ranges"), an array of them, or {"topics": […]}',

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { LosslessNumber } from 'lossless-json';
 import { expect, test } from 'vitest';
-import { parseJsonText, requireUniqueKeys } from '../../src/control-plane/json-text.js';
+import { parseJsonText, parsePlainJson } from '../../src/control-plane/json-text.js';
 import { InvalidInputError } from '../../src/errors.js';
 
 test('parses 64-bit integers exactly, regardless of whitespace', () => {
@@ -23,11 +23,23 @@ test.each(['1.0', '1e3', '1E3', '-0', '123456789012345678901', '-1.5e-7'])(
   },
 );
 
-test('uses the last value of a duplicate key in both parsers', () => {
-  expect(parseJsonText('x.json', '{"a":1,"a":2}')).toEqual({ a: 2 });
-  expect(parseJsonText('x.json', '{"a":1,"a":9007199254740993}')).toEqual({
-    a: 9007199254740993n,
-  });
+test.each([
+  '{"a":1,"a":2}',
+  '{"a":1,"a":9007199254740993}',
+  '{"a" :1,"\\u0061"\t:2}',
+  '[null,{"b":[{"a":{"x":1},"a":{"x":2}}]}]',
+  '{"a":"\\":","a":null}',
+])('rejects the conflicting keys of %s', (text) => {
+  expect(() => parseJsonText('x.json', text)).toThrow('found a duplicate "a" on line 1');
+});
+
+test('accepts a duplicate key with the same value', () => {
+  expect(parseJsonText('x.json', '{"a":{"b":["c"]},"a":{"b":["c"]}}')).toEqual({ a: { b: ['c'] } });
+});
+
+test('uses the fast parser for strings that contain colons', () => {
+  const value = { at: '10:30:00', items: [null, { message: 'a: b' }] };
+  expect(parsePlainJson(JSON.stringify(value, null, 2))).toEqual(value);
 });
 
 test.each([
@@ -62,8 +74,8 @@ test.each([
 });
 
 test('reports the line of a duplicate key', () => {
-  expect(() => requireUniqueKeys('x.json', '{"a":1,\n"a":2}')).toThrow(
-    'x.json: expected unique keys, found a duplicate "a" on line 2',
+  expect(() => parseJsonText('x.json', '{"a":1,\n"a":2}', 10)).toThrow(
+    'x.json: expected unique keys, found a duplicate "a" on line 12 with a different value',
   );
 });
 
@@ -71,6 +83,6 @@ test('rejects nesting that would overflow the stack', () => {
   const text = '[9007199254740993,' + '['.repeat(1_000_000);
   const refusal = new InvalidInputError('x.json: expected JSON, found values nested too deeply');
   expect(() => parseJsonText('x.json', text)).toThrow(refusal);
-  const closed = '['.repeat(1_000_000) + ']'.repeat(1_000_000);
-  expect(() => requireUniqueKeys('x.json', closed)).toThrow(refusal);
+  const closed = '['.repeat(1_000_000) + '{"a":1,"a":2}' + ']'.repeat(1_000_000);
+  expect(() => parseJsonText('x.json', closed)).toThrow(refusal);
 });

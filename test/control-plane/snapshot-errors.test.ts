@@ -71,6 +71,43 @@ test.each(badSegments.map(([segment, message]) => ({ segment, message })))(
   },
 );
 
+test.each([
+  ['replica_set', 'replicas'],
+  ['replica_set', 'replicaSet'],
+  ['seq', 'sequence'],
+  ['state', 'status'],
+  ['start_offset', 'offset'],
+  ['length', 'lenght'],
+  ['byte_size', 'size'],
+])('reports a missing %s together with the key %s', (key, typo) => {
+  const segment = { ...without(sealedJson(0), key), [typo]: sealedJson(0)[key] };
+  const text = jsonText({ topics: [topicJson('events', [segment])] });
+  expect(() => readSnapshot([{ name: 'm', text }])).toThrow(
+    new RegExp(`^m: ${SEGMENT}/${key}: expected .*, found nothing \\(is "${typo}" a misspelling`),
+  );
+});
+
+const bare = without(sealedJson(0), 'replica_set');
+
+test.each([
+  ['another segment has the key', topicJson('events', [bare, activeJson(1)])],
+  ['an unknown key takes its place', topicJson('events', [{ ...bare, nodes: ['n1'] }])],
+  ['no node wrote the document', { name: 'events', ranges: [{ seq: 0, segments: [bare] }] }],
+])('does not blame the release for a missing key if %s', (_, topic) => {
+  expectRejected(
+    jsonText({ topics: [topic] }),
+    `${SEGMENT}/replica_set: expected an array of node names, found nothing`,
+  );
+});
+
+test('reports the line of a conflicting key in a list of topics', () => {
+  const topic = jsonText(topicJson('b', [sealedJson(0)])).replace('"length"', '"length":9,$&');
+  expectRejected(
+    `{"topics":[\n${jsonText(topicJson('a', []))},\n${topic}]}`,
+    'expected unique keys, found a duplicate "length" on line 3 with a different value: keep only one',
+  );
+});
+
 test('rejects a number with an exponent and quotes it verbatim', () => {
   const text = jsonText(topicJson('events', [sealedJson(0)])).replace('"length":3', '"length":1e3');
   expectRejected(text, `/ranges/0/segments/0/length: ${sealedNumber} 1e3`);
@@ -90,7 +127,22 @@ test.each<[unknown, string]>([
   [{ name: '', ranges: [] }, `/name: expected the topic's name, found ""`],
   [{ name: 'a', ranges: null }, '/ranges: expected an array of ranges, found null'],
   [{ name: 'a', ranges: [1] }, '/ranges/0: expected a range, an object, found 1'],
-  [{ name: 'a', ranges: [{ segments: [] }] }, `/ranges/0: expected a "seq", found ${OLD}`],
+  [
+    { name: 'a', ranges: [{ key_start: 0, segments: [] }] },
+    `/ranges/0: expected a "seq", found ${OLD}`,
+  ],
+  [
+    { name: 'a', ranges: [{ segments: [] }] },
+    '/ranges/0/seq: expected a whole number or null, found nothing',
+  ],
+  [
+    { name: 'a', range: [] },
+    '/ranges: expected an array of ranges, found nothing (is "range" a misspelling of "ranges"?)',
+  ],
+  [
+    { Topics: [] },
+    '/topics: expected an array of /topic responses, found nothing (is "Topics" a misspelling of "topics"?)',
+  ],
   [
     { name: 'a', ranges: [{ seq: 0 }] },
     '/ranges/0/segments: expected an array of segments, found nothing',

@@ -1,7 +1,7 @@
 import { Argument } from 'commander';
 import { InvalidInputError } from '../../errors.js';
 import { parseSegmentName } from '../../format/layout/names.js';
-import { nearest } from '../../policy/common/nearest.js';
+import { nearest } from '../../basics/nearest.js';
 import { inputsOf } from '../../output/command-line.js';
 import { reportProblems, printResult, completeResult } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';

@@ -53,7 +53,7 @@ export function topicText(name: string, response: TopicResponse): TopicText {
   return {
     name,
     // Prepend the key as text, so that the node's numbers are preserved exactly.
-    text: `{"taken_at":${takenAt},${text.slice(1)}`,
+    text: root.has('taken_at') ? text : `{"taken_at":${takenAt},${text.slice(1)}`,
     takenAt,
     segments: segments.length + foreign.length,
     heads: headsOf(segments),

@@ -1,15 +1,5 @@
 import type { JsonNode } from '../../control-plane/json-node.js';
 
-/** Rejects unknown keys, so that a misspelt key is not silently ignored. */
-export function onlyKeys(node: JsonNode, names: readonly string[]): void {
-  const { value } = node.object('an object');
-  for (const key of Object.keys(value as object)) {
-    if (!names.includes(key)) {
-      throw node.field(key).error(`one of the keys ${names.join(', ')}`, 'an unknown key');
-    }
-  }
-}
-
 /** Parses an integer within an inclusive range. */
 export function numberIn(node: JsonNode, least: number, most: number): number {
   const { value } = node;

@@ -3,7 +3,7 @@ import { documentText } from '../../control-plane/document-text.js';
 import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
-import { numberIn, onlyKeys, optional } from '../../engine/runtime/json-fields.js';
+import { numberIn, optional } from '../../engine/runtime/json-fields.js';
 
 /** A parsed `case.json`. */
 export interface CheckCase {
@@ -45,7 +45,7 @@ export function readCase(
   const text = documentText(path, readSmallFile(disk, path, CASE_FILE_LIMIT_BYTES));
   const node = parseJson(path, text);
   if (isDeep(node.value)) throw node.error(`JSON nested at most ${MAX_DEPTH} levels deep`);
-  onlyKeys(node, KEYS);
+  node.onlyKeys(KEYS);
   optional(node, 'description', (field) => field.text('a string'), null);
   const args = readStrings(node.field('args'), 'an array of arguments, the command first');
   const [command] = args;

@@ -1,6 +1,6 @@
 import { topicText, type TopicText } from '../../control-plane/node-api/topic-text.js';
 import { InvalidInputError, MalachiError } from '../../errors.js';
-import { nearest } from '../../policy/common/nearest.js';
+import { nearest } from '../../basics/nearest.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { withProgress, type Progress } from '../../engine/runtime/progress.js';
 import { Session, type SessionOptions } from './session.js';

@@ -4,7 +4,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
 import { segmentTargetOf, whySkipped } from '../../policy/model/assessment-request.js';
-import { nearest } from '../../policy/common/nearest.js';
+import { nearest } from '../../basics/nearest.js';
 import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
 import { prefetchListing, listCopyFiles } from '../../engine/copies/copy-files.js';
 import type { RootListing } from '../../engine/copies/root-listing.js';

@@ -96,7 +96,7 @@ interface Schema {
 
 /** The output schemas, inlined by the bundler. Input schemas are excluded. */
 const SCHEMAS = import.meta.glob<Schema>(
-  ['../../../schemas/*.schema.json', '!**/(case|cluster|fixture-spec).schema.json'],
+  ['../../../schemas/*.schema.json', '!**/(case|cluster|fixture-spec|snapshot).schema.json'],
   { eager: true, import: 'default' },
 );
 

@@ -169,7 +169,9 @@ describe('coverage of the terms in the output', () => {
       for (const held of Object.values(value)) collect(held);
     };
     // These schemas describe input, not output.
-    const given = ['case', 'cluster', 'fixture-spec'].map((name) => `${name}.schema.json`);
+    const given = ['case', 'cluster', 'fixture-spec', 'snapshot'].map(
+      (name) => `${name}.schema.json`,
+    );
     const names = readdirSync(join(root, 'schemas')).filter((name) => !given.includes(name));
     for (const name of names) {
       collect(JSON.parse(readFileSync(join(root, 'schemas', name), 'utf8')));

@@ -18,6 +18,16 @@ export function nearest(word: string, words: readonly string[]): string | null {
   return best;
 }
 
+/** Lists the names that are a misspelling of `name`, a part of it or a longer form of it. */
+export function similarNames(name: string, names: readonly string[]): string[] {
+  const lettersOf = (word: string): string => word.toLowerCase().replace(/[\s_-]/g, '');
+  const contains = (long: string, short: string): boolean =>
+    short.length > 2 && lettersOf(long).includes(lettersOf(short));
+  return names.filter(
+    (other) => contains(name, other) || contains(other, name) || nearest(name, [other]) !== null,
+  );
+}
+
 /** Optimal string alignment distance. */
 function distance(a: string, b: string): number {
   let beforeLast: number[] = [];

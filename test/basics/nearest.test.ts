@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { nearest } from '../../../src/policy/common/nearest.js';
+import { nearest } from '../../src/basics/nearest.js';
 
 const words = ['inspect', 'compare', 'check', 'settle', 'rot'];
 
