@@ -15,11 +15,14 @@ const DEPTH_VARIABLE = 'MALACHI_CHECK_DEPTH';
 /** The depth of a run that was not started by `check`. */
 const OUTERMOST = 0;
 
+/** Variables that change results. The others are inherited, because ssh and its like need them. */
+const SETTING = /^(MALACHI_.*|SUDO_USER|TZ|LANG|LANGUAGE|LC_.*)$/;
+
 /** The script argument for Node. The single executable needs none. */
 const entry = isExecutable ? [] : [fileURLToPath(new URL('../../bin/malachi.js', import.meta.url))];
 
 /**
- * Runs `malachi` in a child process, without color or stdin.
+ * Runs `malachi` in a child process, without color, stdin or the caller's settings.
  *
  * @param timeoutSeconds after this time the child is terminated and a note is added to its stderr.
  * @throws InvalidInputError if `check` runs are nested too deeply.
@@ -51,7 +54,9 @@ export async function spawnMalachi(
       const child = spawn(process.execPath, [...entry, ...args], {
         cwd: directory,
         env: {
-          ...process.env,
+          ...Object.fromEntries(
+            Object.entries(process.env).filter(([name]) => !SETTING.test(name)),
+          ),
           FORCE_COLOR: '0',
           [DEPTH_VARIABLE]: String(depth),
           ...(temporary === null

@@ -17,7 +17,7 @@ export function renderJunit(result: CheckResult, suite: string): string {
 
 function caseElement(report: CaseReport): string {
   const start = `    <testcase classname="malachi" name="${escapeXml(report.name)}" time="${seconds(report.elapsedMs)}"`;
-  if (report.status === 'passed') return `${start}/>\n`;
+  if (report.status === 'passed' || report.status === 'updated') return `${start}/>\n`;
   const lines = report.error ? [report.error.message] : failureLines(report);
   const element = report.status === 'failed' ? 'failure' : 'error';
   const message = escapeXml(itemAt(lines, 0));

@@ -29,6 +29,15 @@ export function labelOf(value: string): string {
   return LABELS[value] ?? value;
 }
 
+/** Returns the JSON values for which text output uses this different word. */
+export function jsonValuesOf(label: string): string[] {
+  const values = Object.keys({ ...LABELS, ...VERBS }).filter(
+    (value) => value !== label && [labelOf(value), outcomeLabel(value, false)].includes(label),
+  );
+  // `settle` also shows a fenced copy as truncated if it lost a corrupt tail.
+  return values.includes('trimmed') ? [...values, 'fenced'] : values;
+}
+
 export function changesFiles(outcome: string): boolean {
   return outcome in VERBS;
 }

@@ -54,10 +54,10 @@ test.each([
   expect(workspace().check(args, 0)).toContain('changes only its temporary copy');
 });
 
-test.each(['local.json', 'remote.json'])('refuses a change through MALACHI_CLUSTER=%s', (file) => {
+test.each(['local.json', 'remote.json'])('does not inherit MALACHI_CLUSTER=%s', (file) => {
   const { top, check } = workspace();
-  const report = check(['settle', ...APPLY], 0, { MALACHI_CLUSTER: join(top, file) });
-  expect(report).toContain('changes only its temporary copy');
+  const report = check(['settle', ...APPLY], 2, { MALACHI_CLUSTER: join(top, file) });
+  expect(report).toContain('1 passed');
 });
 
 test('refuses to restore a quarantine entry to the copy that it came from', () => {

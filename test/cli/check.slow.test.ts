@@ -1,5 +1,12 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { bareEnvironment, bin, malachi, parseResult } from '../helpers/cli/cli.js';
@@ -61,7 +68,14 @@ describe('exit codes', () => {
     const { status, answer } = checkJson(casesOf({ a: right, 'deep/down/b': right }));
     expect(status).toBe(0);
     expect(answer.cases.map(({ name }) => name)).toEqual(['a', 'deep/down/b']);
-    expect(answer.summary).toEqual({ cases: 2, passed: 2, failed: 0, invalid: 0 });
+    expect(answer.summary).toEqual({
+      cases: 2,
+      passed: 2,
+      failed: 0,
+      invalid: 0,
+      updated: 0,
+      skipped: 0,
+    });
   });
 
   test('exits 1 and reports the pointer, expected value and actual value of a mismatch', () => {
@@ -160,6 +174,52 @@ describe('exit codes', () => {
 test('--filter selects cases by substring', () => {
   const { answer } = checkJson(casesOf({ 'a/one': right, 'b/two': right }), '--filter', 'b/');
   expect(answer.cases.map(({ name }) => name)).toEqual(['b/two']);
+});
+
+test('runs nested and linked cases of several directories once, and reports a broken link', () => {
+  const top = casesOf({ 'x/a': right, 'x/a/b': right, 'y/c': right, 'z/d': right });
+  const links = { 'x/0': 'a', 'x/d': '../z/d', 'x/up': '..', 'y/a': '../x/a', 'y/gone': 'none' };
+  for (const [link, target] of Object.entries(links)) symlinkSync(target, join(top, link));
+  const { status, stderr, answer } = checkJson(join(top, 'x'), join(top, 'y'));
+  expect(answer.cases.map(({ name }) => name)).toEqual(
+    ['x/a', 'x/a/b', 'x/d', 'y/c'].map((name) => join(top, name)),
+  );
+  expect(status).toBe(2);
+  expect(stderr).toContain('y/gone: broken link to none');
+});
+
+test('combines filters, counts skipped cases and reports a filter without a match', () => {
+  const filters = ['--filter=a', '--filter=b', '--filter=z'];
+  const run = malachi(['check', casesOf({ a: right, b: right, c: right }), ...filters]);
+  expect(run).toMatchObject({ status: 2, stdout: '2 cases: 2 passed; 1 skipped by --filter.\n' });
+  expect(run.stderr).toContain('a case with "z" in its name');
+});
+
+test('--update rewrites only the values that differ, and adopts no error or missing key', () => {
+  const textOf = (exit: number, files: string): string =>
+    `{ "args": ${JSON.stringify(right.args)},\n\t"exit": ${exit}, "json": {"files": ${files}} }\n`;
+  const directory = casesOf({
+    a: textOf(0, '[{"classification":"rot"}, {"classification":"rot"}]'),
+    b: { args: ['inspect', 'missing'], exit: 0 },
+    c: { ...right, json: { summary: { corrupt: 1 } } },
+  });
+  const { answer } = checkJson(directory, '--update');
+  expect(answer.cases.map(({ status }) => status)).toEqual(['updated', 'failed', 'failed']);
+  expect(readFileSync(join(directory, 'a/case.json'), 'utf8')).toBe(
+    textOf(1, '[{"classification":"torn"}]'),
+  );
+  const { stdout } = malachi(['check', directory]);
+  expect(stdout).toContain('1 passed and 2 failed');
+  expect(stdout).toContain('"corrupt" in text output is "damaged" in JSON');
+});
+
+test('writes a JUnit report to a new directory or an empty file', () => {
+  const directory = casesOf({ right });
+  writeFileSync(join(directory, 'empty'), '');
+  for (const name of ['empty', 'new/deep/report.xml']) {
+    expect(malachi(['check', directory, '--junit', join(directory, name)]).status).toBe(0);
+    expect(readFileSync(join(directory, name), 'utf8')).toContain('tests="1"');
+  }
 });
 
 test('compares integers above 2^53 exactly', () => {

@@ -5,12 +5,19 @@ import type { CommandWrites } from '../../operations/check/case-file.js';
 import { MalachiCommand, type CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
-import { defaultOption, textOption, type ValuesOf } from '../options/kinds.js';
+import {
+  defaultOption,
+  flagOption,
+  listOption,
+  textOption,
+  type ValuesOf,
+} from '../options/kinds.js';
 import { parseSeconds } from '../options/parsers.js';
 
 const OPTIONS = {
   ...PROGRESS_OPTIONS,
-  filter: textOption('--filter <text>', 'run only cases whose name contains this text'),
+  filters: listOption('--filter <text>', 'run only cases whose name contains this text', String),
+  update: flagOption('--update', 'rewrite the expectations of failing cases'),
   timeoutSeconds: defaultOption(
     '--timeout <time>',
     'terminate and fail any case that runs longer than this',
@@ -23,8 +30,8 @@ type Options = ValuesOf<typeof OPTIONS>;
 
 export const checkCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'run fixture cases and report unexpected results',
-  description: 'Runs all test cases under a directory, for CI. The fixtures are not changed.',
-  argument: new Argument('<dir>', 'a directory of cases'),
+  description: 'Runs all test cases under the directories, for CI. Only --update changes them.',
+  argument: new Argument('<dir...>', 'directories of cases, including nested and linked ones'),
   options: OPTIONS,
   notes: [
     'A case is a directory with a case.json:',
@@ -33,6 +40,8 @@ export const checkCommand: CommandSpec<typeof OPTIONS> = {
       'contain "json": objects may have extra keys, but arrays must have the same length. A ' +
       'command that can write runs on a temporary copy of the directory and of the paths listed ' +
       'in "copy". Any change outside that copy is refused, as is --apply on other hosts.',
+    '--update changes "exit" and the values of the keys that a case already has, and prints the ' +
+      'differences. It never adopts exit code 2 or 3. Cases do not inherit MALACHI_* variables.',
   ],
   examples: [
     '$ malachi check ci/cases',
@@ -40,9 +49,9 @@ export const checkCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi check ci/cases --junit report.xml',
   ],
   exitCodes: {
-    0: 'every case passed',
+    0: 'every case passed or was updated',
     1: 'a case failed',
-    2: 'a case is invalid, or no cases were found',
+    2: 'a case is invalid, a link is broken, or a directory or filter has no case',
     3: 'a case could not be run',
     4: 'the --junit path is taken by another file',
   },
@@ -66,14 +75,16 @@ function writesOf(program: Command, name: string): CommandWrites {
 async function runCheck(
   context: Context,
   options: Options,
-  directory: string,
+  directories: string[],
   program: Command,
 ): Promise<void> {
   const { check } = await import('../../operations/check/check.js');
   const { checkDocument, renderCheck } = await import('../../output/pages/check.js');
   const { spawnMalachi } = await import('../spawn-malachi.js');
   const { disk, onInterrupt } = context;
-  const { filter, junit, timeoutSeconds } = options;
+  const { filters, update, junit, timeoutSeconds } = options;
+  const { prepareJunit, writeJunit } = await import('../../operations/check/write-junit.js');
+  if (junit !== null) prepareJunit(disk, junit);
   const result = await check(
     {
       disk,
@@ -81,11 +92,12 @@ async function runCheck(
       writesOf: (name) => writesOf(program, name),
       run: (run) => spawnMalachi(context, run, timeoutSeconds),
     },
-    directory,
+    directories,
     {
       jobs: availableParallelism(),
       progress: context.progress(options),
-      ...(filter !== null && { filter }),
+      filters,
+      update,
     },
   );
   if (result.summary.failed > 0) context.raise(1);
@@ -93,6 +105,5 @@ async function runCheck(
   reportProblems(context, result.errors);
   if (junit === null) return;
   const { renderJunit } = await import('../../output/junit.js');
-  const { writeJunit } = await import('../../operations/check/write-junit.js');
-  writeJunit(disk, junit, renderJunit(result, directory));
+  writeJunit(disk, junit, renderJunit(result, directories.join(', ')));
 }

@@ -7,6 +7,8 @@ import { numberIn, optional } from '../../engine/runtime/json-fields.js';
 
 /** A parsed `case.json`. */
 export interface CheckCase {
+  /** The contents of the file. */
+  readonly text: string;
   /** The command line, run in the case's directory. */
   readonly args: readonly string[];
   readonly exit: number;
@@ -60,6 +62,7 @@ export function readCase(
   for (const [index, element] of [...node.field('args').elements('an array')].entries())
     if (inCopy || outputs.some((output) => output.index === index)) rejectEscapingPath(element);
   return {
+    text,
     args,
     exit: numberIn(node.field('exit'), 0, 255),
     json: node.field('json').value,

@@ -1,23 +1,34 @@
+import { dirname } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { replaceFile } from '../../disk/durable.js';
+import { pathExists, replaceFile } from '../../disk/durable.js';
+import { makeDirectories } from '../../disk/tree.js';
 import { withFile } from '../../disk/file-source.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
 
 const XML_START = '<?xml';
 
 /**
- * Writes a JUnit report. Overwrites an earlier XML report, as CI jobs expect, but no other file.
+ * Checks that a JUnit report can be written, and creates its directory. The report may replace an
+ * empty file or an earlier XML report, as CI jobs expect, but no other file.
  *
  * @throws RefusedError `EEXIST` if the path exists and is not an XML file.
  * @throws StorageError
  */
-export function writeJunit(disk: Disk, path: string, xml: string): void {
+export function prepareJunit(disk: Disk, path: string): void {
   if (!isReplaceable(disk, path)) {
     throw new RefusedError(
       'EEXIST',
       `${path} already exists and is not an XML report: choose another path`,
     );
   }
+  const directory = dirname(path);
+  if (!pathExists(disk, directory)) makeDirectories(disk, directory);
+  disk.checkWritable?.(`${directory}/`);
+}
+
+/** Writes the report atomically. Throws like `prepareJunit`. */
+export function writeJunit(disk: Disk, path: string, xml: string): void {
+  prepareJunit(disk, path);
   replaceFile(disk, path, Buffer.from(xml, 'utf8'));
 }
 
@@ -27,6 +38,6 @@ function isReplaceable(disk: Disk, path: string): boolean {
   return withFile(disk, path, (source) => {
     const front = Buffer.alloc(Math.min(source.size, XML_START.length));
     source.readInto(front, 0);
-    return front.toString('latin1') === XML_START;
+    return source.size === 0 || front.toString('latin1') === XML_START;
   });
 }

@@ -29,6 +29,7 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
   order: 'The index entries are out of order.',
   other:
     'The index is valid, but a rebuild would write different entries. For an unresolved segment: see the steps of diagnose.',
+  updated: 'check --update rewrote the expectations of the case.',
   passed: 'Everything is as expected.',
   payload: 'The part of a frame after its header.',
   record: 'The file format with one frame per record. See also batch.',

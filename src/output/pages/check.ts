@@ -1,34 +1,39 @@
 import { LosslessNumber, stringify } from 'lossless-json';
 import type { CaseReport, CheckResult } from '../../operations/check/check.js';
 import type { Difference } from '../../policy/common/json-containment.js';
+import { jsonValuesOf } from '../labels.js';
 import type { RunView } from '../page.js';
 import { breakdown } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
 import { count, number } from '../words.js';
 
-/** Text output of `check`: the failed cases, then totals. */
+/** Text output of `check`: the failed and updated cases, then totals. */
 export function renderCheck({ cases, summary }: CheckResult, { style }: RunView): string {
+  const { green, red, yellow } = style.chalk;
+  const colors = { passed: green, updated: yellow, failed: red, invalid: red };
   let text = '';
   for (const report of cases) {
-    if (report.status !== 'failed') continue;
+    if (report.status !== 'failed' && report.status !== 'updated') continue;
     const lines = failureLines(report).map((line) => `  ${safeText(line)}\n`);
-    text += `${style.chalk.red('failed')} ${style.chalk.bold(safeText(report.name))}\n${lines.join('')}\n`;
+    text += `${colors[report.status](report.status)} ${style.chalk.bold(safeText(report.name))}\n${lines.join('')}\n`;
   }
-  const { green, red } = style.chalk;
-  const outcome = breakdown(['passed', 'failed', 'invalid'], summary, (amount, status) =>
-    (status === 'passed' ? green : red)(`${amount} ${status}`),
+  const outcome = breakdown(['passed', 'updated', 'failed', 'invalid'], summary, (amount, status) =>
+    colors[status](`${amount} ${status}`),
   );
-  return `${text}${count(summary.cases, 'case')}${outcome}.\n`;
+  const skipped = summary.skipped > 0 ? `; ${number(summary.skipped)} skipped by --filter` : '';
+  return `${text}${count(summary.cases, 'case')}${outcome}${skipped}.\n`;
 }
 
 /** Returns one line per mismatch in a test case, followed by the command's stderr. */
-export function failureLines({ exit, differences = [], stderr = '' }: CaseReport): string[] {
+export function failureLines(report: CaseReport): string[] {
+  const { exit, differences = [], stderr = '', notUpdated } = report;
   const lines: string[] = [];
   if (exit && exit.expected !== exit.found) {
     const ending = exit.found === null ? 'termination by a signal' : exit.found;
     lines.push(`exit code: expected ${exit.expected}, found ${ending}`);
   }
   lines.push(...differences.map(differenceLine));
+  if (notUpdated !== undefined) lines.push(`not updated: ${notUpdated}`);
   const messages = stderr.split('\n').filter((line) => line !== '');
   return [...lines, ...messages.map((line) => `stderr: ${line}`)];
 }
@@ -39,7 +44,12 @@ function differenceLine({ pointer, expected, found }: Difference): string {
     const elements = count(expected.length, 'element');
     return `${place}: expected ${elements}, found ${number(found.length)}: ${valueText(found)}`;
   }
-  return `${place}: expected ${valueText(expected)}, found ${valueText(found)}`;
+  const line = `${place}: expected ${valueText(expected)}, found ${valueText(found)}`;
+  // A word of the text output can be a missing key or an expected value.
+  const words = [found === undefined ? pointer.split('/').at(-1) : null, expected];
+  const word = words.find((one) => typeof one === 'string' && jsonValuesOf(one).length > 0);
+  if (typeof word !== 'string') return line;
+  return `${line} ("${word}" in text output is ${jsonValuesOf(word).map(valueText).join(' or ')} in JSON)`;
 }
 
 const SHOWN_CHARACTERS = 200;

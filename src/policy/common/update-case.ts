@@ -1,0 +1,60 @@
+import { stringify } from 'lossless-json';
+import { itemAt } from '../../basics/lists.js';
+import { isObject } from '../../control-plane/json-node.js';
+import type { Difference } from './json-containment.js';
+
+interface FailedRun {
+  readonly exit: { readonly expected: number; readonly found: number | null };
+  readonly differences: readonly Difference[];
+}
+
+/** Success, findings and a refusal. Other codes mean that the command did not do its work. */
+const ADOPTED_EXIT_CODES: readonly (number | null)[] = [0, 1, 4];
+
+/** Why a run cannot become the expectation of its case; `null` if it can. */
+export function updateObstacle({ exit, differences }: FailedRun): string | null {
+  if (exit.found !== exit.expected && !ADOPTED_EXIT_CODES.includes(exit.found))
+    return 'only the exit codes 0, 1 and 4 are adopted';
+  if (differences.some(({ pointer, found }) => pointer === '' && !isObject(found)))
+    return 'the output is not a JSON object';
+  const missing = differences.find(({ found }) => found === undefined);
+  return missing ? `the output has no ${missing.pointer}` : null;
+}
+
+const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]]|[^\s"{}[\],:]+/g;
+
+/** Replaces the values that differ in the text of a valid case file. All other text is preserved. */
+export function updatedCaseText(text: string, { exit, differences }: FailedRun): string {
+  const values = new Map<string, unknown>([['/exit', exit.found]]);
+  for (const { pointer, expected, found } of differences)
+    values.set(`/json${pointer}`, withKeysOf(expected, found));
+  const tokens = [...text.matchAll(TOKEN)];
+  let next = 0;
+  let result = '';
+  let copied = 0;
+  const visit = (pointer: string): void => {
+    const { 0: first, index: start } = itemAt(tokens, next++);
+    if (first === '{' || first === '[') {
+      for (let at = 0; !/^[}\]]/.test(itemAt(tokens, next)[0]); at++) {
+        const key = String(first === '{' ? JSON.parse(itemAt(tokens, next++)[0]) : at);
+        visit(`${pointer}/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`);
+      }
+      next++;
+    }
+    if (!values.has(pointer)) return;
+    result += `${text.slice(copied, start)}${stringify(values.get(pointer))}`;
+    const last = itemAt(tokens, next - 1);
+    copied = last.index + last[0].length;
+  };
+  visit('');
+  return result + text.slice(copied);
+}
+
+/** Reduces a value to the keys of a pattern. Additional elements follow the pattern's last one. */
+function withKeysOf(pattern: unknown, value: unknown): unknown {
+  if (Array.isArray(pattern) && Array.isArray(value))
+    return value.map((element, at) => withKeysOf(pattern[at] ?? pattern.at(-1), element));
+  if (!isObject(pattern) || !isObject(value)) return value;
+  const keys = Object.keys(pattern).filter((key) => Object.hasOwn(value, key));
+  return Object.fromEntries(keys.map((key) => [key, withKeysOf(pattern[key], value[key])]));
+}
