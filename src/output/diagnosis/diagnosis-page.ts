@@ -132,7 +132,12 @@ export function renderSteps(steps: readonly Step[], style: Style): string {
   );
   const head = steps.length > 1 ? paragraph(`${stepsTitle(steps)}:`, style) : '';
   const body = steps.map(({ choices = [], ...step }) =>
-    renderStep({ ...step, choices: choices.filter((one) => !isOffer(one)) }, steps.length, style),
+    renderStep(
+      { ...step, choices: choices.filter((one) => !isOffer(one)) },
+      steps,
+      steps.length > 1,
+      style,
+    ),
   );
   return [head, ...body, ...offers].join('');
 }
@@ -145,7 +150,7 @@ function renderOperatorSteps({ next = [], operatorSteps = [] }: Diagnosis, style
     .map((step) =>
       step.raftAction === 'keep_stopped'
         ? paragraphs([startBan(step)], style)
-        : renderStep({ ...step, after: [] }, 1, style),
+        : renderStep({ ...step, after: [] }, operatorSteps, false, style),
     )
     .join('');
 }
@@ -158,14 +163,14 @@ function stagedStartHints({ start, steps, operatorSteps = [] }: Diagnosis): stri
     : [];
 }
 
-function renderStep(step: Step, steps: number, style: Style): string {
+function renderStep(step: Step, steps: readonly Step[], isNumbered: boolean, style: Style): string {
   // `--apply` shows the review itself.
   const shown = step.viaPlan === 'apply' ? { ...step, commands: step.commands.slice(-1) } : step;
-  const { text, commands, choices } = shownStep(shown);
-  const indent = steps > 1 ? `${steps}. `.length : 0;
+  const { text, commands, choices } = shownStep(shown, steps, isNumbered);
+  const indent = isNumbered ? `${steps.length}. `.length : 0;
   return [
     listEntry(
-      steps > 1 ? `${step.number}.`.padEnd(indent) : '',
+      isNumbered ? `${step.number}.`.padEnd(indent) : '',
       safeText(withPrerequisites(step, text)),
       style,
     ),

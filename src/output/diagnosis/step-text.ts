@@ -1,5 +1,11 @@
 import type { ShownStep } from '../../report-viewer/data/model.js';
-import { DATA_LOSS, type Step, type StepKind, type StepCause } from '../../policy/runbook/step.js';
+import {
+  DATA_LOSS,
+  type Choice,
+  type Step,
+  type StepKind,
+  type StepCause,
+} from '../../policy/runbook/step.js';
 import { countOffsets, mergeRanges } from '../../policy/common/offset-ranges.js';
 import {
   hasOption,
@@ -212,12 +218,23 @@ export function excludedNodeWarnings(nodes: readonly string[]): string[] {
   ];
 }
 
-/** Prepares a step for the terminal and for reports. */
-export function shownStep(step: Step): ShownStep {
-  const choices = (step.choices ?? []).map(({ when, host, commands, rebuildsRaft }) => ({
-    text: `${rebuildsRaft ? withPrefix('Instead of these steps,', when) : when}${host === null ? '' : `, on ${host}`}:`,
-    commands: commands.map(renderCommand),
-  }));
+/**
+ * Prepares a step for the terminal and for reports.
+ *
+ * @param steps the steps shown with it. A choice refers to an earlier step instead of repeating its commands.
+ */
+export function shownStep(step: Step, steps: readonly Step[] = [], isNumbered = true): ShownStep {
+  const keyOf = ({ host, commands }: Step | Choice) =>
+    [host, ...commands.map(renderCommand)].join();
+  const choices = (step.choices ?? []).map((choice) => {
+    const { when, host, commands, rebuildsRaft } = choice;
+    const text = `${rebuildsRaft ? withPrefix('Instead of these steps,', when) : when}${host === null ? '' : `, on ${host}`}`;
+    if (commands.length === 0) return { text: `${text}.`, commands: [] };
+    const same = steps.find((one) => one.number < step.number && keyOf(one) === keyOf(choice));
+    return same
+      ? { text: `${text} (see ${isNumbered ? `step ${same.number}` : 'above'}).`, commands: [] }
+      : { text: `${text}:`, commands: commands.map(renderCommand) };
+  });
   const transfers = transferExamples(step).map(renderCommand);
   if (transfers.length > 0)
     choices.push({
@@ -315,7 +332,7 @@ function fetchMetadataText(segments: string, nodes: string, step: Step): string 
     );
   if (segments !== '')
     return `${REFRESH}: it does not list ${segments}. Nodes delete copies that the control plane does not list.`;
-  return `Fetch the metadata from a running node. It is required to check that the copies are complete. ${NO_NODE}`;
+  return `Fetch the metadata from a running node. It is required to check that the copies are complete. If you have a snapshot, pass it with --metadata FILE. ${NO_NODE}`;
 }
 
 function refreshText(segments: string, step: Step): string {
@@ -345,7 +362,7 @@ function causeText(segments: string, cause: StepCause | undefined): string {
     case 'running':
       return 'If a node is running, fetch the metadata before you stop it.';
     case 'outdated':
-      return `${REFRESH}: it was saved before the creation of ${segments}. ${NO_NODE} Then diagnose again. Without new metadata, the steps below repair only the segments that it lists.`;
+      return `${REFRESH}: it was saved before the creation of ${segments}. Until then, only the listed segments can be repaired. ${NO_NODE}`;
     case 'unowned':
       return `${REFRESH}: the records after the sealed length of ${segments} belong to no listed segment. ${DIAGNOSE_AGAIN}`;
     case 'not_known':

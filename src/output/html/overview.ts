@@ -62,7 +62,7 @@ export function overviewOf(
     copyStates,
     next: nextTexts(diagnosis.next ?? []),
     stepsTitle: reportStepsTitle(diagnosis),
-    steps: steps.map(shownStep),
+    steps: steps.map((step) => shownStep(step, steps)),
     remarks: [
       ...(takenAt === null ? [] : [ageSentence(takenAt)]),
       ...nodeRemarks(diagnosis),

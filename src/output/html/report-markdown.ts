@@ -50,7 +50,7 @@ export function renderReportMarkdown({ diagnosis, origin }: Report, now: number)
     ]),
     ...(steps.length > 0 ? [`${reportStepsTitle(diagnosis)}:`] : []),
     ...steps.map((step) => {
-      const view = shownStep(step);
+      const view = shownStep(step, steps);
       const text = `${step.number}. ${escapeMarkdown(withPrerequisites(step, view.text))}`;
       const choices = view.choices.flatMap((choice) => [
         escapeMarkdown(choice.text),

@@ -58,7 +58,9 @@ export function adviseAfterDiagnosis(facts: NextFacts): Advice {
   const candidates = blockedBy(absent, facts) ?? waysOn(facts);
   const next = rank(candidates, after === 'plan' ? commands.diagnose([]) : null);
   if (next.length === 0) return { next, operatorSteps: steps };
-  const remaining = absent.length > 0 ? absenceSteps(absent, steps) : uncoveredSteps(facts);
+  const isFetched = candidates.some(({ commands }) => commands.some(isFetch));
+  const remaining =
+    absent.length > 0 ? absenceSteps(absent, steps) : uncoveredSteps(facts, isFetched);
   return { next, operatorSteps: renumbered(remaining) };
 }
 
@@ -122,8 +124,22 @@ function waysOn(facts: NextFacts): Candidate[] {
     ...planned,
     ...(offers.length > 0 ? [] : [...replacingLostNodes(facts), ...discarding(facts)]),
   ];
+  const fetches = fetching(facts);
+  // A rebuild or salvage replaces the supplied metadata. If only the operator knows the host, the steps say what to do.
+  if (steps.some(doubtsSnapshot) && offers.length === 0 && !isForbidden(steps))
+    return fetches.length > 0 ? [...fetches, ...candidates] : [];
   const isLastResort = candidates.length === 0 && !isForbidden(steps);
-  return [...(facts.running.length > 0 || isLastResort ? fetching(facts) : []), ...candidates];
+  return [...(facts.running.length > 0 || isLastResort ? fetches : []), ...candidates];
+}
+
+/** Whether a newer metadata file could explain the step's finding. It cannot explain an expired segment, which has no choices. */
+function doubtsSnapshot({ kind, raftState, commands, choices = [] }: Step): boolean {
+  const isDoubt = kind === 'retake' || (kind === 'metadata' && choices.length > 0);
+  return isDoubt && !raftState && commands.some(isFetch);
+}
+
+function isFetch(command: Command): command is CommandCall {
+  return isCall(command, 'metadata') && hasOption(command, '--url');
 }
 
 const lossless = (commands: readonly Command[], reason: string): Candidate => ({
@@ -255,7 +271,7 @@ function fetching(facts: NextFacts): Candidate[] {
   const [fetch] = steps
     .filter(({ raftState }) => !raftState || running.length > 0)
     .flatMap(({ commands }) => commands)
-    .filter((call) => isCall(call, 'metadata') && hasOption(call, '--url') && !isPlaceholder(call));
+    .filter((call) => isFetch(call) && !isPlaceholder(call));
   if (!fetch) return [];
   // A plan requires stopped nodes.
   const planFlags = facts.commands.planOptions.map(({ flag }) => flag);
@@ -270,8 +286,12 @@ function absenceSteps(nodes: readonly string[], steps: readonly Step[]): Step[] 
   return [...bans, { ...step, viaPlan: 'add_nodes' }];
 }
 
-/** Keeps the findings and the operator's own work, without the commands that are now next commands. */
-function uncoveredSteps({ steps, after, inventoried }: NextFacts): readonly Step[] {
+/**
+ * Keeps the findings and the operator's own work, without the commands that are now next commands.
+ *
+ * @param isFetched a next command fetches the metadata and diagnoses again.
+ */
+function uncoveredSteps({ steps, after, inventoried }: NextFacts, isFetched: boolean) {
   if (inventoried.length > 0) return steps;
   // An operator who has applied a plan without a rebuild has chosen the staged start.
   const isStaged = after === 'apply' && steps.some(({ kind }) => kind === 'start');
@@ -290,12 +310,14 @@ function uncoveredSteps({ steps, after, inventoried }: NextFacts): readonly Step
     (kind === 'check' && !isStaged);
   const keepsChoices = ({ kind, raftAction }: Step): boolean =>
     raftAction === 'keep_stopped' || (kind === 'diagnose' && !isUnreachable(steps));
+  const withoutFetch = <T extends Step | Choice>(one: T): T =>
+    isFetched && one.commands.some(isFetch) ? { ...one, commands: [] } : one;
   return steps
     .filter((step) => !isCovered(step) && !(isRebuilt && isReplaced(step)))
     .map((step) => ({
-      ...step,
-      ...(correctionOf(step) && { commands: [] }),
-      ...(!keepsChoices(step) && { choices: [] }),
+      ...withoutFetch(step),
+      ...((correctionOf(step) ?? (isFetched && step.kind === 'diagnose')) && { commands: [] }),
+      choices: keepsChoices(step) ? (step.choices ?? []).map(withoutFetch) : [],
     }));
 }
 

@@ -31,7 +31,7 @@ function StepList({ title, steps }: StepsProps): JSX.Element {
             {step.choices.map(({ text, commands }) => (
               <Fragment key={text}>
                 <p class={dataLossClass(text)}>{text}</p>
-                <Commands lines={commands} />
+                {commands.length > 0 && <Commands lines={commands} />}
               </Fragment>
             ))}
           </li>

@@ -187,7 +187,32 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
   ['a wrong owner on a host', [{ ...CHOWN, host: 'n2' }], {}, [`ssh n2 chown x && ${PLAN}`]],
   ['a blocked resume', [{ kind: 'finish', commands: [['rm']], obstacles: [''] }], {}, []],
   ['missing metadata', [REFRESH, AGAIN], {}, [FETCH]],
-  ['doubtful metadata, with a repair to plan', [REFRESH, CREATE], {}, [PLAN]],
+  ['doubtful metadata, with a repair to plan', [REFRESH, CREATE], {}, [FETCH, PLAN]],
+  ['no metadata, with a repair to plan', [{ ...REFRESH, kind: 'metadata' }, CREATE], {}, [PLAN]],
+  [
+    'doubtful metadata, with a loss to accept',
+    [REFRESH],
+    { decisions: [FILL] },
+    [FETCH, `!${PLAN} --fill-lost s`],
+  ],
+  [
+    'doubtful metadata of unknown hosts',
+    [{ ...REFRESH, commands: [metadataCall()] }],
+    { decisions: [FILL] },
+    [],
+  ],
+  [
+    'doubtful metadata that a rebuild replaces',
+    [backup(REBUILD), REFRESH],
+    {},
+    [`${PLAN} --rebuild-raft`],
+  ],
+  [
+    'segments that newer metadata may list',
+    [{ ...REFRESH, kind: 'metadata', choices: [MOVE] }],
+    {},
+    [FETCH, `!ssh n2 mv a b && ${PLAN}`],
+  ],
   ['doubtful Raft state of stopped nodes', [{ ...REFRESH, raftState: 'used' }], {}, []],
   ['the same of running nodes', [{ ...REFRESH, raftState: 'used' }], { running: ['n1'] }, [FETCH]],
   ['missing metadata, if no node may start', [ban(), REFRESH, AGAIN], {}, []],
@@ -339,7 +364,19 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
 
 test.each<[string, Draft[], Partial<NextFacts>, Partial<Step>]>([
   ['drops the commands of a correction', [CHOWN], {}, { commands: [] }],
-  ['keeps other commands', [CREATE, REFRESH], {}, { commands: [metadataCall(['malachi@n1'])] }],
+  [
+    'keeps other commands',
+    [CREATE, { ...REFRESH, kind: 'metadata' }],
+    {},
+    { commands: [metadataCall(['malachi@n1'])] },
+  ],
+  ['drops a fetch that is a next command', [CREATE, REFRESH], {}, { commands: [] }],
+  [
+    'drops the commands that a fetch and its diagnosis repeat',
+    [REFRESH, { ...AGAIN, choices: [MOVE, { ...MOVE, commands: [metadataCall()] }] }],
+    {},
+    { commands: [], choices: [MOVE, { ...MOVE, commands: [] }] },
+  ],
   [
     'drops choices that are next commands',
     [{ kind: 'metadata', choices: [MOVE] }],
