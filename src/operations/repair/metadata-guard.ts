@@ -9,6 +9,7 @@ import { pendingSegmentOf, type PendingSegment } from './segment-result.js';
 import { jobFor, repairJob } from './repair-job.js';
 import { runEachInProcess } from '../../engine/runtime/jobs.js';
 import { segmentTargetOf } from '../../policy/model/assessment-request.js';
+import { FETCH_COMMAND } from '../../policy/metadata/staleness.js';
 
 export interface GuardOptions {
   /** The segments that the operator has selected. */
@@ -33,7 +34,7 @@ export function guardRepair(
   if (check?.whyUnlisted(segment) && !check.isLeftover(segment)) {
     return withheld(
       pending,
-      `${segment} is not in the metadata and was not checked. Refresh the metadata with "malachi metadata"`,
+      `${segment} is not in the metadata and was not checked. Refresh the metadata with ${FETCH_COMMAND}`,
     );
   }
   if (entry && check?.isLeftover(segment)) return skip('all of its records were purged');

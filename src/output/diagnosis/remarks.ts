@@ -12,6 +12,7 @@ import type { Step } from '../../policy/runbook/step.js';
 import { usesPlan } from './plan-steps.js';
 import { raftSentences } from './start-text.js';
 import { excludedNodeWarnings } from './step-text.js';
+import { FETCH_COMMAND } from '../../policy/metadata/staleness.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
@@ -205,6 +206,6 @@ function uncertaintySentences({ uncertainSegments = [], segments, start }: Diagn
   const finding = `The Raft state does not prove the metadata of ${names}. No copy needs a change.`;
   if (start?.order.kind === 'forbidden') return [finding];
   return [
-    `${finding} Once the nodes are running, fetch the metadata with "malachi metadata --url" and diagnose again.`,
+    `${finding} Once the nodes are running, fetch the metadata with ${FETCH_COMMAND} and diagnose again.`,
   ];
 }

@@ -1,5 +1,6 @@
 import type { Explanation } from '../../policy/findings/finding.js';
 import type { ExplanationGroup } from './explanation.js';
+import { FETCH_COMMAND } from '../../policy/metadata/staleness.js';
 
 export const staleCopy: Explanation = {
   term: 'stale',
@@ -160,7 +161,7 @@ export const SKIP_TERMS = {
     summary: 'a copy whose segment the metadata does not list',
     what: 'The metadata is stale or omits the topic, or the segment was deleted.',
     node: 'The node deletes unlisted directories after about ten minutes.',
-    next: 'Refresh the metadata of all topics.',
+    next: `Refresh the metadata of all topics with ${FETCH_COMMAND}.`,
   },
   not_a_replica: {
     term: 'not_a_replica',

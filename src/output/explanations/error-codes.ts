@@ -1,4 +1,5 @@
 import { code, type ExplanationGroup } from './explanation.js';
+import { FETCH_COMMAND } from '../../policy/metadata/staleness.js';
 
 /** The error codes in JSON output. */
 export const errorCodes: ExplanationGroup = {
@@ -109,7 +110,7 @@ export const errorCodes: ExplanationGroup = {
     code(
       'EMETADATA',
       'the metadata of a segment is missing or may be stale',
-      'Refresh it with "malachi metadata". If it is current, add --trust-metadata SEGMENT.',
+      `Refresh it with ${FETCH_COMMAND}. If it is current, add --trust-metadata SEGMENT.`,
     ),
     code(
       'ERAFT',

@@ -26,6 +26,7 @@ import {
 import { rfc3339 } from '../../basics/timestamp.js';
 import { groupBy } from '../../basics/lists.js';
 import { exactArguments } from '../model/digested-range.js';
+import { FETCH_COMMAND } from '../metadata/staleness.js';
 
 export const REUSED_NAME_REASON =
   'this copy may belong to an earlier segment of the same name: it shares no record with the ' +
@@ -93,7 +94,7 @@ export const unownedRecords: SegmentFinding = {
   term: 'unowned',
   summary: 'records whose offsets the metadata assigns to no segment',
   what: 'The records are between the sealed end of one segment and the start of the next. The metadata is probably stale or was edited.',
-  next: 'Do not truncate the records. Refresh the metadata with "malachi metadata" (see refresh).',
+  next: `Do not truncate the records. Refresh the metadata with ${FETCH_COMMAND} (see refresh).`,
   describe: (segments) =>
     segments
       .filter(({ unowned }) => unowned.length > 0)

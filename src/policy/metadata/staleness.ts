@@ -1,5 +1,6 @@
 import type { RaftFacts } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
+import { metadataCall, renderCommand } from '../common/command-call.js';
 
 /** Why the metadata entry of a segment may be stale. */
 export type StalenessReason =
@@ -12,6 +13,9 @@ export interface Doubt {
 }
 
 export const TRUST_FLAG = '--trust-metadata';
+
+/** The generic command for fetching metadata, quoted for use in a sentence. */
+export const FETCH_COMMAND = `"${renderCommand(metadataCall())}"`;
 
 /** Each text follows the name of one or more segments. */
 export const STALENESS_TEXT: Readonly<Record<StalenessReason, string>> = {
@@ -60,14 +64,14 @@ export function refusalText(
   snapshot: Snapshot | null,
 ): string {
   if (reason === 'uncertain' && dependsOnUnknownRules([segment], snapshot))
-    return `${segment} ${UNKNOWN_RULES_TEXT}, so it is not changed. Upgrade malachi, or fetch the metadata from a running node with "malachi metadata --url"`;
+    return `${segment} ${UNKNOWN_RULES_TEXT}, so it is not changed. Upgrade malachi, or fetch the metadata from a running node with ${FETCH_COMMAND}`;
   if (reason === 'uncertain')
     return `${segment} ${STALENESS_TEXT.uncertain}, so it is not changed. Run "malachi diagnose" with the Raft directories of all nodes`;
   const doubt = reason === 'contradicted' ? 'is not changed' : STALENESS_TEXT[reason];
   const finding = `${segment} ${doubt}${detail ? `: ${detail}` : ''}`;
   const override = `${TRUST_FLAG} ${segment}`;
   if (reason !== 'contradicted')
-    return `${finding}. Refresh the metadata with "malachi metadata". If the metadata is current, add ${override}`;
+    return `${finding}. Refresh the metadata with ${FETCH_COMMAND}. If the metadata is current, add ${override}`;
   const options = snapshot ? '--metadata and --ra-dir, and their keys in a cluster file' : '--plan';
   return `${finding}. To use the Raft state, omit ${options}. DATA LOSS: to overrule it, add ${override}`;
 }
