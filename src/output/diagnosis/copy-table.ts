@@ -90,13 +90,13 @@ export function affectedCopies({ segments, uncertainSegments, steps }: Diagnosis
           copy.records && copy.overrunRecords ? copy.records + copy.overrunRecords : copy.records,
           control?.length,
         ),
-        state: stateLabel(shownState(copy), uncertain.has(segment)),
+        state: stateLabel(shownState(copy), !control || uncertain.has(segment)),
         action: actionOf(copy, hasPlan && lost.length > 0),
       })),
   );
 }
 
-/** The display name of a state. A comparison with an uncertain seal is not stated as fact. */
+/** The display name of a state. A comparison with an uncertain or unknown seal is not stated as fact. */
 export function stateLabel(state: ShownState, isUncertain: boolean): string {
   const finding = COPY_FINDINGS[state];
   return `${isUncertain && finding.dependsOnSeal ? 'possibly ' : ''}${displayName(finding)}`;

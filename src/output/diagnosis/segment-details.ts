@@ -48,7 +48,10 @@ function headOf({ segment, control }: ReportedSegment): string {
 function copyText(copy: ReportedCopy, { control }: ReportedSegment, isUncertain: boolean): string {
   const { records, details } = copy;
   const finding = COPY_FINDINGS[shownState(copy)];
-  const condition = isUncertain && finding.dependsOnSeal ? ', if the seal is correct' : '';
+  const condition =
+    isUncertain && finding.dependsOnSeal && control?.state === 'sealed'
+      ? ', if the seal is correct'
+      : '';
   const from = details?.need === 'repair' || details?.need === 'backfill' ? details.from : [];
   const rest = from.length > 0 ? `; the rest is on ${sentenceList(from)}` : '';
   return `${finding.describeCopy(recordsText(records, control?.length))}${condition}${rest}.`;

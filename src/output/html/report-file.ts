@@ -149,7 +149,7 @@ function rowOf(
       const { node, records, bytes } = copy;
       return {
         node: nodes.indexOf(node),
-        state: copyStateIndex(shownState(copy), isUncertain),
+        state: copyStateIndex(shownState(copy), isUncertain || !control),
         records,
         bytes,
       };

@@ -32,7 +32,7 @@ export const copyStates = COPY_VARIANTS.map(({ state, isUncertain }): State => {
     word: stateLabel(state, isUncertain),
     tone,
     meaning: isUncertain
-      ? 'The copy does not end at the sealed length, but the seal is uncertain.'
+      ? 'The copy seems to have the wrong length, but the seal is uncertain or unknown.'
       : meaning,
   };
 });

@@ -25,7 +25,7 @@ export interface CopyFinding extends Explanation {
   readonly tone: 'good' | 'work' | 'bad' | 'unknown';
   /** One sentence for a legend. */
   readonly meaning: string;
-  /** The state results from comparing the copy with the sealed length. */
+  /** The state is in doubt unless the metadata shows whether and where the segment is sealed. */
   readonly dependsOnSeal?: true;
   appliesToCopy(facts: ReplicaFacts): boolean;
   /** Describes a copy after its node name. `records` is a phrase such as "3 of 5 records". */
