@@ -68,12 +68,17 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
 async function runInspect(context: Context, options: Options, paths: string[]): Promise<void> {
   requirePaths('inspect', paths, options.nodes);
   const { hasFinding } = await import('../../operations/inspect/inspect.js');
-  const { stream, render } = await startInspection(context, options, paths);
+  const { stream, render, lacksMetadata = false } = await startInspection(context, options, paths);
   const result = streamedResult(stream, {
     list: 'files',
     page: async (view) => {
       const { InspectionPage } = await import('../../output/pages/inspect.js');
-      return new InspectionPage(view, await context.salvageDirectory(), !options.byTopic, render);
+      return new InspectionPage(
+        { ...view, lacksMetadata },
+        await context.salvageDirectory(),
+        !options.byTopic,
+        render,
+      );
     },
     isShown: (file) => !options.onlyFindings || hasFinding(file),
     exitCodes: (file) => [hasFinding(file) ? 1 : 0],
@@ -90,7 +95,15 @@ async function startInspection(context: Context, options: Options, paths: readon
   if (!hasRemotePath(context, options.cluster, paths)) {
     const { inspectStream } = await import('../../operations/inspect/inspect.js');
     const all = [...paths, ...nodes.map(({ root }) => root)];
-    return { stream: inspectStream(context.disk, all, request, context.runner(options)) };
+    const { hasRaftState } = await import('../../engine/cluster/volumes.js');
+    // A cluster file can name the metadata.
+    const lacksMetadata =
+      !context.call.options?.some(({ cluster }) => cluster) &&
+      !all.some((path) => hasRaftState(context.disk, path));
+    return {
+      stream: inspectStream(context.disk, all, request, context.runner(options)),
+      lacksMetadata,
+    };
   }
   const { inspectHosts } = await import('../../operations/hosts/inspect-hosts.js');
   const { controller, places, render } = await openPlaces(context, options, paths);

@@ -44,17 +44,15 @@ export function renderFinding(
     sentences.push(
       'Settled: the SETTLED marker confirms that the preceding records match the seal. No action is needed.',
     );
-  if (needsIntactCopy(file))
-    sentences.push(
-      `Repair: use an intact copy, as described below.${canSalvage ? ' If there is none:' : ''}`,
-    );
+  if (needsIntactCopy(file)) sentences.push('Repair: use an intact copy, as described below.');
+  if (canSalvage) sentences.push('Without another copy, extract the intact records:');
   const lines = sentences.flatMap((text) =>
     wrap(text, proseColumns(style) - INDENT.length).map((line) =>
       text.startsWith(WARNING) ? style.chalk.red.bold(line) : line,
     ),
   );
   // Commands are not wrapped, so that they can be pasted.
-  if (canSalvage) lines.push(`Next: ${salvageLine(file.path, salvageDirectory, render)}`);
+  if (canSalvage) lines.push(INDENT + salvageLine(file.path, salvageDirectory, render));
   if (findings.some((kind) => kind.remedy(file) === 'reindex'))
     lines.push(`Next: ${render({ name: 'reindex', operands: [file.path] })}`);
   return `${paint(heading)} ${style.chalk.bold(safeText(file.path))}\n${indented(lines)}`;
@@ -79,23 +77,39 @@ export function needsIntactCopy(file: FileReport): boolean {
  * Says what `inspect` cannot check or fix, and how to go on. Printed once for all files.
  *
  * @param planLine the command that plans a repair; `null` if only single files or copies were inspected.
+ * @param lacksMetadata that command would find no metadata, and only the operator knows where a snapshot is.
  */
-export function renderAdvice(needsRepair: boolean, planLine: string | null, style: Style): string {
+export function renderAdvice(
+  needsRepair: boolean,
+  planLine: string | null,
+  lacksMetadata: boolean,
+  style: Style,
+): string {
+  const inputs = lacksMetadata
+    ? 'log directories of all nodes, --metadata FILE'
+    : 'volumes of all nodes';
   const repair = needsRepair
     ? paragraph(
         'Repair: stop the nodes, then rebuild the corrupt copies from intact records on other replicas' +
-          (planLine === null
-            ? ': run malachi diagnose with the volumes of all nodes and --plan-out plan.json. '
+          (planLine === null || lacksMetadata
+            ? `: run malachi diagnose with the ${inputs} and --plan-out plan.json. `
             : ', with the command below. ') +
           'If no other copy is available, extract the intact records with the salvage command. More: malachi explain rot.',
         style,
       )
     : '';
-  const sizes = suggestCommand(
-    'Sealed sizes were not checked: a clean copy can still be overrun or short (see plan-overrun). ' +
-      'To check them and plan any repair, with the nodes stopped',
-    planLine,
-    style,
-  );
+  const sizes =
+    planLine !== null && lacksMetadata
+      ? paragraph(
+          `${UNCHECKED} No Raft state was found. To check the sizes, run malachi plan-overrun with the same paths and a snapshot as --metadata FILE. Add --partial if a node is missing.`,
+          style,
+        )
+      : suggestCommand(
+          `${UNCHECKED} To check the sizes against the Raft state and plan any repair, with the nodes stopped`,
+          planLine,
+          style,
+        );
   return repair || sizes ? `${repair}${sizes}\n` : '';
 }
+
+const UNCHECKED = 'Sealed sizes were not checked: a clean copy can still be overrun or short.';

@@ -31,8 +31,8 @@ const COLUMNS: readonly Column[] = [
   { head: 'STATE' },
   { head: 'NOTE' },
   { head: 'RECORDS', align: 'right' },
-  { head: 'VALID', align: 'right' },
-  { head: 'TAIL', align: 'right' },
+  { head: 'VALID BYTES', align: 'right' },
+  { head: 'TAIL BYTES', align: 'right' },
 ];
 
 const TOPIC_COLUMNS: readonly Column[] = [
@@ -47,6 +47,7 @@ const TOPIC_COLUMNS: readonly Column[] = [
 export class InspectionPage {
   readonly #style: Style;
   readonly #call: CommandCall;
+  readonly #lacksMetadata: boolean;
   readonly #operands: ReadonlySet<string>;
   readonly #salvageDirectory: () => string;
   readonly #render: RenderCall | undefined;
@@ -62,11 +63,12 @@ export class InspectionPage {
   #hasPartialOperand = false;
 
   /**
+   * @param view `lacksMetadata` is set if `diagnose` would find no metadata for the same operands.
    * @param salvageDirectory returns the directory for salvaged files.
    * @param listsFiles whether to print a row for each file.
    */
   constructor(
-    { call, style }: RunView,
+    { call, style, lacksMetadata = false }: RunView & { readonly lacksMetadata?: boolean },
     salvageDirectory: () => string,
     listsFiles = true,
     render?: RenderCall,
@@ -74,6 +76,7 @@ export class InspectionPage {
     this.#render = render;
     this.#style = style;
     this.#call = call;
+    this.#lacksMetadata = lacksMetadata;
     this.#operands = new Set(call.operands?.map((path) => resolve(path)));
     this.#salvageDirectory = salvageDirectory;
     this.#tables = listsFiles ? new RootTables(COLUMNS, (file) => rowOf(file, style), style) : null;
@@ -107,7 +110,7 @@ export class InspectionPage {
         ? planTargetsCommandLine(this.#call, this.#planDirectory)
         : null;
     const needsRepair = this.#needsIntactCopy || end.gaps.length > 0;
-    const advice = renderAdvice(needsRepair, planLine, this.#style);
+    const advice = renderAdvice(needsRepair, planLine, this.#lacksMetadata, this.#style);
     const maps = renderMaps(this.#mapped, this.#style);
     const gaps = end.gaps.map((gap) => renderGap(gap, this.#style)).join('');
     const files = this.#tables ? this.#tables.end() : '';
