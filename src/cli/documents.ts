@@ -59,8 +59,9 @@ export function namePipedInputs(
   isPipe: (path: string) => boolean,
 ): { readonly call: CommandCall; readonly newNames: readonly string[] } {
   const names = new Map<string, string>();
+  const isPiped = (path: string): boolean => isPipe(path) || isPipePath(path);
   const nameOf = (path: string, flag: string): string => {
-    if (!isPipe(path) && !isPipePath(path)) return path;
+    if (!isPiped(path)) return path;
     const name =
       names.get(path) ?? freeName(disk, DOCUMENTS.get(flag) ?? 'document', [...names.values()]);
     names.set(path, name);
@@ -69,7 +70,11 @@ export function namePipedInputs(
   const options = call.options?.map((option) => ({
     ...option,
     ...(option.value !== undefined &&
-      DOCUMENTS.has(option.flag) && { value: nameOf(option.value, option.flag) }),
+      DOCUMENTS.has(option.flag) &&
+      isPiped(option.value) && {
+        value: nameOf(option.value, option.flag),
+        isPiped: true as const,
+      }),
     ...(option.cluster !== undefined && { cluster: nameOf(option.cluster, '--cluster') }),
   }));
   return { call: { ...call, ...(options && { options }) }, newNames: [...names.values()] };

@@ -28,7 +28,7 @@ export function planContentsOf(
   const { without = [], backfill = false, ignoreFormat, hasExplicitMetadata } = request;
   return {
     metadata: {
-      paths: request.metadata.map((path) => resolve(path)),
+      paths: reusablePaths(request),
       explicit: hasExplicitMetadata,
       sha256: metadataDigest(survey.metadata.state),
     },
@@ -55,6 +55,15 @@ export function planContentsOf(
     recheck: segmentsToRecheck(diagnosis, examination, staged.completed),
     nodes: nodePlans(survey, staged, diagnosis),
   };
+}
+
+/** A pipe cannot be read again, so the plan records the file in which the operator saves its contents. */
+function reusablePaths({ metadata, inputs = [] }: PlanInvocation): string[] {
+  const given = inputs.filter(({ flag }) => flag === '--metadata');
+  const isPiped = given.some((option) => option.isPiped);
+  return (isPiped ? given.flatMap(({ value }) => value ?? []) : metadata).map((path) =>
+    resolve(path),
+  );
 }
 
 /** The segments for which `--trust-metadata` is offered. */

@@ -10,6 +10,8 @@ export interface GivenOption {
   readonly target?: { readonly text: string; readonly nodes: number };
   /** The options that are needed to reach this node's host. A command that names the node repeats them. */
   readonly hostOptions?: readonly GivenOption[];
+  /** The input was piped, and `value` is the name under which the operator is asked to save it. */
+  readonly isPiped?: true;
   /** The flag to print instead; `null` for a default that the next command will find again. */
   readonly spelling?: string | null;
 }
