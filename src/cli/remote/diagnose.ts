@@ -136,7 +136,7 @@ function renderPlan(
   }
   const lines = [
     diagnosis.next?.length && plan.nodes.every((node) => countChanges(node) === 0)
-      ? `Another step is needed first, so ${out} has no changes yet.`
+      ? `Wrote ${out}, which changes nothing. Continue as described below.`
       : `Wrote ${out}. The plan ${planSummary(plan)}.`,
     ...(previousPlan
       ? [

@@ -63,7 +63,9 @@ function requireDirectory(disk: Disk, path: string): void {
     throw new InvalidInputError(`${path}: no such file or directory`, 'ENOENT');
   if (stat?.kind !== 'file') return;
   requireNoArchive(disk, path);
-  const advice = path.endsWith('.json') ? `. For a cluster file, use --cluster ${path}` : '';
+  const advice = path.endsWith('.json')
+    ? `. For a metadata snapshot, use --metadata ${path}. For a cluster file, use --cluster ${path}`
+    : '';
   throw new InvalidInputError(`${path}: expected a directory, found a file${advice}`);
 }
 

@@ -1,5 +1,6 @@
 import { basename, dirname, extname } from 'node:path';
 import { isObject, parseJson } from '../../control-plane/json-node.js';
+import { OVERRUN_PLAN_SCHEMA } from '../../control-plane/overrun-plan-document.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists, removeIfExists, writeAndClose, writeFully } from '../../disk/durable.js';
 import { readText } from '../../engine/cluster/metadata.js';
@@ -47,6 +48,10 @@ export function identifyPlan(
 export function readPlanFile(disk: Disk, path: string): ClusterPlan {
   const root = parseJson(path, readText(disk, path)).object('a plan, an object');
   const schema = root.field('schema');
+  if (schema.value === OVERRUN_PLAN_SCHEMA)
+    throw new InvalidInputError(
+      `${path}: expected a plan from diagnose --plan-out, found a batch from plan-overrun. Pass it to malachi settle as --plan ${path}`,
+    );
   if (!PLAN_SCHEMAS.some((name) => name === schema.value))
     throw schema.error(
       `"${PLAN_SCHEMAS.join('" or "')}", as written by malachi diagnose --plan-out`,

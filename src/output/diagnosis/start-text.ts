@@ -9,7 +9,8 @@ const SHOWN = 3;
 const SHOWN_FAULTS = 5;
 const ADOPT = 'MALACHI_ADOPT_ORPHANED_LOG_DIR';
 const SWEEP = 'MALACHI_RETENTION_ORPHAN_SWEEP=report';
-const SALVAGE_HINT = 'diagnose without the supplied metadata, to get a salvage.';
+const SALVAGE_HINT =
+  'to get a salvage, diagnose without --metadata. Each log directory must be named log, as on a volume.';
 const TOGETHER = 'together. Do not wait for one node to become ready before starting the next.';
 
 const namesOf = (names: readonly string[]): string => shortList(names, SHOWN);
@@ -66,8 +67,8 @@ export const RAFT_STEP_TEXT: Readonly<Record<RaftAction, (step: Step) => string>
   remove_stray_files: ({ nodes }) =>
     `Remove the "._" files that macOS added to the Raft directory of ${namesOf(nodes)}. The node cannot start beside them.`,
   restore_name: ({ nodes }) =>
-    `Set the node name back to ${namesOf(nodes)}. Its volume was started under two names, and only this one has the metadata. ` +
-    `Do not set ${ADOPT}. Move the state of the other name aside.`,
+    `Choose the node name: the volume was started under two names, and only ${namesOf(nodes)} has the metadata. Either keep the new name ` +
+    `with --rename-node, or set the node name back to ${namesOf(nodes)} and move the state of the other name aside. Do not set ${ADOPT}.`,
   move_aside: ({ nodes }) =>
     `Move the damaged Raft state of ${namesOf(nodes)} aside. If the node is running, stop it first.`,
   keep_stopped: (step) =>

@@ -45,8 +45,7 @@ const RESUME =
   'Keep the nodes stopped. Fix the errors below, then run the same command again to resume.';
 const MAX_BACKUP_PATHS = 3;
 const BACKUPS = 'Each node has its backups in its quarantine. --json lists the paths.';
-const NOT_VERIFIED =
-  'The cluster could not be verified. Keep the nodes stopped, and run the same command again.';
+const NOT_VERIFIED = 'The cluster could not be verified.';
 
 export function countPending({ nodes }: PlanRun): number {
   return sumOf(
@@ -135,7 +134,7 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
   const changed = changedNodes(run);
   const isRepeat = changed.length > 0 && nodes.every(({ changedCopies }) => changedCopies === 0);
   const outcome = nodes.some(hasFailed)
-    ? `Plan ${plan.id} is only partly applied. ${RESUME}`
+    ? `Plan ${plan.id} is only partly applied.`
     : isRepeat
       ? `Plan ${plan.id} was already applied. Nothing was changed now.`
       : `Applied plan ${plan.id}, which ${planSummary(plan)}.`;

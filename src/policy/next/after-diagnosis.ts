@@ -186,7 +186,8 @@ function correctionOf(step: Step): string | null {
   if (kind === 'finish') return 'resume the interrupted command';
   if (raftState === 'newer') return 'refresh the metadata file';
   if (raftAction === 'remove_stray_files') return 'remove the stray files';
-  if (raftAction === 'restore_name') return 'move the Raft state of the other name aside';
+  if (raftAction === 'restore_name')
+    return 'set the node name back, move the Raft state of the other name aside';
   if (layout === 'misplaced') return 'move the misplaced copies';
   if (layout === 'wrong_owner') return "give the files to the node's user";
   return layout === 'no_log_directory' ? 'create the log directory on the correct volume' : null;

@@ -297,7 +297,10 @@ test.each<[string, Draft]>([
   ['resume the interrupted command', { kind: 'finish' }],
   ['refresh the metadata file', NEWER],
   ['remove the stray files', STRAY],
-  ['move the Raft state of the other name aside', { kind: 'volume', raftAction: 'restore_name' }],
+  [
+    'set the node name back, move the Raft state of the other name aside',
+    { kind: 'volume', raftAction: 'restore_name' },
+  ],
   ['move the misplaced copies', { kind: 'volume', layout: 'misplaced' }],
   ["give the files to the node's user", CHOWN],
   ['create the log directory on the correct volume', MKDIR],
