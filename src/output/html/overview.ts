@@ -80,7 +80,7 @@ export function overviewOf(
 }
 
 export function reportStepsTitle({ steps, next = [] }: Diagnosis): string {
-  return stepsTitle(steps) + (next.length > 0 ? ', in detail' : '');
+  return stepsTitle(steps) + (next.length > 0 ? ', as an alternative to the next command' : '');
 }
 
 function unmappedSentence(copies: number): string {

@@ -5,11 +5,12 @@ import type { Overview } from '../data/model.js';
 import { FindingTable } from './findings.js';
 import { StateMark, Sign } from './mark.js';
 import { Nodes } from './nodes.js';
-import { Recovery } from './steps.js';
+import { NextCommands, StepList } from './steps.js';
 
 /** The static page. It must stay readable without JavaScript or CSS. */
 export function ReportPage({ overview }: { readonly overview: Overview }): JSX.Element {
   const { segmentStates, counts, remarks } = overview;
+  const hasNext = overview.next.length > 0;
   return (
     <>
       <header>
@@ -54,12 +55,13 @@ export function ReportPage({ overview }: { readonly overview: Overview }): JSX.E
         ))}
       </header>
       <main>
-        <Recovery {...overview} />
+        {hasNext ? <NextCommands {...overview} /> : <StepList {...overview} />}
         <section id="segments" aria-labelledby="segments-title">
           <h2 id="segments-title">Segments</h2>
           <div id="matrix" />
           <FindingTable overview={overview} />
         </section>
+        {hasNext && <StepList {...overview} />}
         <Nodes nodes={overview.nodes} />
         <section id="words" aria-labelledby="words-title">
           <h2 id="words-title">Legend</h2>

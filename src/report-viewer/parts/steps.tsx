@@ -1,27 +1,13 @@
 import { Fragment, type JSX } from 'preact';
 import { itemAt } from '../../basics/lists.js';
-import type { Overview, ShownStep } from '../data/model.js';
-
-interface StepsProps {
-  readonly title: string;
-  readonly steps: readonly ShownStep[];
-}
-
-/** The next commands, and then the steps. */
-export function Recovery({ next, steps, stepsTitle }: Overview): JSX.Element {
-  return (
-    <>
-      {next.length > 0 && <NextCommands next={next} />}
-      {steps.length > 0 && <StepList title={stepsTitle} steps={steps} />}
-    </>
-  );
-}
+import type { Overview } from '../data/model.js';
 
 /** The numbered recovery steps and their commands. Steps that discard data are highlighted. */
-function StepList({ title, steps }: StepsProps): JSX.Element {
+export function StepList({ stepsTitle, steps }: Overview): JSX.Element | null {
+  if (steps.length === 0) return null;
   return (
     <section id="steps" aria-labelledby="steps-title">
-      <h2 id="steps-title">{title}</h2>
+      <h2 id="steps-title">{stepsTitle}</h2>
       <ol>
         {steps.map((step, at) => (
           <li key={at} id={`step-${at + 1}`} class={dataLossClass(step.text)}>
@@ -41,7 +27,7 @@ function StepList({ title, steps }: StepsProps): JSX.Element {
   );
 }
 
-function NextCommands({ next }: Pick<Overview, 'next'>): JSX.Element {
+export function NextCommands({ next }: Overview): JSX.Element {
   return (
     <section id="next" aria-labelledby="next-title">
       <h2 id="next-title">Next command</h2>
