@@ -7,6 +7,7 @@ import { InvalidInputError } from '../errors.js';
 import { parseSegmentName } from '../format/layout/names.js';
 import type { GivenOption } from '../policy/common/command-call.js';
 import type { Context } from './context.js';
+import { requireLocalEntries } from './local-options.js';
 import type { PlanContents } from '../policy/plan/plan.js';
 
 /** A parsed command, as far as its cluster is concerned. */
@@ -63,6 +64,7 @@ export async function readClusterOptions(context: Context, command: ClusterComma
   const file = readClusterFile({ name: path, text: readText(context.disk, path) });
   const cluster = resolvePaths(file, context.isPipe(path) ? '.' : dirname(path));
   const hasTargets = command.targets().length > 0 || command.hasPaths();
+  if (!isOverridden(command, 'node', hasTargets)) requireLocalEntries(context.disk, path, file);
   const options: GivenOption[] = (context.call.options ?? []).filter(
     ({ flag }) => flag !== '--cluster',
   );

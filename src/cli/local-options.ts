@@ -1,4 +1,6 @@
-/* Rejects `HOST:PATH` in the options that only take paths on this machine. */
+/* Rejects `HOST:PATH` where only a path on this machine is allowed. */
+import { dirname, join } from 'node:path';
+import type { ClusterFile } from '../control-plane/cluster-file.js';
 import type { Disk } from '../disk/disk.js';
 import { pathExists } from '../disk/durable.js';
 import { InvalidInputError } from '../errors.js';
@@ -15,17 +17,46 @@ const ADVICE: Readonly<Record<string, string>> = {
   '--donor': COPY_IT,
   '--cluster': COPY_IT,
 };
+const ON_HOST = 'Run the command on that host';
+/** By command name. */
+const OPERAND_ADVICE: Readonly<Record<string, string>> = {
+  recover: ON_HOST,
+  reindex: ON_HOST,
+  salvage: ON_HOST,
+  apply: COPY_IT,
+};
 
 /** @throws InvalidInputError */
-export function requireLocalOptions(disk: Disk, { options = [] }: CommandCall): void {
+export function requireLocalOptions(
+  disk: Disk,
+  { name, operands = [], options = [] }: CommandCall,
+): void {
+  for (const path of operands) requireLocal(disk, path, path, OPERAND_ADVICE[name]);
   for (const { flag, value = '' } of options) {
-    const advice = ADVICE[flag];
     const path = flag === '--node' ? value.slice(value.indexOf('=') + 1) : value;
-    if (advice === undefined || /^https?:\/\//.test(path)) continue;
-    // A missing log directory is valid input, also below a local directory with a colon in its name.
-    if (remoteTargetOf(disk, path) && !pathExists(disk, path.replace(/\/.*/s, '')))
-      throw new InvalidInputError(
-        `${flag} ${value}: expected a local path, found a remote one. ${advice}. If the path is local, start it with ./`,
-      );
+    requireLocal(disk, `${flag} ${value}`, path, ADVICE[flag]);
   }
+}
+
+/** @throws InvalidInputError */
+export function requireLocalEntries(disk: Disk, name: string, file: ClusterFile): void {
+  const check = (path: string, advice: string): void =>
+    requireLocal(disk, `${name}: ${path}`, path, advice, dirname(name));
+  for (const [node, root] of file.nodes)
+    if (!file.hosts.has(node))
+      check(
+        root,
+        `Keep only the path under "nodes", and add "hosts": {"${node}": {"ssh": "HOST"}}`,
+      );
+  for (const path of [...file.metadata, ...file.inventories, ...file.raDirs]) check(path, COPY_IT);
+}
+
+/** @param advice `undefined` if the path need not be local. */
+function requireLocal(disk: Disk, label: string, path: string, advice?: string, base = '.'): void {
+  if (advice === undefined || /^https?:\/\//.test(path)) return;
+  // A missing log directory is valid input, also below a local directory with a colon in its name.
+  if (remoteTargetOf(disk, path) && !pathExists(disk, join(base, path.replace(/\/.*/s, ''))))
+    throw new InvalidInputError(
+      `${label}: expected a local path, found a remote one. ${advice}. If the path is local, start it with ./`,
+    );
 }
