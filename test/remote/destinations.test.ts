@@ -51,6 +51,12 @@ describe('a target', () => {
     expect(check(value)).toThrow(`${flag} ${value}: expected a local path, found a remote one`);
     expect(check(flag === '--node' ? 'malachi@::1=./a:b' : './a:b')).not.toThrow();
   });
+
+  test.each(['recover', 'reindex', 'salvage', 'apply'])('is refused as the path of %s', (name) => {
+    expect(() => requireLocalOptions(nodeDisk, { name, operands: ['n1:/v'] })).toThrow(
+      'n1:/v: expected a local path, found a remote one',
+    );
+  });
 });
 
 describe('the command for a host', () => {

@@ -37,7 +37,7 @@ describe('every finding has a next step', () => {
     const path = join(root, 'rot-middle-frame', '00000000000000000000.log');
     const text = await render([root]);
     expect(text).toContain(
-      `  Next: malachi salvage ${path} --out rescued/n1.rot-middle-frame.00000000000000000000.log\n`,
+      `  Without another copy, extract the intact records:\n    malachi salvage ${path} --out rescued/n1.rot-middle-frame.00000000000000000000.log\n`,
     );
     expect(text.match(REPAIR)).toHaveLength(1);
   });
@@ -90,7 +90,7 @@ test('wraps prose at 80 columns without a terminal, but never commands or rows',
   const text = await render([goldenRoot], { hex: true }, Infinity);
   const long = text.split('\n').filter((line) => line.length > 80);
   expect(
-    long.filter((line) => !/^ {2}Next: malachi |^\S+ {2,}\d+ |^SEGMENT|\.log$/.test(line)),
+    long.filter((line) => !/^ {2}(Next:| ) malachi |^\S+ {2,}\d+ |^SEGMENT|\.log$/.test(line)),
   ).toEqual([]);
   expect(text).not.toMatch(/malachi salvage \S+$/m);
 });
