@@ -59,9 +59,9 @@ export function planContentsOf(
 
 /** A pipe cannot be read again, so the plan records the file in which the operator saves its contents. */
 function reusablePaths({ metadata, inputs = [] }: PlanInvocation): string[] {
-  const given = inputs.filter(({ flag }) => flag === '--metadata');
-  const isPiped = given.some((option) => option.isPiped);
-  return (isPiped ? given.flatMap(({ value }) => value ?? []) : metadata).map((path) =>
+  const options = inputs.filter(({ flag }) => flag === '--metadata');
+  const isPiped = options.some((option) => option.isPiped);
+  return (isPiped ? options.flatMap(({ value }) => value ?? []) : metadata).map((path) =>
     resolve(path),
   );
 }

@@ -63,20 +63,26 @@ export function ReportPage({ overview }: { readonly overview: Overview }): JSX.E
         </section>
         {hasNext && <StepList {...overview} />}
         <Nodes nodes={overview.nodes} />
-        <section id="words" aria-labelledby="words-title">
-          <h2 id="words-title">Legend</h2>
-          <dl>
-            {overview.words.map((state) => (
-              <div key={state.word}>
-                <dt>
-                  <StateMark state={state} />
-                </dt>
-                <dd>{state.meaning}</dd>
-              </div>
-            ))}
-          </dl>
-        </section>
+        <Legend {...overview} />
       </main>
     </>
+  );
+}
+
+function Legend({ words }: Overview): JSX.Element {
+  return (
+    <section id="words" aria-labelledby="words-title">
+      <h2 id="words-title">Legend</h2>
+      <dl>
+        {words.map((state) => (
+          <div key={state.word}>
+            <dt>
+              <StateMark state={state} />
+            </dt>
+            <dd>{state.meaning}</dd>
+          </div>
+        ))}
+      </dl>
+    </section>
   );
 }
