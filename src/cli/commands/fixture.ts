@@ -4,10 +4,15 @@ import { printResult, completeResult } from '../print-result.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { OUTPUT_OPTIONS } from '../options/common.js';
-import { requiredOption, type ValuesOf } from '../options/kinds.js';
+import { flagOption, requiredOption, type ValuesOf } from '../options/kinds.js';
+import { InvalidInputError } from '../../errors.js';
 
 const OPTIONS = {
   ...OUTPUT_OPTIONS,
+  example: flagOption(
+    '--example',
+    'instead of a spec, generate a three-node cluster with overruns and damaged tails',
+  ),
   out: requiredOption('--out <dir>', 'output directory to create'),
 };
 type Options = ValuesOf<typeof OPTIONS>;
@@ -16,7 +21,7 @@ export const fixtureCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'generate intact or corrupt segments for tests',
   description:
     'Writes segment files with the segment store, then corrupts them as the spec describes.',
-  argument: new Argument('<spec>', 'a JSON file that describes the fixture'),
+  argument: new Argument('[spec]', 'a JSON file that describes the fixture'),
   options: OPTIONS,
   notes: [
     'A spec lists segment copies and the corruption to apply to each:',
@@ -34,6 +39,7 @@ export const fixtureCommand: CommandSpec<typeof OPTIONS> = {
     'Limits: 64 GiB and 50,000,000 records in all copies together, and 1 GiB per record.',
   ],
   examples: [
+    '$ malachi fixture --example --out demo',
     '$ malachi fixture torn.json --out torn && malachi inspect torn',
     '$ malachi fixture cluster.json --out demo --json | jq .summary',
   ],
@@ -46,13 +52,19 @@ export const fixtureCommand: CommandSpec<typeof OPTIONS> = {
   run: runFixture,
 };
 
-async function runFixture(context: Context, options: Options, specPath: string): Promise<void> {
+async function runFixture(context: Context, options: Options, specPath?: string): Promise<void> {
+  if (options.example === (specPath !== undefined))
+    throw new InvalidInputError('pass either a spec file or --example');
+  const { EXAMPLE_SPEC } = await import('../../operations/fixture/example-spec.js');
   const { makeFixture, readFixtureSpec } = await import('../../operations/fixture/fixture.js');
   const { makeNewDirectory } = await import('../../engine/commit/new-directory.js');
   const { renderFixture } = await import('../../output/pages/fixture.js');
   const { disk, onInterrupt } = context;
   const { out } = options;
-  const spec = readFixtureSpec(disk, specPath);
+  const spec =
+    specPath === undefined
+      ? readFixtureSpec(disk, '--example', EXAMPLE_SPEC)
+      : readFixtureSpec(disk, specPath);
   const files = await makeNewDirectory(disk, out, onInterrupt, (directory) =>
     makeFixture(disk, directory, spec),
   );

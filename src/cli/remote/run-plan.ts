@@ -40,6 +40,10 @@ export async function runPlanCommand(
   const { nodes, hosts, metadata } = cluster;
   const plan = readPlanFile(context.disk, path);
   requireAllHosts(cluster);
+  for (const name of confirmedVolumes.filter(
+    (name) => !plan.nodes.some(({ node }) => node === name),
+  ))
+    context.output.note(`--confirm-volume ${name}: the plan has no such node`);
   // The prompt follows a review, which warns about each doubtful volume.
   const confirmsAll = options.yes || canPrompt();
   const { record } = startRun(context, cluster, planRunInputs(path, plan, nodes));

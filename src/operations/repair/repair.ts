@@ -83,6 +83,7 @@ import { clusterFiles } from '../../engine/cluster/cluster-files.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { evidenceOf, type Evidence } from '../../policy/metadata/authorize.js';
 import type { ClusterFiles } from '../../policy/metadata/check-metadata.js';
+import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
 
 export interface RepairRequest extends StateSources, Previewed {
   readonly nodes: readonly NodeRoot[];
@@ -127,7 +128,7 @@ export interface RepairListener extends SessionListener {
   readonly runner: JobRunner;
   /** Lets several runs share extracted archives. The caller closes it. */
   readonly archives?: DonorArchives;
-  /** Receives remarks about the donors. */
+  /** Receives remarks about the donors and options. */
   readonly note?: (text: string) => void;
 }
 
@@ -160,6 +161,8 @@ export async function* repairStream(
     const state = readClusterState(disk, request, nodes);
     const { snapshot } = state;
     checkAgainstMetadata(request, snapshot);
+    const unmatched = snapshot ? unmatchedOptions(snapshot, [], request.trustMetadata) : [];
+    for (const { message } of unmatched) listener.note?.(message);
     const volumes = lockedVolumesOf(accessByNode.values());
     const listedNodes = await listNodes(disk, accessByNode.values(), request, listener.progress);
     const evidence = evidenceOf(state, filesOf(disk, listedNodes), request.trustMetadata);

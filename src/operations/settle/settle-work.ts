@@ -194,11 +194,8 @@ export async function workFromInputs(
 ): Promise<SettleWork> {
   const measurement = await measureInputs(disk, inputs, progress);
   const { snapshot, supplied } = measurement;
-  for (const { message, isUnsafe } of unmatchedOptions(
-    measurement.metadata,
-    inputs.failed,
-    inputs.trustMetadata ?? [],
-  )) {
+  const unmatched = unmatchedOptions(measurement.metadata, inputs.failed, inputs.trustMetadata);
+  for (const { message, isUnsafe } of unmatched) {
     if (isUnsafe) throw new InvalidInputError(message);
     note?.(message);
   }

@@ -100,7 +100,7 @@ export function renderPruning(result: PruneResult, runView: RunView): string {
     joinSections([
       rows.length > 0 ? renderTable(COLUMNS, rows, view.style) : '',
       unfinishedText(unfinished, view),
-      paragraphs(lines.length > 0 ? lines : ['Nothing to delete.'], view.style) +
+      paragraphs(lines.length > 0 ? lines : ['Nothing to delete: no entry matches.'], view.style) +
         applyText(view, lines.length > 0),
     ])
   );

@@ -15,7 +15,7 @@ export interface UnmatchedOption {
 export function unmatchedOptions(
   snapshot: Snapshot,
   failed: readonly CopyKey[],
-  trusted: readonly string[],
+  trusted: readonly string[] = [],
 ): UnmatchedOption[] {
   const ofFailed = failed.flatMap((key) => {
     const name = segmentName(key.segment);
