@@ -21,14 +21,19 @@ function threeNodes() {
   return { home, flags, cluster };
 }
 
-test("the manual's example compiles against the package and prints the documented output", () => {
-  const manual = readFileSync(join(fixtures, '../docs/internals/library.md'), 'utf8');
-  const [, example = ''] = /```ts\n(.*?)```/s.exec(manual) ?? [];
-  const { problems, emitted } = compile({ 'example.ts': example });
-  expect(problems).toEqual({ 'example.ts': [] });
-  const lines = example.match(/(?<=; \/\/ ).*\n/g) ?? [];
-  expect(lines).toHaveLength(5);
-  expect(runProgram(emitted['example.ts'] ?? '')).toBe(lines.join(''));
+test("the manual's examples compile against the package and print the documented output", () => {
+  const manual = readFileSync(join(fixtures, '../docs/library.md'), 'utf8');
+  const examples = [...manual.matchAll(/```ts\n(.*?)```/gs)].map(([, code = '']) => code);
+  expect(examples).toHaveLength(5);
+  const { problems, emitted } = compile(
+    Object.fromEntries(examples.map((code, at) => [`${at}.ts`, code])),
+  );
+  expect(Object.values(problems).flat()).toEqual([]);
+  const makeDemo = (cwd: string) => malachi(['fixture', '--example', '--out', 'demo'], { cwd });
+  for (const [at, code] of examples.entries()) {
+    const documented = code.match(/(?<=console\.log.*; \/\/ ).*\n/g)?.join('');
+    expect(runProgram(emitted[`${at}.ts`] ?? '', undefined, makeDemo)).toBe(documented);
+  }
 });
 
 test('the built package uses worker threads', async () => {

@@ -43,7 +43,9 @@ test('the README shows the core commands before the outage commands, within 900 
     'settle',
     'check',
   ]);
-  expect(start).toMatch(/^\$ malachi settle .*--apply --after /m);
+  expect(start).toMatch(/^\$ malachi settle .*--apply .*--after /m);
+  // The npm package has no fixtures.
+  expect(start).not.toContain('fixtures/');
   expect(readme.match(/\S+/g)?.length).toBeLessThanOrEqual(900);
 });
 

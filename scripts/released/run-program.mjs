@@ -6,11 +6,14 @@ import { root } from '../source.mjs';
 
 /**
  * Runs a program with a checkout's package and a copy of `fixtures/incident`. Returns its output.
+ *
+ * @param {(directory: string) => void} [prepare] adds files to the program's working directory.
  */
-export function runProgram(text, checkout = root) {
+export function runProgram(text, checkout = root, prepare = undefined) {
   const place = mkdtempSync(join(tmpdir(), 'malachi-program-'));
   try {
     cpSync(join(root, 'fixtures/incident'), join(place, 'incident'), { recursive: true });
+    prepare?.(place);
     mkdirSync(join(place, 'node_modules'));
     symlinkSync(checkout, join(place, 'node_modules/malachi-kit'));
     writeFileSync(join(place, 'program.mjs'), text);

@@ -235,6 +235,14 @@ test('exits 2 if the spec, --out or the parent directory is missing', () => {
   expect(malachi(['fixture', spec, '--out', '/no/such/place']).status).toBe(2);
 });
 
+test.each([[[]], [['--example', 'spec.json']]])(
+  'exits 2 unless it has either a spec or --example: %j',
+  (args) => {
+    const { status, stderr } = malachi(['fixture', ...args, '--out', join(tempDirectory(), 'x')]);
+    expect([status, stderr]).toEqual([2, 'malachi: pass either a spec file or --example\n']);
+  },
+);
+
 test('exits 3 if the output directory cannot be created', () => {
   const spec = join(fixtures, 'specs', 'golden', 'one-record.json');
   const { status, stdout, stderr } = malachi(['fixture', spec, '--out', '/proc/malachi-fixture']);

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { runInProcess } from '../../helpers/cli/in-process.js';
 import { OverrunCluster, REPLICAS, copiesOf, runBatch } from '../../helpers/cli/overrun-cluster.js';
@@ -133,6 +134,19 @@ describe('an option that limits a write', () => {
     expect([refused.exitCode, filesOf(cluster.target)]).toEqual([2, before]);
     expect(refused.stderr).toContain('has 2 copies for these nodes');
     expect(copiesOf((await runBatch([...settle, '2'])).batch)).toHaveLength(2);
+  });
+
+  test('repair and apply report a value that matches nothing', async () => {
+    const { home, inputs } = await twoOverruns();
+    const repaired = await runInProcess(['repair', ...inputs, '--trust-metadata', 't-r0-s7']);
+    expect(repaired.stderr).toContain('--trust-metadata t-r0-s7: the metadata has no such segment');
+    const plan = join(home, 'plan.json');
+    await runInProcess(['diagnose', ...inputs, '--plan-out', plan]);
+    const volumes = ['--confirm-volume', 'n3', '--confirm-volume', N3];
+    const { stderr } = await runInProcess(['apply', plan, ...inputs, ...volumes]);
+    expect(stderr.match(/--confirm-volume.*/g)).toEqual([
+      '--confirm-volume n3: the plan has no such node',
+    ]);
   });
 
   test('reports that --all overrides --batch-size, and that --trust-metadata matches nothing', async () => {

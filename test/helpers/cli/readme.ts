@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { bareEnvironment, bin } from './cli.js';
 import { fixtures } from '../clusters/golden.js';
 
-const SAMPLES = ['incident', 'three-nodes', 'specs/overruns.json', 'cases/settle/incident'];
+const SAMPLES = ['incident', 'three-nodes'];
 const CONSOLE_BLOCK = /^```console\n(.*?)^```$/gms;
 /** Matches the timestamp in generated file names. */
 export const STAMP = /\d{8}T\d{6}\.\d{3}Z/g;

@@ -1,0 +1,64 @@
+import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { malachi } from './helpers/cli/cli.js';
+import { inShell } from './helpers/cli/shell.js';
+import { tempDirectory } from './helpers/disk/temp.js';
+
+const page = readFileSync(new URL('../docs/overruns.md', import.meta.url), 'utf8');
+const hasJq = spawnSync('jq', ['--version']).status === 0;
+
+function blocksOf(language: string): string[] {
+  const blocks = page.matchAll(new RegExp(`^\`{3}${language}\n(.*?)^\`{3}$`, 'gms'));
+  return [...blocks].map(([, text = '']) => text);
+}
+
+const [makeDemo = '', settling = '', savedBatch = ''] = blocksOf('sh');
+const [snapshot = '', testCase = ''] = blocksOf('json');
+const [loop = ''] = blocksOf('bash');
+
+function withDemo(): string {
+  const cwd = tempDirectory();
+  expect(inShell(makeDemo, cwd).status).toBe(0);
+  return cwd;
+}
+
+function planOverrun(cwd: string, metadata = 'demo/metadata.json') {
+  return malachi(['plan-overrun', 'demo', '--metadata', metadata, '--json'], { cwd });
+}
+
+test('the snapshot gives the same batch as the generated one', () => {
+  const cwd = withDemo();
+  writeFileSync(join(cwd, 'snapshot.json'), snapshot);
+  const { status, stdout } = planOverrun(cwd, 'snapshot.json');
+  expect(status).toBe(1);
+  // The example omits the optional time of each seal.
+  expect(stdout).toBe(planOverrun(cwd).stdout.replaceAll(/(?<="sealed_at": )\d+/g, 'null'));
+});
+
+test.each([
+  ['settle', settling],
+  ['save a batch', savedBatch],
+])('the commands that %s leave no overrun', (_, commands) => {
+  const cwd = withDemo();
+  expect(inShell(commands.replace('--apply', '--apply --yes'), cwd).status).toBe(0);
+  expect(planOverrun(cwd).status).toBe(0);
+});
+
+test.skipIf(!hasJq).each([
+  ['settles each copy once', loop, 0],
+  ['ends in a dry run', loop.replace('--apply', ''), 1],
+])('the batch loop %s', (_, script, expected) => {
+  const { status, stdout } = inShell(`set -eu\n${script}`, withDemo());
+  expect(stdout).toBe('orders-r0-s0/malachi@n3 trimmed\norders-r0-s1/malachi@n3 trimmed\n');
+  expect(status).toBe(expected);
+});
+
+test('the CI case passes and leaves its fixture unchanged', () => {
+  const cwd = withDemo();
+  writeFileSync(join(cwd, 'demo/case.json'), testCase);
+  const { status, stdout } = malachi(['check', 'demo'], { cwd });
+  expect([status, stdout]).toEqual([0, '1 case: 1 passed.\n']);
+  expect(planOverrun(cwd).status).toBe(1);
+});
