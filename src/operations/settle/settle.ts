@@ -30,7 +30,7 @@ import {
 } from './settle-work.js';
 import { WriteSession, type SessionListener } from '../../engine/commit/write-session.js';
 import { authorize, type Evidence } from '../../policy/metadata/authorize.js';
-import { STALENESS_TEXT } from '../../policy/metadata/staleness.js';
+import { FETCH_COMMAND, STALENESS_TEXT } from '../../policy/metadata/staleness.js';
 import { metadataProblem, refusalOf } from '../../engine/cluster/cluster-files.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { copyName } from '../../control-plane/copy-key.js';
@@ -153,7 +153,7 @@ function rolledSegments({ activeSegments }: SettleWork, evidence: Evidence): Pro
     if (verdict.kind !== 'refused' || verdict.reason !== 'rolled') return [];
     return metadataProblem(
       segment,
-      `${segment} ${STALENESS_TEXT.rolled}. Refresh the metadata with "malachi metadata"`,
+      `${segment} ${STALENESS_TEXT.rolled}. Refresh the metadata with ${FETCH_COMMAND}`,
     );
   });
 }
