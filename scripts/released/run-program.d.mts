@@ -1,1 +1,5 @@
-export declare function runProgram(text: string, checkout?: string): string;
+export declare function runProgram(
+  text: string,
+  checkout?: string,
+  prepare?: (directory: string) => void,
+): string;

@@ -85,6 +85,8 @@ describe.each(NAMES)('in a directory named %j', (name) => {
   test.each(['.', 'events-r0-s1'])('salvage from %s writes outside the log directory', (at) => {
     const place = inNode('rot-middle-frame');
     const cwd = join(place, name, at);
+    // Without Raft state, inspect suggests no plan.
+    mkdirSync(join(place, 'ra/malachi@n1'), { recursive: true });
     const before = readTree(join(place, name));
     const [salvage = '', ...plans] = run(cwd, ['inspect', '.']);
     expect(plans).toEqual(at === '.' ? ['malachi diagnose . --plan-out ../plan.json'] : []);

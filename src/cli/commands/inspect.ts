@@ -95,7 +95,7 @@ async function startInspection(context: Context, options: Options, paths: readon
   if (!hasRemotePath(context, options.cluster, paths)) {
     const { inspectStream } = await import('../../operations/inspect/inspect.js');
     const all = [...paths, ...nodes.map(({ root }) => root)];
-    const { hasRaftState } = await import('../../engine/cluster/volumes.js');
+    const { hasRaftState } = await import('../../engine/copies/find-volumes.js');
     // A cluster file can name the metadata.
     const lacksMetadata =
       !context.call.options?.some(({ cluster }) => cluster) &&

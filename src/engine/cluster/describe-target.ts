@@ -12,6 +12,7 @@ import {
   findVolumes,
   hasLogName,
   namesIn,
+  otherLogRoots,
 } from '../copies/find-volumes.js';
 import { looksLikeLogRoot } from '../copies/roots-below.js';
 import { readNode } from '../raft/node-directory.js';
@@ -46,7 +47,8 @@ export function describeTarget(disk: Disk, target: string): FoundVolume[] {
         (name) => name !== LOG_DIRECTORY && isNodeName(name),
       ),
       hostname: hostname(),
-      obstacle: hasLog ? null : obstacleOf(disk, root, owner),
+      otherRoots: hasLog ? [] : otherLogRoots(disk, path),
+      obstacle: hasLog ? null : obstacleOf(disk, root, owner, isNested),
     };
   });
 }
@@ -70,7 +72,12 @@ function requireDirectory(disk: Disk, path: string): void {
 }
 
 /** Tells a replaced disk from a mistyped path, because a plan would fill either with a node's data. */
-function obstacleOf(disk: Disk, root: string, owner: string | null): string | null {
+function obstacleOf(
+  disk: Disk,
+  root: string,
+  owner: string | null,
+  isNested: boolean,
+): string | null {
   const isLink = orNull(() => disk.lstat(root), isStorageError)?.kind === 'link';
   if (isLink && orNull(() => unlessMissing(() => disk.stat(root)) === null, isStorageError))
     return `${root}: no such file or directory. It is a link to ${disk.readLink(root)}: mount that disk, or remove the link if the disk is lost`;
@@ -80,14 +87,21 @@ function obstacleOf(disk: Disk, root: string, owner: string | null): string | nu
   if (outer !== null)
     return `${volume}: expected a volume, found a directory inside the volume ${outer}. Name that volume instead`;
   const own = [LOG_DIRECTORY, BEFORE_RESTORE, ...RAFT_DIRECTORY_NAMES];
-  const [foreign] = [...new Set([volume, root])].flatMap((directory) =>
+  const entries = [...new Set([volume, root])].flatMap((directory) =>
     (namesIn(disk, directory) ?? [])
       .filter((name) => !NO_VOLUME.test(name) && (directory === root || !own.includes(name)))
       .map((name) => join(directory, name)),
   );
+  // Beside other nodes' volumes, an empty file is a note that an operator has left.
+  const foreign = entries.find((path) => !(isNested && isEmptyFile(disk, path)));
   return foreign === undefined
     ? null
     : `${volume}: expected a Malachi volume or an empty disk, found other data, such as ${foreign}. Check the path. To use this directory anyway, name it with --node or in a cluster file`;
+}
+
+function isEmptyFile(disk: Disk, path: string): boolean {
+  const stat = orNull(() => disk.lstat(path), isStorageError);
+  return stat?.kind === 'file' && stat.size === 0;
 }
 
 function enclosingVolume(disk: Disk, path: string): string | null {

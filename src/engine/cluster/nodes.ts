@@ -2,7 +2,7 @@
  * The cluster/ module validates the inputs that describe a cluster: node names, log directories and
  * metadata. It rejects mistakes that would make copies look missing or duplicated.
  */
-import { resolve, basename, join } from 'node:path';
+import { resolve, basename, dirname, join } from 'node:path';
 import { isNodeName } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, isMissing, StorageError } from '../../errors.js';
@@ -11,6 +11,7 @@ import { requireOneCluster } from './one-cluster.js';
 import { pathExists } from '../../disk/durable.js';
 import { FORMAT_MARKER, isShardName, parseSegmentName } from '../../format/layout/names.js';
 import { holdsCopy, logRootsBelow } from '../copies/roots-below.js';
+import { hasLogName } from '../copies/find-volumes.js';
 
 /** A node's name and the path of its log directory. */
 export interface NodeRoot {
@@ -101,7 +102,9 @@ function directoryIdentity(disk: Disk, root: string): string {
   } catch (error) {
     // An inaccessible directory is reported when it is read, and must not block other nodes.
     if (!isMissing(error)) return root;
-    throw new InvalidInputError(`${root}: no such file or directory`, 'ENOENT');
+    const isOnVolume = hasLogName(root) && pathExists(disk, dirname(root));
+    const advice = isOnVolume ? ". If the node's disk was replaced, run malachi diagnose" : '';
+    throw new InvalidInputError(`${root}: no such file or directory${advice}`, 'ENOENT');
   }
   throw new InvalidInputError(`${root}: expected a log directory, found a file`);
 }

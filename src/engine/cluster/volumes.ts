@@ -57,10 +57,3 @@ export function findUsedRoots(disk: Disk, path: string): string[] {
     hasLog || nodeOfVolume(disk, volume) !== null ? root : [],
   );
 }
-
-/** Whether a Raft directory is beside any log directory at a path. */
-export function hasRaftState(disk: Disk, path: string): boolean {
-  return findVolumes(disk, path).some(
-    ({ root }) => raftDirectoriesOn(disk, join(root, '..')).length > 0,
-  );
-}

@@ -146,12 +146,15 @@ function* targetsBelow(
     yield* targetsOf(disk, strays, name, problems);
     return;
   }
-  const roots = findLogRoots(disk, path).filter((root) => root !== path);
+  const below = findLogRoots(disk, path);
+  const roots = below.roots.filter((root) => root !== path);
   if (roots.length === 0 && problems.length === problemsBefore) {
     throw new InvalidInputError(
-      `${path}: expected a segment directory, a log directory or a parent of log directories, found none`,
+      below.skipped[0]?.message ??
+        `${path}: expected a segment directory, a log directory or a parent of log directories, found none`,
     );
   }
+  problems.push(...below.skipped);
   yield* inPathOrder(
     roots.map((root) => {
       const files = targetsBelow(disk, root, { ignoreFormat }, problems);

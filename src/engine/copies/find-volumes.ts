@@ -4,6 +4,7 @@ import type { Disk } from '../../disk/disk.js';
 import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { isStorageError, orNull } from '../../errors.js';
 import { directoriesIn, looksLikeLogRoot } from './roots-below.js';
+import type { Problem } from '../runtime/problem.js';
 
 export const LOG_DIRECTORY = 'log';
 /** Where the runbook puts the old files of a volume during a restore. */
@@ -33,15 +34,44 @@ function subdirectoriesOf(disk: Disk, path: string): string[] {
   return paths.filter((one) => basename(one) !== BEFORE_RESTORE);
 }
 
+/** The entries of the Raft directory in `path`; `null` if there is none. */
+function raftEntriesIn(disk: Disk, path: string): string[] | null {
+  const lists = RAFT_DIRECTORY_NAMES.map((name) =>
+    namesIn(disk, join(path, name))?.map((entry) => join(path, name, entry)),
+  );
+  return lists.find(Boolean) ?? null;
+}
+
+function isNodeDirectory(path: string): boolean {
+  return basename(path).includes('@');
+}
+
+/** Whether a Raft directory has several nodes, or is a collection such as `ra/n1/malachi@n1`. */
+function isSharedRaft(disk: Disk, entries: readonly string[]): boolean {
+  const nodes = entries.filter(isNodeDirectory);
+  if (nodes.length > 0) return nodes.length > 1;
+  return entries.some(
+    (entry) => !isNamedLikeBackup(entry) && namesIn(disk, entry)?.some(isNodeDirectory),
+  );
+}
+
 /** Other programs have a `log/` too, and several log directories can share the `ra/` beside them. */
 function isVolume(disk: Disk, path: string): boolean {
   const log = join(path, LOG_DIRECTORY);
   if (looksLikeLogRoot(disk, log)) return true;
-  const raft = RAFT_DIRECTORY_NAMES.map((name) => namesIn(disk, join(path, name))).find(Boolean);
+  const raft = raftEntriesIn(disk, path);
   if (!raft) return namesIn(disk, log)?.length === 0;
-  return (
-    raft.filter((name) => name.includes('@')).length < 2 ||
-    !subdirectoriesOf(disk, path).some((one) => looksLikeLogRoot(disk, one))
+  return !isSharedRaft(disk, raft) || otherLogRoots(disk, path).length === 0;
+}
+
+/** The subdirectories that look like log directories, whatever their names. */
+export function otherLogRoots(disk: Disk, volume: string): string[] {
+  return subdirectoriesOf(disk, volume).filter((one) => looksLikeLogRoot(disk, one));
+}
+
+function isNamedLikeBackup(path: string): boolean {
+  return /^\.|^log[^a-z]|~$|bak|backup|cop(y|ies)|old|orig|prev|restore|sav|snap/i.test(
+    basename(path),
   );
 }
 
@@ -73,7 +103,44 @@ export function findVolumes(disk: Disk, path: string): VolumePlace[] {
   return children.map(({ child, place }) => place ?? blank(child, areVolumes));
 }
 
-/** The log directories at a path that have Malachi's files. */
-export function findLogRoots(disk: Disk, path: string): string[] {
-  return findVolumes(disk, path).flatMap(({ root, hasLog }) => (hasLog ? root : []));
+/** Whether a node's Raft directory is beside any log directory at a path. */
+export function hasRaftState(disk: Disk, path: string): boolean {
+  return findVolumes(disk, path).some(({ root }) =>
+    raftEntriesIn(disk, join(root, '..'))?.some(isNodeDirectory),
+  );
+}
+
+/**
+ * The log directories at a path, for commands that work on files, and the volumes that have none. A volume
+ * without `log/` may keep its copies under one other name. Commands that assess a node never assume that.
+ */
+export function findLogRoots(disk: Disk, path: string): { roots: string[]; skipped: Problem[] } {
+  const roots: string[] = [];
+  const skipped: Problem[] = [];
+  for (const { path: volume, root, hasLog } of findVolumes(disk, path)) {
+    if (hasLog) {
+      roots.push(root);
+      continue;
+    }
+    const others = otherLogRoots(disk, volume);
+    const [live, rival] = others.filter((one) => !isNamedLikeBackup(one));
+    const lacksLog = raftEntriesIn(disk, volume) !== null && namesIn(disk, root) === null;
+    if (lacksLog && live && !rival) roots.push(live);
+    else if (lacksLog || (live && !isNamedLikeBackup(volume)))
+      skipped.push(skippedVolume(volume, root, others));
+  }
+  return { roots, skipped };
+}
+
+function skippedVolume(volume: string, root: string, others: readonly string[]): Problem {
+  const remedy =
+    others.length > 0
+      ? `To read ${others.join(' or ')}, name that directory`
+      : 'Check that the volume is mounted and readable';
+  return {
+    path: volume,
+    code: 'ENOVOLUMELOG',
+    message: `${volume}: skipped, because no copies were found in ${root}. ${remedy}`,
+    exitCode: 1,
+  };
 }

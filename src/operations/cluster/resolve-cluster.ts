@@ -122,7 +122,7 @@ async function locateRemotely(resolver: Resolver, texts: readonly string[]) {
   return { ...located, knownNodes: () => remoteKnownNodes(controller, located.volumes) };
 }
 
-/** Reports every name that no Raft directory confirms, and every directory that is named after another node. */
+/** Reports unconfirmed names, directories that are named after another node, and unused log directories. */
 function noteNames(
   { note }: Resolver,
   volumes: readonly Named<Volume>[],
@@ -136,6 +136,11 @@ function noteNames(
         `Warning: ${host === null ? '' : `${host}:`}${path} is named after ${namesake}, but has the Raft directory of ${owner}. If ${namesake} uses this volume, it has no Raft state: name the volumes with --node.`,
       );
   }
+  for (const { host, node, root, otherRoots = [] } of volumes)
+    for (const other of otherRoots)
+      note(
+        `Warning: ${host === null ? '' : `${host}:`}${root} has no copies, and ${other} is not used. If that is the log directory of ${node}, name it as the target.`,
+      );
   const assumed = volumes.filter(({ owner }) => owner === null);
   for (const { target, host, path, isNested, node } of assumed)
     if (host !== null)

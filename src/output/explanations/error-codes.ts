@@ -45,6 +45,12 @@ export const errorCodes: ExplanationGroup = {
         'the interrupted change.',
     ),
     code(
+      'ENOVOLUMELOG',
+      'a volume was skipped, because it has no log directory',
+      'The disk may be unmounted or replaced. If the node keeps its copies under another name ' +
+        'than log, name that directory. This is a finding (exit code 1).',
+    ),
+    code(
       'ENOLOG',
       'an index, a seal or a manifest without its log file',
       'If the .log file was removed by mistake, put it back or repair the copy. If no ' +

@@ -22,6 +22,8 @@ export interface FoundVolume {
   /** The directory names that may be the node's, most likely first. */
   readonly directoryNames: readonly string[];
   readonly hostname: string;
+  /** If `root` has no copies, the other log directories on the volume. They may be backups. */
+  readonly otherRoots?: readonly string[];
   /** Why the volume cannot be used. */
   readonly obstacle: string | null;
 }
@@ -134,8 +136,9 @@ export function namesakeOf(
 /** The directories of Malachi's deployment templates, which say nothing about the node. */
 const COMMON_DIRECTORIES = ['malachi', 'data', '_data'];
 
-/** What a new file system or this program leaves in an otherwise empty directory. */
-export const NO_VOLUME = /^(\..*|lost\+found|malachi(-(quarantine|kept|pieces|report)|\..*))$/s;
+/** What a new file system, this program or its manual leaves in an otherwise empty directory. */
+export const NO_VOLUME =
+  /^(\..*|lost\+found|HOLD|malachi(-(quarantine|kept|pieces|report)|\..*))$/s;
 
 function fallbackName(
   volume: TargetVolume,

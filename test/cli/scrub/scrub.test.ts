@@ -79,7 +79,7 @@ test('reports unchecked files, with and without metadata', () => {
     'Not assessed: 1 sealed segment in the metadata has no file here.',
   );
   const misnamed = malachi([...args, ...metadata, '--node', `n9=${cluster}/n1`]);
-  expect(misnamed.stderr).toContain('node "n9": expected a node of the metadata');
+  expect(misnamed.stderr).toContain('node "n9" is in no replica set of the metadata');
 });
 
 test('exits 2 for invalid options and 4 for output inside a log directory', () => {
