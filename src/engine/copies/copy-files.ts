@@ -15,6 +15,7 @@ import {
   parseLogName,
 } from '../../format/layout/names.js';
 import { badName, toProblem, orProblem, type Problem } from '../runtime/problem.js';
+import { EXTRA_LOG, rotatedFileProblem } from './rotated-files.js';
 
 const NOTES = [...INTENT_MARKERS];
 
@@ -43,11 +44,15 @@ export interface CopyFiles {
   readonly settledMarker: boolean;
   /** The command that was interrupted while changing the copy, if any. */
   readonly unfinished: string | null;
-  /** Misnamed `.log` files, and sidecars or markers whose log file is missing. */
+  /** Misnamed or rotated log files, and sidecars or markers whose log file is missing. */
   readonly problems: readonly Problem[];
 }
 
-/** Lists a copy's directory; opens none of its files. @throws StorageError if it cannot be listed. */
+/**
+ * Lists a copy's directory. Opens a log file only if a rotated file or a backup is beside it.
+ *
+ * @throws StorageError if the directory cannot be listed.
+ */
 export function listCopyFiles(
   disk: Disk,
   path: string,
@@ -61,6 +66,8 @@ export function listCopyFiles(
       const log = logOf(name);
       if (log !== null && !names.has(log))
         problems.push(orphanedSidecarProblem(join(path, name), log));
+      const rotated = rotatedFileProblem(disk, path, name);
+      if (rotated) problems.push(rotated);
       continue;
     }
     const filePath = join(path, name);
@@ -132,4 +139,9 @@ function orphanedSidecarProblem(path: string, log: string): Problem {
 /** Whether the problem is an orphaned sidecar or marker. The rest of the copy is still readable. */
 export function isOrphanedSidecar({ code }: Problem): boolean {
   return code === 'ENOLOG';
+}
+
+/** Whether the copy can be assessed despite this problem in its listing. */
+export function leavesCopyReadable(problem: Problem): boolean {
+  return isOrphanedSidecar(problem) || problem.code === EXTRA_LOG;
 }

@@ -12,7 +12,7 @@ import { RootListing, type RootOptions } from '../copies/root-listing.js';
 import { probeFile } from '../reading/probe.js';
 import { yieldToEventLoop } from '../runtime/event-loop.js';
 import {
-  isOrphanedSidecar,
+  leavesCopyReadable,
   unfinishedIn,
   type CopyFiles,
   listCopyFiles,
@@ -108,7 +108,7 @@ export function measureCopy(disk: Disk, files: CopyFiles, hasBatches: boolean): 
   let storedBytes = 0n;
   for (const file of [
     ...files.logFiles,
-    ...files.problems.filter((one) => !isOrphanedSidecar(one)),
+    ...files.problems.filter((one) => !leavesCopyReadable(one)),
   ]) {
     const { path } = file;
     const { kind, size } = disk.stat(path);

@@ -58,6 +58,18 @@ export const errorCodes: ExplanationGroup = {
         'This is a finding (exit code 1), not a read error.',
     ),
     code(
+      'EROTATED',
+      'a log file was rotated, compressed or renamed',
+      'Nodes only read NAME.log. Stop the node and put the file back under that name. To ' +
+        'repair the copy from other replicas instead, move the file out of the log directory.',
+    ),
+    code(
+      'EEXTRALOG',
+      'a rotated or compressed file beside a log file that has records',
+      'The file was not checked. Put it back if the log file lacks its records, or else move ' +
+        'it out of the log directory. This is a finding (exit code 1) and blocks no command.',
+    ),
+    code(
       'ENORECORD',
       'a donor has no intact records',
       'The --donor path is not a log file or is entirely corrupt. Repair continued without ' +
