@@ -107,6 +107,7 @@ describe('exit codes', () => {
     const { status, answer } = checkJson(casesOf({ text }));
     expect(status).toBe(1);
     expect(answer.cases[0]?.differences?.[0]?.pointer).toBe('');
+    expect(malachi(['check', casesOf({ text })]).stdout).toMatch(/Add\s+--json\s+to\s+"args"/);
   });
 
   test.each([

@@ -66,7 +66,7 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
     '$ malachi settle --plan batch.json --node malachi@n1=/mnt/n1 --apply',
   ],
   exitCodes: {
-    0: 'no overrun is left on the given nodes',
+    0: 'no listed segment is overrun on the given nodes',
     1: 'short or corrupt copies, orphaned fences, copies still to settle, or skipped overruns',
     2: 'invalid input',
     3: 'I/O or system error, or a host could not be reached',

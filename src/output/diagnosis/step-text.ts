@@ -316,7 +316,8 @@ const DIAGNOSE_AGAIN =
 const UNREPAIRABLE =
   'No repair can fix this, and diagnose will continue to report it. A node treats a copy that is smaller ' +
   'than the sealed size as corrupt and may delete it, so keep a backup of the copies.';
-const NO_NODE = 'If the Raft directories are stored elsewhere, pass them with --ra-dir instead.';
+const NO_NODE =
+  'If the Raft directories are stored elsewhere, pass them with --ra-dir instead. If the snapshot was written by hand, correct it.';
 
 function fetchMetadataText(segments: string, nodes: string, step: Step): string {
   if (step.mayLackVnode)

@@ -5,7 +5,7 @@ import { applyCommandLine, diagnoseCommandLine, planCommandLine } from '../comma
 import type { ChangeView, RunView } from '../page.js';
 import { breakdown, indented, suggestCommand } from '../prose.js';
 import { labelOf } from '../labels.js';
-import { renderCommand } from '../../policy/common/command-call.js';
+import { hasOption, renderCommand } from '../../policy/common/command-call.js';
 
 /* Text shared by all commands that modify files. */
 
@@ -57,8 +57,10 @@ export function undoText({ id, undo }: UndoableRun, subject = `run ${id}`): stri
  * other segments or in copies that were skipped.
  */
 export function beforeStartText({ call, style }: RunView): string {
+  const hasOnlyBatch = hasOption(call, '--plan') && !hasOption(call, '--metadata');
+  const hint = hasOnlyBatch ? '. Without Raft state, add the --metadata of the batch' : '';
   return suggestCommand(
-    'Before starting any node, check for remaining problems',
+    `Before starting any node, check for remaining problems${hint}`,
     planCommandLine(call) ?? diagnoseCommandLine(call),
     style,
   );

@@ -45,6 +45,7 @@ function differenceLine({ pointer, expected, found }: Difference): string {
     return `${place}: expected ${elements}, found ${number(found.length)}: ${valueText(found)}`;
   }
   const line = `${place}: expected ${valueText(expected)}, found ${valueText(found)}`;
+  if (pointer === '' && typeof found === 'string') return `${line}. Add --json to "args"`;
   // A word of the text output can be a missing key or an expected value.
   const words = [found === undefined ? pointer.split('/').at(-1) : null, expected];
   const word = words.find((one) => typeof one === 'string' && jsonValuesOf(one).length > 0);

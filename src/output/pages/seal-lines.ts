@@ -19,7 +19,8 @@ export function unreachedText(segments: readonly UnreachedSegment[], style: Styl
   );
   const advice =
     'Backfill needs a complete copy, so it cannot fix this. Back up every copy. Do not start the nodes: they may ' +
-    'discard the remaining records. Run malachi diagnose --plan-out to see whether the copies together contain every record.';
+    'discard the remaining records. Run malachi diagnose --plan-out to see whether the copies together contain every record. ' +
+    'If the snapshot was written by hand, first check its topic name, length and byte_size.';
   return style.chalk.red.bold(paragraphs(heads, style)) + paragraph(advice, style);
 }
 

@@ -125,8 +125,12 @@ function summaryLine(result: SettleResult, view: ChangeView): string {
   const outcomes = outcomesText(SEAL_OUTCOMES, SETTLED_OUTCOMES, shown, view);
   const head = `${count(results.length, 'copy', 'copies')}${outcomes}`;
   if (remaining === 0) return `${head}.${hasOption(view.call, '--after') ? ` ${LAST_BATCH}` : ''}`;
+  const earlier =
+    result.measured === null
+      ? `When it was saved, earlier batches still had ${count(remaining, 'copy', 'copies')}. Run plan-overrun to see what is left.`
+      : `Before --after, ${count(remaining, 'copy is', 'copies are')} not settled.`;
   return isLast
-    ? `${head}. ${LAST_BATCH} Before --after, ${count(remaining, 'copy is', 'copies are')} not settled.`
+    ? `${head}. ${LAST_BATCH} ${earlier}`
     : `${head}. ${count(remaining, 'other copy is', 'other copies are')} not settled yet.`;
 }
 

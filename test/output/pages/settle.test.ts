@@ -79,7 +79,7 @@ describe('settle output', () => {
       unknown: ['n9'],
     };
     const text = renderSettling(resultWith([], { unreached: [lost, bySize] }), { call, style });
-    expect(text.split('\n').slice(0, 9)).toEqual([
+    expect(text.split('\n').slice(0, 11)).toEqual([
       'Dry run: nothing was changed.',
       '',
       'NO COMPLETE COPY of events-r0-s3: the best copy, on malachi@n1, has 7 of 8',
@@ -88,7 +88,9 @@ describe('settle output', () => {
       'bytes (not checked: n9).',
       'Backfill needs a complete copy, so it cannot fix this. Back up every copy. Do',
       'not start the nodes: they may discard the remaining records. Run malachi',
-      'diagnose --plan-out to see whether the copies together contain every record.',
+      'diagnose --plan-out to see whether the copies together contain every record. If',
+      'the snapshot was written by hand, first check its topic name, length and',
+      'byte_size.',
     ]);
   });
 
@@ -165,6 +167,15 @@ describe('settle output', () => {
     const text = renderSettling(applied, { call: followed, style });
     expect(text).toContain(
       'For the next batch, plan again with --no-wrap --after events-r0-s1/malachi@n3.\n',
+    );
+  });
+
+  test('dates the count of a last saved batch, and says that diagnose may need metadata', () => {
+    const last = { applied: true, remaining: 1, measured: null, isLast: true } as const;
+    const followed = { name: 'settle', options: [{ flag: '--plan', value: 'plan.json' }] };
+    const text = renderSettling(resultWith([trimmed], last), { call: followed, style });
+    expect(text.replaceAll('\n', ' ')).toMatch(
+      /When it was saved, earlier batches still had 1 copy\..*add the --metadata of the batch:/,
     );
   });
 
