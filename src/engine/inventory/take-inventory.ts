@@ -11,16 +11,12 @@ import { shardOf } from '../../format/layout/names.js';
 import { RootListing, type RootOptions } from '../copies/root-listing.js';
 import { probeFile } from '../reading/probe.js';
 import { yieldToEventLoop } from '../runtime/event-loop.js';
-import {
-  leavesCopyReadable,
-  unfinishedIn,
-  type CopyFiles,
-  listCopyFiles,
-} from '../copies/copy-files.js';
+import { unfinishedIn, type CopyFiles, listCopyFiles } from '../copies/copy-files.js';
 import { readSettled } from '../copies/settled-marker.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import { withProgress, type Progress } from '../runtime/progress.js';
+import { ROTATED } from '../copies/rotated-files.js';
 
 /** Defers the format check, so that an unsupported format fails only the affected node. */
 export const ANY_FORMAT = { ignoreFormat: true };
@@ -90,7 +86,12 @@ export async function measureRoot(
     for (const segment of listing.segments()) {
       if (selection.size > 0 && !selection.has(segment)) continue;
       const path = listing.directoryOf(segment);
-      const measure = () => measureCopy(disk, listCopyFiles(disk, path), listing.mayHoldBatches);
+      const measure = (): MeasuredCopy | null => {
+        const files = listCopyFiles(disk, path);
+        const rotated = files.problems.filter(({ code }) => code === ROTATED);
+        errors.push(...rotated);
+        return rotated.length > 0 ? null : measureCopy(disk, files, listing.mayHoldBatches);
+      };
       take(segment, listing.obstacleOf(segment) ? null : orProblem(path, errors, measure), path);
       progress?.advance(1);
       await yieldToEventLoop();
@@ -108,7 +109,7 @@ export function measureCopy(disk: Disk, files: CopyFiles, hasBatches: boolean): 
   let storedBytes = 0n;
   for (const file of [
     ...files.logFiles,
-    ...files.problems.filter((one) => !leavesCopyReadable(one)),
+    ...files.problems.filter(({ code }) => code === 'EBADNAME'),
   ]) {
     const { path } = file;
     const { kind, size } = disk.stat(path);
