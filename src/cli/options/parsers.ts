@@ -71,8 +71,12 @@ const PLAUSIBLE_MS = { from: 946_684_800_000n, to: 4_133_980_800_000n };
 const COMPACT_DATE =
   /^20\d\d((0[1-9]|1[0-2])((0[1-9]|[12]\d|3[01])(([01]\d|2[0-3])([0-5]\d){0,2})?)?)?$/;
 
+/** Numbers of other lengths are always milliseconds: scripts use them as open bounds. */
+const AMBIGUOUS_LENGTH = /^(20\d\d(\d\d){0,2}|\d{10}|\d{12}|\d{14}|\d{16}|\d{19})$/;
+
 /** Whether a number is a plausible date in another unit or notation, but not in milliseconds. */
 function suggestsOtherUnit(digits: string): boolean {
+  if (!AMBIGUOUS_LENGTH.test(digits)) return false;
   const isPlausible = (ms: bigint): boolean => ms >= PLAUSIBLE_MS.from && ms < PLAUSIBLE_MS.to;
   const number = BigInt(digits);
   const inOtherUnits = [number * 1000n, number / 1000n, number / 1_000_000n];

@@ -195,6 +195,9 @@ describe('parseTime', () => {
   test.each([
     ['0', 'the epoch'],
     ['946684799', '1999 in seconds'],
+    ['946684800', '2000 in seconds'],
+    ['999999999999999', '2001 in microseconds'],
+    ['999999999999999999', '2001 in nanoseconds'],
     ['4133980800', '2101 in seconds'],
     ['9999999999', '2286 in seconds'],
     ['946684800000', '2000 in milliseconds'],
@@ -207,8 +210,16 @@ describe('parseTime', () => {
     expect(parseTime(text)).toBe(BigInt(text));
   });
 
+  test.each([1, 2, 3, 5, 7, 9, 11, 13, 15, 17, 18, 20])(
+    'takes every number of %i digits for milliseconds, as 0.2.0 does',
+    (length) => {
+      for (const text of ['9'.repeat(length), '1798193200'.padStart(length, '0').slice(0, length)])
+        expect(parseTime(text)).toBe(BigInt(text));
+    },
+  );
+
   test.each([
-    ['946684800', '2000 in seconds'],
+    ['1000000000', '2001 in seconds'],
     ['4133980799', '2100 in seconds'],
     ['1798193200000000', '2026 in microseconds'],
     ['1798193200000000000', '2026 in nanoseconds'],
