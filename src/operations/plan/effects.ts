@@ -69,8 +69,13 @@ export class Effects {
     results: readonly RepairedSegment[],
     { diagnosis }: { readonly diagnosis: Diagnosis },
   ): void {
-    for (const result of results)
-      this.#notReconstructed.set(result.segment, stillCorrupt(result, diagnosis));
+    for (const result of results) {
+      // Records that an earlier pass replaced with placeholders no longer appear corrupt.
+      const earlier = this.#notReconstructed.get(result.segment) ?? [];
+      const replaced = result.filled.flatMap((range) => intersectRanges(earlier, range));
+      const offsets = mergeRanges([...replaced, ...stillCorrupt(result, diagnosis)]);
+      this.#notReconstructed.set(result.segment, offsets);
+    }
   }
 
   get notReconstructed(): SegmentOffsets[] {
