@@ -73,7 +73,7 @@ export type { CopyToSeal } from './operations/settle/plan-copy.js';
 export type { SealOptions } from './operations/settle/seal-at.js';
 export type { SealResult } from './operations/settle/seal-result.js';
 
-export type { ClusterOptions, ReadingOptions } from './library/cluster-options.js';
+export type { ClusterOptions, ReadingOptions, TargetOptions } from './library/cluster-options.js';
 export type { Problem } from './engine/runtime/problem.js';
 export type { Progress } from './engine/runtime/progress.js';
 export type { Diagnosis, DiagnosisStep, DiagnoseOptions } from './library/diagnose.js';

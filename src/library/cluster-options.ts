@@ -36,6 +36,9 @@ export type RemoteHost = ({ readonly ssh: string } | { readonly exec: readonly s
   readonly ra_dir?: string;
 };
 
+/** Options for operations that accept local volumes only. */
+export type TargetOptions = Pick<HostOptions, 'targets' | 'onNote'>;
+
 /** Options for operations that can reach other hosts. */
 export interface HostOptions {
   /** Volumes as on the command line, such as `n1:/var/lib/malachi`. Their Raft state supplies the metadata. */

@@ -18,6 +18,7 @@ import {
   textOf,
   type ClusterOptions,
   type HostOptions,
+  type TargetOptions,
 } from './cluster-options.js';
 import {
   clusterInputs,
@@ -27,6 +28,8 @@ import {
 } from '../operations/cluster/cluster.js';
 import { resolveCluster, type ClusterSpec } from '../operations/cluster/resolve-cluster.js';
 import { optionsOf, type GivenOption } from '../policy/common/command-call.js';
+import { remoteTargetOf } from '../operations/cluster/remote-target.js';
+import { InvalidInputError } from '../errors.js';
 import { hasTerminal } from '../disk/terminal.js';
 import { withRaftDirectories } from '../engine/raft/raft-sources.js';
 
@@ -60,6 +63,29 @@ export async function resolveOptions(
       ? await resolveCluster(resolver, { ...spec, given: explicit, targets })
       : explicit;
   return { ...cluster, inputs: inputsOf(options, explicit, cluster) };
+}
+
+/**
+ * Resolves the targets of a function that cannot reach other hosts.
+ *
+ * @returns `null` if there are no targets.
+ * @throws InvalidInputError
+ */
+export async function resolveLocalTargets(
+  options: ClusterOptions & TargetOptions,
+  without: readonly string[] = [],
+): Promise<Cluster | null> {
+  const targets = listOf('targets', options.targets);
+  if (targets.length === 0) return null;
+  const remote = targets.find((text) => remoteTargetOf(nodeDisk, text));
+  if (remote !== undefined)
+    throw new InvalidInputError(
+      `targets: expected a local directory, found the remote target ${remote}. For other hosts, use diagnose, createPlan and applyPlan`,
+    );
+  const spec = { search: { ...ON_VOLUMES, listsFaults: false }, without };
+  return withController(options, (controller) =>
+    resolveOptions(controller, { ...options, hosts: {} }, spec),
+  );
 }
 
 function inputsOf(

@@ -20,10 +20,11 @@ import {
   requireInteger,
   type ClusterOptions,
   type OneOrMore,
+  type TargetOptions,
 } from './cluster-options.js';
 
 /** The options of `malachi repair`, with the same defaults. */
-export interface RepairOptions extends ClusterOptions {
+export interface RepairOptions extends ClusterOptions, TargetOptions {
   readonly nodes: Readonly<Record<string, string>>;
   /** Modify the copies. Without `apply` or `out`, the call is a dry run. */
   readonly apply?: boolean;
@@ -61,6 +62,8 @@ export interface RepairOptions extends ClusterOptions {
   readonly yes?: boolean;
 }
 
+type Options = RepairOptions | (Omit<RepairOptions, 'nodes'> & { readonly targets: OneOrMore });
+
 export interface Repair extends RepairResult {
   /** False for a dry run. */
   readonly applied: boolean;
@@ -78,8 +81,13 @@ export interface Repair extends RepairResult {
  * @throws InvalidInputError for invalid options or input files.
  * @throws RefusedError if a safety check rejects the entire run.
  */
-export async function repair(options: RepairOptions): Promise<Repair> {
-  const request = requestOf(options);
+export async function repair(options: Options): Promise<Repair> {
+  const explicit = requestOf(options);
+  const { resolveLocalTargets } = await import('./hosts.js');
+  const cluster = await resolveLocalTargets(options, explicit.without);
+  const { nodes, metadata } = cluster ?? explicit;
+  const isMetadataImplicit = cluster?.metadataSource === 'volumes';
+  const request = { ...explicit, nodes, metadata, isMetadataImplicit };
   const operation = await import('../operations/repair/repair.js');
   const unseenProcesses: NamedProcess[] = [];
   const restoreOptions = request.ignoreFormat ? [{ flag: '--ignore-format' }] : [];
@@ -102,9 +110,10 @@ const KNOWN_OPTIONS: readonly string[] = [
   ...(['nodes', 'metadata', 'segments', 'ignoreFormat', 'jobs', 'progress', 'apply'] as const),
   ...(['out', 'quarantine', 'donors', 'prefer', 'without', 'healBits', 'splice'] as const),
   ...(['fillLost', 'shard', 'maxMend', 'yes', 'trustMetadata', 'discardUnproven'] as const),
+  ...(['targets', 'onNote'] as const),
 ] satisfies (keyof RepairOptions)[];
 
-function requestOf(options: RepairOptions): RepairRequest {
+function requestOf(options: Options): RepairRequest {
   requireKnownOptions(options, KNOWN_OPTIONS);
   const { out, prefer, maxMend, quarantine = './malachi-quarantine' } = options;
   const {
