@@ -71,6 +71,15 @@ test('explains a term even if MALACHI_CLUSTER points to a missing file', () => {
   expect(malachi(['explain', 'torn', '--cluster', 'nope.json'], { cwd }).status).toBe(2);
 });
 
+test('explains HOST:PATH in the nodes of a cluster file', () => {
+  const remote = { ...cluster, nodes: { ...nodes, 'malachi@n2': 'n2:/data' } };
+  writeFileSync(join(cwd, 'etc/cluster.json'), JSON.stringify(remote));
+  const { status, stderr } = malachi(['diagnose', '--cluster', 'etc/cluster.json'], { cwd });
+  expect(status).toBe(2);
+  expect(stderr).toContain('etc/cluster.json: n2:/data: expected a local path, found a remote one');
+  expect(stderr).toContain('add "hosts": {"malachi@n2": {"ssh": "HOST"}}');
+});
+
 test('uses the quarantine configured in the cluster file', () => {
   const args = ['settle', '--cluster', 'etc/cluster.json', '--apply'];
   expect(malachi(args, { cwd }).stdout).toContain(`malachi restore ${cwd}/kept --run `);

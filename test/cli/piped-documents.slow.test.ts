@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { malachi } from '../helpers/cli/cli.js';
 import { STAMP } from '../helpers/cli/readme.js';
-import { inShell } from '../helpers/cli/shell.js';
+import { inShell, suggestedCommands } from '../helpers/cli/shell.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 
@@ -28,6 +28,21 @@ test.each([
   expect(output.replaceAll(STAMP, 'TIME')).toBe(read.stdout.replaceAll(STAMP, 'TIME'));
   expect(piped.status).toBe(read.status);
   expect(read.stdout).not.toBe('');
+});
+
+test.each([
+  'cat demo/metadata.json | malachi diagnose demo --plan-out plan.json --metadata -',
+  'malachi diagnose demo --plan-out plan.json --metadata <(cat demo/metadata.json)',
+])('the plan of "%s" applies once the input is saved', (line) => {
+  const home = tempDirectory();
+  malachi(['fixture', '--example', '--out', 'demo'], { cwd: home });
+  const { stdout, stderr } = inShell(line, home);
+  const [, name] = /refer to piped input as (\S+)\. Save/.exec(stderr) ?? [];
+  const apply = suggestedCommands(stdout).find((command) => command.startsWith('malachi apply'));
+  expect(apply).toContain('--apply');
+  const applied = inShell(`cp demo/metadata.json ${name} && ${apply} --yes`, home);
+  expect(applied.status, applied.stderr).toBe(0);
+  expect(inShell(`malachi diagnose demo --metadata ${name}`, home).status).toBe(0);
 });
 
 test('times out a case that blocks on a pipe', () => {

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { bareEnvironment, bin, malachi, parseResult } from '../../helpers/cli/cli.js';
+import { suggestedCommands } from '../../helpers/cli/shell.js';
 import { fixtures, goldenCases, goldenRoot } from '../../helpers/clusters/golden.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
 import { golden, inspectJson, LOG } from '../../helpers/operations/inspecting.js';
@@ -252,3 +253,17 @@ describe('text output', () => {
     expect(stderr).toContain('ENOSPC');
   });
 });
+
+test.each(['demo/n1', 'demo/n3', 'demo'])(
+  'suggests no command that lacks metadata for %s, which has no Raft state',
+  (path) => {
+    const cwd = tempDirectory();
+    malachi(['fixture', '--example', '--out', 'demo'], { cwd });
+    const { stdout } = malachi(['inspect', path], { cwd });
+    const commands = suggestedCommands(stdout);
+    expect(commands.filter((line) => !line.startsWith('malachi salvage '))).toEqual([]);
+    expect(stdout.replace(/\s+/g, ' ')).toContain(
+      'run malachi plan-overrun with the same paths and a snapshot as --metadata FILE',
+    );
+  },
+);
