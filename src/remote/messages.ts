@@ -292,6 +292,7 @@ const foundVolume: v.GenericSchema<unknown, FoundVolume> = v.object({
   marks: v.exactOptional(names),
   directoryNames: v.pipe(v.array(nodeName), v.maxLength(4)),
   hostname: nodeName,
+  otherRoots: v.exactOptional(v.array(v.string())),
   obstacle: v.nullable(v.string()),
 });
 

@@ -191,3 +191,11 @@ test('a rotated file is reported on a host, and no writing command changes its c
   renameSync(at(`n2/${LOG}.1`), at(`n2/${LOG}`));
   expect(run('diagnose', ...REMOTE).status).toBe(0);
 });
+
+test('diagnose reports a log directory with another name on a host', () => {
+  const { run, at } = volumes();
+  renameSync(at('n3/log'), at('n3/data'));
+  expect(run('diagnose', ...REMOTE).stderr).toMatch(
+    /n3:\S+ has no copies, and \S+data is not used/,
+  );
+});

@@ -4,6 +4,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { malachi } from '../../helpers/cli/cli.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
+import { readTree } from '../../helpers/disk/tree.js';
 
 const NODES = ['n1', 'n2', 'n3'];
 const METADATA = ['--metadata', 'c/metadata.json'];
@@ -72,6 +73,15 @@ describe.each([
       rmSync(log + suffix);
     }
     expect(run('diagnose', 'c', ...METADATA)).toMatchObject({ status: 0 });
+  });
+
+  test('gets no placeholders from a plan', () => {
+    const { cwd, run } = rotatedCluster();
+    const before = readTree(join(cwd, 'c'));
+    const planning = ['--plan-out', 'plan.json', '--fill-lost', 'sales-r0-s0'];
+    expect(run('diagnose', 'c', ...METADATA, ...planning).stdout).not.toContain('DATA LOSS');
+    run('apply', 'plan.json', 'c', ...METADATA, '--apply', '--yes');
+    expect(readTree(join(cwd, 'c'))).toEqual(before);
   });
 
   test('is reported from inventories', () => {
