@@ -63,7 +63,7 @@ test('follow-up commands change only the necessary flags', () => {
     'malachi settle --all --node a=/x --metadata m --after a --partial --apply',
   );
   expect(nextBatchLine({ name: 'settle', options }, 'b')).toBe(
-    'malachi settle --all --node a=/x --metadata m --partial --after b',
+    'malachi settle --all --node a=/x --metadata m --partial --no-wrap --after b',
   );
 });
 
