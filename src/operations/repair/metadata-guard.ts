@@ -9,7 +9,7 @@ import { pendingSegmentOf, type PendingSegment } from './segment-result.js';
 import { jobFor, repairJob } from './repair-job.js';
 import { runEachInProcess } from '../../engine/runtime/jobs.js';
 import { segmentTargetOf } from '../../policy/model/assessment-request.js';
-import { FETCH_COMMAND } from '../../policy/metadata/staleness.js';
+import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 
 export interface GuardOptions {
   /** The segments that the operator has selected. */

@@ -30,10 +30,11 @@ import {
 } from './settle-work.js';
 import { WriteSession, type SessionListener } from '../../engine/commit/write-session.js';
 import { authorize, type Evidence } from '../../policy/metadata/authorize.js';
-import { FETCH_COMMAND, STALENESS_TEXT } from '../../policy/metadata/staleness.js';
+import { STALENESS_TEXT } from '../../policy/metadata/staleness.js';
 import { metadataProblem, refusalOf } from '../../engine/cluster/cluster-files.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { copyName } from '../../control-plane/copy-key.js';
+import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 
 export interface SettleRequest extends SealOptions, Previewed {
   readonly inputs: OverrunInputs;

@@ -12,7 +12,7 @@ import type { Step } from '../../policy/runbook/step.js';
 import { usesPlan } from './plan-steps.js';
 import { raftSentences } from './start-text.js';
 import { excludedNodeWarnings } from './step-text.js';
-import { FETCH_COMMAND } from '../../policy/metadata/staleness.js';
+import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 
 const MAX_LISTED_BACKUPS = 3;
 

@@ -1,6 +1,6 @@
 import type { Explanation } from '../../policy/findings/finding.js';
 import type { ExplanationGroup } from './explanation.js';
-import { FETCH_COMMAND } from '../../policy/metadata/staleness.js';
+import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 
 export const staleCopy: Explanation = {
   term: 'stale',

@@ -1,5 +1,5 @@
 import { code, type ExplanationGroup } from './explanation.js';
-import { FETCH_COMMAND } from '../../policy/metadata/staleness.js';
+import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 
 /** The error codes in JSON output. */
 export const errorCodes: ExplanationGroup = {

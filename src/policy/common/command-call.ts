@@ -194,3 +194,6 @@ export function isPipePath(path: string): boolean {
 export function renderCommand(command: Command): string {
   return commandArgv(command).map(shellWord).join(' ');
 }
+
+/** The generic command for fetching metadata, quoted for use in a sentence. */
+export const FETCH_COMMAND = `"${renderCommand(metadataCall())}"`;

@@ -26,7 +26,7 @@ import {
 import { rfc3339 } from '../../basics/timestamp.js';
 import { groupBy } from '../../basics/lists.js';
 import { exactArguments } from '../model/digested-range.js';
-import { FETCH_COMMAND } from '../metadata/staleness.js';
+import { FETCH_COMMAND } from '../common/command-call.js';
 
 export const REUSED_NAME_REASON =
   'this copy may belong to an earlier segment of the same name: it shares no record with the ' +

@@ -1,6 +1,6 @@
 import type { RaftFacts } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { metadataCall, renderCommand } from '../common/command-call.js';
+import { FETCH_COMMAND } from '../common/command-call.js';
 
 /** Why the metadata entry of a segment may be stale. */
 export type StalenessReason =
@@ -13,9 +13,6 @@ export interface Doubt {
 }
 
 export const TRUST_FLAG = '--trust-metadata';
-
-/** The generic command for fetching metadata, quoted for use in a sentence. */
-export const FETCH_COMMAND = `"${renderCommand(metadataCall())}"`;
 
 /** Each text follows the name of one or more segments. */
 export const STALENESS_TEXT: Readonly<Record<StalenessReason, string>> = {

@@ -43,7 +43,9 @@ test('matches the topic exactly', async () => {
   const cluster = await settled();
   const logs = cluster.logs();
   for (const topic of ['order', 'orders-r0', 'Orders', 'rders'])
-    expect((await prune(cluster, '--topic', topic, '--apply')).stdout).toBe('Nothing to delete: no entry matches.\n');
+    expect((await prune(cluster, '--topic', topic, '--apply')).stdout).toBe(
+      'Nothing to delete: no entry matches.\n',
+    );
   const { stdout, exitCode } = await prune(cluster, ...ORDERS, '--json');
   expect([exitCode, schemaViolations(stdout)]).toEqual([0, []]);
   expect([cluster.entries(), cluster.logs()]).toEqual([[], logs]);
