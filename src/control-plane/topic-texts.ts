@@ -52,7 +52,7 @@ function* topicsIn(part: Part): Generator<JsonNode, void> {
     value = parseJsonText(source, wholeText, part.linesBefore);
   }
   const root = new JsonNode(value, source, null, '');
-  // A misspelled key also selects a form, so that the error can point at that key.
+  // Recognize the document's form despite a misspelled key, so that the error names that key.
   const isTopic = !root.has('topics') && (root.has('name') || root.keysLike('ranges').length > 0);
   if (isTopic) {
     yield root;

@@ -273,6 +273,9 @@ export function needsAttention(batch: OverrunPlan): boolean {
  * Whether no copy was compared with its sealed size although some should have been: replicas of
  * sealed segments were not supplied, or the metadata lists none of the copies.
  */
-export function measuredNothing({ measured, skipped }: OverrunPlan): boolean {
+export function measuredNothing({
+  measured,
+  skipped,
+}: Pick<OverrunPlan, 'skipped'> & { readonly measured: number | null }): boolean {
   return measured === 0 && skipped.some(({ reason }) => reason !== 'active');
 }

@@ -55,7 +55,7 @@ export interface CheckOptions {
 /**
  * Runs every case in the directory trees.
  *
- * @throws InvalidInputError if no case exists or matches a filter.
+ * @throws InvalidInputError if there are no cases, or if the filters select none.
  */
 export async function check(
   tools: CheckTools,

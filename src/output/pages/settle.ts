@@ -22,6 +22,7 @@ import { offsetsText } from '../../basics/counting.js';
 import { nextBatchLine, METADATA_LINE } from '../command-line.js';
 import { skippedText, unreachedText } from './seal-lines.js';
 import { hasOption } from '../../policy/common/command-call.js';
+import { measuredNothing } from '../../engine/assess/plan-overrun.js';
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
@@ -109,11 +110,11 @@ function caveatsText(result: SettleResult, { style, quarantineDisabled }: Change
 /** Outcomes that need --apply to take effect. The other outcomes are findings. */
 const SETTLED_OUTCOMES: readonly SealOutcome[] = ['trimmed', 'fenced', 'confirmed'];
 
-function emptyBatchLine({ measured, remaining, skippedOverruns, skipped }: SettleResult): string {
+function emptyBatchLine(result: SettleResult): string {
+  const { measured, remaining, skippedOverruns } = result;
   if (remaining > 0)
     return `Nothing to settle in this batch. Before --after, ${count(remaining, 'copy is', 'copies are')} not settled.`;
-  if (skippedOverruns > 0 || (measured === 0 && skipped.some(({ reason }) => reason !== 'active')))
-    return 'Nothing can be settled yet.';
+  if (skippedOverruns > 0 || measuredNothing(result)) return 'Nothing can be settled yet.';
   if (!measured) return 'Nothing to settle.';
   return `Nothing to settle: ${count(measured, 'copy', 'copies')} compared with the sealed size, none overrun.`;
 }
