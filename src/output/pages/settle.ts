@@ -43,7 +43,7 @@ export function renderSettling(result: SettleResult, view: RunView): string {
   const { results, applied } = result;
   const run = { ...view, applied };
   const rows = results.map((copy) => rowOf(copy, run));
-  const summary = results.length === 0 ? emptyBatchLine(result) : summaryLine(result, run);
+  const summary = results.length === 0 ? emptyBatchLine(result, view) : summaryLine(result, run);
   return (
     dryRunBanner(run) +
     joinSections([
@@ -110,12 +110,14 @@ function caveatsText(result: SettleResult, { style, quarantineDisabled }: Change
 /** Outcomes that need --apply to take effect. The other outcomes are findings. */
 const SETTLED_OUTCOMES: readonly SealOutcome[] = ['trimmed', 'fenced', 'confirmed'];
 
-function emptyBatchLine(result: SettleResult): string {
+function emptyBatchLine(result: SettleResult, { call }: RunView): string {
   const { measured, remaining, skippedOverruns } = result;
   if (remaining > 0)
     return `Nothing to settle in this batch. Before --after, ${count(remaining, 'copy is', 'copies are')} not settled.`;
   if (skippedOverruns > 0 || measuredNothing(result)) return 'Nothing can be settled yet.';
   if (!measured) return 'Nothing to settle.';
+  // Copies in inventories are measured, but their overruns are not part of the result.
+  if (hasOption(call, '--inventory')) return 'Nothing to settle on the given nodes.';
   return `Nothing to settle: ${count(measured, 'copy', 'copies')} compared with the sealed size, none overrun.`;
 }
 

@@ -179,6 +179,13 @@ describe('settle output', () => {
     );
   });
 
+  test('does not claim that the copies in inventories have no overrun', () => {
+    const options = [...inputs, { flag: '--inventory', value: 'n2.json' }];
+    const text = renderSettling(resultWith([]), { call: { ...call, options }, style });
+    expect(text).toContain('Nothing to settle on the given nodes.');
+    expect(text).not.toContain('none overrun');
+  });
+
   test('reports short copies, orphaned fences and remote copies with next steps', () => {
     const text = renderSettling(
       resultWith([], {
