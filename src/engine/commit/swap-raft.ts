@@ -11,6 +11,7 @@
  * so the directories that exist show how far an interrupted run got.
  */
 import { dirname, join } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { bestEffort, pathExists } from '../../disk/durable.js';
 import { isPinnedByOverlay, mountPointIn } from '../../disk/mounts.js';
@@ -31,6 +32,8 @@ import { finalCheck, requireSameListing, type ListedDirectory } from './final-ch
 import { requireWritable } from './writable.js';
 import type { LockedVolume } from './write-session.js';
 
+const DISK_BLOCK_BYTES = 4096;
+
 export interface RaftChange {
   readonly directory: string;
   /** Unused paths beside `directory`, which must be the same in every run. */
@@ -45,6 +48,12 @@ export interface RaftChange {
 
 /** `swapping`: the old directory is set aside. `archiving`: the new one is in place too. */
 export type SwapProgress = 'before' | 'swapping' | 'archiving' | 'after';
+
+/** Free space that a step needs on the file system of `path`, which exists. */
+export interface SpaceNeed {
+  readonly path: string;
+  readonly bytes: number;
+}
 
 /** Derives the progress from the digests of `directory` and `superseded`; `null` if neither run explains them. */
 export function swapProgress(
@@ -97,6 +106,27 @@ export class RaftSwap {
     if (!moved.includes(directory)) return;
     if (volume) this.#probeRename();
     else if (isPinnedByOverlay(disk, directory)) throw notRenamable(directory, 'EXDEV');
+  }
+
+  /** @param sizes of the files and directories that `install` is to build. */
+  spaceToInstall(sizes: readonly number[]): SpaceNeed[] {
+    const [disk, { directory, staged, superseded, backup, before }] = [this.#disk, this.#change];
+    if (this.progress === 'after') return [];
+    const old = this.progress === 'before' ? directory : superseded;
+    const copies =
+      before !== null && !isSameDevice(disk, old, backup) && digestAt(disk, backup) !== before;
+    return [
+      spaceFor(disk, staged, this.progress === 'archiving' ? [] : sizes),
+      spaceFor(disk, `${backup}.tmp`, copies ? sizesIn(disk, old) : []),
+    ];
+  }
+
+  /** @param source as for `undo`. */
+  spaceToUndo(source: string): SpaceNeed[] {
+    const [disk, { staged, backup, before }] = [this.#disk, this.#change];
+    if (this.progress !== 'after' || before === null) return [];
+    const renames = source === backup && isSameDevice(disk, source, staged);
+    return renames ? [] : [spaceFor(disk, staged, sizesIn(disk, source))];
   }
 
   /**
@@ -244,14 +274,30 @@ function listTree(disk: Disk, path: string): (ListedFile & { isDirectory: boolea
   ];
 }
 
+function sizesIn(disk: Disk, path: string): number[] {
+  return listTree(disk, path).map(({ sizeBytes }) => sizeBytes);
+}
+
+/** Each file and directory occupies whole blocks. What an interrupted run left at `temporary` is removed first. */
+function spaceFor(disk: Disk, temporary: string, sizes: readonly number[]): SpaceNeed {
+  const occupied = (list: readonly number[]): number =>
+    sumOf(list, (size) => Math.max(1, Math.ceil(size / DISK_BLOCK_BYTES)) * DISK_BLOCK_BYTES);
+  const bytes = Math.max(0, occupied(sizes) - occupied(sizesIn(disk, temporary)));
+  return { path: existingAncestor(disk, dirname(temporary)), bytes };
+}
+
+function isSameDevice(disk: Disk, one: string, other: string): boolean {
+  const deviceOf = (path: string) => disk.stat(existingAncestor(disk, path)).identity.split(':')[0];
+  return deviceOf(one) === deviceOf(other);
+}
+
 function requireRemovable(disk: Disk, path: string): void {
   for (const { name, isDirectory } of listTree(disk, path))
     if (isDirectory) requireWritable(disk, name);
 }
 
 function requireNoMountPoint(disk: Disk, directory: string): void {
-  const deviceOf = (path: string) => disk.stat(path).identity.split(':')[0];
-  const isOtherDevice = deviceOf(directory) !== deviceOf(dirname(directory));
+  const isOtherDevice = !isSameDevice(disk, directory, dirname(directory));
   const mountPoint = isOtherDevice ? directory : mountPointIn(disk, directory);
   if (mountPoint === null) return;
   throw new RefusedError(

@@ -6,7 +6,12 @@ import type { Disk } from '../../disk/disk.js';
 import { bestEffort, pathExists, requireFreeSpace, writeFully } from '../../disk/durable.js';
 import { makeDirectoryWith } from '../../disk/tree.js';
 import type { LockedVolume } from '../../engine/commit/write-session.js';
-import { RaftSwap, type RaftChange, type SwapProgress } from '../../engine/commit/swap-raft.js';
+import {
+  RaftSwap,
+  type RaftChange,
+  type SpaceNeed,
+  type SwapProgress,
+} from '../../engine/commit/swap-raft.js';
 import { requireWritable } from '../../engine/commit/writable.js';
 import { removeIfEmpty } from '../../engine/copies/copy-place.js';
 import { existingAncestor } from '../../engine/quarantine/quarantine-durability.js';
@@ -20,7 +25,7 @@ import {
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
 import { digestAt, treeDigest } from '../../engine/raft/raft-tree.js';
 import { RefusedError, isExpected, unlessMissing } from '../../errors.js';
-import { blocksOf } from '../../policy/plan/copy-files.js';
+import { COPY_OVERHEAD_BYTES, blocksOf } from '../../policy/plan/copy-files.js';
 import type { RaftPlan, RaftTree } from '../../policy/plan/plan.js';
 import type { Agent } from './agent.js';
 import { stalePlan, type PlannedRoot } from './planned-root.js';
@@ -89,6 +94,11 @@ export class PlannedRaft {
   /** Finds every reason to refuse. Without `volume`, writes nothing. */
   check(volume: LockedVolume | null, goal: 'apply' | 'undo'): void {
     for (const swap of this.#swaps) swap.check(volume, goal);
+  }
+
+  /** Lists the space that the remaining steps need. Sum the entries of each file system. */
+  spaceNeeded(goal: 'apply' | 'undo'): SpaceNeed[] {
+    return this.#swaps.flatMap((swap) => swap.spaceNeeded(goal)).filter(({ bytes }) => bytes > 0);
   }
 
   async install(volume: LockedVolume, run: RunRecord | undefined): Promise<void> {
@@ -160,6 +170,19 @@ class PlannedSwap {
     const bytes = sumOf(this.#plan.after.files, (file) => file.bytes);
     const parent = existingAncestor(disk, dirname(directory));
     requireFreeSpace(disk, parent, bytes, 'for the Raft directory', 'nothing was changed');
+  }
+
+  spaceNeeded(goal: 'apply' | 'undo'): SpaceNeed[] {
+    if (goal === 'undo') return this.#swap.spaceToUndo(join(this.entry, RAFT_STATE));
+    const { after } = this.#plan;
+    const directories = after ? ['', ...after.directories].map(() => 0) : [];
+    const files = after?.files.map(({ bytes }) => bytes) ?? [];
+    const entry = existingAncestor(this.#disk, this.#entries.own);
+    const hasEntry = this.progress === 'after' || entry === this.#entries.own;
+    return [
+      ...this.#swap.spaceToInstall([...directories, ...files]),
+      { path: entry, bytes: hasEntry ? 0 : COPY_OVERHEAD_BYTES },
+    ];
   }
 
   /** Receives the blocks of the new files, unless the new directory is already in place. */

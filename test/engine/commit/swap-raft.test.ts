@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import type { Disk } from '../../../src/disk/disk.js';
 import { RaftSwap } from '../../../src/engine/commit/swap-raft.js';
 import { digestAt } from '../../../src/engine/raft/raft-tree.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -35,7 +36,7 @@ function plannedSwap() {
       if (staged !== null) raftDirectory(staged, stored);
       return Promise.resolve();
     });
-  return { ...change, volume, install };
+  return { ...change, change, volume, install };
 }
 
 test('installs a staged directory that matches the plan, and backs up the old directory', async () => {
@@ -50,4 +51,34 @@ test('changes nothing if the disk has altered the staged directory', async () =>
   const before = readTree(volume);
   await expect(install('nex')).rejects.toMatchObject({ code: 'ECHANGED', path: staged });
   expect(readTree(volume)).toEqual(before);
+});
+
+test.each([
+  ['the same', 0],
+  ['another', 8192],
+])('with the backup on %s file system, copying it takes %i bytes', async (_name, copied) => {
+  const { change, volume, directory, backup, install } = plannedSwap();
+  const ra = join(volume, 'ra');
+  const stat: Disk['stat'] = (path) => ({
+    ...quietDisk.stat(path),
+    identity: copied > 0 && path.startsWith(ra) ? '2:1' : '1:1',
+  });
+  const swap = () =>
+    new RaftSwap(Object.assign(Object.create(quietDisk) as Disk, { stat }), change);
+  const total = (needs: { bytes: number }[]) => needs.reduce((sum, { bytes }) => sum + bytes, 0);
+  expect(swap().spaceToInstall([0, 4097])).toEqual([
+    { path: ra, bytes: 12288 },
+    { path: volume, bytes: copied },
+  ]);
+  expect(swap().spaceToUndo(backup)).toEqual([]);
+  await install('new');
+  expect(readFileSync(join(directory, WAL), 'utf8')).toBe('new');
+  expect(swap().spaceToInstall([0, 4097])).toEqual([]);
+  expect(total(swap().spaceToUndo(backup))).toBe(copied);
+});
+
+test('counts the staged directory of an interrupted run as free space', () => {
+  const { change, staged } = plannedSwap();
+  raftDirectory(staged, 'n');
+  expect(new RaftSwap(quietDisk, change).spaceToInstall([0, 4097])[0]?.bytes).toBe(4096);
 });
