@@ -2,11 +2,18 @@ import { basename, dirname, join } from 'node:path';
 import { RefusedError, StorageError, isMissing } from '../errors.js';
 import type { Disk } from './disk.js';
 import { removeIfExists } from './durable.js';
-import { currentProcess, processState, type ProcessIdentity } from './process-identity.js';
+import {
+  abbreviate,
+  currentProcess,
+  processState,
+  type ProcessIdentity,
+} from './process-identity.js';
 
 /*
  * A lock is a symlink whose target identifies the owning process, so the lock and its contents are
- * created atomically. Its name ends in a generation number.
+ * created atomically. Its name ends in a generation number. The target is shorter than 60 bytes, so
+ * ext4 stores it in the inode, and a full volume can be locked. Releases up to 0.3.0 wrote JSON, and
+ * refuse any lock that they cannot parse.
  *
  * To take over a dead process's lock, a contender creates the next generation, which only one
  * contender can do. It removes the old lock afterwards, so it never removes a lock whose owner it
@@ -50,7 +57,7 @@ function takeLock(disk: Disk, root: string, prefix: string, self: ProcessIdentit
 
   const generation = Math.max(0, ...locks.map((lock) => lock.generation)) + 1;
   const path = join(root, `${prefix}${generation}`);
-  const text = JSON.stringify(self);
+  const text = formatHolder(self);
   make(disk, root, text, path);
   const others = listLocks(disk, root, prefix).filter((lock) => lock.path !== path);
   try {
@@ -106,7 +113,8 @@ function make(disk: Disk, root: string, text: string, path: string): void {
 function refuseIfHeld(disk: Disk, root: string, lock: FoundLock, self: ProcessIdentity): void {
   const text = readLock(disk, lock.path);
   if (text === null) return;
-  const holder = parseIdentity(text);
+  const shortHolder = parseHolder(text);
+  const holder = shortHolder ?? parseJsonHolder(text);
   if (!holder) {
     throw refused(
       root,
@@ -114,7 +122,7 @@ function refuseIfHeld(disk: Disk, root: string, lock: FoundLock, self: ProcessId
     );
   }
   const isLocal = (): boolean => disk.isLocal(root);
-  switch (processState(disk, holder, self, isLocal)) {
+  switch (processState(disk, holder, shortHolder ? abbreviate(self) : self, isLocal)) {
     case 'dead':
       return;
     case 'alive':
@@ -139,7 +147,21 @@ function readLock(disk: Disk, path: string): string | null {
   }
 }
 
-function parseIdentity(text: string): ProcessIdentity | null {
+function formatHolder(holder: ProcessIdentity): string {
+  const { pid, startTime, bootId, pidNamespace, host } = abbreviate(holder);
+  return [pid, startTime && Number(startTime).toString(36), bootId, pidNamespace, host].join(':');
+}
+
+/** Returns an abbreviated identity; `null` if the text has another format. */
+function parseHolder(text: string): ProcessIdentity | null {
+  const fields = /^(\d+):([\da-z]+)?:([\w-]+)?:([\w-]+)?:([\w.~-]*)$/.exec(text);
+  if (!fields) return null;
+  const [, pid, start, bootId = null, pidNamespace = null, host = ''] = fields;
+  const startTime = start === undefined ? null : String(parseInt(start, 36));
+  return { pid: Number(pid), startTime, bootId, pidNamespace, host };
+}
+
+function parseJsonHolder(text: string): ProcessIdentity | null {
   try {
     const value: unknown = JSON.parse(text);
     return typeof value === 'object' && value !== null && 'pid' in value && 'host' in value

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { hostname } from 'node:os';
 import { hasCode, orNull } from '../errors.js';
 import type { Disk } from './disk.js';
@@ -24,6 +25,21 @@ export function currentProcess(disk: Disk): ProcessIdentity {
     bootId: readProcFile(disk, '/proc/sys/kernel/random/boot_id')?.trim() ?? null,
     pidNamespace: pidNamespace(disk),
     host: hostname(),
+  };
+}
+
+/** Replaces the long fields, which are only compared for equality, with digests of 36 bits or more. */
+export function abbreviate(identity: ProcessIdentity): ProcessIdentity {
+  const { bootId, pidNamespace, host } = identity;
+  const digest = (text: string, length: number): string =>
+    createHash('sha256').update(text).digest('base64url').slice(0, length);
+  return {
+    ...identity,
+    bootId: bootId === null ? null : digest(bootId, 8),
+    pidNamespace: pidNamespace === null ? null : digest(pidNamespace, 6),
+    host: /^[\w.-]{0,23}$/.test(host)
+      ? host
+      : `${host.replace(/[^\w.-]/g, '').slice(0, 16)}~${digest(host, 6)}`,
   };
 }
 

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readlinkSync, writeFileSync } from 'node:fs';
+import { readdirSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { lockLogRoot } from '../../src/disk/lock.js';
@@ -36,12 +36,39 @@ describe('the lock on a log directory', () => {
       const root = tempDirectory();
       lockLogRoot(nodeDisk, root, holder);
       const lock = lockLogRoot(nodeDisk, root);
-      expect(readdirSync(root).map((name) => readlinkSync(join(root, name)))).toEqual([
-        JSON.stringify(self),
-      ]);
+      expect(readdirSync(root)).toHaveLength(1);
+      expect(() => lockLogRoot(nodeDisk, root)).toThrow(`process ${process.pid}: wait`);
       lock.release();
       expect(readdirSync(root)).toEqual([]);
     }
+  });
+
+  test.each(['h'.repeat(23), 'h'.repeat(64), 'höst: '.repeat(9)])(
+    'fits in an ext4 inode on the host %s',
+    (host) => {
+      const tenYears = String(10 * 365 * 86_400 * 100);
+      const holder = { ...self, pid: 2 ** 22, startTime: tenYears, host };
+      const root = tempDirectory();
+      const { path } = lockLogRoot(nodeDisk, root, holder);
+      expect(readlinkSync(path, 'buffer').length).toBeLessThan(60);
+      const namesake = { ...self, host: `${host}2` };
+      expect(() => lockLogRoot(nodeDisk, root, namesake)).toThrow('not visible from here');
+      lockLogRoot(nodeDisk, root, { ...self, host }).release();
+      expect(readdirSync(root)).toEqual([]);
+    },
+  );
+
+  test('respects the JSON lock of an earlier release until its process is dead', () => {
+    const lockedBy = (holder: object): string => {
+      const root = tempDirectory();
+      symlinkSync(JSON.stringify(holder), join(root, 'malachi-toolkit.lock.1'));
+      return root;
+    };
+    expect(() => lockLogRoot(nodeDisk, lockedBy(self))).toThrow(`process ${process.pid}: wait`);
+    expect(() => lockLogRoot(nodeDisk, lockedBy({ ...dead, host: 'n9' }))).toThrow('on host n9');
+    const root = lockedBy(dead);
+    lockLogRoot(nodeDisk, root).release();
+    expect(readdirSync(root)).toEqual([]);
   });
 
   test('is never taken over from another host or container', () => {
