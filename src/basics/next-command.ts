@@ -7,3 +7,6 @@ export interface NextCommand {
   /** What the command does, and the evidence for it, in full sentences. */
   readonly reason: string;
 }
+
+/** Starts the text of a step, choice or command that discards records. */
+export const DATA_LOSS = 'DATA LOSS: ';

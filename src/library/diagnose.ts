@@ -2,7 +2,7 @@ import type { NextCommand } from '../basics/next-command.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import type * as inner from '../operations/diagnose/diagnose.js';
 import { commandArgv } from '../policy/common/command-call.js';
-import type { Choice, Step } from '../policy/runbook/step.js';
+import type { FlatStep } from '../output/diagnosis/step-document.js';
 import type { StartDecision } from '../policy/start/decide-start.js';
 import {
   clusterOf,
@@ -14,17 +14,8 @@ import {
 } from './cluster-options.js';
 import { isRemote } from '../operations/cluster/cluster.js';
 
-interface WithArguments {
-  /** The argument list of each command. Empty for a manual step. */
-  readonly commands: readonly (readonly string[])[];
-}
-
-export interface DiagnosisStep extends Omit<Step, 'commands' | 'choices'>, WithArguments {
-  /** Commands that require an operator's decision and must never run automatically. */
-  readonly choices?: readonly (Omit<Choice, 'commands'> & WithArguments)[];
-  /** Human-readable description of the step. */
-  readonly what: string;
-}
+/** A recovery step. Each command is an argument list. */
+export type DiagnosisStep = FlatStep<readonly string[]>;
 
 export interface DiagnoseOptions
   extends
@@ -81,15 +72,8 @@ export async function diagnose(options: DiagnoseOptions): Promise<WithNext<Diagn
 const INTERNAL_KEYS: readonly string[] = ['operatorSteps', 'inventoryRoots'];
 
 export async function withStepTexts(result: inner.Diagnosis): Promise<WithNext<Diagnosis>> {
-  const { stepText } = await import('../output/diagnosis/step-text.js');
-  const steps = result.steps.map((step): DiagnosisStep => {
-    const { choices, ...rest } = step;
-    return {
-      ...withArguments(rest),
-      ...(choices && { choices: choices.map(withArguments) }),
-      what: stepText(step),
-    };
-  });
+  const { flatStep } = await import('../output/diagnosis/step-document.js');
+  const steps = result.steps.map((step) => flatStep(step, commandArgv));
   const fields = Object.entries(result).filter(([key]) => !INTERNAL_KEYS.includes(key));
   const { start } = result;
   return {
@@ -98,10 +82,4 @@ export async function withStepTexts(result: inner.Diagnosis): Promise<WithNext<D
     ...(start && { startOrder: start.order.kind, raftNodes: start.nodes }),
     next: result.next ?? [],
   };
-}
-
-function withArguments<T extends Pick<Step, 'commands'>>(
-  step: T,
-): Omit<T, 'commands'> & WithArguments {
-  return { ...step, commands: step.commands.map(commandArgv) };
 }

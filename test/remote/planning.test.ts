@@ -95,8 +95,8 @@ test('leaves a conflict unresolved until a history is chosen, and then lists the
     ),
   ).toEqual([N1, N3].map((node) => `${MISHAP_SEGMENT}=${node}`));
   expect(diagnosis.steps.flatMap(({ choices = [] }) => choices)).toMatchObject([
-    { nodes: [N1, N2] },
-    { nodes: [N3] },
+    { history: { nodes: [N1, N2] } },
+    { history: { nodes: [N3] } },
   ]);
   expect((await hosts.run('apply')).diagnosis?.summary.isHealthy).toBe(false);
   const chosen = await hosts.plan({ prefer: [{ segment: MISHAP_SEGMENT, node: N3 }] });
@@ -286,6 +286,6 @@ test('writes no plan while any node is running, and says to stop it', async () =
   expect(plan).toBeNull();
   expect(diagnosis.steps).toMatchObject([
     { kind: 'stop', nodes: [N3] },
-    { viaPlan: 'create', number: 2 },
+    { action: 'create_plan', number: 2 },
   ]);
 });

@@ -17,6 +17,7 @@ import { randomFrom } from '../helpers/records/random.js';
 import { hostsOf } from '../helpers/remote/memory-hosts.js';
 import { commandArgv } from '../../src/policy/common/command-call.js';
 import { casesOfTier } from '../helpers/tier.js';
+import { usesPlan } from '../../src/output/diagnosis/plan-steps.js';
 
 const CLUSTERS = Number(process.env['PLAN_CLUSTERS'] ?? 10);
 const FIRST = Number(process.env['PLAN_FIRST'] ?? 1);
@@ -43,8 +44,8 @@ async function repairLocally({ directory }: FaultyCluster): Promise<void> {
 
 /** The words of the first choice of each step. */
 function offeredWords({ steps }: Diagnosis): string[] {
-  return steps.flatMap(
-    ({ viaPlan, choices }) => (viaPlan && choices?.[0]?.commands.map(commandArgv)[0]) ?? [],
+  return steps.flatMap((step) =>
+    usesPlan([step]) ? (step.choices?.[0]?.commands.map(commandArgv)[0] ?? []) : [],
   );
 }
 

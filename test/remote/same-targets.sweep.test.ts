@@ -23,6 +23,7 @@ import { pathsBelow } from '../helpers/raft/real-volumes.js';
 import { intactVolumes } from '../helpers/raft/rebuild.js';
 import { MemoryHosts } from '../helpers/remote/memory-hosts.js';
 import { casesOfTier } from '../helpers/tier.js';
+import { flatStep } from '../../src/output/diagnosis/step-document.js';
 
 const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
 
@@ -94,7 +95,9 @@ async function outcomeOf(targets: readonly string[]) {
       // A step that runs on the hosts is repeated for each of them.
       advice: [
         ...new Set(
-          steps.map((step) => step.layout ?? step.raftAction ?? step.viaPlan ?? step.kind),
+          steps
+            .map((step) => flatStep(step, String))
+            .map((step) => step.layout ?? step.raftAction ?? step.viaPlan ?? step.kind),
         ),
       ],
       offersRebuild: steps.some(({ choices }) => choices?.some(({ rebuildsRaft }) => rebuildsRaft)),

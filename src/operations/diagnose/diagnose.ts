@@ -15,7 +15,8 @@ import {
   type SegmentDiagnosis,
 } from '../../policy/assess/diagnose-segment.js';
 import type { BackupRecords } from '../../policy/runbook/backups.js';
-import { copiesWhere, type Step } from '../../policy/runbook/step.js';
+import type { Step } from '../../policy/runbook/step.js';
+import { copiesWhere } from '../../policy/runbook/target-copies.js';
 import { mayBeScannedEarlier } from '../../policy/runbook/inventory-timing.js';
 import { recoverySteps } from '../../policy/runbook/steps.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';

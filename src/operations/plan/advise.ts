@@ -20,6 +20,7 @@ import { hostCommand, type RemoteDefaults } from '../../remote/transport/host-co
 import type { Diagnosis } from '../diagnose/diagnose.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';
 import type { ClusterRequest } from './survey-hosts.js';
+import { takesInventory } from '../../policy/runbook/step.js';
 
 type Services = RemoteDefaults & { readonly disk: Disk };
 type AnyCluster = Omit<ClusterRequest, 'hosts'> & Partial<Pick<ClusterRequest, 'hosts'>>;
@@ -62,7 +63,7 @@ export function offeringPlan(
   const usesInventories = request.hosts.size === 0 && Boolean(cluster.inventories?.length);
   if (usesInventories)
     return { ...advised, steps: diagnosis.steps, operatorSteps: diagnosis.steps };
-  const isManual = request.hosts.size === 0 && diagnosis.steps.some(({ fetch }) => fetch);
+  const isManual = request.hosts.size === 0 && diagnosis.steps.some(takesInventory);
   return isManual ? { ...advised, steps: diagnosis.steps } : advised;
 }
 

@@ -16,6 +16,7 @@ import type { HostSurvey } from './survey-hosts.js';
 import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
 import type { StagedDiagnosis } from './effects.js';
 import { isBlank } from '../../policy/start/assess-volumes.js';
+import { does } from '../../policy/runbook/step.js';
 
 export function planContentsOf(
   request: PlanInvocation & { readonly hasExplicitMetadata: boolean },
@@ -79,7 +80,7 @@ function nodePlans(
   { staging, copies: plans }: StagedCluster,
   { steps }: Diagnosis,
 ): NodePlan[] {
-  const swapped = steps.flatMap((step) => step.swapped ?? []).map(({ node }) => node);
+  const swapped = steps.filter(does('check_swapped')).flatMap(({ nodes }) => nodes);
   return staging.nodes.map(({ node, root: stagedRoot, listing }) => {
     const { root, host, fingerprint, layout, format, shards } = listing;
     const copies = plans.get(node) ?? [];

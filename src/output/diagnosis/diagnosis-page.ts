@@ -1,6 +1,6 @@
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';
-import type { Choice, Step } from '../../policy/runbook/step.js';
+import { does, takesInventory, type Choice, type Step } from '../../policy/runbook/step.js';
 import { offeredBan } from '../../policy/runbook/rebuild-offer.js';
 import { schemaOf } from '../../basics/json-output.js';
 import { indented, listEntry, paragraph, paragraphs } from '../prose.js';
@@ -11,7 +11,8 @@ import { renderCopies } from './copy-table.js';
 import { headlineOf } from './headline.js';
 import { remarksOf, ageSentence, lossSentences } from './remarks.js';
 import { healthyStartSentences, startBan } from './start-text.js';
-import { shownStep, stepDocument, stepsTitle, withPrerequisites } from './step-text.js';
+import { shownStep, stepsTitle, withPrerequisites } from './step-text.js';
+import { stepDocument } from './step-document.js';
 import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
 import { renderUnproven } from '../unproven-text.js';
 import { lacksPrimary } from '../../policy/findings/segments.js';
@@ -77,7 +78,7 @@ export function renderDiagnosis(
 
 /** Omits the copies on hosts that did not answer. They would bury the findings on the others. */
 function withoutUnreachable(diagnosis: Diagnosis): Diagnosis {
-  if (!diagnosis.steps.some(({ unreachable }) => unreachable)) return diagnosis;
+  if (!diagnosis.steps.some(does('reach_hosts'))) return diagnosis;
   const segments = diagnosis.segments
     .map((one) => ({ ...one, copies: one.copies.filter(({ status }) => status !== null) }))
     .filter(({ copies }) => copies.some(({ need }) => need !== 'nothing'));
@@ -144,11 +145,14 @@ export function renderSteps(steps: readonly Step[], style: Style): string {
 
 /** The steps beside the next commands are findings, unless they say how to start the nodes. */
 function renderOperatorSteps({ next = [], operatorSteps = [] }: Diagnosis, style: Style): string {
-  if (next.length === 0 || operatorSteps.some(({ kind, fetch }) => kind === 'start' || fetch))
+  if (
+    next.length === 0 ||
+    operatorSteps.some((step) => step.kind === 'start' || takesInventory(step))
+  )
     return renderSteps(operatorSteps, style);
   return operatorSteps
     .map((step) =>
-      step.raftAction === 'keep_stopped'
+      step.action === 'keep_stopped'
         ? paragraphs([startBan(step)], style)
         : renderStep({ ...step, after: [] }, operatorSteps, false, style),
     )
@@ -165,7 +169,8 @@ function stagedStartHints({ start, steps, operatorSteps = [] }: Diagnosis): stri
 
 function renderStep(step: Step, steps: readonly Step[], isNumbered: boolean, style: Style): string {
   // `--apply` shows the review itself.
-  const shown = step.viaPlan === 'apply' ? { ...step, commands: step.commands.slice(-1) } : step;
+  const shown =
+    step.action === 'apply_plan' ? { ...step, commands: step.commands.slice(-1) } : step;
   const { text, commands, choices } = shownStep(shown, steps, isNumbered);
   const indent = isNumbered ? `${steps.length}. `.length : 0;
   return [

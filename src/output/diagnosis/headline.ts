@@ -5,6 +5,7 @@ import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 import { scopeOfLoss } from '../../policy/findings/segments.js';
 import { raftVerdict, startWarning } from './start-text.js';
 import { shortList } from '../words.js';
+import { does, correctsLayout } from '../../policy/runbook/step.js';
 
 /** The summary line of a diagnosis or report. The sentences have no final period. */
 export interface Headline {
@@ -59,11 +60,11 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
     };
   if (kept.length > 0)
     return inconclusive(`The copies of ${total} agree, but backups contain records that they lack`);
-  const fix = steps.find(({ layout }) => layout);
+  const fix = steps.find((step) => step.action === 'fix_markers' || correctsLayout(step));
   if (fix)
     return {
       tone: 'bad',
-      verdict: `No corruption in ${total}, but a ${fix.unwritableRaft ? 'Raft' : 'log'} directory needs attention`,
+      verdict: `No corruption in ${total}, but a ${fix.action === 'chown_raft' ? 'Raft' : 'log'} directory needs attention`,
     };
   if (notKnown?.some(({ what }) => what !== 'keeps_up'))
     return inconclusive(`No corruption in ${total}; whether all copies agree is not known`);
@@ -86,7 +87,7 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
     return { tone: 'bad', verdict: 'A log directory is empty and may have lost records' };
   if (
     errors.length === 0 &&
-    steps.some(({ viaPlan, segments }) => viaPlan === 'apply' && segments.length === 0)
+    steps.some(({ action, segments }) => action === 'apply_plan' && segments.length === 0)
   )
     return inconclusive(`No corruption in ${total}, but the plan changes the Raft directories`);
   if (errors.length === 0 && steps.length > 0)
@@ -95,7 +96,7 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
 }
 
 function failedHostsText({ steps }: Diagnosis): string | null {
-  const step = steps.find(({ unreachable }) => unreachable);
+  const step = steps.find(does('reach_hosts'));
   return step ? `, and ${shortList(step.nodes, MAX_LISTED_HOSTS)} could not be checked` : null;
 }
 

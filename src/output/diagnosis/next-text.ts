@@ -1,7 +1,6 @@
 /* Shows the next commands. They end every page that has any. */
-import type { NextCommand } from '../../basics/next-command.js';
+import { DATA_LOSS, type NextCommand } from '../../basics/next-command.js';
 import { safeText } from '../../basics/safe-text.js';
-import { DATA_LOSS } from '../../policy/runbook/step.js';
 import { indented, joinSections, paragraphs } from '../prose.js';
 import type { Style } from '../style.js';
 import { lowerFirst } from '../words.js';

@@ -1,10 +1,11 @@
 /* The text of the steps that create, extend and apply a plan. */
 import { suspectSentence } from '../../policy/findings/segments.js';
 import type { Step } from '../../policy/runbook/step.js';
+import type { StepTexts } from './step-phrases.js';
 import { count } from '../words.js';
 import type { ConflictCause } from '../../policy/model/choice.js';
 
-type Phrases = Readonly<Record<'nodes' | 'segments', string>>;
+const UNCHECKED = 'A node that was not checked may have the only copy of some records.';
 
 export const CAUSE_TEXT: Readonly<Record<ConflictCause, string>> = {
   unproven: 'they follow corruption, and nothing proves that they belong to this segment',
@@ -12,17 +13,15 @@ export const CAUSE_TEXT: Readonly<Record<ConflictCause, string>> = {
 };
 
 /** Follows the text of a `fill` step. */
-export function unprovenRemark({ unprovenRecords }: Pick<Step, 'unprovenRecords'>): string {
+export function unprovenRemark({ unprovenRecords }: Pick<Step<'fill'>, 'unprovenRecords'>): string {
   if (!unprovenRecords) return '';
   return ` This keeps ${count(unprovenRecords, 'unproven record')}, unless you add --discard-unproven SEGMENT.`;
 }
 
-export const PLAN_STEP_TEXT: Readonly<
-  Record<NonNullable<Step['viaPlan']>, (words: Phrases, step: Step) => string>
-> = {
-  create: () => 'Plan the repair, with the nodes stopped. This changes no log directory.',
-  apply: () => 'Apply the plan before any node starts. To review it first, omit --apply.',
-  prefer: ({ segments }, { suspects, conflictCause }) =>
+export const PLAN_STEP_TEXT = {
+  create_plan: () => 'Plan the repair, with the nodes stopped. This changes no log directory.',
+  apply_plan: () => 'Apply the plan before any node starts. To review it first, omit --apply.',
+  plan_prefer: ({ suspects, conflictCause }, { segments }) =>
     conflictCause
       ? `The plan leaves ${segments} unresolved. Choose whether to keep the records that the commands below show: ${CAUSE_TEXT[conflictCause]}.`
       : suspects
@@ -30,17 +29,19 @@ export const PLAN_STEP_TEXT: Readonly<
           'The commands below show the records. Choose whether to keep them, and plan again with --prefer.'
         : `The plan leaves ${segments} unresolved: the replicas have diverged, and both versions may have been acknowledged. ` +
           "The commands below show each node's records. Choose which to keep, and plan again with --prefer.",
-  fill: ({ segments }, { lostRecords, keptRecords, purgedRecords, ...step }) =>
+  plan_fill: ({ lostRecords, keptRecords, purgedRecords, ...step }, { segments }) =>
     `The plan leaves ${segments} unresolved: ` +
     (lostRecords || !purgedRecords
       ? `${lostRecords ? count(lostRecords, 'record is', 'records are') : 'records are'} not intact on any replica. Pass any backup with --donor. `
       : 'purged records are corrupt on every replica. ') +
     `${lostRecords || !purgedRecords ? 'Otherwise' : 'Planning again with'} --fill-lost inserts empty placeholders${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.${unprovenRemark(step)}`,
-  trust: ({ segments }) => `The plan leaves ${segments} unchanged: the metadata may be stale.`,
-  add_nodes: ({ nodes }, { unreachable }) =>
-    `${unreachable ? `Restore access to ${nodes}: see the error below` : `Add ${nodes} to the targets, as HOST:PATH for another host, or to the cluster file`}. A node that was not checked may have the only copy of some records.`,
-};
+  plan_trust: (_, { segments }) =>
+    `The plan leaves ${segments} unchanged: the metadata may be stale.`,
+  add_nodes: (_, { nodes }) =>
+    `Add ${nodes} to the targets, as HOST:PATH for another host, or to the cluster file. ${UNCHECKED}`,
+  reach_hosts: (_, { nodes }) => `Restore access to ${nodes}: see the error below. ${UNCHECKED}`,
+} satisfies Partial<StepTexts>;
 
 export function usesPlan(steps: readonly Step[]): boolean {
-  return steps.some(({ viaPlan }) => viaPlan !== undefined);
+  return steps.some(({ action }) => action in PLAN_STEP_TEXT);
 }

@@ -1,7 +1,8 @@
 /* Everything that a diagnosis says about starting the nodes. The decision is in policy/start. */
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { listOrCount } from '../../basics/counting.js';
-import type { RaftAction, Step } from '../../policy/runbook/step.js';
+import type { Step } from '../../policy/runbook/step.js';
+import type { StepTexts } from './step-phrases.js';
 import { nodesIn, strandedNodes, type StartDecision } from '../../policy/start/decide-start.js';
 import { count, firstOf, sentenceList, shortList } from '../words.js';
 
@@ -15,26 +16,20 @@ const TOGETHER = 'together. Do not wait for one node to become ready before star
 
 const namesOf = (names: readonly string[]): string => shortList(names, SHOWN);
 
-/** The text of a `start` step. */
-export function startText(step: Step): string {
-  const { nodes, cause, keepStopped, waitFor, unseen = [] } = step;
+function startText(step: Step<'start'>): string {
+  const { nodes, cause, keepStopped, unseen = [] } = step;
   const who = sentenceList(nodes);
   const verb =
     cause === 'not_known'
       ? 'If diagnose lists new steps, follow those instead. Otherwise start'
       : 'Start';
-  if (waitFor)
-    return (
-      `Wait until ${sentenceList(waitFor)} ${waitFor.length === 1 ? 'is' : 'are'} ready. ` +
-      `Then start ${who} once with ${ADOPT}=true and ${SWEEP}. It copies the Raft state from its peers.`
-    );
   const subject = keepStopped || unseen.length > 0 ? who : 'all nodes';
   const action = nodes.length === 1 ? `${verb} ${who}.` : `${verb} ${subject} ${TOGETHER}`;
   return [action, ...startConditions(step)].join(' ');
 }
 
 /** What applies to the first nodes that start. */
-function startConditions(step: Step): string[] {
+function startConditions(step: Step<'start'>): string[] {
   const { keepStopped, reportOnlySweep, assumesRaftState } = step;
   return [
     ...(keepStopped ? [`Keep ${sentenceList(keepStopped)} stopped.`] : []),
@@ -59,24 +54,28 @@ function assumption(unchecked: readonly string[], nodes: readonly string[]): str
   ].join(' ');
 }
 
-export const RAFT_STEP_TEXT: Readonly<Record<RaftAction, (step: Step) => string>> = {
+export const START_TEXT = {
+  start: startText,
+  rejoin: ({ nodes, waitFor }) =>
+    `Wait until ${sentenceList(waitFor)} ${waitFor.length === 1 ? 'is' : 'are'} ready. ` +
+    `Then start ${sentenceList(nodes)} once with ${ADOPT}=true and ${SWEEP}. It copies the Raft state from its peers.`,
   grant_access: ({ nodes }) =>
     `Run malachi as root or as the node's user (over SSH, use --sudo): the Raft directory of ${namesOf(nodes)} cannot be read, so it is not known whether a start is safe.`,
-  backup: ({ nodes }) =>
+  back_up_raft: ({ nodes }) =>
     `Back up the Raft directory of ${namesOf(nodes)} before any start, because a start can delete entries. The backup contains password hashes.`,
   remove_stray_files: ({ nodes }) =>
     `Remove the "._" files that macOS added to the Raft directory of ${namesOf(nodes)}. The node cannot start beside them.`,
   restore_name: ({ nodes }) =>
     `Choose the node name: the volume was started under two names, and only ${namesOf(nodes)} has the metadata. Either keep the new name ` +
     `with --rename-node, or set the node name back to ${namesOf(nodes)} and move the state of the other name aside. Do not set ${ADOPT}.`,
-  move_aside: ({ nodes }) =>
+  move_raft_aside: ({ nodes }) =>
     `Move the damaged Raft state of ${namesOf(nodes)} aside. If the node is running, stop it first.`,
   keep_stopped: (step) =>
     `${startBan(step)} Otherwise back up every volume. Given the volumes of all nodes, stopped, diagnose offers a rebuild or a salvage if one is possible. If not, restore a backup. malachi dump can always read the records.`,
-};
+} satisfies Partial<StepTexts>;
 
 /** Why no node may start. */
-export function startBan(step: Step): string {
+export function startBan(step: Step<'keep_stopped'>): string {
   const { nodes, withoutRaftMajority, failsBoot, notInRaftState, choices, cause } = step;
   const isSingle = nodes.length === 1;
   if (notInRaftState)

@@ -13,7 +13,7 @@ import type {
   SegmentDetails,
 } from '../../report-viewer/data/model.js';
 import type { NodeOrigin, Origin } from '../../operations/report/origin.js';
-import type { Step } from '../../policy/runbook/step.js';
+import { does, type Step } from '../../policy/runbook/step.js';
 import type { Report } from '../../operations/report/report.js';
 import { DataBlocks } from './data-blocks.js';
 import { overviewOf, type OverviewFacts } from './overview.js';
@@ -58,9 +58,9 @@ export function* reportFile(
   const namesWithDetails = new Set(worst.slice(0, MAX_DETAILED_SEGMENTS));
   const uncertain = new Set(diagnosis.uncertainSegments);
   const suspects = new Map(
-    diagnosis.steps.flatMap((step) =>
-      step.suspects ? [[step.segments.join(), step.suspects]] : [],
-    ),
+    diagnosis.steps
+      .filter(does('decide', 'plan_prefer'))
+      .flatMap((step) => (step.suspects ? [[step.segments.join(), step.suspects]] : [])),
   );
   const counts = needStates.map(() => 0);
   const usedStates = new Set<number>();

@@ -20,7 +20,7 @@ import {
   type SegmentOffsets,
 } from '../../policy/plan/plan.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
-import { DATA_LOSS } from '../../policy/runbook/step.js';
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { joinSections, paragraph, paragraphs } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';

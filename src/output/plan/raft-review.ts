@@ -2,7 +2,7 @@
 import { count, number, sentenceList } from '../../basics/counting.js';
 import { lacksMajority, rebuiltNodes } from '../../policy/plan/copy-files.js';
 import type { ClusterPlan, PlannedGroup } from '../../policy/plan/plan.js';
-import { DATA_LOSS } from '../../policy/runbook/step.js';
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { paragraphs } from '../prose.js';
 import type { Style } from '../style.js';
 import { renderTable, type Column } from '../table.js';

@@ -10,7 +10,7 @@ import {
 } from '../../format/raft/groups.js';
 import { lacksMajority } from '../../policy/plan/copy-files.js';
 import type { GroupSalvage, PlanContents, PlannedGroup } from '../../policy/plan/plan.js';
-import { DATA_LOSS } from '../../policy/runbook/step.js';
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { paragraph, paragraphs } from '../prose.js';
 import type { Style } from '../style.js';
 import { firstOf } from '../words.js';

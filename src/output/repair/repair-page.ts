@@ -9,7 +9,7 @@ import type {
 } from '../../operations/repair/repair-result.js';
 import type { InterruptedRepair } from '../../engine/assess/repair-task.js';
 import { placeholderLines } from '../../policy/findings/placeholders.js';
-import { DATA_LOSS } from '../../policy/runbook/step.js';
+import { DATA_LOSS } from '../../basics/next-command.js';
 import { REPLACED_BAD_SECTORS, nodeToPrefer } from '../../policy/assess/copy-reason.js';
 import type { ChangeView } from '../page.js';
 import { indented, joinSections, paragraphs } from '../prose.js';

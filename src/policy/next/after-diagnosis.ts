@@ -3,7 +3,6 @@
  * decision. It starts from the recovery steps for a plan, and leaves to the operator only what no command can do.
  */
 import { sentenceList } from '../../basics/counting.js';
-import { itemAt } from '../../basics/lists.js';
 import type { NextCommand } from '../../basics/next-command.js';
 import {
   hasOption,
@@ -15,14 +14,10 @@ import {
   type CommandCall,
 } from '../common/command-call.js';
 import type { Remedy } from '../common/remedy.js';
-import {
-  preventsPlanning,
-  rebuildsRaft,
-  renumbered,
-  type PlanCommands,
-} from '../plan/plan-steps.js';
+import { preventsPlanning, rebuildsRaft, type PlanCommands } from '../plan/plan-steps.js';
 import { offeredBan } from '../runbook/rebuild-offer.js';
-import { isLossy, sentenceOf, type Choice, type Step } from '../runbook/step.js';
+import { does, takesInventory, type Choice, type Step, type StepAction } from '../runbook/step.js';
+import { renumbered } from '../runbook/step-list.js';
 import { rank, type Candidate } from './candidates.js';
 import { addingTargets, includingNodes, type GuessedTargets } from './missing-nodes.js';
 
@@ -54,13 +49,15 @@ export interface Advice {
 
 export function adviseAfterDiagnosis(facts: NextFacts): Advice {
   const { steps, commands, after } = facts;
-  const absent = steps.flatMap((step) => (asksForNode(step) ? step.nodes : []));
+  const absent = steps.filter(asksForNode).flatMap(({ nodes }) => nodes);
   const candidates = blockedBy(absent, facts) ?? waysOn(facts);
   const next = rank(candidates, after === 'plan' ? commands.diagnose([]) : null);
   if (next.length === 0) return { next, operatorSteps: steps };
   const isFetched = candidates.some(({ commands }) => commands.some(isFetch));
   const remaining =
-    absent.length > 0 ? absenceSteps(absent, steps) : uncoveredSteps(facts, isFetched);
+    absent.length > 0
+      ? [...steps.filter(does('keep_stopped')), { action: 'add_nodes' as const, nodes: absent }]
+      : uncoveredSteps(facts, isFetched);
   return { next, operatorSteps: renumbered(remaining) };
 }
 
@@ -85,9 +82,7 @@ function replanning(diagnose: PlanCommands['diagnose'], remedies: readonly Remed
   });
 }
 
-function asksForNode({ kind, viaPlan, unreachable, fetch }: Step): boolean {
-  return kind === 'look' && !unreachable && (viaPlan === 'add_nodes' || fetch !== undefined);
-}
+const asksForNode = does('add_nodes', 'first_inventory');
 
 /** Any other advice would rest on a part of the cluster, or on running nodes. Returns `null` if there is no such cause. */
 function blockedBy(absent: readonly string[], facts: NextFacts): Candidate[] | null {
@@ -100,7 +95,7 @@ function blockedBy(absent: readonly string[], facts: NextFacts): Candidate[] | n
     ];
   if (inventoried.length > 0) {
     const purpose = 'Plan the repair through SSH, instead of carrying files between the hosts.';
-    const isPending = steps.some(({ viaPlan, fetch }) => viaPlan === 'create' || fetch);
+    const isPending = steps.some(does('create_plan')) || steps.some(takesInventory);
     const targets = { ...targetsOf([...inventoried, ...absent]), local: null };
     return isPending ? addingTargets(withoutOptions(plan, ['--inventory']), targets, purpose) : [];
   }
@@ -133,9 +128,15 @@ function waysOn(facts: NextFacts): Candidate[] {
 }
 
 /** Whether a newer metadata file could explain the step's finding. It cannot explain an expired segment, which has no choices. */
-function doubtsSnapshot({ kind, raftState, commands, choices = [] }: Step): boolean {
-  const isDoubt = kind === 'retake' || (kind === 'metadata' && choices.length > 0);
-  return isDoubt && !raftState && commands.some(isFetch);
+function doubtsSnapshot(step: Step): boolean {
+  const { action, commands, choices = [] } = step;
+  const isDoubt =
+    action === 'refresh_metadata' || (action === 'fetch_metadata' && choices.length > 0);
+  return isDoubt && !usedRaftState(step) && commands.some(isFetch);
+}
+
+function usedRaftState(step: Step): boolean {
+  return does('refresh_metadata', 'fetch_metadata')(step) && step.raftState === 'used';
 }
 
 function isFetch(command: Command): command is CommandCall {
@@ -148,10 +149,10 @@ const lossless = (commands: readonly Command[], reason: string): Candidate => ({
   reason,
 });
 
-const candidateOf = (choice: Choice): Candidate => ({
-  commands: choice.commands,
-  dataLoss: isLossy(choice),
-  reason: sentenceOf(choice),
+const candidateOf = ({ commands, loss, when }: Choice): Candidate => ({
+  commands,
+  dataLoss: loss !== undefined,
+  reason: `${when}.`,
 });
 
 const choicesOf = (steps: readonly Step[]): Choice[] => steps.flatMap((step) => step.choices ?? []);
@@ -160,13 +161,13 @@ const offersOf = (steps: readonly Step[]): Choice[] =>
   choicesOf(steps).filter(({ rebuildsRaft }) => rebuildsRaft);
 
 function isForbidden(steps: readonly Step[]): boolean {
-  return offeredBan(steps) !== null || steps.some((step) => step.raftAction === 'keep_stopped');
+  return offeredBan(steps) !== null || steps.some(does('keep_stopped'));
 }
 
 /** Whether a rebuild or salvage is required before any node can start. A salvage is never optional. */
 function needsOffer(steps: readonly Step[]): boolean {
   const offers = offersOf(steps);
-  return offers.length > 0 && (isForbidden(steps) || offers.every(isLossy));
+  return offers.length > 0 && (isForbidden(steps) || offers.every(({ loss }) => loss));
 }
 
 function runnable({ host, commands }: Pick<Step, 'host' | 'commands'>, { onHost }: NextFacts) {
@@ -179,18 +180,21 @@ function closingDiagnosis({ steps, commands }: NextFacts): CommandCall {
   return closing?.commands.find((call) => isCall(call, 'diagnose')) ?? commands.diagnose([]);
 }
 
-/** What a step's commands do, if they need no decision and a plan cannot replace them. */
-function correctionOf(step: Step): string | null {
-  const { kind, layout, raftAction, raftState, obstacles, commands } = step;
-  if (commands.length === 0 || obstacles) return null;
-  if (kind === 'finish') return 'resume the interrupted command';
-  if (raftState === 'newer') return 'refresh the metadata file';
-  if (raftAction === 'remove_stray_files') return 'remove the stray files';
-  if (raftAction === 'restore_name')
-    return 'set the node name back, move the Raft state of the other name aside';
-  if (layout === 'misplaced') return 'move the misplaced copies';
-  if (layout === 'wrong_owner') return "give the files to the node's user";
-  return layout === 'no_log_directory' ? 'create the log directory on the correct volume' : null;
+/** What the commands do, for the steps that need no decision and that a plan cannot replace. */
+const CORRECTIONS: Readonly<Partial<Record<StepAction, string>>> = {
+  resume: 'resume the interrupted command',
+  refresh_from_disk: 'refresh the metadata file',
+  remove_stray_files: 'remove the stray files',
+  restore_name: 'set the node name back, move the Raft state of the other name aside',
+  move_copies: 'move the misplaced copies',
+  chown_log_directory: "give the files to the node's user",
+  chown_raft: "give the files to the node's user",
+  create_log_directory: 'create the log directory on the correct volume',
+};
+
+function correctionOf(step: Step): string | undefined {
+  const isBlocked = step.action === 'resume' && step.obstacles !== undefined;
+  return step.commands.length === 0 || isBlocked ? undefined : CORRECTIONS[step.action];
 }
 
 function actionsOf(corrections: readonly Step[]): string {
@@ -200,7 +204,8 @@ function actionsOf(corrections: readonly Step[]): string {
 /** Prefixes an offer with the corrections that block its plan. The plan creates missing log directories itself. */
 function afterCorrections(offer: Candidate, facts: NextFacts): Candidate {
   const steps = facts.steps.filter(
-    (step) => correctionOf(step) && preventsPlanning(step) && step.layout !== 'no_log_directory',
+    (step) =>
+      correctionOf(step) && preventsPlanning(step) && step.action !== 'create_log_directory',
   );
   if (steps.length === 0) return offer;
   return {
@@ -215,14 +220,14 @@ function corrections(facts: NextFacts): Candidate[] {
   if (steps.length === 0) return [];
   // A required rebuild or salvage already includes the corrections that block a plan.
   if (needsOffer(facts.steps) && steps.every(preventsPlanning)) return [];
-  const savesMetadata = steps.some(({ raftState }) => raftState === 'newer');
+  const savesMetadata = steps.some(does('refresh_from_disk'));
   const diagnosis = savesMetadata ? closingDiagnosis(facts) : facts.commands.diagnose([]);
   const commands = [...steps.flatMap((step) => runnable(step, facts)), diagnosis];
   return [lossless(commands, `First ${actionsOf(steps)}, and then plan the repair.`)];
 }
 
 function omittingMetadata({ steps, commands }: NextFacts): Candidate[] {
-  const step = steps.find(({ omitMetadata }) => omitMetadata);
+  const step = steps.find(does('omit_metadata'));
   if (!step) return [];
   const reason = step.clusterFile
     ? `Once ${step.clusterFile} names no metadata, plan the repair.`
@@ -231,7 +236,7 @@ function omittingMetadata({ steps, commands }: NextFacts): Candidate[] {
 }
 
 function planning({ steps, commands, decisions }: NextFacts): Candidate[] {
-  if (decisions.length > 0 || !steps.some(({ viaPlan }) => viaPlan === 'create')) return [];
+  if (decisions.length > 0 || !steps.some(does('create_plan'))) return [];
   const hasOffer = offersOf(steps).length > 0;
   // The offered plan includes the repairs.
   if (needsOffer(steps)) return [];
@@ -243,7 +248,7 @@ function planning({ steps, commands, decisions }: NextFacts): Candidate[] {
 
 /** Without the nodes that were declared lost, the others may be no majority. */
 function replacingLostNodes({ steps, commands, without, running, targetsOf }: NextFacts) {
-  const hasNoMajority = steps.some(({ withoutRaftMajority }) => withoutRaftMajority);
+  const hasNoMajority = steps.find(does('keep_stopped'))?.withoutRaftMajority;
   if (!hasNoMajority || without.length === 0 || running.length > 0) return [];
   const plan = withoutOptions(commands.diagnose([]), ['--without']);
   return addingTargets(
@@ -253,16 +258,16 @@ function replacingLostNodes({ steps, commands, without, running, targetsOf }: Ne
   );
 }
 
-function offersToDiscard({ kind, raftAction }: Step): boolean {
-  return raftAction === 'keep_stopped' || kind === 'metadata' || kind === 'retake';
+function offersToDiscard({ kind, action }: Step): boolean {
+  return action === 'keep_stopped' || kind === 'metadata' || kind === 'retake';
 }
 
 /** The choices that move a conflicting Raft log or unlisted segments aside. */
 function discarding(facts: NextFacts): Candidate[] {
   return choicesOf(facts.steps.filter(offersToDiscard)).map((choice) => ({
     commands: [...runnable(choice, facts), facts.commands.diagnose([])],
-    dataLoss: true,
-    reason: `${sentenceOf(choice)} This moves the files aside, and plans again.`,
+    dataLoss: choice.loss !== undefined,
+    reason: `${choice.when}. This moves the files aside, and plans again.`,
   }));
 }
 
@@ -270,7 +275,7 @@ function discarding(facts: NextFacts): Candidate[] {
 function fetching(facts: NextFacts): Candidate[] {
   const { steps, running } = facts;
   const [fetch] = steps
-    .filter(({ raftState }) => !raftState || running.length > 0)
+    .filter((step) => !usedRaftState(step) || running.length > 0)
     .flatMap(({ commands }) => commands)
     .filter((call) => isFetch(call) && !isPlaceholder(call));
   if (!fetch) return [];
@@ -278,13 +283,6 @@ function fetching(facts: NextFacts): Candidate[] {
   const planFlags = facts.commands.planOptions.map(({ flag }) => flag);
   const commands = [fetch, withoutOptions(closingDiagnosis(facts), planFlags)];
   return [lossless(commands, 'Fetch the metadata from a running node, and diagnose again.')];
-}
-
-function absenceSteps(nodes: readonly string[], steps: readonly Step[]): Step[] {
-  const bans = steps.filter(({ raftAction }) => raftAction === 'keep_stopped');
-  const { number, kind, segments, after } = itemAt(steps.filter(asksForNode), 0);
-  const step = { number, kind, segments, after, nodes, host: null, commands: [] };
-  return [...bans, { ...step, viaPlan: 'add_nodes' }];
 }
 
 /**
@@ -297,20 +295,20 @@ function uncoveredSteps({ steps, after, inventoried }: NextFacts, isFetched: boo
   // An operator who has applied a plan without a rebuild has chosen the staged start.
   const isStaged = after === 'apply' && steps.some(({ kind }) => kind === 'start');
   const isRebuilt = offersOf(steps).length > 0 && !isStaged;
-  const isReplaced = ({ kind, raftAction }: Step): boolean =>
-    raftAction === 'backup' ||
-    raftAction === 'move_aside' ||
+  const isReplaced = ({ kind, action }: Step): boolean =>
+    action === 'back_up_raft' ||
+    action === 'move_raft_aside' ||
     ['start', 'seal', 'check', 'diagnose'].includes(kind) ||
     (isForbidden(steps) && ['metadata', 'retake'].includes(kind));
   // The closing diagnosis stays if its choices say how to start nodes for their metadata, or if it is the retry
   // for a failed host, which `next` must not repeat.
-  const isCovered = ({ kind, viaPlan, choices }: Step): boolean =>
-    viaPlan === 'create' ||
-    viaPlan === 'apply' ||
+  const isCovered = ({ kind, action, choices }: Step): boolean =>
+    action === 'create_plan' ||
+    action === 'apply_plan' ||
     (kind === 'diagnose' && !(isUnreachable(steps) ? after === 'plan' : choices)) ||
     (kind === 'check' && !isStaged);
-  const keepsChoices = ({ kind, raftAction }: Step): boolean =>
-    raftAction === 'keep_stopped' || (kind === 'diagnose' && !isUnreachable(steps));
+  const keepsChoices = ({ kind, action }: Step): boolean =>
+    action === 'keep_stopped' || (kind === 'diagnose' && !isUnreachable(steps));
   const withoutFetch = <T extends Step | Choice>(one: T): T =>
     isFetched && one.commands.some(isFetch) ? { ...one, commands: [] } : one;
   return steps
@@ -322,4 +320,4 @@ function uncoveredSteps({ steps, after, inventoried }: NextFacts, isFetched: boo
     }));
 }
 
-const isUnreachable = (steps: readonly Step[]): boolean => steps.some((step) => step.unreachable);
+const isUnreachable = (steps: readonly Step[]): boolean => steps.some(does('reach_hosts'));

@@ -14,10 +14,10 @@ type Selection = readonly (DecisionChoice & { readonly segments: readonly string
  */
 export function combineDecisions(decisions: readonly Decision[]): Remedy[] {
   const open = decisions.filter(({ choices }) => choices.length > 0);
-  const doubts = open.filter(({ step }) => step.viaPlan === 'trust');
-  const losses = open.filter(({ step }) => step.viaPlan !== 'trust');
-  const versions = losses.flatMap(({ step, choices }) => (step.kind === 'decide' ? choices : []));
-  const keepers = versions.length > 0 ? versions.map(({ nodes }) => nodes?.[0]) : [undefined];
+  const doubts = open.filter(({ step }) => step.action === 'plan_trust');
+  const losses = open.filter(({ step }) => step.action !== 'plan_trust');
+  const versions = losses.flatMap(({ choices }) => choices.flatMap(({ history }) => history ?? []));
+  const keepers = versions.length > 0 ? versions.map(({ nodes }) => nodes[0]) : [undefined];
   const selections = [...keepers.map((node) => select(losses, node)), select(doubts, undefined)];
   const remedies = selections.filter(({ length }) => length > 0).map(remedyOf);
   const distinct = groupBy(remedies, ({ options }) => JSON.stringify(options)).values();
@@ -26,8 +26,8 @@ export function combineDecisions(decisions: readonly Decision[]): Remedy[] {
 
 /** @param node `undefined` selects the choices that keep no node's version. */
 function select(decisions: readonly Decision[], node: string | undefined): Selection {
-  const keeps = ({ nodes = [] }: DecisionChoice): boolean =>
-    node === undefined ? nodes.length === 0 : nodes.includes(node);
+  const keeps = ({ history }: DecisionChoice): boolean =>
+    node === undefined ? !history?.nodes.length : history?.nodes.includes(node) === true;
   return decisions.map(({ step: { segments }, choices }) => ({
     ...(choices.find(keeps) ?? itemAt(choices, 0)),
     segments,
@@ -42,7 +42,7 @@ function remedyOf(selection: Selection): Remedy {
   );
   return {
     options: selection.flatMap(({ options }) => options),
-    dataLoss: selection.some(({ dataLoss }) => dataLoss),
+    dataLoss: selection.some(({ loss }) => loss),
     reason: sentences.join(' '),
   };
 }

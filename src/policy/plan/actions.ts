@@ -5,9 +5,7 @@
  */
 import { InvalidInputError } from '../../errors.js';
 import {
-  hasOption,
   isCall,
-  valuesOf,
   withOptions,
   withoutOptions,
   type Command,
@@ -17,9 +15,10 @@ import {
 import { isChange, targetsOf } from '../runbook/guard-steps.js';
 import { RECONSTRUCT_OPTIONS } from '../runbook/repair-commands.js';
 import { APPLY } from '../runbook/step-inputs.js';
-import type { Step } from '../runbook/step.js';
+import type { Choice, KeptRecords, Step } from '../runbook/step.js';
 import type { PlanChoices, SegmentOption } from './plan.js';
 import { repairOptions } from './segment-options.js';
+import { groupBy, itemAt } from '../../basics/lists.js';
 
 export type StagedAction =
   /** Runs `repair` or `settle` on these segments only. */
@@ -109,36 +108,27 @@ function actionOf(command: Command, step: Step, allowed: readonly string[]): Sta
   return segments.length > 0 ? [{ kind: 'change', call: command, segments }] : [];
 }
 
-export interface HistoryOption {
-  /** The node to prefer; `null` to discard the unproven records. */
-  readonly node: string | null;
-  /** The nodes that give the same result. */
-  readonly nodes: readonly string[];
-  /** The runbook's description of the choice. */
-  readonly when: string;
-  readonly needsPlaceholders: boolean;
-  readonly commands: readonly Command[];
+export interface HistoryOption extends Choice {
+  readonly history: KeptRecords;
 }
 
-/** The choices of a `decide` step. */
+/** The choices of a `decide` step, each with its commands for all hosts. */
 export function historyOptions({ choices = [] }: Step): HistoryOption[] {
-  return choices.flatMap(({ when, nodes = [], commands: [command] }) => {
-    if (!command || !isCall(command, 'repair')) return [];
-    const [node = null] = valuesOf(command, '--prefer');
-    const commands = choices.flatMap((choice) => (choice.when === when ? choice.commands : []));
-    return { node, nodes, when, needsPlaceholders: hasOption(command, '--fill-lost'), commands };
+  return [...groupBy(choices, ({ history }) => history)].flatMap(([history, entries]) => {
+    const commands = entries.flatMap((entry) => entry.commands);
+    return history ? { ...itemAt(entries, 0), history, commands } : [];
   });
 }
 
 function chosenHistory(step: Step, { prefer, fillLost }: PlanChoices): readonly Command[] {
-  const options = historyOptions(step).filter(({ node }) => node !== null);
+  const options = historyOptions(step).filter(({ history }) => history.node !== null);
   const choice = prefer.find(({ segment }) => step.segments.includes(segment));
   const isFilled = step.segments.some((segment) => fillLost.includes(segment));
   if (!choice) return [];
   const { segment, node } = choice;
-  const option = options.find(({ nodes }) => nodes.includes(node));
-  if (option) return option.needsPlaceholders && !isFilled ? [] : option.commands;
-  const nodes = options.flatMap((one) => one.nodes).join(', ') || 'none';
+  const option = options.find(({ history }) => history.nodes.includes(node));
+  if (option) return option.history.needsPlaceholders && !isFilled ? [] : option.commands;
+  const nodes = options.flatMap(({ history }) => history.nodes).join(', ') || 'none';
   throw new InvalidInputError(
     `--prefer ${segment}=${node}: expected a node whose records resolve the conflict (${nodes})`,
   );

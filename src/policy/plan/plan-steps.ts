@@ -13,8 +13,16 @@ import {
   type GivenOption,
 } from '../common/command-call.js';
 import { TRUST_CONDITION } from '../runbook/guard-steps.js';
-import type { Remedy } from '../common/remedy.js';
-import { DATA_LOSS, StepList, isLossy, type Step, type StepKind } from '../runbook/step.js';
+import {
+  does,
+  concernsRaft,
+  correctsLayout,
+  type Choice,
+  type Draft,
+  type Step,
+  type StepKind,
+} from '../runbook/step.js';
+import { StepList } from '../runbook/step-list.js';
 import { historyOptions } from './actions.js';
 import type { UnresolvedSegment } from './plan.js';
 
@@ -46,19 +54,16 @@ const CLOSING: readonly StepKind[] = ['diagnose', 'start', 'seal', 'check'];
 export const isChangeStep = ({ kind }: Step): boolean => CHANGES.includes(kind);
 
 /** Whether the operator must first do something that changes the files or their location. */
-export function preventsPlanning({ kind, layout, unreachable }: Step): boolean {
-  if (unreachable) return true;
-  return kind === 'stop' || kind === 'finish' || (layout !== undefined && layout !== 'markers');
+export function preventsPlanning(step: Step): boolean {
+  return does('reach_hosts', 'stop', 'resume')(step) || correctsLayout(step);
 }
 
 /** A plan requires every node to be stopped, even one whose copies need no change. */
 export function withStop(steps: readonly Step[], running: readonly string[]): readonly Step[] {
-  const isDecided = steps.some(
-    ({ kind, raftAction }) => kind === 'stop' || raftAction === 'keep_stopped',
-  );
+  const isDecided = steps.some(does('stop', 'keep_stopped'));
   if (running.length === 0 || steps.length === 0 || isDecided) return steps;
   const list = new StepList();
-  list.add('stop', { nodes: running });
+  list.add({ action: 'stop', nodes: running });
   return [...list.all, ...steps];
 }
 
@@ -104,21 +109,21 @@ export function stepsWithPlan(
   // The quarantine backs up whatever a plan changes.
   const replaced = [...CHANGES, ...TRANSFERS, ...CLOSING, ...(isPending ? ['keep'] : [])];
   const list = new StepList();
-  const add = ({ kind, ...step }: Draft): void => list.add(kind, step);
-  for (const step of steps.filter(({ kind, raftAction }) => raftAction ?? !replaced.includes(kind)))
-    add(withPlanChoices(draftOf(step), commands));
-  const closing = steps.filter(({ kind }) => CLOSING.includes(kind)).map(draftOf);
-  const again = closing.find(({ kind }) => kind === 'diagnose');
-  for (const step of decisions) add({ ...step, after: [] });
+  for (const step of steps.filter((one) => concernsRaft(one) || !replaced.includes(one.kind)))
+    list.add(withPlanChoices(step, commands));
+  const closing = steps.filter(({ kind }) => CLOSING.includes(kind));
+  const again = closing.find(does('diagnose'));
+  for (const step of decisions) list.add(step, []);
   if (!isPending) {
-    for (const step of closing) add(step === again ? withPlanOut(step, commands) : step);
+    for (const step of closing) list.add(step === again ? withPlanOut(again, commands) : step);
   } else if (!outcome) {
     const step = again ? withPlanOut(again, commands) : { commands: [commands.diagnose([])] };
-    add({ ...step, kind: 'diagnose', viaPlan: 'create' });
+    list.add({ ...step, action: 'create_plan' });
   } else if (outcome.changedNodes.length > 0) {
     const { changedNodes: nodes, changedSegments: segments } = outcome;
-    add({ kind: 'repair', viaPlan: 'apply', nodes, segments, commands: commands.apply });
-  } else if (again && list.has('retake', 'metadata', 'look')) add(withPlanOut(again, commands));
+    list.add({ action: 'apply_plan', nodes, segments, commands: commands.apply });
+  } else if (again && list.has('retake', 'metadata', 'look'))
+    list.add(withPlanOut(again, commands));
   return list.all;
 }
 
@@ -127,23 +132,8 @@ export function rebuildsRaft({ planOptions }: PlanCommands): boolean {
   return planOptions.some(({ flag }) => flag === '--rebuild-raft' || flag === '--salvage-raft');
 }
 
-type Draft = Partial<Step> & Pick<Step, 'kind'>;
-
-/** Numbers some of the steps again. */
-export function renumbered(steps: readonly Step[]): Step[] {
-  const list = new StepList();
-  for (const { kind, ...step } of steps.map(draftOf)) list.add(kind, step);
-  return list.all;
-}
-
-/** Drops the numbering, which the new list assigns again. */
-function draftOf(step: Step): Draft {
-  const fields = Object.entries(step).filter(([key]) => key !== 'after' && key !== 'number');
-  return { ...Object.fromEntries(fields), kind: step.kind };
-}
-
-function withPlanOut(step: Draft, { planOptions }: PlanCommands): Draft {
-  const extend = (commands: Step['commands'] = []) =>
+function withPlanOut(step: Step<'diagnose'>, { planOptions }: PlanCommands): Step<'diagnose'> {
+  const extend = (commands: Step['commands']) =>
     commands.map((command) =>
       isCall(command, 'diagnose') ? withOptions(command, planOptions) : command,
     );
@@ -152,7 +142,7 @@ function withPlanOut(step: Draft, { planOptions }: PlanCommands): Draft {
 }
 
 /** The offer of a rebuild keeps the path of the plan, and the choices made so far. */
-function withPlanChoices(step: Draft, { planOptions }: PlanCommands): Draft {
+function withPlanChoices(step: Step, { planOptions }: PlanCommands): Step {
   const extend = (command: Command): Command => {
     if (!isCall(command, 'diagnose')) return command;
     const { options = [] } = command;
@@ -166,12 +156,10 @@ function withPlanChoices(step: Draft, { planOptions }: PlanCommands): Draft {
 }
 
 /** One answer to a decision, as options of the next plan. */
-export interface DecisionChoice extends Pick<Remedy, 'options' | 'dataLoss'> {
-  readonly when: string;
+export interface DecisionChoice extends Pick<Choice, 'when' | 'loss' | 'history'> {
+  readonly options: readonly GivenOption[];
   /** What the answer does to the segments, as a clause in the imperative. */
   readonly effect: string;
-  /** For divergent replicas: the nodes whose records it keeps. */
-  readonly nodes?: readonly string[];
 }
 
 export interface Decision {
@@ -182,9 +170,10 @@ export interface Decision {
 function decisionSteps(outcome: PlanOutcome, { diagnose }: PlanCommands): Draft[] {
   return openDecisions(outcome).map(({ step, choices }) => ({
     ...step,
-    choices: choices.map(({ nodes, when, options }) => ({
-      ...(nodes && { nodes }),
+    choices: choices.map(({ when, loss, history, options }) => ({
       when,
+      ...(loss && { loss }),
+      ...(history && { history }),
       host: null,
       commands: [diagnose(options)],
     })),
@@ -199,47 +188,42 @@ export function openDecisions({
     when: TRUST_CONDITION,
     effect: 'trust the metadata, but only if refreshed metadata gives the same result',
     options: optionsOf('--trust-metadata', doubted),
-    dataLoss: true,
+    loss: 'possible',
   };
-  const doubt = { kind: 'repair', viaPlan: 'trust', segments: doubted } as const;
+  const doubt = { action: 'plan_trust', segments: doubted } as const;
   return [
-    ...openSteps.filter(({ kind }) => kind === 'decide').map(conflictDecision),
-    ...openSteps.filter(({ kind }) => kind === 'fill').map(lossDecision),
+    ...openSteps.filter(does('decide')).map(conflictDecision),
+    ...openSteps.filter(does('fill')).map(lossDecision),
     ...(doubted.length > 0 ? [{ step: doubt, choices: [trust] }] : []),
   ];
 }
 
-function conflictDecision(step: Step): Decision {
+function conflictDecision(step: Step<'decide'>): Decision {
   const { segments } = step;
-  const choices = historyOptions(step).map(({ node, nodes, when, needsPlaceholders }) => ({
-    nodes,
-    when,
-    effect: when.replace(DATA_LOSS, '').replace(/^to /i, ''),
-    dataLoss: isLossy({ when }),
-    options: [
+  const choices = historyOptions(step).map((choice) => {
+    const { node, effect, needsPlaceholders } = choice.history;
+    const options = [
       ...(node === null
         ? optionsOf('--discard-unproven', segments)
         : optionsOf('--prefer', [`${segments.join()}=${node}`])),
       ...optionsOf('--fill-lost', needsPlaceholders ? segments : []),
-    ],
-  }));
-  const draft = { ...draftOf(step), segments };
-  return { step: choices.length > 0 ? { ...draft, viaPlan: 'prefer' } : draft, choices };
+    ];
+    return { ...choice, effect, options };
+  });
+  return { step: choices.length > 0 ? { ...step, action: 'plan_prefer' } : step, choices };
 }
 
-function lossDecision(step: Step): Decision {
+function lossDecision(step: Step<'fill'>): Decision {
   const { segments, lostRecords, purgedRecords } = step;
-  const dataLoss = Boolean(lostRecords) || !purgedRecords;
+  const loss = lostRecords ? 'certain' : purgedRecords ? undefined : 'possible';
   const records = lostRecords ? count(lostRecords, 'record') : 'the unrecoverable records';
-  const choice = {
-    when: lostRecords
-      ? `${DATA_LOSS}to accept the loss of ${records}`
-      : 'To insert the placeholders',
-    effect: dataLoss
+  const choice: DecisionChoice = {
+    when: lostRecords ? `To accept the loss of ${records}` : 'To insert the placeholders',
+    effect: loss
       ? `accept the loss of ${records} and insert empty placeholders`
       : 'replace the corrupt, purged records with placeholders',
     options: optionsOf('--fill-lost', segments),
-    dataLoss,
+    ...(loss && { loss }),
   };
-  return { step: { ...draftOf(step), segments, viaPlan: 'fill', commands: [] }, choices: [choice] };
+  return { step: { ...step, action: 'plan_fill', commands: [] }, choices: [choice] };
 }

@@ -8,7 +8,7 @@ import {
 import { RefusedError } from '../../errors.js';
 import { showsSharding } from '../../format/raft/groups.js';
 import type { Remedy } from '../common/remedy.js';
-import { DATA_LOSS } from '../runbook/step.js';
+import { DATA_LOSS } from '../../basics/next-command.js';
 
 export interface SurvivingSnapshot {
   readonly index: number;

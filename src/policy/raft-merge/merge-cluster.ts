@@ -4,7 +4,7 @@ import { groupBy, itemAt } from '../../basics/lists.js';
 import { InvalidInputError } from '../../errors.js';
 import { hasCompleteLog } from '../common/log-end.js';
 import type { PlannedGroup } from '../plan/plan.js';
-import { DATA_LOSS } from '../runbook/step.js';
+import { DATA_LOSS } from '../../basics/next-command.js';
 import {
   SALVAGE,
   nameOf,

@@ -3,7 +3,8 @@ import { groupBy } from '../../basics/lists.js';
 import { type Command, optionsOf } from '../common/command-call.js';
 import { BACKUP_DIRECTORY, copyAsideCommands, exportRecordsCommand } from './backups.js';
 import { APPLY, backupLocationOn, optionsOn, rootOf, type StepInputs } from './step-inputs.js';
-import type { StepList, TargetCopy } from './step.js';
+import type { StepList } from './step-list.js';
+import type { TargetCopy } from './target-copies.js';
 
 /** Backs up the copies on a host. `cp` stops at a bad sector, so `dd` copies the affected files first. */
 export function backupCommands(
@@ -70,7 +71,8 @@ export function addReplaySteps(steps: StepList, inputs: StepInputs): void {
     const commands = segmentBackups.map(({ directory, offsets }) =>
       exportRecordsCommand(directory, offsets),
     );
-    steps.add('rescue', {
+    steps.add({
+      action: 'export_backups',
       segments: [segment],
       commands,
       choices: inputs.isRemote || donor === undefined ? [aside] : [back, aside],

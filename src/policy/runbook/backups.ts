@@ -6,7 +6,7 @@ import type { OffsetRange } from '../common/offset-ranges.js';
 import { hasLogFile } from '../assess/copy-state.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import type { StartLoss } from '../start/start-losses.js';
-import type { TargetCopy } from './step.js';
+import type { TargetCopy } from './target-copies.js';
 
 /** Backups go in `malachi-kept/RUN/NODE/SEGMENT`, where RUN identifies the diagnosis. */
 export const BACKUP_DIRECTORY = 'malachi-kept';

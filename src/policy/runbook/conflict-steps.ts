@@ -24,7 +24,9 @@ import {
   repairPreviewFor,
   type StepInputs,
 } from './step-inputs.js';
-import { DATA_LOSS, replicasOf, copiesWhere, type Choice, type StepList } from './step.js';
+import type { Choice } from './step.js';
+import type { StepList } from './step-list.js';
+import { copiesWhere, replicasOf } from './target-copies.js';
 import type { Resolution } from '../assess/resolutions.js';
 
 /** A way to resolve a conflict. Without nodes, it discards the unproven records. */
@@ -76,7 +78,9 @@ export function addConflictStep(
       (copy) => copy.node === node && hasSealedLength(copy, diagnosis),
     );
     const needsFill = cost ? cost.lostRecords > 0n : mayNeedPlaceholders || !isComplete;
-    const choice = { when: choiceText(diagnosis, option, needsFill, inputs), nodes };
+    const { effect, isLossy } = effectOf(diagnosis, option, needsFill, inputs);
+    const history = { node: node ?? null, nodes, needsPlaceholders: needsFill, effect };
+    const choice = { when: `To ${effect}`, history, ...(isLossy && { loss: 'certain' as const }) };
     const repairs = hosts.map(({ host, copies: targets }): Choice => {
       const isDonor = host !== null && inputs.nonReplicaNodes.some((one) => one === node);
       const decision =
@@ -92,7 +96,8 @@ export function addConflictStep(
     return [...repairs, ...strays.map(({ host, commands }) => ({ ...choice, host, commands }))];
   });
   const offsets = differing.length > 0 ? differing : mergeRanges(notKnown);
-  steps.addFor('decide', replicas, {
+  steps.addFor(replicas, {
+    action: 'decide',
     host: first.host,
     commands: [
       ...first.commands,
@@ -118,12 +123,12 @@ export function moveStrayCopies(
 }
 
 /** States what a choice keeps, and every record that it gives up. */
-function choiceText(
+function effectOf(
   diagnosis: SegmentDiagnosis,
   { nodes, cost }: Option,
   needsFill: boolean,
   inputs: StepInputs,
-): string {
+): { effect: string; isLossy: boolean } {
   const { conflictCause, suspects } = repairPreviewFor(diagnosis.segment, inputs);
   const costs: string[] = [];
   if (!cost) costs.push('discard the other versions (inventories cannot show how many records)');
@@ -142,8 +147,8 @@ function choiceText(
         manifest: 'accept the records as they are',
       }[conflictCause]
     : `keep the records of ${sentenceList(nodes)}`;
-  const text = sentenceList([...(nodes.length > 0 ? [kept] : []), ...costs]);
-  return costs.length > 0 ? `${DATA_LOSS}to ${text}` : `To ${text}`;
+  const effect = sentenceList([...(nodes.length > 0 ? [kept] : []), ...costs]);
+  return { effect, isLossy: costs.length > 0 };
 }
 
 function optionsFor(

@@ -41,13 +41,13 @@ export function guardStep(step: Step, staleness: ReadonlyMap<string, StalenessRe
     commands: choice.commands.map(trusting),
   }));
   if (guarded.length > 0)
-    choices.push({ when: TRUST_CONDITION, host: step.host, commands: guarded });
+    choices.push({ when: TRUST_CONDITION, loss: 'possible', host: step.host, commands: guarded });
   return { ...step, commands, ...(choices.length > 0 && { choices }) };
 }
 
 /** Marks a request for metadata that no Raft directory can satisfy. */
 export function markUnknownRules(step: Step, snapshot: Snapshot | null): Step {
-  return step.kind === 'retake' && dependsOnUnknownRules(step.segments, snapshot)
+  return step.action === 'refresh_metadata' && dependsOnUnknownRules(step.segments, snapshot)
     ? { ...step, unknownRules: true }
     : step;
 }

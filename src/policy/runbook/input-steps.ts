@@ -18,7 +18,9 @@ import { mergeRanges, subtractFromRange } from '../common/offset-ranges.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { copyAsideCommands } from './backups.js';
 import { byHost, backupLocationOn, withExplicitNodes, type StepInputs } from './step-inputs.js';
-import { copiesWhere, type Choice, type Step, type StepList } from './step.js';
+import { does, type Choice, type Draft, type Step } from './step.js';
+import type { StepList } from './step-list.js';
+import { copiesWhere } from './target-copies.js';
 import { hasLogFile } from '../assess/copy-state.js';
 import { nodesIn } from '../start/decide-start.js';
 import { likelyRoot } from '../naming/other-volumes.js';
@@ -51,7 +53,7 @@ export function addRaftMetadataStep(steps: StepList, inputs: StepInputs): void {
     !inputs.hasAgents && !inputs.usesRaftState && inputs.boot.forgotten.length === 0;
   if (isNewer ? !canRefresh : inputs.prefersOwnState) {
     const { cluster } = inputs.inputOptions.find(({ flag }) => flag === '--metadata') ?? {};
-    steps.add('retake', { omitMetadata: true, ...(cluster && { clusterFile: cluster }) });
+    steps.add({ action: 'omit_metadata', ...(cluster && { clusterFile: cluster }) });
     return;
   }
   if (inputs.hasAgents) return;
@@ -60,13 +62,9 @@ export function addRaftMetadataStep(steps: StepList, inputs: StepInputs): void {
     const options = [...optionsOf('--ra-dir', directories), out];
     return [{ name: 'metadata', options }];
   };
-  if (isNewer) steps.add('retake', { raftState: 'newer', commands: save(inputs.newerRaftState) });
+  if (isNewer) steps.add({ action: 'refresh_from_disk', commands: save(inputs.newerRaftState) });
   else if (inputs.usesRaftState && inputs.absent.length > 0 && inputs.running.length === 0)
-    steps.add('metadata', {
-      raftState: 'saved',
-      nodes: inputs.absent,
-      commands: save(inputs.metadata),
-    });
+    steps.add({ action: 'save_metadata', nodes: inputs.absent, commands: save(inputs.metadata) });
 }
 
 /** Requests fresh metadata for unlisted segments, with a choice to move deleted ones aside. */
@@ -84,8 +82,9 @@ export function addUnlistedSegmentStep(
   const { snapshot } = inputs;
   const isIncomplete = snapshot && !(snapshot.isCurrent ?? snapshot.segments.length > 0);
   const movable = isIncomplete ? [] : blockers.filter(({ segment }) => !inputs.opened.has(segment));
-  const choices = [...byHost(movable, inputs)].map(([host, group]) => ({
+  const choices = [...byHost(movable, inputs)].map(([host, group]): Choice => ({
     when: 'Only if the segments were deleted on purpose and refreshed metadata still does not list them',
+    loss: 'possible',
     host,
     commands: copyAsideCommands(
       group,
@@ -96,8 +95,13 @@ export function addUnlistedSegmentStep(
   const mayLackVnode =
     inputs.usesRaftState && blockers.length > 0 && usesVnodes(inputs.raftRemains.directories);
   const step = { commands: fetchMetadataCommands(inputs), choices };
-  if (isOutdated) steps.addFor('retake', copies, { ...step, cause: 'outdated' });
-  else steps.addFor('metadata', copies, { ...step, ...(mayLackVnode && { mayLackVnode }) });
+  if (isOutdated) steps.addFor(copies, { action: 'refresh_metadata', ...step, cause: 'outdated' });
+  else
+    steps.addFor(copies, {
+      action: 'fetch_metadata',
+      ...step,
+      ...(mayLackVnode && { mayLackVnode }),
+    });
 }
 
 /**
@@ -137,7 +141,7 @@ export function addAbsentNodeSteps(
   inputs: StepInputs,
 ): void {
   if (inputs.hasAgents) {
-    if (inputs.absent.length > 0) steps.add('look', { viaPlan: 'add_nodes', nodes: inputs.absent });
+    if (inputs.absent.length > 0) steps.add({ action: 'add_nodes', nodes: inputs.absent });
     return;
   }
   const byNode = groupBy(
@@ -146,11 +150,12 @@ export function addAbsentNodeSteps(
   );
   // Inventories cannot be combined with the Raft state.
   if (inputs.usesRaftState && inputs.absent.length > 0 && !steps.has('metadata', 'retake'))
-    steps.add('metadata', { commands: fetchMetadataCommands(inputs) });
+    steps.add({ action: 'fetch_metadata', commands: fetchMetadataCommands(inputs) });
   for (const node of inputs.absent) {
     const roots = new Map([[node, guessedRoot(node, inputs)]]);
     const names = byNode.get(node)?.map(({ segment }) => segment) ?? [];
-    steps.add('look', {
+    steps.add({
+      action: 'first_inventory',
       ...inventoryStep(roots, inventoryFile(node, inputs), inputs),
       segments: names,
     });
@@ -192,7 +197,7 @@ export function addInventories(steps: StepList, inputs: StepInputs): void {
   for (const [file, nodes] of groupBy([...inputs.nodes], ([, { inventory }]) => inventory)) {
     if (file === null || inputs.hasAgents) continue;
     const roots = new Map(nodes.map(([node, { root }]) => [node, root ?? UNKNOWN_ROOT]));
-    steps.add('inventory', inventoryStep(roots, file, inputs));
+    steps.add({ action: 'inventory', ...inventoryStep(roots, file, inputs) });
   }
 }
 
@@ -200,7 +205,7 @@ function inventoryStep(
   roots: ReadonlyMap<string, string>,
   to: string,
   inputs: StepInputs,
-): Partial<Step> {
+): Omit<Draft<'inventory'>, 'action'> {
   const [[host, root] = ['', null]] = roots;
   const { rangeRecords, exact } = inputs.rule;
   const from = join(stagingDirectoryOf(root), `${safeNodeName(host)}.json`);
@@ -241,15 +246,17 @@ export function diagnoseStep(
   steps: StepList,
   flags: readonly string[],
   inputs: StepInputs,
-): Partial<Step> {
+): Pick<Step, 'commands' | 'choices'> {
   const file = metadataFile(inputs);
   // Old and new metadata together would contradict each other.
   const inputsWith = (inventories: readonly string[]): readonly GivenOption[] => {
-    const isFetched = steps.all.some(({ kind, raftState }) =>
-      raftState === 'saved' ? inventories.length > 0 : kind === 'metadata' || kind === 'retake',
+    const isFetched = steps.all.some(({ kind, action }) =>
+      action === 'save_metadata'
+        ? inventories.length > 0
+        : kind === 'metadata' || kind === 'retake',
     );
     const others = inputs.inputOptions.filter(({ flag }) => flag !== '--metadata');
-    if (steps.all.some(({ omitMetadata }) => omitMetadata)) return others;
+    if (steps.all.some(does('omit_metadata'))) return others;
     if (!isFetched || inputs.metadata.join() === file) return inputs.inputOptions;
     return [...others, ...optionsOf('--metadata', [file])];
   };
@@ -272,13 +279,12 @@ export function diagnoseStep(
     ];
     return [{ name: 'diagnose', options }];
   };
-  const choices = absentNodes.map((node) => {
-    return {
-      when: `Only if the disk of ${node} is permanently lost, go on without it`,
-      host: null,
-      commands: commandsWithout([node]),
-    };
-  });
+  const choices = absentNodes.map((node): Choice => ({
+    when: `Only if the disk of ${node} is permanently lost, go on without it`,
+    loss: 'possible',
+    host: null,
+    commands: commandsWithout([node]),
+  }));
   // A running local node does not imply that the other nodes are running.
   if (absentNodes.length > 0 && inputs.running.length > 0 && !steps.has('stop')) {
     const commands = commandsWithout([]).map((call) => withOptions(call, [{ flag: '--running' }]));

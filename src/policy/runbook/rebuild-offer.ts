@@ -10,7 +10,7 @@ import {
   type SalvageReason,
 } from '../start/offer-rebuild.js';
 import type { StepInputs } from './step-inputs.js';
-import { DATA_LOSS, type Choice, type Step } from './step.js';
+import { does, type Choice, type Step } from './step.js';
 
 const SALVAGE: GivenOption = { flag: '--salvage-raft' };
 
@@ -25,7 +25,9 @@ const REASONS: Readonly<Record<SalvageReason, string>> = {
 
 /** Each offer is a choice of the first step that it replaces. */
 export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[] {
-  const first = steps.find(concernsRaft) ?? steps.find(asksForMetadata);
+  const first =
+    steps.find(does('back_up_raft', 'keep_stopped', 'create_log_directory')) ??
+    steps.find(asksForMetadata);
   // The steps of a plan must not offer that plan again.
   if (!first || inputs.plannedRaft === 'salvage') return [...steps];
   const facts = offerFacts(steps, inputs);
@@ -43,10 +45,8 @@ export function offerRebuild(steps: readonly Step[], inputs: StepInputs): Step[]
     const salvages = renaming.kind === 'salvage';
     const options = [...optionsOf('--rename-node', renames), ...(salvages ? [SALVAGE] : [])];
     const names = renames.length > 1 ? 'names' : 'name';
-    const when = salvages
-      ? `${DATA_LOSS}to keep the new node ${names}, plan a salvage that also renames`
-      : `To keep the new node ${names}, plan a renaming`;
-    choices.push({ ...planChoice(options, inputs), when });
+    const when = `To keep the new node ${names}, plan a ${salvages ? 'salvage that also renames' : 'renaming'}`;
+    choices.push({ ...planChoice(options, inputs), when, ...(salvages && { loss: 'certain' }) });
   }
   const offers = choices.map((choice) => withPrecondition(choice, inputs));
   return steps.map((step) =>
@@ -70,17 +70,13 @@ export function offeredBan(steps: readonly Step[]): string | null {
   return choices.find(({ finding }) => finding)?.finding ?? null;
 }
 
-function concernsRaft({ raftAction, layout }: Step): boolean {
-  return raftAction === 'backup' || raftAction === 'keep_stopped' || layout === 'no_log_directory';
-}
-
 function asksForMetadata({ kind }: Step): boolean {
   return kind === 'metadata' || kind === 'retake';
 }
 
 function offerFacts(steps: readonly Step[], inputs: StepInputs): OfferFacts {
   const { start, running, absent, isRemote, hasAgents, isPartial, snapshot, staleness } = inputs;
-  const blank = steps.flatMap(({ layout, nodes }) => (layout === 'no_log_directory' ? nodes : []));
+  const blank = steps.filter(does('create_log_directory')).flatMap(({ nodes }) => nodes);
   const hasUnknownRules = snapshot?.segments.some(({ uncertain }) => uncertain === 'unknown_rules');
   return {
     ...inputs.raftRemains,
@@ -119,12 +115,13 @@ function textOf(
   offer: Exclude<RebuildOffer, { kind: 'none' }>,
   first: Step,
   inputs: StepInputs,
-): Pick<Choice, 'when' | 'finding'> {
-  const isForbidden = inputs.start.order.kind === 'forbidden' && !first.layout;
-  const finding = isForbidden || first.layout ? null : findingOf(offer, inputs);
+): Pick<Choice, 'when' | 'loss' | 'finding'> {
+  const isBlank = first.action === 'create_log_directory';
+  const isForbidden = inputs.start.order.kind === 'forbidden' && !isBlank;
+  const finding = isForbidden || isBlank ? null : findingOf(offer, inputs);
   const when =
     offer.kind === 'salvage'
-      ? `${DATA_LOSS}plan a salvage, because ${REASONS[offer.reason]}. ` +
+      ? `Plan a salvage, because ${REASONS[offer.reason]}. ` +
         'It infers the missing metadata from the segments, and its review shows what is at stake'
       : isForbidden
         ? 'Plan a rebuild from the surviving Raft state. Its review shows any risk, and applying it backs up the old state'
@@ -133,7 +130,11 @@ function textOf(
           : finding
             ? 'Plan a rebuild of the Raft state, which commits the newest entries on every node'
             : 'Plan a rebuild of the Raft state. The nodes then start together, without special settings';
-  return { when, ...(finding && { finding }) };
+  return {
+    when,
+    ...(offer.kind === 'salvage' && { loss: 'certain' }),
+    ...(finding && { finding }),
+  };
 }
 
 /** Why the usual steps, which fetch the metadata from a running node, are not the way on. */

@@ -14,7 +14,8 @@ import {
   repairPreviewFor,
   type StepInputs,
 } from './step-inputs.js';
-import { namedSegments, type TargetCopy, type Step } from './step.js';
+import type { Step } from './step.js';
+import { namedSegments, type TargetCopy } from './target-copies.js';
 
 export const RECONSTRUCT_OPTIONS: readonly GivenOption[] = [
   { flag: '--heal-bits' },

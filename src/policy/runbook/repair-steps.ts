@@ -14,17 +14,16 @@ import {
 } from './repair-commands.js';
 import { APPLY, byHost, optionsOn, withExplicitNodes, type StepInputs } from './step-inputs.js';
 import { count } from '../../basics/counting.js';
+import type { Choice } from './step.js';
+import type { StepList } from './step-list.js';
 import {
-  DATA_LOSS,
   copiesThatNeed,
   copiesWhere,
   fullyKnown,
   namedSegments,
   replicasOf,
-  type Choice,
   type TargetCopy,
-  type StepList,
-} from './step.js';
+} from './target-copies.js';
 import { withinSeal } from '../assess/stray-copies.js';
 import { canBePadded } from '../metadata/consumer-gaps.js';
 import { withoutPurged } from '../metadata/purges.js';
@@ -77,7 +76,7 @@ export function addRepairSteps(
     RECONSTRUCT_OPTIONS,
     inputs,
   ))
-    steps.addFor('heal', group, step);
+    steps.addFor(group, { action: 'heal', ...step });
 
   const targets = segments.flatMap((segment) => {
     const copiesToRepair = copiesThatNeed([segment], 'repair');
@@ -95,7 +94,8 @@ export function addRepairSteps(
       const lostRecords = countOffsets(
         segmentsOfCopies(segments, group).flatMap(({ truncated = [] }) => truncated),
       );
-      steps.addFor('repair', group, {
+      steps.addFor(group, {
+        action: 'repair',
         ...step,
         ...(group.some(({ copy }) => truncatesCorruption(copy)) && { removesData: true }),
         ...(lostRecords > 0n && { lostRecords }),
@@ -112,7 +112,7 @@ export function addRepairSteps(
   addPlaceholderSteps(steps, undisputed, inputs);
   const unexplained = undisputed.filter((segment) => isUnexplained(segment, inputs));
   for (const { copies, ...step } of moveStrayCopies(unexplained, inputs))
-    steps.addFor('keep', copies, { ...step, cause: 'not_known' });
+    steps.addFor(copies, { action: 'move_strays', ...step });
 }
 
 /** Asks the operator to rewind the groups whose positions placeholders cannot reach. */
@@ -120,7 +120,7 @@ export function addRewindStep(steps: StepList, { consumerGroups, snapshot }: Ste
   const gaps = consumerGroups.filter((gap) => !canBePadded(gap, snapshot));
   if (gaps.length === 0) return;
   const segments = [...new Set(gaps.map(({ segment }) => segment))];
-  steps.add('rescue', { segments, consumerGroups: gaps });
+  steps.add({ action: 'rewind_groups', segments, consumerGroups: gaps });
 }
 
 function segmentsOfCopies(
@@ -131,8 +131,8 @@ function segmentsOfCopies(
   return segments.filter(({ segment }) => names.has(segment));
 }
 
-function choiceOf(when: string, { host, commands }: HostCommands): Choice {
-  return { when, host, commands };
+function lossyChoice(when: string, { host, commands }: HostCommands): Choice {
+  return { when, loss: 'certain', host, commands };
 }
 
 function addPlaceholderSteps(
@@ -157,10 +157,11 @@ function addPlaceholderSteps(
       const unprovenRecords = countOffsets(
         unproven.flatMap(({ kept, offsets }) => (kept ? offsets : [])),
       );
-      const when = `${DATA_LOSS}only if every copy is permanently lost, to accept the loss of ${count(lostRecords, 'record')}`;
-      steps.addFor('fill', step.copies, {
+      const when = `Only if every copy is permanently lost, to accept the loss of ${count(lostRecords, 'record')}`;
+      steps.addFor(step.copies, {
+        action: 'fill',
         host: step.host,
-        ...(isGone ? { choices: [choiceOf(when, step)] } : { commands: step.commands }),
+        ...(isGone ? { choices: [lossyChoice(when, step)] } : { commands: step.commands }),
         lostRecords,
         ...(purgedRecords > 0n && { purgedRecords }),
         ...(unprovenRecords > 0n && { unprovenRecords }),
@@ -196,7 +197,8 @@ function addSettleSteps(
     copiesWhere(segments, ({ need }) => ['keep', 'decide', 'retake', 'look'].includes(need))
       .length > 0;
   for (const [host, targets] of byHost(copiesThatNeed(segments, 'settle'), inputs)) {
-    steps.addFor('settle', targets, {
+    steps.addFor(targets, {
+      action: 'settle',
       host,
       commands: settleCommands(host, targets, listAll, inputs),
     });
@@ -209,12 +211,13 @@ function addSettleSteps(
     const records = countOffsets(
       segmentsOfCopies(segments, targets).flatMap(({ unowned }) => unowned),
     );
-    const choice = {
-      when: `${DATA_LOSS}only if the refreshed metadata is unchanged, to discard up to ${count(records, 'record')} that it assigns to no segment`,
+    const choice: Choice = {
+      when: `Only if the refreshed metadata is unchanged, to discard up to ${count(records, 'record')} that it assigns to no segment`,
+      loss: 'certain',
       host,
       commands: settleCommands(host, targets, true, inputs),
     };
-    steps.addFor('settle', targets, { host, cause: 'unowned', choices: [choice] });
+    steps.addFor(targets, { action: 'settle', host, cause: 'unowned', choices: [choice] });
   }
 }
 

@@ -7,7 +7,8 @@ import { isRaftHealthy, nodesIn, strandedNodes } from '../start/decide-start.js'
 import type { RaftConflict } from '../start/raft-groups.js';
 import { BACKUP_DIRECTORY } from './backups.js';
 import { backupLocationOn, type StepInputs } from './step-inputs.js';
-import { DATA_LOSS, type Choice, type Step, type StepList } from './step.js';
+import { concernsRaft, type Choice, type StartConditions, type StartRisks } from './step.js';
+import type { StepList } from './step-list.js';
 
 interface HostPath {
   readonly node: string;
@@ -32,10 +33,10 @@ function moveAside(path: string, ra: string, label: string, inputs: StepInputs):
 
 /** Adds the steps that must precede any start. They do nothing if the Raft state is healthy. */
 export function addRaftSteps(steps: StepList, inputs: StepInputs): void {
-  if (isRaftHealthy(inputs.start) || steps.all.some(({ raftAction }) => raftAction)) return;
+  if (isRaftHealthy(inputs.start) || steps.all.some(concernsRaft)) return;
   const { order, nodes, findings } = inputs.start;
   if (order.kind === 'forbidden' && order.unreadable.length > 0) {
-    steps.add('look', { raftAction: 'grant_access', nodes: order.unreadable });
+    steps.add({ action: 'grant_access', nodes: order.unreadable });
     return;
   }
   addBackups(steps, inputs);
@@ -44,8 +45,8 @@ export function addRaftSteps(steps: StepList, inputs: StepInputs): void {
   const { withoutMajority, conflicts, refusing = [], forgotten = [] } = order;
   const missing = nodesIn(inputs.start, 'missing');
   const choices = conflictChoices(conflicts, inputs);
-  steps.add('look', {
-    raftAction: 'keep_stopped',
+  steps.add({
+    action: 'keep_stopped',
     nodes: nodes.map(({ node }) => node),
     ...(inputs.running.length > 0 && { cause: 'running' }),
     obstacles: findings.map(({ message }) => message),
@@ -77,8 +78,8 @@ function addBackups(steps: StepList, inputs: StepInputs): void {
       ...optionsOf('--ra-dir', paths),
       ...optionsOf('--out', [join(backup, 'metadata.json')]),
     ];
-    steps.add('keep', {
-      raftAction: 'backup',
+    steps.add({
+      action: 'back_up_raft',
       host,
       nodes: group.map(({ node }) => node),
       commands: [
@@ -97,13 +98,13 @@ function addCleanup(steps: StepList, inputs: StepInputs): void {
     const step = { host, nodes: [node] };
     if (strayFiles.length > 0) {
       const commands = [['rm', ...pathsOf(strayFiles)]];
-      steps.add('volume', { ...step, raftAction: 'remove_stray_files', commands });
+      steps.add({ ...step, action: 'remove_stray_files', commands });
     }
     if (otherNames.length > 0) {
       const commands = pathsOf(otherNames).map((path, at) =>
         moveAside(path, dirname(path), `renamed-${at + 1}`, inputs),
       );
-      steps.add('volume', { ...step, raftAction: 'restore_name', commands });
+      steps.add({ ...step, action: 'restore_name', commands });
     }
   }
 }
@@ -112,29 +113,34 @@ function addCleanup(steps: StepList, inputs: StepInputs): void {
 function conflictChoices(conflicts: readonly RaftConflict[], inputs: StepInputs): Choice[] {
   const groups = groupBy(conflicts, ({ kind, node }) => `${kind} ${node}`).values();
   return [...groups].flatMap((group) =>
-    group.slice(0, 1).map(({ kind, node, path: location }) => {
+    group.slice(0, 1).map(({ kind, node, path: location }): Choice => {
       const { host, path } = locate(node, location);
       const ra = dirname(dirname(path));
       if (kind === 'unrelated') {
-        const when = `${DATA_LOSS}only if the Raft state of ${node} belongs to another cluster or is obsolete`;
-        return { when, host, commands: [moveAside(dirname(path), ra, 'unrelated', inputs)] };
+        const when = `Only if the Raft state of ${node} belongs to another cluster or is obsolete`;
+        return {
+          when,
+          loss: 'certain',
+          host,
+          commands: [moveAside(dirname(path), ra, 'unrelated', inputs)],
+        };
       }
       const segments = sumOf(group, (member) => member.segments);
       const loss =
         segments > 0
           ? `, and the nodes may delete the ${count(segments, 'segment')} that the old member lists`
           : '';
-      const when = `${DATA_LOSS}only if the replacement on ${node} was intended${loss}`;
+      const when = `Only if the replacement on ${node} was intended${loss}`;
       const commands = group.map((member, at) =>
         moveAside(locate(node, member.path).path, ra, `replaced-${at + 1}`, inputs),
       );
-      return { when, host, commands };
+      return { when, loss: 'certain', host, commands };
     }),
   );
 }
 
 /** The properties of a step that starts the first nodes. Those without usable Raft state stay stopped. */
-export function firstStart({ start }: StepInputs): Partial<Step> {
+export function firstStart({ start }: StepInputs): StartConditions {
   const [unchecked, stranded] = [nodesIn(start, 'unchecked'), strandedNodes(start)];
   return {
     ...(start.order.kind === 'staged' && { keepStopped: start.order.later }),
@@ -145,7 +151,7 @@ export function firstStart({ start }: StepInputs): Partial<Step> {
 }
 
 /** Adds the `start` steps. The decision must not forbid a start. */
-export function addStartSteps(steps: StepList, inputs: StepInputs, details: Partial<Step>): void {
+export function addStartSteps(steps: StepList, inputs: StepInputs, risks: StartRisks): void {
   const { order, nodes } = inputs.start;
   const later = order.kind === 'staged' ? order.later : [];
   const first = [...inputs.nodes.keys()].filter((node) => !later.includes(node));
@@ -156,12 +162,14 @@ export function addStartSteps(steps: StepList, inputs: StepInputs, details: Part
     if (directory === null) continue;
     const { host, path } = locate(node, directory);
     const commands = [moveAside(path, dirname(path), 'corrupt', inputs)];
-    steps.add('volume', { raftAction: 'move_aside', host, nodes: [node], commands });
+    steps.add({ action: 'move_raft_aside', host, nodes: [node], commands });
   }
-  if (stopped.length > 0) steps.add('start', { nodes: stopped, ...details, ...firstStart(inputs) });
+  if (stopped.length > 0)
+    steps.add({ action: 'start', nodes: stopped, ...risks, ...firstStart(inputs) });
   for (const node of rejoining) {
-    steps.add('start', {
-      ...(!steps.has('start') && details),
+    steps.add({
+      action: 'rejoin',
+      ...(!steps.has('start') && risks),
       nodes: [node],
       withoutRaftState: [node],
       waitFor: first,

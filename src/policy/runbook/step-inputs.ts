@@ -8,7 +8,7 @@ import { EMPTY_REPAIR_PREVIEW, type RepairPreview } from '../assess/repair-previ
 import type { NodeRepairCount } from '../repair/repair-limit.js';
 import type { CopyDiagnosis } from '../assess/diagnose-segment.js';
 import type { BackupLocation, BackupRecords } from './backups.js';
-import type { TargetCopy } from './step.js';
+import type { TargetCopy } from './target-copies.js';
 import type { SegmentOffsetRange } from '../common/offset-ranges.js';
 import type { MisplacedCopy, SwappedVolume } from './placement.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';

@@ -25,16 +25,15 @@ import {
   type StepInputs,
   type InterruptedRestore,
 } from './step-inputs.js';
+import { does, type Step } from './step.js';
+import { StepList } from './step-list.js';
 import {
   copiesThatNeed,
   copiesWhere,
   obstaclesTo,
   replicasOf,
-  StepList,
-  type Step,
-  type StepKind,
   type TargetCopy,
-} from './step.js';
+} from './target-copies.js';
 import { addReplaySteps, backupCommands } from './backup-steps.js';
 import { isRaftHealthy } from '../start/decide-start.js';
 import { addRaftSteps, addStartSteps, firstStart } from './start-steps.js';
@@ -52,13 +51,13 @@ import { lacksLogDirectory } from '../start/assess-volumes.js';
  * another diagnosis. Returns no steps for a healthy cluster.
  */
 export function recoverySteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): Step[] {
-  const usesRaftState = ({ kind }: Step): boolean =>
-    inputs.usesRaftState && (kind === 'retake' || kind === 'metadata');
+  const usedRaftState = (step: Step): Step =>
+    inputs.usesRaftState && does('refresh_metadata', 'omit_metadata', 'fetch_metadata')(step)
+      ? { ...step, raftState: 'used' }
+      : step;
   return offerRebuild(listSteps(diagnoses, inputs), inputs)
     .map((step) => markUnknownRules(step, inputs.snapshot))
-    .map((step) =>
-      guardStep(usesRaftState(step) ? { raftState: 'used', ...step } : step, inputs.staleness),
-    );
+    .map((step) => guardStep(usedRaftState(step), inputs.staleness));
 }
 
 /** The steps so far, and what they are derived from. */
@@ -85,11 +84,12 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
   const { swapped, badMarkers, failedHosts = [] } = inputs;
   // Any other advice would rest on a part of the cluster.
   if (failedHosts.length > 0) {
-    steps.add('look', { viaPlan: 'add_nodes', unreachable: true, nodes: failedHosts });
+    steps.add({ action: 'reach_hosts', nodes: failedHosts });
     return addDiagnosis(runbook, 'diagnose', runningFlags(inputs));
   }
-  if (swapped.length > 0) steps.add('volume', { nodes: swapped.map(({ node }) => node), swapped });
-  if (badMarkers.length > 0) steps.add('look', { layout: 'markers', obstacles: badMarkers });
+  if (swapped.length > 0)
+    steps.add({ action: 'check_swapped', nodes: swapped.map(({ node }) => node), swapped });
+  if (badMarkers.length > 0) steps.add({ action: 'fix_markers', obstacles: badMarkers });
   addVolumeFixes(steps, inputs.volumeFixes, inputs.hasAgents);
   if (inputs.volumeFixes.some(lacksLogDirectory)) return addDiagnosis(runbook, 'diagnose');
   if (isForbidden(inputs)) {
@@ -113,8 +113,12 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
     requiresStop(segments, inputs) ||
     inputs.misplaced.some(({ node }) => inputs.running.includes(node))
   ) {
-    steps.add('retake', { cause: 'running', commands: fetchMetadataCommands(inputs) });
-    steps.add('stop', { nodes: inputs.running });
+    steps.add({
+      action: 'refresh_metadata',
+      cause: 'running',
+      commands: fetchMetadataCommands(inputs),
+    });
+    steps.add({ action: 'stop', nodes: inputs.running });
     addAbsentNodeSteps(steps, segments, inputs);
     return addDiagnosis(runbook, 'diagnose');
   }
@@ -126,7 +130,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
   if (requestsMetadata) addMetadataSteps(steps, questioned, inputs);
   addAbsentNodeSteps(steps, questioned, inputs);
   const unreadCopies = copiesWhere(questioned, isUnread);
-  steps.addFor('look', unreadCopies, { obstacles: obstaclesTo(unreadCopies) });
+  steps.addFor(unreadCopies, { action: 'fix_errors', obstacles: obstaclesTo(unreadCopies) });
 
   const unfinishedCopies = copiesThatNeed(segments, 'finish');
   if (unfinishedCopies.length > 0) {
@@ -152,7 +156,7 @@ function addRecovery(
   if (diagnoses.length + steps.all.length === 0 && isRaftHealthy(inputs.start)) {
     if (inputs.unverifiedEnds.length > 0) return addDiagnosis(runbook, 'check', ['--running']);
     if (inputs.otherFindings.length === 0) return [];
-    steps.add('look', { obstacles: inputs.otherFindings });
+    steps.add({ action: 'fix_errors', obstacles: inputs.otherFindings });
     return addDiagnosis(runbook, 'diagnose', runningFlags(inputs));
   }
 
@@ -162,7 +166,11 @@ function addRecovery(
     ({ copy }) => copy.directory === null || !inputs.alreadyBackedUp.has(copy.directory),
   );
   for (const [host, targets] of byHost(endangeredCopies, inputs)) {
-    steps.addFor('keep', targets, { host, commands: backupCommands(targets, host, inputs) });
+    steps.addFor(targets, {
+      action: 'back_up_copies',
+      host,
+      commands: backupCommands(targets, host, inputs),
+    });
   }
   addRepairSteps(steps, segments, inputs);
 
@@ -183,7 +191,7 @@ function addRecovery(
   const needsVerification =
     finerInputs !== null ||
     steps.has('fill') ||
-    steps.all.some(({ kind, consumerGroups }) => kind === 'rescue' && !consumerGroups) ||
+    steps.all.some(does('export_backups')) ||
     steps.all.some(({ kind, choices = [] }) => kind === 'decide' && choices.length > 0) ||
     (inputs.isRemote && steps.has('repair', 'settle'));
   if (needsVerification)
@@ -205,11 +213,13 @@ function addRecovery(
 /** Ends a phase with another diagnosis, and returns all steps. */
 function addDiagnosis(
   { steps, inputs, diagnoses, deferred }: Runbook,
-  kind: StepKind,
+  action: 'diagnose' | 'check',
   flags: readonly string[] = [],
   nextInputs = inputs,
 ): Step[] {
-  const hasChanges = steps.all.some((step) => step.kind !== 'look' || step.layout);
+  const hasChanges = steps.all.some(
+    (step) => step.kind !== 'look' || does('fix_markers', 'move_copies')(step),
+  );
   if (hasChanges || inputs.unverifiedEnds.length > 0)
     addInventories(steps, withExactEnds(nextInputs));
   const step = diagnoseStep(steps, flags, inputs);
@@ -224,7 +234,8 @@ function addDiagnosis(
     inputs.running.length === 0;
   if (isLastResort) addRaftSteps(steps, inputs);
   const choices = isLastResort && startForMetadataChoices(unverified, inputs);
-  steps.add(kind, {
+  steps.add({
+    action,
     ...step,
     ...(choices && { ...firstStart(inputs), choices }),
     ...(isForbidden(inputs) && { keepStopped: [...inputs.nodes.keys()] }),
@@ -260,9 +271,10 @@ function addMetadataSteps(
   inputs: StepInputs,
 ): void {
   const commands = fetchMetadataCommands(inputs);
-  if (inputs.metadata.length === 0) steps.add('metadata', { commands });
+  if (inputs.metadata.length === 0) steps.add({ action: 'fetch_metadata', commands });
   for (const [isUnowned, group] of groupBy(segments, ({ unowned }) => unowned.length > 0)) {
-    steps.addFor('retake', copiesThatNeed(group, 'retake'), {
+    steps.addFor(copiesThatNeed(group, 'retake'), {
+      action: 'refresh_metadata',
       commands,
       ...(isUnowned && { cause: 'unowned' }),
     });
@@ -271,15 +283,11 @@ function addMetadataSteps(
     notKnown.some(({ what }) => what === 'byte_size'),
   );
   steps.addFor(
-    'retake',
     copiesWhere(
       unmeasuredSegments,
       ({ need, swept }) => !swept && (need === 'settle' || need === 'keep'),
     ),
-    {
-      commands,
-      cause: 'not_known',
-    },
+    { action: 'refresh_metadata', commands, cause: 'not_known' },
   );
   addUnlistedSegmentStep(
     steps,
@@ -294,7 +302,8 @@ function addMetadataSteps(
     inputs.staleness.get(segment),
   )) {
     if (!doubt) continue;
-    steps.addFor('retake', replicasOf(group), {
+    steps.addFor(replicasOf(group), {
+      action: 'refresh_metadata',
       commands,
       ...(doubt !== 'contradicted' && { doubt }),
     });
@@ -314,9 +323,8 @@ function addSealing(
     },
   ];
   steps.addFor(
-    'seal',
     copiesWhere(segments, ({ orphanedFence }) => orphanedFence),
-    { choices },
+    { action: 'seal', choices },
   );
 }
 
@@ -335,11 +343,11 @@ function isUnread({ need, status, swept }: CopyDiagnosis): boolean {
 function addMoves(steps: StepList, inputs: StepInputs): void {
   for (const [node, copies] of groupBy(inputs.misplaced, (copy) => copy.node)) {
     const root = rootOf(node, inputs) ?? UNKNOWN_ROOT;
-    steps.add('look', {
+    steps.add({
+      action: 'move_copies',
       host: inputs.isRemote ? node : null,
       nodes: [node],
       segments: copies.map(({ segment }) => segment),
-      layout: 'misplaced',
       commands: [...groupBy(copies, ({ shard }) => join(root, shard))].flatMap(([shard, group]) => [
         ['mkdir', '-p', shard],
         ...group.map(({ segment }) => ({ sources: [join(root, segment)], destination: shard })),
@@ -371,14 +379,19 @@ function addResumeSteps(steps: StepList, copies: readonly TargetCopy[], inputs: 
   for (const [host, group] of byHost(copies, inputs)) {
     if (host !== null) {
       const commands = [['mkdir', '-p', stagingDirectoryOf(rootOf(host, inputs))]];
-      steps.addFor('copy', group, { host, commands, files: metadataToCopy(sharedOptions(inputs)) });
+      steps.addFor(group, {
+        action: 'copy',
+        host,
+        commands,
+        files: metadataToCopy(sharedOptions(inputs)),
+      });
     }
     const options = optionsOn(host, inputs);
     const commands = group.flatMap((one) => resumeCommands(one, options, restoring));
     const distinct = new Map(commands.map((command) => [JSON.stringify(command), command]));
     const obstacles = group.flatMap(({ copy }) => obstacleTo(restoring.get(copy)));
     const blockers = obstacles.length > 0 ? { obstacles } : {};
-    steps.addFor('finish', group, { host, commands: [...distinct.values()], ...blockers });
+    steps.addFor(group, { action: 'resume', host, commands: [...distinct.values()], ...blockers });
   }
 }
 

@@ -11,14 +11,14 @@ import {
 import { hasLogFile } from '../assess/copy-state.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { rootOf, sharedOptions, repairPreviewFor, type StepInputs } from './step-inputs.js';
+import type { StepList } from './step-list.js';
 import {
   copiesThatNeed,
   copiesWhere,
   fullyKnown,
   replicasOf,
   type TargetCopy,
-  type StepList,
-} from './step.js';
+} from './target-copies.js';
 
 /*
  * Plans transfers between hosts. Usually a host receives exported ranges with only the records it
@@ -87,7 +87,8 @@ export function addTransferSteps(
     const directories = new Map(
       archives.filter(({ from }) => from === host).map(({ name, directory }) => [name, directory]),
     );
-    steps.add('salvage', {
+    steps.add({
+      action: 'export',
       host,
       nodes: [...new Set(transfers.map((transfer) => transfer.for))],
       segments: [...new Set(transfers.map(({ segment }) => segment))],
@@ -123,7 +124,12 @@ export function addTransferSteps(
         .map(({ from, name }) => `${from}:${placeOn(from, name)}`),
     ];
     if (files.length > 0)
-      steps.addFor('copy', copies, { host, commands: [['mkdir', '-p', placeOn(host)]], files });
+      steps.addFor(copies, {
+        action: 'copy',
+        host,
+        commands: [['mkdir', '-p', placeOn(host)]],
+        files,
+      });
   }
   addUnpackSteps(steps, archives, inputs);
 }
@@ -131,7 +137,8 @@ export function addTransferSteps(
 function addUnpackSteps(steps: StepList, archives: readonly Archive[], inputs: StepInputs): void {
   for (const [host, arrivals] of groupBy(archives, (archive) => archive.for)) {
     const nodes = [...new Set(arrivals.map(({ from }) => from))];
-    steps.add('unpack', {
+    steps.add({
+      action: 'unpack',
       host,
       nodes,
       segments: [...new Set(arrivals.map(({ segment }) => segment))],

@@ -1,5 +1,11 @@
-import type { StepList } from './step.js';
+import type { StepList } from './step-list.js';
 import type { VolumeFix } from '../start/assess-volumes.js';
+
+const ACTIONS = {
+  no_log_directory: 'create_log_directory',
+  wrong_owner: 'chown_log_directory',
+  unwritable_raft: 'chown_raft',
+} as const;
 
 export function addVolumeFixes(
   steps: StepList,
@@ -7,12 +13,10 @@ export function addVolumeFixes(
   isRemote: boolean,
 ): void {
   for (const { node, path, problem, owner } of fixes) {
-    steps.add('volume', {
+    steps.add({
+      action: ACTIONS[problem],
       host: isRemote ? node : null,
       nodes: [node],
-      ...(problem === 'unwritable_raft'
-        ? { layout: 'wrong_owner', unwritableRaft: true }
-        : { layout: problem }),
       commands: [
         ...(problem === 'no_log_directory' ? [['mkdir', path]] : []),
         ...(owner === null ? [] : [['chown', '-R', owner, path]]),
@@ -28,5 +32,5 @@ export function addMountCheck(
   inputs: Readonly<Record<'mostlyDamagedNodes' | 'emptyNodes', readonly string[]>>,
 ): void {
   const suspects = new Set([...inputs.mostlyDamagedNodes, ...inputs.emptyNodes]);
-  if (suspects.size > 0) steps.add('volume', { nodes: [...suspects] });
+  if (suspects.size > 0) steps.add({ action: 'check_mount', nodes: [...suspects] });
 }

@@ -14,6 +14,7 @@ import { fixtures } from '../../helpers/clusters/golden.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { tempCopy } from '../../helpers/disk/temp.js';
 import { commandArgv } from '../../../src/policy/common/command-call.js';
+import { does } from '../../../src/policy/runbook/step.js';
 
 const names = ['n1', 'n2', 'n3'];
 const SEGMENT = 'orders-r0-s0';
@@ -84,7 +85,7 @@ describe('the intent marker of an interrupted restore', () => {
     const disk = new FaultyDisk();
     if (code !== undefined) disk.inject({ kind: 'fail', code }, isDenied(note));
     const { segments, steps } = await diagnoseWith(disk);
-    const [finish] = steps;
+    const finish = steps.find(does('resume'));
     return { note, count: segments.length, kinds: steps.map(({ kind }) => kind), finish };
   };
 

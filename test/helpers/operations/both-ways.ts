@@ -7,7 +7,7 @@ import { DEFAULT_RANGE_RULE, type RangeRule } from '../../../src/policy/model/di
 import type { FaultyCluster, FaultySegment } from '../clusters/faulty-cluster.js';
 import { writeRecordInventory } from '../clusters/inventories.js';
 import { expect } from 'vitest';
-import type { StepKind } from '../../../src/policy/runbook/step.js';
+import { does, type StepKind } from '../../../src/policy/runbook/step.js';
 import { truncatesCorruption } from '../../../src/policy/findings/segments.js';
 import { mergeRanges } from '../../../src/policy/common/offset-ranges.js';
 import type {
@@ -33,7 +33,7 @@ function adviceOf(segment: SegmentDiagnosis, { steps }: Diagnosis) {
   const ownSteps = steps.filter(
     ({ kind, segments }) => !AUXILIARY_STEPS.includes(kind) && segments.includes(segment.segment),
   );
-  const startLosses = steps.flatMap(({ loses = [] }) => loses);
+  const startLosses = steps.filter(does('start', 'rejoin')).flatMap(({ loses = [] }) => loses);
   return {
     copies: byNode(segment, (copy) => [copy.state, copy.need, truncatesCorruption(copy)]),
     lost: mergeRanges(segment.lost),

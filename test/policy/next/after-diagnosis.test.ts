@@ -11,7 +11,13 @@ import {
   type NextFacts,
 } from '../../../src/policy/next/after-diagnosis.js';
 import type { PlanCommands } from '../../../src/policy/plan/plan-steps.js';
-import { DATA_LOSS, type Choice, type Step } from '../../../src/policy/runbook/step.js';
+import { renumbered } from '../../../src/policy/runbook/step-list.js';
+import {
+  takesInventory,
+  type Choice,
+  type Draft,
+  type Step,
+} from '../../../src/policy/runbook/step.js';
 
 const planOptions = [{ flag: '--plan-out', value: 'p' }];
 const diagnose = (options: readonly GivenOption[]): CommandCall => ({
@@ -23,44 +29,47 @@ const commands: PlanCommands = { planOptions, diagnose, check: { name: 'diagnose
 const PLAN = 'malachi diagnose --plan-out p';
 const FETCH = 'malachi metadata --url http://n1:4041 --out metadata.json; malachi diagnose';
 
-type Draft = Partial<Step> & Pick<Step, 'kind'>;
-
-const offer = (flag: string, label = ''): Choice => ({
-  when: `${label}plan it`,
+const offer = (flag: string): Choice => ({
+  when: 'Plan it',
   host: null,
   commands: [diagnose([{ flag }])],
   rebuildsRaft: true,
 });
 const REBUILD = offer('--rebuild-raft');
-const SALVAGE = offer('--salvage-raft', DATA_LOSS);
-const MOVE: Choice = { when: 'Only if obsolete', host: 'n2', commands: [['mv', 'a', 'b']] };
+const SALVAGE: Choice = { ...offer('--salvage-raft'), loss: 'certain' };
+const MOVE: Choice = {
+  when: 'Only if obsolete',
+  loss: 'possible',
+  host: 'n2',
+  commands: [['mv', 'a', 'b']],
+};
 
-const CREATE: Draft = { kind: 'diagnose', viaPlan: 'create', commands: [diagnose([])] };
-const AGAIN: Draft = { kind: 'diagnose', commands: [diagnose([])] };
-const START: Draft = { kind: 'start' };
-const CHECK: Draft = { kind: 'check' };
-const STOP: Draft = { kind: 'stop' };
-const ADD_N2: Draft = { kind: 'look', viaPlan: 'add_nodes', nodes: ['n2'] };
-const CHOWN: Draft = { kind: 'volume', layout: 'wrong_owner', commands: [['chown', 'x']] };
-const REFRESH: Draft = { kind: 'retake', commands: [metadataCall(['malachi@n1'])] };
-const STRAY: Draft = { kind: 'volume', raftAction: 'remove_stray_files', commands: [['rm', 'x']] };
-const MKDIR: Draft = { kind: 'volume', layout: 'no_log_directory', commands: [['mkdir', 'x']] };
-const NEWER: Draft = { kind: 'retake', raftState: 'newer', commands: [{ name: 'metadata' }] };
-const TRANSFER: Draft = { kind: 'look', fetch: { from: '', to: '' }, nodes: ['n2'] };
-const UNREACHABLE: Draft = { ...ADD_N2, unreachable: true };
+const CREATE: Draft = { action: 'create_plan', commands: [diagnose([])] };
+const AGAIN: Draft = { action: 'diagnose', commands: [diagnose([])] };
+const START: Draft = { action: 'start' };
+const CHECK: Draft = { action: 'check' };
+const STOP: Draft = { action: 'stop' };
+const ADD_N2: Draft = { action: 'add_nodes', nodes: ['n2'] };
+const CHOWN: Draft = { action: 'chown_log_directory', commands: [['chown', 'x']] };
+const REFRESH: Draft = { action: 'refresh_metadata', commands: [metadataCall(['malachi@n1'])] };
+const STRAY: Draft = { action: 'remove_stray_files', commands: [['rm', 'x']] };
+const MKDIR: Draft = { action: 'create_log_directory', commands: [['mkdir', 'x']] };
+const NEWER: Draft = { action: 'refresh_from_disk', commands: [{ name: 'metadata' }] };
+const TRANSFER: Draft = { action: 'first_inventory', fetch: { from: '', to: '' }, nodes: ['n2'] };
+const UNREACHABLE: Draft = { action: 'reach_hosts', nodes: ['n2'] };
 /** The closing diagnosis, which reads the saved metadata. */
 const REREAD: Draft = {
-  kind: 'diagnose',
+  action: 'diagnose',
   commands: [['true'], diagnose([{ flag: '--metadata', value: 'm' }])],
 };
 const RETRY: Draft = {
   ...AGAIN,
   choices: [{ ...MOVE, commands: [diagnose([{ flag: '--without' }])] }],
 };
-const backup = (...choices: Choice[]): Draft => ({ kind: 'keep', raftAction: 'backup', choices });
+const backup = (...choices: Choice[]): Draft => ({ action: 'back_up_raft', choices });
 const ban = (...choices: Choice[]): Draft => ({
-  kind: 'look',
-  raftAction: 'keep_stopped',
+  action: 'keep_stopped',
+  obstacles: [],
   withoutRaftMajority: ['log'],
   choices,
 });
@@ -78,9 +87,8 @@ const apply = (dataLoss: boolean) => ({ commands: [{ name: 'apply' }], dataLoss,
 const FILL = { options: [{ flag: '--fill-lost', value: 's' }], dataLoss: true, reason: '' };
 
 function advise(drafts: readonly Draft[], facts: Partial<NextFacts> = {}) {
-  const empty = { host: null, commands: [], nodes: [], segments: [], after: [] };
   return adviseAfterDiagnosis({
-    steps: drafts.map((draft, at) => ({ ...empty, number: at + 1, ...draft })),
+    steps: renumbered(drafts),
     commands,
     after: 'diagnose',
     planned: [],
@@ -120,11 +128,7 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
   ],
   [
     'a stray file and a wrong owner before a salvage',
-    [
-      CHOWN,
-      { kind: 'volume', raftAction: 'remove_stray_files', commands: [['rm', 'y']] },
-      ban(SALVAGE),
-    ],
+    [CHOWN, { action: 'remove_stray_files', commands: [['rm', 'y']] }, ban(SALVAGE)],
     {},
     [`chown x && rm y && ${PLAN}`, `!chown x && ${PLAN} --salvage-raft`],
   ],
@@ -185,10 +189,15 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
   ['inventories that need no repair', [START], { inventoried: ['n1'] }, []],
   ['a wrong owner', [CHOWN, AGAIN], { after: 'plan' }, [`chown x && ${PLAN}`]],
   ['a wrong owner on a host', [{ ...CHOWN, host: 'n2' }], {}, [`ssh n2 chown x && ${PLAN}`]],
-  ['a blocked resume', [{ kind: 'finish', commands: [['rm']], obstacles: [''] }], {}, []],
+  ['a blocked resume', [{ action: 'resume', commands: [['rm']], obstacles: [''] }], {}, []],
   ['missing metadata', [REFRESH, AGAIN], {}, [FETCH]],
   ['doubtful metadata, with a repair to plan', [REFRESH, CREATE], {}, [FETCH, PLAN]],
-  ['no metadata, with a repair to plan', [{ ...REFRESH, kind: 'metadata' }, CREATE], {}, [PLAN]],
+  [
+    'no metadata, with a repair to plan',
+    [{ ...REFRESH, action: 'fetch_metadata' }, CREATE],
+    {},
+    [PLAN],
+  ],
   [
     'doubtful metadata, with a loss to accept',
     [REFRESH],
@@ -209,7 +218,7 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
   ],
   [
     'segments that newer metadata may list',
-    [{ ...REFRESH, kind: 'metadata', choices: [MOVE] }],
+    [{ ...REFRESH, action: 'fetch_metadata', choices: [MOVE] }],
     {},
     [FETCH, `!ssh n2 mv a b && ${PLAN}`],
   ],
@@ -221,14 +230,19 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
   ['a repair beside running nodes', [REFRESH, CREATE], { running: ['n1'] }, [FETCH, PLAN]],
   [
     'metadata that no node serves',
-    [{ kind: 'metadata', commands: [{ name: 'metadata' }] }],
+    [{ action: 'fetch_metadata', commands: [{ name: 'metadata' }] }],
     {},
     [],
   ],
   ['a node that must be stopped first', [STOP, backup(REBUILD)], {}, [PLAN]],
-  ['an unreadable copy', [{ kind: 'look', nodes: ['n2'] }, CREATE], {}, [PLAN]],
+  [
+    'an unreadable copy',
+    [{ action: 'fix_errors', obstacles: [], nodes: ['n2'] }, CREATE],
+    {},
+    [PLAN],
+  ],
   ['an unreachable host beside a repair', [UNREACHABLE, CREATE], {}, [PLAN]],
-  ['a transfer that adds no node', [{ ...TRANSFER, kind: 'salvage' }, CREATE], {}, [PLAN]],
+  ['a transfer that adds no node', [{ ...TRANSFER, action: 'inventory' }, CREATE], {}, [PLAN]],
   [
     'inventories that lack a node',
     [TRANSFER, START],
@@ -268,14 +282,24 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
     {},
     [`malachi metadata; chown x && ${PLAN} --metadata m`],
   ],
-  ['unlisted segments', [{ kind: 'metadata', choices: [MOVE] }], {}, [`!ssh n2 mv a b && ${PLAN}`]],
   [
-    'segments of stale metadata',
-    [{ kind: 'retake', choices: [MOVE] }],
+    'unlisted segments',
+    [{ action: 'fetch_metadata', choices: [MOVE] }],
     {},
     [`!ssh n2 mv a b && ${PLAN}`],
   ],
-  ['a choice that only the operator can make', [{ kind: 'volume', choices: [MOVE] }], {}, []],
+  [
+    'segments of stale metadata',
+    [{ action: 'refresh_metadata', choices: [MOVE] }],
+    {},
+    [`!ssh n2 mv a b && ${PLAN}`],
+  ],
+  [
+    'a choice that only the operator can make',
+    [{ action: 'check_mount', choices: [MOVE] }],
+    {},
+    [],
+  ],
   ['a lone survivor that is running', [ban()], { without: ['n2'], running: ['n1'] }, []],
   [
     'a lone survivor, without excluding the lost node again',
@@ -294,14 +318,14 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
 });
 
 test.each<[string, Draft]>([
-  ['resume the interrupted command', { kind: 'finish' }],
+  ['resume the interrupted command', { action: 'resume' }],
   ['refresh the metadata file', NEWER],
   ['remove the stray files', STRAY],
   [
     'set the node name back, move the Raft state of the other name aside',
-    { kind: 'volume', raftAction: 'restore_name' },
+    { action: 'restore_name' },
   ],
-  ['move the misplaced copies', { kind: 'volume', layout: 'misplaced' }],
+  ['move the misplaced copies', { action: 'move_copies' }],
   ["give the files to the node's user", CHOWN],
   ['create the log directory on the correct volume', MKDIR],
 ])('says once to %s, and runs the command on each host before the plan', (action, draft) => {
@@ -333,7 +357,7 @@ test.each<[RegExp, Draft[], Partial<NextFacts>]>([
 test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
   ['every step, without a next command', [START, CHECK], {}, ['start', 'check']],
   ['nothing beside the plan', [CREATE], {}, []],
-  ['the check of a mount', [{ kind: 'volume' }, CREATE], {}, ['volume']],
+  ['the check of a mount', [{ action: 'check_mount' }, CREATE], {}, ['volume']],
   ['no staged start beside a rebuild', [backup(REBUILD), START, CHECK], {}, []],
   [
     'the staged start that an applied plan has chosen',
@@ -345,31 +369,36 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
   ['no transfer', [TRANSFER, REFRESH], {}, ['look']],
   ['every step of inventories', [CREATE, CHECK], { inventoried: ['n1'] }, ['diagnose', 'check']],
   ['no step for the plan', [{ ...CREATE, choices: [MOVE] }], {}, []],
-  ['no step for apply', [{ kind: 'repair', viaPlan: 'apply' }], { planned: [apply(false)] }, []],
+  ['no step for apply', [{ action: 'apply_plan' }], { planned: [apply(false)] }, []],
   ['the start after a correction', [CHOWN, AGAIN, START, CHECK], {}, ['volume', 'start']],
   ['a diagnosis with choices', [CHOWN, RETRY], {}, ['volume', 'diagnose']],
   ['no retry that is the next command', [UNREACHABLE, RETRY], {}, ['look']],
   ['the retry that was just run', [UNREACHABLE, RETRY], { after: 'plan' }, ['look', 'diagnose']],
   [
     'nothing that a rebuild replaces',
-    [backup(REBUILD), { kind: 'volume', raftAction: 'move_aside' }, RETRY, { kind: 'seal' }],
+    [backup(REBUILD), { action: 'move_raft_aside' }, RETRY, { action: 'seal' }],
     { after: 'apply' },
     [],
   ],
-  ['the metadata beside a rebuild', [backup(REBUILD), { kind: 'metadata' }], {}, ['metadata']],
-  ['no metadata if no node may start', [ban(REBUILD), { kind: 'metadata' }], {}, ['look']],
+  [
+    'the metadata beside a rebuild',
+    [backup(REBUILD), { action: 'fetch_metadata' }],
+    {},
+    ['metadata'],
+  ],
+  ['no metadata if no node may start', [ban(REBUILD), { action: 'fetch_metadata' }], {}, ['look']],
 ])('leaves %s to the operator', (_, steps, facts, kinds) => {
   const { operatorSteps } = advise(steps, facts);
   expect(operatorSteps.map(({ kind }) => kind)).toEqual(kinds);
   expect(operatorSteps.map(({ number }) => number)).toEqual(kinds.map((_, at) => at + 1));
-  expect(operatorSteps.filter(({ fetch }) => fetch)).toEqual([]);
+  expect(operatorSteps.filter(takesInventory)).toEqual([]);
 });
 
 test.each<[string, Draft[], Partial<NextFacts>, Partial<Step>]>([
   ['drops the commands of a correction', [CHOWN], {}, { commands: [] }],
   [
     'keeps other commands',
-    [CREATE, { ...REFRESH, kind: 'metadata' }],
+    [CREATE, { ...REFRESH, action: 'fetch_metadata' }],
     {},
     { commands: [metadataCall(['malachi@n1'])] },
   ],
@@ -382,7 +411,7 @@ test.each<[string, Draft[], Partial<NextFacts>, Partial<Step>]>([
   ],
   [
     'drops choices that are next commands',
-    [{ kind: 'metadata', choices: [MOVE] }],
+    [{ action: 'fetch_metadata', choices: [MOVE] }],
     {},
     { choices: [] },
   ],
@@ -406,8 +435,8 @@ test('asks for all missing nodes in one step, after any ban on starting', () => 
     { ...ADD_N2, nodes: ['n3'] },
   ]);
   expect(operatorSteps).toMatchObject([
-    { raftAction: 'keep_stopped' },
-    { kind: 'look', viaPlan: 'add_nodes', nodes: ['n2', 'n3'], host: null, commands: [] },
+    { action: 'keep_stopped' },
+    { action: 'add_nodes', nodes: ['n2', 'n3'], host: null, commands: [] },
   ]);
 });
 
@@ -438,7 +467,7 @@ test.each([
   [{}, "Plan the repair with the nodes' own Raft state."],
   [{ clusterFile: 'c.json' }, 'Once c.json names no metadata, plan the repair.'],
 ])('omits the supplied metadata with %j', (origin, reason) => {
-  const step: Draft = { kind: 'retake', omitMetadata: true, ...origin };
+  const step: Draft = { action: 'omit_metadata', ...origin };
   const { next } = advise([CHECK, step], given({ flag: '--metadata', value: 'm' }));
   expect(next).toEqual([{ command: PLAN, dataLoss: false, reason }]);
 });

@@ -6,23 +6,23 @@ const choice = (flag: string, value: string, dataLoss = true) => ({
   when: '',
   effect: `do ${flag}`,
   options: [{ flag, value }],
-  dataLoss,
+  ...(dataLoss && { loss: 'certain' as const }),
 });
 
 /** Each version lists the nodes that have it. One without nodes discards the unproven records. */
 const conflict = (segment: string, ...versions: string[][]): Decision => ({
-  step: { kind: 'decide', viaPlan: 'prefer', segments: [segment] },
+  step: { action: 'plan_prefer', segments: [segment] },
   choices: versions.map((nodes) => ({
-    nodes,
+    history: { node: nodes[0] ?? null, nodes, needsPlaceholders: false, effect: '' },
     ...(nodes[0] ? choice('prefer', `${segment}=${nodes[0]}`) : choice('discard', segment)),
   })),
 });
 const loss = (segment: string, dataLoss = true): Decision => ({
-  step: { kind: 'fill', viaPlan: 'fill', segments: [segment] },
+  step: { action: 'plan_fill', lostRecords: 1n, keptRecords: 0n, segments: [segment] },
   choices: [choice('fill', segment, dataLoss)],
 });
 const DOUBT: Decision = {
-  step: { kind: 'repair', viaPlan: 'trust', segments: ['d'] },
+  step: { action: 'plan_trust', segments: ['d'] },
   choices: [choice('trust', 'd')],
 };
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { commandArgv, optionsOf } from '../../../src/policy/common/command-call.js';
 import { stagedActions } from '../../../src/policy/plan/actions.js';
 import { guardStep } from '../../../src/policy/runbook/guard-steps.js';
-import { StepList } from '../../../src/policy/runbook/step.js';
+import { StepList } from '../../../src/policy/runbook/step-list.js';
 
 const [STALE, CURRENT] = ['-a-r0-s0', 'b-r0-s0'];
 
@@ -10,7 +10,7 @@ function guardedSteps() {
   const segments = [STALE, CURRENT];
   const options = [...optionsOf('--segment', segments), { flag: '--apply' }];
   const steps = new StepList();
-  steps.add('repair', { segments, commands: [{ name: 'repair', options }] });
+  steps.add({ action: 'repair', segments, commands: [{ name: 'repair', options }] });
   return steps.all.map((step) => guardStep(step, new Map([[STALE, 'expired']])));
 }
 

@@ -1,0 +1,71 @@
+/* The text of the steps that fetch or refresh the metadata. */
+import { STALENESS_TEXT, UNKNOWN_RULES_TEXT } from '../../policy/metadata/staleness.js';
+import type { Step } from '../../policy/runbook/step.js';
+import type { StepTexts } from './step-phrases.js';
+
+const MORE_METADATA =
+  'Diagnose again with the Raft directories of all nodes, or fetch the metadata from a running node';
+const NEWER_TOOL = 'Upgrade malachi and diagnose again, or fetch the metadata from a running node';
+const REFRESH = 'Refresh the metadata from a running node';
+const DIAGNOSE_AGAIN =
+  'If the metadata has changed, run malachi diagnose again: the remaining steps depend on it.';
+export const UNREPAIRABLE =
+  'No repair can fix this, and diagnose will continue to report it. A node treats a copy that is smaller ' +
+  'than the sealed size as corrupt and may delete it, so keep a backup of the copies.';
+const NO_NODE =
+  'If the Raft directories are stored elsewhere, pass them with --ra-dir instead. If the snapshot was written by hand, correct it.';
+
+export const METADATA_TEXT = {
+  refresh_metadata: (step, { segments }) => refreshText(segments, step),
+  refresh_from_disk: () =>
+    'Refresh the metadata file from the Raft state on disk, which is newer. No node needs to be running.',
+  omit_metadata: ({ clusterFile }) =>
+    'The supplied metadata may be stale, and the nodes boot from their own Raft state. ' +
+    (clusterFile
+      ? `Remove "metadata" and "ra_dirs" from ${clusterFile}.`
+      : 'Omit --metadata and --ra-dir.'),
+  fetch_metadata: (step, { segments }) => fetchMetadataText(segments, step),
+  save_metadata: (_, { nodes }) =>
+    `Save the metadata as a file, which inventories require. If possible, copy the Raft state of ${nodes} to this host and add ` +
+    '--ra-dir for each copy: a minority of the nodes can lack recent changes. Delete the copies afterwards, because they contain ' +
+    'password hashes. If all volumes are mounted on this host, diagnose their parent directory instead.',
+} satisfies Partial<StepTexts>;
+
+function fetchMetadataText(segments: string, step: Step<'fetch_metadata'>): string {
+  if (step.mayLackVnode)
+    return (
+      `No vnode group lists ${segments}, so the nodes would delete the files. Unless the topic was deleted, its group has lost every member: ` +
+      'restore ra/ from a backup, or export the records with malachi dump. A salvage cannot recreate a vnode. To confirm, fetch the metadata from a running node.'
+    );
+  if (segments !== '')
+    return `${REFRESH}: it does not list ${segments}. Nodes delete copies that the control plane does not list.`;
+  return `Fetch the metadata from a running node. It is required to check that the copies are complete. If you have a snapshot, pass it with --metadata FILE. ${NO_NODE}`;
+}
+
+function refreshText(segments: string, step: Step<'refresh_metadata'>): string {
+  const { cause, doubt, raftState } = step;
+  if (step.unknownRules)
+    return `${NEWER_TOOL}: ${segments} ${UNKNOWN_RULES_TEXT} and cannot be changed until then.`;
+  if (doubt === 'uncertain')
+    return `${MORE_METADATA}: ${segments} ${STALENESS_TEXT.uncertain} and cannot be changed until then.`;
+  if (doubt)
+    return `${REFRESH}, then run malachi diagnose again: ${segments} ${STALENESS_TEXT[doubt]}. If the result is the same, continue with the next step.${raftState ? '' : ` ${NO_NODE}`}`;
+  if (cause === 'outdated' && raftState)
+    return `${MORE_METADATA}: the Raft state that was read does not list ${segments}. Until then, only the listed segments can be repaired.`;
+  return causeText(segments, cause);
+}
+
+function causeText(segments: string, cause: Step<'refresh_metadata'>['cause']): string {
+  switch (cause) {
+    case 'running':
+      return 'If a node is running, fetch the metadata before you stop it.';
+    case 'outdated':
+      return `${REFRESH}: it was saved before the creation of ${segments}. Until then, only the listed segments can be repaired. ${NO_NODE}`;
+    case 'unowned':
+      return `${REFRESH}: the records after the sealed length of ${segments} belong to no listed segment. ${DIAGNOSE_AGAIN}`;
+    case 'not_known':
+      return `${REFRESH}: no copy of ${segments} ends at the sealed length, and the sealed size could not be verified. ${DIAGNOSE_AGAIN}`;
+    case undefined:
+      return `${REFRESH}: the copies of ${segments} agree with each other but not with the metadata. ${DIAGNOSE_AGAIN} Otherwise continue. ${UNREPAIRABLE}`;
+  }
+}
