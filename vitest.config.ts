@@ -46,6 +46,7 @@ const MOCKING = [
   'format/digest/md5-refused',
   'format/kernel/fallback',
   'output/progress',
+  'remote/silence',
 ].map((name) => `test/${name}.test.ts`);
 
 export default defineConfig({

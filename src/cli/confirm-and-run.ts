@@ -24,6 +24,9 @@ type ConfirmOptions = OutputOptions &
     QuarantineOptions & Pick<ClusterOptions, 'nodes'>
   >;
 
+const RESUME =
+  'The work may be only partly done. Fix the errors, then run the same command\nagain to resume.\n';
+
 /** A command that modifies files and can preview its changes. */
 interface PreviewableRun<End> {
   /** Whether this run writes files. Defaults to the value of `--apply`. */
@@ -34,6 +37,8 @@ interface PreviewableRun<End> {
   readonly currentRun?: CurrentRun;
   /** The result itself includes the undo command. */
   readonly printsUndo?: true;
+  /** The result itself says how to resume after a failure. */
+  readonly printsResume?: true;
   /** With `preview`, a confirmed run must make only the changes that the dry run has recorded there. */
   readonly run: (apply: boolean, preview?: Preview) => Printable<End> | Promise<Printable<End>>;
   /** Counts the planned changes. */
@@ -83,10 +88,13 @@ export async function confirmAndRun<End extends WithProblems>(
   release?.();
   const run = command.currentRun?.result().run;
   if (run && !options.json && !command.printsUndo) await result?.result(undoText(run));
+  if (end && command.exitCodes) context.raise(...command.exitCodes(end));
+  const hasFailed = context.exitCode === 3 || end?.errors.some(({ exitCode }) => exitCode === 3);
+  if (hasFailed && options.apply && !options.json && !command.printsResume)
+    await result?.result(RESUME);
   await result?.writeTo(context.output);
   if (!end) return null;
   if (!writes && command.changes(end) > 0) context.raise(1);
-  if (command.exitCodes) for (const code of command.exitCodes(end)) context.raise(code);
   reportProblems(context, end.errors, options.json ? undefined : command.errorsBesideText?.(end));
   return end;
 }

@@ -1,7 +1,8 @@
 import { basename, dirname, join } from 'node:path';
+import { count } from '../basics/counting.js';
 import { RefusedError, StorageError, isMissing } from '../errors.js';
 import type { Disk } from './disk.js';
-import { removeIfExists } from './durable.js';
+import { bestEffort, removeIfExists } from './durable.js';
 import {
   abbreviate,
   currentProcess,
@@ -21,9 +22,17 @@ import {
  */
 const LOCK_PREFIX = 'malachi-toolkit.lock.';
 
+/** The longest expiry that fits in the target: three digits in base 36. */
+const MAX_EXPIRY_MINUTES = 36 ** 3 - 1;
+
+interface LockHolder extends ProcessIdentity {
+  /** For an agent, how long its controller must be silent before the agent releases the lock. */
+  readonly expirySeconds?: number | undefined;
+}
+
 export interface LogRootLock {
   readonly path: string;
-  /** Releases the lock. Idempotent. */
+  /** Idempotent. Ignores storage errors: a lock that remains is stale once the process exits. */
   release(): void;
 }
 
@@ -35,7 +44,7 @@ export interface LogRootLock {
 export function lockLogRoot(
   disk: Disk,
   root: string,
-  self: ProcessIdentity = currentProcess(disk),
+  self: LockHolder = currentProcess(disk),
 ): LogRootLock {
   return takeLock(disk, root, LOCK_PREFIX, self);
 }
@@ -51,7 +60,7 @@ export function lockFile(disk: Disk, path: string): LogRootLock {
   return takeLock(disk, dirname(path), `.${basename(path)}.lock.`, currentProcess(disk));
 }
 
-function takeLock(disk: Disk, root: string, prefix: string, self: ProcessIdentity): LogRootLock {
+function takeLock(disk: Disk, root: string, prefix: string, self: LockHolder): LogRootLock {
   const locks = listLocks(disk, root, prefix);
   for (const lock of locks) refuseIfHeld(disk, root, lock, self);
 
@@ -64,7 +73,7 @@ function takeLock(disk: Disk, root: string, prefix: string, self: ProcessIdentit
     for (const lock of others) refuseIfHeld(disk, root, lock, self);
     for (const lock of others) removeIfExists(disk, lock.path);
   } catch (error) {
-    removeIfExists(disk, path);
+    bestEffort(() => removeIfExists(disk, path));
     throw error;
   }
 
@@ -72,7 +81,7 @@ function takeLock(disk: Disk, root: string, prefix: string, self: ProcessIdentit
   return {
     path,
     release: () => {
-      if (isHeld && readLock(disk, path) === text) removeIfExists(disk, path);
+      if (isHeld) bestEffort(() => readLock(disk, path) === text && removeIfExists(disk, path));
       isHeld = false;
     },
   };
@@ -121,17 +130,20 @@ function refuseIfHeld(disk: Disk, root: string, lock: FoundLock, self: ProcessId
       `${lock.path} is not a valid lock: remove it if no other malachi command is running`,
     );
   }
+  const expiry = shortHolder?.expirySeconds
+    ? `. The process is the agent of a remote command. If that command has lost its connection, the lock expires ${count(shortHolder.expirySeconds / 60, 'minute')} after the last contact`
+    : '';
   const isLocal = (): boolean => disk.isLocal(root);
   switch (processState(disk, holder, shortHolder ? abbreviate(self) : self, isLocal)) {
     case 'dead':
       return;
     case 'alive':
-      throw refused(root, `locked by process ${holder.pid}: wait for it to finish`);
+      throw refused(root, `locked by process ${holder.pid}: wait for it to finish${expiry}`);
     case 'unknown':
       throw refused(
         root,
         `locked by process ${holder.pid} on host ${holder.host}, which is not visible from here: ` +
-          `remove ${lock.path} if that process has ended`,
+          `remove ${lock.path} if that process has ended${expiry}`,
       );
   }
 }
@@ -147,18 +159,22 @@ function readLock(disk: Disk, path: string): string | null {
   }
 }
 
-function formatHolder(holder: ProcessIdentity): string {
+function formatHolder(holder: LockHolder): string {
   const { pid, startTime, bootId, pidNamespace, host } = abbreviate(holder);
-  return [pid, startTime && Number(startTime).toString(36), bootId, pidNamespace, host].join(':');
+  const start = startTime && Number(startTime).toString(36);
+  const minutes = Math.ceil((holder.expirySeconds ?? Infinity) / 60);
+  const expiry = minutes > MAX_EXPIRY_MINUTES ? '' : minutes.toString(36);
+  return [pid, start, bootId, pidNamespace, expiry, host].join(':');
 }
 
 /** Returns an abbreviated identity; `null` if the text has another format. */
-function parseHolder(text: string): ProcessIdentity | null {
-  const fields = /^(\d+):([\da-z]+)?:([\w-]+)?:([\w-]+)?:([\w.~-]*)$/.exec(text);
+function parseHolder(text: string): LockHolder | null {
+  const fields = /^(\d+):([\da-z]+)?:([\w-]+)?:([\w-]+)?:([\da-z]+)?:([\w.~-]*)$/.exec(text);
   if (!fields) return null;
-  const [, pid, start, bootId = null, pidNamespace = null, host = ''] = fields;
+  const [, pid, start, bootId = null, pidNamespace = null, expiry, host = ''] = fields;
   const startTime = start === undefined ? null : String(parseInt(start, 36));
-  return { pid: Number(pid), startTime, bootId, pidNamespace, host };
+  const expirySeconds = expiry === undefined ? undefined : parseInt(expiry, 36) * 60;
+  return { pid: Number(pid), startTime, bootId, pidNamespace, host, expirySeconds };
 }
 
 function parseJsonHolder(text: string): ProcessIdentity | null {

@@ -47,7 +47,13 @@ describe('the lock on a log directory', () => {
     'fits in an ext4 inode on the host %s',
     (host) => {
       const tenYears = String(10 * 365 * 86_400 * 100);
-      const holder = { ...self, pid: 2 ** 22, startTime: tenYears, host };
+      const holder = {
+        ...self,
+        pid: 2 ** 22,
+        startTime: tenYears,
+        host,
+        expirySeconds: 30 * 86_400,
+      };
       const root = tempDirectory();
       const { path } = lockLogRoot(nodeDisk, root, holder);
       expect(readlinkSync(path, 'buffer').length).toBeLessThan(60);

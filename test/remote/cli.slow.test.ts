@@ -77,7 +77,7 @@ test('resumes after the agent was killed while it held the lock', () => {
   const killed = run('apply', 'plan.json', '--apply');
   expect(killed).toMatchObject({
     status: 3,
-    stdout: expect.stringContaining('only partly applied') as string,
+    stdout: expect.stringContaining('may be only partly applied') as string,
   });
   expect(killed.stderr).toContain('the connection was lost');
   reach(AGENT);
@@ -194,4 +194,11 @@ test('the library diagnoses, plans, applies and undoes', async () => {
   );
   expect(existsSync(join(directory, 'n1/malachi-quarantine'))).toBe(true);
   expect((await restorePlan(out, { ...cluster, apply: true })).nodes[0]?.changedCopies).toBe(3);
+});
+
+test('names the terminal as the cause if a prefix allocates one', () => {
+  const { run } = withHost(shell('exec script -qc "echo Welcome; $*; echo Bye" /dev/null'));
+  const { status, stderr } = run('diagnose');
+  expect([status, stderr]).toEqual([3, expect.stringContaining('uses a terminal')]);
+  expect(stderr).not.toContain('Install');
 });

@@ -1,5 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { serve } from '../../remote/agent/serve.js';
+import { encodeGreeting } from '../../remote/transport/frames.js';
 import type { CommandSpec } from '../command.js';
 import { buildVersion } from '../../disk/package-files.js';
 import { InvalidInputError } from '../../errors.js';
@@ -18,15 +19,21 @@ export const agentCommand: CommandSpec = {
   exitCodes: {
     0: 'the requests were answered',
     2: 'the input is not a request from the same version of malachi',
+    3: 'the controller stopped responding',
   },
   run: async ({ disk, output, onInterrupt }) => {
     const { stdin: input } = process;
-    if (input.isTTY)
-      throw new InvalidInputError('agent: expected a request from malachi, found a terminal');
     const version = buildVersion(disk);
+    if (input.isTTY) {
+      // A controller recognizes the terminal by the altered greeting.
+      await output.result(encodeGreeting(version));
+      throw new InvalidInputError('agent: expected a request from malachi, found a terminal');
+    }
     try {
       const jobs = availableParallelism();
-      await serve({ disk, version, jobs, onInterrupt, findProcedure, input, output });
+      const end = await serve({ disk, version, jobs, onInterrupt, findProcedure, input, output });
+      // A normal exit would wait for stdout to drain.
+      if (end === 'silent') process.exit(3);
     } finally {
       input.destroy();
     }

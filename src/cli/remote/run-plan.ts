@@ -66,6 +66,7 @@ export async function runPlanCommand(
   };
   const controller = controllerOf(context, options);
   const run = await confirmAndRun<PlanRun>(context, options, {
+    printsResume: true,
     run: async (apply) =>
       completeResult(
         await runPlan(controller, { ...request, apply }),

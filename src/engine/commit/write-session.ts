@@ -4,6 +4,7 @@ import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
 import { requireUnused, type Bystanders } from '../../disk/in-use.js';
 import { lockLogRoot, type LogRootLock } from '../../disk/lock.js';
+import { currentProcess } from '../../disk/process-identity.js';
 import type { WatchedFiles } from '../../disk/watched-files.js';
 import { MalachiError } from '../../errors.js';
 import { isShardName } from '../../format/layout/names.js';
@@ -46,6 +47,8 @@ export interface SessionOptions {
 export interface SessionListener {
   /** Needed unless the session ends before the event loop runs again. */
   readonly onInterrupt?: OnInterrupt;
+  /** Recorded in the locks of an agent, which releases them after this much silence. */
+  readonly lockExpirySeconds?: number;
   /** Reports processes whose open files could not be inspected. */
   readonly unseen?: (processes: readonly NamedProcess[]) => void;
   /** Reports other `malachi` commands that are reading the log directories. */
@@ -142,7 +145,8 @@ export class WriteSession {
       this.#volumes.get(root) ??
       orError(() => {
         this.#requireFormat(root);
-        return new LockedVolume(root, lockLogRoot(disk, root), this.#options.assumeUnused);
+        const holder = { ...currentProcess(disk), expirySeconds: this.#listener.lockExpirySeconds };
+        return new LockedVolume(root, lockLogRoot(disk, root, holder), this.#options.assumeUnused);
       });
     this.#volumes.set(root, locked);
     if (locked instanceof MalachiError) throw locked;

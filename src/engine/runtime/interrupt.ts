@@ -13,7 +13,7 @@ export async function orDiscard<T>(
   try {
     return await work();
   } catch (error) {
-    discard();
+    bestEffort(discard);
     throw error;
   } finally {
     release?.();

@@ -48,3 +48,8 @@ export function uniqueProblems(problems: readonly Problem[]): Problem[] {
   const keyOf = ({ message, path }: Problem): string => message.replace(path, resolve(path));
   return [...new Map(problems.map((problem) => [keyOf(problem), problem])).values()];
 }
+
+/** Whether a host gave no usable response. It may have made any of the requested changes. */
+export function isUnanswered({ code }: Pick<Problem, 'code'>): boolean {
+  return code === 'EHOST' || code === 'EPROTO';
+}

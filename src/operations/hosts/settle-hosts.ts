@@ -10,6 +10,7 @@ import { CurrentRun } from '../../engine/quarantine/current-run.js';
 import { volatileQuarantine } from '../../engine/quarantine/quarantine-durability.js';
 import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
+import { isUnanswered } from '../../engine/runtime/problem.js';
 import { volumeOf, type Procedure } from '../../remote/agent/agent.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { onEachHost } from '../../remote/transport/hosts.js';
@@ -170,10 +171,14 @@ async function sealOnHosts(
       ...error,
       message: `${host.target.node}: ${error.message}`,
     });
+    const isUnknown = apply && !outcome.ok && isUnanswered(outcome.problem);
+    if (isUnknown && local !== null) run?.addRun(run.record.id);
+    const doubt = isUnknown && ({ outcomeUnknown: true } as const);
     for (const [at, item] of items.entries()) {
       const result = outcome.ok ? itemAt(outcome.value.results, at) : null;
       if (result) results.set(item, { ...result, error: result.error && located(result.error) });
-      else if (!outcome.ok) results.set(item, unknownResult(item.copy, outcome.problem));
+      else if (!outcome.ok)
+        results.set(item, { ...unknownResult(item.copy, outcome.problem), ...doubt });
     }
     return outcome.ok ? outcome.value.errors.map(located) : [];
   });

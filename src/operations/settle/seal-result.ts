@@ -24,6 +24,8 @@ export interface SealResult {
   readonly startOffset: bigint;
   readonly endOffset: bigint;
   readonly outcome: SealOutcome;
+  /** Set with `failed` if the host did not report its changes, so the copy may be settled. */
+  readonly outcomeUnknown?: true;
   readonly heldRecords: number | null;
   readonly droppedRecords: number | null;
   readonly droppedBytes: number | null;

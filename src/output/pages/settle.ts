@@ -17,7 +17,7 @@ import {
   undoText,
 } from './change-lines.js';
 import { outcomeLabel } from '../labels.js';
-import { sumOf } from '../../basics/lists.js';
+import { countsOf, sumOf } from '../../basics/lists.js';
 import { offsetsText } from '../../basics/counting.js';
 import { nextBatchLine, METADATA_LINE } from '../command-line.js';
 import { skippedText, unreachedText } from './seal-lines.js';
@@ -58,8 +58,15 @@ export function renderSettling(result: SettleResult, view: RunView): string {
   );
 }
 
+const SHOWN_OUTCOMES = [...SEAL_OUTCOMES, 'unknown'] as const;
+
 /** A copy that loses only a torn or blank tail is `fenced` in JSON. The text calls every cut a truncation. */
-function shownOutcome({ outcome, cut }: SealResult): SealOutcome {
+function shownOutcome({
+  outcome,
+  cut,
+  outcomeUnknown,
+}: SealResult): (typeof SHOWN_OUTCOMES)[number] {
+  if (outcomeUnknown) return 'unknown';
   return outcome === 'fenced' && cut ? 'trimmed' : outcome;
 }
 
@@ -122,10 +129,9 @@ function emptyBatchLine(result: SettleResult, { call }: RunView): string {
 }
 
 function summaryLine(result: SettleResult, view: ChangeView): string {
-  const { results, remaining, summary, isLast } = result;
-  const tails = results.filter((copy) => shownOutcome(copy) !== copy.outcome).length;
-  const shown = { ...summary, trimmed: summary.trimmed + tails, fenced: summary.fenced - tails };
-  const outcomes = outcomesText(SEAL_OUTCOMES, SETTLED_OUTCOMES, shown, view);
+  const { results, remaining, isLast } = result;
+  const shown = countsOf(SHOWN_OUTCOMES, results.map(shownOutcome));
+  const outcomes = outcomesText(SHOWN_OUTCOMES, SETTLED_OUTCOMES, shown, view);
   const head = `${count(results.length, 'copy', 'copies')}${outcomes}`;
   if (remaining === 0) return `${head}.${hasOption(view.call, '--after') ? ` ${LAST_BATCH}` : ''}`;
   const earlier =

@@ -2,6 +2,7 @@
 import { count, number } from '../../basics/counting.js';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
+import { isUnanswered } from '../../engine/runtime/problem.js';
 import { commandArgv, renderCommand } from '../../policy/common/command-call.js';
 import {
   changedCopies,
@@ -121,12 +122,18 @@ function nodeTable(run: PlanRun, head: string, { style }: PlanRunView): string {
   const rows = changedNodes(run).map(({ node, planned, changedCopies, pendingCopies }) => [
     node,
     number(planned),
-    numberOr('failed', run.applied ? changedCopies : pendingCopies),
+    run.applied ? numberOr('unknown', changedCopies) : numberOr('failed', pendingCopies),
   ]);
   return rows.length > 0 ? renderTable(columns, rows, style) : '';
 }
 
 const hasFailed = ({ changedCopies }: NodeRun): boolean => changedCopies === null;
+
+function incompleteText({ plan, errors }: PlanRun, verb: 'applied' | 'undone'): string {
+  return errors.every(isUnanswered)
+    ? `Plan ${plan.id} may be only partly ${verb}: not every host reported its result.`
+    : `Plan ${plan.id} is only partly ${verb}.`;
+}
 
 function renderApplied(run: PlanRun, view: PlanRunView): string {
   const { plan, nodes, diagnosis } = run;
@@ -134,7 +141,7 @@ function renderApplied(run: PlanRun, view: PlanRunView): string {
   const changed = changedNodes(run);
   const isRepeat = changed.length > 0 && nodes.every(({ changedCopies }) => changedCopies === 0);
   const outcome = nodes.some(hasFailed)
-    ? `Plan ${plan.id} is only partly applied.`
+    ? incompleteText(run, 'applied')
     : isRepeat
       ? `Plan ${plan.id} was already applied. Nothing was changed now.`
       : `Applied plan ${plan.id}, which ${planSummary(plan)}.`;
@@ -212,7 +219,7 @@ function renderUndone(run: PlanRun, view: PlanRunView): string {
       view,
     );
   const outcome = nodes.some(hasFailed)
-    ? `Plan ${plan.id} is only partly undone. ${RESUME}`
+    ? `${incompleteText(run, 'undone')} ${RESUME}`
     : `Undid plan ${plan.id}. The copies${rebuiltNodes(plan).length > 0 ? ' and the Raft state' : ''} are as they were before this plan, and their backups were removed. Run malachi diagnose before starting any node.`;
   return joinSections([nodeTable(run, 'RESTORED', view), paragraphs([outcome], view.style)]);
 }

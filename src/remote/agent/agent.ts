@@ -5,6 +5,7 @@ import type { WriteSession } from '../../engine/commit/write-session.js';
 import type { Disk } from '../../disk/disk.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
+import { InvalidInputError } from '../../errors.js';
 import type { Target } from '../messages.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { requireOwnVolume } from '../../engine/cluster/volumes.js';
@@ -20,6 +21,8 @@ export interface Agent {
   readonly onInterrupt: OnInterrupt;
   /** By node, the locks that are held from one call to the next. */
   readonly locks: Map<string, WriteSession>;
+  /** How long the controller may be silent before the locks are released. Absent in the controller. */
+  readonly lockExpirySeconds?: number;
   /** Reports work that the runner does not count. */
   advance(amount: number): void;
   /** Sends a block to the controller. The caller may reuse the buffer afterwards. */
@@ -55,7 +58,17 @@ export function requireOwnTarget({ disk, target }: Agent): void {
   if (target.raDir === null) requireOwnVolume(disk, target, target.newName);
 }
 
-/** The target's path. No shell has expanded a leading tilde. */
-export function ownPath({ target }: Agent): string {
-  return target.root.replace(/^~(?=\/|$)/, homedir());
+/**
+ * The target's path. No shell has expanded a leading tilde.
+ *
+ * @throws InvalidInputError for a tilde if the user has neither `HOME` nor an account.
+ */
+export function ownPath({ target: { root } }: Agent): string {
+  try {
+    return root.replace(/^~(?=\/|$)/, () => homedir());
+  } catch {
+    throw new InvalidInputError(
+      `${root}: the user on this host has no home directory. Give an absolute path`,
+    );
+  }
 }

@@ -39,13 +39,16 @@ export interface AgentProcess {
 const HEARTBEAT_MS = 250;
 /** How long to wait for the controller's greeting. A timeout means that the command prefix buffers the output. */
 const ANSWER_MS = 3000;
-/** An idle agent keeps its locks at least this long after the controller's last heartbeat. */
-const IDLE_LOCK_SECONDS = 600;
+/** Unless it waits for a block, an agent keeps its locks at least this long after the controller's last byte. */
+const MIN_LOCK_SECONDS = 600;
 /** A host has at most 1,000 nodes, and each can be a receiver and a source. */
 const MAX_OPEN_CALLS = 4000;
 
+/** `silent`: the controller stopped sending without closing, so pending output may never drain. */
+type SessionEnd = 'closed' | 'silent';
+
 /** @throws InvalidInputError if the input is not from a controller of the same version. */
-export async function serve(host: AgentProcess): Promise<void> {
+export async function serve(host: AgentProcess): Promise<SessionEnd> {
   const { version, output } = host;
   await output.result(encodeGreeting(version));
   const reader = new FrameReader(host.input);
@@ -57,13 +60,16 @@ export async function serve(host: AgentProcess): Promise<void> {
     );
   await output.result(encodeFrame({ type: 'message', id: NO_CALL, value: { isAnswered } }));
   // Otherwise the agent exits, which makes the prefix deliver the output.
-  if (isAnswered) await new Session(host).run(reader);
+  return isAnswered ? new Session(host).run(reader) : 'closed';
 }
 
 interface OpenCall {
   readonly flow: BlockFlow;
   readonly isSingleUse: boolean;
-  readonly done: Promise<void>;
+  /** The procedure has returned. */
+  readonly finished: Promise<unknown>;
+  /** The response is written. */
+  readonly answered: Promise<void>;
 }
 
 class Session {
@@ -78,53 +84,73 @@ class Session {
   #hasAnswered = true;
   #hasEnded = false;
   #failure: { readonly cause: unknown } | undefined;
-  #stop = (): void => undefined;
+  #stop: (end: SessionEnd) => void = () => undefined;
 
   constructor(host: AgentProcess) {
     this.#host = host;
   }
 
-  async run(reader: FrameReader): Promise<void> {
+  async run(reader: FrameReader): Promise<SessionEnd> {
     const watchdog = setInterval(() => this.#tick(), 1000).unref();
-    await new Promise<void>((resolve) => {
+    const end = await new Promise<SessionEnd>((resolve) => {
       this.#stop = resolve;
-      this.#read(reader).then(resolve, (cause: unknown) => this.#fail(cause));
+      this.#read(reader).catch((cause: unknown) => this.#fail(cause));
     });
     clearInterval(watchdog);
     this.#hasEnded = true;
     const calls = [...this.#calls.values()];
     // A single call still sends its blocks after the input has closed.
     for (const { flow, isSingleUse } of calls) if (!isSingleUse || this.#receivers > 0) flow.end();
-    await Promise.all(calls.map(({ done }) => done));
+    // No procedure may outlive the locks, and the locks must not wait for the connection.
+    await Promise.allSettled(calls.map(({ finished }) => finished));
     for (const session of this.#locks.values()) session.close();
+    if (end === 'closed') await Promise.all(calls.map(({ answered }) => answered));
     if (this.#failure) throw this.#failure.cause;
+    return end;
+  }
+
+  get #lockExpirySeconds(): number {
+    return Math.max(this.#timeoutSeconds, MIN_LOCK_SECONDS);
   }
 
   #fail(cause: unknown): void {
     this.#failure ??= { cause };
-    this.#stop();
+    this.#stop('closed');
   }
 
   /** Gives up on a dead connection, so that the locks are free when the operator tries again. */
   #tick(): void {
-    const isIdleWithLocks = this.#calls.size === 0 && this.#locks.size > 0;
-    const idleLimit = isIdleWithLocks ? IDLE_LOCK_SECONDS : Infinity;
-    const limit = Math.max(this.#timeoutSeconds, this.#receivers > 0 ? 0 : idleLimit);
-    if (++this.#silentSeconds > limit || this.#host.output.readerGone) this.#stop();
+    const lockLimit = this.#locks.size > 0 ? this.#lockExpirySeconds : Infinity;
+    const limit = this.#receivers > 0 ? this.#timeoutSeconds : lockLimit;
+    if (++this.#silentSeconds > limit) this.#stop('silent');
+    if (this.#host.output.readerGone) this.#stop('closed');
     // Only a write shows that the output has closed, which may have cut off the last response.
-    if (this.#hasAnswered) void this.#write({ type: 'progress', id: NO_CALL, amount: 0 });
+    if (this.#hasAnswered) this.#ping();
     this.#hasAnswered = false;
   }
 
+  #ping(): void {
+    void this.#write({ type: 'progress', id: NO_CALL, amount: 0 });
+  }
+
   async #read(reader: FrameReader): Promise<void> {
-    for (let frame; (frame = await reader.next()) && !this.#hasEnded;) {
+    const beat = heartbeat(() => this.#ping());
+    // On a slow connection, one frame can take longer than the timeout of either side.
+    const onPart = (): void => {
       this.#silentSeconds = 0;
+      beat(0);
+    };
+    for (let frame; (frame = await reader.next(onPart)) && !this.#hasEnded;) {
+      // While the agent is not reading, the controller cannot be heard.
+      this.#silentSeconds = -Infinity;
       const flow = this.#calls.get(frame.id)?.flow;
       if (frame.type === 'message') this.#start(frame.id, frame.value);
       else if (frame.type === 'block') await flow?.put(frame.bytes);
       else if (frame.type === 'credit') flow?.credit(frame.amount);
       else if (frame.type === 'end') flow?.end();
+      this.#silentSeconds = 0;
     }
+    this.#stop('closed');
   }
 
   #start(id: number, message: unknown): void {
@@ -151,14 +177,15 @@ class Session {
         flow.end();
       }
     };
-    const done = answer()
+    const finished = answer();
+    const answered = finished
       .then((value) => this.#write({ type: 'message', id, value }))
       .catch((cause: unknown) => this.#fail(cause))
       .finally(() => {
         this.#calls.delete(id);
         this.#hasAnswered = true;
       });
-    this.#calls.set(id, { flow, isSingleUse, done });
+    this.#calls.set(id, { flow, isSingleUse, finished, answered });
   }
 
   #write(frame: Frame<Uint8Array>): Promise<void> {
@@ -176,11 +203,12 @@ class Session {
       version,
       onInterrupt,
       locks: this.#locks,
+      lockExpirySeconds: this.#lockExpirySeconds,
       runner: autoRunner(disk, jobs, sharedProgress(beat, report('total'))),
       advance: beat,
       send: async (bytes) => {
         if (!(await flow.reserve(bytes))) throw disconnected();
-        await this.#write({ type: 'block', id, bytes });
+        await flow.flush(this.#write({ type: 'block', id, bytes }));
         if (output.readerGone) throw disconnected();
         await yieldToEventLoop();
       },

@@ -44,6 +44,17 @@ export class BlockFlow {
     return !this.#hasEnded;
   }
 
+  /** Waits for a write, or until the flow ends: on a dead connection, a write blocks forever. */
+  async flush(write: Promise<void>): Promise<void> {
+    let isDone = false;
+    void Promise.allSettled([write]).then(() => {
+      isDone = true;
+      this.#changed.notify();
+    });
+    await this.#changed.until(() => this.#hasEnded || isDone);
+    if (!this.#hasEnded) await write;
+  }
+
   /** The peer has consumed blocks of this cost. */
   credit(cost: number): void {
     this.#unconsumed -= cost;

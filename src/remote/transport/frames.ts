@@ -111,15 +111,20 @@ export class FrameReader {
       .join();
   }
 
-  /** Returns `null` if the input ends, even within a frame. @throws StorageError `EPROTO` */
-  async next(): Promise<Frame | null> {
+  /**
+   * Returns `null` if the input ends, even within a frame.
+   *
+   * @param onPart called for each further chunk of a frame that arrives in parts.
+   * @throws StorageError `EPROTO`
+   */
+  async next(onPart?: () => void): Promise<Frame | null> {
     if (!(await this.#fill(HEADER_BYTES))) return null;
     const header = this.#take(HEADER_BYTES);
     const type = TYPE_NAMES.get(header.readUInt8(0));
     const [length, id] = [header.readUInt32BE(1), header.readUInt32BE(5)];
     if (type === undefined || length > MAX_FRAME_BYTES)
       throw protocolError('an invalid frame; check that the connection does not use a terminal');
-    if (!(await this.#fill(length))) return null;
+    if (!(await this.#fill(length, onPart))) return null;
     const payload = this.#take(length);
     if (type === 'block') return { type, id, bytes: payload };
     const value = decodeJson(payload);
@@ -128,12 +133,13 @@ export class FrameReader {
     return { type, id, amount: value };
   }
 
-  async #fill(bytes: number): Promise<boolean> {
+  async #fill(bytes: number, onChunk?: () => void): Promise<boolean> {
     while (this.#bytes < bytes) {
       const chunk = await this.#input.next();
       if (chunk.done === true) return false;
       this.#chunks.push(chunk.value);
       this.#bytes += chunk.value.length;
+      onChunk?.();
     }
     return true;
   }

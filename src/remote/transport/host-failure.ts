@@ -17,9 +17,13 @@ export interface Failure extends ConnectionEnd {
 const NOT_RUNNABLE = [126, 127];
 /** The same failure from kubectl, which exits with 1, or from a release without `agent`. */
 const NO_AGENT = /executable file\b.* not found|malachi: (no such file|unknown command)/i;
-const WANTS_PASSWORD = /password is required|read the password|no tty present|askpass/i;
-const SUDO_UNUSABLE =
-  /not in the sudoers|not allowed to execute|may not run sudo|sudo: (command )?not found|not found: sudo/i;
+const WANTS_PASSWORD =
+  /(password|authentication) is required|read the password|no tty present|askpass/i;
+const NO_SUDO = /sudo: (command )?not found|not found: sudo/i;
+/** Any message of sudo or sudo-rs, except the warning that also precedes a success. */
+const SUDO_ERROR =
+  /\bsudo(-rs)?: (?!unable to resolve host)|not in the sudoers|not allowed to execute|may not run sudo/i;
+const WANTS_TERMINAL = /must have a tty/i;
 
 const RESET = /connection (reset|closed)|closed by remote host|broken pipe/i;
 
@@ -78,18 +82,23 @@ export function describeFailure(
       : `the connection was lost: ${detail}`;
   if (WANTS_PASSWORD.test(output))
     return `sudo asks for a password: ${detail}. Allow the command with NOPASSWD, or log in as the node's user`;
-  if (SUDO_UNUSABLE.test(output))
-    return `sudo cannot run the agent: ${detail}. Allow the command in sudoers, or log in as root or as the node's user without sudo`;
+  if (WANTS_TERMINAL.test(output))
+    return `sudo requires a terminal: ${detail}. Remove requiretty from sudoers, or log in as the node's user`;
   if (/permission denied \(/i.test(output))
     return `cannot reach the host: ${detail}. Use an SSH key that the host accepts`;
   const isMissing =
     NOT_RUNNABLE.some((code) => code === status) ||
     NO_AGENT.test(stderr) ||
-    stderr.includes(`${basename(program)}: command not found`);
+    stderr.replaceAll("'", '').includes(`${basename(program)}: command not found`);
+  if (NO_SUDO.test(output) || (SUDO_ERROR.test(output) && !isMissing))
+    return `sudo cannot run the agent: ${detail}. Allow the command in sudoers, or log in as root or as the node's user without sudo`;
   if (!isMissing && status !== 0) return `cannot reach the host: ${detail}`;
+  const pathAdvice = `${installAdvice(version)}, or give its path with --remote-program, or as "program" in the cluster file`;
+  if (SUDO_ERROR.test(output))
+    return `sudo cannot find the program: ${detail}. sudo searches only its secure_path. ${pathAdvice}`;
   return /^'?sudo\s/.test(program)
     ? `${detail}. The program is one path: use --sudo, or put sudo in "exec", as in ["ssh", HOST, "sudo"]`
-    : `${detail}. ${installAdvice(version)}, or give its path with --remote-program, or as "program" in the cluster file`;
+    : `${detail}. ${pathAdvice}`;
 }
 
 /** The message of a problem, with the remedy if a remote host denied access to a file. */

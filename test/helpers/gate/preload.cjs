@@ -29,6 +29,20 @@ fs.renameSync = (from, to) => {
   if (basename(String(to)) === process.env.KILL_AT_MARKER) process.kill(process.pid, 'SIGKILL');
 };
 
+// While `failing-disk` exists, the volumes turn read-only after the first rename in a log directory.
+const MUTATIONS = { renameSync: 1, symlinkSync: 1, unlinkSync: 0, mkdirSync: 0, rmdirSync: 0 };
+for (const [name, pathIndex] of Object.entries(MUTATIONS)) {
+  const mutate = fs[name];
+  fs[name] = (...args) => {
+    const isInLog = /(^|\/)v\/n\d\/log\//.test(args[pathIndex]);
+    if (isInLog && fs.existsSync('failing-disk/read-only'))
+      throw Object.assign(new Error('EROFS'), { code: 'EROFS', errno: -30, syscall: name });
+    if (isInLog && name === 'renameSync' && fs.existsSync('failing-disk'))
+      fs.writeFileSync('failing-disk/read-only', '');
+    return mutate(...args);
+  };
+}
+
 // An agent retries a lock for five seconds. Skip the pauses between its attempts.
 timers.setTimeout = (ms, value, options) => sleep(options ? ms : 0, value, options);
 require('node:module').syncBuiltinESMExports();
