@@ -1,4 +1,4 @@
-import { StorageError } from '../errors.js';
+import { StorageError, isMediaError, isStorageError, orNull } from '../errors.js';
 import { DescriptorSource } from './descriptor-source.js';
 import type { Disk, FileStat } from './disk.js';
 import { withDiskDefaults, type OwnDisk } from './custom-disk.js';
@@ -8,15 +8,27 @@ export class FileSource extends DescriptorSource {
   /** The file's status when it was opened. */
   readonly opened: FileStat;
 
-  private constructor(disk: Disk, path: string, fd: number, stat: FileStat) {
+  protected constructor(disk: Disk, path: string, fd: number, stat: FileStat) {
     super(disk, fd, path, stat.size);
     this.opened = stat;
   }
 
-  /** @throws StorageError if opening fails or it is not a regular file (`EISDIR`, `ENOTREG`). */
+  /**
+   * If a media error twice prevents opening a file that has contents, the reads fail with that error instead.
+   *
+   * @throws StorageError if opening fails or it is not a regular file (`EISDIR`, `ENOTREG`).
+   */
   static open(ownDisk: OwnDisk, path: string): FileSource {
     const disk = withDiskDefaults(ownDisk);
-    const fd = disk.open(path, 'read');
+    let fd: number;
+    try {
+      fd = orNull(() => disk.open(path, 'read'), isMediaError) ?? disk.open(path, 'read');
+    } catch (error) {
+      if (!isMediaError(error)) throw error;
+      const stat = orNull(() => disk.stat(path), isStorageError);
+      if (stat?.kind !== 'file' || stat.size === 0) throw error;
+      return new UnopenableFile(disk, path, stat, error);
+    }
     try {
       const stat = statRegularFile(disk, fd, path);
       return new FileSource(disk, path, fd, stat);
@@ -28,12 +40,38 @@ export class FileSource extends DescriptorSource {
 
   /** Whether the size or modification time has changed since the file was opened. */
   changed(): boolean {
-    const now = this.disk.fstat(this.fd);
+    const now = this.stat();
     return now.size !== this.opened.size || now.mtimeNs !== this.opened.mtimeNs;
   }
 
   close(): void {
     this.disk.close(this.fd);
+  }
+
+  protected stat(): FileStat {
+    return this.disk.fstat(this.fd);
+  }
+}
+
+/** Behaves like a file whose sectors are all bad. */
+class UnopenableFile extends FileSource {
+  readonly #error: StorageError;
+
+  constructor(disk: Disk, path: string, stat: FileStat, error: StorageError) {
+    super(disk, path, -1, stat);
+    this.#error = error;
+  }
+
+  override readInto(): never {
+    throw this.#error;
+  }
+
+  protected override stat(): FileStat {
+    return this.disk.stat(this.path);
+  }
+
+  override close(): void {
+    // There is no descriptor.
   }
 }
 

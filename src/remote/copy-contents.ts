@@ -5,6 +5,7 @@ import { withFile } from '../disk/file-source.js';
 import { digestOf } from '../engine/quarantine/file-pieces.js';
 import { unlessMissing } from '../errors.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
+import { TolerantSource } from '../format/scan/tolerant-source.js';
 import { readBlock } from '../engine/reading/read-block.js';
 import { BLOCK_BYTES, type FileContents } from '../policy/plan/plan.js';
 import { isCopyFileName } from './plan-schema.js';
@@ -13,8 +14,8 @@ import { isCopyFileName } from './plan-schema.js';
 const buffer = Buffer.allocUnsafeSlow(BLOCK_BYTES);
 
 /**
- * Hashes the files of a copy; `null` if the directory does not exist. Bad sectors read as filler
- * here and in `readBlock`, so a staged copy has corruption in their place.
+ * Hashes the files of a copy; `null` if the directory does not exist. Bad sectors are listed as
+ * `holes` and hashed as filler, so a staged copy has corruption in their place.
  */
 export function hashCopy(
   disk: Disk,
@@ -22,7 +23,8 @@ export function hashCopy(
   withBlocks: boolean,
 ): FileContents[] | null {
   const entries = unlessMissing(() => disk.readDirectory(directory));
-  const hashFile = (name: string, source: ByteSource): FileContents => {
+  const hashFile = (name: string, file: ByteSource): FileContents => {
+    const source = new TolerantSource(file);
     const hash = createHash('sha256');
     const blocks: string[] = [];
     for (let position = 0; position < source.size; position += BLOCK_BYTES) {
@@ -30,7 +32,14 @@ export function hashCopy(
       hash.update(block);
       if (withBlocks) blocks.push(digestOf(block));
     }
-    return { name, bytes: source.size, sha256: hash.digest('hex'), ...(withBlocks && { blocks }) };
+    const { size: bytes, holes } = source;
+    return {
+      name,
+      bytes,
+      sha256: hash.digest('hex'),
+      ...(withBlocks && { blocks }),
+      ...(holes.length > 0 && { holes }),
+    };
   };
   return (
     entries &&

@@ -5,6 +5,7 @@ import {
   copyPath,
   fileName,
   files,
+  holes,
   names,
   nodeName,
   nodePlan,
@@ -227,6 +228,8 @@ export const REQUESTS = {
         path: copyPath,
         name: fileName,
         ranges: v.array(v.object({ position: size, bytes: size })),
+        /** The bad sectors that `list` reported. Any other bad sector fails the request. */
+        holes: v.optional(holes),
       }),
     ),
   }),

@@ -67,6 +67,8 @@ export function isCopyFileName(name: string): boolean {
 
 export const fileName = matching(isCopyFileName, 'the name of a segment file');
 
+export const holes = v.pipe(v.array(v.object({ position: size, bytes: size })), v.readonly());
+
 const file = v.pipe(
   v.object({
     name: fileName,
@@ -74,6 +76,7 @@ const file = v.pipe(
     sha256,
     blocks: v.optional(v.array(sha256)),
     source: v.optional(v.object({ node: nodeName, path: copyPath, position: size })),
+    holes: v.optional(holes),
   }),
   v.check(
     ({ bytes, blocks }) => !blocks || blocks.length === Math.ceil(bytes / BLOCK_BYTES),
@@ -115,7 +118,7 @@ export const raftTree: Schema<RaftTree> = v.object({
   directories: v.array(treePath),
   files: v.array(
     v.pipe(
-      v.object({ path: treePath, bytes: size, blocks: v.array(sha256) }),
+      v.object({ path: treePath, bytes: size, blocks: v.array(sha256), holes: v.optional(holes) }),
       v.check(
         ({ bytes, blocks }) => blocks.length === Math.ceil(bytes / BLOCK_BYTES),
         'one digest for each block of the file',
@@ -154,6 +157,7 @@ export const nodePlan: Schema<NodePlan> = v.object({
       owner,
       newName: v.optional(raftDirectoryName),
       leftovers: v.optional(v.array(v.object({ name: raftDirectoryName, digest: sha256 }))),
+      unreadable: v.optional(v.array(v.object({ path: treePath, holes }))),
     }),
   ),
   changedAt: v.optional(u64),

@@ -25,9 +25,10 @@ import {
   orNull,
   unlessMissing,
 } from '../../errors.js';
+import type { UnreadableFile } from '../../policy/plan/plan.js';
 import type { ListedFile } from '../copies/copy-directory.js';
 import { existingAncestor } from '../quarantine/quarantine-durability.js';
-import { digestAt } from '../raft/raft-tree.js';
+import { digestAt, newBadSector } from '../raft/raft-tree.js';
 import { finalCheck, requireSameListing, type ListedDirectory } from './final-check.js';
 import { requireWritable } from './writable.js';
 import type { LockedVolume } from './write-session.js';
@@ -44,6 +45,8 @@ export interface RaftChange {
   /** The digests of `directory` before and after the change; `null` if it does not exist then. */
   readonly before: string | null;
   readonly after: string | null;
+  /** The bad sectors that `before` counts as filler. They may be readable again. */
+  readonly unreadable?: readonly UnreadableFile[] | undefined;
 }
 
 /** `swapping`: the old directory is set aside. `archiving`: the new one is in place too. */
@@ -79,13 +82,16 @@ export class RaftSwap {
     this.#change = change;
     const { directory, superseded } = change;
     this.#listed = listed(disk, directory);
-    const progress = swapProgress(change, digestAt(disk, directory), digestAt(disk, superseded));
-    if (progress === null)
-      throw new RefusedError(
-        'EOUTDATED',
-        `${directory}: refused, the plan is stale: the Raft state has changed since the plan was made`,
-      );
+    const progress = swapProgress(change, this.digestAt(directory), this.digestAt(superseded));
+    if (progress === null) throw staleRaft(disk, change);
     this.progress = progress;
+  }
+
+  /** The digest of the old directory stays `before` if its bad sectors become readable. */
+  digestAt(path: string): string | null {
+    const [disk, { before, unreadable }] = [this.#disk, this.#change];
+    const isOld = unreadable !== undefined && digestAt(disk, path, { unreadable }) === before;
+    return isOld ? before : digestAt(disk, path);
   }
 
   /**
@@ -94,8 +100,15 @@ export class RaftSwap {
    * @param volume `null` for a dry run, which writes nothing.
    */
   check(volume: LockedVolume | null, goal: 'apply' | 'undo'): void {
-    const [disk, { directory, superseded, backup }] = [this.#disk, this.#change];
+    const [disk, { directory, superseded, backup, before, unreadable }] = [
+      this.#disk,
+      this.#change,
+    ];
     if (this.progress === (goal === 'apply' ? 'after' : 'before')) return;
+    // The plan was made without those entries, which no other node may have.
+    const replacesHoles = unreadable && goal === 'apply' && this.progress === 'before';
+    if (replacesHoles && digestAt(disk, directory) !== before)
+      throw stale(directory, 'sectors that were unreadable can be read again');
     if (volume) this.#finalCheck(volume);
     const movesCurrent = goal === 'undo' || this.progress === 'before';
     const trees = [...(movesCurrent ? [directory] : []), superseded];
@@ -114,7 +127,7 @@ export class RaftSwap {
     if (this.progress === 'after') return [];
     const old = this.progress === 'before' ? directory : superseded;
     const copies =
-      before !== null && !isSameDevice(disk, old, backup) && digestAt(disk, backup) !== before;
+      before !== null && !isSameDevice(disk, old, backup) && this.digestAt(backup) !== before;
     return [
       spaceFor(disk, staged, this.progress === 'archiving' ? [] : sizes),
       spaceFor(disk, `${backup}.tmp`, copies ? sizesIn(disk, old) : []),
@@ -189,7 +202,7 @@ export class RaftSwap {
     const [disk, { superseded, backup, before }] = [this.#disk, this.#change];
     if (!pathExists(disk, superseded)) return;
     const [old, temporary] = [listed(disk, superseded), `${backup}.tmp`];
-    if (digestAt(disk, backup) !== before) {
+    if (this.digestAt(backup) !== before) {
       unlessMissing(() => removeTree(disk, backup));
       this.#transfer(superseded, backup, temporary);
     }
@@ -231,7 +244,7 @@ export class RaftSwap {
   }
 
   #verify(path: string, digest: string | null): void {
-    if (digestAt(this.#disk, path) === digest) return;
+    if (this.digestAt(path) === digest) return;
     const message = `${path} does not match the plan after writing: check the disk`;
     throw new StorageError('ECHANGED', path, message);
   }
@@ -253,6 +266,25 @@ export class RaftSwap {
     removeTree(this.#disk, staged);
     this.#disk.syncDirectory(dirname(staged));
   }
+}
+
+/** The refusal for a directory that does not have the digest in the plan. */
+export function staleRaft(
+  disk: Disk,
+  {
+    directory,
+    superseded,
+    unreadable,
+  }: Pick<RaftChange, 'directory' | 'superseded' | 'unreadable'>,
+): RefusedError {
+  const finding = [directory, superseded].flatMap(
+    (path) => newBadSector(disk, path, { unreadable }) ?? [],
+  );
+  return stale(directory, finding[0] ?? 'the Raft state has changed since the plan was made');
+}
+
+function stale(directory: string, finding: string): RefusedError {
+  return new RefusedError('EOUTDATED', `${directory}: refused, the plan is stale: ${finding}`);
 }
 
 function listed(disk: Disk, path: string): ListedDirectory {

@@ -5,7 +5,7 @@ import { MemberLog } from '../../control-plane/raft/member-log.js';
 import { faultAt, type RaftFault } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile, withBoundedFile } from '../../disk/file-source.js';
-import { StorageError, hasCode, unlessMissing } from '../../errors.js';
+import { StorageError, hasCode, isMediaError, unlessMissing } from '../../errors.js';
 import { parseConfig, type MemberConfig } from '../../format/raft/config.js';
 import {
   MAX_RAFT_FILE_BYTES,
@@ -15,6 +15,11 @@ import {
 } from '../../format/raft/log-files.js';
 import { parseSnapshot } from '../../format/raft/state-files.js';
 import { MAX_TERM_BYTES, RaftFormatError } from '../../format/raft/term.js';
+import type { ByteSource } from '../../format/scan/byte-source.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import { BLOCK_BYTES } from '../../policy/plan/plan.js';
+import { readBlock } from '../reading/read-block.js';
+import { badSectorsIn } from '../runtime/bad-sectors.js';
 
 /** One node's member of a group. */
 export interface Member extends MemberConfig, MemberProgress {
@@ -135,7 +140,7 @@ export function scanMembers(
         sink.addCorrupt?.(index, faultAt(path, reason));
       sink.enterFile?.(path);
       orFault(path, faults, () =>
-        withBoundedFile(disk, path, MAX_RAFT_FILE_BYTES, (source) => {
+        scanLogFile(disk, path, (source) => {
           if (source.size === 0) onCorrupt(Infinity, 'the file is empty');
           else scanSegment(source, sink, log.base, verifies || hasTornEntries, onCorrupt);
         }),
@@ -152,12 +157,24 @@ export function scanMembers(
   for (const path of pathsIn(disk, directory, '.wal')) {
     for (const sink of sinks.values()) sink.enterFile?.(path);
     orFault(path, faults, () =>
-      withBoundedFile(disk, path, MAX_RAFT_FILE_BYTES, (source) =>
-        scanWal(source, { get }, verifies),
-      ),
+      scanLogFile(disk, path, (source) => scanWal(source, { get }, verifies)),
     );
   }
   // The groups share the WAL, so corruption in it can hide entries of any of them.
   for (const member of sinks.keys()) member.faults.push(...faults);
   return { faults, otherUids };
+}
+
+/** If the scan meets a bad sector, the error lists all unreadable ranges of the file. */
+function scanLogFile(disk: Disk, path: string, scan: (source: ByteSource) => void): void {
+  withBoundedFile(disk, path, MAX_RAFT_FILE_BYTES, (file) => {
+    try {
+      scan(file);
+    } catch (error) {
+      if (!isMediaError(error)) throw error;
+      const source = new TolerantSource(file);
+      for (let at = 0; at < file.size; at += BLOCK_BYTES) readBlock(source, at);
+      throw new StorageError(error.code, path, (badSectorsIn(path, source) ?? error).message);
+    }
+  });
 }

@@ -6,24 +6,46 @@ import { withBoundedFile } from '../../disk/file-source.js';
 import { digestOf } from '../quarantine/file-pieces.js';
 import { RefusedError } from '../../errors.js';
 import { MAX_RAFT_FILE_BYTES } from '../../format/raft/log-files.js';
-import { BLOCK_BYTES, type RaftFile, type RaftTree } from '../../policy/plan/plan.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import {
+  BLOCK_BYTES,
+  type RaftFile,
+  type RaftTree,
+  type UnreadableFile,
+} from '../../policy/plan/plan.js';
 import { readBlock } from '../reading/read-block.js';
+import { holesText } from '../runtime/bad-sectors.js';
 
 type FileDigests = Omit<RaftFile, 'path'>;
 
+interface TreeOptions {
+  /** For a staged directory, whose files may be links: caches their digests by real path. */
+  readonly linked?: Map<string, FileDigests>;
+  /** Hashed as filler, even if they can be read now. */
+  readonly unreadable?: readonly UnreadableFile[] | undefined;
+}
+
 /**
- * @param linked for a staged directory, whose files may be links: caches their digests by real path.
+ * Bad sectors are hashed as filler, and those that `unreadable` lacks are listed as `holes`.
+ *
  * @throws RefusedError `ELINK` for anything but files and directories.
  */
-export function readTree(disk: Disk, root: string, linked?: Map<string, FileDigests>): RaftTree {
+export function readTree(
+  disk: Disk,
+  root: string,
+  { linked, unreadable }: TreeOptions = {},
+): RaftTree {
   const [directories, files]: [string[], RaftFile[]] = [[], []];
   const buffer = Buffer.allocUnsafe(BLOCK_BYTES);
   const hash = (path: string): FileDigests =>
-    withBoundedFile(disk, path, MAX_RAFT_FILE_BYTES, (source) => {
+    withBoundedFile(disk, path, MAX_RAFT_FILE_BYTES, (file) => {
+      const mask = unreadable?.find((one) => join(root, one.path) === path)?.holes;
+      const source = new TolerantSource(mask ? new TolerantSource(file, mask) : file);
       const blocks: string[] = [];
       for (let position = 0; position < source.size; position += BLOCK_BYTES)
         blocks.push(digestOf(readBlock(source, position, buffer)));
-      return { bytes: source.size, blocks };
+      const { size: bytes, holes } = source;
+      return { bytes, blocks, ...(holes.length > 0 && { holes }) };
     });
   const visit = (path: string): void => {
     const full = join(root, path);
@@ -53,6 +75,16 @@ export function treeDigest({ directories, files }: RaftTree): string {
 }
 
 /** `null` if the directory does not exist. */
-export function digestAt(disk: Disk, root: string): string | null {
-  return pathExists(disk, root) ? treeDigest(readTree(disk, root)) : null;
+export function digestAt(disk: Disk, root: string, options?: TreeOptions): string | null {
+  return pathExists(disk, root) ? treeDigest(readTree(disk, root, options)) : null;
+}
+
+export function unreadableIn({ files }: RaftTree): UnreadableFile[] {
+  return files.flatMap(({ path, holes }) => (holes ? { path, holes } : []));
+}
+
+/** Explains a digest that differs because of a new bad sector; `undefined` if there is none. */
+export function newBadSector(disk: Disk, root: string, options?: TreeOptions): string | undefined {
+  const [file] = pathExists(disk, root) ? unreadableIn(readTree(disk, root, options)) : [];
+  return file && `cannot read ${holesText(file.holes)} of ${join(root, file.path)}`;
 }

@@ -1,6 +1,6 @@
 import { sumOf } from '../../basics/lists.js';
 import { isMediaErrorCode } from '../../errors.js';
-import type { TolerantSource } from '../../format/scan/tolerant-source.js';
+import type { Hole, TolerantSource } from '../../format/scan/tolerant-source.js';
 import type { Problem } from './problem.js';
 
 const LISTED_HOLES = 5;
@@ -9,13 +9,17 @@ const LISTED_HOLES = 5;
 export function badSectorsIn(path: string, { firstError, holes }: TolerantSource): Problem | null {
   if (!firstError) return null;
   const { code } = firstError;
+  const message = `${path}: cannot read ${holesText(holes)} (${code}); check the disk for bad sectors`;
+  return { path, code, message, exitCode: 1 };
+}
+
+export function holesText(holes: readonly Hole[]): string {
   const ranges = holes
     .slice(0, LISTED_HOLES)
     .map(({ position, bytes }) => `${position}-${position + bytes - 1}`);
   if (holes.length > LISTED_HOLES)
     ranges.push(`and more, ${sumOf(holes, ({ bytes }) => bytes)} in total`);
-  const message = `${path}: cannot read bytes ${ranges.join(', ')} (${code}); check the disk for bad sectors`;
-  return { path, code, message, exitCode: 1 };
+  return `bytes ${ranges.join(', ')}`;
 }
 
 /** Whether a problem is a media error that was handled as corruption. */

@@ -58,12 +58,15 @@ export class TolerantSource implements ByteSource {
   /** Whether any of these bytes could not be read. */
   hasHole(position: number, bytes: number): boolean {
     if (this.#bad.size === 0) return false;
-    const [first, last] = [blockAt(position), blockAt(position + bytes - 1)];
-    return [...this.#bad].some((block) => block >= first && block <= last);
+    const last = blockAt(position + bytes - 1);
+    for (let block = blockAt(position); block <= last; block++) {
+      if (this.#bad.has(block)) return true;
+    }
+    return false;
   }
 
   readInto(target: Uint8Array, position: number): void {
-    const isKnownBad = this.#bad.size > 0 && this.#touchesBad(target, position);
+    const isKnownBad = this.hasHole(position, target.length);
     if (isKnownBad || this.#tryRead(target, position)) this.#readInHalves(target, position);
   }
 
@@ -75,14 +78,6 @@ export class TolerantSource implements ByteSource {
       if (this.#findsHoles && isMediaError(error)) return error;
       throw error;
     }
-  }
-
-  #touchesBad(target: Uint8Array, position: number): boolean {
-    const last = blockAt(position + target.length - 1);
-    for (let block = blockAt(position); block <= last; block++) {
-      if (this.#bad.has(block)) return true;
-    }
-    return false;
   }
 
   /** Splits at a block's start, down to a single block, which is retried once. */

@@ -1,6 +1,6 @@
 /* The bytes that a host needs for its part of a plan, from the plan's data and from other hosts. */
 import { itemAt } from '../../basics/lists.js';
-import { StorageError } from '../../errors.js';
+import { StorageError, isMediaErrorCode } from '../../errors.js';
 import {
   blocksOf,
   partsToSend,
@@ -75,6 +75,10 @@ async function* readRanges(ranges: readonly SourceRange[], hosts: readonly Check
     yield* relay((transfer) => host.call(readProcedure, { files }, transfer));
   } catch (error) {
     const { code, path, message } = hostProblem(host, error);
-    throw new StorageError(code, path, `cannot copy from ${message}`);
+    throw new StorageError(
+      isMediaErrorCode(code) ? 'ESOURCE' : code,
+      path,
+      `cannot copy from ${message}`,
+    );
   }
 }

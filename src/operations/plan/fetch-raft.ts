@@ -3,11 +3,19 @@ import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { requireFreeSpace, writeFully } from '../../disk/durable.js';
 import { removeTree } from '../../disk/tree.js';
-import { MultipleErrors, RefusedError, unlessMissing } from '../../errors.js';
+import {
+  MultipleErrors,
+  RefusedError,
+  StorageError,
+  isMediaError,
+  unlessMissing,
+} from '../../errors.js';
 import { blocksOf } from '../../policy/plan/copy-files.js';
 import type { Responses } from '../../remote/messages.js';
 import { raftTree, validated } from '../../remote/plan-schema.js';
-import { digestAt } from '../../engine/raft/raft-tree.js';
+import { digestAt, readTree, treeDigest, unreadableIn } from '../../engine/raft/raft-tree.js';
+import { holesText } from '../../engine/runtime/bad-sectors.js';
+import type { RaftTree, UnreadableFile } from '../../policy/plan/plan.js';
 import { decodeJson, protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEveryHost, openHosts } from '../../remote/transport/hosts.js';
@@ -20,6 +28,7 @@ export type FetchedRaft = Responses['raft'] & {
   readonly node: string;
   /** Where the controller can read the directory; `null` if the node has none. */
   readonly copy: string | null;
+  readonly unreadable: readonly UnreadableFile[];
 };
 
 /** @throws MultipleErrors if a host fails or a node is running. */
@@ -34,19 +43,22 @@ export async function fetchRaft(
   const items = openHosts(controller, { ...request, nodes }).map((host) => ({ host }));
   const phase = { label: 'Reading the Raft state of' };
   const fetched = await onEveryHost(controller, phase, items, async ({ host }) => {
-    const { node } = host.target;
-    if (host.isRemote)
-      return {
-        node,
-        ...(await download(
-          controller,
-          host,
-          join(scratch, `raft-${items.findIndex((one) => one.host === host)}`),
-        )),
-      };
-    const response = await host.call(raftProcedure, { sendsFiles: false });
-    return { node, ...response, copy: response.digest === null ? null : response.directory };
+    const parent = join(scratch, `raft-${items.findIndex((one) => one.host === host)}`);
+    try {
+      const read = host.isRemote ? download(controller, host, parent) : locate(controller, host);
+      return { node: host.target.node, ...(await read) };
+    } catch (error) {
+      if (!isMediaError(error) || error.path.startsWith(scratch)) throw error;
+      const advice =
+        "Repair the file system with fsck. To rebuild without this node's entries, move its Raft directory out of ra/";
+      throw new StorageError(error.code, error.path, `${error.message}. ${advice}`);
+    }
   });
+  for (const { node, directory, unreadable } of fetched)
+    for (const { path, holes } of unreadable)
+      controller.note(
+        `${node}: cannot read ${holesText(holes)} of ${join(directory, path)}. They count as corrupt. Check the disk for bad sectors.`,
+      );
   // A replaced disk has no file that shows the node's user.
   const usual = fetched.find(({ digest }) => digest !== null)?.owner;
   return fetched.map((one) =>
@@ -54,9 +66,18 @@ export async function fetchRaft(
   );
 }
 
+async function locate({ disk }: Controller, host: Host) {
+  const response = await host.call(raftProcedure, { sendsFiles: false });
+  if (response.digest === null) return { ...response, copy: null, unreadable: [] };
+  const tree = readTree(disk, response.directory);
+  requireDigest(response, treeDigest(tree));
+  return { ...response, copy: response.directory, unreadable: unreadableIn(tree) };
+}
+
 async function download({ disk, progress }: Controller, host: Host, parent: string) {
   const copy = join(parent, host.target.node);
   let writer: Generator<void, void, Uint8Array> | undefined;
+  let unreadable: UnreadableFile[] = [];
   const restart = (): void => {
     writer?.return();
     writer = undefined;
@@ -67,29 +88,36 @@ async function download({ disk, progress }: Controller, host: Host, parent: stri
     progress?.advance(bytes.length);
     if (writer) {
       if (writer.next(bytes).done === true) throw protocolError('more blocks than were announced');
-    } else (writer = writeTree(disk, copy, bytes)).next();
+    } else {
+      const tree = validated(raftTree, decodeJson(bytes), protocolError);
+      unreadable = unreadableIn(tree);
+      (writer = writeTree(disk, copy, tree)).next();
+    }
   };
   restart();
   try {
     const response = await host.call(raftProcedure, { sendsFiles: true }, { receive, restart });
-    if (digestAt(disk, copy) !== response.digest)
-      throw new RefusedError(
-        'EOUTDATED',
-        `${response.directory} changed while it was read. Check that the node is stopped`,
-      );
-    return { ...response, copy: response.digest === null ? null : copy };
+    requireDigest(response, digestAt(disk, copy));
+    return { ...response, copy: response.digest === null ? null : copy, unreadable };
   } finally {
     writer?.return();
   }
+}
+
+function requireDigest({ directory, digest }: Responses['raft'], actual: string | null): void {
+  if (actual === digest) return;
+  throw new RefusedError(
+    'EOUTDATED',
+    `${directory} changed while it was read. Check that the node is stopped`,
+  );
 }
 
 /** Takes one block at each `next`, and ends at the first surplus block. */
 function* writeTree(
   disk: Disk,
   root: string,
-  description: Uint8Array,
+  { directories, files }: RaftTree,
 ): Generator<void, void, Uint8Array> {
-  const { directories, files } = validated(raftTree, decodeJson(description), protocolError);
   for (const path of ['', ...directories]) disk.makeDirectory(join(root, path));
   const bytes = sumOf(files, (file) => file.bytes);
   requireFreeSpace(disk, root, bytes, 'for the Raft state', 'write the plan to a larger disk');

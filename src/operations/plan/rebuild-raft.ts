@@ -113,7 +113,8 @@ export async function rebuildRaft(
   const readings = soundNodes(disk, fetched, groups);
   const stage = new RaftStage(disk, scratch, blocks);
   const rebuilt = new Map<string, RebuiltNode>();
-  for (const { node, directory, digest: before, hasParent, hasRoot, owner } of fetched) {
+  for (const volume of fetched) {
+    const { node, directory, digest: before, hasParent, hasRoot, owner, unreadable } = volume;
     const own = groups.filter(({ voters }) => voters.includes(node));
     const isSound = own.length === 0 || readings.has(node);
     const staged = isSound ? null : stage.write(node, own);
@@ -129,6 +130,7 @@ export async function rebuildRaft(
       owner,
       ...(newName !== node && { newName }),
       ...(moved.length > 0 && { leftovers: moved }),
+      ...(unreadable.length > 0 && { unreadable }),
     };
     const state = withoutLeftovers(readings.get(node), moved);
     rebuilt.set(node, { plan, state, directory, hasRoot, isSound });
@@ -205,12 +207,12 @@ function soundNodes(
   nodes: readonly FetchedRaft[],
   groups: readonly RebuiltGroup[],
 ): Map<string, NodeReading> {
-  const readings = nodes.flatMap(({ node, copy }) => {
+  const readings = nodes.flatMap(({ node, copy, unreadable }) => {
     const own = groups.filter(({ voters }) => voters.includes(node));
     const hasLogs = own.every((group) =>
       group.members.some((member) => member.node === node && hasMergedLog(member, group)),
     );
-    if (copy === null || !hasLogs) return [];
+    if (copy === null || !hasLogs || unreadable.length > 0) return [];
     const reading = readNode(disk, copy);
     const { faults, absentMembers, strayFiles, members } = reading.state;
     const isSound =
@@ -269,7 +271,7 @@ class RaftStage {
 
   store(directory: string): RaftTree {
     const disk = this.#disk;
-    const tree = readTree(disk, directory, this.#digests);
+    const tree = readTree(disk, directory, { linked: this.#digests });
     for (const file of tree.files)
       withFile(disk, join(directory, file.path), (source) => {
         for (const { sha256, position } of blocksOf(file))

@@ -21,7 +21,7 @@ import { digestOf, copyRange } from '../../engine/quarantine/file-pieces.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
 import { FORMAT_MARKER, isShardName, matchesLogGlob } from '../../format/layout/names.js';
 import { blocksOf, segmentOf } from '../../policy/plan/copy-files.js';
-import { BLOCK_BYTES } from '../../policy/plan/plan.js';
+import { BLOCK_BYTES, type FileContents } from '../../policy/plan/plan.js';
 import type { ListedCopy, Responses } from '../../remote/messages.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
@@ -38,7 +38,7 @@ export interface StagedNode extends NodeRoot {
   readonly copies: ReadonlyMap<string, ListedCopy>;
 }
 
-interface WantedBlock {
+interface WantedBlock extends Pick<FileContents, 'holes'> {
   readonly sha256: string;
   readonly bytes: number;
   /** The file to read it from, relative to the log directory, and its position there. */
@@ -108,7 +108,8 @@ export class Staging {
           this.#withFile(file, 'create', (fd) => this.disk.truncate(fd, contents.bytes));
           for (const { sha256, position, bytes } of blocksOf(contents)) {
             if (sha256 === BLANK_BLOCK) continue;
-            const source = { sha256, bytes, path: copy.path, name: contents.name, position };
+            const { name, holes } = contents;
+            const source = { sha256, bytes, path: copy.path, name, position, holes };
             if (!destinations.has(sha256)) addTo(sources, node.listing.host, source);
             addTo(destinations, sha256, { file, position });
           }
@@ -197,8 +198,9 @@ export class Staging {
   ): Promise<void> {
     const files = [...groupBy(blocks, ({ path, name }) => join(path, name)).values()].map(
       (group) => {
-        const { path, name } = itemAt(group, 0);
-        return { path, name, ranges: group.map(({ position, bytes }) => ({ position, bytes })) };
+        const { path, name, holes } = itemAt(group, 0);
+        const ranges = group.map(({ position, bytes }) => ({ position, bytes }));
+        return { path, name, ranges, ...(holes && { holes }) };
       },
     );
     let remaining = blocks.values();

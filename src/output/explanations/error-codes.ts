@@ -126,6 +126,12 @@ export const errorCodes: ExplanationGroup = {
         'because it could lose records.',
     ),
     code(
+      'ESOURCE',
+      'a replica that the plan copies from is unreadable',
+      'The message gives the host, the file and the bytes. The receiving copy was not changed. ' +
+        'Create a new plan, which uses the other replicas and also repairs the unreadable file.',
+    ),
+    code(
       'EMETADATA',
       'the metadata of a segment is missing or may be stale',
       `Refresh it with ${FETCH_COMMAND}. If it is current, add --trust-metadata SEGMENT.`,

@@ -55,11 +55,14 @@ export function adviseAfterRun(facts: RunFacts): NextCommand[] {
 function candidateAfter(facts: RunFacts): Candidate {
   const { plan, codes, isBegun, hasPendingChanges, apply, replan } = facts;
   const candidate = applying(plan, apply);
+  const replanning = { commands: [replan], dataLoss: hasLossyChoices(choicesOfPlan(plan)) };
   if (codes.includes('EOUTDATED') && !isBegun)
+    return { ...replanning, reason: 'The cluster no longer matches the plan. Create a new plan.' };
+  if (codes.includes('ESOURCE'))
     return {
-      commands: [replan],
-      dataLoss: hasLossyChoices(choicesOfPlan(plan)),
-      reason: 'The cluster no longer matches the plan. Create a new plan.',
+      ...replanning,
+      reason:
+        'A replica that the plan copies from is unreadable. Keep the nodes stopped, and create a new plan from the other replicas.',
     };
   if (codes.length === 0 && hasPendingChanges) return { ...candidate, reason: applyReason(plan) };
   if (codes.length === 0)

@@ -3,6 +3,7 @@
  * contains no records, and no command that is run. Files are divided into blocks, so that a host receives only
  * the blocks that its copy lacks, or refer to a byte range on another node.
  */
+import type { Hole } from '../../format/scan/tolerant-source.js';
 import type { Remedy } from '../common/remedy.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
@@ -19,6 +20,8 @@ export interface FileContents {
   readonly blocks?: readonly string[] | undefined;
   /** Instead of `blocks`: the bytes from `position` on are those of the same file in another node's copy. */
   readonly source?: FileSource | undefined;
+  /** Bad sectors, which the digests count as filler. Absent if there are none. */
+  readonly holes?: readonly Hole[] | undefined;
 }
 
 interface FileSource {
@@ -50,6 +53,14 @@ export interface RaftFile {
   readonly path: string;
   readonly bytes: number;
   readonly blocks: readonly string[];
+  /** As in `FileContents`. */
+  readonly holes?: readonly Hole[] | undefined;
+}
+
+/** The bad sectors of a file in a Raft directory. */
+export interface UnreadableFile {
+  readonly path: string;
+  readonly holes: readonly Hole[];
 }
 
 /** A Raft directory, with parents before their children. */
@@ -71,6 +82,8 @@ export interface RaftPlan {
   readonly newName?: string | undefined;
   /** Moved aside too. Absent if there are none. */
   readonly leftovers?: readonly RaftLeftover[] | undefined;
+  /** The bad sectors that `before` counts as filler. Absent if there are none. */
+  readonly unreadable?: readonly UnreadableFile[] | undefined;
 }
 
 /** A directory in `ra/` from a failed start under another name. */

@@ -2,9 +2,11 @@ import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { FileSource } from '../../disk/file-source.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
-import { isStorageError, orNull } from '../../errors.js';
+import { badSectorsIn } from '../../engine/runtime/bad-sectors.js';
+import { StorageError, isStorageError, orNull } from '../../errors.js';
 import { FORMAT_MARKER, isCopyName, isShardName } from '../../format/layout/names.js';
 import { prefixSource } from '../../format/scan/byte-source.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { BLOCK_BYTES } from '../../policy/plan/plan.js';
 import { hashCopy } from '../copy-contents.js';
 import { readBlock } from '../../engine/reading/read-block.js';
@@ -64,19 +66,25 @@ export function isLinked(disk: Disk, directory: string): boolean {
   );
 }
 
+/** @throws StorageError for a bad sector that the request does not list. */
 export async function read(agent: Agent, { files }: Requests['read']): Promise<Responses['read']> {
   const root = resolveRoot(agent);
   const buffer = Buffer.allocUnsafe(BLOCK_BYTES);
-  for (const { path, name, ranges } of files) {
-    const source = FileSource.open(agent.disk, join(root, path, name));
+  for (const { path, name, ranges, holes = [] } of files) {
+    const file = FileSource.open(agent.disk, join(root, path, name));
+    const source = new TolerantSource(new TolerantSource(file, holes));
     try {
       for (const { position, bytes } of ranges) {
         const range = prefixSource(source, Math.min(source.size, position + bytes));
-        for (let at = position; at < position + bytes; at += BLOCK_BYTES)
-          await agent.send(readBlock(range, at, buffer));
+        for (let at = position; at < position + bytes; at += BLOCK_BYTES) {
+          const block = readBlock(range, at, buffer);
+          const problem = badSectorsIn(file.path, source);
+          if (problem) throw new StorageError(problem.code, problem.path, problem.message);
+          await agent.send(block);
+        }
       }
     } finally {
-      source.close();
+      file.close();
     }
   }
   return {};

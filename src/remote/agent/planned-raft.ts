@@ -8,6 +8,7 @@ import { makeDirectoryWith } from '../../disk/tree.js';
 import type { LockedVolume } from '../../engine/commit/write-session.js';
 import {
   RaftSwap,
+  staleRaft,
   type RaftChange,
   type SpaceNeed,
   type SwapProgress,
@@ -23,12 +24,12 @@ import {
   type RaftBackups,
 } from '../../engine/quarantine/raft-backup.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
-import { digestAt, treeDigest } from '../../engine/raft/raft-tree.js';
+import { digestAt, newBadSector, treeDigest } from '../../engine/raft/raft-tree.js';
 import { RefusedError, isExpected, unlessMissing } from '../../errors.js';
 import { COPY_OVERHEAD_BYTES, blocksOf } from '../../policy/plan/copy-files.js';
 import type { RaftPlan, RaftTree } from '../../policy/plan/plan.js';
 import type { Agent } from './agent.js';
-import { stalePlan, type PlannedRoot } from './planned-root.js';
+import type { PlannedRoot } from './planned-root.js';
 import { raftPlaceOf, siblingPlace, type RaftPlace } from './raft-place.js';
 
 /**
@@ -49,7 +50,8 @@ export function compareRaft(
     const isOwn = name === target.node;
     const place = isOwn ? own : siblingPlace(own, target.node, name);
     const label = isOwn ? name : `${target.node}+${name}`;
-    return new PlannedSwap(agent, { ...plan, ...change, place, own, label }, root);
+    const unreadable = isOwn ? plan.unreadable : undefined;
+    return new PlannedSwap(agent, { ...plan, ...change, place, own, label, unreadable }, root);
   };
   const swaps = leftovers
     .filter(({ name }) => name !== newName)
@@ -62,8 +64,8 @@ export function compareRaft(
   if (newName === undefined && after) swaps.unshift(swapOf(target.node, plan));
   else if (newName !== undefined && before !== null)
     swaps.push(swapOf(target.node, { before, after: null }));
-  else if (pathExists(disk, own.superseded) || digestAt(disk, own.directory) !== before)
-    throw stalePlan(own.directory, 'the Raft state has changed since the plan was made');
+  else if (pathExists(disk, own.superseded) || digestAt(disk, own.directory, plan) !== before)
+    throw staleRaft(disk, { ...own, unreadable: plan.unreadable });
   return swaps.length > 0 ? new PlannedRaft(swaps) : undefined;
 }
 
@@ -111,7 +113,10 @@ export class PlannedRaft {
 }
 
 /** The change to one directory. Without `after`, the directory is only moved aside. */
-interface DirectoryPlan extends Pick<RaftPlan, 'before' | 'after' | 'hasParent' | 'owner'> {
+interface DirectoryPlan extends Pick<
+  RaftPlan,
+  'before' | 'after' | 'hasParent' | 'owner' | 'unreadable'
+> {
   readonly place: RaftPlace;
   /** The node's present directory, which supplies the owners and permissions. */
   readonly own: RaftPlace;
@@ -142,6 +147,7 @@ class PlannedSwap {
       backup: join(this.#entries.own, RAFT_STATE),
       before: plan.before,
       after: plan.after && treeDigest(plan.after),
+      unreadable: plan.unreadable,
     };
     this.#swap = new RaftSwap(disk, this.#change);
     this.progress = this.#swap.progress;
@@ -223,15 +229,19 @@ class PlannedSwap {
     if (!this.#needsBackup()) return null;
     const { own, others } = this.#entries;
     const isIntact = (entry: string): boolean =>
-      digestAt(this.#disk, join(entry, RAFT_STATE)) === this.#plan.before;
+      this.#swap.digestAt(join(entry, RAFT_STATE)) === this.#plan.before;
     return (this.#intactEntry ??= [own, ...others].find(isIntact) ?? null);
   }
 
   #requireBackup(): void {
     if (!this.lacksBackup) return;
+    const { directory, backup, unreadable } = this.#change;
+    const reason =
+      newBadSector(this.#disk, backup, { unreadable }) ??
+      'use the same quarantine as for apply. A pruned plan cannot be undone';
     throw new RefusedError(
       'ENOCOPY',
-      `${this.#change.directory}: refused, ${this.#entries.own} has no intact backup of this directory: use the same quarantine as for apply. A pruned plan cannot be undone`,
+      `${directory}: refused, ${this.#entries.own} has no intact backup of this directory: ${reason}`,
     );
   }
 

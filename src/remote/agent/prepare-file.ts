@@ -52,7 +52,9 @@ export async function prepareFile(
       old !== null && keepBytes > 0 && old.holes.length === 0 && canWriteInPlace(disk, path);
     if (mayStay && isRestBlank) return { kind: 'cut', name, keepBytes, sizeBytes: bytes };
     const appends = mayStay && writtenEnd(old, keepBytes) === keepBytes;
-    if (old && !appends) copyRange(disk, old, 0, retainedBytes(copy.plan, file), fd, 0);
+    // Filler must not replace bytes that were readable when they were verified.
+    const verified = opened && new TolerantSource(opened, old?.holes);
+    if (verified && !appends) copyRange(disk, verified, 0, retainedBytes(copy.plan, file), fd, 0);
     disk.sync(fd);
     return appends
       ? { kind: 'append', name, keepBytes, keptSha256, bytes, sha256 }
