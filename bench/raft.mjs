@@ -1,6 +1,8 @@
 // Compares `malachi metadata --ra-dir` with a loop that only reads and checksums the same entries.
 // With the argument `rebuild`, compares `diagnose --rebuild-raft` with `metadata --ra-dir`.
 // With `salvage`, compares `--salvage-raft` with a plain rebuild and with a full diagnosis.
+// With `holes`, compares rebuilds after 6 and 60 MiB of garbage in a log file with one after 4 KiB.
+import { randomBytes } from 'node:crypto';
 import {
   appendFileSync,
   mkdirSync,
@@ -26,7 +28,7 @@ const ENTRIES_PER_WAL = 256 * SLOTS;
 const ENTRIES_PER_ROLL = 200;
 const ROUNDS = 3;
 const MODE = process.argv[2];
-const IS_REBUILD = MODE === 'rebuild' || MODE === 'salvage';
+const IS_REBUILD = ['rebuild', 'salvage', 'holes'].includes(MODE);
 const TIME = 1_800_000_000_000;
 
 const bytes = (...parts) => Buffer.concat(parts.map((part) => Buffer.from(part)));
@@ -157,7 +159,7 @@ function check(label, value, limit) {
 }
 
 /** Three members, of which `damage` spoils some. Only the plan is measured. */
-function measureRebuild(count, damage, option = '--rebuild-raft') {
+function measureRebuild(count, damage, option = '--rebuild-raft', write = writeSegment) {
   const root = mkdtempSync(join(tmpdir(), 'malachi-bench-'));
   const volumes = ['n1', 'n2', 'n3'].map((name) => join(root, 'volumes', name));
   try {
@@ -167,7 +169,7 @@ function measureRebuild(count, damage, option = '--rebuild-raft') {
         join(volume, 'log/malachi.format'),
         'format=1\nwritten_by=0.1.0\nrequires=0.1.0\n',
       );
-      writeMember(join(volume, `ra/malachi@n${at + 1}`), count, writeSegment, at + 1);
+      writeMember(join(volume, `ra/malachi@n${at + 1}`), count, write, at + 1);
     }
     const directories = volumes.flatMap((volume) => ['--ra-dir', join(volume, 'ra')]);
     const reading = usageOf('metadata', ...directories, '--out', join(root, 'metadata.json'));
@@ -200,6 +202,18 @@ function loseSegments(volumes) {
 function loseEntries(volumes) {
   for (const [at, volume] of volumes.entries())
     rmSync(join(volume, `ra/malachi@n${at + 1}/UID`, fileName(10, 'segment')));
+}
+
+/** Inserts `garbage` in the middle of one member's first log file. Returns the CPU seconds of the plan. */
+function measureHole(write, garbage) {
+  const file = write === appendWal ? fileName(1, 'wal') : join('UID', fileName(1, 'segment'));
+  const damage = ([volume]) => {
+    const path = join(volume, 'ra/malachi@n1', file);
+    const old = readFileSync(path);
+    const middle = old.length >> 1;
+    writeFileSync(path, Buffer.concat([old.subarray(0, middle), garbage, old.subarray(middle)]));
+  };
+  return measureRebuild(10_000, damage, '--rebuild-raft', write).cpuSeconds;
 }
 
 /** Three nodes without Raft state, and the diagnosis of the same segments with their metadata. */
@@ -236,6 +250,24 @@ function measureInference(segments) {
 }
 
 console.log(MACHINE);
+if (MODE === 'holes') {
+  const contents = {
+    zeros: (size) => Buffer.alloc(size),
+    '0xFF': (size) => Buffer.alloc(size, 0xff),
+    'random bytes': randomBytes,
+  };
+  for (const [layout, write] of Object.entries({ '.wal': appendWal, '.segment': writeSegment }))
+    for (const [name, garbageOf] of Object.entries(contents)) {
+      const seconds = [4096, 6 << 20, 60 << 20].map((size) => measureHole(write, garbageOf(size)));
+      const [baseline, small, large] = seconds;
+      console.log(
+        `4 KiB, 6 MiB and 60 MiB of ${name} in a ${layout} file: ${seconds.map((one) => one.toFixed(2)).join(', ')} s of CPU`,
+      );
+      check('ratio of 6 MiB to 4 KiB', small / baseline, 2);
+      check('time ratio for 10 times the hole', large / small, 10);
+    }
+  process.exit();
+}
 if (MODE === 'salvage') {
   const cases = {
     '500,000 entries with one gap, over a plain rebuild': [

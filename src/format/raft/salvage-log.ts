@@ -110,6 +110,8 @@ function areAllIntact(file: Buffer, slotBytes: number, dataStart: number): boole
 
 /** A uid is the name of a directory. */
 const MAX_UID_BYTES = 255;
+/** From the start of a record to the first byte of its entry. */
+const MAX_HEAD_BYTES = 3 + 2 + MAX_UID_BYTES + WAL.fixedBytes + 1;
 const isUid = (bytes: Buffer): boolean => bytes.length > 0 && !bytes.includes(0);
 
 /**
@@ -130,8 +132,10 @@ export function salvageWal(source: ByteSource, sinks: ReadonlyMap<string, Salvag
   let isAfterCorruption = false;
   let intactEnd: number = WAL.headerBytes;
   for (let start = WAL.headerBytes; start < end;) {
-    const flags = window.uint(start, 3);
-    const uidBytes = (flags & WAL.known) === 0 ? window.uint(start + 3, 2) : null;
+    // The window must not move past `start`, or each step through corruption would move it back.
+    const head = window.load(start, Math.min(MAX_HEAD_BYTES, size - start));
+    const flags = readU32(window.bytes, head) >>> 8;
+    const uidBytes = (flags & WAL.known) === 0 ? readU32(window.bytes, head + 1) & 0xffff : null;
     const position = start + 3 + (uidBytes === null ? 0 : 2 + uidBytes);
     const length = Number(uidBytes) > MAX_UID_BYTES ? 0 : intactLength(window, position, size);
     // The end of a corrupt record can look like the start of a longer header for the next one.
@@ -169,7 +173,10 @@ function intactLength(window: Window, position: number, size: number): number {
   const isPlausible =
     window.bytes[head + WAL.fixedBytes] === TERM_VERSION &&
     length + 16 <= MAX_TERM_BYTES &&
-    position + WAL.fixedBytes + length <= size;
+    position + WAL.fixedBytes + length <= size &&
+    // The index and the term rule out random bytes, whose checksum can take megabytes to compute.
+    Number.isSafeInteger(readIndex(window.bytes, head + 8)) &&
+    Number.isSafeInteger(readIndex(window.bytes, head + 16));
   if (!isPlausible) return 0;
   const at = window.load(position + 8, 16 + length);
   return adler32(window.bytes, at, at + 16 + length) === checksum ? length : 0;
