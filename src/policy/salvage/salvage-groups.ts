@@ -11,6 +11,7 @@ import {
   RING_GROUP,
   areGroupsSharded,
   storesTopics,
+  uidPrefix,
 } from '../../format/raft/groups.js';
 import { commandEntry, electionEntry } from '../../format/raft/new-files.js';
 import type { GroupSalvage } from '../plan/plan.js';
@@ -20,7 +21,12 @@ import {
   usualVoters,
   type ConfigModel,
 } from '../raft-merge/configs.js';
-import { hasCommands, nodesOf } from '../raft-merge/histories.js';
+import {
+  hasCommands,
+  historiesOf,
+  nodesOf,
+  type SurvivingMember,
+} from '../raft-merge/histories.js';
 import {
   chooseHistories,
   hasKnownEnd,
@@ -69,7 +75,10 @@ export interface ClusterRemains {
 }
 
 /** @throws RefusedError `ERAFT` if the operator must choose a history or add a volume; InvalidInputError. */
-export function remainsOf(request: SalvageRequest): ClusterRemains {
+export function remainsOf(original: SalvageRequest): ClusterRemains {
+  const names = metadataNames(original);
+  const metadata = names[0] ?? DEFAULT_METADATA_GROUP;
+  const request = { ...original, members: withMetadataMembers(original.members, metadata) };
   const { members, nodes, without } = request;
   const surviving = chooseHistories(request);
   const listed = usualVoters(members);
@@ -78,7 +87,6 @@ export function remainsOf(request: SalvageRequest): ClusterRemains {
     log.runs.flatMap((run) => (run.isElection ? run.version : [])),
   );
   const machineVersion = versions.length > 0 ? versions.reduce((a, b) => Math.max(a, b)) : null;
-  const names = metadataNames(surviving, request);
   const examine = (group: ChosenGroup): Remains => {
     const assumed = [
       ...(names.length === 0 && storesTopics(group.group) ? (['name'] as const) : []),
@@ -87,7 +95,7 @@ export function remainsOf(request: SalvageRequest): ClusterRemains {
     return examineGroup(group, voters, request.choices, { machineVersion, assumed });
   };
   const present = surviving.map(examine);
-  const absent = absentGroups(present, names[0] ?? DEFAULT_METADATA_GROUP, request);
+  const absent = absentGroups(present, metadata, request);
   const groups = [
     ...present,
     ...absent.map((group) => examine({ group, histories: [], chosen: [] })),
@@ -102,12 +110,25 @@ export function remainsOf(request: SalvageRequest): ClusterRemains {
   };
 }
 
-function metadataNames(
-  surviving: readonly ChosenGroup[],
-  { markers, groupName }: SalvageRequest,
-): string[] {
-  const names = surviving.map(({ group }) => group).filter(storesTopics);
-  return [...new Set([...names, ...markers, ...(groupName === null ? [] : [groupName])])];
+function metadataNames({ members, markers, groupName }: SalvageRequest): string[] {
+  const names = members.flatMap(({ group }) => group ?? []).filter(storesTopics);
+  return [...new Set([...names.sort(), ...markers, ...(groupName === null ? [] : [groupName])])];
+}
+
+/**
+ * If no file identifies a member of the metadata group, finds its members by their uids. The shards of a
+ * cluster have such uids too, so the members must share one history.
+ */
+function withMetadataMembers(members: readonly SurvivingMember[], group: string) {
+  const groups = members.flatMap((one) =>
+    one.group === undefined ? [] : { group: one.group, hasCommands: hasCommands([one]) },
+  );
+  if (groups.some((one) => storesTopics(one.group)) || areGroupsSharded(groups)) return members;
+  const matches = (one: SurvivingMember): boolean =>
+    one.group === undefined && one.uid.startsWith(uidPrefix(group));
+  const named = members.filter(matches).map((one) => ({ ...one, group, isRegistered: false }));
+  if (historiesOf(named).filter(hasCommands).length !== 1) return members;
+  return [...members.filter((one) => !matches(one)), ...named];
 }
 
 /** The groups to write empty. A cluster that can boot without them gets none, because its nodes form them. */
@@ -219,7 +240,8 @@ const NO_EDITS = { inserted: [], omitted: [], omittedCommits: [] };
 export function keptGroup(remains: Remains, merged: MergedGroup): RebuiltGroup {
   const group = withSummary(merged, remains);
   const salvage = { ...remains.report, ...NO_EDITS };
-  return salvage.gaps.length > 0 ? { ...group, summary: { ...group.summary, salvage } } : group;
+  const isSalvaged = salvage.gaps.length > 0 || salvage.assumed.includes('name');
+  return isSalvaged ? { ...group, summary: { ...group.summary, salvage } } : group;
 }
 
 export interface InferredMetadata extends MetadataEdits, Pick<Remains, 'versions'> {

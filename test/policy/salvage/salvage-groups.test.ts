@@ -344,3 +344,14 @@ describe('a rewritten group', () => {
     expect(summary.salvage?.gaps.map(({ first, last }) => [first, last])).toEqual(gaps);
   });
 });
+
+test('takes unidentified members for the metadata group only if nothing suggests shards', () => {
+  const unidentified = (...logs: string[]) =>
+    members(...logs).map((one) => ({ ...one, group: undefined, uid: 'LOG1', config: null }));
+  const salvage = (logs: string[], others: Survivor[] = []) =>
+    remains([], { markers: ['log'], members: [...unidentified(...logs), ...others] });
+  expect(salvage(['Aa', 'Aa', 'Aa']).chosen).toHaveLength(3);
+  expect(() => salvage(['Aa', 'Bb'])).toThrow('gives its group');
+  const ring = everywhere({ log: 'Bb', group: RING });
+  expect(() => salvage(['Aa', 'Aa', 'Aa'], ring)).toThrow('gives its group');
+});

@@ -66,6 +66,18 @@ test.each([
   },
 );
 
+test('finds the members of the metadata group by their uids, unless the group has another name', () => {
+  const root = intactVolumes('short');
+  pathsBelow(root, /names\.dets$|MALACH\w+\/config$/).forEach(remove);
+  expect(planOf(root, '--salvage-raft --raft-group prod').status).toBe(4);
+  const { plan, run } = planOf(root, '--salvage-raft');
+  expect(plan?.raft_groups.at(-1)).toMatchObject({
+    group: 'malachi_log',
+    salvage: { assumed: ['name'], inserted: [] },
+  });
+  expect(run('apply plan.json --apply').status).toBe(0);
+});
+
 test('adds the ring that a current release needs, and keeps the surviving logs', () => {
   const root = intactVolumes('short');
   mark(root, 'malachi_log');
