@@ -53,7 +53,7 @@ export interface Disk {
    */
   makeDirectory(path: string, permissions?: number): void;
   removeDirectory(path: string): void;
-  /** Free space available to an unprivileged process on the file system of `path`. */
+  /** Free space available to this process on the file system of `path`. */
   freeBytes(path: string): number;
   /** Whether the file system is known to be inaccessible to other machines. */
   isLocal(path: string): boolean;

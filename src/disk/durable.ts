@@ -161,13 +161,13 @@ export function truncateFile(
   });
 }
 
-/** @throws StorageError `ENOSPC` if fewer than `neededBytes` are free. */
+/** For scratch files. @throws StorageError `ENOSPC` if fewer than `neededBytes` are free. */
 export function requireFreeSpace(
   disk: Disk,
   directory: string,
   neededBytes: number,
   purpose: string,
-  outcome = 'the copy was not changed',
+  outcome: string,
 ): void {
   const freeBytes = disk.freeBytes(directory);
   if (freeBytes >= neededBytes) return;

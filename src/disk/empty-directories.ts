@@ -16,7 +16,7 @@ export class EmptyDirectories {
     const statOf = (path: string): FileStat => ({
       ...disk.stat(dirname(path)),
       ...owner,
-      identity: resolve(path),
+      identity: `${disk.stat(dirname(path)).identity}:${resolve(path)}`,
     });
     const namesIn = (parent: string): string[] => [
       ...(this.#namesByParent.get(resolve(parent)) ?? []),

@@ -3,12 +3,16 @@ import type { StorageKind } from './disk.js';
 
 /* File system types, as `statfs` numbers them on Linux. */
 
+const EXT4 = 0xef53;
 const TMPFS = 0x01021994;
 const RAMFS = 0x858458f6;
 const OVERLAY = 0x794c7630;
 
+/** The most that ext4 withholds even from root. */
+const EXT4_KERNEL_BLOCKS = 4096;
+
 const LOCAL_FILE_SYSTEMS = new Set([
-  0xef53, // ext2, ext3, ext4
+  EXT4, // and ext2, ext3
   0x58465342, // XFS
   0x9123683e, // Btrfs
   0x2fc12fc1, // ZFS
@@ -21,6 +25,12 @@ const LOCAL_FILE_SYSTEMS = new Set([
 /** Whether only this kernel uses the file system, so no other machine can have its files open. */
 export function isLocalFileSystem(path: string): boolean {
   return LOCAL_FILE_SYSTEMS.has(fs.statfsSync(path).type);
+}
+
+/** On a volume that the node has filled, root can still use the reserve of ext4, except the kernel's own part. */
+export function usableBlocks({ type, bfree, bavail }: fs.StatsFs): number {
+  if (type !== EXT4 || process.geteuid?.() !== 0) return bavail;
+  return Math.max(bavail, bfree - EXT4_KERNEL_BLOCKS);
 }
 
 export function storageKind(path: string): StorageKind {

@@ -12,7 +12,7 @@ import type {
   OpenFileCheck,
   HeldBy,
 } from './disk.js';
-import { isLocalFileSystem, storageKind } from './file-systems.js';
+import { isLocalFileSystem, storageKind, usableBlocks } from './file-systems.js';
 import { askInterpreter, childProcess } from './interpreter.js';
 
 const { O_RDONLY, O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
@@ -97,8 +97,9 @@ export const nodeDisk: Disk =
  * on local file systems. On virtiofs and FUSE a block can be hundreds of times larger.
  */
 function freeBytes(path: string): number {
-  const { bavail, bsize } = fs.statfsSync(path);
-  if (process.platform !== 'linux' || isLocalFileSystem(path)) return bavail * bsize;
+  const stats = fs.statfsSync(path);
+  const { bavail, bsize } = stats;
+  if (process.platform !== 'linux' || isLocalFileSystem(path)) return usableBlocks(stats) * bsize;
   const { stdout } = childProcess().spawnSync('stat', ['-f', '-c', '%S', '--', path]);
   return bavail * (Number(String(stdout)) || bsize);
 }

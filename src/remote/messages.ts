@@ -408,6 +408,16 @@ export const RESPONSES = {
     segments: v.array(v.string()),
     /** A change of the plan was made, but its backup is not in this quarantine. */
     lacksBackups: v.boolean(),
+    /** The file systems that the remaining changes write to. */
+    space: v.array(
+      v.object({
+        device: v.string(),
+        path: v.string(),
+        freeBytes: v.number(),
+        neededBytes: size,
+        withoutBackups: size,
+      }),
+    ),
     /** The plan's directory in the quarantine. */
     quarantine: v.string(),
     volatileQuarantine: v.nullable(v.picklist(['memory', 'container'])),

@@ -73,7 +73,7 @@ test('needs no room for the retained bytes, unless the file is hard-linked', asy
   const cluster = powerCut(VALUE_BYTES);
   const hosts = hostsOf(cluster);
   await hosts.plan();
-  hosts.disks.set(NODES[0], overlay(quietDisk, { freeBytes: () => 27 * VALUE_BYTES }));
+  hosts.disks.set(NODES[0], overlay(quietDisk, { freeBytes: () => 19 * VALUE_BYTES }));
   expect((await hosts.run('apply', { apply: false })).errors).toEqual([]);
   linkSync(logOf(cluster, 1, 0), join(cluster.directory, 'snapshot.log'));
   expect((await hosts.run('apply', { apply: false })).errors).toMatchObject([{ code: 'ENOSPC' }]);

@@ -25,7 +25,7 @@ import { allowBatches } from '../copies/root-release.js';
 import type { CurrentRun } from '../quarantine/current-run.js';
 import { discardEntry, quarantineCopy, type CopyToBackUp } from '../quarantine/quarantine-entry.js';
 import type { Problem } from '../runtime/problem.js';
-import { requireSpaceForLinkedFiles } from './linked-files.js';
+import { requireSpace, spaceForChange, writeOf } from './space.js';
 import { applyFileChanges, removeLeftovers } from './apply-file-changes.js';
 import {
   entryInMarker,
@@ -98,9 +98,12 @@ export function changeCopy(
   let entry = begun?.outcome === 'finished' ? begun.entry : null;
   try {
     requireWritableSteps(disk, directory, changes);
-    requireSpaceForLinkedFiles(disk, copy, changes);
-    if (entry === null && changes.length > 0 && options.quarantine !== null)
-      entry = backUp(disk, volume, copy, options.quarantine, options.run);
+    const quarantine = entry === null && changes.length > 0 ? options.quarantine : null;
+    requireSpace(
+      disk,
+      spaceForChange(disk, copy, changes.map(writeOf), { ...options, quarantine }),
+    );
+    if (quarantine !== null) entry = backUp(disk, volume, copy, quarantine, options.run);
     else requireUntouched(disk, volume, copy);
     if (begun?.outcome === 'finished') options.run?.resume(disk, begun.entry);
     if (copy.bringsBatches === true) allowBatches(disk, logRoot);
@@ -151,7 +154,6 @@ export function undoChange(
   undoing: readonly FileUndo[],
 ): void {
   requireUntouched(disk, volume, copy);
-  requireSpaceForLinkedFiles(disk, copy, undoing);
   if (undoing.length > 0)
     writeIntentMarker(disk, copy.directory, { operation: 'restore' }, disk.realPath(entry));
   finish(disk, copy.directory, undoSteps(undoing));

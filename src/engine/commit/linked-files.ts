@@ -1,9 +1,7 @@
-import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { replaceFileWith, requireFreeSpace } from '../../disk/durable.js';
+import { replaceFileWith } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import type { ChangeStep } from '../../policy/changes/copy-change.js';
-import type { CopyToBackUp } from '../quarantine/quarantine-entry.js';
 import { copyRange } from '../quarantine/file-pieces.js';
 
 /*
@@ -26,16 +24,4 @@ export function breakHardLink(disk: Disk, path: string): void {
   replaceFileWith(disk, path, (fd) => {
     withFile(disk, path, (source) => copyRange(disk, source, 0, source.size, fd, 0));
   });
-}
-
-/** @throws StorageError `ENOSPC` if the private copies that the steps need do not fit. */
-export function requireSpaceForLinkedFiles(
-  disk: Disk,
-  { directory, presentFiles }: Pick<CopyToBackUp, 'directory' | 'presentFiles'>,
-  steps: readonly ChangeStep[],
-): void {
-  const names = new Set(steps.filter(isInPlace).map(({ name }) => name));
-  const files = presentFiles.filter(({ name, linkCount }) => linkCount > 1 && names.has(name));
-  const bytes = sumOf(files, ({ sizeBytes }) => sizeBytes);
-  if (bytes > 0) requireFreeSpace(disk, directory, bytes, 'to copy hard-linked files');
 }

@@ -5,15 +5,8 @@
  * manifest is written last, so its presence means that the backup is complete.
  */
 import { join } from 'node:path';
-import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import {
-  bestEffort,
-  pathExists,
-  replaceFile,
-  requireFreeSpace,
-  writeAndClose,
-} from '../../disk/durable.js';
+import { bestEffort, pathExists, replaceFile, writeAndClose } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
@@ -21,7 +14,7 @@ import type { PresentFile } from '../copies/copy-directory.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import { copyRange, digestOf, digestPadded, type Digested } from './file-pieces.js';
 import { entryName } from './quarantine-name.js';
-import { QUARANTINE_ADVICE, makeQuarantine } from './quarantine-place.js';
+import { makeQuarantine } from './quarantine-place.js';
 import {
   MANIFEST_NAME,
   pieceName,
@@ -51,10 +44,6 @@ export interface CopyToBackUp {
   readonly walPaths?: Manifest['walPaths'];
 }
 
-/** Space reserved for a manifest: a fixed amount plus an amount per file. */
-const MANIFEST_BYTES = 16384;
-const MANIFEST_BYTES_PER_FILE = 1024;
-
 /**
  * Durably backs up the data that the changes will remove. Never modifies the copy.
  *
@@ -71,18 +60,7 @@ export function quarantineCopy(
 ): string {
   requireSidecarSizes(copy);
   const backups = planFiles(disk, copy);
-  const backupBytes = sumOf(backups, (backup) => backup.keepTo - backup.leftBytes);
-  const manifestBytes = MANIFEST_BYTES + MANIFEST_BYTES_PER_FILE * backups.length;
-  const neededBytes = backupBytes + manifestBytes + (run ? JSON.stringify(run).length : 0);
   makeQuarantine(disk, quarantine);
-  requireFreeSpace(
-    disk,
-    quarantine,
-    neededBytes,
-    'for the quarantine',
-    `the copy was not changed: ${QUARANTINE_ADVICE}`,
-  );
-
   const { fromByte, toByte } = removedRange(backups);
   const { operation, node, segment, logRoot, directory } = copy;
   const entry = makeEntry(disk, quarantine, entryName({ node, segment, fromByte, toByte, now }));
@@ -104,7 +82,10 @@ export function quarantineCopy(
 const MAX_SIDECAR_BYTES = 2 ** 30;
 
 /** @throws StorageError `EFBIG` if a sidecar or marker is too large to back up. */
-export function requireSidecarSizes({ directory, presentFiles }: CopyToBackUp): void {
+export function requireSidecarSizes({
+  directory,
+  presentFiles,
+}: Pick<CopyToBackUp, 'directory' | 'presentFiles'>): void {
   const large = presentFiles.find(
     ({ kind, sizeBytes }) => kind !== 'log' && sizeBytes > MAX_SIDECAR_BYTES,
   );

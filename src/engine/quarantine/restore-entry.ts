@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { pathExists, requireFreeSpace } from '../../disk/durable.js';
+import { pathExists } from '../../disk/durable.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
 import { parseLogName } from '../../format/layout/names.js';
 import { orderUndoing, undoSteps, type FileUndo } from '../../policy/changes/copy-change.js';
@@ -21,6 +21,13 @@ import { interruptedOperations } from '../commit/intent-markers.js';
 import { existingAncestor } from './quarantine-durability.js';
 import { requireWritable, requireWritableSteps } from '../commit/writable.js';
 import type { LockedVolume } from '../commit/write-session.js';
+import {
+  occupied,
+  requireSpace,
+  spaceForChange,
+  type FileWrite,
+  type SpaceNeed,
+} from '../commit/space.js';
 
 /** A file that is restored, or removed because it did not exist before the change. */
 export interface RestoredFile {
@@ -51,6 +58,7 @@ export interface Restoration {
  *
  * @param volume `null` for a dry run.
  * @param manifest the entry's manifest, from `readManifest`.
+ * @param forecast receives the space that a dry run finds necessary.
  * @throws RefusedError if the entry is corrupt or the copy was modified after the change.
  */
 export function restoreEntry(
@@ -58,6 +66,7 @@ export function restoreEntry(
   volume: LockedVolume | null,
   entry: string,
   manifest: Manifest,
+  forecast: SpaceNeed[] = [],
 ): Restoration {
   requireIntactEntry(disk, entry, manifest);
   const { directory, node, segment } = manifest;
@@ -69,13 +78,15 @@ export function restoreEntry(
   );
   if (undoing.length > 0) requireWritable(disk, existingAncestor(disk, directory));
   requireWritableSteps(disk, directory, undoSteps(undoing));
-  const neededBytes = spaceNeeded(files, presentFiles);
+  const writes = files.map(writeToUndo);
+  const needs = spaceForChange(disk, { directory, presentFiles }, writes, { quarantine: null });
+  if (volume) requireSpace(disk, needs);
+  // The record of the undo is optional, but takes a block from later copies if it is on the volume.
+  else if (needs.length > 0) forecast.push({ path: directory, bytes: occupied(1) }, ...needs);
   if (volume && leavesNothing(manifest)) {
     volume.requireUnused(disk);
     makeIfMissing(disk, directory);
   }
-  if (neededBytes > 0)
-    requireFreeSpace(disk, existingAncestor(disk, directory), neededBytes, 'to restore it');
   if (volume && pathExists(disk, directory)) {
     undoChange(disk, volume, { ...manifest, presentFiles }, entry, undoing);
     if (manifest.directoryMade) removeIfEmpty(disk, directory);
@@ -140,16 +151,10 @@ function fileStatesOrAbandon(
   }
 }
 
-/** Disk space needed for the restore. Blank tails count, because the node had allocated them. */
-function spaceNeeded(files: readonly ManifestFile[], presentFiles: readonly PresentFile[]): number {
-  const growth = new Map(
-    files.flatMap(({ name, before }) => (before ? [[name, before.bytes]] : [])),
-  );
-  for (const { name, sizeBytes } of presentFiles) {
-    const bytes = growth.get(name);
-    if (bytes !== undefined) growth.set(name, bytes - sizeBytes);
-  }
-  return sumOf(growth.values(), (bytes) => Math.max(0, bytes));
+/** Blank tails are restored as holes. */
+function writeToUndo({ name, before }: ManifestFile): FileWrite {
+  if (!before) return { name, leftBytes: 0, newBytes: 0 };
+  return { name, leftBytes: before.leftBytes, newBytes: before.piece ? before.piece.bytes : 0 };
 }
 
 function listCopy(disk: Disk, manifest: Manifest): readonly PresentFile[] {

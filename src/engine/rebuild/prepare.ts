@@ -1,8 +1,7 @@
 import { dirname, join } from 'node:path';
-import { sumOf } from '../../basics/lists.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
-import { bestEffort, createFile, requireFreeSpace } from '../../disk/durable.js';
+import { bestEffort, createFile, pathExists } from '../../disk/durable.js';
 import { RefusedError, isMediaError, orNull, unlessMissing } from '../../errors.js';
 import {
   FENCE_MARKER,
@@ -11,6 +10,7 @@ import {
   SETTLED_MARKER,
   SIDECAR_SUFFIX,
   fileStem,
+  parseLogName,
   shardOf,
 } from '../../format/layout/names.js';
 import { DEFAULT_INDEX_INTERVAL, SIDECAR_ENTRY_BYTES } from '../../format/sidecar/sidecar.js';
@@ -22,6 +22,8 @@ import { makeIfMissing } from '../copies/copy-place.js';
 import { digestOf, hasDigest } from '../quarantine/file-pieces.js';
 import { withPaddedBackups } from '../quarantine/padded-backups.js';
 import { verifyLogFileSteps, writeLogFileSteps, type VerifiedFile } from './new-log-file.js';
+import type { ChangeOptions } from '../commit/change-copy.js';
+import { requireSpace, spaceForChange, type SpaceNeed } from '../commit/space.js';
 
 /** A copy whose replacement files are verified and fsynced, under names that nodes ignore. */
 export interface PreparedRepair {
@@ -32,9 +34,6 @@ export interface PreparedRepair {
   /** This run created the directory. An existing empty directory could belong to a node. */
   readonly directoryMade: boolean;
 }
-
-/** Assumed allocation unit. Even a small file takes a block, and the directory may grow too. */
-const BLOCK_BYTES = 4096;
 
 /**
  * Writes a copy's replacement files and verifies all log files, including unchanged ones. The copy
@@ -47,20 +46,16 @@ const BLOCK_BYTES = 4096;
 export function* prepareRepairSteps(
   disk: Disk,
   rebuild: CopyRebuild,
+  options: ChangeOptions = { quarantine: null },
 ): Interruptible<PreparedRepair> {
   requireSourcesUnchanged(disk, rebuild.seen);
   const { directory } = rebuild;
   try {
+    if (pathExists(disk, directory)) removeLeftovers(disk, directory);
+    requireSpace(disk, spaceToRebuild(disk, rebuild, options));
     if (shardOf(directory) !== null) makeIfMissing(disk, dirname(directory));
     const directoryMade = makeIfMissing(disk, directory);
-    removeLeftovers(disk, directory);
     const presentFiles = listForChange(disk, rebuild.logRoot, directory);
-    requireFreeSpace(
-      disk,
-      directory,
-      sumOf(rebuild.files, spaceNeeded) + 2 * BLOCK_BYTES,
-      'for the new files',
-    );
     const changes = yield* prepareFiles(disk, rebuild, presentFiles);
     disk.syncDirectory(directory);
     requireSourcesUnchanged(disk, rebuild.seen);
@@ -84,16 +79,31 @@ export function removeIfMade(disk: Disk, { directory, exists }: CopyRebuild): vo
   if (!exists && disk.readDirectory(directory).length === 0) disk.removeDirectory(directory);
 }
 
-/** Disk space needed for a log file, if it is rewritten, plus an upper bound for its sidecars. */
-function spaceNeeded({
-  kept,
-  bytes: logicalBytes,
-  storedBytes: bytes = logicalBytes,
-  sealed,
-}: FileRebuild): number {
-  const blocks = (size: number): number => Math.ceil(size / BLOCK_BYTES) * BLOCK_BYTES;
-  const indexBytes = SIDECAR_ENTRY_BYTES * (1 + Math.floor(bytes / DEFAULT_INDEX_INTERVAL));
-  return (kept ? 0 : blocks(bytes)) + (sealed ? blocks(indexBytes) + BLOCK_BYTES : 0);
+/** The sizes of the sidecars are upper bounds, because they are known only once the log file is read. */
+export function spaceToRebuild(
+  disk: Disk,
+  { logRoot, directory, files, removes }: CopyRebuild,
+  options: ChangeOptions,
+): SpaceNeed[] {
+  const presentFiles = unlessMissing(() => listForChange(disk, logRoot, directory)) ?? [];
+  const sizes = new Map([FENCE_MARKER, SETTLED_MARKER, ...removes].map((name) => [name, 0]));
+  const removedLogs = new Set(removes.flatMap((name) => parseLogName(name) ?? []));
+  for (const { name, baseOffset } of presentFiles)
+    if (baseOffset !== null && removedLogs.has(baseOffset)) sizes.set(name, 0);
+  for (const { name, baseOffset, kept, sealed, bytes, storedBytes = bytes } of files) {
+    const entries = 1 + Math.floor(storedBytes / DEFAULT_INDEX_INTERVAL);
+    if (!kept) sizes.set(name, storedBytes);
+    sizes.set(fileStem(baseOffset) + SIDECAR_SUFFIX, sealed ? SIDECAR_ENTRY_BYTES * entries : 0);
+    sizes.set(fileStem(baseOffset) + MANIFEST_SUFFIX, sealed ? 1 : 0);
+    if (sealed) sizes.set(fileStem(baseOffset) + SEALED_SUFFIX, 0);
+  }
+  const writes = [...sizes].map(([name, newBytes]) => ({
+    name,
+    leftBytes: 0,
+    newBytes,
+    scratchBytes: 0,
+  }));
+  return spaceForChange(disk, { directory, presentFiles }, writes, options);
 }
 
 function* prepareFiles(

@@ -56,7 +56,9 @@ export async function rebuildCopies(
   for (const rebuild of rebuilds) {
     startedRebuilds.push(rebuild);
     try {
-      preparations.push(await runCooperatively(prepareRepairSteps(disk, rebuild), options.onBytes));
+      preparations.push(
+        await runCooperatively(prepareRepairSteps(disk, rebuild, options), options.onBytes),
+      );
     } catch (error) {
       preparations.push(outcomeOf(rebuild, error));
     }

@@ -35,6 +35,7 @@ import { legalHoldText } from '../../policy/metadata/staleness.js';
 import { stalePlan } from '../../remote/agent/planned-root.js';
 import { localNodes } from '../cluster/cluster.js';
 import { authorizePlan } from './authorize-plan.js';
+import { checkSpace } from './check-space.js';
 
 export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
   readonly goal: 'apply' | 'undo';
@@ -71,6 +72,8 @@ export interface CheckedHost extends Omit<Responses['check'], 'states'> {
   readonly pending: readonly CopyPlan[];
   /** The copies whose change has not begun. */
   readonly untouched: readonly CopyPlan[];
+  /** Some change of the plan has been made, at least in part. */
+  readonly hasBegun: boolean;
 }
 
 export interface CheckedCluster {
@@ -160,11 +163,15 @@ export async function checkHosts(
       const unfinished = all.filter((state) => state !== target).length;
       const untouched = copies.filter((_, index) => states[index] === 'before');
       const pending = copies.filter((_, index) => states[index] !== target);
-      return { ...response, host, body, unfinished, pending, untouched };
+      const hasBegun = [...states, response.raftProgress ?? 'before'].some(
+        (state) => state !== 'before',
+      );
+      return { ...response, host, body, unfinished, pending, untouched, hasBegun };
     },
   );
   const hosts = valuesAmong(checks);
-  const errors: Problem[] = problemsAmong(checks);
+  const spaces = hosts.map((host) => ({ ...host, ...appliedPlaceOf(request, host) }));
+  const errors: Problem[] = [...problemsAmong(checks), ...checkSpace(spaces)];
   const permits: Permit[] = [];
   if (goal === 'apply' && errors.length === 0) {
     const local = usesRaft && !readsRaft ? cluster.nodes : [];

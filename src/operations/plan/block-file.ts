@@ -7,7 +7,7 @@ import { writeFully } from '../../disk/durable.js';
 import { FileSource } from '../../disk/file-source.js';
 import { digestOf } from '../../engine/quarantine/file-pieces.js';
 import { InvalidInputError, unlessMissing } from '../../errors.js';
-import { readBytes } from '../../format/scan/byte-source.js';
+import { isAllZero, readBytes } from '../../format/scan/byte-source.js';
 import type { Block } from '../../policy/plan/copy-files.js';
 
 const DIGEST_BYTES = 32;
@@ -66,6 +66,8 @@ export class BlockReader {
     this.#source = source;
     for (let position = 0; source && position + HEADER_BYTES <= source.size;) {
       const header = Buffer.from(readBytes(source, position, HEADER_BYTES));
+      // No block follows a hole, and stepping through a large one would take days.
+      if (isAllZero(header)) break;
       this.#positions.set(header.toString('hex', 0, DIGEST_BYTES), position + HEADER_BYTES);
       position += HEADER_BYTES + header.readUInt32BE(DIGEST_BYTES);
     }

@@ -5,7 +5,7 @@
 import { basename, dirname, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { TEMPORARY_SUFFIX, bestEffort, pathExists, realDirectory } from '../../disk/durable.js';
-import { RefusedError, isStorageError, orNull, unlessMissing } from '../../errors.js';
+import { RefusedError, hasCode, isStorageError, orNull, unlessMissing } from '../../errors.js';
 import { FORMAT_MARKER, INTENT_MARKERS, parseCopyFileName } from '../../format/layout/names.js';
 import { removeIfEmpty } from '../../engine/copies/copy-place.js';
 import { logRootOfCopy, isMounted } from '../../engine/copies/log-root.js';
@@ -31,6 +31,7 @@ import {
 } from '../../engine/quarantine/raft-backup.js';
 import { directoriesIn } from '../../engine/copies/roots-below.js';
 import type { Previewed } from '../../engine/commit/preview.js';
+import { requireUnlocked } from '../../disk/lock.js';
 
 export interface PruneRequest extends Selection, Previewed {
   readonly apply: boolean;
@@ -53,6 +54,8 @@ export interface PruneResult {
   readonly errors: readonly Problem[];
 }
 
+const isFull = hasCode('ENOSPC', 'EDQUOT');
+
 /** Deletes the selected entries, except those that an interrupted or running change may need. */
 export async function prune(
   disk: Disk,
@@ -64,15 +67,10 @@ export async function prune(
   const { unfinished, errors } = history;
   // The interrupted prune may have renamed the last entry of a run.
   if (history.partlyPruned.length === 0) requireRuns(history, request.runs);
-  const remove = (path: string, names: readonly string[]): void => {
-    for (const name of names) disk.unlink(join(path, name));
-    disk.removeDirectory(path);
-    finishRemoval(disk, quarantine, path);
-  };
   const partlyPruned = history.partlyPruned.filter((path) =>
     orProblem(path, errors, () => {
       const names = ownFiles(disk, path);
-      if (apply) remove(path, names);
+      if (apply) remove(disk, quarantine, path, names);
       return true;
     }),
   );
@@ -80,7 +78,16 @@ export async function prune(
   const pruned: PrunedEntry[] = [];
   const mountedRoots = new Set<string>();
   // Only the quarantine changes, so the lock is enough.
-  const session = new WriteSession(disk, { assumeUnused: false, ignoreFormat: true }, request);
+  const newSession = () =>
+    new WriteSession(disk, { assumeUnused: false, ignoreFormat: true }, request);
+  let session = newSession();
+  const lock = (root: string): void => {
+    if (orNull(() => session.open({ node: null, root }), isFull)) return;
+    // No other command can take the lock either, until the next entry is deleted.
+    requireUnlocked(disk, root);
+    session.close();
+    session = newSession();
+  };
   try {
     for (const stored of selectEntries(history.entries, request)) {
       await yieldToEventLoop();
@@ -88,7 +95,7 @@ export async function prune(
       orProblem(entry, errors, () => {
         request.preview?.require(apply, entry);
         if (segment === RAFT_LABEL) {
-          pruneRaftBackup(disk, quarantine, stored, apply ? session : null);
+          pruneRaftBackup(disk, quarantine, stored, apply ? lock : null);
           return pruned.push({ entry, runId: creator.id, node, segment, bytes });
         }
         const root = logRootOfCopy(directory);
@@ -100,14 +107,10 @@ export async function prune(
           throw uncheckable(entry, root);
         mountedRoots.add(root);
         // A running change has an entry before it has an intent marker.
-        if (apply) session.open({ node: null, root });
+        if (apply) lock(root);
         requireNoInterruptedChange(disk, stored);
         const names = ownFiles(disk, entry);
-        if (apply) {
-          disk.rename(entry, entry + PRUNED_SUFFIX);
-          disk.syncDirectory(dirname(entry));
-          remove(entry + PRUNED_SUFFIX, names);
-        }
+        if (apply) removeEntry(disk, quarantine, entry, names);
         return pruned.push({ entry, runId: creator.id, node, segment, bytes });
       });
     }
@@ -123,21 +126,35 @@ export async function prune(
   return { applied: apply, pruned, partlyPruned, unfinished, errors };
 }
 
+function removeEntry(disk: Disk, quarantine: string, entry: string, names: string[]): void {
+  // The new name can need a block. Without it, the manifest goes last, so that a rerun selects the entry.
+  if (orNull(() => disk.rename(entry, entry + PRUNED_SUFFIX), isFull) === null)
+    return remove(disk, quarantine, entry, names.toReversed());
+  disk.syncDirectory(dirname(entry));
+  remove(disk, quarantine, entry + PRUNED_SUFFIX, names);
+}
+
+function remove(disk: Disk, quarantine: string, path: string, names: string[]): void {
+  for (const name of names) disk.unlink(join(path, name));
+  disk.removeDirectory(path);
+  finishRemoval(disk, quarantine, path);
+}
+
 /**
  * A node without its Raft directory may be in the middle of a rebuild or of its undo.
  *
- * @param session `null` for a dry run.
+ * @param lock `null` for a dry run.
  */
 function pruneRaftBackup(
   disk: Disk,
   quarantine: string,
   stored: StoredEntry,
-  session: WriteSession | null,
+  lock: ((root: string) => void) | null,
 ): void {
   const { entry, directory } = stored;
-  for (const root of logRootsOfRaftBackup(disk, stored)) session?.open({ node: null, root });
+  for (const root of logRootsOfRaftBackup(disk, stored)) lock?.(root);
   if (!pathExists(disk, directory)) throw uncheckable(entry, directory);
-  if (!session) return;
+  if (!lock) return;
   removeRaftBackup(disk, entry);
   finishRemoval(disk, quarantine, entry);
 }

@@ -24,6 +24,12 @@ import { WriteSession, type LockedVolume } from '../../engine/commit/write-sessi
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { walPathsAt, type NodeRoot } from '../../engine/cluster/nodes.js';
 import type { Previewed } from '../../engine/commit/preview.js';
+import {
+  forecastSpace,
+  spaceForChange,
+  writeOf,
+  type SpaceNeed,
+} from '../../engine/commit/space.js';
 
 /** Results that are available after every file has been processed. */
 export interface RecoveryEnd {
@@ -75,13 +81,14 @@ export async function* recoverStream(
     preserved: 0,
     refused: 0,
   };
+  const forecast: SpaceNeed[] = [];
   const session = new WriteSession(disk, request, request);
   try {
     const last = lastOfEach(targets.files, paths);
     // Resolve and lock every log directory before making any change.
     const prepared = apply ? prepare(disk, last, request, session, errors) : null;
     const files = prepared?.volumes.keys() ?? last;
-    const options = { quarantine: prepared?.quarantine ?? null, run: request.run };
+    const options = { quarantine: (prepared ?? request).quarantine, run: request.run };
     const jobOf = (target: FileTarget) =>
       fileJob(disk, target, { preallocBytes, discardRecoverable, rules });
     for await (const [target, outcome] of runEach(runner, recoverJob, files, jobOf)) {
@@ -96,7 +103,9 @@ export async function* recoverStream(
         const { changes, presentFiles } = value.change;
         const sizes = presentFiles.map(({ sizeBytes }) => sizeBytes);
         if (changes.length > 0) request.preview?.require(apply, target.path, { changes, sizes });
-        return volume ? recoverAsPlanned(disk, volume, value, options) : value.report;
+        if (volume) return recoverAsPlanned(disk, volume, value, options);
+        forecast.push(...spaceForChange(disk, value.change, changes.map(writeOf), options));
+        return value.report;
       });
       const report = result ?? (errors.at(-1)?.exitCode === 4 ? refusedReport(value.report) : null);
       if (result) clearLeftovers(disk, volume, value.change, errors);
@@ -111,7 +120,7 @@ export async function* recoverStream(
   } finally {
     session.close();
   }
-  const problems = [...targets.problems, ...errors];
+  const problems = [...targets.problems, ...errors, ...forecastSpace(disk, forecast)];
   return {
     gaps,
     errors: problems,

@@ -31,6 +31,7 @@ import { listPlace, placeOf, volumeOfTarget } from '../../engine/copies/copy-tar
 import { withLogFile } from '../../engine/reading/scan-log-file.js';
 import type { WriteSession } from '../../engine/commit/write-session.js';
 import type { Previewed } from '../../engine/commit/preview.js';
+import { occupied, requireSpace, writeOf, type SpaceNeed } from '../../engine/commit/space.js';
 
 export interface ReindexOptions extends WriteOptions, Previewed {
   /**
@@ -85,6 +86,7 @@ export interface ReindexedFile {
  * log files. Yields the bytes read so far and can be cancelled at any yield.
  *
  * @param onFailed called for a file that cannot be read or reindexed. Other files continue.
+ * @param forecast receives the space that a dry run finds necessary.
  * @throws RefusedError if the copy must not be modified.
  * @throws StorageError
  */
@@ -94,11 +96,19 @@ export function* reindexFilesSteps(
   session: Pick<WriteSession, 'open'>,
   options: ReindexOptions,
   onFailed: (path: string, error: unknown) => void,
+  forecast: SpaceNeed[] = [],
 ): Interruptible<ReindexedFile[]> {
   const place = placeOf(disk, targets[0]);
   const volume = options.apply ? session.open(volumeOfTarget(place, targets[0])) : null;
   const { presentFiles } = listPlace(disk, place);
   const changesByFile = new Map<ReindexedFile, FileChange[]>();
+  const fileOf = new Map(presentFiles.map((file) => [file.name, file]));
+  const spaceFor = (changes: readonly FileChange[]): SpaceNeed[] =>
+    changes.map(writeOf).flatMap(({ name, newBytes }) => {
+      const [path, old] = [place.directory, fileOf.get(name)];
+      const released = old ? [{ path, bytes: -occupied(Math.min(newBytes, old.sizeBytes)) }] : [];
+      return [{ path, bytes: occupied(newBytes) }, ...released];
+    });
   let doneBytes = 0;
   for (const target of targets) {
     try {
@@ -108,6 +118,7 @@ export function* reindexFilesSteps(
       const [file, changes] = yield* mapPositions(steps, (at) => doneBytes + at);
       if (file.rebuilt) options.preview?.require(options.apply, file.path);
       changesByFile.set(file, changes);
+      if (!volume) forecast.push(...spaceFor(changes));
     } catch (error) {
       onFailed(target.path, error);
     }
@@ -126,6 +137,7 @@ export function* reindexFilesSteps(
   // marker is needed.
   for (const [file, changes] of rebuilds) {
     try {
+      requireSpace(disk, spaceFor(changes));
       applyFileChanges(disk, place.directory, changes);
     } catch (error) {
       fail(file, error);

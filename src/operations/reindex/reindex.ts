@@ -30,6 +30,7 @@ import {
 import { clearLeftovers } from '../../engine/commit/leftovers.js';
 import { WriteSession } from '../../engine/commit/write-session.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
+import { forecastSpace, type SpaceNeed } from '../../engine/commit/space.js';
 
 export interface ReindexResult {
   readonly applied: boolean;
@@ -66,13 +67,14 @@ export async function reindex(
   const groups = inGroups(disk, indexedFiles);
   const onFailed = (path: string, error: unknown) => void errors.push(toProblem(path, error));
   const session = new WriteSession(disk, request, request);
+  const forecast: SpaceNeed[] = [];
   const { progress } = request;
   try {
     await withProgress(progress, totalBytes(groups), 'bytes', async () => {
       for (const { members, bytes } of groups) {
         const reach = forwardOnly(bytes, (more) => progress?.advance(more));
         try {
-          const steps = reindexFilesSteps(disk, members, session, request, onFailed);
+          const steps = reindexFilesSteps(disk, members, session, request, onFailed, forecast);
           for (const file of await runCooperatively(steps, reach)) files.push(file);
         } catch (error) {
           for (const { path } of members) onFailed(path, error);
@@ -84,6 +86,7 @@ export async function reindex(
   } finally {
     session.close();
   }
+  errors.push(...forecastSpace(disk, forecast));
   const unsealedFiles = allFiles.length - indexedFiles.length;
   return { applied: request.apply, files, errors, summary: summarise(files, unsealedFiles) };
 }

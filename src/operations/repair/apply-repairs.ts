@@ -28,6 +28,8 @@ import { refusalOf } from '../../engine/cluster/cluster-files.js';
 import { entryInMarker } from '../../engine/commit/intent-markers.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { authorize, type Evidence, type Permit } from '../../policy/metadata/authorize.js';
+import type { SpaceNeed } from '../../engine/commit/space.js';
+import { spaceToRebuild } from '../../engine/rebuild/prepare.js';
 
 /** The volumes that the run may change, by their real log directory. Empty in a dry run. */
 export type LockedVolumes = ReadonlyMap<string, LockedVolume>;
@@ -143,6 +145,19 @@ export interface ApplyListener {
 function totalBytes(rebuilds: readonly (CopyRebuild | null)[]): number {
   const files = rebuilds.flatMap((rebuild) => rebuild?.files ?? []);
   return sumOf(files, ({ bytes }) => bytes);
+}
+
+/** The copies of a segment are all prepared before any of them releases space. */
+export function spaceToRepair(
+  disk: Disk,
+  rebuilds: PendingSegment['rebuilds'],
+  options: ChangeOptions,
+  problems: Problem[],
+): SpaceNeed[] {
+  const needsOf = (rebuild: CopyRebuild): SpaceNeed[] =>
+    orProblem(rebuild.directory, problems, () => spaceToRebuild(disk, rebuild, options)) ?? [];
+  const needs = rebuilds.flatMap((rebuild) => (rebuild ? needsOf(rebuild) : []));
+  return needs.sort((a, b) => Math.sign(b.bytes) - Math.sign(a.bytes));
 }
 
 /** Repairs the copies of a segment together, because they may supply records to each other. */

@@ -34,6 +34,7 @@ import { checkDonorFormat, isPartOfDonor, loadDonors } from '../../engine/donors
 import {
   resumeInterruptedRepairs,
   applyRepairs,
+  spaceToRepair,
   type ApplyListener,
   lockedVolumesOf,
   type LockedVolumes,
@@ -84,6 +85,7 @@ import type { Previewed } from '../../engine/commit/preview.js';
 import { evidenceOf, type Evidence } from '../../policy/metadata/authorize.js';
 import type { ClusterFiles } from '../../policy/metadata/check-metadata.js';
 import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
+import { forecastSpace, type SpaceNeed } from '../../engine/commit/space.js';
 
 export interface RepairRequest extends StateSources, Previewed {
   readonly nodes: readonly NodeRoot[];
@@ -187,7 +189,9 @@ export async function* repairStream(
     const summary = emptySummary();
     const unproven: SegmentUnproven[] = [];
     const errors = listedNodes.flatMap((node) => node.listing?.problems ?? []);
-    for await (const { segment, problems } of results) {
+    const forecast: SpaceNeed[] = [];
+    for await (const { segment, problems, rebuilds } of results) {
+      if (!isWritten) forecast.push(...spaceToRepair(disk, rebuilds, changeOptions, errors));
       for (const { outcome } of segment.copies) summary[outcome]++;
       errors.push(...problems);
       unproven.push(...unprovenOf(segment).map(withoutSample));
@@ -199,7 +203,7 @@ export async function* repairStream(
       unproven,
       startOrder: request.nodes.map(({ node }) => node),
       summary,
-      errors: uniqueProblems([...errors, ...leftOvers]),
+      errors: uniqueProblems([...errors, ...leftOvers, ...forecastSpace(disk, forecast)]),
       ...request.run?.result(),
     };
   } finally {

@@ -49,6 +49,7 @@ import { isLeftoverFile } from '../../engine/commit/apply-file-changes.js';
 import { RAFT_LABEL, raftBackupsIn } from '../../engine/quarantine/raft-backup.js';
 import { isFullNodeName, requireOwnVolume } from '../../engine/cluster/volumes.js';
 import type { Previewed } from '../../engine/commit/preview.js';
+import { forecastSpace, type SpaceNeed } from '../../engine/commit/space.js';
 
 export interface RestoreResult {
   readonly applied: boolean;
@@ -108,13 +109,15 @@ export async function restoreEntries(
   });
   const { progress } = options;
   const results: Restoration[] = [];
+  const forecast: SpaceNeed[] = [];
   await withProgress(progress, sumOf(located, backupBytes), 'bytes', async () => {
     for (const ofCopy of groupBy(located, ({ manifest }) => manifest.directory).values()) {
       await yieldToEventLoop();
-      results.push(...restoreCopy(disk, ofCopy, options, errors));
+      results.push(...restoreCopy(disk, ofCopy, options, errors, forecast));
       progress?.advance(sumOf(ofCopy, backupBytes));
     }
   });
+  errors.push(...forecastSpace(disk, forecast));
   return { applied: options.apply, results, unfinished: unfinishedEntries, errors };
 }
 
@@ -129,6 +132,7 @@ function restoreCopy(
   entries: readonly FoundEntry[],
   options: RestoreEntriesOptions,
   errors: Problem[],
+  forecast: SpaceNeed[],
 ): Restoration[] {
   const { apply, record } = options;
   const results: Restoration[] = [];
@@ -143,7 +147,9 @@ function restoreCopy(
     const { entry, manifest } = backup;
     // An earlier run undid this entry, and the copy has since been taken further back.
     if (next < 0 && results.length > 0 && hasUndoRecord(disk, entry)) continue;
-    const restoration = orProblem(entry, errors, () => restoreOne(view, entry, manifest, options));
+    const restoration = orProblem(entry, errors, () =>
+      restoreOne(view, entry, manifest, options, forecast),
+    );
     if (!restoration) continue;
     results.push(restoration);
     const names = new Set(restoration.files.map(({ name }) => name));
@@ -256,6 +262,7 @@ function restoreOne(
   entry: string,
   manifest: Manifest,
   options: RestoreEntriesOptions,
+  forecast?: SpaceNeed[],
 ): Restoration {
   const { directory } = manifest;
   requireCopy(disk, manifest);
@@ -270,7 +277,7 @@ function restoreOne(
     volume?.watch(
       walPathsAt(disk, logRoot, [...(options.nodes ?? []), ...(options.knownNodes ?? [])]),
     );
-    return restoreEntry(disk, volume, entry, manifest);
+    return restoreEntry(disk, volume, entry, manifest, forecast);
   } finally {
     session.close();
   }

@@ -16,6 +16,7 @@ import { sealAsPlanned } from './seal-as-planned.js';
 import { failedResult, type SealResult } from './seal-result.js';
 import { settleJob, type SettleInput } from './settle-job.js';
 import type { Blocker, WorkItem } from './settle-work.js';
+import { forecastSpace, type SpaceNeed } from '../../engine/commit/space.js';
 
 export interface SealOptions {
   readonly apply: boolean;
@@ -59,6 +60,7 @@ export async function sealCopies(
   const readable = copies.filter(({ blocker }) => !blocker);
   const jobs = readable.map(({ copy }) => jobOf(copy, options.dropRot));
   const results: SealResult[] = [];
+  const forecast: SpaceNeed[] = [];
   await withProgress(progress, totalBytes(jobs), 'bytes', async () => {
     const outcomes = runner.run(settleJob, jobs);
     try {
@@ -68,13 +70,13 @@ export async function sealCopies(
         const problem = blocker ?? (outcome?.ok === false ? outcome.problem : null);
         if (problem) results.push(failedResult(disk, copy, problem));
         else if (outcome?.ok)
-          results.push(sealAsPlanned(disk, clearance, copy, outcome.value, options));
+          results.push(sealAsPlanned(disk, clearance, copy, outcome.value, options, forecast));
       }
     } finally {
       await outcomes.return();
     }
   });
-  const errors: Problem[] = [];
+  const errors = forecastSpace(disk, forecast);
   for (const { copy, clearance } of readable)
     clearLeftovers(disk, clearance?.volume ?? null, copy, errors);
   return { results, errors };

@@ -202,9 +202,9 @@ function renderChanges(
 /** The space includes the backups. */
 function nodeSentences(plan: NodePlan): string[] {
   const { node, root, volumeDoubt } = plan;
-  const space = bytesInUnits(bytesToStore(changedCopies(plan)));
+  const space = bytesInUnits(sumOf(changedCopies(plan), bytesToStore));
   return [
-    `${node}: ${root} needs up to ${space} of free space.`,
+    `${node}: ${root} needs about ${space} of free space.`,
     ...(volumeDoubt ? [`Warning: ${VOLUME_WARNINGS[volumeDoubt]}`] : []),
   ];
 }

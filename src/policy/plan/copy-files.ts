@@ -101,19 +101,6 @@ export function bytesToSend(copies: readonly BeforeAndAfter[]): number {
   return sumOf(copies.flatMap(partsToSend), ({ bytes }) => bytes);
 }
 
-/** An upper bound for the bytes that the host writes. An appended range is prepared first. */
-export function bytesToWrite(copy: BeforeAndAfter): number {
-  return sumOf(writtenFiles(copy), (file) =>
-    isAppended(file) ? 2 * (file.bytes - retainedBytes(copy, file)) : file.bytes,
-  );
-}
-
-/** The old files that may need a backup. */
-export function replacedFiles(copy: BeforeAndAfter): FileContents[] {
-  const appended = new Set(appendedFiles(copy).map(({ name }) => name));
-  return supersededFiles(copy).filter(({ name }) => !appended.has(name));
-}
-
 export function appendedFiles(copy: BeforeAndAfter): FileContents[] {
   return writtenFiles(copy).filter(isAppended);
 }
@@ -122,10 +109,18 @@ function isAppended({ source }: FileContents): boolean {
   return source !== undefined && source.position > 0;
 }
 
-/** An upper bound for the space that a host needs: the new bytes, and backups of the old ones. */
-export function bytesToStore(copies: readonly BeforeAndAfter[]): number {
-  const backups = sumOf(copies.flatMap(replacedFiles), ({ bytes }) => bytes);
-  return sumOf(copies, bytesToWrite) + backups + copies.length * COPY_OVERHEAD_BYTES;
+/** Estimates the new bytes and the backups from the plan alone. Only a host's check is exact enough to refuse. */
+export function bytesToStore(copy: CopyPlan): number {
+  const sizes = new Map(supersededFiles(copy).map(({ name, bytes }) => [name, bytes]));
+  const growth = sumOf(writtenFiles(copy), (file) => {
+    const oldBytes = sizes.get(file.name);
+    if (oldBytes === undefined) return file.bytes;
+    const isTruncated = copy.copiedRecords === 0n && file.bytes < oldBytes;
+    if (!isTruncated && !isAppended(file)) return file.bytes;
+    sizes.set(file.name, isTruncated ? oldBytes - file.bytes : 0);
+    return (isTruncated ? 1 : 2) * (file.bytes - retainedBytes(copy, file));
+  });
+  return growth + sumOf(sizes.values(), (bytes) => bytes) + COPY_OVERHEAD_BYTES;
 }
 
 export function changedCopies({ copies }: Pick<NodePlan, 'copies'>): CopyPlan[] {

@@ -1,25 +1,18 @@
 import { randomBytes } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
-import { sumOf, groupBy } from '../../basics/lists.js';
+import { groupBy } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { requireFreeSpace } from '../../disk/durable.js';
-import { withFile } from '../../disk/file-source.js';
 import {
   existingAncestor,
   volatileQuarantine,
 } from '../../engine/quarantine/quarantine-durability.js';
-import { StorageError, isExpected, orNull } from '../../errors.js';
-import { TolerantSource } from '../../format/scan/tolerant-source.js';
-import { writtenEnd } from '../../format/scan/written-end.js';
+import { StorageError, isExpected, isStorageError, orNull } from '../../errors.js';
 import {
   appendedFiles,
-  bytesToWrite,
-  replacedFiles,
+  countChanges,
   supersededFiles,
   writtenFiles,
-  COPY_OVERHEAD_BYTES,
 } from '../../policy/plan/copy-files.js';
-import type { FileContents } from '../../policy/plan/plan.js';
 import type { Requests, Responses } from '../messages.js';
 import { volumeOf, type Agent } from './agent.js';
 import { requireResumable } from './install.js';
@@ -46,60 +39,91 @@ import {
 import { findCopyBackups } from '../../engine/quarantine/backup-origin.js';
 import { parseLogName } from '../../format/layout/names.js';
 import type { LockedVolume } from '../../engine/commit/write-session.js';
-
-const UNCHANGED = 'nothing was changed';
+import { measureSpace, type SpaceNeed } from '../../engine/commit/space.js';
+import { spaceToInstall } from './planned-space.js';
 
 /** Finds every reason to refuse before any host is changed. */
-export function check(agent: Agent, request: Requests['check']): Promise<Responses['check']> {
+export async function check(agent: Agent, request: Requests['check']): Promise<Responses['check']> {
   const { disk } = agent;
   const { goal, dryRun, assumeUnused, readsRaft } = request;
+  const isChanged = countChanges(request.plan) > 0;
   const inspect = async (volume: LockedVolume | null): Promise<Responses['check']> => {
     const planned = await comparePlan(agent, request, goal);
     const { root, quarantine, copies } = planned;
+    const needs: SpaceNeed[] = [];
     for (const copy of copies) {
       if (goal === 'apply') requireResumable(disk, copy);
-      else undoCopy(disk, null, copy, quarantine);
+      else undoCopy(disk, null, copy, quarantine, needs);
     }
     const raft = compareRaft(agent, request.plan.raft, planned);
     const target = goal === 'apply' ? 'after' : 'before';
     const changesRaft = raft !== undefined && raft.progress !== target;
+    // Even if nothing is left to do, the run takes the lock.
+    if (isChanged) requireWritable(disk, agent.lacksRoot ? dirname(root) : root);
     if (changesRaft || copies.some(({ state }) => state !== target))
       requireWritableCopies(agent, planned, goal);
     const lacksBackups = goal === 'apply' && checkOwnChanges(disk, planned);
-    if (goal === 'apply') requireRoom(disk, planned, dryRun);
-    raft?.check(volume, goal);
-    if (goal === 'apply' && changesRaft)
-      requireUsableQuarantine(disk, existingAncestor(disk, quarantine), quarantine, dryRun);
+    const pending = goal === 'apply' ? copies.filter(({ state }) => state === 'before') : [];
+    for (const copy of pending) needs.push(...spaceToInstall(disk, copy, quarantine));
+    const backups = existingAncestor(disk, quarantine);
+    const raftNeeds = (raft?.spaceNeeded(goal) ?? []).map((need) => ({
+      ...need,
+      isBackup: need.path === backups || need.path.startsWith(quarantine),
+    }));
+    const space = measureSpace(
+      disk,
+      goal === 'apply' ? [...needs, ...raftNeeds] : [...raftNeeds, ...needs],
+    );
+    // The probes need space too. The controller reports a shortage.
+    const fits = space.every(({ neededBytes, freeBytes }) => neededBytes <= freeBytes);
+    if (fits) raft?.check(volume, goal);
+    if (fits && goal === 'apply' && (changesRaft || pending.length > 0))
+      requireUsableQuarantine(disk, backups, quarantine, dryRun);
     return {
       root,
       segments: planned.segments,
       raftProgress: raft?.progress,
       lacksBackups: lacksBackups || raft?.lacksBackup === true,
       states: copies.map(({ state }) => state),
+      space,
       quarantine,
       volatileQuarantine: volatileQuarantine(disk, quarantine, [root]),
       raft: readsRaft ? readOwnRaft(agent) : [],
     };
   };
   // Without a log directory there is no lock, so nothing may be written.
-  if (!dryRun && !agent.lacksRoot) return holdLock(agent, assumeUnused).then(inspect);
+  const volume =
+    dryRun || agent.lacksRoot ? null : await lockIfNeeded(agent, assumeUnused, isChanged);
+  if (volume) return inspect(volume);
   requireUnlocked(disk, resolveRoot(agent));
   requireUnused(disk, volumeOf(agent), assumeUnused);
   return inspect(null);
 }
 
-/** The lock is created in the log directory, and new files in each copy or its parent. */
+/** A node that the plan does not change needs no write access, so it is locked only if it can be. */
+function lockIfNeeded(
+  agent: Agent,
+  assumeUnused: boolean,
+  isChanged: boolean,
+): Promise<LockedVolume | null> {
+  return holdLock(agent, assumeUnused).catch((error: unknown) => {
+    if (isChanged || !isStorageError(error)) throw error;
+    return null;
+  });
+}
+
+/** New files are created in each copy or its parent. */
 function requireWritableCopies(
   { disk, lacksRoot }: Agent,
-  { root, quarantine, copies }: PlannedRoot,
+  { quarantine, copies }: PlannedRoot,
   goal: 'apply' | 'undo',
 ): void {
-  if (lacksRoot) return requireWritable(disk, dirname(root));
+  if (lacksRoot) return;
   const directories = copies.flatMap(({ directory, plan }) => [
     existingAncestor(disk, directory),
     ...(plan.before && plan.after ? [] : [dirname(directory)]),
   ]);
-  for (const directory of new Set([root, ...directories])) requireWritable(disk, directory);
+  for (const directory of new Set(directories)) requireWritable(disk, directory);
   for (const copy of copies) {
     if (goal === 'apply' && copy.state === 'before') requireWritableFiles(disk, copy);
     if (goal === 'apply') continue;
@@ -148,47 +172,6 @@ function checkOwnChanges(disk: Disk, { quarantine, copies }: PlannedRoot): boole
     lacksBackups = true;
   }
   return lacksBackups;
-}
-
-/** Copies are changed one at a time, so only one copy's old and new files exist together. */
-function requireRoom(disk: Disk, { root, quarantine, copies }: PlannedRoot, dryRun: boolean): void {
-  const pending = copies.filter(({ state }) => state === 'before');
-  if (pending.length === 0) return;
-  const backups = existingAncestor(disk, quarantine);
-  const deviceOf = (path: string) => disk.stat(path).identity.split(':')[0];
-  const isSameDevice = deviceOf(root) === deviceOf(backups);
-  const bytesOf = (files: readonly FileContents[]): number => sumOf(files, ({ bytes }) => bytes);
-  let [growth, peak, backupBytes] = [0, 0, 0];
-  for (const copy of pending) {
-    const backup = COPY_OVERHEAD_BYTES + bytesToBackUp(disk, copy);
-    backupBytes += backup;
-    growth += bytesToWrite(copy.plan) + linkedBytes(copy) + (isSameDevice ? backup : 0);
-    peak = Math.max(peak, growth);
-    growth -= bytesOf(replacedFiles(copy.plan));
-  }
-  requireFreeSpace(
-    disk,
-    root,
-    peak,
-    `for the new files${isSameDevice ? ' and backups' : ''}`,
-    UNCHANGED,
-  );
-  if (!isSameDevice) requireFreeSpace(disk, backups, backupBytes, 'for the quarantine', UNCHANGED);
-  requireUsableQuarantine(disk, backups, quarantine, dryRun);
-}
-
-/** A hard-linked file gets a private copy before anything is appended. */
-function linkedBytes({ plan, presentFiles }: PlannedCopy): number {
-  const appended = new Set(appendedFiles(plan).map(({ name }) => name));
-  const files = presentFiles.filter(({ name, linkCount }) => linkCount > 1 && appended.has(name));
-  return sumOf(files, ({ sizeBytes }) => sizeBytes);
-}
-
-/** The quarantine does not store blank tails. */
-function bytesToBackUp(disk: Disk, { directory, plan }: PlannedCopy): number {
-  return sumOf(replacedFiles(plan), ({ name }) =>
-    withFile(disk, join(directory, name), (file) => writtenEnd(new TolerantSource(file), 0)),
-  );
 }
 
 /** Permissions do not show every obstacle, so a real run also creates a directory. */

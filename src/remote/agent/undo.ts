@@ -35,6 +35,8 @@ import type { RunRecord } from '../../engine/quarantine/run-record.js';
 import { findCopyBackups } from '../../engine/quarantine/backup-origin.js';
 import { recordUndo, undoneChangeOf } from '../../engine/quarantine/undo-record.js';
 import { RAFT_LABEL, readRaftBackup } from '../../engine/quarantine/raft-backup.js';
+import { sumOf } from '../../basics/lists.js';
+import type { SpaceNeed } from '../../engine/commit/space.js';
 
 export async function undo(agent: Agent, request: Requests['undo']): Promise<Responses['undo']> {
   const { disk } = agent;
@@ -90,19 +92,24 @@ function recordPlanUndo(
   if (undone.length > 0) recordUndo(disk, quarantine, run, undone);
 }
 
-/** Restores a copy and verifies it. Without `volume`, only checks that the backup is usable. */
+/** Restores a copy and verifies it. Without `volume`, only checks the backup and fills `forecast`. */
 export function undoCopy(
   disk: Disk,
   volume: LockedVolume | null,
   copy: PlannedCopy,
   quarantine: string,
+  forecast?: SpaceNeed[],
 ): void {
   const { directory, logRoot, plan } = copy;
   if (copy.state !== 'before') {
     const entry = entryToUndo(disk, copy, quarantine);
     // The plan determines the location, because the volume may have been mounted elsewhere.
     const manifest = { ...readManifest(disk, entry), directory, logRoot };
-    restoreEntry(disk, volume, entry, manifest);
+    restoreEntry(disk, volume, entry, manifest, forecast);
+    const pieces = manifest.files.flatMap(({ before }) => before?.piece ?? []);
+    // The undo then removes the backup, unless it came from another path.
+    if (forecast && findCopyBackups(disk, quarantine, copy).own.includes(entry))
+      forecast.push({ path: entry, bytes: -sumOf(pieces, ({ bytes }) => bytes) });
   }
   if (!volume) return;
   if (pathExists(disk, directory)) removeLeftovers(disk, directory);
