@@ -1,9 +1,9 @@
 /* A node's Raft directory in a plan: finds its paths and its backup, and receives the new files. */
 import { dirname, join } from 'node:path';
-import { itemAt, sumOf } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
 import { applyAccess, type FileAccess } from '../../disk/access.js';
 import type { Disk } from '../../disk/disk.js';
-import { bestEffort, pathExists, requireFreeSpace, writeFully } from '../../disk/durable.js';
+import { bestEffort, pathExists, writeFully } from '../../disk/durable.js';
 import { makeDirectoryWith } from '../../disk/tree.js';
 import type { LockedVolume } from '../../engine/commit/write-session.js';
 import {
@@ -166,16 +166,12 @@ class PlannedSwap {
 
   /** Finds every reason to refuse. Without `volume`, writes nothing. */
   check(volume: LockedVolume | null, goal: 'apply' | 'undo'): void {
-    const [disk, { directory }] = [this.#disk, this.#change];
+    const disk = this.#disk;
     if (this.progress === (goal === 'apply' ? 'after' : 'before')) return;
     if (goal === 'undo') this.#requireBackup();
     this.#swap.check(volume, goal);
     const { own } = this.#entries;
     if (pathExists(disk, own)) for (const path of [own, dirname(own)]) requireWritable(disk, path);
-    if (goal === 'undo' || !this.#plan.after) return;
-    const bytes = sumOf(this.#plan.after.files, (file) => file.bytes);
-    const parent = existingAncestor(disk, dirname(directory));
-    requireFreeSpace(disk, parent, bytes, 'for the Raft directory', 'nothing was changed');
   }
 
   spaceNeeded(goal: 'apply' | 'undo'): SpaceNeed[] {
