@@ -53,8 +53,8 @@ export interface Disk {
    */
   makeDirectory(path: string, permissions?: number): void;
   removeDirectory(path: string): void;
-  /** Free space available to this process on the file system of `path`. */
-  freeBytes(path: string): number;
+  /** Free space on the file system of `path`, for this process or for any user. Only root can use the reserve. */
+  freeBytes(path: string, user?: 'self' | 'any'): number;
   /** Whether the file system is known to be inaccessible to other machines. */
   isLocal(path: string): boolean;
   /** Asks the kernel whether any process, even one hidden from /proc, has one of the files open. */

@@ -24,7 +24,7 @@ export class EmptyDirectories {
     this.disk = overlay(disk, {
       stat: (path) => (this.#has(path) ? statOf(path) : disk.stat(path)),
       lstat: (path) => (this.#has(path) ? statOf(path) : disk.lstat(path)),
-      freeBytes: (path) => disk.freeBytes(this.#has(path) ? dirname(path) : path),
+      freeBytes: (path, user) => disk.freeBytes(this.#has(path) ? dirname(path) : path, user),
       realPath: (path) => (this.#has(path) ? resolve(path) : disk.realPath(path)),
       someNames: (path, count) =>
         this.#has(path) ? [] : [...disk.someNames(path, count), ...namesIn(path)].slice(0, count),

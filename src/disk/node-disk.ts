@@ -69,7 +69,7 @@ const systemDisk: Disk = {
   makeDirectory: (path, permissions = 0o700) =>
     withStorageError(path, () => fs.mkdirSync(path, permissions)),
   removeDirectory: (path) => withStorageError(path, () => fs.rmdirSync(path)),
-  freeBytes: (path) => withStorageError(path, () => freeBytes(path)),
+  freeBytes: (path, user) => withStorageError(path, () => freeBytes(path, user)),
   isLocal: (path) => withStorageError(path, () => isLocalFileSystem(path)),
   checkWritable: (path) =>
     withStorageError(path, () =>
@@ -96,10 +96,11 @@ export const nodeDisk: Disk =
  * statfs counts free space in fragments, but Node.js only exposes the block size. The two are equal
  * on local file systems. On virtiofs and FUSE a block can be hundreds of times larger.
  */
-function freeBytes(path: string): number {
+function freeBytes(path: string, user?: 'self' | 'any'): number {
   const stats = fs.statfsSync(path);
   const { bavail, bsize } = stats;
-  if (process.platform !== 'linux' || isLocalFileSystem(path)) return usableBlocks(stats) * bsize;
+  if (process.platform !== 'linux' || isLocalFileSystem(path))
+    return (user === 'any' ? bavail : usableBlocks(stats)) * bsize;
   const { stdout } = childProcess().spawnSync('stat', ['-f', '-c', '%S', '--', path]);
   return bavail * (Number(String(stdout)) || bsize);
 }

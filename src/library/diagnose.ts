@@ -13,6 +13,9 @@ import {
   type ReadingOptions,
 } from './cluster-options.js';
 import { isRemote } from '../operations/cluster/cluster.js';
+import { isInterruptedPlan } from '../engine/copies/plan-traces.js';
+import type { ClusterRequest } from '../operations/plan/survey-hosts.js';
+import type { Controller } from '../remote/transport/host.js';
 
 /** A recovery step. Each command is an argument list. */
 export type DiagnosisStep = FlatStep<readonly string[]>;
@@ -55,18 +58,42 @@ export async function diagnose(options: DiagnoseOptions): Promise<WithNext<Diagn
     const base = { ...clusterOf(options), running, without, wholeCopies, backfill };
     const cluster = await resolveOptions(controller, options, { search: ON_VOLUMES, without });
     const request = { ...base, ...cluster };
-    if (isRemote(cluster)) {
-      const { diagnoseHosts } = await import('../operations/plan/diagnose-hosts.js');
-      // A host that is named in `hosts` must answer.
-      const failedHosts = options.targets === undefined ? undefined : cluster.failedHosts;
-      return withStepTexts(await diagnoseHosts(controller, { ...request, failedHosts }));
+    try {
+      return await withStepTexts(await diagnoseCluster(controller, request, options));
+    } catch (error) {
+      return interruptionOrThrow(error, controller, request);
     }
-    const operation = await import('../operations/diagnose/diagnose.js');
-    const local = { ...request, hosts: undefined };
-    const result = await operation.diagnose(nodeDisk, local, runnerOf(options), options.progress);
-    const { withNextCommands } = await import('../operations/plan/advise.js');
-    return withStepTexts(withNextCommands(controller, result, request));
   });
+}
+
+async function diagnoseCluster(
+  controller: Controller,
+  request: ClusterRequest,
+  options: DiagnoseOptions,
+): Promise<inner.Diagnosis> {
+  if (isRemote(request)) {
+    const { diagnoseHosts } = await import('../operations/plan/diagnose-hosts.js');
+    // A host that is named in `hosts` must answer.
+    const failedHosts = options.targets === undefined ? undefined : request.failedHosts;
+    return diagnoseHosts(controller, { ...request, failedHosts });
+  }
+  const operation = await import('../operations/diagnose/diagnose.js');
+  const local = { ...request, hosts: undefined };
+  const result = await operation.diagnose(nodeDisk, local, runnerOf(options), options.progress);
+  const { withNextCommands } = await import('../operations/plan/advise.js');
+  return withNextCommands(controller, result, request);
+}
+
+/** An interrupted plan is a finding of its own. Rethrows any other error. */
+export async function interruptionOrThrow(
+  error: unknown,
+  controller: Controller,
+  request: ClusterRequest,
+  out?: string,
+): Promise<WithNext<Diagnosis>> {
+  if (!isInterruptedPlan(error)) throw error;
+  const { diagnoseInterrupted } = await import('../operations/apply/diagnose-interrupted.js');
+  return withStepTexts(await diagnoseInterrupted(controller, request, out));
 }
 
 const INTERNAL_KEYS: readonly string[] = ['operatorSteps', 'inventoryRoots'];

@@ -14,7 +14,7 @@ import {
   type HostOptions,
   type OneOrMore,
 } from './cluster-options.js';
-import { withStepTexts, type Diagnosis, type WithNext } from './diagnose.js';
+import { interruptionOrThrow, withStepTexts, type Diagnosis, type WithNext } from './diagnose.js';
 import { requireAllHosts } from '../operations/cluster/cluster.js';
 import { parseGroupName } from '../policy/salvage/group-name.js';
 
@@ -152,7 +152,7 @@ export async function createPlan(
       invents: salvageRaft,
       renames: renameNodes,
     });
-    const result = await operation.createPlan(controller, {
+    const planRequest = {
       ...request,
       ...cluster,
       failedHosts: options.targets === undefined ? undefined : cluster.failedHosts,
@@ -176,10 +176,15 @@ export async function createPlan(
       quick: options.quick,
       stagingBytes: requireInteger('stagingBytes', stagingBytes, 1),
       hasExplicitMetadata: true,
-    });
-    const { diagnosis, plan, previousPlan } = result;
-    const shown = await withStepTexts(diagnosis);
-    return { diagnosis: shown, plan, previousPlan, next: shown.next };
+    };
+    try {
+      const { diagnosis, plan, previousPlan } = await operation.createPlan(controller, planRequest);
+      const shown = await withStepTexts(diagnosis);
+      return { diagnosis: shown, plan, previousPlan, next: shown.next };
+    } catch (error) {
+      const diagnosis = await interruptionOrThrow(error, controller, planRequest, planRequest.out);
+      return { diagnosis, plan: null, previousPlan: null, next: diagnosis.next };
+    }
   });
 }
 

@@ -23,6 +23,7 @@ import type { FoundVolume } from '../policy/naming/name-volumes.js';
 import type { VolumeFacts } from '../policy/start/assess-volumes.js';
 import type { CopyEvidence } from '../policy/salvage/evidence.js';
 import type { Permit } from '../policy/metadata/authorize.js';
+import type { PlanMarker } from '../policy/plan/interrupted-plan.js';
 
 const faults = v.array(v.object({ path: v.string(), message: v.string() }));
 
@@ -176,6 +177,20 @@ const sourceQuery: v.GenericSchema<unknown, SourceQuery> = v.object({
 
 const extent = v.object({ end: u64, bytes: u64 });
 
+const planMarker: v.GenericSchema<unknown, PlanMarker> = v.object({
+  plan: planId,
+  goal: v.picklist(['apply', 'undo']),
+  file: v.string(),
+  host: v.string(),
+  command: v.nullable(v.string()),
+  quarantine: v.string(),
+  node: nodeName,
+  nodes: v.array(nodeName),
+  renames: v.array(v.object({ from: nodeName, to: nodeName })),
+  before: v.nullable(sha256),
+  uids: names,
+});
+
 export const REQUESTS = {
   /** Finds the log directories at the target's path, which can also be a volume or a parent of volumes. */
   locate: v.object({}),
@@ -240,6 +255,12 @@ export const REQUESTS = {
     dryRun: v.boolean(),
     readsRaft: v.boolean(),
   }),
+  /** Marks the volume before the plan's first change on any host, and keeps the lock. */
+  mark: v.object({ marker: planMarker, assumeUnused: v.boolean() }),
+  /** Removes the marker once every host is done. An undo also removes a log directory that the plan created. */
+  unmark: v.object({ assumeUnused: v.boolean(), removesRoot: v.boolean() }),
+  /** Describes what an interrupted plan has left on the volume. */
+  traces: v.object({}),
   /** Applies the plan. The blocks of the `pending` copies follow the request, and then those of a pending Raft directory. */
   install: v.object({
     ...planned,
@@ -293,6 +314,8 @@ const foundVolume: v.GenericSchema<unknown, FoundVolume> = v.object({
   isBlank: v.boolean(),
   isDenied: v.exactOptional(v.boolean()),
   marks: v.exactOptional(names),
+  planNodes: v.exactOptional(v.array(nodeName)),
+  interruption: v.exactOptional(v.string()),
   directoryNames: v.pipe(v.array(nodeName), v.maxLength(4)),
   hostname: nodeName,
   otherRoots: v.exactOptional(v.array(v.string())),
@@ -314,6 +337,7 @@ const volumeFacts: v.GenericSchema<unknown, VolumeFacts> = v.object({
   logModes: modes,
   raftModes: modes,
   raftDirectory: v.nullable(v.string()),
+  capacity: v.picklist(['writable', 'full', 'read_only']),
 });
 
 const copyEvidence: v.GenericSchema<unknown, CopyEvidence> = v.object({
@@ -379,6 +403,23 @@ export const RESPONSES = {
   evidence: v.array(copyEvidence),
   read: v.object({}),
   unlock: v.object({}),
+  mark: v.object({}),
+  unmark: v.object({}),
+  traces: v.object({
+    markerPath: v.nullable(v.string()),
+    marker: v.nullable(planMarker),
+    entries: nodesOfHost(
+      v.object({
+        path: v.string(),
+        role: v.picklist(['node', 'staged', 'superseded', 'sibling']),
+        owner: v.nullable(nodeName),
+        digest: v.nullable(v.string()),
+        uids: names,
+      }),
+    ),
+    hasBackup: v.boolean(),
+    isRunning: v.boolean(),
+  }),
   raft: v.object({
     directory: v.string(),
     /** `null` if the directory does not exist. */

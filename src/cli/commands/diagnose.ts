@@ -22,6 +22,9 @@ import { isRemote } from '../../operations/cluster/cluster.js';
 import { DEFAULT_METADATA_GROUP } from '../../format/raft/groups.js';
 import { parseGroupName } from '../../policy/salvage/group-name.js';
 import { parseRename } from '../../policy/raft-merge/rename-nodes.js';
+import { isInterruptedPlan } from '../../engine/copies/plan-traces.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import type { GivenOption } from '../../policy/common/command-call.js';
 
 const { running, without, backfill, wholeCopies } = DIAGNOSIS_OPTIONS;
 const { inventories, ...NODE_OPTIONS } = CLUSTER_OPTIONS;
@@ -181,6 +184,28 @@ export const diagnoseCommand: CommandSpec<typeof OPTIONS> = {
   run: runDiagnose,
 };
 
+async function diagnoseCluster(
+  context: Context,
+  request: Options & { readonly inputs: readonly GivenOption[] },
+): Promise<DiagnosisWithPlan & { readonly advised?: Diagnosis }> {
+  try {
+    if (isRemote(request.cluster) || request.planOut !== null || request.quick)
+      return await (await import('../remote/diagnose.js')).diagnoseWithPlan(context, request);
+    const { diagnose } = await import('../../operations/diagnose/diagnose.js');
+    const diagnosis = await diagnose(
+      context.disk,
+      request,
+      context.runner(request),
+      context.progress(request),
+    );
+    const { offeringPlan } = await import('../../operations/plan/advise.js');
+    return { diagnosis, advised: offeringPlan(context, diagnosis, request) };
+  } catch (error) {
+    if (!isInterruptedPlan(error)) throw error;
+    return (await import('../remote/diagnose.js')).diagnoseInterruption(context, request);
+  }
+}
+
 async function runDiagnose(context: Context, options: Options): Promise<void> {
   const [planOption] = inputsOf(context.call, PLAN_FLAGS);
   if (planOption && options.planOut === null)
@@ -197,24 +222,16 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
     context.output.note('Using the merged Raft state instead of the metadata file.');
   requireCluster('diagnose', options);
   const request = { ...options, inputs: inputsOf(context.call) };
-  const { diagnose } = await import('../../operations/diagnose/diagnose.js');
   const { diagnosisDocument, renderDiagnosis } =
     await import('../../output/diagnosis/diagnosis-page.js');
-  const usesHosts = isRemote(options.cluster) || options.planOut !== null || options.quick;
-  const { diagnosis, renderPlan, fields }: DiagnosisWithPlan = usesHosts
-    ? await (await import('../remote/diagnose.js')).diagnoseWithPlan(context, request)
-    : {
-        diagnosis: await diagnose(
-          context.disk,
-          request,
-          context.runner(options),
-          context.progress(options),
-        ),
-      };
+  const {
+    diagnosis,
+    advised = diagnosis,
+    renderPlan,
+    fields,
+  } = await diagnoseCluster(context, request);
   if (!diagnosis.summary.isHealthy) context.raise(1);
   warnOfEmptyLogDirs(context, options.cluster);
-  const { offeringPlan } = await import('../../operations/plan/advise.js');
-  const advised = usesHosts ? diagnosis : offeringPlan(context, diagnosis, request);
   // The steps of local nodes are the individual commands.
   const detailed = { ...advised, steps: diagnosis.steps };
   const isFollowUp = inputsOf(context.call, ANSWER_FLAGS).length > 0;

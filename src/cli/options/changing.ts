@@ -1,5 +1,6 @@
 import { safeText } from '../../basics/safe-text.js';
 import { defaultOption, flagOption, textOption, type TypedOption, type ValuesOf } from './kinds.js';
+import { DEFAULT_QUARANTINE } from '../../policy/common/plan-defaults.js';
 
 /** Options for commands that default to a dry run. */
 export function applyOptions(
@@ -22,7 +23,7 @@ export type ApplyOptions = ValuesOf<ReturnType<typeof applyOptions>>;
 /** Options for commands that remove or replace data. */
 export const QUARANTINE_OPTIONS = {
   quarantine: textOption('--quarantine <dir>', 'directory for backups of removed data').default(
-    './malachi-quarantine',
+    DEFAULT_QUARANTINE,
   ),
   hasQuarantine: flagOption('--no-quarantine', 'make no backup: removed data is lost permanently'),
 };
@@ -39,5 +40,5 @@ export const PLAN_QUARANTINE = defaultOption(
   '--quarantine <dir>',
   'directory of the backups; on a remote host, a relative path starts beside the log directory',
   String,
-  './malachi-quarantine',
+  DEFAULT_QUARANTINE,
 );

@@ -19,7 +19,8 @@ import { readNode } from '../raft/node-directory.js';
 import { reportRaftNode } from '../raft/node-report.js';
 import { nodeOfVolume, raftDirectoriesOn } from './volumes.js';
 import { isNodeName } from '../../control-plane/copy-key.js';
-import { marksIn } from '../raft/sibling-directories.js';
+import { describeMembers, marksIn } from '../raft/sibling-directories.js';
+import { interruptedPlanOn, raftEntriesAt, readPlanMarker } from '../copies/plan-traces.js';
 
 /** @throws InvalidInputError if the target is not a directory. */
 export function describeTarget(disk: Disk, target: string): FoundVolume[] {
@@ -31,12 +32,14 @@ export function describeTarget(disk: Disk, target: string): FoundVolume[] {
       isBare && !isNested ? [basename(one), basename(dirname(one))] : basename(one),
     );
     // Log directories side by side cannot all belong to the node whose Raft state is beside them.
-    const owner = isNested && isBare ? null : nodeOfVolume(disk, join(root, '..'));
+    const { planned, ...interrupted } = interruptionAt(disk, root);
+    const owner = planned ?? (isNested && isBare ? null : nodeOfVolume(disk, join(root, '..')));
     const isBlank = !hasLog && owner === null;
     return {
       path,
       root,
       owner,
+      ...interrupted,
       marks: hasLogName(root)
         ? RAFT_DIRECTORY_NAMES.flatMap((name) => marksIn(disk, join(root, '..', name)))
         : [],
@@ -51,6 +54,23 @@ export function describeTarget(disk: Disk, target: string): FoundVolume[] {
       obstacle: hasLog ? null : obstacleOf(disk, root, owner, isNested),
     };
   });
+}
+
+/** During a plan, the names in `ra/` do not identify the node. Its marker or its old directory does. */
+function interruptionAt(
+  disk: Disk,
+  root: string,
+): Pick<FoundVolume, 'planNodes' | 'interruption'> & { planned?: string | null } {
+  if (!interruptedPlanOn(disk, { root }, 'cluster')) return {};
+  const marker = readPlanMarker(disk, root);
+  const old = raftEntriesAt(disk, { root }).find(({ role }) => role === 'superseded');
+  const problem = interruptedPlanOn(disk, { root });
+  return {
+    planned:
+      marker?.node ?? (old && hasLogName(root) ? describeMembers(disk, old.path).owner : null),
+    planNodes: marker?.nodes ?? [],
+    ...(problem && { interruption: problem.message }),
+  };
 }
 
 function isDenied(disk: Disk, directory: string): boolean {

@@ -2,7 +2,7 @@
 import { basename, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
-import { isStorageError, orNull, unlessMissing } from '../../errors.js';
+import { hasCode, isStorageError, orNull, unlessMissing } from '../../errors.js';
 import {
   CLUSTER_MARKER,
   FORMAT_MARKER,
@@ -57,7 +57,23 @@ export function volumeFacts(
     logModes: needsModes ? modesOf(disk, [...writtenLogPaths(disk, root)]) : [],
     raftModes: raftDirectory && user ? modesOf(disk, writtenRaftPaths(disk, raftDirectory)) : [],
     raftDirectory,
+    capacity: capacityOf(disk, raftDirectory === null ? [root] : [root, raftDirectory]),
   };
+}
+
+/** Less than a booting node writes to its Raft tables and its first segment. It only affects the advice. */
+const FULL_BELOW_BYTES = 1 << 20;
+
+function capacityOf(disk: Disk, directories: readonly string[]): VolumeFacts['capacity'] {
+  const isReadOnly = (path: string): boolean =>
+    orNull(
+      () => orNull(() => disk.checkWritable?.(path), hasCode('EROFS')) === null,
+      isStorageError,
+    ) === true;
+  const isFull = (path: string): boolean =>
+    orNull(() => disk.freeBytes(path, 'any') < FULL_BELOW_BYTES, isStorageError) === true;
+  if (directories.some(isReadOnly)) return 'read_only';
+  return directories.some(isFull) ? 'full' : 'writable';
 }
 
 /** Whether `root` is the `log/` of a volume, and has yet to be created. */

@@ -12,6 +12,7 @@ import type { NodeRoot } from '../cluster/nodes.js';
 import { requireOwnVolume } from '../cluster/volumes.js';
 import { checkFormat } from '../copies/log-root.js';
 import type { OnInterrupt } from '../runtime/interrupt.js';
+import { requireNoInterruptedPlan } from '../copies/plan-traces.js';
 
 /** The paths at which a node's Raft WAL can be found. The real path of a log directory may lead to none. */
 export type WalPaths = Pick<WatchedFiles, 'aliases' | 'raftDirectories'>;
@@ -41,6 +42,8 @@ export interface SessionOptions {
   readonly assumeUnused: boolean;
   /** Accept an unsupported `malachi.format`. */
   readonly ignoreFormat?: boolean | undefined;
+  /** The caller has its own rule for a volume on which a plan was interrupted. */
+  readonly checksPlan?: true;
 }
 
 /** The caller's side of a session. */
@@ -135,10 +138,11 @@ export class WriteSession {
    * Checks a volume's owner and format, and locks it unless this session has already done so.
    *
    * @throws InvalidInputError for another node's volume.
-   * @throws RefusedError `EFORMAT`, `ELOCKED`; StorageError. Later calls rethrow without retrying.
+   * @throws RefusedError `EFORMAT`, `ELOCKED`, `EPLANSTOPPED`; StorageError. Later calls rethrow without retrying.
    */
   open(volume: Volume): LockedVolume {
     const disk = this.#disk;
+    this.#requireNoPlan(volume);
     this.#requireOwner(volume);
     const root = lockedRoot(disk.realPath(volume.root));
     const locked =
@@ -170,6 +174,7 @@ export class WriteSession {
     const unseen = new Map<number, NamedProcess>();
     const reading = new Map<number, FileHolder>();
     const accessByNode = new Map<string, NodeAccess>();
+    for (const volume of nodes) this.#requireNoPlan(volume);
     if (usesNames) for (const volume of nodes) this.#requireOwner(volume);
     for (const { node, root, raftDirectories } of nodes) {
       let realRoot = root;
@@ -201,6 +206,11 @@ export class WriteSession {
     this.#release();
     this.#unregister?.();
     this.#unregister = undefined;
+  }
+
+  #requireNoPlan({ root, raftDirectories }: Pick<Volume, 'root' | 'raftDirectories'>): void {
+    if (!this.#options.checksPlan)
+      requireNoInterruptedPlan(this.#disk, { root: lockedRoot(root), raftDirectories });
   }
 
   #requireOwner({ node, root }: Volume): void {

@@ -4,6 +4,7 @@ import { readSmallFile } from '../../disk/file-source.js';
 import { unlessMissing } from '../../errors.js';
 import { CLUSTER_MARKER, INCARNATION_MARKER } from '../../format/layout/names.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
+import { interruptedPlanOn } from './plan-traces.js';
 
 export const MARKER_LIMIT_BYTES = 65536;
 /** The code of a problem that prevents a node from starting. */
@@ -29,9 +30,10 @@ export function bootProblem(path: string, expected: string, advice: string): Pro
   return { path, code: NO_START, message, exitCode: 1 };
 }
 
-/** Checks the cluster and incarnation markers as a booting node does. Both may be absent. */
-export function checkIdentityMarkers(disk: Disk, root: string): Problem[] {
-  const problems: Problem[] = [];
+/** Checks the cluster and incarnation markers as a booting node does, and looks for an interrupted plan. */
+export function checkRootMarkers(disk: Disk, root: string): Problem[] {
+  const interrupted = interruptedPlanOn(disk, { root });
+  const problems: Problem[] = interrupted ? [interrupted] : [];
   for (const { name, pattern, expected, advice } of IDENTITY_MARKERS) {
     const path = join(root, name);
     const bytes = orProblem(path, problems, () =>

@@ -27,6 +27,7 @@ import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { itemAt } from '../../basics/lists.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { findLogRoots } from './find-volumes.js';
+import { interruptedPlanOn } from './plan-traces.js';
 
 /** A log file without sidecars and markers. */
 export const NO_SIDECARS = { sealed: false, indexed: false, manifested: false };
@@ -140,7 +141,11 @@ function* targetsBelow(
   const hasUnlistedCopy = problems
     .slice(problemsBefore)
     .some(({ path }) => isCopyName(basename(path)));
-  if (isRoot || !isEmpty || hasUnlistedCopy) return;
+  if (isRoot || !isEmpty || hasUnlistedCopy) {
+    const interrupted = interruptedPlanOn(disk, { root: path });
+    if (interrupted) problems.push(interrupted);
+    return;
+  }
   const strays = listCopyFiles(disk, path, entries);
   if (strays.problems.length > 0) {
     yield* targetsOf(disk, strays, name, problems);

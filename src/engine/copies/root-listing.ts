@@ -22,7 +22,7 @@ import { withProgress, type Progress } from '../runtime/progress.js';
 import { listCopyFiles, type CopyFiles } from './copy-files.js';
 import { checkFormat, hasFormatMarker, isCopyDirectory, readFormat } from './log-root.js';
 import { supportsBatches } from './root-release.js';
-import { checkIdentityMarkers } from './boot-markers.js';
+import { checkRootMarkers } from './boot-markers.js';
 
 /** A segment directory. The parent is a log directory or a shard. */
 interface CopyEntry {
@@ -139,7 +139,7 @@ export class RootListing {
         listing.mayHoldBatches = supportsBatches(disk, root, marker);
       }
       const entries = disk.readDirectory(root);
-      listing.problems.push(...checkIdentityMarkers(disk, root));
+      listing.problems.push(...checkRootMarkers(disk, root));
       listing.#hasShards = entries.some(({ name }) => isShardName(name));
       await withProgress(progress, null, 'copies', async () => {
         for (const copy of copiesBelow(disk, root, obstacles, entries)) {

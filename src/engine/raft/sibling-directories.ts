@@ -80,6 +80,13 @@ export function marksIn(disk: Disk, ra: string): string[] {
   );
 }
 
+/** The members in a node's directory, and the node that those with topics belong to. */
+export function describeMembers(disk: Disk, directory: string) {
+  const members = membersIn(disk, directory);
+  const owner = members.find(({ config }) => config?.machine === METADATA_MACHINE)?.config?.node;
+  return { uids: members.map(({ uid }) => uid), owner: owner ?? null };
+}
+
 /** If a member's configuration is unreadable, its uid decides: all groups without topics share a uid prefix. */
 function mayHaveMetadata(members: ReturnType<typeof membersIn>): boolean {
   return members.some(({ uid, config }) =>

@@ -21,7 +21,7 @@ import {
   type GivenOption,
 } from '../../policy/common/command-call.js';
 import { countChanges } from '../../policy/plan/copy-files.js';
-import type { ClusterPlan, NodeRun } from '../../policy/plan/plan.js';
+import { newNameOf, type ClusterPlan, type NodeRun } from '../../policy/plan/plan.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import {
   onEachHost,
@@ -48,8 +48,9 @@ import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { recordAppliedPlaces } from '../plan/applied-file.js';
 import { count } from '../../basics/counting.js';
 import { installProcedure, undoProcedure } from '../../remote/agent/handlers.js';
-import { newNameOf, oldNamesOf } from '../../policy/raft-merge/rename-nodes.js';
+import { oldNamesOf } from '../../policy/raft-merge/rename-nodes.js';
 import { withKeys, withNames } from '../cluster/node-names.js';
+import { markVolumes, unmarkVolumes } from './plan-markers.js';
 
 export interface PlanRun {
   readonly plan: ClusterPlan;
@@ -111,7 +112,7 @@ async function runOnHosts(
 ): Promise<Omit<PlanRun, 'next'>> {
   const { plan, path, goal } = request;
   const checked = await checkHosts(controller, request, planHosts);
-  const { metadata, checks, hosts } = checked;
+  const { checks, hosts } = checked;
   const nodesAfter = (changes: readonly HostOutcome<number>[]): NodeRun[] =>
     checks.map((outcome, index) =>
       nodeRun(itemAt(plan.nodes, index).node, outcome, changes[index]),
@@ -120,17 +121,20 @@ async function runOnHosts(
   // A connection that ended meanwhile is noticed only on the event loop.
   await nextEventLoopTurn();
   const errors = [...checked.errors, ...(request.apply ? lostLocks(planHosts) : [])];
+  if (errors.length === 0 && request.apply)
+    errors.push(...(await markVolumes(controller, request, hosts)));
   if (errors.length > 0 || !request.apply)
     return { plan, applied: false, nodes: nodesAfter([]), diagnosis: null, errors };
 
-  const record = (changed: readonly CheckedHost[]): void =>
+  const record = (changed: readonly CheckedHost[], fields = {}): void =>
     recordAppliedPlaces(
       controller.disk,
       { path, id: plan.id },
       goal,
-      changed.map((host) => appliedPlaceOf(request, host)),
+      changed.map((host) => ({ ...appliedPlaceOf(request, host), ...fields })),
     );
-  if (goal === 'apply') record(hosts.filter(({ unfinished }) => unfinished > 0));
+  const pending = hosts.filter(({ unfinished }) => unfinished > 0);
+  if (goal === 'apply') record(pending);
   const verified = new Map<string, ReadonlyMap<string, bigint | null>>();
   const changes = await (goal === 'apply'
     ? install(controller, request, checked, verified)
@@ -140,8 +144,23 @@ async function runOnHosts(
   await releaseLocks(planHosts);
   if (goal === 'undo') record(hosts.filter((_, index) => changes[index]?.ok));
   const result = { plan, applied: true, nodes: nodesAfter(changes), diagnosis: null };
-  const failures = problemsAmong(changes);
+  const failures: Problem[] = problemsAmong(changes);
+  if (failures.length === 0)
+    failures.push(...(await unmarkVolumes(controller, request, hosts, goal === 'undo')));
   if (goal === 'undo' || failures.length > 0) return { ...result, errors: failures };
+  record(pending, { finished: true });
+  return { ...result, ...(await verify(controller, request, checked, verified)) };
+}
+
+/** Diagnoses the cluster under the names that the plan has given it. */
+async function verify(
+  controller: Controller,
+  request: PlanRunRequest,
+  checked: CheckedCluster,
+  verified: ReadonlyMap<string, ReadonlyMap<string, bigint | null>>,
+): Promise<Pick<PlanRun, 'diagnosis' | 'errors'>> {
+  const { plan, path } = request;
+  const { metadata } = checked;
   try {
     const newName = (node: string): string => newNameOf(plan.renamedNodes ?? [], node);
     const cluster = { ...checked.cluster, ...withNames(checked.cluster, newName) };
@@ -165,11 +184,11 @@ async function runOnHosts(
       inputs: inputsOf(controller, request, { cluster, metadata }),
     };
     const diagnosis = await diagnoseHosts(controller, verification, path);
-    return { ...result, diagnosis, errors: diagnosis.errors };
+    return { diagnosis, errors: diagnosis.errors };
   } catch (error) {
     if (!isExpected(error)) throw error;
     const { code, message, exitCode } = error;
-    return { ...result, errors: [{ path, code, message, exitCode }] };
+    return { diagnosis: null, errors: [{ path, code, message, exitCode }] };
   }
 }
 

@@ -14,13 +14,20 @@ import {
   type TargetVolume,
 } from '../../policy/naming/name-volumes.js';
 import type { Controller } from '../../remote/transport/host.js';
-import { isRemote, type Cluster } from './cluster.js';
+import { isRemote, localNodes, type Cluster } from './cluster.js';
 import type { RemoteVolume } from './locate-targets.js';
 import { chooseMetadata, type MetadataSearch } from './metadata-source.js';
 import { remoteTargetOf } from './remote-target.js';
 import { swapMark } from '../../engine/raft/sibling-directories.js';
 import type { NodeRename, PlanContents } from '../../policy/plan/plan.js';
 import { RaftReplays } from '../../engine/raft/raft-replays.js';
+import type { Disk } from '../../disk/disk.js';
+import {
+  INTERRUPTED_PLAN,
+  interruptedPlanOn,
+  requireNoInterruptedPlan,
+} from '../../engine/copies/plan-traces.js';
+import { RefusedError } from '../../errors.js';
 
 export interface ClusterSpec {
   /** The nodes, hosts and metadata that the options and the cluster file name. */
@@ -50,7 +57,7 @@ type Volume = TargetVolume & Partial<Pick<RemoteVolume, 'access'>>;
 /** @throws InvalidInputError if a target or a node name is unusable; MultipleErrors if no host answers. */
 export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Promise<Cluster> {
   const { disk } = resolver;
-  const { given, search, plan, without = [] } = spec;
+  const { given, plan, without = [] } = spec;
   const texts = [...new Set(spec.targets)];
   const remote = await locateRemotely(resolver, texts);
   const local = texts
@@ -59,7 +66,9 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
       describeTarget(disk, target).map((one) => ({ ...one, target, host: null })),
     );
   const volumes: Volume[] = [...remote.volumes, ...local].map((one) => withPlannedOwner(one, plan));
-  const plannedNodes = plan?.nodes.map(({ node }) => node);
+  const search = usableSearch(disk, spec, volumes);
+  const marked = volumes.find(({ planNodes }) => planNodes?.length);
+  const plannedNodes = plan?.nodes.map(({ node }) => node) ?? marked?.planNodes;
   const hasHosts = isRemote(given) || remote.volumes.length > 0;
   if (search && !hasHosts) foreignVolumeWarnings(disk, given.nodes).forEach(resolver.note);
   const replays = new RaftReplays();
@@ -101,6 +110,35 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
     metadataSource,
     replays,
   };
+}
+
+/**
+ * The Raft state is not read while a plan is half applied. A diagnosis reports that state by itself.
+ *
+ * @throws RefusedError `EPLANSTOPPED` if any other command has no metadata without it.
+ */
+function usableSearch(
+  disk: Disk,
+  { given, search }: ClusterSpec,
+  volumes: readonly Volume[],
+): MetadataSearch | null {
+  if (!search) return null;
+  const places = localNodes(given);
+  if (search.listsFaults) {
+    const isInterrupted =
+      volumes.some(({ planNodes }) => planNodes) ||
+      places.some((place) => interruptedPlanOn(disk, place, 'cluster'));
+    return isInterrupted ? null : search;
+  }
+  if (given.metadata.length > 0) return search;
+  for (const place of places) requireNoInterruptedPlan(disk, place);
+  for (const { host, interruption } of volumes)
+    if (interruption !== undefined)
+      throw new RefusedError(
+        INTERRUPTED_PLAN,
+        host === null ? interruption : `${host}:${interruption}`,
+      );
+  return search;
 }
 
 /** Once a plan has begun to change `ra/`, the names of the directories there no longer identify the node. */

@@ -59,6 +59,7 @@ import { pathExists } from '../../disk/durable.js';
 import { RESTORING_MARKER } from '../../format/layout/names.js';
 import type { InterruptedRestore, StepInputs } from '../../policy/runbook/step-inputs.js';
 import { entryInMarker } from '../../engine/commit/intent-markers.js';
+import { INTERRUPTED_PLAN } from '../../engine/copies/plan-traces.js';
 
 export type { DiagnoseRequest } from './survey.js';
 
@@ -97,6 +98,13 @@ export interface Diagnosis extends ClusterNotices {
   readonly earlierBackups?: readonly string[];
   /** Consumer positions beyond the end of their range; absent if there are none. */
   readonly consumerGroups?: readonly ConsumerGap[];
+  /** If this is set, no copy was checked. `id` and `file` are `null` if the plan is unknown or was not found. */
+  readonly interruptedPlan?: {
+    readonly id: string | null;
+    readonly file: string | null;
+    /** The nodes whose volumes show the interruption. */
+    readonly nodes: readonly string[];
+  };
   /** Recovery steps, in execution order. */
   readonly steps: readonly Step[];
   /** The commands that continue the recovery: alternatives, best first. Absent if only some segments were checked. */
@@ -273,7 +281,7 @@ function stepInputs(
     swapped: request.segments ? [] : volumes.swapped(),
     misplaced: shards.misplaced(),
     badMarkers: comparison.errors.flatMap(({ code, message }) =>
-      code === NO_START ? message : [],
+      code === NO_START || code === INTERRUPTED_PLAN ? message : [],
     ),
     unverifiedEnds: unverifiedEnds(request, examination),
     badSectorFiles: comparison.errors.filter(isBadSector).map(({ path }) => path),

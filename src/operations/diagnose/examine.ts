@@ -35,6 +35,7 @@ import { survey, type DiagnoseRequest, type Survey } from './survey.js';
 import { addTo } from '../../basics/lists.js';
 import { pathExists } from '../../disk/durable.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
+import { requireNoInterruptedPlan } from '../../engine/copies/plan-traces.js';
 
 /** Everything that a diagnosis reads from the copies, the backups and the metadata. */
 export interface Examination extends RunningState, ClusterState {
@@ -62,7 +63,7 @@ export interface Examination extends RunningState, ClusterState {
  * Compares the copies of every segment, confirms the findings on running nodes, checks whether the
  * metadata is stale, and reads the backups.
  *
- * @throws InvalidInputError for invalid input.
+ * @throws InvalidInputError for invalid input; RefusedError `EPLANSTOPPED`.
  */
 export async function examine(
   disk: Disk,
@@ -71,6 +72,7 @@ export async function examine(
   progress?: Progress,
 ): Promise<Examination> {
   const { metadata, without = [] } = request;
+  for (const entry of request.nodes) requireNoInterruptedPlan(disk, entry, 'cluster');
   const volumes =
     request.hosts?.volumes ??
     request.nodes.map((entry) => ({ ...entry, ...volumeFacts(disk, entry), isRemote: false }));

@@ -78,5 +78,11 @@ export function examineStart(
       ? node
       : [],
   );
-  return { start: { ...start, offVolume }, raftRemains: { directories: usable, volumes: planned } };
+  const unwritable = volumes.flatMap(({ node, capacity: cause }) =>
+    cause === 'writable' ? [] : { node, cause },
+  );
+  return {
+    start: { ...start, offVolume, unwritable },
+    raftRemains: { directories: usable, volumes: planned },
+  };
 }

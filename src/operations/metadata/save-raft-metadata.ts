@@ -16,6 +16,9 @@ import { InvalidInputError } from '../../errors.js';
 import { raftFindingsOf } from '../../policy/start/decide-start.js';
 import type { MetadataResult } from './save-metadata.js';
 import { writeMetadata } from './write-metadata.js';
+import { join } from 'node:path';
+import { LOG_DIRECTORY } from '../../engine/copies/find-volumes.js';
+import { interruptedPlanOn } from '../../engine/copies/plan-traces.js';
 
 export interface RaftMetadataResult
   extends Omit<MetadataResult, 'url'>, Pick<RaftMetadata, 'groups' | 'uncertainties'> {
@@ -57,6 +60,10 @@ export async function saveRaftMetadata(
   const topics = raft.topics.filter(
     ({ name }) => selection.length === 0 || selection.includes(name),
   );
+  const interrupted = raft.nodes.flatMap(({ directory }) => {
+    const place = { root: join(directory, '../..', LOG_DIRECTORY), raftDirectories: [directory] };
+    return interruptedPlanOn(disk, place) ?? [];
+  });
   const takenAt = Date.now();
   const texts = topics.map((topic) =>
     topicText(topic.name, {
@@ -77,7 +84,7 @@ export async function saveRaftMetadata(
     processNames: [],
     keptAside: written ? await writeMetadata(disk, place, texts, takenAt, onInterrupt) : null,
     bootFaults: bootFaultsOf(raft),
-    errors: faultProblems([...raft.faults, ...raft.conflicts]),
+    errors: [...interrupted, ...faultProblems([...raft.faults, ...raft.conflicts])],
   };
 }
 

@@ -4,7 +4,7 @@ import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { describeTarget } from '../../engine/cluster/describe-target.js';
 import { RefusedError, isExpected, orNull } from '../../errors.js';
-import { commandArgv } from '../../policy/common/command-call.js';
+import { commandArgv, type Command } from '../../policy/common/command-call.js';
 import { NO_VOLUME } from '../../policy/naming/name-volumes.js';
 import { hostTarget, likelyRoot, volumeOf } from '../../policy/naming/other-volumes.js';
 import {
@@ -25,8 +25,8 @@ import { takesInventory } from '../../policy/runbook/step.js';
 type Services = RemoteDefaults & { readonly disk: Disk };
 type AnyCluster = Omit<ClusterRequest, 'hosts'> & Partial<Pick<ClusterRequest, 'hosts'>>;
 
-const DEFAULT_PLAN = 'plan.json';
-const NO_CHOICES: PlanChoices = {
+export const DEFAULT_PLAN = 'plan.json';
+export const NO_CHOICES: PlanChoices = {
   prefer: [],
   fillLost: [],
   trustMetadata: [],
@@ -93,14 +93,22 @@ export function withAdvice(
     commands: planCommands(request),
     inventoried: inventoried.map(({ node }) => node),
     targetsOf: (nodes) => guessTargets(services.disk, request, nodes, inventoried),
-    onHost: (node, command) => {
-      const access = request.hosts.get(node);
-      if (!access) return command;
-      const { commandLine, programLine } = hostCommand(access, services);
-      return ('name' in command ? commandLine : programLine)(commandArgv(command));
-    },
+    onHost: (node, command) => commandOnNode(services, request, node, command),
   });
   return { ...diagnosis, ...advice };
+}
+
+/** Turns a command for a node's host into one that the operator can run here. */
+export function commandOnNode(
+  services: Services,
+  { hosts }: ClusterRequest,
+  node: string,
+  command: Command,
+): Command {
+  const access = hosts.get(node);
+  if (!access) return command;
+  const { commandLine, programLine } = hostCommand(access, services);
+  return ('name' in command ? commandLine : programLine)(commandArgv(command));
 }
 
 /** Gives a refused rebuild its next commands. Returns any other error as it is. */
@@ -115,7 +123,7 @@ export function withWaysOn({ disk }: Services, request: PlanInvocation, error: u
 }
 
 /** @param inventoried nodes whose log directories are known, but which are no targets. */
-function guessTargets(
+export function guessTargets(
   disk: Disk,
   { nodes: volumes, hosts }: ClusterRequest,
   nodes: readonly string[],

@@ -19,6 +19,8 @@ const place = v.object({
   root: v.string(),
   /** The plan's directory in the quarantine. */
   quarantine: v.string(),
+  /** The run that last changed this place finished on every host. Releases before 0.4.0 did not record this. */
+  finished: v.exactOptional(v.literal(true)),
 });
 const document = v.object({ schema: v.literal(SCHEMA), plan: v.string(), places: v.array(place) });
 
@@ -33,6 +35,11 @@ export function readAppliedPlaces(disk: Disk, planPath: string, id: string): App
   const path = appliedFileOf(planPath);
   const value = orNull(() => parseJson(path, readText(disk, path)).value, isExpected);
   return v.is(document, value) && value.plan === id ? value.places : null;
+}
+
+/** A run that finishes has also checked the places that it had no need to change. */
+export function isFinished(places: readonly AppliedPlace[] | null): boolean {
+  return places?.at(-1)?.finished === true;
 }
 
 export function isSamePlace(a: AppliedPlace, b: AppliedPlace): boolean {

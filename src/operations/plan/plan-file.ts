@@ -25,7 +25,7 @@ import {
 import { planAdvice, planContents, validated } from '../../remote/plan-schema.js';
 import { blockFileOf, type BlockWriter } from './block-file.js';
 import type { DiscardedRecords } from './discarded-records.js';
-import { appliedFileOf, readAppliedPlaces } from './applied-file.js';
+import { appliedFileOf, isFinished, readAppliedPlaces } from './applied-file.js';
 import { count } from '../../basics/counting.js';
 import type { Controller } from '../../remote/transport/host.js';
 
@@ -137,10 +137,9 @@ export function writePlanFile(
   };
   for (const kept of plan.discardedRecords ? keptPlans(disk, path) : [])
     omitSaved(kept.plan, kept.path);
+  const places = previous && readAppliedPlaces(disk, path, previous.id);
   const isNeeded =
-    previous &&
-    previous.id !== plan.id &&
-    (readAppliedPlaces(disk, path, previous.id) !== null || !isUnapplied(previous, plan));
+    previous && previous.id !== plan.id && (places !== null || !isUnapplied(previous, plan));
   const keptAs = isNeeded ? keptPath(path, previous.id) : null;
   if (previous && keptAs !== null) omitSaved(previous, path, keptAs);
 
@@ -155,6 +154,9 @@ export function writePlanFile(
   const [hasBlocks, hasDiscarded] = [blocks.finish(), discarded.finish()];
   if (keptAs !== null) {
     unlessMissing(() => disk.rename(discardedFileOf(path), discardedFileOf(keptAs)));
+    // Only a resume needs the blocks.
+    if (!isFinished(places))
+      unlessMissing(() => disk.rename(blockFileOf(path), blockFileOf(keptAs)));
     disk.rename(path, keptAs);
     unlessMissing(() => disk.rename(appliedFileOf(path), appliedFileOf(keptAs)));
     disk.syncDirectory(dirname(path));

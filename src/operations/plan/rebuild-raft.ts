@@ -19,14 +19,15 @@ import {
 } from '../../engine/raft/write-directory.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { blocksOf, lacksMajority } from '../../policy/plan/copy-files.js';
-import type {
-  NodeRename,
-  PlanContents,
-  PlannedGroup,
-  RaftFile,
-  RaftLeftover,
-  RaftPlan,
-  RaftTree,
+import {
+  newNameOf,
+  type NodeRename,
+  type PlanContents,
+  type PlannedGroup,
+  type RaftFile,
+  type RaftLeftover,
+  type RaftPlan,
+  type RaftTree,
 } from '../../policy/plan/plan.js';
 import {
   refuseRebuild,
@@ -52,12 +53,7 @@ import type { BlockWriter } from './block-file.js';
 import { fetchRaft, type FetchedRaft } from './fetch-raft.js';
 import type { PlanInvocation } from './plan-commands.js';
 import { listCopies, salvageRaft } from './salvage-raft.js';
-import {
-  checkRenames,
-  leftoversOf,
-  newNameOf,
-  renamedGroup,
-} from '../../policy/raft-merge/rename-nodes.js';
+import { checkRenames, leftoversOf, renamedGroup } from '../../policy/raft-merge/rename-nodes.js';
 import { suppliedState, type ClusterState } from '../../engine/cluster/cluster-state.js';
 
 export interface RaftRebuild {

@@ -21,6 +21,7 @@ import { loadMetadata, type ClusterMetadata } from './cluster-metadata.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import { shortName } from '../../policy/naming/host-names.js';
 import { inventoryProcedure } from '../../remote/agent/handlers.js';
+import { INTERRUPTED_PLAN } from '../../engine/copies/plan-traces.js';
 
 /** Like a request to `diagnose`, but the nodes in `hosts` are on other machines. */
 export interface ClusterRequest
@@ -80,8 +81,7 @@ export async function surveyHosts(
       ...(await takeInventory(disk, item, body)),
       ...item,
     }));
-    if (outcome.failures.length > 0 && !(failedHosts && isRemote))
-      throw new MultipleErrors(outcome.failures.map(({ problem }) => problem));
+    requireTolerable(outcome.failures, failedHosts !== undefined && isRemote);
     failures.push(...outcome.failures);
     return outcome.values;
   };
@@ -124,6 +124,13 @@ export async function surveyHosts(
     unread,
     request: { ...request, ...remote, unread, metadata: metadata.paths, state: metadata.state },
   };
+}
+
+/** An interrupted plan is no failure of one host, so it always ends the survey. */
+function requireTolerable(failures: readonly HostFailure[], reportsFailures: boolean): void {
+  const problems = failures.map(({ problem }) => problem);
+  if (problems.some(({ code }) => !reportsFailures || code === INTERRUPTED_PLAN))
+    throw new MultipleErrors(problems);
 }
 
 /** Saves the host's record inventory, if one is requested, as the file `inventory`. */

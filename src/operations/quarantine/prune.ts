@@ -32,6 +32,7 @@ import {
 import { directoriesIn } from '../../engine/copies/roots-below.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { requireUnlocked } from '../../disk/lock.js';
+import { interruptedPlanOn, readPlanMarker } from '../../engine/copies/plan-traces.js';
 
 export interface PruneRequest extends Selection, Previewed {
   readonly apply: boolean;
@@ -79,7 +80,7 @@ export async function prune(
   const mountedRoots = new Set<string>();
   // Only the quarantine changes, so the lock is enough.
   const newSession = () =>
-    new WriteSession(disk, { assumeUnused: false, ignoreFormat: true }, request);
+    new WriteSession(disk, { assumeUnused: false, ignoreFormat: true, checksPlan: true }, request);
   let session = newSession();
   const lock = (root: string): void => {
     if (orNull(() => session.open({ node: null, root }), isFull)) return;
@@ -108,6 +109,7 @@ export async function prune(
         mountedRoots.add(root);
         // A running change has an entry before it has an intent marker.
         if (apply) lock(root);
+        requireFinishedPlan(disk, entry, root);
         requireNoInterruptedChange(disk, stored);
         const names = ownFiles(disk, entry);
         if (apply) removeEntry(disk, quarantine, entry, names);
@@ -152,7 +154,10 @@ function pruneRaftBackup(
   lock: ((root: string) => void) | null,
 ): void {
   const { entry, directory } = stored;
-  for (const root of logRootsOfRaftBackup(disk, stored)) lock?.(root);
+  for (const root of logRootsOfRaftBackup(disk, stored)) {
+    lock?.(root);
+    requireFinishedPlan(disk, entry, root);
+  }
   if (!pathExists(disk, directory)) throw uncheckable(entry, directory);
   if (!lock) return;
   removeRaftBackup(disk, entry);
@@ -190,6 +195,17 @@ function uncheckable(entry: string, root: string): RefusedError {
     'ENEEDED',
     `${entry}: refused, cannot check for an interrupted change because ${root} is missing or ` +
       'empty: mount the volume there or, if it is permanently gone, delete the entry with rm -r',
+  );
+}
+
+/** Without a marker, the interrupted plan is unknown, so the backups of every plan stay. */
+function requireFinishedPlan(disk: Disk, entry: string, root: string): void {
+  const plan = basename(dirname(entry));
+  if (!isPlanDirectory(plan) || !interruptedPlanOn(disk, { root })) return;
+  if ((readPlanMarker(disk, root)?.plan ?? plan) !== plan) return;
+  throw new RefusedError(
+    'ENEEDED',
+    `${entry}: refused, a plan was interrupted on ${root}: run malachi diagnose to resume or undo it first`,
   );
 }
 

@@ -212,6 +212,7 @@ export function clusterDocument({
   withoutRaftState,
   start,
   consumerGroups = [],
+  interruptedPlan,
   steps,
   next,
 }: Diagnosis): object {
@@ -233,6 +234,8 @@ export function clusterDocument({
     ...(withoutRaftState && { withoutRaftState }),
     ...(start && { startOrder: start.order.kind, raftNodes: start.nodes }),
     consumerGroups,
+    interruptedPlan,
+    unwritableVolumes: start?.unwritable?.length ? start.unwritable : undefined,
     steps: steps.map(stepDocument),
     next,
   };

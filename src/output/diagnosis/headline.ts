@@ -20,6 +20,8 @@ const MAX_LISTED_HOSTS = 3;
 export function headlineOf(diagnosis: Diagnosis): Headline {
   const { summary, segments } = diagnosis;
   const total = count(summary.segments, 'segment');
+  if (diagnosis.interruptedPlan)
+    return { tone: 'bad', verdict: 'A plan was interrupted, and no node may be started' };
   if (segments.length === 0) return clusterHeadline(diagnosis, total);
   const verdict = `${number(segments.length)} of ${total} ${segments.length === 1 ? 'needs' : 'need'} attention${failedHostsText(diagnosis) ?? startWarning(diagnosis)}`;
   if (summary.lostRecords === 0n)

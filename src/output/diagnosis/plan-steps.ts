@@ -37,6 +37,8 @@ export const PLAN_STEP_TEXT = {
     `${lostRecords || !purgedRecords ? 'Otherwise' : 'Planning again with'} --fill-lost inserts empty placeholders${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.${unprovenRemark(step)}`,
   plan_trust: (_, { segments }) =>
     `The plan leaves ${segments} unchanged: the metadata may be stale.`,
+  finish_plan: () => 'Finish the interrupted plan, with the nodes stopped.',
+  abandon_plan: (_, { at }) => `Abandon the interrupted plan${at}, with the nodes stopped.`,
   add_nodes: (_, { nodes }) =>
     `Add ${nodes} to the targets, as HOST:PATH for another host, or to the cluster file. ${UNCHECKED}`,
   reach_hosts: (_, { nodes }) => `Restore access to ${nodes}: see the error below. ${UNCHECKED}`,

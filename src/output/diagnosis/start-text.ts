@@ -5,6 +5,7 @@ import type { Step } from '../../policy/runbook/step.js';
 import type { StepTexts } from './step-phrases.js';
 import { nodesIn, strandedNodes, type StartDecision } from '../../policy/start/decide-start.js';
 import { count, firstOf, sentenceList, shortList } from '../words.js';
+import { groupBy } from '../../basics/lists.js';
 
 const SHOWN = 3;
 const SHOWN_FAULTS = 5;
@@ -164,6 +165,7 @@ export function raftSentences({ start }: Diagnosis): string[] {
           `The Raft state of ${namesOf(offVolume)} is not on the ${offVolume.length === 1 ? 'volume' : 'volumes'}. This assumes that ${offVolume.length === 1 ? 'the node boots' : 'the nodes boot'} from the supplied Raft directories. If these are copies, do not start any node: copy each node's directory, such as ${suppliedDirectory(start, offVolume)}, into ra/ on its volume, and diagnose again.`,
         ]
       : []),
+    ...unwritableSentences(start),
     ...(copies.length > 0 ? [`Ignored copies of Raft directories: ${namesOf(copies)}.`] : []),
     ...(omittedGroups.length > 0
       ? [
@@ -171,6 +173,18 @@ export function raftSentences({ start }: Diagnosis): string[] {
         ]
       : []),
   ];
+}
+
+const UNWRITABLE = {
+  full: 'is full. Free space before you start a node there, for example with malachi quarantine prune.',
+  read_only: 'is read-only. Check the disk, and mount it read-write before you start a node there.',
+};
+
+function unwritableSentences({ unwritable = [] }: StartDecision): string[] {
+  return [...groupBy(unwritable, ({ cause }) => cause)].map(
+    ([cause, volumes]) =>
+      `The volume of ${namesOf(volumes.map(({ node }) => node))} ${UNWRITABLE[cause]}`,
+  );
 }
 
 function suppliedDirectory({ nodes }: StartDecision, [first]: readonly string[]): string {

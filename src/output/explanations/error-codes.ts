@@ -132,6 +132,13 @@ export const errorCodes: ExplanationGroup = {
         'Create a new plan, which uses the other replicas and also repairs the unreadable file.',
     ),
     code(
+      'EPLANSTOPPED',
+      'a plan was interrupted while it changed the Raft state',
+      'Some nodes may have the new Raft state and others the old one, so no node may start. Run ' +
+        '"malachi diagnose" on all volumes. It prints the commands that resume or undo the plan. If ' +
+        'neither is possible, it prints the commands that abandon the plan without deleting any state.',
+    ),
+    code(
       'EMETADATA',
       'the metadata of a segment is missing or may be stale',
       `Refresh it with ${FETCH_COMMAND}. If it is current, add --trust-metadata SEGMENT.`,

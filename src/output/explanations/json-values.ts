@@ -12,6 +12,8 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
   forbidden:
     'No node may start: no majority has intact Raft state, a group has conflicting logs, or a Raft directory is unreadable.',
   first: 'The first record is not listed in the index.',
+  full: 'The volume has no free space, so its node cannot start.',
+  holes: 'The byte ranges of a file that cannot be read.',
   interval: 'The index entries do not match any index interval.',
   grant_access: 'A Raft directory must be made readable before any node starts.',
   intact: 'The node can resume every Raft member with all its entries.',
@@ -32,6 +34,7 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
   updated: 'check --update rewrote the expectations of the case.',
   passed: 'Everything is as expected.',
   payload: 'The part of a frame after its header.',
+  read_only: 'The volume is mounted read-only, so its node cannot start.',
   record: 'The file format with one frame per record. See also batch.',
   recover: 'The malachi recover operation.',
   remove: 'The plan moves the copy to the quarantine.',

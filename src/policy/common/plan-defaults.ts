@@ -2,3 +2,4 @@
 export const DEFAULT_PARALLEL_HOSTS = 8;
 export const DEFAULT_HOST_TIMEOUT_SECONDS = 120;
 export const DEFAULT_STAGING_GIB = 1;
+export const DEFAULT_QUARANTINE = './malachi-quarantine';

@@ -13,6 +13,10 @@ export interface FoundVolume {
   readonly owner: string | null;
   /** Names in `ra/` by which a plan recognizes a volume that it has begun to change. */
   readonly marks?: readonly string[];
+  /** If a plan was interrupted here, its nodes as far as they are known. */
+  readonly planNodes?: readonly string[];
+  /** If that leaves the volume's Raft state in doubt, the message for the operator. */
+  readonly interruption?: string;
   /** The target is a directory of volumes, which may also contain other directories. */
   readonly isNested: boolean;
   /** The volume has neither a log directory nor Raft state. */

@@ -97,6 +97,10 @@ export interface NodeRename {
   readonly to: string;
 }
 
+export function newNameOf(renames: readonly NodeRename[], node: string): string {
+  return renames.find(({ from }) => from === node)?.to ?? node;
+}
+
 export interface PlannedGroup {
   readonly group: string;
   /** The index of the last entry. */

@@ -4,7 +4,7 @@ import { groupBy } from '../../basics/lists.js';
 import { InvalidInputError, RefusedError } from '../../errors.js';
 import { renameInConfig } from '../../format/raft/config.js';
 import { showsSharding } from '../../format/raft/groups.js';
-import type { NodeRename, RaftLeftover } from '../plan/plan.js';
+import { newNameOf, type NodeRename, type RaftLeftover } from '../plan/plan.js';
 import { refuseRebuild } from './histories.js';
 import type { MergedGroup } from './merge-group.js';
 
@@ -20,10 +20,6 @@ export function parseRename(text: string): NodeRename {
   throw new InvalidInputError(
     `--rename-node: expected OLD=NEW with full node names, such as malachi@old=malachi@new, found ${JSON.stringify(text)}`,
   );
-}
-
-export function newNameOf(renames: readonly NodeRename[], node: string): string {
-  return renames.find(({ from }) => from === node)?.to ?? node;
 }
 
 /**

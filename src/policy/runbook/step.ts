@@ -21,7 +21,7 @@ export const ACTIONS_OF = {
     'grant_access',
     'keep_stopped',
   ],
-  finish: ['resume'],
+  finish: ['resume', 'finish_plan', 'abandon_plan'],
   volume: [
     'check_mount',
     'check_swapped',

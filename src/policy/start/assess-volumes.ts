@@ -28,6 +28,8 @@ export interface VolumeFacts extends LogFacts {
   readonly logModes: readonly Mode[];
   readonly raftModes: readonly Mode[];
   readonly raftDirectory: string | null;
+  /** Of the file systems that the node writes to. `writable` includes those that could not be examined. */
+  readonly capacity: 'writable' | 'full' | 'read_only';
 }
 
 export interface NodeVolume extends VolumeFacts {

@@ -69,6 +69,8 @@ export interface StartDecision {
   readonly newGroups?: readonly string[];
   /** Stopped nodes whose Raft directories were supplied, instead of found on their volumes. */
   readonly offVolume?: readonly string[];
+  /** Nodes that could not write to their volumes. A volume may be mounted read-only for the diagnosis, so this forbids nothing. */
+  readonly unwritable?: readonly { readonly node: string; readonly cause: 'full' | 'read_only' }[];
   /** Every finding, for the errors of a diagnosis. */
   readonly findings: readonly RaftFault[];
 }

@@ -39,8 +39,9 @@ import {
 import { findCopyBackups } from '../../engine/quarantine/backup-origin.js';
 import { parseLogName } from '../../format/layout/names.js';
 import type { LockedVolume } from '../../engine/commit/write-session.js';
-import { measureSpace, type SpaceNeed } from '../../engine/commit/space.js';
+import { measureSpace, occupied, type SpaceNeed } from '../../engine/commit/space.js';
 import { spaceToInstall } from './planned-space.js';
+import { markerPathIn } from '../../engine/copies/plan-traces.js';
 
 /** Finds every reason to refuse before any host is changed. */
 export async function check(agent: Agent, request: Requests['check']): Promise<Responses['check']> {
@@ -70,9 +71,12 @@ export async function check(agent: Agent, request: Requests['check']): Promise<R
       ...need,
       isBackup: need.path === backups || need.path.startsWith(quarantine),
     }));
+    const changes = goal === 'apply' ? [...needs, ...raftNeeds] : [...raftNeeds, ...needs];
+    const needsMarker =
+      request.plan.raft && (changesRaft || needs.length > 0) && markerPathIn(disk, root) === null;
     const space = measureSpace(
       disk,
-      goal === 'apply' ? [...needs, ...raftNeeds] : [...raftNeeds, ...needs],
+      needsMarker ? [{ path: root, bytes: occupied(1) }, ...changes] : changes,
     );
     // The probes need space too. The controller reports a shortage.
     const fits = space.every(({ neededBytes, freeBytes }) => neededBytes <= freeBytes);

@@ -12,6 +12,7 @@ import { withDirectory } from '../../disk/empty-directories.js';
 import { releaseLock } from './planned-root.js';
 import { undo } from './undo.js';
 import { listCopies, readEvidence } from './evidence.js';
+import { mark, traces, unmark } from './plan-marker.js';
 
 type Traits = Partial<Pick<Procedure, 'isReadOnly' | 'locking' | 'maxBlockBytes'>>;
 
@@ -61,6 +62,9 @@ export const digestProcedure = procedure('digest', digest, SPOOLS);
 /** The caller counts the blocks against the ranges that it requested. */
 export const readProcedure = procedure('read', read, { maxBlockBytes: Infinity });
 export const checkProcedure = procedure('check', check, { locking: 'holds' });
+export const markProcedure = procedure('mark', mark, { isReadOnly: false, locking: 'holds' });
+export const unmarkProcedure = procedure('unmark', unmark, WRITES);
+export const tracesProcedure = procedure('traces', traces);
 export const installProcedure = procedure('install', install, WRITES);
 export const undoProcedure = procedure('undo', undo, WRITES);
 export const unlockProcedure = procedure('unlock', unlock, WRITES);

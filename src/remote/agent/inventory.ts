@@ -20,12 +20,14 @@ import { runningNodes } from '../../engine/cluster/running-nodes.js';
 import { withDirectory } from '../../disk/empty-directories.js';
 import { volumeFacts } from '../../engine/cluster/volume-facts.js';
 import { ROOT_USER, type VolumeFacts } from '../../policy/start/assess-volumes.js';
+import { requireNoInterruptedPlan } from '../../engine/copies/plan-traces.js';
 
 export function inventory(
   agent: Agent,
   request: Requests['inventory'],
 ): Promise<Responses['inventory']> {
   const { disk, target } = agent;
+  requireNoInterruptedPlan(disk, volumeOf(agent), 'cluster');
   const volume = volumeFacts(disk, target, {
     elsewhere: target.raDir === null ? undefined : raftDirectoriesOf(agent),
   });

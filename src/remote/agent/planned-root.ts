@@ -29,6 +29,7 @@ import { WriteSession, type LockedVolume } from '../../engine/commit/write-sessi
 import { withDirectory } from '../../disk/empty-directories.js';
 import { requireUnused } from '../../disk/in-use.js';
 import { makeDirectoryWith } from '../../disk/tree.js';
+import { readPlanMarker, requireNoInterruptedPlan } from '../../engine/copies/plan-traces.js';
 
 export interface PlannedCopy {
   readonly plan: CopyPlan;
@@ -76,7 +77,7 @@ export async function holdLock(agent: Agent, assumeUnused: boolean): Promise<Loc
   const { disk, target, locks } = agent;
   resolveRoot(agent);
   for (let attempt = 1; ; attempt++) {
-    const options = { assumeUnused, ignoreFormat: target.ignoreFormat };
+    const options = { assumeUnused, ignoreFormat: target.ignoreFormat, checksPlan: true } as const;
     const session = locks.get(target.node) ?? new WriteSession(disk, options, agent);
     locks.set(target.node, session);
     try {
@@ -128,6 +129,9 @@ export async function comparePlan(
 ): Promise<PlannedRoot> {
   const { disk, target } = agent;
   const root = resolveRoot(agent);
+  // Without a marker, the digests of the Raft directories show whose traces these are.
+  const begun = readPlanMarker(disk, root);
+  if (begun ? begun.plan !== id : !plan.raft) requireNoInterruptedPlan(disk, volumeOf(agent));
   const locate = goal === 'apply' ? resolveNewQuarantine : resolveQuarantine;
   const quarantine = locate(disk, resolve(dirname(root), location, id), [root]);
   const state = await RootState.of(agent, root);

@@ -4,9 +4,8 @@ import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { runningNodes } from '../../engine/cluster/running-nodes.js';
-import { namesIn } from '../../engine/copies/find-volumes.js';
+import { requireNoInterruptedPlan } from '../../engine/copies/plan-traces.js';
 import { describeSiblings, swapMark } from '../../engine/raft/sibling-directories.js';
-import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, RefusedError, unlessMissing } from '../../errors.js';
 import { BLOCK_BYTES } from '../../policy/plan/plan.js';
 import { readBlock } from '../../engine/reading/read-block.js';
@@ -49,13 +48,6 @@ function placeAt(directory: string, mark: string): RaftPlace {
   return { directory, staged: sibling('new'), superseded: sibling('old') };
 }
 
-/** Finds a directory that an interrupted plan has set aside, including those of `siblingPlace`. */
-function findSuperseded(disk: Disk, { superseded }: RaftPlace): string | undefined {
-  return (namesIn(disk, dirname(superseded)) ?? [])
-    .map((name) => join(dirname(superseded), name))
-    .find((path) => path.startsWith(superseded));
-}
-
 /** With `sendsFiles`, the first block is the tree as JSON, and the blocks of its files follow in order. */
 export async function exportRaft(
   agent: Agent,
@@ -68,18 +60,13 @@ export async function exportRaft(
       `${target.root}: no such directory. Check that the volume is mounted`,
       'ENOENT',
     );
-  const place = raftPlaceOf(agent);
-  const [{ directory }, superseded] = [place, findSuperseded(disk, place)];
+  requireNoInterruptedPlan(disk, volumeOf(agent), 'cluster');
+  const { directory } = raftPlaceOf(agent);
   const root = unlessMissing(() => disk.stat(target.root));
   if (root && runningNodes(disk, [volumeOf(agent)]).length > 0)
     throw new RefusedError(
       'EINUSE',
       'refused, the node is running. Stop all nodes to rebuild the Raft state',
-    );
-  if (superseded !== undefined)
-    throw new RefusedError(
-      'EOUTDATED',
-      `${superseded}: refused, a rebuild was interrupted. Run malachi apply or malachi restore with its plan again`,
     );
   const tree = pathExists(disk, directory) ? readTree(disk, directory) : null;
   if (tree && sendsFiles) await agent.send(encodeJson(tree));

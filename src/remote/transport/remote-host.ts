@@ -31,7 +31,7 @@ export function remoteHost(controller: Controller, target: Target, access: HostA
   ): Promise<Reply> => {
     // Only the agent that took the lock may use it.
     const link =
-      (locking === 'releases' && lockHolder) || (await controller.agents.link(controller, command));
+      (locking !== undefined && lockHolder) || (await controller.agents.link(controller, command));
     if (!(link instanceof AgentLink)) return { failure: link };
     const { isSingleUse } = link;
     const reply = await link.call({

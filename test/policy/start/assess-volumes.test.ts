@@ -21,6 +21,7 @@ function volume(spec: Spec, at = 0): NodeVolume {
     isRemote: false,
     log: 'used',
     raft: 'present',
+    capacity: 'writable',
     raftDirectory: 'ra',
     clusterName: null,
     hasSegments: true,

@@ -1,0 +1,262 @@
+/* The diagnosis of a cluster on which a plan was interrupted. Dry runs show whether it can be resumed or undone. */
+import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { sentenceList } from '../../basics/counting.js';
+import { INTERRUPTED_PLAN } from '../../engine/copies/plan-traces.js';
+import { namesIn } from '../../engine/copies/find-volumes.js';
+import { stampOf } from '../../engine/quarantine/quarantine-name.js';
+import { swapMark } from '../../engine/raft/sibling-directories.js';
+import { MultipleErrors, isExpected, isInvalidInput, orNull } from '../../errors.js';
+import { optionsOf, type CommandCall } from '../../policy/common/command-call.js';
+import { DEFAULT_QUARANTINE } from '../../policy/common/plan-defaults.js';
+import { adviseAfterInterruption } from '../../policy/next/after-interruption.js';
+import { losesData } from '../../policy/plan/copy-files.js';
+import {
+  abandonPlan,
+  absentNodes,
+  isInterrupted,
+  type TracedVolume,
+} from '../../policy/plan/interrupted-plan.js';
+import { newNameOf, type ClusterPlan } from '../../policy/plan/plan.js';
+import { NOT_EXAMINED, forbidStart } from '../../policy/start/decide-start.js';
+import { tracesProcedure } from '../../remote/agent/handlers.js';
+import type { Controller } from '../../remote/transport/host.js';
+import { onEveryHost, openHosts } from '../../remote/transport/hosts.js';
+import { inputsOfRequest, type Diagnosis } from '../diagnose/diagnose.js';
+import { DEFAULT_PLAN, NO_CHOICES, commandOnNode, guessTargets } from '../plan/advise.js';
+import { readAppliedPlaces } from '../plan/applied-file.js';
+import { confirmations, planCommands } from '../plan/plan-commands.js';
+import { readPlanFile } from '../plan/plan-file.js';
+import { remainingFailures, type ClusterRequest } from '../plan/survey-hosts.js';
+import { runPlan } from './run-plan.js';
+import { clusterOf } from './check-hosts.js';
+import { does } from '../../policy/runbook/step.js';
+
+/** The errors that no rerun gets past. */
+const DEAD_ENDS = ['EOUTDATED', 'ENOCOPY'];
+
+interface PlanFile {
+  readonly path: string;
+  readonly plan: ClusterPlan;
+}
+
+/**
+ * @param out the path to suggest for a new plan.
+ * @throws MultipleErrors if a host fails, because the way on depends on every volume.
+ */
+export async function diagnoseInterrupted(
+  controller: Controller,
+  cluster: ClusterRequest,
+  out = DEFAULT_PLAN,
+): Promise<Diagnosis> {
+  const { without = [] } = cluster;
+  const volumes = await traceVolumes(controller, cluster);
+  const marker = volumes.find((volume) => volume.marker)?.marker ?? null;
+  const absent = (marker ? absentNodes(marker, volumes) : []).filter(
+    (node) => !without.includes(node),
+  );
+  const ways = await waysToFinish(
+    controller,
+    cluster,
+    volumes,
+    absent.length > 0 ? [] : planFiles(controller, volumes, out),
+  );
+  const running = volumes.flatMap(({ node, isRunning }) => (isRunning ? node : []));
+  const abandonment = abandonPlan(volumes, stampOf(new Date()));
+  const request = { ...cluster, out, choices: NO_CHOICES, metadata: [] };
+  const { steps, next } = adviseAfterInterruption({
+    goal: volumes.some((volume) => volume.marker?.goal === 'undo') ? 'undo' : 'apply',
+    apply: ways?.apply ?? null,
+    undo: ways?.undo ?? null,
+    losesData: ways !== null && losesData(ways.plan),
+    hasFile: ways !== null,
+    running,
+    absent,
+    targets: guessTargets(controller.disk, request, absent, []),
+    abandonment,
+    diagnose: planCommands(request).diagnose([]),
+    replan: withNodeNames(planCommands(request).diagnose([]), volumes, abandonment.keepsResult),
+    isRemote: (node) => cluster.hosts.has(node),
+    onHost: (node, command) => commandOnNode(controller, request, node, command),
+  });
+  const nodes = volumes.filter(isInterrupted).map(({ node }) => node);
+  const origin = marker
+    ? `. It was started on ${marker.host}, ${marker.command === null ? `from ${marker.file}` : `as "${marker.command}"`}`
+    : '';
+  const finding = {
+    path: marker?.file ?? out,
+    message: `a plan was interrupted on ${sentenceList(nodes)}${origin}`,
+  };
+  return {
+    nodes: volumes.map(({ node }) => node),
+    directory: controller.disk.realPath('.'),
+    takenAt: null,
+    segments: [],
+    running,
+    without,
+    lagging: [],
+    filled: [],
+    kept: [],
+    start: forbidStart({ ...NOT_EXAMINED, findings: [finding] }),
+    interruptedPlan: { id: marker?.plan ?? ways?.plan.id ?? null, file: ways?.path ?? null, nodes },
+    steps,
+    next,
+    operatorSteps: steps.filter(does('stop', 'add_nodes')),
+    summary: { segments: 0, healthy: 0, lostRecords: 0n, isHealthy: false },
+    errors: [{ ...finding, code: INTERRUPTED_PLAN, exitCode: 1 }],
+  };
+}
+
+async function traceVolumes(
+  controller: Controller,
+  cluster: ClusterRequest,
+): Promise<TracedVolume[]> {
+  const failures = remainingFailures(cluster);
+  if (failures.length > 0) throw new MultipleErrors(failures.map(({ problem }) => problem));
+  const nodes = cluster.nodes.filter(({ node }) => !cluster.without?.includes(node));
+  const items = openHosts(controller, { ...cluster, nodes }).map((host) => ({ host }));
+  return onEveryHost(controller, { label: 'Checking' }, items, async ({ host }) => ({
+    ...(await host.call(tracesProcedure, {})),
+    node: host.target.node,
+  }));
+}
+
+/** Searches where the plan was applied from, where the next one would be written, and the working directory. */
+function planFiles(
+  { disk }: Controller,
+  volumes: readonly TracedVolume[],
+  out: string,
+): PlanFile[] {
+  const markers = volumes.flatMap(({ marker }) => marker ?? []);
+  const named = [...markers.map(({ file }) => file), out, DEFAULT_PLAN].map((path) =>
+    resolve(path),
+  );
+  const beside = [...new Set(named.map((path) => dirname(path)))].flatMap((directory) =>
+    (namesIn(disk, directory) ?? []).flatMap((name) => {
+      const plan = /^(.+)\.(?:blocks|applied)$/.exec(name)?.[1];
+      return plan === undefined ? [] : join(directory, plan);
+    }),
+  );
+  const paths = volumes.flatMap(({ entries }) => entries.map(({ path }) => path));
+  const isInterruptedOne = ({ id, nodes }: ClusterPlan): boolean =>
+    markers.length > 0
+      ? markers.every(({ plan }) => plan === id)
+      : nodes.some(
+          ({ node, raft }) => raft && paths.some((path) => path.includes(`-${swapMark(node)}`)),
+        );
+  return [...new Set([...named, ...beside])].flatMap((path) => {
+    const plan = orNull(
+      () => (disk.stat(path).kind === 'file' ? readPlanFile(disk, path) : null),
+      isExpected,
+    );
+    const local = relative('.', path);
+    return plan && isInterruptedOne(plan)
+      ? { plan, path: local.startsWith('..') ? path : local }
+      : [];
+  });
+}
+
+/** Prefers a file that can be applied, and then one that can be undone. Returns `null` if there is no file. */
+async function waysToFinish(
+  controller: Controller,
+  cluster: ClusterRequest,
+  volumes: readonly TracedVolume[],
+  files: readonly PlanFile[],
+) {
+  const ways = [];
+  for (const file of files) {
+    const quarantine = quarantineOf(controller, cluster, volumes, file);
+    const callFor = async (goal: 'apply' | 'undo'): Promise<CommandCall | null> =>
+      (await isPossible(controller, cluster, { ...file, goal, quarantine }))
+        ? finishingCall(cluster, file, goal, quarantine)
+        : null;
+    ways.push({ ...file, apply: await callFor('apply'), undo: await callFor('undo') });
+  }
+  return ways.find(({ apply }) => apply) ?? ways.find(({ undo }) => undo) ?? ways[0] ?? null;
+}
+
+type Quarantine = Readonly<Record<'local' | 'remote', string>>;
+
+/** Without markers, the record beside the plan has the quarantine. Release 0.2.0 wrote neither. */
+function quarantineOf(
+  { disk }: Controller,
+  { hosts }: ClusterRequest,
+  volumes: readonly TracedVolume[],
+  { path, plan }: PlanFile,
+): Quarantine {
+  const recorded = readAppliedPlaces(disk, path, plan.id) ?? [];
+  const of = (isRemote: boolean): string => {
+    const marked = volumes.find(({ node, marker }) => marker && hosts.has(node) === isRemote);
+    const [place] = recorded.filter(({ via }) => via.length > 0 === isRemote);
+    if (marked?.marker) return marked.marker.quarantine;
+    if (!place) return DEFAULT_QUARANTINE;
+    return isRemote
+      ? relative(dirname(place.root), dirname(place.quarantine))
+      : dirname(place.quarantine);
+  };
+  return { local: resolve(of(false)), remote: of(true) };
+}
+
+async function isPossible(
+  controller: Controller,
+  { nodes, hosts, without = [] }: ClusterRequest,
+  run: PlanFile & { readonly goal: 'apply' | 'undo'; readonly quarantine: Quarantine },
+): Promise<boolean> {
+  if (run.plan.nodes.some(({ node }) => without.includes(node))) return false;
+  const options = {
+    apply: false,
+    assumeUnused: true,
+    confirmedVolumes: [],
+    hasExplicitMetadata: false,
+  };
+  const request = { ...run, ...options, nodes, hosts, metadata: [] };
+  // The real run names the volumes with the help of the plan.
+  if (orNull(() => clusterOf(request), isInvalidInput) === null) return true;
+  try {
+    const { errors } = await runPlan({ ...controller, note: () => undefined }, request);
+    return errors.every(({ code }) => !DEAD_ENDS.includes(code));
+  } catch (error) {
+    // The plan's blocks are missing or corrupt.
+    if (isInvalidInput(error)) return false;
+    throw error;
+  }
+}
+
+function finishingCall(
+  cluster: ClusterRequest,
+  { path, plan }: PlanFile,
+  goal: 'apply' | 'undo',
+  { local, remote }: Quarantine,
+): CommandCall {
+  const nodes = (cluster.inputs ?? inputsOfRequest(cluster)).filter(
+    ({ flag }) => flag === '--node',
+  );
+  const quarantine = cluster.hosts.size > 0 ? remote : local;
+  const isDefault = isAbsolute(quarantine)
+    ? cluster.hosts.size === 0 && local === resolve(DEFAULT_QUARANTINE)
+    : join(quarantine) === join(DEFAULT_QUARANTINE);
+  const options = [
+    ...nodes,
+    ...optionsOf('--quarantine', isDefault ? [] : [quarantine]),
+    ...(goal === 'apply' ? confirmations(plan) : []),
+    { flag: '--apply' },
+  ];
+  return { name: goal === 'apply' ? 'apply' : 'restore', operands: [path], options };
+}
+
+/** Gives each `--node` option the name that its volume has once the plan is abandoned. */
+function withNodeNames(
+  call: CommandCall,
+  volumes: readonly TracedVolume[],
+  keepsResult: boolean,
+): CommandCall {
+  const nameOf = (name: string): string => {
+    const marker = volumes.find(({ node }) => node === name)?.marker;
+    return marker ? newNameOf(keepsResult ? marker.renames : [], marker.node) : name;
+  };
+  const options = (call.options ?? []).map((option) =>
+    option.flag === '--node' && option.value !== undefined
+      ? { ...option, value: option.value.replace(/^[^=]+/, nameOf) }
+      : option,
+  );
+  return { ...call, options };
+}

@@ -1,0 +1,58 @@
+/* Marks the volumes while a plan changes the Raft state, so that every command recognizes an interruption. */
+import { hostname } from 'node:os';
+import { resolve } from 'node:path';
+import type { Problem } from '../../engine/runtime/problem.js';
+import { countChanges } from '../../policy/plan/copy-files.js';
+import { markerOf } from '../../policy/plan/interrupted-plan.js';
+import { markProcedure, unmarkProcedure } from '../../remote/agent/handlers.js';
+import type { Controller } from '../../remote/transport/host.js';
+import { onEachHost, problemsAmong } from '../../remote/transport/hosts.js';
+import type { CheckedHost, PlanRunRequest } from './check-hosts.js';
+
+/**
+ * Marks every volume that the run will change, if it will change any Raft state. If that fails, no host
+ * may be changed.
+ */
+export async function markVolumes(
+  controller: Controller,
+  request: PlanRunRequest,
+  hosts: readonly CheckedHost[],
+): Promise<Problem[]> {
+  const { plan, path, goal, assumeUnused } = request;
+  const [source, target] = goal === 'apply' ? ['before', 'after'] : ['after', 'before'];
+  if (hosts.every(({ raftProgress = target }) => raftProgress === target)) return [];
+  const pending = hosts.filter(({ unfinished }) => unfinished > 0);
+  const run = {
+    goal,
+    file: resolve(path),
+    host: hostname(),
+    command: request.run?.command ?? null,
+  };
+  const outcomes = await onEachHost(controller, { label: 'Marking' }, pending, ({ host, body }) => {
+    const marker = markerOf(plan, body.plan, { ...run, quarantine: body.quarantine });
+    return host.call(markProcedure, { marker, assumeUnused });
+  });
+  const problems = problemsAmong(outcomes);
+  const isUntouched = hosts.every(({ raftProgress = source }) => raftProgress === source);
+  if (problems.length > 0 && isUntouched)
+    await unmarkVolumes(controller, request, pending, goal === 'apply');
+  return problems;
+}
+
+/** @param isUndone the volumes are in their state from before the plan. */
+export async function unmarkVolumes(
+  controller: Controller,
+  { plan, assumeUnused }: PlanRunRequest,
+  hosts: readonly CheckedHost[],
+  isUndone: boolean,
+): Promise<Problem[]> {
+  const changed = plan.raftGroups ? hosts.filter(({ body }) => countChanges(body.plan) > 0) : [];
+  if (changed.length === 0) return [];
+  const outcomes = await onEachHost(controller, { label: 'Finishing' }, changed, ({ host, body }) =>
+    host.call(unmarkProcedure, {
+      assumeUnused,
+      removesRoot: isUndone && body.plan.createsRoot === true,
+    }),
+  );
+  return problemsAmong(outcomes);
+}

@@ -1,0 +1,95 @@
+/* Decides the steps and the next commands for a cluster on which a plan was interrupted. */
+import type { NextCommand } from '../../basics/next-command.js';
+import type { Command, CommandCall } from '../common/command-call.js';
+import type { Abandonment } from '../plan/interrupted-plan.js';
+import { renumbered } from '../runbook/step-list.js';
+import type { Draft, Step } from '../runbook/step.js';
+import { rank, type Candidate } from './candidates.js';
+import { includingNodes, type GuessedTargets } from './missing-nodes.js';
+
+export interface InterruptionFacts {
+  /** The direction of the interrupted run. */
+  readonly goal: 'apply' | 'undo';
+  /** `null` if the plan's file was not found, or the volumes no longer allow the command. */
+  readonly apply: CommandCall | null;
+  readonly undo: CommandCall | null;
+  readonly losesData: boolean;
+  readonly hasFile: boolean;
+  readonly running: readonly string[];
+  /** The plan's nodes that were neither given nor declared lost. */
+  readonly absent: readonly string[];
+  readonly targets: GuessedTargets;
+  readonly abandonment: Abandonment;
+  /** Writes a plan for the volumes as they are, and as they will be once the interrupted plan is abandoned. */
+  readonly diagnose: CommandCall;
+  readonly replan: CommandCall;
+  readonly isRemote: (node: string) => boolean;
+  readonly onHost: (node: string, command: Command) => Command;
+}
+
+export function adviseAfterInterruption(facts: InterruptionFacts): {
+  steps: Step[];
+  next: NextCommand[];
+} {
+  const { absent, diagnose, targets, running } = facts;
+  const stop: Draft[] = running.length > 0 ? [{ action: 'stop', nodes: running }] : [];
+  const [first, ...others] = finishing(facts);
+  const advice = (steps: readonly Draft[], candidates: readonly Candidate[]) => ({
+    steps: renumbered([...stop, ...steps]),
+    next: rank(candidates, null),
+  });
+  if (absent.length > 0)
+    return advice(
+      [{ action: 'add_nodes', nodes: absent }],
+      includingNodes(diagnose, absent, targets),
+    );
+  if (!first) return advice(abandonSteps(facts), [abandoning(facts)]);
+  const choices = others.map(({ commands, dataLoss }) => ({
+    when: facts.goal === 'apply' ? 'Instead, to undo the plan' : 'Instead, to apply the plan again',
+    host: null,
+    commands,
+    ...(dataLoss && { loss: 'certain' as const }),
+  }));
+  return advice([{ action: 'finish_plan', commands: first.commands, choices }], [first, ...others]);
+}
+
+/** The direction of the interrupted run comes first. */
+function finishing({ goal, apply, undo, losesData, diagnose }: InterruptionFacts): Candidate[] {
+  const losses = losesData ? ', with the losses that its review lists' : '';
+  const applying = apply && {
+    commands: [apply],
+    dataLoss: losesData,
+    reason: `${goal === 'apply' ? 'Resume the plan' : 'Apply the plan again'}${losses}. Keep the nodes stopped.`,
+  };
+  const undoing = undo && {
+    commands: [undo, diagnose],
+    dataLoss: false,
+    reason: `${goal === 'undo' ? 'Finish the undo of' : 'Undo'} the plan, and plan the repair again.`,
+  };
+  return (goal === 'apply' ? [applying, undoing] : [undoing, applying]).flatMap((one) => one ?? []);
+}
+
+function abandonSteps({ abandonment, isRemote, replan }: InterruptionFacts): Draft[] {
+  const moves = abandonment.steps.map(({ node, commands }): Draft => ({
+    action: 'abandon_plan',
+    host: isRemote(node) ? node : null,
+    nodes: [node],
+    commands,
+  }));
+  return [...moves, { action: 'create_plan', commands: [replan] }];
+}
+
+function abandoning({ hasFile, abandonment, onHost, replan }: InterruptionFacts): Candidate {
+  const moves = abandonment.steps.flatMap(({ node, commands }) =>
+    commands.map((command) => onHost(node, command)),
+  );
+  const cause = hasFile
+    ? 'With these targets, the plan can be neither resumed nor undone.'
+    : "The plan's file was not found here. If you have it, pass it to malachi apply instead.";
+  const state = abandonment.keepsResult ? 'that the plan has installed' : 'from before the plan';
+  return {
+    commands: [...moves, replan],
+    dataLoss: false,
+    reason: `${cause} With the nodes stopped, keep the Raft state ${state}, move the other directories aside, and plan again.`,
+  };
+}

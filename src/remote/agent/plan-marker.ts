@@ -1,0 +1,66 @@
+/* The procedures that mark a volume for the duration of a plan, and describe it after an interruption. */
+import { dirname, join, resolve } from 'node:path';
+import { TEMPORARY_SUFFIX, bestEffort, pathExists, realDirectory } from '../../disk/durable.js';
+import { runningNodes } from '../../engine/cluster/running-nodes.js';
+import { removePlanMarker, writePlanMarker } from '../../engine/commit/plan-marker.js';
+import { removeIfEmpty } from '../../engine/copies/copy-place.js';
+import {
+  PLAN_MARKER,
+  markerPathIn,
+  raftEntriesAt,
+  readPlanMarker,
+} from '../../engine/copies/plan-traces.js';
+import { RAFT_STATE, findRaftBackups } from '../../engine/quarantine/raft-backup.js';
+import { digestAt } from '../../engine/raft/raft-tree.js';
+import { describeMembers } from '../../engine/raft/sibling-directories.js';
+import { isExpected, orNull } from '../../errors.js';
+import type { PlanMarker } from '../../policy/plan/interrupted-plan.js';
+import type { Requests, Responses } from '../messages.js';
+import { volumeOf, type Agent } from './agent.js';
+import { holdLock, makeNewRoot, withLock } from './planned-root.js';
+import { raftPlaceOf } from './raft-place.js';
+
+export async function mark(agent: Agent, request: Requests['mark']): Promise<Responses['mark']> {
+  makeNewRoot(agent, request.assumeUnused);
+  writePlanMarker(agent.disk, await holdLock(agent, request.assumeUnused), request.marker);
+  return {};
+}
+
+export async function unmark(
+  agent: Agent,
+  { assumeUnused, removesRoot }: Requests['unmark'],
+): Promise<Responses['unmark']> {
+  const { disk, target } = agent;
+  const paths = ['', TEMPORARY_SUFFIX].map((suffix) => join(target.root, PLAN_MARKER + suffix));
+  if (paths.some((path) => pathExists(disk, path)))
+    await withLock(agent, assumeUnused, (volume) =>
+      Promise.resolve(removePlanMarker(disk, volume)),
+    );
+  if (removesRoot) bestEffort(() => removeIfEmpty(disk, target.root));
+  return {};
+}
+
+export function traces(agent: Agent): Promise<Responses['traces']> {
+  const { disk, target } = agent;
+  const marker = readPlanMarker(disk, target.root);
+  const entries = raftEntriesAt(disk, volumeOf(agent)).map(({ path, role }) => ({
+    path,
+    role,
+    ...describeMembers(disk, path),
+    digest: orNull(() => digestAt(disk, path), isExpected),
+  }));
+  return Promise.resolve({
+    markerPath: markerPathIn(disk, target.root),
+    marker,
+    entries,
+    hasBackup: marker !== null && hasBackup(agent, marker),
+    isRunning: pathExists(disk, target.root) && runningNodes(disk, [volumeOf(agent)]).length > 0,
+  });
+}
+
+function hasBackup(agent: Agent, { plan, node, quarantine }: PlanMarker): boolean {
+  const { disk, target } = agent;
+  const place = resolve(dirname(realDirectory(disk, target.root) ?? target.root), quarantine, plan);
+  const find = () => findRaftBackups(disk, place, node, raftPlaceOf(agent).directory).own;
+  return orNull(() => pathExists(disk, join(find(), RAFT_STATE)), isExpected) === true;
+}

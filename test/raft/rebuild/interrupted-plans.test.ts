@@ -1,0 +1,134 @@
+/* What the commands do while a plan is half applied. */
+import { mkdirSync, readFileSync, readdirSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { overlay } from '../../../src/disk/overlay.js';
+import { StorageError } from '../../../src/errors.js';
+import { createPlan, diagnose } from '../../../src/index.js';
+import { runInProcess } from '../../helpers/cli/in-process.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
+import { readTree } from '../../helpers/disk/tree.js';
+import { pathsBelow, unpackVolumes } from '../../helpers/raft/real-volumes.js';
+import { intactVolumes } from '../../helpers/raft/rebuild.js';
+
+/** Applies a salvage that fails on n3, at its first rename to a path that contains `obstacle`. */
+async function interrupted(obstacle = '/n3/ra/.malachi-old') {
+  const work = tempDirectory();
+  const volumes = unpackVolumes('lagging-survivor', work);
+  const [plan, quarantine] = [join(work, 'plan.json'), join(work, 'quarantine')];
+  await runInProcess(['diagnose', volumes, '--plan-out', plan, '--salvage-raft']);
+  const apply = ['apply', plan, volumes, '--quarantine', quarantine, '--apply', '--yes'];
+  const failing = overlay(nodeDisk, {
+    rename: (from, to) => {
+      if (to.includes(obstacle)) throw new StorageError('ENOSPC', to, `${to}: no space left`);
+      nodeDisk.rename(from, to);
+    },
+  });
+  const before = readTree(volumes);
+  expect((await runInProcess(apply, failing)).exitCode).toBe(3);
+  return { work, volumes, plan, quarantine, apply, before };
+}
+
+test('every command reports the plan, and none changes a volume', async () => {
+  const { work, volumes, quarantine } = await interrupted();
+  const before = [readTree(volumes), readTree(quarantine)];
+  const node = ['--node', `malachi@n1=${join(volumes, 'n1/log')}`];
+  const runs = await runInProcess(['quarantine', 'list', '--quarantine', quarantine, '--json']);
+  const runId = String((JSON.parse(runs.stdout) as { runs: { id: string }[] }).runs[0]?.id);
+  const saved = join(work, 'metadata.json');
+  const writes = ['--quarantine', quarantine, '--apply', '--yes'];
+  const commands: [number, ...string[]][] = [
+    [1, 'inspect', volumes],
+    [1, 'metadata', '--ra-dir', join(volumes, 'n1/ra'), '--out', saved],
+    [1, 'diagnose', ...node],
+    [1, 'plan-overrun', ...node, '--metadata', saved],
+    [4, 'plan-overrun', volumes],
+    [4, 'compare', ...node],
+    [4, 'report', volumes, '--out', join(work, 'report.html')],
+    [4, 'settle', volumes, ...writes],
+    [4, 'settle', ...node, '--metadata', saved],
+    [4, 'repair', volumes, '--metadata', saved, ...writes],
+    [4, 'recover', volumes, ...writes],
+    [4, 'quarantine', 'prune', '--quarantine', quarantine, '--run', runId, '--apply', '--yes'],
+  ];
+  for (const [exitCode, ...argv] of commands) {
+    const result = await runInProcess(argv);
+    const text = (result.stdout + result.stderr).replaceAll('\n', ' ');
+    expect([result.exitCode, text], argv.join(' ')).toEqual([
+      exitCode,
+      expect.stringMatching(/plan was interrupted/i),
+    ]);
+  }
+  expect([readTree(volumes), readTree(quarantine)]).toEqual(before);
+});
+
+test('a diagnosis keeps the files of the plan, which then resumes and removes its markers', async () => {
+  const { work, volumes, plan, apply } = await interrupted();
+  const files = () =>
+    readdirSync(work).flatMap((name) =>
+      name.startsWith('plan') ? [name, readFileSync(join(work, name), 'latin1')] : [],
+    );
+  const before = files();
+  const created = await createPlan({ targets: volumes, out: plan, salvageRaft: true });
+  expect(created).toMatchObject({ plan: null, diagnosis: { interruptedPlan: { file: plan } } });
+  expect(files()).toEqual(before);
+  const { next, startOrder } = await diagnose({ targets: volumes });
+  expect(startOrder).toBe('forbidden');
+  expect(next.at(-1)?.command).toBe(`malachi ${apply.slice(0, -1).join(' ')}`);
+  expect((await runInProcess(apply)).exitCode).toBe(0);
+  expect(pathsBelow(volumes, /\.malachi-/)).toEqual([]);
+});
+
+test('a plan for another cluster keeps the blocks of the unfinished plan of the same name', async () => {
+  const { volumes, plan } = await interrupted();
+  await runInProcess(['diagnose', intactVolumes('short'), '--plan-out', plan]);
+  const { next, interruptedPlan } = await diagnose({ targets: volumes });
+  expect(interruptedPlan?.file).toMatch(/plan\.\w{16}\.json$/);
+  expect((await runInProcess(String(next.at(-1)?.command).split(' ').slice(1))).exitCode).toBe(0);
+});
+
+test('another plan is refused until the interrupted one is finished', async () => {
+  const { work, volumes, quarantine } = await interrupted();
+  const other = join(work, 'other');
+  mkdirSync(other);
+  const plan = join(other, 'plan.json');
+  await runInProcess(['diagnose', unpackVolumes('lagging-survivor', other), '--plan-out', plan]);
+  const result = await runInProcess(['apply', plan, volumes, '--quarantine', quarantine]);
+  expect([result.exitCode, result.stderr]).toEqual([
+    4,
+    expect.stringContaining('a plan was interrupted'),
+  ]);
+});
+
+test('changes no volume if one of them cannot be marked', async () => {
+  const { volumes, before } = await interrupted('/n3/log/.malachi-plan');
+  expect(readTree(volumes)).toEqual(before);
+});
+
+test('a directory that an earlier release only staged stops a diagnosis, but no other command', async () => {
+  const volumes = intactVolumes('short');
+  const staged = join(volumes, 'n1/ra/.malachi-new-0123abcd');
+  mkdirSync(staged);
+  expect((await runInProcess(['settle', volumes])).exitCode).toBe(0);
+  expect((await diagnose({ targets: volumes })).next[0]?.command).toContain(`mv ${staged} `);
+  renameSync(staged, staged.replace('new', 'old'));
+  expect((await runInProcess(['settle', volumes])).exitCode).toBe(4);
+});
+
+test.each([
+  ['is full', { freeBytes: () => 0 }],
+  [
+    'is read-only',
+    {
+      checkWritable: (path: string) => {
+        throw new StorageError('EROFS', path, 'read-only file system');
+      },
+    },
+  ],
+])('the advice to start says that a volume %s', async (text, calls) => {
+  const volumes = intactVolumes('short');
+  const { exitCode, stdout } = await runInProcess(['diagnose', volumes], overlay(nodeDisk, calls));
+  expect([exitCode, stdout]).toEqual([0, expect.stringContaining(text)]);
+  expect((await runInProcess(['diagnose', volumes])).stdout).not.toContain(text);
+});
