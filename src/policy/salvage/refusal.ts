@@ -2,16 +2,38 @@ import { RefusedError } from '../../errors.js';
 
 const RESTORE_RAFT = 'Restore ra/ from a backup. malachi dump can read the records without it';
 
+/** Ends a clause about sharded clusters or batch segments. */
+export const UNVERIFIABLE_REASON = 'because the result cannot be checked on a real node';
+
 export function refuseSalvage(reason: string, advice = RESTORE_RAFT): RefusedError {
   return new RefusedError('ERAFT', `refused to salvage the Raft state: ${reason}. ${advice}`);
 }
 
+/** The copies that a salvage cannot list. Without them, the rest may be salvaged. */
+export type Obstacle = { readonly topic: string } | { readonly segment: string };
+
+export class ObstacleRefusal extends RefusedError {
+  readonly obstacle: Obstacle;
+
+  constructor(reason: string, obstacle: Obstacle) {
+    const name = 'topic' in obstacle ? `topic ${obstacle.topic}` : obstacle.segment;
+    const { code, message } = refuseSalvage(
+      reason,
+      `Restore ra/ from a backup, or move ${name} out of every log directory and export its records with malachi dump`,
+    );
+    super(code, message);
+    this.obstacle = obstacle;
+  }
+}
+
 /** For a contradiction between the log and one segment's directories. */
 export function refuseSegment(segment: string, finding: string): RefusedError {
-  return refuseSalvage(
-    `${segment} ${finding}`,
-    `Restore ra/ from a backup, or move ${segment} out of every log directory and export its records with malachi dump`,
-  );
+  return new ObstacleRefusal(`${segment} ${finding}`, { segment });
+}
+
+/** @param reason a complete clause that names the topic. */
+export function refuseTopic(topic: string, reason: string): RefusedError {
+  return new ObstacleRefusal(reason, { topic });
 }
 
 export function isRaftRefusal(error: unknown): error is RefusedError {
