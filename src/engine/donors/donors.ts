@@ -99,6 +99,19 @@ export function resolveDonors(
   return [{ name, segment: segmentOf(name, claim, segments), files }];
 }
 
+/** Lists the log files in or below a path that is no archive, for every segment that a directory is named after. */
+export function listDonorFiles(disk: Disk, name: string): (FileToRead & { segment: string })[] {
+  const path = resolve(name);
+  const inSegment = (directory: string, files: FileToRead[]) => {
+    const segment = segmentIn(claimedSegment(disk, directory));
+    return segment === null ? [] : files.map((file) => ({ ...file, segment }));
+  };
+  if (kindOf(disk, name) !== 'directory') return inSegment(dirname(path), [fileToRead(path)]);
+  return ['', ...findCopies(disk, path, { has: isSegmentName })]
+    .map((directory) => join(path, directory))
+    .flatMap((directory) => inSegment(directory, filesIn(disk, directory)));
+}
+
 /** Makes each copy in a backup a separate donor, so that copies that differ cause a conflict. */
 export function donorsOfCopies(backup: string, copies: readonly BackupCopy[]): Donor[] {
   return [...groupBy(copies, ({ directory }) => basename(directory))].flatMap(([segment, group]) =>
@@ -183,7 +196,7 @@ function segmentOf(name: string, claim: string, segments: ReadonlySet<string>): 
  * @returns paths relative to `top`.
  * @throws StorageError if a directory that could contain a copy is unreadable.
  */
-function findCopies(disk: Disk, top: string, segments: ReadonlySet<string>): string[] {
+function findCopies(disk: Disk, top: string, segments: Pick<Set<string>, 'has'>): string[] {
   const copies: string[] = [];
   const visited = new Set([disk.stat(top).identity]);
   /** Returns `null` for a file, or a directory that was already visited. */

@@ -1,11 +1,17 @@
 /* Resolves `--donor` paths, including archives, and checks their cluster and format. */
 import { basename, dirname, join } from 'node:path';
+import { smaller } from '../../basics/bigints.js';
 import { addTo, groupBy, itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { InvalidInputError, isStorageError, orNull } from '../../errors.js';
-import { CLUSTER_MARKER, FORMAT_MARKER } from '../../format/layout/names.js';
-import { ArchiveError, archiveKindOf } from '../archive/archive-kind.js';
+import {
+  CLUSTER_MARKER,
+  FORMAT_MARKER,
+  isSegmentName,
+  parseLogName,
+} from '../../format/layout/names.js';
+import { ArchiveError, archiveKindOf, type ArchiveKind } from '../archive/archive-kind.js';
 import { clusterInputAt, requireOneCluster, type ClusterInput } from '../cluster/one-cluster.js';
 import { checkFormat, enclosingLogRoot, readFormat } from '../copies/log-root.js';
 import type { Progress } from '../runtime/progress.js';
@@ -13,6 +19,7 @@ import { isMarker, type DonorArchives, type Extraction } from './donor-archives.
 import {
   donorsOfCopies,
   fileToRead,
+  listDonorFiles,
   resolveDonors,
   NoSegmentError,
   topicsOfSegments,
@@ -52,11 +59,7 @@ export async function loadDonors(disk: Disk, request: DonorRequest): Promise<Map
   const unused: NoSegmentError[] = [];
   let needed: ReadonlySet<string> | undefined;
   const load = async (name: string): Promise<Donor[]> => {
-    if (isPipe(disk, name))
-      throw new InvalidInputError(
-        `--donor ${name}: expected a regular file or a directory, found a pipe or device. Save the backup to a file first`,
-      );
-    const kind = archiveKindOf(disk, name);
+    const kind = donorKindOf(disk, name);
     if (kind === null) {
       const donors = resolveDonors(disk, name, segments, topics);
       for (const path of new Set([name, ...donors.flatMap(({ foundIn }) => foundIn ?? [])])) {
@@ -84,13 +87,11 @@ export async function loadDonors(disk: Disk, request: DonorRequest): Promise<Map
   const names = new Set(request.names);
   for (const name of names) {
     const donors = await load(name).catch((error: unknown) => {
-      if (error instanceof ArchiveError)
-        throw new InvalidInputError(`--donor ${name}: ${error.message}`, error.code);
       if (
         !(error instanceof NoSegmentError) ||
         (request.prefer !== null && isPartOfDonor(request.prefer, name))
       )
-        throw error;
+        throw asDonorError(name, error);
       unused.push(error);
       return [];
     });
@@ -102,6 +103,52 @@ export async function loadDonors(disk: Disk, request: DonorRequest): Promise<Map
   for (const { donor } of unused)
     request.note?.(`--donor ${donor}: not used, it has no segment that is being repaired.`);
   return bySegment;
+}
+
+/**
+ * Lists every segment in the donors, with the lowest offset in the names of its log files. Reads no record, and
+ * leaves the checks of cluster and format to `loadDonors`.
+ *
+ * @throws InvalidInputError for an unusable path; StorageError.
+ */
+export async function listDonorSegments(
+  disk: Disk,
+  names: readonly string[],
+  progress?: Progress,
+): Promise<{ readonly segment: string; readonly start: bigint }[]> {
+  const starts = new Map<string, bigint>();
+  const add = (segment: string, start: bigint | null): void => {
+    if (start !== null && isSegmentName(segment))
+      starts.set(segment, smaller(starts.get(segment) ?? start, start));
+  };
+  const list = async (name: string): Promise<void> => {
+    const kind = donorKindOf(disk, name);
+    if (kind === null)
+      return listDonorFiles(disk, name).forEach((file) => add(file.segment, file.baseOffset));
+    const { tarMembers } = await import('../archive/tar-members.js');
+    for await (const member of tarMembers(disk, name, kind, progress))
+      add(basename(dirname(member.name)), parseLogName(basename(member.name)));
+  };
+  for (const name of new Set(names))
+    await list(name).catch((error: unknown) => {
+      throw asDonorError(name, error);
+    });
+  return [...starts].map(([segment, start]) => ({ segment, start }));
+}
+
+/** Returns `null` for a path that is no archive. */
+function donorKindOf(disk: Disk, name: string): ArchiveKind | null {
+  if (isPipe(disk, name))
+    throw new InvalidInputError(
+      `--donor ${name}: expected a regular file or a directory, found a pipe or device. Save the backup to a file first`,
+    );
+  return archiveKindOf(disk, name);
+}
+
+function asDonorError(name: string, error: unknown): unknown {
+  return error instanceof ArchiveError
+    ? new InvalidInputError(`--donor ${name}: ${error.message}`, error.code)
+    : error;
 }
 
 /** @throws RefusedError `EFORMAT` if the donor is in a log directory with an unsupported format. */
