@@ -81,7 +81,7 @@ test('prints the assumptions, and advises against sharding, only if nothing surv
   expect(salvageStartAdvice({ raftGroups: [nothing] }).join()).toContain('MALACHI_LOG_VNODES');
   expect(review(group('log'))).not.toContain('assumptions');
   expect(salvageStartAdvice({ raftGroups: [group('log')] }).join()).toMatch(
-    /^Until .*ORPHAN_SWEEP=report\. Once .* old Raft directory back\. A later diagnosis does not repeat this advice\.$/,
+    /^Until .*ORPHAN_SWEEP=report on every node\. These settings come from Malachi's source code[^.]*\.,Once .* old Raft directory back\. A later diagnosis does not repeat this advice\.$/,
   );
 });
 
@@ -89,4 +89,35 @@ test('counts the end of a group that only a minority has kept as lost', () => {
   const users = { ...group(USERS_GROUP), salvage: undefined, voters: ['m@a', 'm@b', 'm@c'] };
   expect(review(group('log'), users)).toMatch(/LogUsers \(any after 20\).*Deleted users/);
   expect(review(group('log'), { ...users, survivors: ['m@a', 'm@b'] })).not.toContain('users');
+});
+
+const SETTINGS = ['INTERVAL_MS=2000000000', 'limit to 0', 'malachi.policy get', 'ADMIN_PASS'];
+
+test.each<[string, PlannedGroup, string[]]>([
+  ['metadata before bindings', group('log', { machineVersion: 3 }), []],
+  ['metadata with bindings', group('log', { machineVersion: 4 }), SETTINGS.slice(0, 3)],
+  ['policies', group(POLICIES_GROUP), SETTINGS.slice(0, 2)],
+  ['some users', group(USERS_GROUP), []],
+  ['the users group', group(USERS_GROUP, {}, 0), ['ADMIN_PASS']],
+])('names only the settings that apply after a loss of %s', (_, lost, settings) => {
+  const advice = salvageStartAdvice({ raftGroups: [lost] }).join();
+  expect(SETTINGS.filter((setting) => advice.includes(setting))).toEqual(settings);
+  expect(review(lost).includes('lose its retention policy')).toBe(advice.includes('policy get'));
+});
+
+test('warns of the key order only in topics with an inferred split or merge', () => {
+  const inserted = [
+    { command: 'split_range', subject: 'a-r0', topic: 'a' },
+    { command: 'create_topic', subject: 'b', topic: 'b' },
+  ];
+  expect(review(group('log', { inserted }))).toContain('can be out of order in a.');
+  expect(review(group('log', { inserted: inserted.slice(1) }))).not.toContain('out of order');
+});
+
+test('says that missing records may have expired only if metadata entries are lost', () => {
+  const unresolved = [{ segment: 'a-r0-s1', reason: 'lost' as const }];
+  const text = (name: string): string =>
+    renderSalvage({ raftGroups: [group(name)], unresolved }, style).replace(/\s+/g, ' ');
+  expect(text('log')).toContain('a-r0-s1 may have expired');
+  expect(text(USERS_GROUP)).not.toContain('expired');
 });

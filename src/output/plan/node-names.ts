@@ -5,7 +5,11 @@ import type { PlanContents } from '../../policy/plan/plan.js';
 /** Empty unless the plan renames nodes. */
 export function renameSentences({ renamedNodes = [] }: PlanContents): string[] {
   const names = renamedNodes.map(({ from, to }) => `${from} as ${to}`);
-  return names.length > 0 ? [`The nodes must start under new names: ${sentenceList(names)}.`] : [];
+  if (names.length === 0) return [];
+  return [
+    `The nodes must start under new names: ${sentenceList(names)}. ` +
+      "According to Malachi's source code, the names are in RELEASE_NODE, MALACHI_ADVERTISED_HOST, MALACHI_LOG_NODES and MALACHI_LOG_TOPOLOGY: update those that you set.",
+  ];
 }
 
 /** The part of a plan's summary about failed starts; empty if there were none. */

@@ -17,11 +17,17 @@ import { firstOf } from '../words.js';
 import { MAX_NAMES, listOf } from './name-list.js';
 
 type Salvaged = PlannedGroup & GroupSalvage;
-type RaftPart = Pick<PlanContents, 'raftGroups'>;
+type RaftPart = Partial<Pick<PlanContents, 'raftGroups' | 'unresolved'>>;
 
 /** The machine versions that introduced these commands. */
+const BINDINGS_SINCE = 4;
 const PURGES_SINCE = 9;
 const HOLDS_SINCE = 11;
+
+/** Unsetting the limits is not enough, because a topic's policy expires segments without them. */
+const PAUSE_EXPIRY =
+  'Also set MALACHI_RETENTION_INTERVAL_MS=2000000000, which suspends expiry for 23 days. ' +
+  'Never set a retention limit to 0: that expires every sealed segment.';
 
 const INFERRED: Readonly<Record<string, string>> = {
   create_topic: 'topic',
@@ -40,6 +46,8 @@ export function renderSalvage(plan: RaftPart, style: Style): string {
   const label = style.chalk.red.bold(DATA_LOSS.trim());
   const lines = [
     metadata.flatMap(inferenceSentences),
+    metadata.flatMap(orderSentences),
+    metadata.some(hasLostCommands) ? expirySentences(plan) : [],
     metadata.flatMap(consumerSentences),
     accessSentences(groups),
     retentionSentences(groups),
@@ -54,17 +62,25 @@ export function renderSalvage(plan: RaftPart, style: Style): string {
 export function salvageStartAdvice(plan: RaftPart): string[] {
   const groups = salvagedGroups(plan);
   if (groups.length === 0) return [];
-  const limits = mayLoseHolds(groups) || hasLost(groups, POLICIES_GROUP);
-  const sentences = [
-    `Until the cluster is verified, set MALACHI_RETENTION_ORPHAN_SWEEP=report${limits ? ' and turn the retention limits off' : ''}.`,
+  const mayUnbind = mayLoseSince(groups, BINDINGS_SINCE);
+  const settings = [
+    'Until the cluster is verified, set MALACHI_RETENTION_ORPHAN_SWEEP=report on every node.',
+    ...(mayUnbind || lostGroup(groups, POLICIES_GROUP) ? [PAUSE_EXPIRY] : []),
+    ...(mayUnbind ? ['Check each topic with mix malachi.policy get TOPIC.'] : []),
     ...(survivesNowhere(plan) ? ['Unset MALACHI_LOG_VNODES: the new state is not sharded.'] : []),
+    ...(lostGroup(groups, USERS_GROUP)?.sources.length === 0
+      ? ['Set MALACHI_ADMIN_PASS, or one node logs a random admin password, once.']
+      : []),
+    "These settings come from Malachi's source code: check them against your release.",
+  ];
+  const rules = [
     ...(accessSentences(groups).length > 0
       ? ['Audit the users and their rights before you admit clients.']
       : []),
     'Once a node has started, never put an old Raft directory back.',
     'A later diagnosis does not repeat this advice.',
   ];
-  return [sentences.join(' ')];
+  return [settings.join(' '), rules.join(' ')];
 }
 
 /** In a salvage, a group that only a minority has kept may have lost its end too. */
@@ -88,8 +104,8 @@ function hasLostCommands({ gaps }: Salvaged): boolean {
   return gaps.some(({ last }) => last !== 1);
 }
 
-function hasLost(groups: readonly Salvaged[], name: string): boolean {
-  return groups.some((one) => one.group === name && hasLostCommands(one));
+function lostGroup(groups: readonly Salvaged[], name: string): Salvaged | undefined {
+  return groups.find((one) => one.group === name && hasLostCommands(one));
 }
 
 /** Whether lost metadata entries may have been of this machine version. */
@@ -144,6 +160,26 @@ function inferenceSentences({ inserted, omitted }: Salvaged): string[] {
   ];
 }
 
+/** A node without Raft state creates a topic again, and appends to ranges that were already retired. */
+function orderSentences({ inserted }: Salvaged): string[] {
+  const changes = inserted.filter(({ command }) => /^(split_range|merge_ranges)$/.test(command));
+  const topics = [...new Set(changes.map(({ topic }) => topic))].sort();
+  if (topics.length === 0) return [];
+  return [
+    `If a node accepted records after it lost its Raft state, the records of a key can be out of order in ${listOf(topics)}.`,
+  ];
+}
+
+/** A replica that was down keeps expired segments, so the offsets after them look lost. */
+function expirySentences({ unresolved = [] }: RaftPart): string[] {
+  const segments = unresolved.flatMap(({ segment, reason }) => (reason === 'lost' ? segment : []));
+  if (segments.length === 0) return [];
+  return [
+    `The missing records of ${listOf(segments)} may have expired, because a deletion can be among the lost entries.`,
+    'If they are older than your retention, move their segments and the older ones of the same range aside on every node, and plan again.',
+  ];
+}
+
 function consumerSentences(metadata: Salvaged): string[] {
   if (metadata.sources.length === 0)
     return ['Every consumer group reads its records again, and topics without records vanish.'];
@@ -157,9 +193,7 @@ function consumerSentences(metadata: Salvaged): string[] {
 }
 
 function accessSentences(groups: readonly Salvaged[]): string[] {
-  const [users, rights] = [USERS_GROUP, ACLS_GROUP].map((name) =>
-    groups.find((one) => one.group === name && hasLostCommands(one)),
-  );
+  const [users, rights] = [USERS_GROUP, ACLS_GROUP].map((name) => lostGroup(groups, name));
   const sentences: string[] = [];
   if (users?.sources.length === 0)
     sentences.push('All users are lost, and the default accounts return.');
@@ -177,12 +211,15 @@ function accessSentences(groups: readonly Salvaged[]): string[] {
 function retentionSentences(groups: readonly Salvaged[]): string[] {
   const settings = [
     ...(mayLoseHolds(groups) ? ['legal holds'] : []),
-    ...(hasLost(groups, POLICIES_GROUP) ? ['policies'] : []),
-    ...(hasLost(groups, FLAGS_GROUP) ? ['cluster flags'] : []),
+    ...(lostGroup(groups, POLICIES_GROUP) ? ['policies'] : []),
+    ...(lostGroup(groups, FLAGS_GROUP) ? ['cluster flags'] : []),
   ];
   return [
     ...(mayLoseSince(groups, PURGES_SINCE) ? ['Purged records can return.'] : []),
     ...(settings.length > 0 ? [`Changes to ${sentenceList(settings)} can be lost.`] : []),
+    ...(mayLoseSince(groups, BINDINGS_SINCE)
+      ? ['A topic can lose its retention policy, and then expires by the global limits.']
+      : []),
     ...(mayLoseHolds(groups)
       ? ['If a hold is lost, the deletions and purges that it had refused take effect.']
       : []),
