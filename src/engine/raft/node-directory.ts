@@ -23,21 +23,13 @@ import {
   type MemberSnapshot,
 } from './member-directory.js';
 import { countSegments, replayGroups } from './replay-members.js';
+import { isMetaRow, isNamesRow, readTable } from './node-tables.js';
 import { siblingsOf } from './sibling-directories.js';
 import { pathExists } from '../../disk/durable.js';
 import { entryKind } from '../../format/raft/log-files.js';
 import { votersOf } from '../../format/raft/state-files.js';
-import {
-  elementsOf,
-  entryTime,
-  textOf,
-  unsignedOf,
-  type MaybeTerm,
-} from '../../format/raft/term-access.js';
+import { elementsOf, entryTime, textOf, type MaybeTerm } from '../../format/raft/term-access.js';
 import { decodeTerm } from '../../format/raft/term.js';
-import { readSmallFile } from '../../disk/file-source.js';
-import { unlessMissing } from '../../errors.js';
-import { parseDets, type DetsRow } from '../../format/raft/dets.js';
 
 /**
  * Builds a member's log from its entries and finds what is wrong with it. Only elections and
@@ -363,9 +355,6 @@ function strayFilesIn(disk: Disk, directory: string, members: readonly string[])
   ].filter(isAppleDouble);
 }
 
-const MAX_DETS_BYTES = 16 * 1024 * 1024;
-const UID = /^[\w=-]+$/;
-
 /** The contents of a node's `names.dets` and `meta.dets`, by uid. */
 interface NodeTables {
   /** The group of each member that `ra` resumes. */
@@ -400,28 +389,4 @@ function readTables(disk: Disk, directory: string): NodeTables {
     ),
     faults: [...names.faults, ...meta.faults],
   };
-}
-
-export function readTable(disk: Disk, path: string, isValid: (row: DetsRow) => boolean) {
-  const faults: RaftFault[] = [];
-  const bytes = orFault(path, faults, () =>
-    unlessMissing(() => readSmallFile(disk, path, MAX_DETS_BYTES)),
-  );
-  const { rows, fault } = bytes ? parseDets(bytes) : { rows: [], fault: null };
-  const reason = fault ?? (rows.every(isValid) ? null : 'a row is corrupt');
-  if (reason !== null) faults.push(faultAt(path, reason));
-  return { path, rows: rows.filter(isValid), faults, isMissing: !bytes && faults.length === 0 };
-}
-
-/** `{group, uid}` */
-export function isNamesRow([group, uid, ...rest]: DetsRow): boolean {
-  const text = textOf(uid);
-  return typeof group === 'string' && text !== null && UID.test(text) && rest.length === 0;
-}
-
-/** `{uid, term, voted_for, applied}` */
-export function isMetaRow(row: DetsRow): boolean {
-  const [uid, term, , applied] = row;
-  const isCounter = (item: MaybeTerm) => item === 'undefined' || unsignedOf(item) !== null;
-  return row.length === 4 && textOf(uid) !== null && isCounter(term) && isCounter(applied);
 }

@@ -20,7 +20,8 @@ import {
   type SurvivingSnapshot,
 } from '../../policy/raft-merge/histories.js';
 import { MAX_CONFIG_BYTES, pathsIn, readRaftSnapshot } from './member-directory.js';
-import { START_MARKER, isMetaRow, isNamesRow, readTable } from './node-directory.js';
+import { START_MARKER } from './node-directory.js';
+import { isMetaRow, readTable, registeredGroups } from './node-tables.js';
 
 /**
  * @param caches by group, shared between the nodes.
@@ -34,15 +35,9 @@ export function readSurvivors(
 ): SurvivingMember[] {
   if (pathExists(disk, join(directory, 'snapshot_store')))
     throw refuseRebuild(`${node} has a shared snapshot store, which is not supported`);
-  const rowsOf = (name: string, isValid: typeof isNamesRow) =>
-    readTable(disk, join(directory, name), isValid).rows;
-  const groups = new Map(
-    rowsOf('names.dets', isNamesRow)
-      .map(([group, uid]) => [String(textOf(uid)), group as string] as const)
-      // A row has no checksum, but no group name has a control character.
-      .filter(([, group]) => !/\p{Cc}/u.test(group)),
-  );
-  const progress = new Map(rowsOf('meta.dets', isMetaRow).map((row) => [textOf(row[0]), row]));
+  const groups = registeredGroups(disk, directory);
+  const { rows } = readTable(disk, join(directory, 'meta.dets'), isMetaRow);
+  const progress = new Map(rows.map((row) => [textOf(row[0]), row]));
   const homes = pathsIn(disk, directory).filter((path) => realDirectory(disk, path) !== null);
   const members = [...new Set([...homes.map((home) => basename(home)), ...groups.keys()])].map(
     (uid) => {

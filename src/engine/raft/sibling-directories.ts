@@ -4,10 +4,11 @@ import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import type { Disk } from '../../disk/disk.js';
 import { isExpected, isStorageError, orNull } from '../../errors.js';
 import { METADATA_MACHINE } from '../../format/raft/config.js';
-import { USERS_GROUP, uidPrefix } from '../../format/raft/groups.js';
+import { USERS_GROUP, storesTopics, uidPrefix } from '../../format/raft/groups.js';
 import { orFault, readConfig } from './member-directory.js';
 import type { RaftSibling } from '../../policy/raft-merge/rename-nodes.js';
 import { digestOf } from '../quarantine/file-pieces.js';
+import { registeredGroups } from './node-tables.js';
 import { digestAt } from './raft-tree.js';
 
 export interface NodeDirectories extends Pick<RaftNode, 'copies' | 'otherNames'> {
@@ -87,18 +88,24 @@ export function describeMembers(disk: Disk, directory: string) {
   return { uids: members.map(({ uid }) => uid), owner: owner ?? null };
 }
 
-/** If a member's configuration is unreadable, its uid decides: all groups without topics share a uid prefix. */
+/**
+ * If a member's configuration is unreadable, its row in `names.dets` decides, and else its uid: all groups
+ * without topics share a uid prefix. A metadata group can have that prefix too.
+ */
 function mayHaveMetadata(members: ReturnType<typeof membersIn>): boolean {
-  return members.some(({ uid, config }) =>
-    config ? config.machine === METADATA_MACHINE : !uid.startsWith(uidPrefix(USERS_GROUP)),
+  return members.some(({ uid, config, group }) =>
+    config
+      ? config.machine === METADATA_MACHINE
+      : (group !== undefined && storesTopics(group)) || !uid.startsWith(uidPrefix(USERS_GROUP)),
   );
 }
 
 function membersIn(disk: Disk, directory: string) {
-  return subdirectories(disk, directory).map((member) => ({
-    uid: basename(member),
-    config: orFault(member, [], () => readConfig(disk, member).config),
-  }));
+  return subdirectories(disk, directory).map((member) => {
+    const uid = basename(member);
+    const config = orFault(member, [], () => readConfig(disk, member).config);
+    return { uid, config, group: config ? undefined : registeredGroups(disk, directory).get(uid) };
+  });
 }
 
 function subdirectories(disk: Disk, path: string): string[] {

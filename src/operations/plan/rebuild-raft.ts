@@ -35,6 +35,8 @@ import {
   RebuildRefusal,
   type SurvivingMember,
 } from '../../policy/raft-merge/histories.js';
+import { RefusedError } from '../../errors.js';
+import { contradictionOf, correctingCommands } from '../../policy/raft-merge/assumptions.js';
 import { historyChoices } from '../../policy/raft-merge/history-choices.js';
 import { readHistory } from './history-evidence.js';
 import {
@@ -51,7 +53,8 @@ import type { Controller } from '../../remote/transport/host.js';
 import type { Examination } from '../diagnose/examine.js';
 import type { BlockWriter } from './block-file.js';
 import { fetchRaft, type FetchedRaft } from './fetch-raft.js';
-import type { PlanInvocation } from './plan-commands.js';
+import { planCommands, type PlanInvocation } from './plan-commands.js';
+import { commandOnNode } from './advise.js';
 import { listCopies, salvageRaft } from './salvage-raft.js';
 import { checkRenames, leftoversOf, renamedGroup } from '../../policy/raft-merge/rename-nodes.js';
 import { suppliedState, type ClusterState } from '../../engine/cluster/cluster-state.js';
@@ -102,11 +105,13 @@ export async function rebuildRaft(
   const members = await readMembers(disk, fetched);
   const nodes = fetched.map(({ node }) => node);
   const merging = { members, nodes, without, choices: choices.raftHistory ?? [] };
+  requireNoContradiction(controller, request, merging, fetched, choices.salvageRaft !== true);
   const { groups, ifUnlisted } = await mergeOrSalvage(controller, request, merging, fetched);
-  requireGroup(choices.raftGroup, groups);
   const renames = checkRenames(renameNodes, groups);
   const renamed = renames.length > 0 ? groups.map((group) => renamedGroup(group, renames)) : [];
   const readings = soundNodes(disk, fetched, groups);
+  // If a single node needs no rebuild, the operator expects the other volumes to become members.
+  if (readings.size > 0) requireNoContradiction(controller, request, merging, fetched, false);
   const stage = new RaftStage(disk, scratch, blocks);
   const rebuilt = new Map<string, RebuiltNode>();
   for (const volume of fetched) {
@@ -192,9 +197,27 @@ async function readMembers(
   return members;
 }
 
-function requireGroup(name: string | null | undefined, groups: readonly RebuiltGroup[]): void {
-  if (name && groups.every(({ group }) => group !== name))
-    throw refuseRebuild(`the surviving metadata group is not called ${name}. Omit --raft-group`);
+function requireNoContradiction(
+  controller: Controller,
+  request: PlanInvocation,
+  merging: MergeRequest,
+  volumes: readonly FetchedRaft[],
+  allowsStrangers: boolean,
+): void {
+  const contradiction = contradictionOf(
+    merging,
+    request.choices.raftGroup ?? null,
+    allowsStrangers,
+  );
+  if (!contradiction) return;
+  const next = correctingCommands(contradiction, {
+    diagnose: planCommands(request).diagnose([]),
+    volumes,
+    onHost: (node, command) => commandOnNode(controller, request, node, command),
+    stamp: new Date().toISOString().replace(/[-:]/g, ''),
+  });
+  const { code, message } = refuseRebuild(contradiction.finding);
+  throw Object.assign(new RefusedError(code, message), { next });
 }
 
 /** Reads the nodes that can stay as they are. The groups of a node share its WAL, so none can be kept alone. */

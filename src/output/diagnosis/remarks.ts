@@ -43,7 +43,8 @@ function leftoverRemarks({ leftovers, earlierBackups }: Diagnosis): string[] {
   const remarks: string[] = [];
   if (leftovers)
     remarks.push(
-      `Expired or purged, but still on disk: ${list(leftovers)}. Running nodes delete such copies.`,
+      `Presumably expired or purged, but still on disk: ${list(leftovers)}. Running nodes delete such copies. ` +
+        'If you copied a segment back after a salvage, plan with --salvage-raft to list it again.',
     );
   if (earlierBackups)
     remarks.push(

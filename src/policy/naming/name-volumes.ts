@@ -108,10 +108,20 @@ function matchNames(
     open().filter(({ isNested, isBlank }) => !(isNested && isBlank)),
     unclaimed(),
   ];
-  // A subdirectory that is named after no node may be a backup.
-  if (isComplete && volume && !volume.isNested && node && !otherVolume && !otherNode)
-    names.set(volume, node);
+  const isLast = isComplete && volume && node && !otherVolume && !otherNode;
+  if (isLast && (!volume.isNested || continuesSeries(volume, names))) names.set(volume, node);
   return names;
+}
+
+/**
+ * A subdirectory that is named after no node may be a backup. It is a node's volume if the other volumes are not
+ * named after their nodes either, as after a renaming, and their names differ from its name only in numbers.
+ */
+function continuesSeries(volume: TargetVolume, names: ReadonlyMap<TargetVolume, string>): boolean {
+  const patternOf = ({ path }: TargetVolume): string => basename(path).replace(/\d+/g, '0');
+  const isOfSeries = ([other, node]: readonly [TargetVolume, string]): boolean =>
+    patternOf(other) === patternOf(volume) && !namesakeOf(basename(other.path), [node]);
+  return names.size > 0 && [...names].every(isOfSeries);
 }
 
 function isAloneOnHost(volume: TargetVolume, volumes: readonly TargetVolume[]): boolean {
@@ -185,7 +195,11 @@ function unnamed(volume: TargetVolume, nodes: readonly string[]): InvalidInputEr
     );
   const remedy =
     host === null ? `use --node NAME=${root} instead` : 'list it as NAME in a cluster file';
+  const correction =
+    nodes.length === 1
+      ? '. If a salvage took that node for the whole cluster, move its Raft directory out of ra/, and salvage all volumes together'
+      : '';
   return new InvalidInputError(
-    `${target}: cannot determine the node, because there is no Raft directory beside ${root}: ${remedy}, where NAME is one of ${nodes.toSorted().join(', ')}`,
+    `${target}: cannot determine the node, because there is no Raft directory beside ${root}: ${remedy}, where NAME is one of ${nodes.toSorted().join(', ')}${correction}`,
   );
 }

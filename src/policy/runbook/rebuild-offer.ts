@@ -121,7 +121,7 @@ function textOf(
   const finding = isForbidden || isBlank ? null : findingOf(offer, inputs);
   const when =
     offer.kind === 'salvage'
-      ? `Plan a salvage, because ${REASONS[offer.reason]}. ` +
+      ? `${salvageOpening(offer.reason, inputs)}, because ${REASONS[offer.reason]}. ` +
         'It infers the missing metadata from the segments, and its review shows what is at stake'
       : isForbidden
         ? 'Plan a rebuild from the surviving Raft state. Its review shows any risk, and applying it backs up the old state'
@@ -137,10 +137,22 @@ function textOf(
   };
 }
 
+/** Without any Raft state, nothing shows whether the given volumes are the whole cluster. */
+function salvageOpening(reason: SalvageReason, { nodes, without }: StepInputs): string {
+  if (reason !== 'no_state') return 'Plan a salvage';
+  return nodes.size + without.length === 1
+    ? 'Only for a single-node cluster, plan a salvage'
+    : 'Once every volume of the cluster is given, plan a salvage';
+}
+
 /** Why the usual steps, which fetch the metadata from a running node, are not the way on. */
 function findingOf(offer: RebuildOffer, inputs: StepInputs): string | null {
   if (offer.kind === 'salvage' && offer.reason === 'no_state')
-    return 'Do not start any node: no Raft state was found, and a node without it can delete every segment. If ra/ is stored elsewhere, mount it or pass it with --ra-dir. If the volumes are copies, pass their metadata with --metadata.';
+    return (
+      'Do not start any node: no Raft state was found, and a node without it can delete every segment. ' +
+      'If the cluster has other nodes, diagnose all volumes in one command, as HOST:PATH for another host: they may have the state. ' +
+      'If ra/ is stored elsewhere, mount it or pass it with --ra-dir. If the volumes are copies, pass their metadata with --metadata.'
+    );
   if (offer.kind === 'salvage' && offer.reason === 'unlisted') {
     const list = listOrCount(unlistedSegments(inputs), 'segment');
     return `Do not start any node: the Raft state does not list ${list}, which the nodes would delete. If a newer backup of ra/ exists, restore it.`;

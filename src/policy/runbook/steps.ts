@@ -222,7 +222,14 @@ function addDiagnosis(
   );
   if (hasChanges || inputs.unverifiedEnds.length > 0)
     addInventories(steps, withExactEnds(nextInputs));
-  const step = diagnoseStep(steps, flags, inputs);
+  // Going on without the lost nodes would find no majority again.
+  const needsVolumes = steps.all.find(does('keep_stopped'))?.withoutRaftMajority !== undefined;
+  const replaces = needsVolumes && inputs.running.length === 0 ? inputs.without : [];
+  const step = diagnoseStep(
+    steps,
+    flags,
+    replaces.length > 0 ? { ...inputs, without: [] } : inputs,
+  );
   const unverified = inputs.metadata.length === 0 ? diagnoses : [...deferred];
   const lacksMetadata = inputs.metadata.length === 0 || unverified.length > 0;
   const isLastResort =

@@ -15,6 +15,7 @@ import { judgeRecovery } from '../../helpers/advice/judge.js';
 import { REAL_CASES, copyVolumes, disksOf, generateVolumes } from '../../helpers/advice/volumes.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { scrambled } from '../../helpers/raft-oracle/simulation.js';
+import { pathsBelow } from '../../helpers/raft/real-volumes.js';
 import { casesOfTier } from '../../helpers/tier.js';
 
 const { NEXT_SEEDS, NEXT_FIRST, NEXT_OUT } = process.env;
@@ -23,7 +24,7 @@ const SEEDS = Array.from(
   (_, n) => Number(NEXT_FIRST ?? 1) + n,
 );
 /** Seeds that once failed. */
-const REGRESSIONS = NEXT_SEEDS ? [] : [371, 472, 752, 1906, 2309, 2802, 2830, 3039, 3050];
+const REGRESSIONS = NEXT_SEEDS ? [] : [371, 472, 752, 1906, 2309, 2802, 2830, 3039, 3050, 3159];
 const MAX_COMMANDS = 6;
 
 /** The cases that no command can resolve. docs/internals/next-command.md lists them. */
@@ -75,6 +76,12 @@ test.each(casesOfTier([...SEEDS, ...REGRESSIONS]))(
     const { source, volumes, damage, targets, labels } = damagedCluster(seed, cwd);
     const damaged = disksOf(volumes.paths);
     const diagnose = `malachi diagnose ${targets.join(' ')}`;
+    // Volumes without any file look unmounted, so naming them is invalid input.
+    if (targets[0] !== 'v' && pathsBelow(join(cwd, 'v'), /\/(log|ra)\/./).length === 0) {
+      const { status, stderr } = shell.run(diagnose, cwd);
+      expect([status, stderr]).toEqual([2, expect.stringContaining('that the volume is mounted')]);
+      return;
+    }
     const { commands, faults, acceptedLoss, deadEnd } = followNext(
       shell,
       cwd,

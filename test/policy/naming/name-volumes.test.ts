@@ -91,3 +91,13 @@ test.each([
 ])('the short name of %s is %s', (text, expected) => {
   expect(shortName(text)).toBe(expected);
 });
+
+test.each([
+  ['n1', 'm@new', 'm@new1'],
+  ['backup', 'm@new', 'backup'],
+  ['n4', 'm@n', 'n4'],
+])('names the subdirectory %s beside the volumes of %s2 and 3 as %s', (directory, prefix, node) => {
+  const volumes = [`v/${directory} nested`, ...[2, 3].map((n) => `v/n${n} nested =${prefix}${n}`)];
+  const known = [1, 2, 3].map((n) => `${prefix}${n}`);
+  expect(name(volumes, known)[0]).toBe(node);
+});
