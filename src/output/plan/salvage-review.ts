@@ -240,7 +240,7 @@ function assumptionSentences(groups: readonly Salvaged[]): string[] {
   return [
     ...(guesses.length > 0 ? [`Check these assumptions: ${guesses.join(', and ')}.`] : []),
     ...(staffed?.voters.length === 1
-      ? ['This is right only for a single-node cluster. Otherwise plan with all volumes together.']
+      ? ['This is right only for a single-node cluster. Otherwise plan with every volume.']
       : []),
   ];
 }
