@@ -398,7 +398,7 @@ export const RESPONSES = {
   copies: v.object({
     clusterName: v.nullable(v.string()),
     hasShards: v.boolean(),
-    copies: v.array(v.object({ segment: v.string(), start: u64 })),
+    copies: v.array(v.object({ segment: v.string(), start: v.nullable(u64) })),
   }),
   evidence: v.array(copyEvidence),
   read: v.object({}),

@@ -18,6 +18,7 @@ import {
   SEGMENT_FLAGS,
   type PlanAdvice,
   UNRESOLVED_REASONS,
+  SALVAGE_FINDINGS,
   VOLUME_DOUBTS,
   type CopyPlan,
   type FileContents,
@@ -175,6 +176,11 @@ const groupSalvage = v.object({
   inserted: v.array(v.object({ command: v.string(), subject: v.string(), topic: v.string() })),
   omitted: v.array(v.object({ index: size, command: v.string(), topic: v.string() })),
   omittedCommits: v.array(v.object({ group: v.string(), topic: v.string(), commits: size })),
+  findings: v.optional(
+    v.array(
+      v.object({ kind: v.picklist(SALVAGE_FINDINGS), topic: v.string(), subject: v.string() }),
+    ),
+  ),
 });
 
 /** The order of the keys is part of the plan's ID. */

@@ -218,7 +218,7 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
       `${file ? `${file}: "ra_dirs"` : '--ra-dir:'} cannot be combined with --rebuild-raft or --salvage-raft, which use the Raft directory beside each log directory. For another location, set "ra_dir" under "hosts" in a cluster file`,
     );
   }
-  if (options.rebuildRaft && options.metadata.length > 0)
+  if (options.rebuildRaft && !options.salvageRaft && options.metadata.length > 0)
     context.output.note('Using the merged Raft state instead of the metadata file.');
   requireCluster('diagnose', options);
   const request = { ...options, inputs: inputsOf(context.call) };

@@ -73,13 +73,16 @@ export function listWithIntentMarkers(disk: Disk, root: string, directory: strin
   requireRealDirectory(disk, root, directory);
   const entries = disk.readDirectory(directory);
   const intentMarkers = requireOwnFiles(directory, entries);
-  const presentFiles = entries.flatMap(({ name }): PresentFile[] => {
-    const fileName = parseCopyFileName(name);
-    if (!fileName) return [];
-    const { size, mtimeNs, identity, linkCount } = disk.lstat(join(directory, name));
-    return [{ name, sizeBytes: size, mtimeNs, identity, linkCount, ...fileName }];
-  });
+  const presentFiles = entries.flatMap(({ name }) => presentFile(disk, directory, name) ?? []);
   return { presentFiles, intentMarkers };
+}
+
+/** Returns `null` if the name is not that of a copy's file. @throws StorageError if the file does not exist. */
+export function presentFile(disk: Disk, directory: string, name: string): PresentFile | null {
+  const fileName = parseCopyFileName(name);
+  if (!fileName) return null;
+  const { size, mtimeNs, identity, linkCount } = disk.lstat(join(directory, name));
+  return { name, sizeBytes: size, mtimeNs, identity, linkCount, ...fileName };
 }
 
 /** Lists a copy for a change, without its intent markers. */

@@ -17,7 +17,7 @@ import { DEFAULT_INDEX_INTERVAL, SIDECAR_ENTRY_BYTES } from '../../format/sideca
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { CopyRebuild, FileRebuild, SeenFile } from '../../policy/model/rebuild.js';
 import { PREPARED_SUFFIX, removeLeftovers } from '../commit/apply-file-changes.js';
-import { listForChange, type PresentFile } from '../copies/copy-directory.js';
+import { listForChange, presentFile, type PresentFile } from '../copies/copy-directory.js';
 import { makeIfMissing } from '../copies/copy-place.js';
 import { digestOf, hasDigest } from '../quarantine/file-pieces.js';
 import { withPaddedBackups } from '../quarantine/padded-backups.js';
@@ -82,14 +82,13 @@ export function removeIfMade(disk: Disk, { directory, exists }: CopyRebuild): vo
 /** The sizes of the sidecars are upper bounds, because they are known only once the log file is read. */
 export function spaceToRebuild(
   disk: Disk,
-  { logRoot, directory, files, removes }: CopyRebuild,
+  { directory, files, removes }: CopyRebuild,
   options: ChangeOptions,
 ): SpaceNeed[] {
-  const presentFiles = unlessMissing(() => listForChange(disk, logRoot, directory)) ?? [];
   const sizes = new Map([FENCE_MARKER, SETTLED_MARKER, ...removes].map((name) => [name, 0]));
-  const removedLogs = new Set(removes.flatMap((name) => parseLogName(name) ?? []));
-  for (const { name, baseOffset } of presentFiles)
-    if (baseOffset !== null && removedLogs.has(baseOffset)) sizes.set(name, 0);
+  for (const baseOffset of removes.flatMap((name) => parseLogName(name) ?? []))
+    for (const suffix of [SIDECAR_SUFFIX, MANIFEST_SUFFIX, SEALED_SUFFIX])
+      sizes.set(fileStem(baseOffset) + suffix, 0);
   for (const { name, baseOffset, kept, sealed, bytes, storedBytes = bytes } of files) {
     const entries = 1 + Math.floor(storedBytes / DEFAULT_INDEX_INTERVAL);
     if (!kept) sizes.set(name, storedBytes);
@@ -103,6 +102,9 @@ export function spaceToRebuild(
     newBytes,
     scratchBytes: 0,
   }));
+  const presentFiles = writes.flatMap(
+    ({ name }) => unlessMissing(() => presentFile(disk, directory, name)) ?? [],
+  );
   return spaceForChange(disk, { directory, presentFiles }, writes, options);
 }
 

@@ -25,8 +25,23 @@ import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEveryHost, openHosts } from '../../remote/transport/hosts.js';
 import type { FetchedRaft } from './fetch-raft.js';
 import type { PlanInvocation } from './plan-commands.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
+import { readMetadata } from '../../engine/cluster/metadata.js';
+import { DonorArchives } from '../../engine/donors/donor-archives.js';
+import { listDonorSegments, loadDonors } from '../../engine/donors/load-donors.js';
+import { readCopyEvidence } from '../../engine/reading/copy-evidence.js';
+import { runCooperatively } from '../../engine/runtime/event-loop.js';
+import { DONOR, type CopyEvidence, type CopyQuery } from '../../policy/salvage/evidence.js';
+import { withScratch } from './scratch.js';
 
 type ListedHost = Responses['copies'] & { readonly host: Host };
+
+/** The evidence besides the surviving commands. */
+interface Sources {
+  readonly hosts: readonly ListedHost[];
+  readonly saved: readonly ListedSegment[];
+  readonly request: PlanInvocation;
+}
 
 /**
  * Builds the log of each Raft group. A log is rewritten only if it has gaps or contradicts the segments on disk.
@@ -42,6 +57,9 @@ export async function salvageRaft(
   fetched: readonly FetchedRaft[],
 ): Promise<{ readonly groups: RebuiltGroup[]; readonly ifUnlisted: () => Error | null }> {
   const hosts = await listCopies(controller, request, fetched);
+  const { metadata, replays } = request;
+  const saved =
+    metadata.length > 0 ? readMetadata(controller.disk, metadata, replays).segments : [];
   const now = BigInt(Date.now());
   const cluster = remainsOf({
     ...merging,
@@ -55,7 +73,10 @@ export async function salvageRaft(
     const { group, merged } = remains;
     const obstacle = cluster.obstacle ?? groupObstacle(remains);
     const outcome =
-      obstacle ?? (storesTopics(group) ? await infer(controller, remains, hosts, now) : null);
+      obstacle ??
+      (storesTopics(group)
+        ? await infer(controller, remains, { hosts, saved, request }, now)
+        : null);
     if (outcome instanceof Error) {
       // Without its own log to fall back on, or with a doubtful one, the group cannot be written.
       if (!merged || (!obstacle && remains.isMinority)) throw outcome;
@@ -90,20 +111,57 @@ export function readCommands(disk: Disk, pieces: readonly Piece[]): Survivors {
   return survivors;
 }
 
-/** Returns `null` if the log needs no inference, and a refusal as a value. */
+/** Answers each query from the longest copy among the donors. The plan later checks their cluster. */
+async function readDonors(
+  controller: Controller,
+  { donors: names = [], ignoreFormat }: PlanInvocation,
+  queries: readonly CopyQuery[],
+): Promise<CopyEvidence[]> {
+  if (queries.length === 0) return [];
+  const { disk, progress } = controller;
+  const segments = new Set(queries.map(({ segment }) => segment));
+  return withScratch(controller, null, async (scratch) => {
+    const donors = await loadDonors(disk, {
+      names,
+      segments,
+      clusterSegments: segments,
+      needed: () => Promise.resolve(segments),
+      roots: [],
+      prefer: null,
+      ignoreFormat,
+      archives: new DonorArchives(disk, () => () => undefined, scratch),
+      progress,
+    });
+    const longest = new Map<string, CopyEvidence>();
+    for (const query of queries)
+      for (const { files } of donors.get(query.segment) ?? []) {
+        const logs = files.flatMap(({ path, baseOffset }) =>
+          baseOffset === null ? [] : { path, baseOffset },
+        );
+        const copy = await runCooperatively(readCopyEvidence(disk, logs, query));
+        if (copy && copy.end > (longest.get(query.segment)?.end ?? -1n))
+          longest.set(query.segment, copy);
+      }
+    return [...longest.values()];
+  });
+}
+
+/** Returns a refusal as a value. */
 async function infer(
   controller: Controller,
   remains: Remains,
-  hosts: readonly ListedHost[],
+  { hosts, saved, request }: Sources,
   now: bigint,
-): Promise<InferredMetadata | Error | null> {
+): Promise<InferredMetadata | Error> {
   try {
-    const { commands, commits } = readCommands(controller.disk, remains.pieces);
-    const traces = new Traces(
-      commands,
-      new Map(hosts.map(({ host, copies }) => [host.target.node, copies])),
+    const { commands, commits, consumers } = readCommands(controller.disk, remains.pieces);
+    const donated = await listDonorSegments(
+      controller.disk,
+      request.donors ?? [],
+      controller.progress,
     );
-    if (remains.merged && !remains.isMinority && traces.coversDisks()) return null;
+    const listings = hosts.map(({ host, copies }) => [host.target.node, copies] as const);
+    const traces = new Traces(commands, new Map([...listings, [DONOR, donated]]), saved);
     const queries = copyQueries(traces, itemAt(remains.gaps, 0));
     const answers = await onEveryHost(
       controller,
@@ -114,14 +172,17 @@ async function infer(
         return [host.target.node, await host.call(evidenceProcedure, { queries: own })] as const;
       },
     );
+    const onNodes = new Set(answers.flatMap(([, copies]) => copies.map(({ segment }) => segment)));
+    const unheld = [...queries.values()].filter(({ segment }) => !onNodes.has(segment));
     const versions = provenVersions(remains, commands);
     return {
       ...salvageMetadata({
         ...remains,
         versions,
         commands,
+        consumers,
         traces,
-        evidence: new Map(answers),
+        evidence: new Map([...answers, [DONOR, await readDonors(controller, request, unheld)]]),
         now,
       }),
       commits,

@@ -15,6 +15,7 @@ import { paragraph, paragraphs } from '../prose.js';
 import type { Style } from '../style.js';
 import { firstOf } from '../words.js';
 import { MAX_NAMES, listOf } from './name-list.js';
+import { findingSentences } from './salvage-findings.js';
 
 type Salvaged = PlannedGroup & GroupSalvage;
 type RaftPart = Partial<Pick<PlanContents, 'raftGroups' | 'unresolved'>>;
@@ -48,6 +49,7 @@ export function renderSalvage(plan: RaftPart, style: Style): string {
     metadata.flatMap(inferenceSentences),
     metadata.flatMap(orderSentences),
     metadata.some(hasLostCommands) ? expirySentences(plan) : [],
+    metadata.flatMap(findingSentences),
     metadata.flatMap(consumerSentences),
     accessSentences(groups),
     retentionSentences(groups),

@@ -1,7 +1,7 @@
 /* Decides the next command after a plan was written, refused or checked, or its `apply` stopped. */
 import type { NextCommand } from '../../basics/next-command.js';
 import { count, offsetRangesText, sentenceList } from '../../basics/counting.js';
-import type { CommandCall } from '../common/command-call.js';
+import { withoutOptions, type CommandCall } from '../common/command-call.js';
 import { countOffsets } from '../common/offset-ranges.js';
 import { losesData } from '../plan/copy-files.js';
 import type { ClusterPlan, KeepingChoice, PlanChoices } from '../plan/plan.js';
@@ -61,8 +61,9 @@ function candidateAfter(facts: RunFacts): Candidate {
   if (codes.includes('ESOURCE'))
     return {
       ...replanning,
-      reason:
-        'A replica that the plan copies from is unreadable. Keep the nodes stopped, and create a new plan from the other replicas.',
+      // No plan is written beside one that has begun to change the Raft state.
+      commands: [...(plan.raftGroups ? [undoing(apply)] : []), replan],
+      reason: `A replica that the plan copies from is unreadable. Keep the nodes stopped, ${plan.raftGroups ? 'undo the plan, ' : ''}and create a new plan from the other replicas.`,
     };
   if (codes.length === 0 && hasPendingChanges) return { ...candidate, reason: applyReason(plan) };
   if (codes.length === 0)
@@ -75,6 +76,10 @@ function candidateAfter(facts: RunFacts): Candidate {
     ? 'Check that the right volumes are mounted, and then apply the plan.'
     : 'Keep the nodes stopped and fix the errors. Then apply the plan again, which resumes any interrupted change.';
   return { ...candidate, reason };
+}
+
+function undoing(apply: CommandCall): CommandCall {
+  return { ...withoutOptions(apply, ['--confirm-volume', '--copies', '--metadata']), name: 'restore' };
 }
 
 /** The choices that would write the same plan again, as far as it records them. */

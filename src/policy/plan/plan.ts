@@ -144,6 +144,34 @@ export interface GroupSalvage {
     readonly topic: string;
     readonly commits: number;
   }[];
+  /** Absent if there are none, and in plans of earlier releases. */
+  readonly findings?: readonly SalvageFinding[] | undefined;
+}
+
+/**
+ * - `reused`: the segment's name was used again, so the old commands of its range do not apply to it
+ * - `unlisted`: the segment seems to have expired, and cannot be joined to its range
+ * - `saved`, `donor`: the saved metadata or a donor's copy of the segment was not used
+ * - `rewound`: the consumer group was moved back
+ * - `hold`, `purge`, `binding`: such a surviving command of the topic is not in effect
+ * - `early_purge`: a purge is in effect, although records of the segment have later times
+ */
+export const SALVAGE_FINDINGS = [
+  'reused',
+  'unlisted',
+  'saved',
+  'donor',
+  'rewound',
+  'hold',
+  'purge',
+  'binding',
+  'early_purge',
+] as const;
+
+export interface SalvageFinding {
+  readonly kind: (typeof SALVAGE_FINDINGS)[number];
+  readonly topic: string;
+  readonly subject: string;
 }
 
 export const VOLUME_DOUBTS = ['empty', 'swapped'] as const;

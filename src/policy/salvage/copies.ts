@@ -3,13 +3,15 @@ import { larger, smaller } from '../../basics/bigints.js';
 import { addTo } from '../../basics/lists.js';
 import type { Term } from '../../format/raft/term.js';
 import { countOffsets, intersectRanges, mergeRanges } from '../common/offset-ranges.js';
-import type { ByNode, CopyEvidence, Extent } from './evidence.js';
+import { DONOR, type ByNode, type CopyEvidence, type Extent } from './evidence.js';
 import type { RangeFacts } from './range-history.js';
 import type { RangeTrace, SegmentTrace } from './traces.js';
 
 const REPLICA_SERVER = 'Elixir.Malachi.LogReplication';
 /** The server's default replication factor. */
 const USUAL_REPLICAS = 3;
+
+const replicaOf = (node: string): Term => ({ tuple: [REPLICA_SERVER, node] });
 
 type NodeCopy = CopyEvidence & { readonly node: string };
 
@@ -21,9 +23,9 @@ export class Copies {
 
   /** @param evidence has an entry for every node whose volume was read. */
   constructor(evidence: ByNode<CopyEvidence>) {
-    this.#nodes = [...evidence.keys()].sort();
+    this.#nodes = [...evidence.keys()].filter((node) => node !== DONOR).sort();
     this.#stocked = this.#nodes.filter((node) => evidence.get(node)?.length);
-    for (const node of this.#nodes)
+    for (const node of [...this.#nodes, DONOR])
       for (const copy of evidence.get(node) ?? [])
         addTo(this.#bySegment, copy.segment, { ...copy, node });
     const most = [...this.#bySegment.values()].reduce(
@@ -33,8 +35,9 @@ export class Copies {
     this.#usualReplicas = most > 0 ? Math.min(most, USUAL_REPLICAS) : USUAL_REPLICAS;
   }
 
-  #of({ name }: SegmentTrace): readonly NodeCopy[] {
-    return this.#bySegment.get(name) ?? [];
+  /** A donor's copy counts only while the segment's trace includes it. */
+  #of({ name, diskStart }: SegmentTrace): readonly NodeCopy[] {
+    return diskStart === null ? [] : (this.#bySegment.get(name) ?? []);
   }
 
   isBatch(segment: SegmentTrace): boolean {
@@ -51,8 +54,17 @@ export class Copies {
     return ends.length > 0 ? ends.reduce(larger) : null;
   }
 
+  endsAt(segment: SegmentTrace, end: bigint): boolean {
+    return this.#of(segment).some((copy) => copy.end === end);
+  }
+
   countLonger(segment: SegmentTrace, end: bigint): number {
     return this.#of(segment).filter((copy) => copy.end > end).length;
+  }
+
+  /** Whether most copies have records from this offset on. Such records may have been acknowledged. */
+  mostlyExceed(segment: SegmentTrace, end: bigint): boolean {
+    return 2 * this.countLonger(segment, end) > this.#of(segment).length;
   }
 
   /** Whether a copy that reaches the offset has that size there, or no copy reaches it. */
@@ -100,12 +112,14 @@ export class Copies {
 
   /** @param size that of the neighboring replica sets; `null` if there are none. */
   replicasOf(segment: SegmentTrace, size: number | null): Term[] {
+    const saved = segment.saved?.replicaSet;
+    if (saved?.every((node) => this.#nodes.includes(node))) return saved.map(replicaOf);
     return this.#ranked(segment, this.#nodes, size ?? this.#usualReplicas);
   }
 
   /** Returns `null` if the members have every record below `end` that any node has. */
   betterReplicas(segment: SegmentTrace, members: readonly string[], end: bigint): Term[] | null {
-    const copies = this.#of(segment);
+    const copies = this.#of(segment).filter(({ node }) => node !== DONOR);
     const countOn = (some: readonly NodeCopy[]): bigint => {
       const offsets = mergeRanges(some.flatMap((copy) => copy.offsets));
       return countOffsets(intersectRanges(offsets, { first: 0n, last: end - 1n }));
@@ -118,10 +132,11 @@ export class Copies {
   /** Every holder, the fullest first, and then other nodes up to `size`. */
   #ranked(segment: SegmentTrace, others: readonly string[], size: number): Term[] {
     const holders = this.#of(segment)
+      .filter(({ node }) => node !== DONOR)
       .toSorted((a, b) => Number(countOffsets(b.offsets) - countOffsets(a.offsets)))
       .map(({ node }) => node);
     return [...new Set([...holders, ...others])]
       .slice(0, Math.max(size, holders.length))
-      .map((node) => ({ tuple: [REPLICA_SERVER, node] }));
+      .map(replicaOf);
   }
 }

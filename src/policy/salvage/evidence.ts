@@ -1,11 +1,14 @@
 /* What the log directories prove about the metadata. Each host lists its copies, and then answers a query for each. */
 import type { OffsetRange } from '../common/offset-ranges.js';
 
-/** A segment directory with at least one log file. */
+/** Stands for the donors among the nodes. */
+export const DONOR = '';
+
+/** A segment directory. */
 export interface ListedCopy {
   readonly segment: string;
-  /** The offset in the name of the first file. */
-  readonly start: bigint;
+  /** The offset in the name of the first file; `null` if there is none. */
+  readonly start: bigint | null;
 }
 
 /** The size of a copy up to an offset. */
@@ -27,6 +30,7 @@ export interface CopyQuery {
 
 /** Covers the records after corruption too, and counts a corrupt record whose header is intact. */
 export interface CopyEvidence extends ListedCopy {
+  readonly start: bigint;
   readonly isBatch: boolean;
   /** The offset after the last record; `start` if there is none. */
   readonly end: bigint;

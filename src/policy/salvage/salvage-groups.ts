@@ -317,7 +317,13 @@ export function rewrittenGroup(
   return { ...rebuilt, summary: { ...rebuilt.summary, salvage } };
 }
 
-function describeEdits({ insertions, omitted, ambiguousCommits, commits }: InferredMetadata) {
+function describeEdits({
+  insertions,
+  omitted,
+  ambiguousCommits,
+  commits,
+  findings,
+}: InferredMetadata) {
   const consumers = groupBy(
     [...ambiguousCommits],
     ({ group, topic }) => `${topic}/${group}`,
@@ -333,5 +339,6 @@ function describeEdits({ insertions, omitted, ambiguousCommits, commits }: Infer
       const { group, topic } = itemAt(shapes, 0);
       return { group, topic, commits: shapes.flatMap((shape) => commits.get(shape) ?? []).length };
     }),
+    ...(findings.length > 0 && { findings }),
   };
 }

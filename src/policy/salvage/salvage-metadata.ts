@@ -7,15 +7,21 @@ import { elementsOf, pairsOf, textOf, unsignedOf } from '../../format/raft/term-
 import { Copies } from './copies.js';
 import { Draft, type Insertion } from './draft.js';
 import type { ByNode, CopyEvidence } from './evidence.js';
-import { findRangeHistory, type RangeChange, type RangeHistory } from './range-history.js';
-import { refuseSalvage, refuseSegment } from './refusal.js';
+import {
+  findRangeHistory,
+  type RangeChange,
+  type RangeHistory,
+  type TopicFacts,
+} from './range-history.js';
+import { ObstacleRefusal, refuseTopic, type Obstacle } from './refusal.js';
 import { SegmentInference, type Losses, type Verdict } from './segments.js';
 import {
+  BINDINGS,
   RANGE_COMMANDS,
   seqOf,
   type Command,
   type CommitShape,
-  type PositionShape,
+  type Consumer,
 } from './survivors.js';
 import {
   commandsOf,
@@ -29,9 +35,14 @@ import {
   type TopicTrace,
   type Traces,
 } from './traces.js';
+import type { SalvageFinding } from '../plan/plan.js';
+import { checkResult } from './check-result.js';
+import { reconcile } from './reconcile.js';
+import { parseSegmentName } from '../../format/layout/names.js';
 
 export interface SalvageInputs extends Losses {
   readonly commands: readonly Command[];
+  readonly consumers: readonly Consumer[];
   readonly traces: Traces;
   readonly evidence: ByNode<CopyEvidence>;
   /** From each index on, the group has at least this machine version. Ascending. */
@@ -46,13 +57,39 @@ export interface MetadataEdits {
   readonly omitted: readonly Command[];
   /** Survivors without any effect. They are left out too, so that every release replays the log alike. */
   readonly refused: readonly Command[];
-  /** Commits whose positions depend on a lost split, merge or segment. */
+  /** Commits whose positions depend on a lost split or merge. */
   readonly ambiguousCommits: ReadonlySet<CommitShape>;
+  readonly findings: readonly SalvageFinding[];
 }
 
 /** @throws RefusedError `ERAFT` if the result would be a guess, or would leave a directory unlisted. */
 export function salvageMetadata(inputs: SalvageInputs): MetadataEdits {
-  return new MetadataSalvage(inputs).run();
+  const copies = new Copies(inputs.evidence);
+  const continued = new Set<string>();
+  for (;;) {
+    const traces = inputs.traces.uncorrected();
+    const { gaps, findings } = reconcile(traces, copies, inputs, continued);
+    try {
+      return withFindings(findings, new MetadataSalvage({ ...inputs, traces, gaps }, copies).run());
+    } catch (error) {
+      // If the rest of the log rules out that a range began again, its segment is only overrun.
+      const topic = error instanceof ObstacleRefusal ? topicOf(error.obstacle) : undefined;
+      const isGuess = findings.some((one) => one.kind === 'reused' && one.topic === topic);
+      if (topic === undefined || !isGuess || continued.has(topic)) throw error;
+      continued.add(topic);
+    }
+  }
+}
+
+function topicOf(obstacle: Obstacle): string | undefined {
+  return 'topic' in obstacle ? obstacle.topic : parseSegmentName(obstacle.segment)?.topic;
+}
+
+function withFindings(findings: readonly SalvageFinding[], edits: MetadataEdits): MetadataEdits {
+  const distinct = new Map(
+    [...findings, ...edits.findings].map((one) => [`${one.kind} ${one.topic} ${one.subject}`, one]),
+  );
+  return { ...edits, findings: [...distinct.values()] };
 }
 
 interface TopicPlan extends Pick<RangeHistory, 'isUnambiguous'> {
@@ -67,21 +104,28 @@ class MetadataSalvage {
   readonly #segments: SegmentInference;
   readonly #plans = new Map<TopicTrace, TopicPlan>();
   readonly #ambiguousCommits = new Set<CommitShape>();
+  readonly #questions: SalvageFinding[] = [];
+  /** The ranges that began again after the first gap, and have yet to be cleared. The earliest is last. */
+  readonly #restarts: RangeTrace[];
   readonly #firstGap: number;
   /** The keys of the ranges that existed before the first gap. */
   #certainRanges: ReadonlySet<string> | null = null;
 
-  constructor(inputs: SalvageInputs) {
+  constructor(inputs: SalvageInputs, copies: Copies) {
     this.#inputs = inputs;
     this.#firstGap = itemAt(inputs.gaps, 0);
     this.#draft = new Draft(inputs.now);
-    this.#copies = new Copies(inputs.evidence);
+    this.#copies = copies;
+    this.#restarts = inputs.traces
+      .ranges()
+      .filter(({ restartedAt }) => restartedAt >= this.#firstGap)
+      .sort((a, b) => b.restartedAt - a.restartedAt);
     this.#segments = new SegmentInference(this.#draft, this.#copies, inputs);
     for (const topic of inputs.traces.topics.values()) this.#plans.set(topic, this.#planOf(topic));
   }
 
   run(): MetadataEdits {
-    const { commands, gaps, now } = this.#inputs;
+    const { commands, consumers, traces, gaps, lastSure, now } = this.#inputs;
     const left: Record<Exclude<Verdict, 'keep'>, Command[]> = { omit: [], refused: [] };
     for (const command of commands) {
       this.#moveTo(command.index, command.time ?? now);
@@ -90,9 +134,19 @@ class MetadataSalvage {
     }
     this.#moveTo(itemAt(gaps, gaps.length - 1), now);
     this.#finish();
-    const { insertions } = this.#draft;
+    const findings = checkResult({
+      draft: this.#draft,
+      traces,
+      copies: this.#copies,
+      commands,
+      consumers,
+      lastCertain: Math.min(this.#firstGap, lastSure),
+      deleted: this.#segments.deleted,
+      isAmbiguous: (range, source) => this.#isAmbiguous(range, source),
+    });
     return {
-      insertions,
+      insertions: this.#draft.insertions,
+      findings: [...this.#questions, ...findings],
       omitted: left.omit,
       refused: left.refused,
       ambiguousCommits: this.#ambiguousCommits,
@@ -101,24 +155,44 @@ class MetadataSalvage {
 
   #moveTo(index: number, time: bigint): void {
     const draft = this.#draft;
-    if (index > this.#firstGap) this.#certainRanges ??= new Set(draft.state.ranges.keys());
+    if (index >= this.#firstGap) this.#certainRanges ??= new Set(draft.state.ranges.keys());
     draft.version =
       this.#inputs.versions.findLast((one) => one.index <= index)?.version ?? draft.version;
     draft.index = index;
     draft.time = time;
+    while (Number(this.#restarts.at(-1)?.restartedAt) <= index)
+      for (const range of this.#restarts.splice(-1)) this.#segments.clear(range);
   }
 
   #planOf(topic: TopicTrace): TopicPlan {
     const used = [...topic.ranges.values()].filter(({ proven }) => proven.length > 0);
     const ranges = used.map((range) => {
       const writes = range.proven.flatMap((one) => commandsOf(one, 'register_segment').slice(0, 1));
-      const lastWrite = writes.reduce((last, { index }) => Math.max(last, index), 0);
+      const lastWrite = writes.reduce(
+        (last, { index }) => Math.max(last, index),
+        range.restartedAt,
+      );
       return [
         range.seq,
         { firstUse: firstUseOf(range), lastWrite, keys: this.#copies.keysOf(range) },
       ] as const;
     });
-    const changes = topic.changes.flatMap((command) => {
+    const facts = { keyBits: keyBitsOf(topic), gaps: this.#inputs.gaps, ranges: new Map(ranges) };
+    // Record times come from producers, so they only choose among the histories that fit without them.
+    const history =
+      findRangeHistory({ ...facts, changes: this.#changesOf(topic, true) }) ??
+      findRangeHistory({ ...facts, changes: this.#changesOf(topic, false) });
+    if (!history)
+      throw refuseTopic(
+        topic.name,
+        `no history of splits and merges was found that fits the keys of topic ${topic.name}`,
+      );
+    return { ...history, pending: [...history.changes] };
+  }
+
+  /** The surviving splits and merges that the server may have accepted. */
+  #changesOf(topic: TopicTrace, usesTimes: boolean): TopicFacts['changes'] {
+    return topic.changes.flatMap((command) => {
       const { index, args } = command;
       const parents = args.flatMap((id) =>
         textOf(elementsOf(id)[0]) === topic.name ? (seqOf(id) ?? []) : [],
@@ -127,28 +201,17 @@ class MetadataSalvage {
         .flatMap((seq) => topic.ranges.get(seq)?.proven.at(-1) ?? [])
         .filter((last) => !hasSealBefore(last, index));
       const isRefused =
-        parents.length < args.length || unsealed.some((last) => this.#prevents(last, command));
+        parents.length < args.length ||
+        unsealed.some((last) => this.#prevents(last, command, usesTimes));
       const isDoubtful =
         unsealed.length > 0 ||
         parents.some((seq) => mayHaveUnprovenHead(rangeOf(topic, seq), index));
       return isRefused ? [] : { index, parents, isDoubtful };
     });
-    const { gaps } = this.#inputs;
-    const history = findRangeHistory({
-      keyBits: keyBitsOf(topic),
-      gaps,
-      changes,
-      ranges: new Map(ranges),
-    });
-    if (!history)
-      throw refuseSalvage(
-        `no history of splits and merges was found that fits the keys of topic ${topic.name}`,
-      );
-    return { ...history, pending: [...history.changes] };
   }
 
   /** Whether a range's last segment, for which no earlier seal survives, made the server refuse to retire the range. */
-  #prevents(last: SegmentTrace, { index, time }: Command): boolean {
+  #prevents(last: SegmentTrace, { index, time }: Command, usesTimes: boolean): boolean {
     const { gaps, versions } = this.#inputs;
     // Release 0.7.8 retires a range that has an active segment.
     if (versions.length === 0) return false;
@@ -156,9 +219,10 @@ class MetadataSalvage {
       commandsOf(last, 'register_segment'),
       this.#copies.earliestOf(last),
     ];
-    if (time !== null && earliest !== null && earliest > time) return true;
+    if (usesTimes && time !== null && earliest !== null && earliest > time) return true;
     // A registration that is newer than the first record may repeat a lost one.
-    const mayRepeat = earliest !== null && earliest < (registration?.time ?? earliest);
+    const mayRepeat =
+      earliest !== null && (!usesTimes || earliest < (registration?.time ?? earliest));
     const since = registration && !mayRepeat ? registration.index : 0;
     return !gaps.some((gap) => since < gap && gap < index);
   }
@@ -182,7 +246,7 @@ class MetadataSalvage {
       if (!this.#segments.apply(command, segment)) return 'refused';
       // Deleting a segment implies that all older ones were deleted. Insert their deletions now,
       // because a later hold would reject them.
-      const precedesHold = index < segment.range.topic.lastHold;
+      const precedesHold = index < Number(segment.range.topic.holds.at(-1)?.index);
       if (isDoubtful && precedesHold && name === 'delete_segment')
         this.#segments.expire(segment.range, 'early');
       return 'keep';
@@ -210,30 +274,30 @@ class MetadataSalvage {
     return (pairsOf(args[1]) ?? []).every(([id, term]) => {
       const [seq, offset] = [seqOf(id), unsignedOf(term)];
       const range = seq === null ? null : rangeOf(topic, seq);
-      if (!range || offset === null) return true;
-      const isNeeded = this.#segments.countReached(range, offset) > 0;
-      return !this.#reach(range, isNeeded) || this.#segments.preparePurge(range, offset);
+      if (!range || offset === null || this.#restarts.includes(range)) return true;
+      const newest = range.proven[this.#segments.countReached(range, offset) - 1];
+      // Record times come from producers, so they cannot show that the server refused the purge.
+      if (newest && this.#copies.isNewerThan(newest, this.#draft.time))
+        this.#questions.push({ kind: 'early_purge', topic: topic.name, subject: newest.name });
+      return (
+        !this.#reach(range, newest !== undefined) || this.#segments.preparePurge(range, offset)
+      );
     });
   }
 
   #prepareOther({ name, commit }: Command, topic: TopicTrace): void {
-    // A later creation may be a refused duplicate, and the topic would then lose its hold.
-    this.#create(topic, name === 'set_topic_hold');
+    // A later creation may be a refused duplicate, and the topic would then lose its hold or policy.
+    this.#create(topic, name === 'set_topic_hold' || BINDINGS.includes(name));
     if (!commit) return;
-    for (const position of commit.positions) {
-      const range = rangeOf(topic, position.range);
+    for (const { range: seq, source } of commit.positions) {
+      const range = rangeOf(topic, seq);
       this.#reach(range, false);
-      if (this.#maySkip(position, range)) this.#ambiguousCommits.add(commit);
+      if (source !== null && this.#isAmbiguous(range, source)) this.#ambiguousCommits.add(commit);
     }
   }
 
-  /** Whether a consumer at this position could skip records of the salvaged range. */
-  #maySkip({ source, hasRead }: PositionShape, { topic, seq, key, proven }: RangeTrace): boolean {
-    if (source === null) return false;
-    const listed = this.#draft.state.ranges.get(key);
-    // A range without segments starts again at offset 0, so the consumer would skip its new records.
-    const isEmpty = proven.length === 0 && !listed?.segments.size;
-    if (hasRead && isEmpty && (!listed || source >= listed.parents.length)) return true;
+  /** Whether a consumer's position may have meant other records in the lost history. */
+  #isAmbiguous({ topic, seq, key }: RangeTrace, source: number): boolean {
     const isCertain = seq === 0 || this.#certainRanges?.has(key) === true;
     return !isCertain && !this.#plans.get(topic)?.isUnambiguous(seq, source);
   }
@@ -280,29 +344,16 @@ class MetadataSalvage {
     );
   }
 
-  /** Appends what only the directories show, and then checks each of them. */
+  /** Appends what only the directories and the saved metadata show. */
   #finish(): void {
-    const [{ traces }, segments, copies] = [this.#inputs, this.#segments, this.#copies];
+    const [{ traces }, segments] = [this.#inputs, this.#segments];
     for (const topic of this.#plans.keys()) {
       this.#create(topic, true);
       while (this.#pendingOf(topic).length > 0) this.#insertChange(topic);
     }
-    const ranges = traces.ranges().filter(({ proven }) => proven.length > 0);
+    const ranges = traces.ranges();
     for (const range of ranges) segments.catchUp(range);
+    for (const range of ranges) segments.sealLast(range);
     for (const range of ranges) segments.expire(range, 'at_end');
-    for (const segment of traces.stored.values()) {
-      const [listed, deletedAt] = [this.#draft.listed(segment), segments.deleted.get(segment)];
-      if (!listed) {
-        if (deletedAt === undefined) throw refuseSegment(segment.name, 'cannot be listed');
-        if (copies.isNewerThan(segment, deletedAt))
-          throw refuseSegment(segment.name, 'has records that are newer than its deletion');
-        continue;
-      }
-      const { startOffset, seal, replicas } = listed;
-      const end = seal ? startOffset + seal.length : (copies.longestEnd(segment) ?? startOffset);
-      if (seal && !copies.sizeFits(segment, { end, bytes: seal.byteSize }))
-        throw refuseSegment(segment.name, 'has another size than its seal');
-      segments.coverCopies(segment, replicas, end);
-    }
   }
 }

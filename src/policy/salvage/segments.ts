@@ -2,13 +2,15 @@
 import { larger, smaller } from '../../basics/bigints.js';
 import type { Arguments } from '../../control-plane/raft/commands.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
-import { unsignedOf } from '../../format/raft/term-access.js';
+import { endOffset } from '../../control-plane/listed-segment.js';
 import type { Copies } from './copies.js';
 import type { Draft } from './draft.js';
-import { refuseSalvage, refuseSegment } from './refusal.js';
+import { UNVERIFIABLE_REASON, refuseSalvage, refuseSegment } from './refusal.js';
 import type { Command } from './survivors.js';
 import {
   commandsOf,
+  extentOf,
+  hasDirectory,
   hasSealBefore,
   segmentOf,
   startOf,
@@ -41,8 +43,7 @@ interface RangeProgress {
 }
 
 export class SegmentInference {
-  /** When each deleted segment was deleted. */
-  readonly deleted = new Map<SegmentTrace, bigint>();
+  readonly deleted = new Set<SegmentTrace>();
   readonly #draft: Draft;
   readonly #copies: Copies;
   readonly #losses: Losses;
@@ -107,16 +108,25 @@ export class SegmentInference {
     const { active } = this.#progressOf(range);
     if (!active || !this.#mayLackSeal(active)) return true;
     const next = successorOf(active);
-    return offset <= ((next && startOf(next)) ?? this.#copies.longestEnd(active) ?? offset);
+    const emptyEnd = hasDirectory(active) ? this.#listed(active).startOffset : offset;
+    return offset <= ((next && startOf(next)) ?? this.#copies.longestEnd(active) ?? emptyEnd);
   }
 
-  /** The number of proven segments that exist at the current position, and start below an offset. */
+  /** The number of proven segments that start below an offset, and that the log does not register later. */
   countReached({ proven }: RangeTrace, offset: bigint): number {
     const isReached = (segment: SegmentTrace): boolean => {
       const start = startOf(segment);
-      return (start === null || start < offset) && !this.#isLater(segment);
+      return (start === null || start < offset) && !this.#isRegisteredLater(segment);
     };
-    return proven.findLastIndex(isReached) + 1;
+    const absent = proven.findIndex((segment, at) => this.#cannotFollow(segment, proven[at - 1]));
+    return proven.slice(0, absent < 0 ? undefined : absent).findLastIndex(isReached) + 1;
+  }
+
+  /** Whether a segment is not registered, although no entry is lost since its predecessor was sealed. */
+  #cannotFollow(segment: SegmentTrace, previous: SegmentTrace | undefined): boolean {
+    const sealedAt = previous && this.#sealedAt.get(previous);
+    if (sealedAt === undefined || this.#registered.has(segment)) return false;
+    return !this.#losses.gaps.some((gap) => sealedAt < gap && gap < this.#draft.index);
   }
 
   /** Applies a survivor. Returns `false` if the state machine refuses it. */
@@ -166,7 +176,7 @@ export class SegmentInference {
       (a, b) => Number(a.seq) - Number(b.seq),
     )) {
       const segment = segmentOf(range, Number(seq));
-      const isOnDisk = segment.diskStart !== null;
+      const isOnDisk = hasDirectory(segment);
       if (isOnDisk && occasion === 'early') return;
       const isGone = occasion === 'at_end' && !isOnDisk && this.#copies.haveVolumes(replicas);
       if (!seal || !this.#isLossAfterSeal(segment) || !(isGone || segment.seq < newestDeleted))
@@ -175,10 +185,26 @@ export class SegmentInference {
     }
   }
 
-  /** Inserts a lost replica change if only other nodes have some of the records. */
-  coverCopies(segment: SegmentTrace, members: readonly string[], end: bigint): void {
-    const replicas = this.#copies.betterReplicas(segment, members, end);
-    if (replicas) this.#insert(segment, 'set_segment_replicas', [segment.id, replicas]);
+  /** Seals a range's last segment if the saved metadata does. */
+  sealLast(range: RangeTrace): void {
+    const { active } = this.#progressOf(range);
+    if (active?.saved?.state === 'sealed') this.#seal(active, null);
+  }
+
+  /** Deletes the segments that a range had before it began again. */
+  clear(range: RangeTrace): void {
+    const draft = this.#draft;
+    for (const { seq, seal } of [...(draft.state.ranges.get(range.key)?.segments ?? [])]) {
+      const segment = segmentOf(range, Number(seq));
+      const { name, id } = segment;
+      if (!seal) draft.insert(range.topic.name, name, 'seal_segment', [id, 0n, 0n, draft.time]);
+      draft.insert(range.topic.name, name, 'delete_segment', [id]);
+      if (draft.listed(segment))
+        throw refuseSegment(
+          name,
+          'may have expired and been created again, but its topic is under legal hold',
+        );
+    }
   }
 
   /** Whether entries were lost between the segment's registration and the current position. */
@@ -189,9 +215,12 @@ export class SegmentInference {
 
   /** Whether the segment began after the current position, by its records or else by its registration. */
   #isLater(segment: SegmentTrace): boolean {
-    const [{ index, time }, earliest] = [this.#draft, this.#copies.earliestOf(segment)];
-    if (earliest !== null) return earliest > time;
-    return Number(commandsOf(segment, 'register_segment').at(-1)?.index) > index;
+    const earliest = this.#copies.earliestOf(segment);
+    return earliest === null ? this.#isRegisteredLater(segment) : earliest > this.#draft.time;
+  }
+
+  #isRegisteredLater(segment: SegmentTrace): boolean {
+    return Number(commandsOf(segment, 'register_segment').at(-1)?.index) > this.#draft.index;
   }
 
   #isLossAfterSeal(segment: SegmentTrace): boolean {
@@ -225,7 +254,8 @@ export class SegmentInference {
 
   #register(segment: SegmentTrace, start: bigint): void {
     const { range, id } = segment;
-    if (this.#copies.isBatch(segment)) throw batchRefusal(segment, 'registration');
+    if (this.#copies.isBatch(segment) || segment.saved?.format === 'batch')
+      throw batchRefusal(segment, 'registration');
     const size = this.#progressOf(range).replicas ?? this.#replicas;
     this.#insert(segment, 'register_segment', [
       range.id,
@@ -235,17 +265,26 @@ export class SegmentInference {
     ]);
   }
 
-  /** Inserts a seal: a later survivor that fits, else at the successor's start, else at the end of the longest copy. */
+  /** Inserts a seal: a later survivor that fits, else the saved one, else at the successor's start, else at the end of the longest copy. */
   #seal(segment: SegmentTrace, nextStart: bigint | null): void {
     const draft = this.#draft;
     const later = this.#laterSeal(segment);
     if (later) return this.#insert(segment, 'seal_segment', later.args);
     const { startOffset: start, isBatch } = this.#listed(segment);
     if (isBatch) throw batchRefusal(segment, 'seal');
+    const { saved } = segment;
+    if (
+      saved?.state === 'sealed' &&
+      saved.startOffset === start &&
+      endOffset(saved) <= (nextStart ?? endOffset(saved))
+    ) {
+      const args = [segment.id, saved.length, saved.byteSize, saved.sealedAt ?? draft.time];
+      return this.#insert(segment, 'seal_segment', args);
+    }
     const next = successorOf(segment);
     const limit = nextStart ?? (next ? startOf(next) : null);
     const longest = larger(start, this.#copies.longestEnd(segment) ?? start);
-    const isBeforeHole = segment.diskStart !== null && next && next.seq > segment.seq + 1;
+    const isBeforeHole = hasDirectory(segment) && next && next.seq > segment.seq + 1;
     const end = limit === null ? longest : isBeforeHole ? smaller(longest, limit) : limit;
     if (end < start) throw refuseSegment(segment.name, 'starts after its successor');
     const extent = this.#copies.extentBelow(segment, start, end);
@@ -261,17 +300,16 @@ export class SegmentInference {
   }
 
   /** Whether the directories agree with a surviving seal. If not, it was refused or never committed. */
-  #sealFits(segment: SegmentTrace, { index, args }: Command): boolean {
+  #sealFits(segment: SegmentTrace, seal: Command): boolean {
     const { startOffset, replicas } = this.#listed(segment);
-    const [length, bytes] = [unsignedOf(args[1]), unsignedOf(args[2])];
-    if (length === null || bytes === null) return false;
-    const [end, next] = [startOffset + length, successorOf(segment)];
-    if (!this.#copies.sizeFits(segment, { end, bytes })) return false;
+    const extent = extentOf(seal, startOffset);
+    if (!extent || !this.#copies.sizeFits(segment, extent)) return false;
+    const [{ end }, next] = [extent, successorOf(segment)];
     const nextStart = next ? startOf(next) : null;
     if (next && nextStart !== null)
       return end === nextStart || (end < nextStart && next.seq > segment.seq + 1);
     return (
-      index <= this.#losses.lastSure ||
+      seal.index <= this.#losses.lastSure ||
       2 * this.#copies.countLonger(segment, end) <= replicas.length
     );
   }
@@ -300,7 +338,7 @@ export class SegmentInference {
     const after = draft.listed(segment);
     if (after === before && after?.replicas === replicas) return false;
     if (!after) {
-      this.deleted.set(segment, draft.time);
+      this.deleted.add(segment);
       progress.newestDeleted = Math.max(progress.newestDeleted, segment.seq);
       return true;
     }
@@ -325,6 +363,6 @@ export class SegmentInference {
 
 function batchRefusal({ name }: SegmentTrace, command: string): Error {
   return refuseSalvage(
-    `the ${command} of ${name} is lost, and cannot be inferred for a segment of batches`,
+    `the ${command} of ${name} is lost. It is not inferred for a segment of batches, ${UNVERIFIABLE_REASON}`,
   );
 }

@@ -5,7 +5,7 @@
 import { addTo } from '../../basics/lists.js';
 import { COMMANDS, IGNORED_COMMANDS, type Arguments } from '../../control-plane/raft/commands.js';
 import { CommitReader } from '../../control-plane/raft/commit-reader.js';
-import type { Cursor } from '../../control-plane/raft/machine-state.js';
+import type { OffsetCommit } from '../../control-plane/raft/consumer-groups.js';
 import {
   elementsOf,
   entryTime,
@@ -38,8 +38,23 @@ export interface PositionShape {
   readonly range: number;
   /** The cursor's source; `null` if the consumer has no cursor in this range. */
   readonly source: number | null;
-  /** The position is after the first offset of its source. */
-  readonly hasRead: boolean;
+}
+
+/** What the commits of one group say about one topic, whether or not the server accepted them. */
+export interface Consumer {
+  readonly group: string;
+  readonly topic: string;
+  /** The number of times that the group has at least been opened. */
+  epoch: number;
+  /** By range, and then by source. */
+  readonly progress: Map<number, Map<number, Progress>>;
+}
+
+export interface Progress {
+  furthest: number | bigint;
+  /** The offset and the index of the last commit. */
+  last: number | bigint;
+  index: number;
 }
 
 export const SEGMENT_COMMANDS = [
@@ -49,6 +64,7 @@ export const SEGMENT_COMMANDS = [
   'set_segment_replicas',
 ];
 export const RANGE_COMMANDS = ['split_range', 'merge_ranges'];
+export const BINDINGS = ['bind_topic_policy', 'set_topic_policy'];
 const MIGRATIONS = ['begin_migration', 'extract_topic', 'insert_topic'];
 
 /** The number in a range's or segment's ID; `null` if the term is no such ID. */
@@ -70,13 +86,14 @@ function topicOf(command: Pick<Command, 'name' | 'args'>): string | null {
   return textOf(elementsOf(range)[0] ?? range);
 }
 
-const hasRead = (cursor: Cursor | null): boolean => cursor !== null && cursor.offset > 0;
-
 export class Survivors {
   /** In order. */
   readonly commands: Command[] = [];
   /** The indexes of the commits after the first gap. */
   readonly commits = new Map<CommitShape, number[]>();
+  readonly consumers: Consumer[] = [];
+  /** By topic, and then by group. */
+  readonly #consumers = new Map<string, Map<string, Consumer>>();
   readonly #reader = new CommitReader(seqOf);
   readonly #shapes = new Map<string, CommitShape>();
   readonly #listed = new Set<CommitShape>();
@@ -106,15 +123,15 @@ export class Survivors {
 
   #addCommit(index: number, bytes: Buffer, reader: TermReader): boolean {
     const commit = this.#reader.read(reader);
+    if (commit) this.#track(index, commit);
     if (!commit || !this.#isAfterGap) return commit !== null;
     const { group, topic, cursors } = commit;
     let key = `${topic}/${group}/`;
-    for (const { key: range, cursor } of cursors)
-      key += `${range}:${cursor?.source}:${hasRead(cursor)},`;
+    for (const { key: range, cursor } of cursors) key += `${range}:${cursor?.source},`;
     let shape = this.#shapes.get(key);
     if (!shape) {
       const positions = cursors.flatMap(({ key: range, cursor }) =>
-        range === null ? [] : { range, source: cursor && cursor.source, hasRead: hasRead(cursor) },
+        range === null ? [] : { range, source: cursor && cursor.source },
       );
       this.#shapes.set(key, (shape = { group, topic, positions }));
     }
@@ -124,6 +141,42 @@ export class Survivors {
     const time = entryTime(bytes);
     this.commands.push({ index, time, name: 'commit_offset', args: [], topic, commit: shape });
     return true;
+  }
+
+  #track(index: number, { group, topic, cursors, generation }: OffsetCommit<number | null>): void {
+    const consumer = this.#consumers.get(topic)?.get(group) ?? this.#newConsumer(topic, group);
+    // The upper 32 bits count the openings, each of which is an earlier entry.
+    const epoch = Math.min(index, Math.floor(Number(generation) / 2 ** 32));
+    consumer.epoch = Math.max(consumer.epoch, epoch);
+    for (const { key: range, cursor } of cursors) {
+      if (range === null || !cursor) continue;
+      const { source, offset } = cursor;
+      const bySource = consumer.progress.get(range);
+      const progress = bySource?.get(source);
+      if (progress) {
+        if (offset > progress.furthest) progress.furthest = offset;
+        progress.last = offset;
+        progress.index = index;
+      } else
+        consumer.progress.set(
+          range,
+          (bySource ?? new Map<number, Progress>()).set(source, {
+            furthest: offset,
+            last: offset,
+            index,
+          }),
+        );
+    }
+  }
+
+  #newConsumer(topic: string, group: string): Consumer {
+    const consumer = { group, topic, epoch: 0, progress: new Map() };
+    this.#consumers.set(
+      topic,
+      (this.#consumers.get(topic) ?? new Map<string, Consumer>()).set(group, consumer),
+    );
+    this.consumers.push(consumer);
+    return consumer;
   }
 
   #addCommand(index: number, bytes: Buffer, [head, ...args]: Arguments): void {

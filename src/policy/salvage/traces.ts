@@ -1,11 +1,12 @@
-/* Collects what the surviving commands and the log directories say about each topic, range and segment. */
+/* Collects what the surviving commands, the log directories, saved metadata and donors say about each topic, range and segment. */
 import { smaller } from '../../basics/bigints.js';
 import { isTopicName, parseSegmentName, segmentName } from '../../format/layout/names.js';
-import { elementsOf, keyOf, nodeOf, unsignedOf } from '../../format/raft/term-access.js';
+import { elementsOf, keyOf, unsignedOf } from '../../format/raft/term-access.js';
 import type { Term } from '../../format/raft/term.js';
-import type { ByNode, CopyQuery, ListedCopy } from './evidence.js';
+import { DONOR, type ByNode, type CopyQuery, type Extent, type ListedCopy } from './evidence.js';
 import { refuseSegment } from './refusal.js';
 import { RANGE_COMMANDS, SEGMENT_COMMANDS, segmentIdOf, seqOf, type Command } from './survivors.js';
+import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
 
 /** The server's default, for a topic whose creation is lost. */
 const DEFAULT_KEY_BITS = 8;
@@ -17,8 +18,8 @@ export interface TopicTrace {
   readonly changes: Command[];
   /** `null` if no valid creation survives. */
   createdBits: number | null;
-  /** The index of the last surviving command that sets or releases a hold; 0 if there is none. */
-  lastHold: number;
+  /** The surviving commands that set or release a hold. */
+  readonly holds: Command[];
 }
 
 export interface RangeTrace {
@@ -28,10 +29,12 @@ export interface RangeTrace {
   readonly key: string;
   readonly segments: Map<number, SegmentTrace>;
   /**
-   * The segments that have a directory, or that a command other than a registration names, in order. A
-   * registration alone proves nothing, because it may have lost a race.
+   * The segments that have a directory or a saved entry, or that a command other than a registration names,
+   * in order. A registration alone proves nothing, because it may have lost a race.
    */
   proven: readonly SegmentTrace[];
+  /** The index by which the range had last expired completely, and began again at segment 0; 0 if it never did. */
+  restartedAt: number;
 }
 
 export interface SegmentTrace {
@@ -42,10 +45,16 @@ export interface SegmentTrace {
   readonly key: string;
   /** In order. */
   commands: Command[];
-  /** The first offset on disk; `null` if no node has the segment. */
+  /** The first offset on disk; `null` if no node or donor has a log file. */
   diskStart: bigint | null;
   /** The nodes that have a directory. */
   readonly holders: string[];
+  /** The entry in the saved metadata. */
+  saved: ListedSegment | null;
+  /** The first offset of the segment of this name before the range began again. */
+  earlierStart: bigint | null;
+  /** The directory is left over from expired segments, and cannot be joined to its range. */
+  isStray: boolean;
   /** The position in `range.proven`; `null` if the segment is not proven. */
   rank: number | null;
 }
@@ -68,7 +77,7 @@ export function rangeOf(topic: TopicTrace, seq: number): RangeTrace {
   const existing = topic.ranges.get(seq);
   if (existing) return existing;
   const id = { tuple: [{ text: topic.name }, BigInt(seq)] };
-  const range = { topic, seq, id, key: keyOf(id), segments: new Map(), proven: [] };
+  const range = { topic, seq, id, key: keyOf(id), segments: new Map(), proven: [], restartedAt: 0 };
   topic.ranges.set(seq, range);
   return range;
 }
@@ -91,6 +100,9 @@ export function segmentOf(range: RangeTrace, seq: number): SegmentTrace {
     commands: [],
     diskStart: null,
     holders: [],
+    saved: null,
+    earlierStart: null,
+    isStray: false,
     rank: null,
   };
   range.segments.set(seq, segment);
@@ -101,25 +113,39 @@ export class Traces {
   readonly topics = new Map<string, TopicTrace>();
   /** The segment of each segment command that counts as evidence. */
   readonly segments = new Map<Command, SegmentTrace>();
-  /** The segments that have a directory. */
+  /** The segments that have a directory on a node. */
   readonly stored = new Map<string, SegmentTrace>();
+  /** The segments that only a donor has, and that no node's segment continues. */
+  readonly unusedDonations: ListedCopy[] = [];
   /** By topic, the index of its last deletion. */
   readonly #deletions = new Map<string | null, number>();
+  readonly #sources: ConstructorParameters<typeof Traces>;
   readonly #superseded = new Set<Command>();
 
   /** @throws RefusedError `ERAFT` if a directory may belong to a deleted topic. */
-  constructor(commands: readonly Command[], listings: ByNode<ListedCopy>) {
+  constructor(
+    commands: readonly Command[],
+    listings: ByNode<ListedCopy>,
+    saved: readonly ListedSegment[] = [],
+  ) {
+    this.#sources = [commands, listings, saved];
     for (const { name, topic, index } of commands)
       if (name === 'delete_topic') this.#deletions.set(topic, index);
     for (const command of commands) if (this.isCurrent(command)) this.#addCommand(command);
-    for (const [node, copies] of listings) for (const copy of copies) this.#addCopy(node, copy);
-    for (const range of this.ranges()) {
-      range.proven = [...range.segments.values()].filter(isProven).sort((a, b) => a.seq - b.seq);
-      for (const [rank, segment] of range.proven.entries()) segment.rank = rank;
-    }
+    for (const [node, copies] of listings)
+      for (const copy of node === DONOR ? [] : copies) this.#addCopy(node, copy);
+    for (const entry of saved)
+      if (!this.#deletions.has(entry.topic)) this.#segmentNamed(entry.name).saved = entry;
+    this.#addDonations(listings.get(DONOR) ?? []);
+    for (const range of this.ranges()) rankSegments(range);
     for (const segment of this.stored.values())
       if (this.#deletions.has(segment.range.topic.name) && !isRegistered(segment))
         throw refuseSegment(segment.name, 'may belong to a deleted topic');
+  }
+
+  /** The same evidence, without any later correction. */
+  uncorrected(): Traces {
+    return new Traces(...this.#sources);
   }
 
   /** A command says nothing about today's segments if its topic was deleted later, or its range began again. */
@@ -128,15 +154,21 @@ export class Traces {
     return !this.#superseded.has(command) && (deletedAt === undefined || command.index > deletedAt);
   }
 
-  ranges(): RangeTrace[] {
-    return [...this.topics.values()].flatMap(({ ranges }) => [...ranges.values()]);
+  /** Assigns the range's commands before `index` to segments that have expired, although their names are in use again. */
+  restart(range: RangeTrace, index: number): void {
+    for (const segment of range.segments.values()) {
+      segment.earlierStart =
+        registrationsOf(segment).findLast((one) => one.index < index)?.start ?? null;
+      for (const command of segment.commands)
+        if (command.index < index) this.#superseded.add(command);
+      segment.commands = segment.commands.filter((command) => command.index >= index);
+    }
+    range.restartedAt = index;
+    rankSegments(range);
   }
 
-  /** Whether the log registers every directory, at its first offset and on its node. */
-  coversDisks(): boolean {
-    return [...this.stored.values()].every(
-      (segment) => isSurelyRegistered(segment) && isOnlyOnReplicas(segment),
-    );
+  ranges(): RangeTrace[] {
+    return [...this.topics.values()].flatMap(({ ranges }) => [...ranges.values()]);
   }
 
   topic(name: string): TopicTrace {
@@ -145,7 +177,7 @@ export class Traces {
       ranges: new Map(),
       changes: [],
       createdBits: null,
-      lastHold: 0,
+      holds: [],
     };
     this.topics.set(name, topic);
     return topic;
@@ -157,7 +189,7 @@ export class Traces {
     const topic = this.topic(command.topic);
     const bits = name === 'create_topic' && isTopicName(topic.name) ? unsignedOf(args[1]) : null;
     if (bits !== null && bits >= 1n && bits <= 32n) topic.createdBits ??= Number(bits);
-    if (name === 'set_topic_hold') topic.lastHold = command.index;
+    if (name === 'set_topic_hold') topic.holds.push(command);
     if (RANGE_COMMANDS.includes(name)) topic.changes.push(command);
     if (!SEGMENT_COMMANDS.includes(name)) return;
     const id = segmentIdOf(command);
@@ -166,27 +198,65 @@ export class Traces {
     const segment = segmentOf(rangeOf(topic, rangeSeq), seq);
     // A range that has expired completely uses its segment numbers again.
     if (name === 'register_segment' && beginsAgain(segment, command))
-      for (const old of segment.range.segments.values())
-        for (const earlier of old.commands.splice(0)) this.#superseded.add(earlier);
+      this.restart(segment.range, command.index);
     segment.commands.push(command);
     this.segments.set(command, segment);
   }
 
-  #addCopy(node: string, { segment: name, start }: ListedCopy): void {
+  #segmentNamed(name: string): SegmentTrace {
     const id = parseSegmentName(name);
     if (!id || ![id.range, id.segment].every((seq) => seq <= Number.MAX_SAFE_INTEGER))
       throw refuseSegment(name, 'is not the name of a segment');
-    const segment = segmentOf(rangeOf(this.topic(id.topic), Number(id.range)), Number(id.segment));
-    segment.diskStart = smaller(segment.diskStart ?? start, start);
+    return segmentOf(rangeOf(this.topic(id.topic), Number(id.range)), Number(id.segment));
+  }
+
+  #addCopy(node: string, { segment: name, start }: ListedCopy): void {
+    const segment = this.#segmentNamed(name);
+    if (start !== null) segment.diskStart = smaller(segment.diskStart ?? start, start);
     segment.holders.push(node);
     this.stored.set(name, segment);
   }
+
+  /** A backup also has segments that have expired since. They count only if they directly precede those that remain. */
+  #addDonations(copies: readonly ListedCopy[]): void {
+    const donated = copies
+      .filter(({ segment }) => parseSegmentName(segment))
+      .map((copy) => ({ copy, segment: this.#segmentNamed(copy.segment) }))
+      .filter(
+        ({ segment }) =>
+          segment.diskStart === null && commandsOf(segment, 'delete_segment').length === 0,
+      );
+    for (const { copy, segment } of donated.sort((a, b) => b.segment.seq - a.segment.seq)) {
+      const others = [...segment.range.segments.values()].filter(
+        ({ diskStart }) => diskStart !== null,
+      );
+      const isJoined =
+        others.length === 0 ? isProven(segment) : others.some(({ seq }) => seq <= segment.seq + 1);
+      const fits = registrationsOf(segment).every(({ start }) => start === copy.start);
+      if (isJoined && fits) segment.diskStart = copy.start;
+      else this.unusedDonations.push(copy);
+    }
+  }
+}
+
+/** Call after any change to the evidence of a range. */
+export function rankSegments(range: RangeTrace): void {
+  for (const segment of range.segments.values()) segment.rank = null;
+  range.proven = [...range.segments.values()].filter(isProven).sort((a, b) => a.seq - b.seq);
+  for (const [rank, segment] of range.proven.entries()) segment.rank = rank;
+}
+
+export function hasDirectory({ holders, diskStart }: SegmentTrace): boolean {
+  return holders.length > 0 || diskStart !== null;
 }
 
 /** A registration that follows a deletion is a mere retry if the segment may still be the range's active one. */
 function beginsAgain(segment: SegmentTrace, { args }: Command): boolean {
   const deletion = commandsOf(segment, 'delete_segment').at(-1);
-  if (!deletion) return false;
+  const isExpired = (one: SegmentTrace): boolean =>
+    commandsOf(one, 'delete_segment').some(({ index }) => hasSealBefore(one, index));
+  // Retention deletes in order, so a later deletion proves a lost one.
+  if (!deletion) return isExpired(segment.range.segments.get(segment.seq + 1) ?? segment);
   const next = segment.range.segments.get(segment.seq + 1);
   return (
     (next !== undefined && isProven(next)) ||
@@ -196,7 +266,7 @@ function beginsAgain(segment: SegmentTrace, { args }: Command): boolean {
 }
 
 function isProven(segment: SegmentTrace): boolean {
-  return segment.diskStart !== null || isUsed(segment);
+  return !segment.isStray && (hasDirectory(segment) || segment.saved !== null || isUsed(segment));
 }
 
 function isUsed({ commands }: SegmentTrace): boolean {
@@ -229,44 +299,34 @@ export function mayHaveUnprovenHead({ segments }: RangeTrace, before: number): b
   );
 }
 
-function isSurelyRegistered(segment: SegmentTrace): boolean {
-  return registrationsOf(segment).some(
-    ({ start, isEarly }) => start === segment.diskStart && (!isEarly || isUsed(segment)),
+/** Whether the log registers the segment, but never at the offset at which its copies start. */
+export function startsElsewhere(segment: SegmentTrace): boolean {
+  const registrations = plausibleRegistrations(segment);
+  return (
+    segment.diskStart !== null &&
+    registrations.length > 0 &&
+    registrations.every(({ start }) => start !== segment.diskStart)
   );
 }
 
-/** Any of the segment's replica sets may be the current one, because the server may have refused the others. */
-function isOnlyOnReplicas(segment: SegmentTrace): boolean {
-  const sets = [
-    ...commandsOf(segment, 'register_segment').map(({ args }) => args[2]),
-    ...commandsOf(segment, 'set_segment_replicas').map(({ args }) => args[1]),
-  ];
-  return sets.every((set) => {
-    const nodes = Array.isArray(set) ? set.map(nodeOf) : [];
-    return segment.holders.every((node) => nodes.includes(node));
-  });
-}
-
-/**
- * A proven segment's first offset; `null` if nothing shows it.
- *
- * @throws RefusedError `ERAFT` if the directories contradict the log.
- */
-export function startOf(segment: SegmentTrace): bigint | null {
+/** The previous segment can grow after it has caused a registration to be refused. */
+function plausibleRegistrations(segment: SegmentTrace): ReturnType<typeof registrationsOf> {
   const { diskStart } = segment;
-  // The previous segment can grow after it has caused a registration to be refused.
-  const registrations = registrationsOf(segment).filter(
+  return registrationsOf(segment).filter(
     ({ start, isEarly }) => !isEarly || diskStart === null || start >= diskStart,
   );
-  if (diskStart !== null) {
-    if (registrations.length > 0 && registrations.every(({ start }) => start !== diskStart))
-      throw refuseSegment(segment.name, 'does not start at the offset that the log registers');
-    return diskStart;
-  }
+}
+
+/** A proven segment's first offset; `null` if nothing shows it. */
+export function startOf(segment: SegmentTrace): bigint | null {
+  if (segment.diskStart !== null) return segment.diskStart;
+  const registrations = plausibleRegistrations(segment);
   const last = registrations.at(-1);
   if (last && !last.isEarly) return last.start;
+  if (segment.saved) return segment.saved.startOffset;
   const [[seal], next] = [commandsOf(segment, 'seal_segment'), successorOf(segment)];
-  const length = unsignedOf(seal?.args[1]);
+  // A directory without a log file is that of a segment without records.
+  const length = seal ? unsignedOf(seal.args[1]) : hasDirectory(segment) ? 0n : null;
   const end = length !== null && next?.seq === segment.seq + 1 ? startOf(next) : null;
   if (length !== null && end !== null && end >= length) return end - length;
   // An early registration was probably refused if the seal of the previous segment follows it.
@@ -282,21 +342,38 @@ export function firstUseOf({ proven }: RangeTrace): number {
   );
 }
 
+/** The extents that the surviving seals and the saved metadata give a segment on disk. */
+function claimedSeals(segment: SegmentTrace): Extent[] {
+  const { diskStart, saved } = segment;
+  const seals = commandsOf(segment, 'seal_segment').flatMap(
+    (seal) => extentOf(seal, diskStart) ?? [],
+  );
+  return saved?.state === 'sealed'
+    ? [...seals, { end: endOffset(saved), bytes: saved.byteSize }]
+    : seals;
+}
+
+/** The end and the size that a seal gives a segment; `null` if the seal is malformed or the start is unknown. */
+export function extentOf({ args }: Command, start: bigint | null): Extent | null {
+  const [length, bytes] = [unsignedOf(args[1]), unsignedOf(args[2])];
+  return start === null || length === null || bytes === null
+    ? null
+    : { end: start + length, bytes };
+}
+
 /** What to ask about each segment on disk. Keys are needed only for the ranges that may date from after the first gap. */
 export function copyQueries(traces: Traces, firstGap: number): Map<string, CopyQuery> {
   const newestCertain = new Map([...traces.topics.values()].map((topic) => [topic, 0]));
   const isNewer = ({ seq, topic }: RangeTrace): boolean => seq > Number(newestCertain.get(topic));
   for (const range of traces.ranges())
     if (firstUseOf(range) < firstGap && isNewer(range)) newestCertain.set(range.topic, range.seq);
-  const queries = [...traces.stored.values()].map((segment): CopyQuery => {
+  const readable = traces
+    .ranges()
+    .flatMap(({ proven }) => proven.filter(({ diskStart }) => diskStart !== null));
+  const queries = readable.map((segment): CopyQuery => {
     const { name, range } = segment;
-    const [start, next] = [startOf(segment), successorOf(segment)];
-    const seals = commandsOf(segment, 'seal_segment').flatMap(({ args }) => {
-      const [length, bytes] = [unsignedOf(args[1]), unsignedOf(args[2])];
-      return start === null || length === null || bytes === null
-        ? []
-        : { end: start + length, bytes };
-    });
+    const next = successorOf(segment);
+    const seals = claimedSeals(segment);
     const probes = [
       ...new Set([...seals.map(({ end }) => end), (next && startOf(next)) ?? []].flat()),
     ];

@@ -18,9 +18,9 @@ export async function listCopies(agent: Agent): Promise<Responses['copies']> {
   const listing = await RootListing.of(disk, root, target);
   const problem = listing.complete ? undefined : listing.problems.at(-1);
   if (problem) throw new StorageError(problem.code, problem.path, problem.message);
-  const copies = [...listing.segments()].flatMap((segment) => {
+  const copies = [...listing.segments()].map((segment) => {
     const [first] = listCopyFiles(disk, listing.directoryOf(segment)).logFiles;
-    return first ? { segment, start: first.baseOffset } : [];
+    return { segment, start: first?.baseOffset ?? null };
   });
   const hasShards = disk.readDirectory(root).some(({ name }) => isShardName(name));
   return { clusterName: clusterOf(disk, root), hasShards, copies };

@@ -7,18 +7,20 @@
  * Marks give the result of a salvage: `+` is inserted, `-` is omitted, and `!` is left out as refused.
  *
  * Copies: `s0 0-5, r1s0 0-2 n1+n4 keys=0-127 time=7 batch`. The end is exclusive, and `time` is the first record's.
+ * `donor` in place of the nodes puts a copy into a donor. Saved metadata has the same form, and `open` marks an active segment.
  */
 import { addTo } from '../../../src/basics/lists.js';
-import { nodeOf } from '../../../src/format/raft/term-access.js';
+import { elementsOf, nodeOf, pairsOf } from '../../../src/format/raft/term-access.js';
 import type { Insertion } from '../../../src/policy/salvage/draft.js';
-import type { CopyEvidence } from '../../../src/policy/salvage/evidence.js';
+import { DONOR, type CopyEvidence } from '../../../src/policy/salvage/evidence.js';
 import {
   salvageMetadata,
   type SalvageInputs,
 } from '../../../src/policy/salvage/salvage-metadata.js';
-import { Survivors } from '../../../src/policy/salvage/survivors.js';
+import { Survivors, seqOf } from '../../../src/policy/salvage/survivors.js';
 import { Traces, rangeOf, segmentOf } from '../../../src/policy/salvage/traces.js';
 import { atom, map, term, tuple, type Value } from './encoder.js';
+import type { ListedSegment } from '../../../src/control-plane/listed-segment.js';
 
 const ALL_NODES = 'n1+n2+n3';
 const RECORD_BYTES = 10;
@@ -56,6 +58,18 @@ function commandOf(entry: string): [name: string, ...args: Value[]] {
       return ['delete_topic', 'orders'];
     case 'hold':
       return ['set_topic_hold', 'orders', { reason: 'audit', actor: 'legal' }];
+    case 'bind':
+      return ['bind_topic_policy', 'orders', 'year'];
+    case 'open':
+      return ['open_group', 'billing', 'orders'];
+    case 'fenced':
+      return [
+        'commit_offset',
+        'billing',
+        'orders',
+        map([rangeId(0), tuple(0, 0)]),
+        Number(words[0]) * 2 ** 32 + 1,
+      ];
     case 'split':
       return ['split_range', ...args];
     case 'merge':
@@ -120,7 +134,8 @@ export function evidenceOf(copies: string): Map<string, CopyEvidence[]> {
       earliest: time === undefined ? null : BigInt(time),
       keys: lowest === undefined || highest === undefined ? null : { lowest, highest },
     };
-    for (const node of item.match(/n\d/g) ?? ALL_NODES.split('+')) addTo(evidence, node, copy);
+    const nodes = item.includes('donor') ? [DONOR] : item.match(/n\d/g);
+    for (const node of nodes ?? ALL_NODES.split('+')) addTo(evidence, node, copy);
   }
   return evidence;
 }
@@ -134,16 +149,43 @@ export function segmentIn(traces: Traces, segment: string) {
   return segmentOf(rangeOf(traces.topic('orders'), range), seq);
 }
 
-export type Circumstances = Partial<Pick<SalvageInputs, 'lastSure' | 'isTailLost' | 'versions'>>;
+export type Circumstances = Partial<Pick<SalvageInputs, 'lastSure' | 'isTailLost' | 'versions'>> & {
+  readonly saved?: string;
+};
+
+function savedOf(text: string): ListedSegment[] {
+  return itemsOf(text).flatMap((item) =>
+    (evidenceOf(item.replace(/ n\d.*/, '')).get('n1') ?? []).map(
+      ({ segment: name, start, end }): ListedSegment => {
+        const [range, seq] = numbersOf(String(item.split(' ')[0]));
+        const replicaSet = item.match(/n\d/g) ?? ALL_NODES.split('+');
+        const entry = {
+          name,
+          topic: 'orders',
+          range: BigInt(range),
+          segment: BigInt(seq),
+          startOffset: start,
+          primary: String(replicaSet[0]),
+          replicaSet,
+        };
+        const length = end - start;
+        return item.includes('open')
+          ? { ...entry, state: 'active' }
+          : { ...entry, state: 'sealed', length, byteSize: length * BigInt(RECORD_BYTES) };
+      },
+    ),
+  );
+}
 
 /** By default, every survivor was committed, and the group has machine version 12. */
 export function inputsOf(log: string, copies = '', circumstances: Circumstances = {}) {
-  const [{ commands, commits }, evidence] = [survivorsOf(log), evidenceOf(copies)];
+  const [{ commands, commits, consumers }, evidence] = [survivorsOf(log), evidenceOf(copies)];
   return {
     commands,
     commits,
+    consumers,
     evidence,
-    traces: new Traces(commands, evidence),
+    traces: new Traces(commands, evidence, savedOf(circumstances.saved ?? '')),
     gaps: [...entriesOf(log), 'gap'].flatMap((entry, at) => (entry === 'gap' ? at + 1 : [])),
     lastSure: Infinity,
     isTailLost: false,
@@ -163,6 +205,14 @@ function describeInsertion({ name, subject, args }: Insertion): string {
     register_segment: ['register', subjects, ...numbers, ...nodes.filter((n) => n !== ALL_NODES)],
     seal_segment: ['seal', subjects, length, ...(bytes === RECORD_BYTES * length ? [] : [bytes])],
     set_segment_replicas: ['replicas', subjects, ...nodes],
+    commit_offset: [
+      'commit',
+      ...(pairsOf(args[2]) ?? []).flatMap(([id, cursor]) => [
+        `r${seqOf(id)}`,
+        ...elementsOf(cursor).map(Number),
+      ]),
+    ],
+    open_group: ['open'],
   }[name] ?? [name.split('_')[0], subjects];
   return `+${words.join(' ')}`;
 }
@@ -183,6 +233,13 @@ export function salvaged(log: string, copies = '', circumstances: Circumstances 
     ...entries.flatMap((entry, at) => [...before(at), (marks.get(at + 1) ?? '') + entry]),
     ...before(entries.length),
   ].join(', ');
+}
+
+/** The findings of a salvage, such as `reused orders-r0-s0`. */
+export function findingsOf(log: string, copies = '', circumstances: Circumstances = {}): string[] {
+  return salvageMetadata(inputsOf(log, copies, circumstances)).findings.map(
+    ({ kind, subject }) => `${kind} ${subject}`,
+  );
 }
 
 /** A title, a log with the expected marks, and the copies. */

@@ -79,8 +79,8 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, kept }) => {
       prepare,
       (disk, copy) => (result = settle(disk, copy)),
       (where, failed, copy) => {
-        // A read that succeeds on retry must give the undisturbed result.
-        if (failed.name === 'read' && result?.error === null)
+        // A read, or an open for reading, that succeeds on retry must give the undisturbed result.
+        if (['read', 'open'].includes(failed.name) && !failed.changes && result?.error === null)
           expect(readTree(copy.logRoot), where).toEqual(after);
         else expect(result, where).toMatchObject({ outcome: 'failed', error: { code } });
       },

@@ -236,7 +236,7 @@ test.each([
   ['create, split r7', '', false],
   ['create', 's0 0-5', true],
   ['create, register s0 0, gap, seal s0 5 77', 's0 0-5', true],
-  ['gap, commit r0 0 5', '', true],
+  ['create, gap, commit r0 0 5', '', true],
 ])('whether the inference changes the effect of %s with copies %j', (log, copies, expected) => {
   expect(hasEdits(inferred(log, copies))).toBe(expected);
 });

@@ -171,9 +171,7 @@ describe('a commit after a gap', () => {
     ],
     ['is kept at the start of any range', 'create, gap, commit r3 nil 0'],
     ['is omitted in a later range without a segment', 'create, gap, split r0, -commit r1 0 1'],
-    ['is omitted if it has read from a lost topic', 'gap, -commit r0 0 5'],
-    ['is omitted if it has read from a lost segment', 'create, gap, -commit r0 0 5'],
-    ['is omitted likewise in a child range', 'create, split r0, gap, -commit r1 1 5'],
+    ['is taken back if it has read from a lost topic', 'gap, commit r0 0 5, +commit r0 0 0'],
     ['is kept if it has read nothing', 'gap, commit r0 0 0'],
     ['is kept if the segment is listed', 'create, gap, register s0 0, commit r0 0 5'],
     ['is kept if the segment is on disk', 'create, gap, commit r0 0 5, +register s0 0', ONE],
@@ -249,11 +247,6 @@ test.each([
   ['orders-r0-s0 does not start at the offset', 'create, gap, register s0 2', ONE],
   ['orders-r0-s0 has another size than its seal', `${OPEN}, seal s0 5 77`, ONE],
   ['orders-r0-s1 has another size than its seal', 'create, register s1 5, seal s1 3 7', 's1 5-8'],
-  [
-    'orders-r0-s0 has records that are newer than its deletion',
-    `${SEALED}, delete s0`,
-    `${ONE} time=5`,
-  ],
   ['fits the keys of topic orders', '', 'r1s0 0-5 keys=0-200'],
 ])('refuses: %s', (reason, log, copies) => {
   expect(() => salvaged(log, copies)).toThrow(reason);

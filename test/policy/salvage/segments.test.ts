@@ -344,8 +344,8 @@ describe('a purge after a gap', () => {
     ],
     ['is omitted beyond a segment whose seal may be lost', `${OPEN}, gap, -purge r0 6`, ONE],
     [
-      'is omitted beyond the start of a segment that began later',
-      `${OPEN}, gap, -purge r0 6, +seal s0 5, +register s1 5`,
+      'is kept whatever the times of the records that it reaches',
+      `${OPEN}, gap, +seal s0 5, +register s1 5, purge r0 6`,
       's0 0-7, s1 5-8 time=5',
     ],
     ['is kept beyond a segment that was active', 'create, gap, register s0 0, purge r0 6', ONE],
@@ -366,7 +366,7 @@ describe('a lost replica change', () => {
 });
 
 test.each([
-  ['the registration of orders-r0-s0 is lost, and cannot be inferred', 'create', `${ONE} batch`],
+  ['the registration of orders-r0-s0 is lost. It is not inferred', 'create', `${ONE} batch`],
   ['the seal of orders-r0-s0 is lost', `${OPEN} n1 batch`, 's0 0-5 batch, s1 5-8'],
   ['orders-r0-s1 does not continue its range', SEALED, 's0 0-5, s1 6-8'],
   ['orders-r0-s3 does not continue its range', `${BOTH_SEALED}, delete s1`, 's0 0-5, s3 8-9'],

@@ -81,7 +81,7 @@ test('lists only the first commit of a shape after a gap or another command', ()
   expect([...commits.values()]).toEqual([[2, 3, 5, 6, 8]]);
 });
 
-test('commits differ in shape by group, topic, range, source, and whether they have read', () => {
+test('commits differ in shape by group, topic, range and source', () => {
   const commit = (group: string, topic: string, seq: number, source: number, offset: number) =>
     command('commit_offset', group, topic, map([range(seq), tuple(source, offset)]));
   const { commits } = afterGap(
@@ -93,7 +93,7 @@ test('commits differ in shape by group, topic, range, source, and whether they h
     commit('billing', 'orders', 0, 0, 0),
     commit('billing', 'orders', 0, 0, 9),
   );
-  expect([...commits.values()]).toEqual([[2, 8], [3], [4], [5], [6], [7]]);
+  expect([...commits.values()]).toEqual([[2, 7, 8], [3], [4], [5], [6]]);
 });
 
 test('the shape of a commit has its positions in valid ranges', () => {
@@ -109,8 +109,8 @@ test('the shape of a commit has its positions in valid ranges', () => {
         group: 'billing',
         topic: 'orders',
         positions: [
-          { range: 1, source: 2, hasRead: true },
-          { range: 2, source: null, hasRead: false },
+          { range: 1, source: 2 },
+          { range: 2, source: null },
         ],
       },
     },

@@ -7,6 +7,7 @@ import {
   keyBitsOf,
   mayHaveUnprovenHead,
   startOf,
+  startsElsewhere,
   successorOf,
 } from '../../../src/policy/salvage/traces.js';
 import {
@@ -75,28 +76,6 @@ test.each<[string, string, number[]]>([
   expect(current.map(({ index }) => index)).toEqual(indexes);
 });
 
-test.each<[string, string, string, boolean]>([
-  ['no directory', '', '', true],
-  ['every directory registered', 'register s0 0, seal s0 5, register s1 5', TWO, true],
-  ['an unregistered directory', 'register s0 0, seal s0 5', TWO, false],
-  ['another start', 'register s0 1', 's0 0-5', false],
-  ['a retry at the right start', 'register s0 1, register s0 0', 's0 0-5', true],
-  ['a registration that may be refused', 'register s0 0, register s1 5, seal s0 5', TWO, false],
-  ['such a registration that a seal proves', 'register s0 0, register s1 5, seal s1 3', TWO, true],
-  ['a replica without a copy', 'register s0 0', 's0 0-5 n1', true],
-  ['a copy on another node', 'register s0 0 n1+n2', 's0 0-5', false],
-  [
-    'a replica change that keeps the holders',
-    'register s0 0, replicas s0 n1+n4',
-    's0 0-5 n1',
-    true,
-  ],
-  ['a replica change that drops one', 'register s0 0, replicas s0 n2+n4', 's0 0-5 n1', false],
-  ['a malformed replica set', 'register s0 0 nil', 's0 0-5', false],
-])('whether the log covers the disks, with %s', (_, log, copies, expected) => {
-  expect(tracesOf(log, copies).coversDisks()).toBe(expected);
-});
-
 test.each<[string, string, string, bigint | null]>([
   ['its lowest first file', '', 's1 6-8 n1, s1 5-8 n2, s1 7-8 n3', 5n],
   ['its first file, if one registration agrees', 'register s1 4, register s1 5', 's1 5-8', 5n],
@@ -123,10 +102,10 @@ test.each<[string, string, string, bigint | null]>([
 });
 
 test.each(['register s1 4', 'register s0 0, register s1 6'])(
-  'refuses a directory that starts at 5 after %s',
+  'a directory that starts at 5 contradicts %s',
   (log) => {
     const segment = segmentIn(tracesOf(log, 's1 5-8'), 's1');
-    expect(() => startOf(segment)).toThrow('orders-r0-s1 does not start at the offset');
+    expect(startsElsewhere(segment)).toBe(true);
   },
 );
 
@@ -149,7 +128,7 @@ test('ignores a segment ID without a number', () => {
 test('refuses a directory of a deleted topic, unless it is registered again', () => {
   const log = 'create, register s0 0, drop';
   expect(() => tracesOf(log, 's0 0-5')).toThrow('orders-r0-s0 may belong to a deleted topic');
-  expect(tracesOf(`${log}, create, register s0 0`, 's0 0-5').coversDisks()).toBe(true);
+  expect(tracesOf(`${log}, create, register s0 0`, 's0 0-5').stored.size).toBe(1);
 });
 
 test('refuses a directory whose name gives no exact numbers', () => {
@@ -190,7 +169,7 @@ test.each([
   const log = 'create 4, seal r2s0 5, seal r1s0 5, seal r3s0 5, seal s0 5';
   const queries = [
     ...copyQueries(tracesOf(log, 's0 0-5, r1s0 0-5, r2s0 0-5, r3s0 0-5'), gap).values(),
-  ];
+  ].sort((a, b) => a.segment.localeCompare(b.segment));
   expect(queries.map(({ keyBits }) => keyBits)).toEqual(bits);
   expect(queries.map(({ seal }) => seal !== null)).toEqual(bits.map((one) => one === null));
 });

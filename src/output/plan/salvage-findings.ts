@@ -1,0 +1,33 @@
+/* The sentences for what the check of a salvage has corrected or could not keep. */
+import { groupBy } from '../../basics/lists.js';
+import type { GroupSalvage, SalvageFinding } from '../../policy/plan/plan.js';
+import { listOf } from './name-list.js';
+
+const TEXT: Readonly<Record<SalvageFinding['kind'], (names: string) => string>> = {
+  reused: (names) =>
+    `The surviving commands for ${names} do not match the files. They are taken for those of an expired segment of the same name, so all records on disk are kept.`,
+  unlisted: (names) =>
+    `Left unlisted, because they seem to be left over from expired segments: ${names}. The nodes delete such directories. To keep the records, export them with malachi dump.`,
+  saved: (names) =>
+    `The files contradict the saved metadata of ${names}, so it is ignored for the whole range.`,
+  donor: (names) =>
+    `Not restored from the donors, because they do not continue the remaining segments and may have expired: ${names}.`,
+  rewound: (names) =>
+    `Consumer groups that are moved back, because they would skip new records: ${names}. The records that they had read beyond that point have expired or are lost.`,
+  hold: (names) =>
+    `The legal hold of ${names} is not in effect, because nothing else remains of the topic.`,
+  binding: (names) =>
+    `The policy of ${names} is not bound, because nothing else remains of the topic.`,
+  purge: (names) =>
+    `A surviving purge of ${names} is not in effect. Unless the server refused it too, repeat it.`,
+  early_purge: (names) =>
+    `A surviving purge reaches ${names}, whose records have later times. Unless the producers' clocks were wrong, export those records with malachi dump before you start a node.`,
+};
+
+export function findingSentences({ findings = [] }: GroupSalvage): string[] {
+  const nameOf = ({ kind, topic, subject }: SalvageFinding): string =>
+    kind === 'rewound' ? `${subject} (${topic})` : subject;
+  return [...groupBy(findings, ({ kind }) => kind)].map(([kind, list]) =>
+    TEXT[kind](listOf(list.map(nameOf))),
+  );
+}

@@ -1,0 +1,144 @@
+/*
+ * Compares the salvaged metadata with the volumes and the surviving commands, whichever way it was inferred.
+ * A violation is corrected if that is safe, named in the review if nothing can be done, and refused otherwise.
+ */
+import { GENERATIONS_VERSION } from '../../control-plane/raft/replay.js';
+import type { RangeState } from '../../control-plane/raft/machine-state.js';
+import { parseSegmentName } from '../../format/layout/names.js';
+import { pairsOf, keyOf, textOf } from '../../format/raft/term-access.js';
+import type { SalvageFinding } from '../plan/plan.js';
+import type { Copies } from './copies.js';
+import type { Draft } from './draft.js';
+import { refuseSegment } from './refusal.js';
+import { BINDINGS, type Command, type Consumer, type Progress } from './survivors.js';
+import { rangeOf, type RangeTrace, type SegmentTrace, type Traces } from './traces.js';
+import type { Term } from '../../format/raft/term.js';
+
+export interface SalvageResult {
+  readonly draft: Draft;
+  readonly traces: Traces;
+  readonly copies: Copies;
+  readonly commands: readonly Command[];
+  readonly consumers: readonly Consumer[];
+  /** Commands up to this index have the same effect as in the old log. */
+  readonly lastCertain: number;
+  /** The segments that a command of the new log deletes. */
+  readonly deleted: ReadonlySet<SegmentTrace>;
+  /** Whether the commits with this position were omitted. */
+  readonly isAmbiguous: (range: RangeTrace, source: number) => boolean;
+}
+
+/**
+ * Appends the corrections to the draft.
+ *
+ * @throws RefusedError `ERAFT`
+ */
+export function checkResult(result: SalvageResult): SalvageFinding[] {
+  const { traces, consumers, commands } = result;
+  const findings = [...traces.stored.values()].flatMap((segment) =>
+    checkDirectory(result, segment),
+  );
+  for (const { segment } of traces.unusedDonations)
+    findings.push({
+      kind: 'donor',
+      topic: String(parseSegmentName(segment)?.topic),
+      subject: segment,
+    });
+  for (const consumer of consumers) findings.push(...rewind(result, consumer));
+  reopenGroups(result);
+  return [...findings, ...commands.flatMap((command) => checkSetting(result, command))];
+}
+
+/** Every directory is listed, deleted or named. Its seal fits it, and its records are on its replicas. */
+function checkDirectory(
+  { draft, copies, deleted }: SalvageResult,
+  segment: SegmentTrace,
+): SalvageFinding[] {
+  const { name, range, id } = segment;
+  const listed = draft.listed(segment);
+  if (!listed) {
+    if (segment.isStray) return [{ kind: 'unlisted', topic: range.topic.name, subject: name }];
+    if (deleted.has(segment)) return [];
+    throw refuseSegment(name, 'cannot be listed');
+  }
+  const { startOffset, seal, replicas } = listed;
+  const end = seal ? startOffset + seal.length : (copies.longestEnd(segment) ?? startOffset);
+  if (seal && !copies.sizeFits(segment, { end, bytes: seal.byteSize }))
+    throw refuseSegment(name, 'has another size than its seal');
+  const better = copies.betterReplicas(segment, replicas, end);
+  if (better) draft.insert(range.topic.name, name, 'set_segment_replicas', [id, better]);
+  return [];
+}
+
+/** No consumer may skip the records that its range receives next. A consumer that moves back reads records again. */
+function rewind(
+  { draft, traces, isAmbiguous }: SalvageResult,
+  { topic, group, progress }: Consumer,
+): SalvageFinding[] {
+  const positions = [...progress].flatMap(([seq, bySource]): (readonly [Term, Term])[] => {
+    const range = rangeOf(traces.topic(topic), seq);
+    const state = draft.state.ranges.get(range.key);
+    // A topic that is created again would inherit the position.
+    const isInherited = [...bySource].some(([source, { furthest }]) => furthest > 0 && !isAmbiguous(range, source));
+    if (!state && isInherited) return [[range.id, { tuple: [0n, 0n] }] as const];
+    if (!state?.isActive) return [];
+    const source = state.parents.length;
+    const own = bySource.get(source);
+    const offset = own && !isAmbiguous(range, source) ? safeOffset(own, state, range) : null;
+    return offset === null ? [] : [[range.id, { tuple: [BigInt(source), offset] }] as const];
+  });
+  if (positions.length === 0) return [];
+  draft.insert(topic, group, 'commit_offset', [
+    { text: group },
+    { text: topic },
+    { pairs: positions },
+  ]);
+  return [{ kind: 'rewound', topic, subject: group }];
+}
+
+/**
+ * Returns `null` if the position can stay. One beyond an active segment stays too: it proves a loss, which the
+ * diagnosis reports until a donor or placeholders have closed the gap.
+ */
+function safeOffset(
+  { furthest, last, index }: Progress,
+  state: RangeState,
+  { restartedAt }: RangeTrace,
+): bigint | null {
+  if (index < restartedAt) return last > 0 ? 0n : null;
+  if (state.activeSegments > 0) return null;
+  // A range without segments begins again at offset 0.
+  const resumesAt = state.sealedEnd ?? 0n;
+  return (restartedAt > 0 ? last : furthest) > resumesAt ? resumesAt : null;
+}
+
+/** A commit fences all lower generations, so a group whose openings are lost could never commit again. */
+function reopenGroups({ draft, commands, consumers }: SalvageResult): void {
+  if (draft.version < GENERATIONS_VERSION) return;
+  const openings = commands.filter(({ name }) => name === 'open_group');
+  for (const { topic, group, epoch } of consumers.filter((one) => one.epoch > 0)) {
+    const { length } = openings.filter(
+      (one) => one.topic === topic && textOf(one.args[0]) === group,
+    );
+    for (let opened = length; opened < epoch; opened++)
+      draft.insert(topic, group, 'open_group', [{ text: group }, { text: topic }]);
+  }
+}
+
+/** Every surviving hold, purge and policy binding is in effect, or named. */
+function checkSetting(
+  { draft: { state }, traces, lastCertain }: SalvageResult,
+  command: Command,
+): SalvageFinding[] {
+  const { name, index, topic, args } = command;
+  if (topic === null || index <= lastCertain || !traces.isCurrent(command)) return [];
+  const finding = (kind: SalvageFinding['kind']) => [{ kind, topic, subject: topic }];
+  const listed = state.topics.get(topic);
+  if (name === 'set_topic_hold' && !listed && args[1] !== 'nil') return finding('hold');
+  if (BINDINGS.includes(name) && !listed) return finding('binding');
+  if (name !== 'set_range_starts') return [];
+  const isPurged = (pairsOf(args[1]) ?? []).every(([id]) =>
+    state.ranges.get(keyOf(id))?.purges.some((purge) => purge.index === index),
+  );
+  return isPurged ? [] : finding('purge');
+}

@@ -1,0 +1,233 @@
+import { describe, expect, test } from 'vitest';
+import { findingsOf, salvaged, type Circumstances } from '../../helpers/raft/salvage-notation.js';
+
+const ONE = 's0 0-5';
+const SEALED = 'create, register s0 0, seal s0 5';
+const LOST_TAIL = { isTailLost: true };
+const REUSED = ['reused orders-r0-s0'];
+const REWOUND = ['rewound billing'];
+
+/** A title, a log with the expected marks, the copies and the expected findings. */
+function testCases(cases: [string, string, string, string[], Circumstances?][]): void {
+  test.each(cases)('%s', (...[, log, copies, findings, more]) => {
+    expect([salvaged(log, copies, more), findingsOf(log, copies, more)]).toEqual([log, findings]);
+  });
+}
+
+describe('a consumer', () => {
+  testCases([
+    ['moves back in an empty range', 'create, gap, commit r0 0 5, +commit r0 0 0', '', REWOUND],
+    [
+      'moves back in an empty child',
+      'create, split r0, gap, commit r1 1 5, +commit r1 1 0',
+      '',
+      REWOUND,
+    ],
+    [
+      'moves back if its commit precedes the gap',
+      `${SEALED}, commit r0 0 5, gap, delete s0, +commit r0 0 0`,
+      '',
+      REWOUND,
+    ],
+    [
+      'moves back to the end of a sealed segment',
+      `${SEALED}, gap, commit r0 0 6, +commit r0 0 5`,
+      ONE,
+      REWOUND,
+    ],
+    ['stays at the end of a sealed segment', `${SEALED}, gap, commit r0 0 5`, ONE, []],
+    [
+      'stays beyond an active segment, which the diagnosis reports',
+      'create, register s0 0, gap, commit r0 0 6',
+      ONE,
+      [],
+    ],
+    ['stays in an expired parent', 'create, split r0, gap, commit r1 0 5', '', []],
+    ['gets the openings that its commits prove', 'create, gap, fenced 2, open, +open', '', []],
+    ['gets no opening if all survive', 'create, open, gap, fenced 1', '', []],
+  ]);
+});
+
+describe('the seal of a segment', () => {
+  const AGAIN = '+delete s0, +register s0 0';
+  testCases([
+    [
+      'does not cut a later segment of its name',
+      `${SEALED}, ${AGAIN}`,
+      's0 0-8',
+      REUSED,
+      LOST_TAIL,
+    ],
+    [
+      'does not cut one that a registration shows',
+      `${SEALED}, gap, +delete s0, register s0 0`,
+      's0 0-3',
+      REUSED,
+    ],
+    [
+      'does not cut one if the log is an old backup',
+      `${SEALED}, ${AGAIN}`,
+      's0 0-8 time=9',
+      REUSED,
+    ],
+    [
+      'does not cut one whose records seem older',
+      `${SEALED}, ${AGAIN}`,
+      's0 0-8 time=1',
+      REUSED,
+      LOST_TAIL,
+    ],
+    [
+      'does not apply to one of another start',
+      `${SEALED}, register s1 5, +delete s0, +seal s1 0, +delete s1, +register s0 0, +seal s0 3, +register s1 3`,
+      's0 0-3, s1 3-4',
+      ['reused orders-r0-s1'],
+      LOST_TAIL,
+    ],
+    [
+      'takes the consumers of the earlier segment back',
+      `${SEALED}, commit r0 0 5, ${AGAIN}, +commit r0 0 0`,
+      's0 0-8',
+      [...REUSED, ...REWOUND],
+      LOST_TAIL,
+    ],
+    ['cuts an overrun if nothing is lost', SEALED, 's0 0-8', []],
+    ['cuts the overrun of a minority', SEALED, 's0 0-8 n1, s0 0-5 n2+n3', [], LOST_TAIL],
+    [
+      'cuts an overrun that its successor confirms',
+      `${SEALED}, +register s1 5`,
+      's0 0-8, s1 5-6',
+      [],
+      LOST_TAIL,
+    ],
+    ['cuts an overrun under a legal hold', `${SEALED}, hold`, 's0 0-8', [], LOST_TAIL],
+    ['cuts an overrun in a retired range', `${SEALED}, split r0`, 's0 0-8', [], LOST_TAIL],
+  ]);
+
+  test('is refused if a legal hold forbids the deletion of the earlier segment', () => {
+    expect(() => salvaged(`${SEALED}, hold`, 's0 0-8 time=9', LOST_TAIL)).toThrow(
+      'under legal hold',
+    );
+  });
+});
+
+describe('a directory', () => {
+  testCases([
+    [
+      'is listed if it is registered again after its successor has expired',
+      `${SEALED}, register s1 5, seal s1 1, gap, delete s1, +delete s0, register s0 0`,
+      's0 0-2',
+      [],
+    ],
+    [
+      'is named if it is left over from before its range began again',
+      `${SEALED}, register s1 5, seal s1 1, delete s0, delete s1, register s0 0`,
+      's0 0-8, s1 5-6 n1',
+      ['unlisted orders-r0-s1'],
+    ],
+    [
+      'stays unlisted if it is the short orphan of a range that goes on',
+      `${SEALED}, register s1 5, delete s0`,
+      's0 0-2 n1, s1 5-6',
+      [],
+      LOST_TAIL,
+    ],
+    ['stays unlisted if a survivor deletes it', `${SEALED}, delete s0`, ONE, [], LOST_TAIL],
+    [
+      'is listed if it differs from the deleted one',
+      `${SEALED}, delete s0, +register s0 0`,
+      's0 0-2',
+      REUSED,
+      LOST_TAIL,
+    ],
+    [
+      'is listed if it is newer than the deletion',
+      `${SEALED}, delete s0, +register s0 0`,
+      `${ONE} time=5`,
+      REUSED,
+    ],
+    [
+      'is listed if it was copied back',
+      'create, +register s0 0, +seal s0 5, register s1 5',
+      's0 0-5, s1 5-8',
+      [],
+    ],
+    [
+      'is named if its successor is gone',
+      'create, register s2 9',
+      's0 0-5, s2 9-10',
+      ['unlisted orders-r0-s0'],
+    ],
+  ]);
+});
+
+describe('a surviving setting', () => {
+  testCases([
+    ['is in effect although the creation is repeated', 'gap, +create 4, bind, create 4', '', []],
+    ['is named if its topic is gone', 'gap, bind, hold', '', ['binding orders', 'hold orders']],
+    ['is named if the result refuses it', `${SEALED}, gap, purge r0 9`, ONE, ['purge orders']],
+    [
+      'is named if it purges newer records',
+      'create, gap, +register s0 0, purge r0 2',
+      `${ONE} time=9`,
+      ['early_purge orders-r0-s0'],
+    ],
+  ]);
+});
+
+describe('saved metadata', () => {
+  const [FIRST, SAVED] = ['+create 8, +register s0 0', ['saved orders-r0-s0']];
+  testCases([
+    ['gives a seal', `${FIRST}, +seal s0 5`, 's0 0-8 n1, s0 0-5 n2+n3', [], { saved: ONE }],
+    ['gives the replicas', `${FIRST} n3+n1`, 's0 0-5 n1', [], { saved: 's0 0-0 open n3+n1' }],
+    [
+      'gives a segment that is lost',
+      `${FIRST}, +seal s0 5, +register s1 5, +seal s1 3`,
+      ONE,
+      [],
+      { saved: 's0 0-5, s1 5-8' },
+    ],
+    [
+      'gives a segment that has expired since',
+      `${FIRST}, +seal s0 5, +register s1 5, +delete s0`,
+      's1 5-8',
+      [],
+      { saved: ONE },
+    ],
+    [
+      'yields to a successor on disk',
+      `${FIRST}, +seal s0 8, +register s1 8`,
+      's0 0-8 n1, s1 8-9',
+      SAVED,
+      { saved: ONE },
+    ],
+    ['yields to the records of a majority', FIRST, 's0 0-8', SAVED, { saved: ONE }],
+    ['yields to a surviving seal', SEALED, 's0 0-5 n1, s0 0-3 n2+n3', [], { saved: 's0 0-3' }],
+  ]);
+});
+
+describe('a donor', () => {
+  const BOTH = '+create 8, +register s0 0, +seal s0 5, +register s1 5';
+  testCases([
+    ['gives the oldest segment', BOTH, 's0 0-5 donor, s1 5-8', []],
+    ['gives the newest segment', BOTH, 's0 0-5, s1 5-8 donor', []],
+    [
+      'gives no segment before a hole',
+      '+create 8, +register s2 9',
+      's0 0-5 donor, s2 9-10',
+      ['donor orders-r0-s0'],
+    ],
+    [
+      'gives no segment that would cut a later one',
+      '+create 8, +register s0 0',
+      's0 0-8, s1 5-8 donor',
+      ['donor orders-r0-s1'],
+    ],
+    [
+      'gives no segment that a survivor deletes',
+      `${SEALED}, register s1 5, delete s0`,
+      's0 0-5 donor, s1 5-8',
+      [],
+    ],
+  ]);
+});
