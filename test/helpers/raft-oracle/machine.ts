@@ -6,6 +6,7 @@ export interface Topic {
   readonly bits: number;
   readonly ranges: Range[];
   isHeld: boolean;
+  policy: string | null;
 }
 
 export interface Range {
@@ -58,6 +59,7 @@ const SINCE: Readonly<Record<string, number>> = {
   'delete_segment/1': 0,
   'set_segment_replicas/2': 0,
   'commit_offset/3': 0,
+  'bind_topic_policy/2': 4,
   'set_segment_replicas/3': 7,
   'commit_offset/4': 8,
   'open_group/2': 8,
@@ -146,6 +148,11 @@ export class Machine {
         return ++this.#consumer(args).opened > 0;
       case 'set_range_starts':
         return this.#purge(args);
+      case 'bind_topic_policy': {
+        const topic = this.topics.get(asText(first));
+        if (topic) topic.policy = second === Symbol.for('nil') ? null : asText(second);
+        return topic !== undefined;
+      }
       case 'set_topic_hold': {
         const [topic, isHeld] = [this.topics.get(asText(first)), second !== Symbol.for('nil')];
         if (!topic || (isHeld && topic.isHeld)) return false;
@@ -159,7 +166,7 @@ export class Machine {
 
   #create(name: string, bits: number): boolean {
     if (this.topics.has(name) || bits < 1 || bits > 32) return false;
-    const topic = { name, bits, ranges: [], isHeld: false };
+    const topic = { name, bits, ranges: [], isHeld: false, policy: null };
     this.topics.set(name, topic);
     this.#addRange(topic, 0, 2 ** bits, []);
     return true;

@@ -56,7 +56,7 @@ const isBefore = (a: Position, b: Position): boolean =>
   a.source < b.source || (a.source === b.source && a.offset < b.offset);
 
 /** The offset of the next record that is written to a range. */
-function endOf(range: Range, disks: Disks): number {
+export function endOf(range: Range, disks: Disks): number {
   const head = headOf(range);
   if (!head) return sealedEnd(range) ?? 0;
   return (recordsOf(head, disks).at(-1)?.offset ?? head.start - 1) + 1;

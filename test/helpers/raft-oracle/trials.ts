@@ -7,6 +7,7 @@ import { writeLog } from '../../../src/engine/raft/write-directory.js';
 import { RefusedError } from '../../../src/errors.js';
 import { storesTopics } from '../../../src/format/raft/groups.js';
 import type { HashCache } from '../../../src/format/raft/entry-hash.js';
+import type { GroupSalvage } from '../../../src/policy/plan/plan.js';
 import { fetchRaft } from '../../../src/operations/plan/fetch-raft.js';
 import { salvageRaft } from '../../../src/operations/plan/salvage-raft.js';
 import { tempCopy, tempDirectory } from '../disk/temp.js';
@@ -14,10 +15,18 @@ import { atom, detsFile, segmentFile, tuple, walFile, type Entry } from '../raft
 import { fixturePath, unpackVolumes } from '../raft/real-volumes.js';
 import type { Random } from '../records/random.js';
 import { MemoryHosts, NO_CHOICES, quietDisk } from '../remote/memory-hosts.js';
-import { filesIn, metadataMembers, readDisks, readMemberLog, type RaftEntry } from './files.js';
+import type { Finding } from './contract.js';
+import {
+  filesIn,
+  metadataMembers,
+  readDisks,
+  readMemberLog,
+  type Disks,
+  type RaftEntry,
+} from './files.js';
 import { commandOf, type Rules } from './machine.js';
 import { Oracle, type Verdict } from './oracle.js';
-import type { Simulation } from './simulation.js';
+import type { SimulatedCluster } from './simulation.js';
 
 const UID = 'MALACH000000000001';
 const SALVAGE = { rebuildRaft: true, salvageRaft: true };
@@ -25,9 +34,16 @@ const SALVAGE = { rebuildRaft: true, salvageRaft: true };
 /** The indexes of the entries that no node has. */
 export type Loss = readonly number[];
 
-export type Outcome =
-  | { readonly kind: 'refused'; readonly reason: string }
-  | ({ readonly kind: 'kept' | 'rewritten'; readonly log: readonly RaftEntry[] } & Verdict);
+export type Outcome = { readonly kind: 'refused'; readonly reason: string } | Salvaged;
+
+export interface Salvaged extends Verdict {
+  readonly kind: 'kept' | 'rewritten';
+  readonly log: readonly RaftEntry[];
+  /** What the review reports about the metadata group. */
+  readonly review: Review | undefined;
+}
+
+export type Review = GroupSalvage & { readonly findings?: readonly Finding[] | undefined };
 
 const span = (first: number, last: number): number[] =>
   Array.from({ length: last - first + 1 }, (_, n) => first + n);
@@ -66,11 +82,11 @@ export class Cluster {
     this.#files = { wal: walFile(UID, entries), segment: segmentFile(entries) };
   }
 
-  static simulated(simulation: Simulation): Cluster {
+  static simulated(simulation: SimulatedCluster): Cluster {
     const parent = tempDirectory();
     const roots = new Map(simulation.nodes.map((node) => [node, join(parent, node, 'log')]));
     for (const [node, root] of roots) simulation.writeLogDirectory(node, root);
-    return new Cluster(roots, simulation.log, 'strict');
+    return new Cluster(roots, [...simulation.log], 'strict');
   }
 
   /** @param name `golden-control/CASE` or `golden-raft/CASE`. */
@@ -122,6 +138,14 @@ export class Cluster {
     }
   }
 
+  /** Writes the same intact Raft directory on every node, as restored from a backup with `length` entries. */
+  restoreBackup(length: number): void {
+    for (const directory of this.raftDirectories) {
+      this.#writeMember(directory, length, length);
+      writeFileSync(join(directory, UID, '0000000000000001.segment'), this.#segment([], length));
+    }
+  }
+
   /** Runs the inference and the log writer, without the rest of a plan. */
   salvage(loss: Loss): Promise<Outcome> {
     const hosts = this.#hosts;
@@ -141,7 +165,7 @@ export class Cluster {
         const home = join(hosts.workplace, 'written');
         rmSync(home, { recursive: true, force: true });
         writeLog(quietDisk, group, home);
-        const outcome = this.#judge(home, loss);
+        const outcome = this.#judge(home, loss, group.summary.salvage);
         const refusal = outcome.unlisted.length > 0 && ifUnlisted();
         if (refusal) throw refusal;
         return outcome;
@@ -160,9 +184,10 @@ export class Cluster {
       if (fillLost.length > 0) await hosts.plan({ ...SALVAGE, fillLost }, access);
       await hosts.run('apply', access);
       const disks = readDisks(this.roots);
+      const review = plan.raftGroups?.find(({ group }) => storesTopics(group))?.salvage;
       const outcomes = this.raftDirectories
         .flatMap(metadataMembers)
-        .map((home) => this.#judge(home, loss, disks));
+        .map((home) => this.#judge(home, loss, review, disks));
       const [first] = outcomes;
       if (!first || outcomes.length !== this.roots.size) throw new Error('a node has no member');
       const isSame = outcomes.every(({ log }) => log.length === first.log.length);
@@ -172,15 +197,20 @@ export class Cluster {
     });
   }
 
+  /** The diagnosis of the volumes as they are, without any recovery option. */
+  async diagnose() {
+    return (await this.#hosts.plan({}, { hosts: new Map() })).diagnosis;
+  }
+
   /** A rewritten log must also suit the releases after the one that wrote the original. */
-  #judge(home: string, loss: Loss, disks?: ReturnType<typeof readDisks>) {
+  #judge(home: string, loss: Loss, review: Review | undefined, disks?: Disks): Salvaged {
     const log = readMemberLog(home);
     if (!log) throw new Error(`${home} has a gap or a corrupt entry`);
     const kind = isDeepStrictEqual(log[0], this.log[0]) ? 'kept' : 'rewritten';
     const verdict = this.oracle.judge(log, new Set(loss), this.#rules, disks);
     if (kind === 'rewritten' && this.#rules === 'early')
       verdict.faults.push(...this.oracle.judge(log, new Set(loss), 'strict', disks).faults);
-    return { kind, log, ...verdict } as const;
+    return { kind, log, review, ...verdict };
   }
 
   #writeMember(directory: string, length: number, applied: number): void {

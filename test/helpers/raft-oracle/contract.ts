@@ -1,0 +1,224 @@
+/* Checks a salvaged log against the promises of a salvage, some of which a finding in the review can discharge. */
+import type { Disks, RaftEntry } from './files.js';
+import { Machine, commandOf, headOf, rangeName, segmentName, type Range } from './machine.js';
+import { endOf } from './oracle.js';
+import { asCount, asPairs, asText } from './terms.js';
+
+export interface Finding {
+  readonly kind: string;
+  readonly topic: string;
+  readonly subject: string;
+}
+
+export interface Violation {
+  readonly invariant: string;
+  readonly detail: string;
+}
+
+export interface Recovery {
+  readonly original: readonly RaftEntry[];
+  readonly originalDisks: Disks;
+  readonly lost: ReadonlySet<number>;
+  readonly log: readonly RaftEntry[];
+  readonly disks: Disks;
+  readonly isRewritten: boolean;
+  readonly findings: readonly Finding[];
+  /** The faults of `Oracle.judge`. */
+  readonly faults: readonly string[];
+}
+
+export const UNLISTED_RECORDS = 'directory: unlisted, with acknowledged records';
+export const NEEDS_PADDING = 'position: beyond the end of an active segment';
+
+export function replay(log: readonly RaftEntry[]) {
+  const state = new Machine('strict');
+  const commands = log.map(({ bytes }, at) => ({
+    ...commandOf(bytes),
+    index: at + 1,
+    bytes,
+    isAccepted: state.apply(bytes),
+  }));
+  return { state, commands };
+}
+
+const topicOf = (name: string): string => name.replace(/-r\d+(-s\d+)?$/, '');
+
+/** Returns the violated invariants. */
+export function checkContract(recovery: Recovery): Violation[] {
+  return new Contract(recovery).check();
+}
+
+class Contract {
+  readonly #recovery: Recovery;
+  readonly #before: ReturnType<typeof replay>;
+  readonly #after: Machine;
+  readonly #violations: Violation[] = [];
+
+  constructor(recovery: Recovery) {
+    this.#recovery = recovery;
+    this.#before = replay(recovery.original);
+    this.#after = replay(recovery.log).state;
+  }
+
+  check(): Violation[] {
+    for (const fault of this.#recovery.faults) this.#classify(fault);
+    this.#checkDirectories();
+    this.#checkConsumers();
+    this.#checkSettings();
+    this.#checkPurges();
+    return this.#violations;
+  }
+
+  #fail(invariant: string, detail: string): void {
+    this.#violations.push({ invariant, detail });
+  }
+
+  #isNamed(kind: string, topic: string): boolean {
+    return this.#recovery.findings.some((one) => one.kind === kind && one.topic === topic);
+  }
+
+  #classify(fault: string): void {
+    // The other methods check these more strictly.
+    if (/orphan sweep|would skip|hold command|no longer purged/.test(fault)) return;
+    const [, name = '', offset] = /(\S+)@(\d+)/.exec(fault) ?? [];
+    const frames = [...(this.#recovery.originalDisks.get(name)?.values() ?? [])].flat();
+    // A placeholder from an earlier recovery is not an acknowledged record.
+    if (frames.some((one) => one.offset === Number(offset) && one.bytes.includes('malachi-repair')))
+      return;
+    if (fault.includes(' skips ')) return this.#fail('position: skips a stored record', fault);
+    if (!fault.endsWith('is not served'))
+      return this.#fail(`other: ${fault.replace(/^\S+ \d* ?/, '')}`, fault);
+    const segment = this.#after.segments.get(name);
+    if (!segment) return;
+    if (segment.seal && Number(offset) >= segment.start + segment.seal.length)
+      this.#fail('seal: truncates acknowledged records', fault);
+    else if (Number(offset) < segment.range.purgedBelow) this.#checkHidden(segment.range, fault);
+    else this.#fail('record: listed, but not served', fault);
+  }
+
+  /** If a registration is lost, only the record times show whether it preceded a purge, so a finding must do. */
+  #checkHidden({ name, topic }: Range, fault: string): void {
+    const isUndecidable = this.#before.commands.some(
+      (one) =>
+        one.name === 'register_segment' &&
+        rangeName(one.args[0]) === name &&
+        this.#recovery.lost.has(one.index),
+    );
+    if (!isUndecidable) this.#fail('purge: hides acknowledged records', fault);
+    else if (!this.#isNamed('purge', topic.name) && !this.#isNamed('early_purge', topic.name))
+      this.#fail('purge: hides acknowledged records after a lost registration', fault);
+  }
+
+  #checkDirectories(): void {
+    const { disks, lost } = this.#recovery;
+    const { state, commands } = this.#before;
+    for (const [name, copies] of disks) {
+      if (this.#after.segments.has(name) || this.#isNamed('unlisted', topicOf(name))) continue;
+      const deletions = commands.filter(
+        (one) => one.name === 'delete_segment' && segmentName(one.args[0]) === name,
+      );
+      const isLive = state.segments.has(name);
+      // The deletion of an earlier segment of the same name does not count.
+      const since = isLive ? (deletions.findLast(({ isAccepted }) => isAccepted)?.index ?? 0) : 0;
+      const isDeleted = deletions.some(
+        ({ index, isAccepted }) =>
+          index > since && !lost.has(index) && (isAccepted || this.#followsLostHold(name, index)),
+      );
+      if (isDeleted) continue;
+      const isEmpty = [...copies.values()].every(({ length }) => length === 0);
+      const kind = isEmpty ? 'an empty segment' : isLive ? 'acknowledged records' : 'an orphan';
+      this.#fail(`directory: unlisted, with ${kind}`, name);
+    }
+  }
+
+  /** If the hold is lost, nothing shows that the server refused a deletion. */
+  #followsLostHold(segment: string, index: number): boolean {
+    const hold = this.#accepted('set_topic_hold', topicOf(segment)).findLast(
+      (one) => one.index < index,
+    );
+    return !!hold && hold.args[1] !== Symbol.for('nil') && this.#recovery.lost.has(hold.index);
+  }
+
+  #accepted(command: string, topic: string) {
+    return this.#before.commands.filter(
+      ({ name, args, isAccepted }) => isAccepted && name === command && asText(args[0]) === topic,
+    );
+  }
+
+  #checkConsumers(): void {
+    const { disks, originalDisks, isRewritten } = this.#recovery;
+    for (const [key, { positions, opened }] of this.#after.consumers)
+      for (const [name, { source, offset, generation }] of positions) {
+        const range = this.#after.ranges.get(name);
+        // The server ignores a position in a range that is not active.
+        if (!range?.isActive) continue;
+        if (generation > (opened + 1) * 2 ** 32 + 1)
+          this.#fail('group: cannot commit', `${key} in ${name}, after ${opened} open_group`);
+        const from = sourceAhead(this.#after, disks, key, name);
+        if (!from) continue;
+        const detail = `${key} is at ${source}:${offset} in ${name}; ${from.name} ends at ${endOf(from, disks)}`;
+        const wasAhead = sourceAhead(this.#before.state, originalDisks, key, name) !== null;
+        if (from !== range) {
+          if (!wasAhead && from.segments.length > 0)
+            this.#fail('position: beyond the end of a retired range (false alarm)', detail);
+        } else if (wasAhead) {
+          if (isRewritten)
+            this.#fail(
+              headOf(range) ? NEEDS_PADDING : 'position: beyond the end, as before the loss',
+              detail,
+            );
+        } else if (headOf(range)) this.#fail(NEEDS_PADDING, detail);
+        else if (range.segments.length > 0) this.#fail('position: beyond the last seal', detail);
+        else this.#fail('position: in a range that restarts at 0', detail);
+      }
+  }
+
+  #checkSettings(): void {
+    const settings = [
+      ['hold', 'set_topic_hold', 'isHeld'],
+      ['binding', 'bind_topic_policy', 'policy'],
+    ] as const;
+    for (const [name, topic] of this.#before.state.topics)
+      for (const [kind, command, field] of settings) {
+        const last = this.#accepted(command, name).at(-1);
+        if (!last || this.#recovery.lost.has(last.index) || this.#isNamed(kind, name)) continue;
+        if ((this.#after.topics.get(name)?.[field] || null) !== (topic[field] || null))
+          this.#fail(`${kind}: survives without effect`, `entry ${last.index}`);
+      }
+  }
+
+  #checkPurges(): void {
+    const { disks, originalDisks, lost } = this.#recovery;
+    for (const topic of this.#before.state.topics.keys()) {
+      if (this.#isNamed('purge', topic)) continue;
+      for (const { index, args } of this.#accepted('set_range_starts', topic))
+        for (const [id, term] of lost.has(index) ? [] : asPairs(args[1])) {
+          const [range, start] = [this.#after.ranges.get(rangeName(id)), asCount(term)];
+          if ((range?.purgedBelow ?? 0) >= start) continue;
+          const records = (range?.segments ?? []).flatMap(({ name }) =>
+            [...(disks.get(name)?.values() ?? [])].flat(),
+          );
+          const effect = records.some(({ offset }) => offset < start) ? 'records' : 'no records';
+          this.#fail(`purge: survives without effect, and ${effect} return`, `entry ${index}`);
+        }
+    }
+    const hidesNext = (range: Range | undefined, stored: Disks): boolean =>
+      range?.isActive === true && range.purgedBelow > endOf(range, stored);
+    for (const [name, range] of this.#after.ranges) {
+      const old = this.#before.state.ranges.get(name);
+      if (hidesNext(range, disks) && !hidesNext(old, originalDisks))
+        if (!this.#isNamed('purge', range.topic.name))
+          this.#fail('purge: hides the next records', `${name} below ${range.purgedBelow}`);
+    }
+  }
+}
+
+/** The range that a consumer is reading, if its position is beyond the offset at which that range resumes. */
+function sourceAhead(state: Machine, disks: Disks, consumer: string, name: string): Range | null {
+  const range = state.ranges.get(name);
+  const position = state.consumers.get(consumer)?.positions.get(name);
+  if (!range?.isActive || !position) return null;
+  if (position.source > range.parents.length) return range;
+  const from = range.parents[position.source] ?? range;
+  return position.offset > endOf(from, disks) ? from : null;
+}

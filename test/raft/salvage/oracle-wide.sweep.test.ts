@@ -1,0 +1,47 @@
+/*
+ * Salvages histories of the wide profile, twice each. WIDE_FIRST and WIDE_SEEDS select a batch, which prints its counts.
+ * WIDE_SHOW=SEED,... prints those histories instead. WIDE_PLANS=padding|failures|all selects the salvages that
+ * are also planned and applied. The default is `padding` in a batch, and otherwise `failures`.
+ */
+import { afterAll, expect, test } from 'vitest';
+import { checkContract } from '../../helpers/raft-oracle/contract.js';
+import { readDisks } from '../../helpers/raft-oracle/files.js';
+import { Cluster } from '../../helpers/raft-oracle/trials.js';
+import { WideSimulation } from '../../helpers/raft-oracle/wide-simulation.js';
+import { Tally, describeTrial } from '../../helpers/raft-oracle/wide-report.js';
+import { runTrial, type Plans } from '../../helpers/raft-oracle/wide-trials.js';
+import { casesOfTier } from '../../helpers/tier.js';
+
+const { WIDE_FIRST, WIDE_SEEDS, WIDE_SHOW, WIDE_PLANS } = process.env;
+const SEEDS =
+  WIDE_SHOW?.split(',').map(Number) ??
+  Array.from({ length: Number(WIDE_SEEDS ?? 40) }, (_, n) => Number(WIDE_FIRST ?? 1) + n);
+const PLANS = (WIDE_PLANS ?? (WIDE_SEEDS ? 'padding' : 'failures')) as Plans;
+
+const tally = new Tally();
+afterAll(() => {
+  if (WIDE_SEEDS) process.stdout.write(`${String(tally)}\n`);
+});
+
+test.each(WIDE_SEEDS || WIDE_SHOW ? SEEDS : casesOfTier(SEEDS))(
+  'both outages of history %i are salvaged',
+  async (seed) => {
+    const trial = await runTrial(seed, PLANS);
+    tally.add(trial);
+    if (WIDE_SHOW) process.stdout.write(`${describeTrial(trial)}\n\n`);
+    else if (!WIDE_SEEDS) expect(trial.outages.flatMap(({ violations }) => violations)).toEqual([]);
+  },
+);
+
+test.skipIf(WIDE_SEEDS ?? WIDE_SHOW)('the oracle accepts a history without a loss', () => {
+  for (const seed of SEEDS) {
+    const simulation = new WideSimulation(seed);
+    const { log, oracle, roots } = Cluster.simulated(simulation);
+    const [disks, lost] = [readDisks(roots), new Set<number>()];
+    const { faults } = oracle.judge(log, lost, 'strict');
+    const recovery = { original: log, originalDisks: disks, lost, log, disks, faults };
+    expect(checkContract({ ...recovery, isRewritten: false, findings: [] })).toEqual([]);
+    const ids = (records: readonly { id: string }[]) => records.map(({ id }) => id).sort();
+    expect(ids(oracle.acknowledged)).toEqual(ids(simulation.retained));
+  }
+});
