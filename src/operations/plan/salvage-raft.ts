@@ -139,8 +139,8 @@ async function readDonors(
           baseOffset === null ? [] : { path, baseOffset },
         );
         const copy = await runCooperatively(readCopyEvidence(disk, logs, query));
-        if (copy && copy.end > (longest.get(query.segment)?.end ?? -1n))
-          longest.set(query.segment, copy);
+        const best = longest.get(query.segment);
+        if (copy && (!best || copy.end > best.end)) longest.set(query.segment, copy);
       }
     return [...longest.values()];
   });

@@ -13,6 +13,7 @@ import { refuseSegment } from './refusal.js';
 import { BINDINGS, type Command, type Consumer, type Progress } from './survivors.js';
 import { rangeOf, type RangeTrace, type SegmentTrace, type Traces } from './traces.js';
 import type { Term } from '../../format/raft/term.js';
+import { FIRST_OFFSET } from './segments.js';
 
 export interface SalvageResult {
   readonly draft: Draft;
@@ -79,7 +80,9 @@ function rewind(
     const range = rangeOf(traces.topic(topic), seq);
     const state = draft.state.ranges.get(range.key);
     // A topic that is created again would inherit the position.
-    const isInherited = [...bySource].some(([source, { furthest }]) => furthest > 0 && !isAmbiguous(range, source));
+    const isInherited = [...bySource].some(
+      ([source, { furthest }]) => furthest > 0 && !isAmbiguous(range, source),
+    );
     if (!state && isInherited) return [[range.id, { tuple: [0n, 0n] }] as const];
     if (!state?.isActive) return [];
     const source = state.parents.length;
@@ -105,10 +108,9 @@ function safeOffset(
   state: RangeState,
   { restartedAt }: RangeTrace,
 ): bigint | null {
-  if (index < restartedAt) return last > 0 ? 0n : null;
+  if (index < restartedAt) return last > 0 ? FIRST_OFFSET : null;
   if (state.activeSegments > 0) return null;
-  // A range without segments begins again at offset 0.
-  const resumesAt = state.sealedEnd ?? 0n;
+  const resumesAt = state.sealedEnd ?? FIRST_OFFSET;
   return (restartedAt > 0 ? last : furthest) > resumesAt ? resumesAt : null;
 }
 

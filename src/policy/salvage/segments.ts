@@ -32,7 +32,7 @@ export interface Losses {
 export type Verdict = 'keep' | 'omit' | 'refused';
 
 /** Where a range without segments starts. */
-const FIRST_OFFSET = 0n;
+export const FIRST_OFFSET = 0n;
 
 interface RangeProgress {
   active: SegmentTrace | null;
