@@ -3,35 +3,13 @@
  * the next one is accepted with the wrong numbers. The whole history must therefore be chosen in advance.
  */
 import { itemAt } from '../../basics/lists.js';
+import { blockOf, constructHistory } from './construct-history.js';
+import type { RangeChange, TopicFacts } from './range-facts.js';
 
-/** A split of one range, or a merge of two. */
-export interface RangeChange {
-  /** The index of the surviving command, or of the gap in which the change was lost. */
-  readonly index: number;
-  readonly parents: readonly number[];
-  readonly isLost: boolean;
-}
-
-export interface RangeFacts {
-  /** The index of the first command that names one of its segments; `Infinity` if none does. */
-  readonly firstUse: number;
-  /** The index of its last proven registration, or 0. */
-  readonly lastWrite: number;
-  readonly keys: { readonly lowest: number; readonly highest: number } | null;
-}
-
-export interface TopicFacts {
-  readonly keyBits: number;
-  /** Ascending. The last one is the end of the log. */
-  readonly gaps: readonly number[];
-  /** `isDoubtful`: a parent had an active segment, so the server may have refused the change. */
-  readonly changes: readonly (Omit<RangeChange, 'isLost'> & { readonly isDoubtful: boolean })[];
-  /** By number, the ranges that have a proven segment. */
-  readonly ranges: ReadonlyMap<number, RangeFacts>;
-}
+export type { RangeChange, RangeFacts, TopicFacts } from './range-facts.js';
 
 export interface RangeHistory {
-  /** The fitting history with the fewest insertions. It lacks the surviving changes that it refuses. */
+  /** A fitting history; if the search completes, the one with the fewest insertions. It lacks the surviving changes that it refuses. */
   readonly changes: readonly RangeChange[];
   /** Whether a consumer position means the same in every fitting history. */
   isUnambiguous(range: number, source: number): boolean;
@@ -40,35 +18,38 @@ export interface RangeHistory {
 interface Block {
   readonly start: number;
   readonly end: number;
-  /** The ranges that a consumer reads before this one, in order. */
-  readonly ancestors: readonly number[];
+  readonly parents: readonly number[];
+  /** The ranges that a consumer reads before this one, in order. Set when a fitting history is recorded. */
+  ancestors?: readonly number[];
 }
 
-/** Bounds the search. If it is cut short, no consumer position in a new range is trusted. */
-export const MAX_SEARCH_STEPS = 200_000;
+/** Bounds the search. Beyond these limits a history is constructed, and no position in a new range is trusted. */
+const MAX_SEARCH_STEPS = 500_000;
+const MAX_SEARCH_DEPTH = 500;
 
-/** Returns `null` if no history fits. */
+/** Returns `null` if no fitting history was found. */
 export function findRangeHistory(
   facts: TopicFacts,
   maxSteps = MAX_SEARCH_STEPS,
 ): RangeHistory | null {
   const search = new Search(facts, maxSteps);
-  search.visit(0, 0, 0);
-  const { best, variants, isComplete } = search;
-  if (!best) return null;
+  const changes = search.run();
+  const { variants, isComplete } = search;
+  if (!changes) return null;
   const isUnambiguous = (range: number, source: number): boolean => {
-    const views = [...(variants[range]?.values() ?? [])].map(({ start, end, ancestors }) => {
+    if (!isComplete) return false;
+    const views = [...(variants[range]?.values() ?? [])].map(({ start, end, ancestors = [] }) => {
       const earlier = ancestors.slice(0, source).sort((a, b) => a - b);
       return [start, end, [...ancestors, range][source], ...earlier].join();
     });
-    return isComplete && new Set(views).size === 1;
+    return new Set(views).size === 1;
   };
-  return { changes: best.changes, isUnambiguous };
+  return { changes, isUnambiguous };
 }
 
-/** A depth-first search. `#blocks`, `#active` and `#path` describe the current history. */
+/** Enumerates the fitting histories depth first. `#blocks`, `#active` and `#path` describe the current history. */
 class Search {
-  best: { readonly cost: number; readonly changes: readonly RangeChange[] } | null = null;
+  #best: { readonly cost: number; readonly changes: readonly RangeChange[] } | null = null;
   /** For each range up to the highest proven one, what it is in the fitting histories. */
   readonly variants: Map<string, Block>[] = [];
   readonly #facts: TopicFacts;
@@ -78,7 +59,6 @@ class Search {
   readonly #blocks: Block[];
   readonly #active = new Set([0]);
   readonly #path: RangeChange[] = [];
-  readonly #recorded = new WeakSet<Block>();
   #steps: number;
 
   constructor(facts: TopicFacts, maxSteps: number) {
@@ -87,18 +67,41 @@ class Search {
     this.#highest = [...facts.ranges.keys()].reduce((a, b) => Math.max(a, b), 0);
     const doubtful = facts.changes.find(({ isDoubtful }) => isDoubtful);
     this.#firstDoubt = Math.min(itemAt(facts.gaps, 0), doubtful?.index ?? Infinity);
-    this.#blocks = [{ start: 0, end: 2 ** facts.keyBits, ancestors: [] }];
+    this.#blocks = [{ start: 0, end: 2 ** facts.keyBits, parents: [] }];
   }
 
   get isComplete(): boolean {
     return this.#steps >= 0;
   }
 
+  run(): readonly RangeChange[] | null {
+    const { changes, keyBits } = this.#facts;
+    const certain = changes.filter(({ index }) => index < this.#firstDoubt);
+    for (const { index, parents } of certain) this.#apply({ index, parents, isLost: false });
+    this.#visit(certain.length, 0, 0, 0);
+    const searched = this.#best?.changes ?? null;
+    if (this.isComplete) return searched;
+    const active = [...this.#active].map((range) => {
+      const { start, end } = itemAt(this.#blocks, range);
+      return [range, blockOf(start, end - 1, keyBits)] as const;
+    });
+    const constructed = constructHistory(
+      { ...this.#facts, changes: changes.slice(certain.length) },
+      { rangeCount: this.#blocks.length, active: new Map(active) },
+    );
+    if (!constructed?.every((change) => this.#apply(change))) return searched;
+    const survivors = (some: readonly RangeChange[]) => some.filter(({ isLost }) => !isLost).length;
+    return searched && survivors(searched) > survivors(this.#path)
+      ? searched
+      : this.#earliestPath();
+  }
+
   /**
    * @param next the position of the next surviving change.
    * @param after the index of the last change.
    */
-  visit(next: number, after: number, cost: number): void {
+  #visit(next: number, after: number, cost: number, depth: number): void {
+    if (depth > MAX_SEARCH_DEPTH) this.#steps = 0;
     if (--this.#steps < 0) return;
     const change = this.#facts.changes[next];
     const lacksRanges = this.#blocks.length <= this.#highest;
@@ -106,18 +109,22 @@ class Search {
     if (change) {
       const { index, parents, isDoubtful } = change;
       const isValid = this.#try({ index, parents, isLost: false }, () =>
-        this.visit(next + 1, index, cost + Number(isDoubtful)),
+        this.#visit(next + 1, index, cost + Number(isDoubtful), depth + 1),
       );
-      if (!isValid || isDoubtful) this.visit(next + 1, index, cost);
+      if (!isValid || isDoubtful) this.#visit(next + 1, index, cost, depth + 1);
     }
     const gaps = this.#facts.gaps.filter(
       (gap) => gap >= after && gap < (change?.index ?? Infinity),
     );
     if (!lacksRanges || gaps.length === 0) return;
-    for (const parents of this.#possibleChanges()) {
+    const possible = this.#possibleChanges();
+    this.#steps -= possible.length - 1;
+    for (const parents of possible) {
       const index = this.#firstPossible(gaps, parents);
-      if (index !== undefined)
-        this.#try({ index, parents, isLost: true }, () => this.visit(next, index, cost + 1));
+      if (index !== undefined && this.isComplete)
+        this.#try({ index, parents, isLost: true }, () =>
+          this.#visit(next, index, cost + 1, depth + 1),
+        );
     }
   }
 
@@ -152,6 +159,19 @@ class Search {
 
   /** Runs `visit` with the change applied. Returns `false` if the change is impossible here. */
   #try(change: RangeChange, visit: () => void): boolean {
+    const first = this.#blocks.length;
+    if (!this.#apply(change)) return false;
+    visit();
+    this.#path.pop();
+    while (this.#blocks.length > first) {
+      this.#blocks.pop();
+      this.#active.delete(this.#blocks.length);
+    }
+    for (const range of change.parents) this.#active.add(range);
+    return true;
+  }
+
+  #apply(change: RangeChange): boolean {
     const { index, parents } = change;
     if (parents.some((range) => !this.#active.has(range) || this.#isWrittenAfter(range, index)))
       return false;
@@ -162,13 +182,6 @@ class Search {
     for (const range of parents) this.#active.delete(range);
     for (const block of children) this.#active.add(this.#blocks.push(block) - 1);
     this.#path.push(change);
-    visit();
-    this.#path.pop();
-    while (this.#blocks.length > first) {
-      this.#blocks.pop();
-      this.#active.delete(this.#blocks.length);
-    }
-    for (const range of parents) this.#active.add(range);
     return true;
   }
 
@@ -181,10 +194,11 @@ class Search {
   }
 
   #record(cost: number): void {
-    if (!this.best || cost < this.best.cost) this.best = { cost, changes: this.#earliestPath() };
+    if (!this.#best || cost < this.#best.cost) this.#best = { cost, changes: this.#earliestPath() };
     for (const [range, block] of this.#blocks.slice(0, this.#highest + 1).entries()) {
-      if (this.#recorded.has(block)) continue;
-      this.#recorded.add(block);
+      if (block.ancestors) continue;
+      const inherited = block.parents.flatMap((one) => itemAt(this.#blocks, one).ancestors ?? []);
+      block.ancestors = [...new Set([...inherited, ...block.parents])];
       const key = [block.start, block.end, ...block.ancestors].join();
       (this.variants[range] ??= new Map()).set(key, block);
     }
@@ -201,17 +215,16 @@ function buddyStart({ start, end }: Block): number {
 function childrenOf(parents: readonly number[], blocks: readonly Block[]): Block[] {
   const [a, b] = parents.map((range) => itemAt(blocks, range));
   if (!a) return [];
-  const ancestors = [...new Set([...a.ancestors, ...(b?.ancestors ?? []), ...parents])];
   const size = a.end - a.start;
   if (b)
     return b.end - b.start === size && b.start === buddyStart(a)
-      ? [{ start: Math.min(a.start, b.start), end: Math.max(a.end, b.end), ancestors }]
+      ? [{ start: Math.min(a.start, b.start), end: Math.max(a.end, b.end), parents }]
       : [];
   const middle = a.start + size / 2;
   return size < 2
     ? []
     : [
-        { start: a.start, end: middle, ancestors },
-        { start: middle, end: a.end, ancestors },
+        { start: a.start, end: middle, parents },
+        { start: middle, end: a.end, parents },
       ];
 }

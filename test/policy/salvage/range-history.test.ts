@@ -170,7 +170,7 @@ test('a position is ambiguous if the keys do not show which range was split', ()
 
 test('a search that needs exactly its steps is complete', () => {
   expect(findRangeHistory(factsOf({ 1: null }), 2)?.isUnambiguous(1, 0)).toBe(true);
-  expect(findRangeHistory(factsOf({ 1: null }), 1)).toBeNull();
+  expect(findRangeHistory(factsOf({ 1: null }), 1)?.isUnambiguous(1, 0)).toBe(false);
 });
 
 test('a valid change without an active segment is never taken for refused', () => {
