@@ -113,7 +113,10 @@ describe.each(Object.entries(SCENARIOS))('%s', (_, { spec, kept }) => {
           error = thrown;
         }
       },
-      (where) => {
+      (where, failed, copy) => {
+        // An open for reading that succeeds on retry must give the undisturbed result.
+        if (failed.name === 'open' && !failed.changes && code === 'EIO' && error === null)
+          return expect(readTree(copy.logRoot), where).toEqual(before);
         expect(error, where).toBeInstanceOf(StorageError);
         expect(error, where).toMatchObject({ code, exitCode: 3 });
       },
