@@ -2,13 +2,14 @@ import { StorageError, isMediaError, isStorageError, orNull } from '../errors.js
 import { DescriptorSource } from './descriptor-source.js';
 import type { Disk, FileStat } from './disk.js';
 import { withDiskDefaults, type OwnDisk } from './custom-disk.js';
+import { overlay } from './overlay.js';
 
 /** A regular file open for reading. Its size is fixed when it is opened. */
 export class FileSource extends DescriptorSource {
   /** The file's status when it was opened. */
   readonly opened: FileStat;
 
-  protected constructor(disk: Disk, path: string, fd: number, stat: FileStat) {
+  private constructor(disk: Disk, path: string, fd: number, stat: FileStat) {
     super(disk, fd, path, stat.size);
     this.opened = stat;
   }
@@ -27,7 +28,7 @@ export class FileSource extends DescriptorSource {
       if (!isMediaError(error)) throw error;
       const stat = orNull(() => disk.stat(path), isStorageError);
       if (stat?.kind !== 'file' || stat.size === 0) throw error;
-      return new UnopenableFile(disk, path, stat, error);
+      return new FileSource(withUnopenable(disk, path, error), path, -1, stat);
     }
     try {
       const stat = statRegularFile(disk, fd, path);
@@ -40,39 +41,24 @@ export class FileSource extends DescriptorSource {
 
   /** Whether the size or modification time has changed since the file was opened. */
   changed(): boolean {
-    const now = this.stat();
+    const now = this.disk.fstat(this.fd);
     return now.size !== this.opened.size || now.mtimeNs !== this.opened.mtimeNs;
   }
 
   close(): void {
     this.disk.close(this.fd);
   }
-
-  protected stat(): FileStat {
-    return this.disk.fstat(this.fd);
-  }
 }
 
-/** Behaves like a file whose sectors are all bad. */
-class UnopenableFile extends FileSource {
-  readonly #error: StorageError;
-
-  constructor(disk: Disk, path: string, stat: FileStat, error: StorageError) {
-    super(disk, path, -1, stat);
-    this.#error = error;
-  }
-
-  override readInto(): never {
-    throw this.#error;
-  }
-
-  protected override stat(): FileStat {
-    return this.disk.stat(this.path);
-  }
-
-  override close(): void {
-    // There is no descriptor.
-  }
+/** Makes a file without a descriptor behave like one whose sectors are all bad. */
+function withUnopenable(disk: Disk, path: string, error: StorageError): Disk {
+  return overlay(disk, {
+    read: () => {
+      throw error;
+    },
+    fstat: () => disk.stat(path),
+    close: () => undefined,
+  });
 }
 
 /** @throws StorageError `EISDIR` or `ENOTREG` if it is not a regular file. */
