@@ -79,7 +79,10 @@ function candidateAfter(facts: RunFacts): Candidate {
 }
 
 function undoing(apply: CommandCall): CommandCall {
-  return { ...withoutOptions(apply, ['--confirm-volume', '--copies', '--metadata']), name: 'restore' };
+  return {
+    ...withoutOptions(apply, ['--confirm-volume', '--copies', '--metadata']),
+    name: 'restore',
+  };
 }
 
 /** The choices that would write the same plan again, as far as it records them. */
