@@ -13,7 +13,7 @@ import {
   type ReadingOptions,
 } from './cluster-options.js';
 import { isRemote } from '../operations/cluster/cluster.js';
-import { isInterruptedPlan } from '../engine/copies/plan-traces.js';
+import { unlessInterrupted } from '../operations/apply/unless-interrupted.js';
 import type { ClusterRequest } from '../operations/plan/survey-hosts.js';
 import type { Controller } from '../remote/transport/host.js';
 
@@ -58,11 +58,12 @@ export async function diagnose(options: DiagnoseOptions): Promise<WithNext<Diagn
     const base = { ...clusterOf(options), running, without, wholeCopies, backfill };
     const cluster = await resolveOptions(controller, options, { search: ON_VOLUMES, without });
     const request = { ...base, ...cluster };
-    try {
-      return await withStepTexts(await diagnoseCluster(controller, request, options));
-    } catch (error) {
-      return interruptionOrThrow(error, controller, request);
-    }
+    const diagnosis = await unlessInterrupted(controller.disk, {
+      diagnose: () => diagnoseCluster(controller, request, options),
+      connect: () => Promise.resolve({ controller, cluster: request }),
+      report: (interruption) => interruption,
+    });
+    return withStepTexts(diagnosis);
   });
 }
 
@@ -82,18 +83,6 @@ async function diagnoseCluster(
   const result = await operation.diagnose(nodeDisk, local, runnerOf(options), options.progress);
   const { withNextCommands } = await import('../operations/plan/advise.js');
   return withNextCommands(controller, result, request);
-}
-
-/** An interrupted plan is a finding of its own. Rethrows any other error. */
-export async function interruptionOrThrow(
-  error: unknown,
-  controller: Controller,
-  request: ClusterRequest,
-  out?: string,
-): Promise<WithNext<Diagnosis>> {
-  if (!isInterruptedPlan(error)) throw error;
-  const { diagnoseInterrupted } = await import('../operations/apply/diagnose-interrupted.js');
-  return withStepTexts(await diagnoseInterrupted(controller, request, out));
 }
 
 const INTERNAL_KEYS: readonly string[] = ['operatorSteps', 'inventoryRoots'];

@@ -1,3 +1,4 @@
+import { unlessInterrupted } from '../operations/apply/unless-interrupted.js';
 import { resolve } from 'node:path';
 import { nodeDisk } from '../disk/node-disk.js';
 import { libraryRunRecord } from '../engine/quarantine/run-record.js';
@@ -14,7 +15,7 @@ import {
   type HostOptions,
   type OneOrMore,
 } from './cluster-options.js';
-import { interruptionOrThrow, withStepTexts, type Diagnosis, type WithNext } from './diagnose.js';
+import { withStepTexts, type Diagnosis, type WithNext } from './diagnose.js';
 import { requireAllHosts } from '../operations/cluster/cluster.js';
 import { parseGroupName } from '../policy/salvage/group-name.js';
 
@@ -177,14 +178,14 @@ export async function createPlan(
       stagingBytes: requireInteger('stagingBytes', stagingBytes, 1),
       hasExplicitMetadata: true,
     };
-    try {
-      const { diagnosis, plan, previousPlan } = await operation.createPlan(controller, planRequest);
-      const shown = await withStepTexts(diagnosis);
-      return { diagnosis: shown, plan, previousPlan, next: shown.next };
-    } catch (error) {
-      const diagnosis = await interruptionOrThrow(error, controller, planRequest, planRequest.out);
-      return { diagnosis, plan: null, previousPlan: null, next: diagnosis.next };
-    }
+    const { diagnosis, plan, previousPlan } = await unlessInterrupted(controller.disk, {
+      out: planRequest.out,
+      diagnose: () => operation.createPlan(controller, planRequest),
+      connect: () => Promise.resolve({ controller, cluster: planRequest }),
+      report: (diagnosis) => ({ diagnosis, plan: null, previousPlan: null, unproven: [] }),
+    });
+    const shown = await withStepTexts(diagnosis);
+    return { diagnosis: shown, plan, previousPlan, next: shown.next };
   });
 }
 

@@ -22,7 +22,7 @@ import { isRemote } from '../../operations/cluster/cluster.js';
 import { DEFAULT_METADATA_GROUP } from '../../format/raft/groups.js';
 import { parseGroupName } from '../../policy/salvage/group-name.js';
 import { parseRename } from '../../policy/raft-merge/rename-nodes.js';
-import { isInterruptedPlan } from '../../engine/copies/plan-traces.js';
+import { unlessInterrupted } from '../../operations/apply/unless-interrupted.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
 
@@ -188,22 +188,17 @@ async function diagnoseCluster(
   context: Context,
   request: Options & { readonly inputs: readonly GivenOption[] },
 ): Promise<DiagnosisWithPlan & { readonly advised?: Diagnosis }> {
-  try {
-    if (isRemote(request.cluster) || request.planOut !== null || request.quick)
-      return await (await import('../remote/diagnose.js')).diagnoseWithPlan(context, request);
-    const { diagnose } = await import('../../operations/diagnose/diagnose.js');
-    const diagnosis = await diagnose(
-      context.disk,
-      request,
-      context.runner(request),
-      context.progress(request),
-    );
-    const { offeringPlan } = await import('../../operations/plan/advise.js');
-    return { diagnosis, advised: offeringPlan(context, diagnosis, request) };
-  } catch (error) {
-    if (!isInterruptedPlan(error)) throw error;
-    return (await import('../remote/diagnose.js')).diagnoseInterruption(context, request);
-  }
+  if (isRemote(request.cluster) || request.planOut !== null || request.quick)
+    return (await import('../remote/diagnose.js')).diagnoseWithPlan(context, request);
+  const { diagnose } = await import('../../operations/diagnose/diagnose.js');
+  const diagnosis = await diagnose(
+    context.disk,
+    request,
+    context.runner(request),
+    context.progress(request),
+  );
+  const { offeringPlan } = await import('../../operations/plan/advise.js');
+  return { diagnosis, advised: offeringPlan(context, diagnosis, request) };
 }
 
 async function runDiagnose(context: Context, options: Options): Promise<void> {
@@ -229,7 +224,15 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
     advised = diagnosis,
     renderPlan,
     fields,
-  } = await diagnoseCluster(context, request);
+  } = await unlessInterrupted(context.disk, {
+    out: options.planOut ?? undefined,
+    diagnose: () => diagnoseCluster(context, request),
+    connect: async () => (await import('../remote/diagnose.js')).connect(context, request),
+    report: (diagnosis) => ({
+      diagnosis,
+      ...(options.planOut !== null && { fields: { plan: null } }),
+    }),
+  });
   if (!diagnosis.summary.isHealthy) context.raise(1);
   warnOfEmptyLogDirs(context, options.cluster);
   // The steps of local nodes are the individual commands.

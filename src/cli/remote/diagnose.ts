@@ -121,19 +121,8 @@ export async function diagnoseWithPlan(
   };
 }
 
-/** No plan is written until the interrupted one is finished or abandoned. */
-export async function diagnoseInterruption(
-  context: Context,
-  options: Options,
-): Promise<DiagnosisWithPlan> {
-  const { diagnoseInterrupted } = await import('../../operations/apply/diagnose-interrupted.js');
-  const { planOut } = options;
-  const diagnosis = await diagnoseInterrupted(
-    controllerOf(context, options),
-    requestOf(options),
-    planOut ?? undefined,
-  );
-  return { diagnosis, ...(planOut !== null && { fields: { plan: null } }) };
+export function connect(context: Context, options: Options) {
+  return { controller: controllerOf(context, options), cluster: requestOf(options) };
 }
 
 function renderPlan(

@@ -1,29 +1,33 @@
 /* The diagnosis of a cluster on which a plan was interrupted. Dry runs show whether it can be resumed or undone. */
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { sentenceList } from '../../basics/counting.js';
+import type { Disk } from '../../disk/disk.js';
 import { INTERRUPTED_PLAN } from '../../engine/copies/plan-traces.js';
 import { namesIn } from '../../engine/copies/find-volumes.js';
 import { stampOf } from '../../engine/quarantine/quarantine-name.js';
+import { treeDigest } from '../../engine/raft/raft-tree.js';
 import { swapMark } from '../../engine/raft/sibling-directories.js';
 import { MultipleErrors, isExpected, isInvalidInput, orNull } from '../../errors.js';
 import { optionsOf, type CommandCall } from '../../policy/common/command-call.js';
-import { DEFAULT_QUARANTINE } from '../../policy/common/plan-defaults.js';
+import { DEFAULT_PLAN, DEFAULT_QUARANTINE } from '../../policy/common/plan-defaults.js';
 import { adviseAfterInterruption } from '../../policy/next/after-interruption.js';
 import { losesData } from '../../policy/plan/copy-files.js';
 import {
   abandonPlan,
   absentNodes,
+  isHalfApplied,
   isInterrupted,
+  type PlanMarker,
   type TracedVolume,
 } from '../../policy/plan/interrupted-plan.js';
 import { newNameOf, type ClusterPlan } from '../../policy/plan/plan.js';
 import { NOT_EXAMINED, forbidStart } from '../../policy/start/decide-start.js';
 import { tracesProcedure } from '../../remote/agent/handlers.js';
-import type { Controller } from '../../remote/transport/host.js';
-import { onEveryHost, openHosts } from '../../remote/transport/hosts.js';
+import type { Controller, Host } from '../../remote/transport/host.js';
+import { onEachHost, onEveryHost, openHosts } from '../../remote/transport/hosts.js';
 import { inputsOfRequest, type Diagnosis } from '../diagnose/diagnose.js';
-import { DEFAULT_PLAN, NO_CHOICES, commandOnNode, guessTargets } from '../plan/advise.js';
-import { readAppliedPlaces } from '../plan/applied-file.js';
+import { NO_CHOICES, commandOnNode, guessTargets } from '../plan/advise.js';
+import { isFinished, readAppliedPlaces } from '../plan/applied-file.js';
 import { confirmations, planCommands } from '../plan/plan-commands.js';
 import { readPlanFile } from '../plan/plan-file.js';
 import { remainingFailures, type ClusterRequest } from '../plan/survey-hosts.js';
@@ -34,9 +38,23 @@ import { does } from '../../policy/runbook/step.js';
 /** The errors that no rerun gets past. */
 const DEAD_ENDS = ['EOUTDATED', 'ENOCOPY'];
 
+const CHECKING = { label: 'Checking' };
+
 interface PlanFile {
   readonly path: string;
   readonly plan: ClusterPlan;
+}
+
+/** A command is `null` if the volumes no longer allow it. */
+type Ways = PlanFile & Readonly<Record<'apply' | 'undo', CommandCall | null>>;
+
+interface Interruption {
+  readonly volumes: readonly TracedVolume[];
+  /** The nodes on which the plan was interrupted. */
+  readonly nodes: readonly string[];
+  /** The plan's nodes that were neither given nor declared lost. */
+  readonly absent: readonly string[];
+  readonly ways: Ways | null;
 }
 
 /**
@@ -46,20 +64,68 @@ interface PlanFile {
 export async function diagnoseInterrupted(
   controller: Controller,
   cluster: ClusterRequest,
-  out = DEFAULT_PLAN,
+  out: string,
 ): Promise<Diagnosis> {
-  const { without = [] } = cluster;
   const volumes = await traceVolumes(controller, cluster);
-  const marker = volumes.find((volume) => volume.marker)?.marker ?? null;
+  const marker = markerAmong(volumes);
   const absent = (marker ? absentNodes(marker, volumes) : []).filter(
-    (node) => !without.includes(node),
+    (node) => !cluster.without?.includes(node),
   );
-  const ways = await waysToFinish(
+  const files = absent.length > 0 ? [] : planFiles(controller, volumes, out);
+  const ways = await waysToFinish(controller, cluster, volumes, files);
+  const nodes = volumes.filter(isInterrupted).map(({ node }) => node);
+  return diagnosisOf(controller, cluster, { volumes, nodes, absent, ways }, out);
+}
+
+/**
+ * Before 0.4.0, a plan that stopped between two swaps left no trace on the volumes. Only its file shows that.
+ * Returns `null` if none of `paths` is such a plan, or if it can no longer be resumed or undone.
+ */
+export async function diagnoseUnmarked(
+  controller: Controller,
+  cluster: ClusterRequest,
+  paths: readonly string[],
+  out: string,
+): Promise<Diagnosis | null> {
+  const { disk } = controller;
+  const unfinished = paths
+    .flatMap((path) => planFileAt(disk, path) ?? [])
+    .filter(
+      ({ path, plan }) => plan.raftGroups && !isFinished(readAppliedPlaces(disk, path, plan.id)),
+    );
+  if (unfinished.length === 0 || remainingFailures(cluster).length > 0) return null;
+  const outcomes = await onEachHost(
     controller,
-    cluster,
-    volumes,
-    absent.length > 0 ? [] : planFiles(controller, volumes, out),
+    CHECKING,
+    hostsOf(controller, cluster),
+    traceVolume,
   );
+  const volumes = outcomes.flatMap((outcome) => (outcome.ok ? outcome.value : []));
+  if (volumes.some(isInterrupted)) return null;
+  const files = unfinished.filter(({ plan }) => {
+    const swaps = plan.nodes.flatMap(({ raft }) =>
+      raft?.after ? { before: raft.before, after: treeDigest(raft.after) } : [],
+    );
+    return plan.nodes.length === volumes.length && isHalfApplied(swaps, volumes);
+  });
+  const ways = await waysToFinish(controller, cluster, volumes, files);
+  if (!ways?.apply && !ways?.undo) return null;
+  const nodes = volumes.map(({ node }) => node);
+  return diagnosisOf(controller, cluster, { volumes, nodes, absent: [], ways }, out);
+}
+
+function markerAmong(volumes: readonly TracedVolume[]): PlanMarker | null {
+  return volumes.find(({ marker }) => marker)?.marker ?? null;
+}
+
+function diagnosisOf(
+  controller: Controller,
+  cluster: ClusterRequest,
+  { volumes, nodes, absent, ways }: Interruption,
+  out: string,
+): Diagnosis {
+  const { without = [] } = cluster;
+  const marker = markerAmong(volumes);
   const running = volumes.flatMap(({ node, isRunning }) => (isRunning ? node : []));
   const abandonment = abandonPlan(volumes, stampOf(new Date()));
   const request = { ...cluster, out, choices: NO_CHOICES, metadata: [] };
@@ -73,17 +139,17 @@ export async function diagnoseInterrupted(
     absent,
     targets: guessTargets(controller.disk, request, absent, []),
     abandonment,
+    renames: marker?.renames ?? ways?.plan.renamedNodes ?? [],
     diagnose: planCommands(request).diagnose([]),
     replan: withNodeNames(planCommands(request).diagnose([]), volumes, abandonment.keepsResult),
     isRemote: (node) => cluster.hosts.has(node),
     onHost: (node, command) => commandOnNode(controller, request, node, command),
   });
-  const nodes = volumes.filter(isInterrupted).map(({ node }) => node);
   const origin = marker
     ? `. It was started on ${marker.host}, ${marker.command === null ? `from ${marker.file}` : `as "${marker.command}"`}`
     : '';
   const finding = {
-    path: marker?.file ?? out,
+    path: marker?.file ?? ways?.path ?? out,
     message: `a plan was interrupted on ${sentenceList(nodes)}${origin}`,
   };
   return {
@@ -112,12 +178,16 @@ async function traceVolumes(
 ): Promise<TracedVolume[]> {
   const failures = remainingFailures(cluster);
   if (failures.length > 0) throw new MultipleErrors(failures.map(({ problem }) => problem));
+  return onEveryHost(controller, CHECKING, hostsOf(controller, cluster), traceVolume);
+}
+
+function hostsOf(controller: Controller, cluster: ClusterRequest): { host: Host }[] {
   const nodes = cluster.nodes.filter(({ node }) => !cluster.without?.includes(node));
-  const items = openHosts(controller, { ...cluster, nodes }).map((host) => ({ host }));
-  return onEveryHost(controller, { label: 'Checking' }, items, async ({ host }) => ({
-    ...(await host.call(tracesProcedure, {})),
-    node: host.target.node,
-  }));
+  return openHosts(controller, { ...cluster, nodes }).map((host) => ({ host }));
+}
+
+async function traceVolume({ host }: { host: Host }): Promise<TracedVolume> {
+  return { ...(await host.call(tracesProcedure, {})), node: host.target.node };
 }
 
 /** Searches where the plan was applied from, where the next one would be written, and the working directory. */
@@ -143,16 +213,16 @@ function planFiles(
       : nodes.some(
           ({ node, raft }) => raft && paths.some((path) => path.includes(`-${swapMark(node)}`)),
         );
-  return [...new Set([...named, ...beside])].flatMap((path) => {
-    const plan = orNull(
-      () => (disk.stat(path).kind === 'file' ? readPlanFile(disk, path) : null),
-      isExpected,
-    );
-    const local = relative('.', path);
-    return plan && isInterruptedOne(plan)
-      ? { plan, path: local.startsWith('..') ? path : local }
-      : [];
-  });
+  return [...new Set([...named, ...beside])]
+    .flatMap((path) => planFileAt(disk, path) ?? [])
+    .filter(({ plan }) => isInterruptedOne(plan));
+}
+
+function planFileAt(disk: Disk, path: string): PlanFile | null {
+  const read = () => (disk.stat(path).kind === 'file' ? readPlanFile(disk, path) : null);
+  const plan = orNull(read, isExpected);
+  const local = relative('.', path);
+  return plan && { plan, path: local.startsWith('..') ? path : local };
 }
 
 /** Prefers a file that can be applied, and then one that can be undone. Returns `null` if there is no file. */
@@ -161,7 +231,7 @@ async function waysToFinish(
   cluster: ClusterRequest,
   volumes: readonly TracedVolume[],
   files: readonly PlanFile[],
-) {
+): Promise<Ways | null> {
   const ways = [];
   for (const file of files) {
     const quarantine = quarantineOf(controller, cluster, volumes, file);

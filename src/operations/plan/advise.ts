@@ -24,8 +24,8 @@ import { takesInventory } from '../../policy/runbook/step.js';
 
 type Services = RemoteDefaults & { readonly disk: Disk };
 type AnyCluster = Omit<ClusterRequest, 'hosts'> & Partial<Pick<ClusterRequest, 'hosts'>>;
+import { DEFAULT_PLAN } from '../../policy/common/plan-defaults.js';
 
-export const DEFAULT_PLAN = 'plan.json';
 export const NO_CHOICES: PlanChoices = {
   prefer: [],
   fillLost: [],

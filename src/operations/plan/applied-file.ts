@@ -9,6 +9,7 @@ import type { Disk } from '../../disk/disk.js';
 import { bestEffort, removeIfExists, replaceFile } from '../../disk/durable.js';
 import { readText } from '../../engine/cluster/metadata.js';
 import { isExpected, orNull } from '../../errors.js';
+import { appliedFileOf } from '../../policy/common/plan-defaults.js';
 
 const SCHEMA = 'malachi.plan-applied/1';
 
@@ -25,10 +26,6 @@ const place = v.object({
 const document = v.object({ schema: v.literal(SCHEMA), plan: v.string(), places: v.array(place) });
 
 export type AppliedPlace = v.InferOutput<typeof place>;
-
-export function appliedFileOf(planPath: string): string {
-  return `${planPath}.applied`;
-}
 
 /** `null` if there is no record: the plan is unapplied or undone, or version 0.2.0 applied it. */
 export function readAppliedPlaces(disk: Disk, planPath: string, id: string): AppliedPlace[] | null {

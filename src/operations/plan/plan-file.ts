@@ -25,7 +25,8 @@ import {
 import { planAdvice, planContents, validated } from '../../remote/plan-schema.js';
 import { blockFileOf, type BlockWriter } from './block-file.js';
 import type { DiscardedRecords } from './discarded-records.js';
-import { appliedFileOf, isFinished, readAppliedPlaces } from './applied-file.js';
+import { appliedFileOf } from '../../policy/common/plan-defaults.js';
+import { isFinished, readAppliedPlaces } from './applied-file.js';
 import { count } from '../../basics/counting.js';
 import type { Controller } from '../../remote/transport/host.js';
 

@@ -3,3 +3,9 @@ export const DEFAULT_PARALLEL_HOSTS = 8;
 export const DEFAULT_HOST_TIMEOUT_SECONDS = 120;
 export const DEFAULT_STAGING_GIB = 1;
 export const DEFAULT_QUARANTINE = './malachi-quarantine';
+export const DEFAULT_PLAN = 'plan.json';
+
+/** The record of where a plan was applied. */
+export function appliedFileOf(planPath: string): string {
+  return `${planPath}.applied`;
+}

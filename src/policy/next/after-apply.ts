@@ -70,7 +70,8 @@ function candidateAfter(facts: RunFacts): Candidate {
     return {
       commands: [apply],
       dataLoss: false,
-      reason: 'Nothing is left to apply. This verifies the cluster, and says how to go on.',
+      reason:
+        'Nothing is left to apply, but a dry run does not check whether the nodes may start. This command verifies the cluster.',
     };
   const reason = codes.every((code) => code === 'EWANTSYES')
     ? 'Check that the right volumes are mounted, and then apply the plan.'

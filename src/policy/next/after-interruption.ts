@@ -1,7 +1,9 @@
 /* Decides the steps and the next commands for a cluster on which a plan was interrupted. */
+import { sentenceList } from '../../basics/counting.js';
 import type { NextCommand } from '../../basics/next-command.js';
 import type { Command, CommandCall } from '../common/command-call.js';
 import type { Abandonment } from '../plan/interrupted-plan.js';
+import type { NodeRename } from '../plan/plan.js';
 import { renumbered } from '../runbook/step-list.js';
 import type { Draft, Step } from '../runbook/step.js';
 import { rank, type Candidate } from './candidates.js';
@@ -20,6 +22,7 @@ export interface InterruptionFacts {
   readonly absent: readonly string[];
   readonly targets: GuessedTargets;
   readonly abandonment: Abandonment;
+  readonly renames: readonly NodeRename[];
   /** Writes a plan for the volumes as they are, and as they will be once the interrupted plan is abandoned. */
   readonly diagnose: CommandCall;
   readonly replan: CommandCall;
@@ -79,7 +82,8 @@ function abandonSteps({ abandonment, isRemote, replan }: InterruptionFacts): Dra
   return [...moves, { action: 'create_plan', commands: [replan] }];
 }
 
-function abandoning({ hasFile, abandonment, onHost, replan }: InterruptionFacts): Candidate {
+function abandoning(facts: InterruptionFacts): Candidate {
+  const { hasFile, abandonment, renames, onHost, replan } = facts;
   const moves = abandonment.steps.flatMap(({ node, commands }) =>
     commands.map((command) => onHost(node, command)),
   );
@@ -87,9 +91,13 @@ function abandoning({ hasFile, abandonment, onHost, replan }: InterruptionFacts)
     ? 'With these targets, the plan can be neither resumed nor undone.'
     : "The plan's file was not found here. If you have it, pass it to malachi apply instead.";
   const state = abandonment.keepsResult ? 'that the plan has installed' : 'from before the plan';
-  return {
-    commands: [...moves, replan],
-    dataLoss: false,
-    reason: `${cause} With the nodes stopped, keep the Raft state ${state}, move the other directories aside, and plan again.`,
-  };
+  const names = renames.map(({ from, to }) => (abandonment.keepsResult ? to : from));
+  const sentences = [
+    cause,
+    `With the nodes stopped, keep the Raft state ${state}, move the other directories aside, and plan again.`,
+    abandonment.keepsResult ? 'A node that lacks this state then needs a Raft rebuild.' : [],
+    names.length > 0 ? `This state requires the nodes to start as ${sentenceList(names)}.` : [],
+    'Delete any ra/abandoned-* directory once the cluster runs, because it contains password hashes.',
+  ];
+  return { commands: [...moves, replan], dataLoss: false, reason: sentences.flat().join(' ') };
 }

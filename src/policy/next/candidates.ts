@@ -30,9 +30,10 @@ function argumentsOf(command: Command): string[] {
   });
 }
 
-/** A `malachi` command exits 1 while work remains, so only the other programs stop the line. */
+/** A failure stops the line. The exception is a `malachi` command that also exits 1 while other work remains. */
 function shellLine(commands: readonly Command[]): string {
-  const separator = (command: Command): string => ('name' in command ? '; ' : ' && ');
+  const separator = (command: Command): string =>
+    'name' in command && command.name !== 'restore' ? '; ' : ' && ';
   return commands
     .map((one, at) => renderCommand(one) + (at < commands.length - 1 ? separator(one) : ''))
     .join('');

@@ -78,6 +78,18 @@ export function isInterrupted({ markerPath, entries }: PlanTraces): boolean {
   return markerPath !== null || entries.some(({ role }) => role !== 'node');
 }
 
+/** Whether the volumes have a Raft directory that a plan installs, while one of its swaps is still to be made. */
+export function isHalfApplied(
+  swaps: readonly { readonly before: string | null; readonly after: string }[],
+  volumes: readonly PlanTraces[],
+): boolean {
+  const digests = new Set(volumes.flatMap(({ entries }) => entries.map(({ digest }) => digest)));
+  return (
+    swaps.some(({ after }) => digests.has(after)) &&
+    swaps.some(({ before, after }) => (before === null ? !digests.has(after) : digests.has(before)))
+  );
+}
+
 /** The plan's nodes that are not among `volumes`. A volume whose marker is gone may already have its new name. */
 export function absentNodes(
   { nodes, renames }: PlanMarker,

@@ -8,6 +8,7 @@ import {
 import {
   abandonPlan,
   absentNodes,
+  isHalfApplied,
   type PlanMarker,
   type RaftEntry,
   type TracedVolume,
@@ -167,12 +168,13 @@ const FACTS: InterruptionFacts = {
   absent: [],
   targets: { local: ['v/n2'], remote: null },
   abandonment: { keepsResult: true, steps: [{ node: 'n1', commands: [['rm', 'marker']] }] },
+  renames: [],
   diagnose: { name: 'diagnose' },
   replan: { name: 'diagnose', operands: ['renamed'] },
   isRemote: () => true,
   onHost: (node, command) => ['ssh', node, ...commandArgv(command)],
 };
-const UNDO = 'malachi restore; malachi diagnose';
+const UNDO = 'malachi restore && malachi diagnose';
 
 test.each<[string, Partial<InterruptionFacts>, string[], string[]]>([
   ['an apply', {}, ['malachi apply', UNDO], ['finish_plan']],
@@ -201,4 +203,40 @@ test.each<[string, Partial<InterruptionFacts>, string[], string[]]>([
   const { steps, next } = adviseAfterInterruption({ ...FACTS, ...facts });
   expect(next.map(({ command, dataLoss }) => (dataLoss ? '!' : '') + command)).toEqual(lines);
   expect(steps.map(({ action }) => action)).toEqual(actions);
+});
+
+test.each([
+  [true, 'start as new-m@1, new-m@2 and new-m@3.'],
+  [false, 'start as m@1, m@2 and m@3.'],
+])('gives the node names after an abandoned renaming (result kept: %s)', (keepsResult, names) => {
+  const abandonment = { ...FACTS.abandonment, keepsResult };
+  const facts = { ...FACTS, apply: null, undo: null, renames: RENAMES, abandonment };
+  const reason = adviseAfterInterruption(facts).next[0]?.reason;
+  expect(reason).toContain(names);
+  expect(reason).toContain('password hashes');
+  expect(reason?.includes('Raft rebuild')).toBe(keepsResult);
+});
+
+test.each([
+  ['no swap was made', ['old-1'], false],
+  ['every swap was made', ['new-1', 'new-2'], false],
+  ['one node has run since', ['other', 'new-2'], false],
+  ['every node has run since', ['other', 'other'], false],
+  ['a directory is yet to be replaced', ['old-1', 'new-2'], true],
+  ['a directory is yet to be created', ['new-1'], true],
+  ['a renamed node still has its old directory', ['old-1', 'new-1', 'new-2'], true],
+])('recognizes a half-applied plan by its digests: %s', (_, digests, expected) => {
+  const swaps = [
+    { before: 'old-1', after: 'new-1' },
+    { before: null, after: 'new-2' },
+  ];
+  const entries = digests.map((digest): RaftEntry => ({
+    path: '',
+    role: 'node',
+    owner: null,
+    uids: [],
+    digest,
+  }));
+  const volume = { markerPath: null, marker: null, hasBackup: false, isRunning: false, entries };
+  expect(isHalfApplied(swaps, [volume])).toBe(expected);
 });

@@ -1,5 +1,5 @@
 /* What the commands do while a plan is half applied. */
-import { mkdirSync, readFileSync, readdirSync, renameSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
@@ -9,7 +9,7 @@ import { createPlan, diagnose } from '../../../src/index.js';
 import { runInProcess } from '../../helpers/cli/in-process.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
-import { pathsBelow, unpackVolumes } from '../../helpers/raft/real-volumes.js';
+import { pathsBelow, remove, unpackVolumes } from '../../helpers/raft/real-volumes.js';
 import { intactVolumes } from '../../helpers/raft/rebuild.js';
 
 /** Applies a salvage that fails on n3, at its first rename to a path that contains `obstacle`. */
@@ -78,6 +78,19 @@ test('a diagnosis keeps the files of the plan, which then resumes and removes it
   expect(next.at(-1)?.command).toBe(`malachi ${apply.slice(0, -1).join(' ')}`);
   expect((await runInProcess(apply)).exitCode).toBe(0);
   expect(pathsBelow(volumes, /\.malachi-/)).toEqual([]);
+});
+
+test('resumes a plan of an earlier release that left no trace on the host where it failed', async () => {
+  const { volumes, plan, apply } = await interrupted();
+  pathsBelow(volumes, /\.malachi-[^/]+$/).forEach(remove);
+  const { next, diagnosis } = await createPlan({ targets: volumes, out: plan });
+  expect(diagnosis).toMatchObject({ startOrder: 'forbidden', interruptedPlan: { file: plan } });
+  expect(next.at(-1)?.command).toBe(`malachi ${apply.slice(0, -1).join(' ')}`);
+  const record = readFileSync(`${plan}.applied`);
+  expect((await runInProcess(apply)).exitCode).toBe(0);
+  // Those releases did not record that a plan had finished.
+  writeFileSync(`${plan}.applied`, record);
+  expect((await runInProcess(['diagnose', volumes, '--plan-out', plan])).exitCode).toBe(0);
 });
 
 test('a plan for another cluster keeps the blocks of the unfinished plan of the same name', async () => {
