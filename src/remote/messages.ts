@@ -5,7 +5,6 @@ import {
   copyPath,
   fileName,
   files,
-  holes,
   names,
   nodeName,
   nodePlan,
@@ -236,15 +235,13 @@ export const REQUESTS = {
   digest: v.object({
     copies: v.array(v.object({ segment: v.string(), asSource: v.nullable(sourceQuery) })),
   }),
-  /** Streams the requested ranges in order, each divided into blocks. */
+  /** Streams the requested ranges in order, each divided into blocks. A bad sector fails the request. */
   read: v.object({
     files: v.array(
       v.object({
         path: copyPath,
         name: fileName,
         ranges: v.array(v.object({ position: size, bytes: size })),
-        /** The bad sectors that `list` reported. Any other bad sector fails the request. */
-        holes: v.optional(holes),
       }),
     ),
   }),

@@ -68,7 +68,7 @@ export function isCopyFileName(name: string): boolean {
 
 export const fileName = matching(isCopyFileName, 'the name of a segment file');
 
-export const holes = v.pipe(v.array(v.object({ position: size, bytes: size })), v.readonly());
+const holes = v.pipe(v.array(v.object({ position: size, bytes: size })), v.readonly());
 
 const file = v.pipe(
   v.object({

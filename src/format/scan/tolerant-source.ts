@@ -4,7 +4,7 @@ import type { ByteSource } from './byte-source.js';
 /** The operating system reads at least one page at a time. */
 const BLOCK_BYTES = 4096;
 /** Replaces unreadable bytes. Zeros would be mistaken for unwritten space. */
-const FILLER = 0xa5;
+export const FILLER = 0xa5;
 
 /** A byte range that could not be read. */
 export interface Hole {

@@ -23,6 +23,7 @@ import { FORMAT_MARKER, isShardName, matchesLogGlob } from '../../format/layout/
 import { blocksOf, segmentOf } from '../../policy/plan/copy-files.js';
 import { BLOCK_BYTES, type FileContents } from '../../policy/plan/plan.js';
 import type { ListedCopy, Responses } from '../../remote/messages.js';
+import { readableParts, receiveBlock } from '../../remote/readable-parts.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEveryHost } from '../../remote/transport/hosts.js';
@@ -196,30 +197,38 @@ export class Staging {
     blocks: readonly WantedBlock[],
     store: (sha256: string, bytes: Uint8Array) => void,
   ): Promise<void> {
-    const files = [...groupBy(blocks, ({ path, name }) => join(path, name)).values()].map(
+    const { progress } = this.#controller;
+    const files = [...groupBy(blocks, ({ path, name }) => join(path, name)).values()].flatMap(
       (group) => {
         const { path, name, holes } = itemAt(group, 0);
-        const ranges = group.map(({ position, bytes }) => ({ position, bytes }));
-        return { path, name, ranges, ...(holes && { holes }) };
+        const ranges = group.flatMap((block) => readableParts(block, holes));
+        return ranges.length > 0 ? { path, name, ranges } : [];
       },
     );
-    let remaining = blocks.values();
+    function* storeBlocks(): Generator<void, void, Uint8Array> {
+      for (const block of blocks) {
+        const bytes = yield* receiveBlock(block, block.holes);
+        if (bytes.length !== block.bytes || digestOf(bytes) !== block.sha256)
+          throw new RefusedError(
+            'EOUTDATED',
+            `${join(host.target.root, block.path, block.name)} changed while it was read. Check that the node is stopped, and run the command again`,
+          );
+        store(block.sha256, bytes);
+        progress?.advance(bytes.length);
+      }
+    }
+    let writer = storeBlocks();
+    let state = writer.next();
     const restart = (): void => {
-      remaining = blocks.values();
+      writer = storeBlocks();
+      state = writer.next();
     };
     const receive = (bytes: Uint8Array): void => {
-      const { value: block } = remaining.next();
-      if (!block) throw protocolError('more blocks than were requested');
-      if (bytes.length !== block.bytes || digestOf(bytes) !== block.sha256)
-        throw new RefusedError(
-          'EOUTDATED',
-          `${join(host.target.root, block.path, block.name)} changed while it was read. Check that the node is stopped, and run the command again`,
-        );
-      store(block.sha256, bytes);
-      this.#controller.progress?.advance(bytes.length);
+      if (state.done === true) throw protocolError('more blocks than were requested');
+      state = writer.next(bytes);
     };
     await host.call(readProcedure, { files }, { receive, restart });
-    if (remaining.next().done !== true) throw protocolError('fewer blocks than were requested');
+    if (state.done !== true) throw protocolError('fewer blocks than were requested');
   }
 
   #withFile(path: string, mode: 'create' | 'write', use: (fd: number) => void): void {

@@ -66,13 +66,13 @@ export function isLinked(disk: Disk, directory: string): boolean {
   );
 }
 
-/** @throws StorageError for a bad sector that the request does not list. */
+/** @throws StorageError for a bad sector. */
 export async function read(agent: Agent, { files }: Requests['read']): Promise<Responses['read']> {
   const root = resolveRoot(agent);
   const buffer = Buffer.allocUnsafe(BLOCK_BYTES);
-  for (const { path, name, ranges, holes = [] } of files) {
+  for (const { path, name, ranges } of files) {
     const file = FileSource.open(agent.disk, join(root, path, name));
-    const source = new TolerantSource(new TolerantSource(file, holes));
+    const source = new TolerantSource(file);
     try {
       for (const { position, bytes } of ranges) {
         const range = prefixSource(source, Math.min(source.size, position + bytes));
