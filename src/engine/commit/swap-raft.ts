@@ -75,14 +75,24 @@ export class RaftSwap {
   readonly #change: RaftChange;
   /** `directory` as it was when `progress` was determined. */
   readonly #listed: ListedDirectory;
+  /** Describes a sector of `superseded` that has failed since this change verified it and set it aside. */
+  readonly #damage: string | undefined;
+  /** The digest of the old directory. It differs from `before` only after such damage. */
+  readonly #oldDigest: string | null;
 
   /** @throws RefusedError `EOUTDATED` if anything but this change has modified the directory. */
   constructor(disk: Disk, change: RaftChange) {
     this.#disk = disk;
     this.#change = change;
-    const { directory, superseded } = change;
+    const { directory, superseded, backup, before, unreadable } = change;
     this.#listed = listed(disk, directory);
-    const progress = swapProgress(change, this.digestAt(directory), this.digestAt(superseded));
+    const old = this.digestAt(superseded);
+    // The new directory may have the only readable copy of those entries, so the swap must be able to finish.
+    const mayBeDamaged = before !== null && old !== before && pathExists(disk, dirname(backup));
+    this.#damage = mayBeDamaged ? newBadSector(disk, superseded, { unreadable }) : undefined;
+    this.#oldDigest = this.#damage === undefined ? before : old;
+    const expected = { ...change, before: this.#oldDigest };
+    const progress = swapProgress(expected, this.digestAt(directory), old);
     if (progress === null) throw staleRaft(disk, change);
     this.progress = progress;
   }
@@ -105,6 +115,7 @@ export class RaftSwap {
       this.#change,
     ];
     if (this.progress === (goal === 'apply' ? 'after' : 'before')) return;
+    if (goal === 'undo') this.#requireUndamaged();
     // The plan was made without those entries, which no other node may have.
     const replacesHoles = unreadable && goal === 'apply' && this.progress === 'before';
     if (replacesHoles && digestAt(disk, directory) !== before)
@@ -174,6 +185,7 @@ export class RaftSwap {
    */
   undo(volume: LockedVolume, source = this.#change.backup): void {
     const [disk, { directory, staged, superseded, backup, before }] = [this.#disk, this.#change];
+    this.#requireUndamaged();
     this.#removeStaged();
     if (this.progress === 'before') return;
     const fetches = this.progress === 'after' && before !== null;
@@ -189,6 +201,14 @@ export class RaftSwap {
     if (pathExists(disk, directory)) this.#rename(directory, staged);
     if (pathExists(disk, superseded)) this.#rename(superseded, directory);
     this.#removeStaged();
+  }
+
+  #requireUndamaged(): void {
+    if (this.#damage === undefined) return;
+    throw new RefusedError(
+      'ENOCOPY',
+      `${this.#change.directory}: refused, the old Raft directory cannot be restored: ${this.#damage}. Keep the nodes stopped, and finish the plan with malachi apply`,
+    );
   }
 
   #finalCheck(volume: LockedVolume): void {
@@ -239,7 +259,7 @@ export class RaftSwap {
   #copy(from: string, to: string, temporary: string): void {
     unlessMissing(() => removeTree(this.#disk, temporary));
     copyTreeExactly(this.#disk, from, temporary);
-    this.#verify(temporary, this.#change.before);
+    this.#verify(temporary, this.#oldDigest);
     this.#rename(temporary, to);
   }
 

@@ -159,9 +159,9 @@ class PlannedSwap {
     return this.#entryWithBackup() ?? (pathExists(this.#disk, own) ? own : (others[0] ?? own));
   }
 
-  /** The directory was replaced, but the old one is not in this quarantine. */
+  /** The directory was replaced, but the old one is not in this quarantine, intact or damaged. */
   get lacksBackup(): boolean {
-    return this.#needsBackup() && this.#entryWithBackup() === null;
+    return !pathExists(this.#disk, this.#change.backup) && this.#lacksIntactBackup();
   }
 
   /** Finds every reason to refuse. Without `volume`, writes nothing. */
@@ -229,8 +229,12 @@ class PlannedSwap {
     return (this.#intactEntry ??= [own, ...others].find(isIntact) ?? null);
   }
 
+  #lacksIntactBackup(): boolean {
+    return this.#needsBackup() && this.#entryWithBackup() === null;
+  }
+
   #requireBackup(): void {
-    if (!this.lacksBackup) return;
+    if (!this.#lacksIntactBackup()) return;
     const { directory, backup, unreadable } = this.#change;
     const reason =
       newBadSector(this.#disk, backup, { unreadable }) ??
