@@ -94,6 +94,15 @@ export function unlessMissing<T>(action: () => T): T | null {
   return orNull(action, isMissing);
 }
 
+/** By errno name, what to do if a file system accepts no more data. */
+export const SPACE_ADVICE: Readonly<Record<string, string>> = {
+  ENOSPC: 'free space or inodes on this file system (see df -h and df -i)',
+  EDQUOT: 'raise the disk quota, or delete files that count toward it (see quota -s)',
+};
+
+/** Whether an error means that the blocks, the inodes or the quota are used up. */
+export const isFull = hasCode(...Object.keys(SPACE_ADVICE));
+
 /** 0 success, 1 findings, 2 invalid input, 3 I/O or system error, 4 refused for safety. */
 export type ExitCode = 0 | 1 | 2 | 3 | 4;
 

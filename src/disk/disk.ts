@@ -53,7 +53,10 @@ export interface Disk {
    */
   makeDirectory(path: string, permissions?: number): void;
   removeDirectory(path: string): void;
-  /** Free space on the file system of `path`, for this process or for any user. Only root can use the reserve. */
+  /**
+   * Free space on the file system of `path`, for this process or for the new files of any user. The latter
+   * excludes root's reserve, and is 0 if no inode is free.
+   */
   freeBytes(path: string, user?: 'self' | 'any'): number;
   /** Whether the file system is known to be inaccessible to other machines. */
   isLocal(path: string): boolean;

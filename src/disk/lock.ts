@@ -1,6 +1,6 @@
 import { basename, dirname, join } from 'node:path';
 import { count } from '../basics/counting.js';
-import { RefusedError, StorageError, isMissing } from '../errors.js';
+import { RefusedError, SPACE_ADVICE, StorageError, isMissing } from '../errors.js';
 import type { Disk } from './disk.js';
 import { bestEffort, removeIfExists } from './durable.js';
 import {
@@ -110,10 +110,11 @@ function make(disk: Disk, root: string, text: string, path: string): void {
     if (error.code === 'EEXIST') {
       throw refused(root, 'another run acquired the lock at the same time: run the command again');
     }
+    const advice = SPACE_ADVICE[error.code] ?? 'check that the directory is writable';
     throw new StorageError(
       error.code,
       root,
-      `${root}: cannot create the lock (${error.code}), so nothing was changed: check that the directory is writable`,
+      `${root}: cannot create the lock (${error.code}), so nothing was changed: ${advice}`,
       { cause: error },
     );
   }

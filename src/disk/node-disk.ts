@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 import { resolve, dirname } from 'node:path';
 import { getSystemErrorMap, getSystemErrorName } from 'node:util';
-import { StorageError } from '../errors.js';
+import { SPACE_ADVICE, StorageError } from '../errors.js';
 import { confinedDisk, confinement } from './confined-disk.js';
 import type {
   DirectoryEntry,
@@ -98,7 +98,8 @@ export const nodeDisk: Disk =
  */
 function freeBytes(path: string, user?: 'self' | 'any'): number {
   const stats = fs.statfsSync(path);
-  const { bavail, bsize } = stats;
+  const { bavail, bsize, files, ffree } = stats;
+  if (user === 'any' && files > 0 && ffree === 0) return 0;
   if (process.platform !== 'linux' || isLocalFileSystem(path))
     return (user === 'any' ? bavail : usableBlocks(stats)) * bsize;
   const { stdout } = childProcess().spawnSync('stat', ['-f', '-c', '%S', '--', path]);
@@ -128,6 +129,13 @@ function openWaitingForLease(path: string, flags: number, permissions: number): 
   }
 }
 
+/** Linux errors that Node.js reports as "Unknown system error". */
+const UNNAMED_ERRORS: [number, [string, string]][] = [
+  [-74, ['EBADMSG', 'bad message']],
+  [-117, ['EUCLEAN', 'structure needs cleaning']],
+  [-122, ['EDQUOT', 'disk quota exceeded']],
+];
+
 let errorTexts: ReturnType<typeof getSystemErrorMap> | undefined;
 
 function withStorageError<T>(subject: string | number, call: () => T): T {
@@ -137,10 +145,16 @@ function withStorageError<T>(subject: string | number, call: () => T): T {
     if (error instanceof Error && 'code' in error && typeof error.code === 'string') {
       const path = typeof subject === 'string' ? subject : (openPaths.get(subject) ?? 'a file');
       // Cached because rebuilding the map costs more than the failed system call.
-      errorTexts ??= getSystemErrorMap();
-      const text = errorTexts.get(Number('errno' in error && error.errno))?.[1];
-      const message = text === undefined ? error.message : `${path}: ${text} (${error.code})`;
-      throw new StorageError(error.code, path, message, { cause: error });
+      errorTexts ??= new Map([
+        ...(process.platform === 'linux' ? UNNAMED_ERRORS : []),
+        ...getSystemErrorMap(),
+      ]);
+      const [code, text] = errorTexts.get(Number('errno' in error && error.errno)) ?? [error.code];
+      const failure = text === undefined ? error.message : `${path}: ${text} (${code})`;
+      const advice = SPACE_ADVICE[code];
+      throw new StorageError(code, path, advice ? `${failure}: ${advice}` : failure, {
+        cause: error,
+      });
     }
     throw error;
   }

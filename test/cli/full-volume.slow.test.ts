@@ -1,7 +1,7 @@
-/* Runs the CLI on real file systems that have no free block. Each is mounted in a private namespace. */
+/* Runs the CLI on real file systems that have no free block or inode. Each is mounted in a private namespace. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync } from 'node:fs';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, type TestContext } from 'vitest';
 import { bin } from '../helpers/cli/cli.js';
@@ -56,22 +56,24 @@ async function mounted({ skip }: TestContext, mount: string, cluster: Outage) {
 
 const large = () => outage({ valueBytes: 100_000 });
 
+const COMMANDS = [
+  ['settle', large, [], `${SETTLE} ${QUARANTINE}`],
+  ['repair', large, [], `${REPAIR} ${QUARANTINE}`],
+  ['recover', powerCut, [], `recover v/n1/data/orders-r1-s0 ${QUARANTINE}`],
+  ['reindex', large, [], 'reindex v/n2/data'],
+  ['restore', large, [`${REPAIR} ${QUARANTINE} ${APPLY}`], 'restore v/backups'],
+  ['a plan that replaces files', large, [PLAN], `apply plan.json ${QUARANTINE}`],
+  ['a plan that appends', () => powerCut(100_000), [PLAN], `apply plan.json ${QUARANTINE}`],
+  [
+    'the undo of a plan',
+    large,
+    [PLAN, `apply plan.json ${QUARANTINE} ${APPLY}`],
+    `restore plan.json ${QUARANTINE}`,
+  ],
+] as const;
+
 describe.each(Object.entries(MOUNTS))('%s', (_, mount) => {
-  test.for([
-    ['settle', large, [], `${SETTLE} ${QUARANTINE}`],
-    ['repair', large, [], `${REPAIR} ${QUARANTINE}`],
-    ['recover', powerCut, [], `recover v/n1/data/orders-r1-s0 ${QUARANTINE}`],
-    ['reindex', large, [], 'reindex v/n2/data'],
-    ['restore', large, [`${REPAIR} ${QUARANTINE} ${APPLY}`], 'restore v/backups'],
-    ['a plan that replaces files', large, [PLAN], `apply plan.json ${QUARANTINE}`],
-    ['a plan that appends', () => powerCut(100_000), [PLAN], `apply plan.json ${QUARANTINE}`],
-    [
-      'the undo of a plan',
-      large,
-      [PLAN, `apply plan.json ${QUARANTINE} ${APPLY}`],
-      `restore plan.json ${QUARANTINE}`,
-    ],
-  ] as const)(
+  test.for(COMMANDS)(
     '%s succeeds with the bytes that it asks for',
     async ([, make, earlier, command], context) => {
       const { malachi, logs, fill, free } = await mounted(context, mount, make());
@@ -118,6 +120,71 @@ describe.each(Object.entries(MOUNTS))('%s', (_, mount) => {
     expect(malachi(`${SETTLE} ${QUARANTINE}`).stderr).toContain('--quarantine DIR');
     expect(malachi(`${SETTLE} --quarantine elsewhere ${APPLY}`).stdout).toContain('1 truncated');
   });
+});
+
+describe('without a free inode', () => {
+  const mount = 'mount -t tmpfs -o size=32m,nr_inodes=400 tmpfs v';
+  const useInodes = 'mkdir v/empty; i=0; while true > v/empty/$i; do i=$((i+1)); done';
+
+  test.for(COMMANDS)(
+    '%s asks for inodes until it succeeds',
+    async ([, make, earlier, command], context) => {
+      const [{ sh, malachi, logs }, roomy] = [
+        await mounted(context, mount, make()),
+        await mounted(context, mount, make()),
+      ];
+      for (const line of [...earlier, `${command} ${APPLY}`]) roomy.malachi(line);
+      for (const line of earlier) malachi(line);
+      sh(useInodes);
+      let result = malachi(`${command} ${APPLY}`);
+      expect(result.status).toBe(3);
+      for (let inodes = 1; result.status === 3 && inodes < 200; inodes *= 3) {
+        expect(result.stdout + result.stderr).toMatch(/space\s+or\s+inodes/);
+        sh(`ls v/empty/* | head -${inodes} | xargs rm`);
+        result = malachi(`${command} ${APPLY}`);
+      }
+      expect(result.status, result.stdout + result.stderr).toBeLessThan(2);
+      expect(logs()).toBe(roomy.logs());
+    },
+  );
+
+  test('diagnose reports a full volume until the backups are pruned', async (context) => {
+    const { sh, malachi } = await mounted(context, mount, outage());
+    for (const line of [PLAN, `apply plan.json ${QUARANTINE} ${APPLY}`]) malachi(line);
+    sh(useInodes);
+    expect(malachi(`diagnose ${INPUTS}`).stdout).toContain('inodes');
+    const { status, stderr } = malachi(`quarantine prune v/backups --topic orders ${APPLY}`);
+    expect(status, stderr).toBe(0);
+    expect(sh('ls v/backups').stdout).toBe('');
+    expect(malachi(`diagnose ${INPUTS}`).stdout).not.toContain('inodes');
+  });
+});
+
+/** Kills the process when it first opens a log file for writing. */
+const KILL_BEFORE_APPEND = `
+const fs = require('node:fs');
+const { openSync } = fs;
+fs.openSync = (path, flags, mode) => {
+  if (/\\.log$/.test(path) && flags & 3) process.kill(process.pid, 'SIGKILL');
+  return openSync(path, flags, mode);
+};
+require('node:module').syncBuiltinESMExports();`;
+
+test('an interrupted append resumes with the bytes that it asks for', async (context) => {
+  const { sh, malachi, logs, fill, free } = await mounted(context, MOUNTS.tmpfs, powerCut(100_000));
+  const preload = join(tempDirectory(), 'kill.cjs');
+  writeFileSync(preload, KILL_BEFORE_APPEND);
+  // Leave one copy to repair.
+  sh('cp -r v/n2/data/orders-r[123]-s0 v/n1/data');
+  malachi(PLAN);
+  const apply = `apply plan.json ${QUARANTINE}`;
+  sh(`'${process.execPath}' --require '${preload}' '${bin}' ${apply} ${APPLY}`);
+  expect(logs()).toContain('.log.malachi-new');
+  fill();
+  const { status, stderr } = malachi(apply);
+  expect(status, stderr).toBe(3);
+  free(Number(/Free (\d+) more bytes/.exec(stderr)?.[1]));
+  expect(malachi(`${apply} ${APPLY}`)).toMatchObject({ status: 0 });
 });
 
 test('lets root use the reserve of an ext4 volume that is full for the node', async (context) => {

@@ -38,3 +38,16 @@ test('lists the remaining entries if one disappears during the listing', () => {
 test('throws when listing a missing directory', () => {
   expect(() => nodeDisk.readDirectory(join(tempDirectory(), 'none'))).toThrow(StorageError);
 });
+
+test.runIf(process.platform === 'linux').each([
+  [-74, 'EBADMSG', '(EBADMSG)'],
+  [-117, 'EUCLEAN', '(EUCLEAN)'],
+  [-122, 'EDQUOT', 'disk quota exceeded (EDQUOT): raise the disk quota'],
+])('reports error %i as %s, although Node.js has no name for it', (errno, code, text) => {
+  vi.mocked(fs.readdirSync).mockImplementationOnce(() => {
+    throw Object.assign(new Error('unknown'), { errno, code: `Unknown system error ${errno}` });
+  });
+  expect(() => nodeDisk.readDirectory(tempDirectory())).toThrow(
+    expect.objectContaining({ code, message: expect.stringContaining(text) as string }),
+  );
+});

@@ -11,6 +11,8 @@ import { incident } from '../helpers/cli/quarantine.js';
 import { logName } from '../helpers/clusters/log-files.js';
 import { hostsOf, quietDisk } from '../helpers/remote/memory-hosts.js';
 import { NODES, outage } from '../helpers/remote/outage.js';
+import { tempDirectory } from '../helpers/disk/temp.js';
+import { pathsBelow, unpackVolumes } from '../helpers/raft/real-volumes.js';
 import { withOpenFile } from '../helpers/disk/open-file.js';
 
 const withFree = (bytes: number): Disk => overlay(quietDisk, { freeBytes: () => bytes });
@@ -99,16 +101,38 @@ test('predicts that a read-only node cannot be locked, even if its changes are c
     expect((await hosts.run('apply', { apply })).errors).toMatchObject([{ code: 'EROFS' }]);
 });
 
-test('prunes without creating a name, and resumes after an error', async () => {
+test.each(['ENOSPC', 'EDQUOT'])('prunes despite %s, and resumes after an error', async (code) => {
   const { inputs, write, quarantine, run, entries } = incident();
   await run('settle', '--all', ...inputs, ...write);
-  const full = overlay(nodeDisk, { symbolicLink: failing('ENOSPC'), rename: failing('ENOSPC') });
+  const full = overlay(nodeDisk, { symbolicLink: failing(code), rename: failing(code) });
   const unlink = (path: string) =>
     path.endsWith('.json') ? failing('EIO')(path) : full.unlink(path);
   const argv = ['quarantine', 'prune', quarantine, '--topic', 'orders', '--apply', '--yes'];
   expect((await runInProcess(argv, overlay(full, { unlink }))).exitCode).toBe(3);
   expect(await runInProcess(argv, full)).toMatchObject({ exitCode: 0 });
   expect(entries()).toEqual([]);
+});
+
+test('prunes a Raft backup if the quota allows no new name', async () => {
+  const work = tempDirectory();
+  const volumes = unpackVolumes('raft-wal-corrupt', work);
+  const [plan, quarantine] = [join(work, 'plan.json'), join(work, 'quarantine')];
+  const write = ['--quarantine', quarantine, '--apply', '--yes'];
+  await runInProcess(['diagnose', volumes, '--plan-out', plan, '--rebuild-raft']);
+  await runInProcess(['apply', plan, volumes, ...write]);
+  const { stdout } = await runInProcess(['quarantine', 'list', quarantine, '--json']);
+  const run = String((JSON.parse(stdout) as { runs: { id: string }[] }).runs[0]?.id);
+  const full = overlay(nodeDisk, { symbolicLink: failing('EDQUOT'), rename: failing('EDQUOT') });
+  const pruned = await runInProcess(['quarantine', 'prune', '--run', run, ...write], full);
+  expect(pruned).toMatchObject({ exitCode: 0 });
+  expect(pathsBelow(quarantine, /./)).toEqual([]);
+});
+
+test.each(['symbolicLink', 'makeDirectory'])('blames the quota if %s exceeds it', async (call) => {
+  const hosts = hostsOf(outage());
+  await hosts.plan();
+  hosts.disks.set(NODES[0], overlay(quietDisk, { [call]: failing('EDQUOT') }));
+  expect((await hosts.run('apply')).errors[0]?.message).toContain('raise the disk quota');
 });
 
 test('refuses a block file that is one large hole', async () => {

@@ -9,7 +9,7 @@ import type { Disk } from '../../disk/disk.js';
 import { pathExists, replaceFile } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { removeTree } from '../../disk/tree.js';
-import { unlessMissing, isExpected, isStorageError, orNull } from '../../errors.js';
+import { unlessMissing, isExpected, isFull, isStorageError, orNull } from '../../errors.js';
 import { namePart, isEntryName, isPlanDirectory } from './quarantine-name.js';
 import { makeQuarantine } from './quarantine-place.js';
 import { parseRunRecord, runDocument, type RunRecord } from './run-record.js';
@@ -113,7 +113,9 @@ export function removeRaftBackup(disk: Disk, entry: string): void {
   if (!pathExists(disk, entry)) return;
   const [state, garbage] = [join(entry, RAFT_STATE), join(entry, `${RAFT_STATE}.tmp`)];
   unlessMissing(() => removeTree(disk, garbage));
-  unlessMissing(() => disk.rename(state, garbage));
+  // The new name can need a block. A partial backup is harmless, because an undo verifies its digest.
+  if (pathExists(disk, state) && orNull(() => disk.rename(state, garbage), isFull) === null)
+    removeTree(disk, state);
   disk.syncDirectory(entry);
   unlessMissing(() => removeTree(disk, garbage));
   removeTree(disk, entry);

@@ -5,7 +5,7 @@
 import { basename, dirname, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { TEMPORARY_SUFFIX, bestEffort, pathExists, realDirectory } from '../../disk/durable.js';
-import { RefusedError, hasCode, isStorageError, orNull, unlessMissing } from '../../errors.js';
+import { RefusedError, isFull, isStorageError, orNull, unlessMissing } from '../../errors.js';
 import { FORMAT_MARKER, INTENT_MARKERS, parseCopyFileName } from '../../format/layout/names.js';
 import { removeIfEmpty } from '../../engine/copies/copy-place.js';
 import { logRootOfCopy, isMounted } from '../../engine/copies/log-root.js';
@@ -54,8 +54,6 @@ export interface PruneResult {
   /** Entries that were not deleted. */
   readonly errors: readonly Problem[];
 }
-
-const isFull = hasCode('ENOSPC', 'EDQUOT');
 
 /** Deletes the selected entries, except those that an interrupted or running change may need. */
 export async function prune(

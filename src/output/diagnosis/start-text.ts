@@ -176,7 +176,7 @@ export function raftSentences({ start }: Diagnosis): string[] {
 }
 
 const UNWRITABLE = {
-  full: 'is full. Free space before you start a node there, for example with malachi quarantine prune.',
+  full: 'is full. Free space or inodes before you start a node there, for example with malachi quarantine prune.',
   read_only: 'is read-only. Check the disk, and mount it read-write before you start a node there.',
 };
 

@@ -6,7 +6,7 @@ import {
   existingAncestor,
   volatileQuarantine,
 } from '../../engine/quarantine/quarantine-durability.js';
-import { StorageError, isExpected, isStorageError, orNull } from '../../errors.js';
+import { SPACE_ADVICE, StorageError, isExpected, isStorageError, orNull } from '../../errors.js';
 import {
   appendedFiles,
   countChanges,
@@ -40,7 +40,7 @@ import { findCopyBackups } from '../../engine/quarantine/backup-origin.js';
 import { parseLogName } from '../../format/layout/names.js';
 import type { LockedVolume } from '../../engine/commit/write-session.js';
 import { measureSpace, occupied, type SpaceNeed } from '../../engine/commit/space.js';
-import { spaceToInstall } from './planned-space.js';
+import { spaceToInstall, spaceToResume } from './planned-space.js';
 import { markerPathIn } from '../../engine/copies/plan-traces.js';
 
 /** Finds every reason to refuse before any host is changed. */
@@ -53,7 +53,7 @@ export async function check(agent: Agent, request: Requests['check']): Promise<R
     const { root, quarantine, copies } = planned;
     const needs: SpaceNeed[] = [];
     for (const copy of copies) {
-      if (goal === 'apply') requireResumable(disk, copy);
+      if (goal === 'apply') needs.push(...spaceToResume(disk, copy, requireResumable(disk, copy)));
       else undoCopy(disk, null, copy, quarantine, needs);
     }
     const raft = compareRaft(agent, request.plan.raft, planned);
@@ -193,7 +193,9 @@ function requireUsableQuarantine(
     disk.removeDirectory(probe);
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
-    const message = `${quarantine}: cannot be used as the quarantine (${error.code}): set "quarantine" in the cluster file, or use --quarantine DIR`;
+    const advice =
+      SPACE_ADVICE[error.code] ?? 'set "quarantine" in the cluster file, or use --quarantine DIR';
+    const message = `${quarantine}: cannot be used as the quarantine (${error.code}): ${advice}`;
     throw new StorageError(error.code, quarantine, message);
   }
 }

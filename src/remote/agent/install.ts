@@ -18,6 +18,7 @@ import { CurrentRun } from '../../engine/quarantine/current-run.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { orDiscard } from '../../engine/runtime/interrupt.js';
 import { RefusedError, StorageError } from '../../errors.js';
+import type { FileChange } from '../../policy/changes/copy-change.js';
 import { areSameFiles, removalsOf, writtenFiles } from '../../policy/plan/copy-files.js';
 import { hashCopy } from '../copy-contents.js';
 import type { Requests, Responses } from '../messages.js';
@@ -69,12 +70,19 @@ export function install(agent: Agent, request: Requests['install']): Promise<Res
   });
 }
 
-/** @throws RefusedError if the copy has an interrupted change that only an undo can complete. */
-export function requireResumable(disk: Disk, copy: PlannedCopy): void {
-  if (!copy.marker) return;
+/**
+ * Returns the steps that remain of the copy's interrupted change.
+ *
+ * @throws RefusedError if only an undo can complete that change.
+ */
+export function requireResumable(disk: Disk, copy: PlannedCopy): readonly FileChange[] {
+  if (!copy.marker) return [];
   const work =
     copy.marker.operation === 'repair' ? resumeInterruptedRepair(disk, null, copy) : null;
-  if (work?.outcome === 'finished') return requireWritableSteps(disk, copy.directory, work.changes);
+  if (work?.outcome === 'finished') {
+    requireWritableSteps(disk, copy.directory, work.changes);
+    return work.changes;
+  }
   const reason = work ? `the change cannot resume (${work.reason})` : 'an undo was interrupted';
   throw new RefusedError(
     'EOUTDATED',
