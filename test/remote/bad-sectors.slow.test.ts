@@ -5,6 +5,7 @@ import { itemAt } from '../../src/basics/lists.js';
 import { overlay } from '../../src/disk/overlay.js';
 import { findRaftDirectories } from '../../src/engine/raft/raft-sources.js';
 import { StorageError } from '../../src/errors.js';
+import { FILLER } from '../../src/format/scan/tolerant-source.js';
 import type { PlanChoices } from '../../src/policy/plan/plan.js';
 import { schemaViolations } from '../helpers/cli/schema.js';
 import { readTree } from '../helpers/disk/tree.js';
@@ -103,6 +104,8 @@ describe.each(['local', 'remote'])('on %s volumes', (route) => {
         const [original, path] = [raft(), raftFile(pattern)];
         fail(path, failure);
         await plan(REBUILD);
+        const traffic = Buffer.concat(hosts.exchanges.flatMap(({ received }) => received));
+        expect(traffic.includes(Buffer.alloc(64, FILLER))).toBe(false);
         expect(hosts.notes.join()).toMatch(RegExp(`${N2}: cannot read bytes 0-\\d+ of ${path}`));
         expect(schemaViolations(readFileSync(hosts.planPath, 'utf8'))).toEqual([]);
         expect(await run('apply')).toMatchObject(HEALTHY);

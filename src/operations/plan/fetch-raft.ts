@@ -13,6 +13,7 @@ import {
 import { blocksOf } from '../../policy/plan/copy-files.js';
 import type { Responses } from '../../remote/messages.js';
 import { raftTree, validated } from '../../remote/plan-schema.js';
+import { receiveBlock } from '../../remote/readable-parts.js';
 import { digestAt, readTree, treeDigest, unreadableIn } from '../../engine/raft/raft-tree.js';
 import { holesText } from '../../engine/runtime/bad-sectors.js';
 import type { RaftTree, UnreadableFile } from '../../policy/plan/plan.js';
@@ -124,7 +125,8 @@ function* writeTree(
   for (const file of files) {
     const fd = disk.open(join(root, file.path), 'create');
     try {
-      for (const { position } of blocksOf(file)) writeFully(disk, fd, yield, position);
+      for (const block of blocksOf(file))
+        writeFully(disk, fd, yield* receiveBlock(block, file.holes), block.position);
     } finally {
       disk.close(fd);
     }

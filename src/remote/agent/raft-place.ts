@@ -8,7 +8,8 @@ import { requireNoInterruptedPlan } from '../../engine/copies/plan-traces.js';
 import { describeSiblings, swapMark } from '../../engine/raft/sibling-directories.js';
 import { InvalidInputError, RefusedError, unlessMissing } from '../../errors.js';
 import { BLOCK_BYTES } from '../../policy/plan/plan.js';
-import { readBlock } from '../../engine/reading/read-block.js';
+import { blocksOf } from '../../policy/plan/copy-files.js';
+import { readableParts } from '../readable-parts.js';
 import type { Requests, Responses } from '../messages.js';
 import { readTree, treeDigest } from '../../engine/raft/raft-tree.js';
 import { encodeJson } from '../transport/frames.js';
@@ -48,7 +49,7 @@ function placeAt(directory: string, mark: string): RaftPlace {
   return { directory, staged: sibling('new'), superseded: sibling('old') };
 }
 
-/** With `sendsFiles`, the first block is the tree as JSON, and the blocks of its files follow in order. */
+/** With `sendsFiles`, the first block is the tree as JSON, and the readable parts of its files follow in order. */
 export async function exportRaft(
   agent: Agent,
   { sendsFiles }: Requests['raft'],
@@ -71,13 +72,12 @@ export async function exportRaft(
   const tree = pathExists(disk, directory) ? readTree(disk, directory) : null;
   if (tree && sendsFiles) await agent.send(encodeJson(tree));
   const buffer = Buffer.allocUnsafe(BLOCK_BYTES);
-  for (const { path, blocks } of sendsFiles ? (tree?.files ?? []) : [])
-    for (const index of blocks.keys())
-      await agent.send(
-        withFile(disk, join(directory, path), (file) =>
-          readBlock(file, index * BLOCK_BYTES, buffer),
-        ),
-      );
+  for (const file of sendsFiles ? (tree?.files ?? []) : [])
+    for (const part of blocksOf(file).flatMap((block) => readableParts(block, file.holes))) {
+      const bytes = buffer.subarray(0, part.bytes);
+      withFile(disk, join(directory, file.path), (source) => source.readInto(bytes, part.position));
+      await agent.send(bytes);
+    }
   const { ownerId, groupId } = tree ? disk.stat(directory) : (root ?? volume);
   return {
     directory,
