@@ -236,12 +236,13 @@ export class RaftSwap {
    * with `ENOTEMPTY`, unless the kernel first finds another error such as `EXDEV`.
    */
   #probeRename(): void {
-    const [disk, { directory, staged }] = [this.#disk, this.#change];
+    const disk = this.#disk;
+    const { directory } = this.#change;
     this.#removeStaged();
-    disk.makeDirectory(staged);
-    disk.makeDirectory(join(staged, 'probe'));
+    disk.makeDirectory(this.#probe);
+    disk.makeDirectory(join(this.#probe, 'probe'));
     try {
-      orNull(() => disk.rename(directory, staged), hasCode('ENOTEMPTY', 'EEXIST'));
+      orNull(() => disk.rename(directory, this.#probe), hasCode('ENOTEMPTY', 'EEXIST'));
     } catch (error) {
       if (!isStorageError(error)) throw error;
       this.#removeStaged();
@@ -280,11 +281,17 @@ export class RaftSwap {
     this.#removeStaged();
   }
 
+  /** The probe precedes the plan's markers, so its name must not pass for a trace of an interrupted plan. */
+  get #probe(): string {
+    return `${this.#change.staged}.probe`;
+  }
+
   #removeStaged(): void {
-    const { staged } = this.#change;
-    if (!pathExists(this.#disk, staged)) return;
-    removeTree(this.#disk, staged);
-    this.#disk.syncDirectory(dirname(staged));
+    for (const path of [this.#change.staged, this.#probe]) {
+      if (!pathExists(this.#disk, path)) continue;
+      removeTree(this.#disk, path);
+      this.#disk.syncDirectory(dirname(path));
+    }
   }
 }
 

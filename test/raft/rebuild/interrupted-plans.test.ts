@@ -7,6 +7,7 @@ import { overlay } from '../../../src/disk/overlay.js';
 import { StorageError } from '../../../src/errors.js';
 import { createPlan, diagnose } from '../../../src/index.js';
 import { runInProcess } from '../../helpers/cli/in-process.js';
+import { CrashError } from '../../helpers/disk/faulty-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { pathsBelow, remove, unpackVolumes } from '../../helpers/raft/real-volumes.js';
@@ -117,6 +118,25 @@ test('another plan is refused until the interrupted one is finished', async () =
 test('changes no volume if one of them cannot be marked', async () => {
   const { volumes, before } = await interrupted('/n3/log/.malachi-plan');
   expect(readTree(volumes)).toEqual(before);
+});
+
+test('a plan that is killed during its checks does not count as interrupted', async () => {
+  const work = tempDirectory();
+  const volumes = unpackVolumes('single-lockouts', work);
+  const plan = join(work, 'plan.json');
+  await runInProcess(['diagnose', volumes, '--plan-out', plan, '--salvage-raft']);
+  const apply = ['apply', plan, volumes, '--quarantine', join(work, 'q'), '--apply', '--yes'];
+  const killed = overlay(nodeDisk, {
+    rename: (from, to) => {
+      if (to.includes('/ra/')) throw new CrashError();
+      nodeDisk.rename(from, to);
+    },
+  });
+  await runInProcess(apply, killed).catch(() => undefined);
+  expect(pathsBelow(volumes, /\.probe$/)).toHaveLength(1);
+  expect((await diagnose({ targets: volumes })).interruptedPlan).toBeUndefined();
+  expect((await runInProcess(apply)).exitCode).toBe(0);
+  expect(pathsBelow(volumes, /\.malachi-/)).toEqual([]);
 });
 
 test('a directory that an earlier release only staged stops a diagnosis, but no other command', async () => {
