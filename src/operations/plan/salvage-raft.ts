@@ -82,7 +82,8 @@ export async function salvageRaft(
       if (!merged || (!obstacle && remains.isMinority)) throw outcome;
       if (storesTopics(group)) deferred = outcome;
       groups.push(keptGroup(remains, merged));
-    } else if (merged && !(outcome && hasEdits(outcome))) groups.push(keptGroup(remains, merged));
+    } else if (merged && !(outcome && hasEdits(outcome)))
+      groups.push(keptGroup(remains, merged, outcome));
     else groups.push(rewrittenGroup(remains, outcome, now));
   }
   return { groups, ifUnlisted: () => deferred };

@@ -11,6 +11,8 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
   created: 'The file is recreated.',
   damaged_end: 'The records were in a corrupt tail. Repair restores them from another replica.',
   early_purge: 'A salvage keeps a purge, although records that it reaches have later times.',
+  shortened_purge:
+    'A salvage ends a purge at the end of its range, so that it hides no new record.',
   forbidden:
     'No node may start: no majority has intact Raft state, a group has conflicting logs, or a Raft directory is unreadable.',
   first: 'The first record is not listed in the index.',

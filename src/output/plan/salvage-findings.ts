@@ -22,6 +22,8 @@ const TEXT: Readonly<Record<SalvageFinding['kind'], (names: string) => string>> 
     `A surviving purge of ${names} is not in effect. Unless the server refused it too, repeat it.`,
   early_purge: (names) =>
     `A surviving purge reaches ${names}, whose records have later times. Unless the producers' clocks were wrong, export those records with malachi dump before you start a node.`,
+  shortened_purge: (names) =>
+    `A surviving purge of ${names} would hide new records, so it now ends after the last stored record. Repeat the purge if you restore later records from a backup.`,
 };
 
 export function findingSentences({ findings = [] }: GroupSalvage): string[] {

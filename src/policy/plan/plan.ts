@@ -155,6 +155,7 @@ export interface GroupSalvage {
  * - `rewound`: the consumer group was moved back
  * - `hold`, `purge`, `binding`: such a surviving command of the topic is not in effect
  * - `early_purge`: a purge is in effect, although records of the segment have later times
+ * - `shortened_purge`: a purge now ends at the offset at which the range resumes
  */
 export const SALVAGE_FINDINGS = [
   'reused',
@@ -166,6 +167,7 @@ export const SALVAGE_FINDINGS = [
   'purge',
   'binding',
   'early_purge',
+  'shortened_purge',
 ] as const;
 
 export interface SalvageFinding {

@@ -5,13 +5,22 @@
 import { GENERATIONS_VERSION } from '../../control-plane/raft/replay.js';
 import type { RangeState } from '../../control-plane/raft/machine-state.js';
 import { parseSegmentName } from '../../format/layout/names.js';
-import { pairsOf, keyOf, textOf } from '../../format/raft/term-access.js';
+import { pairsOf, keyOf, unsignedOf } from '../../format/raft/term-access.js';
 import type { SalvageFinding } from '../plan/plan.js';
 import type { Copies } from './copies.js';
 import type { Draft } from './draft.js';
 import { refuseSegment } from './refusal.js';
-import { BINDINGS, type Command, type Consumer, type Progress } from './survivors.js';
-import { rangeOf, type RangeTrace, type SegmentTrace, type Traces } from './traces.js';
+import { isOrphan } from './restarts.js';
+import { BINDINGS, seqOf, type Command, type Consumer, type Progress } from './survivors.js';
+import {
+  commandsOf,
+  extentOf,
+  rangeOf,
+  segmentOf,
+  type RangeTrace,
+  type SegmentTrace,
+  type Traces,
+} from './traces.js';
 import type { Term } from '../../format/raft/term.js';
 import { FIRST_OFFSET } from './segments.js';
 
@@ -47,6 +56,7 @@ export function checkResult(result: SalvageResult): SalvageFinding[] {
     });
   for (const consumer of consumers) findings.push(...rewind(result, consumer));
   reopenGroups(result);
+  findings.push(...commands.flatMap((command) => shortenPurge(result, command)));
   return [...findings, ...commands.flatMap((command) => checkSetting(result, command))];
 }
 
@@ -58,17 +68,30 @@ function checkDirectory(
   const { name, range, id } = segment;
   const listed = draft.listed(segment);
   if (!listed) {
-    if (segment.isStray) return [{ kind: 'unlisted', topic: range.topic.name, subject: name }];
-    if (deleted.has(segment)) return [];
-    throw refuseSegment(name, 'cannot be listed');
+    if (!segment.isStray && !deleted.has(segment)) throw refuseSegment(name, 'cannot be listed');
+    return isOrphan(segment, copies)
+      ? []
+      : [{ kind: 'unlisted', topic: range.topic.name, subject: name }];
   }
   const { startOffset, seal, replicas } = listed;
   const end = seal ? startOffset + seal.length : (copies.longestEnd(segment) ?? startOffset);
   if (seal && !copies.sizeFits(segment, { end, bytes: seal.byteSize }))
     throw refuseSegment(name, 'has another size than its seal');
+  if (seal && copies.mostlyExceed(segment, end) && !isConfirmed(segment, startOffset, end))
+    throw refuseSegment(name, 'has records beyond its inferred seal');
   const better = copies.betterReplicas(segment, replicas, end);
   if (better) draft.insert(range.topic.name, name, 'set_segment_replicas', [id, better]);
   return [];
+}
+
+/** Whether a surviving seal, the saved metadata or the files of a later segment give a segment this end. */
+function isConfirmed(segment: SegmentTrace, start: bigint, end: bigint): boolean {
+  const { range, seq, saved } = segment;
+  return (
+    saved?.state === 'sealed' ||
+    commandsOf(segment, 'seal_segment').some((seal) => extentOf(seal, start)?.end === end) ||
+    range.proven.some((later) => later.seq > seq && later.diskStart !== null)
+  );
 }
 
 /** No consumer may skip the records that its range receives next. A consumer that moves back reads records again. */
@@ -115,16 +138,36 @@ function safeOffset(
 }
 
 /** A commit fences all lower generations, so a group whose openings are lost could never commit again. */
-function reopenGroups({ draft, commands, consumers }: SalvageResult): void {
+function reopenGroups({ draft, consumers }: SalvageResult): void {
   if (draft.version < GENERATIONS_VERSION) return;
-  const openings = commands.filter(({ name }) => name === 'open_group');
-  for (const { topic, group, epoch } of consumers.filter((one) => one.epoch > 0)) {
-    const { length } = openings.filter(
-      (one) => one.topic === topic && textOf(one.args[0]) === group,
-    );
-    for (let opened = length; opened < epoch; opened++)
+  for (const { topic, group, epoch, opened } of consumers)
+    for (let openings = opened; openings < epoch; openings++)
       draft.insert(topic, group, 'open_group', [{ text: group }, { text: topic }]);
-  }
+}
+
+/** A purge beyond the offset at which its range resumes would hide the next records. It is made to end there. */
+function shortenPurge(result: SalvageResult, command: Command): SalvageFinding[] {
+  const { name, topic, index, args } = command;
+  if (name !== 'set_range_starts' || topic === null) return [];
+  const findings: SalvageFinding[] = [];
+  const pairs = (pairsOf(args[1]) ?? []).map(([id, offset]) => {
+    const state = result.draft.state.ranges.get(keyOf(id));
+    if (!state?.isActive || !state.purges.some((one) => one.index === index))
+      return [id, offset] as const;
+    const range = rangeOf(result.traces.topic(topic), Number(seqOf(id)));
+    const end = nextOffset(state, range, result.copies);
+    if ((unsignedOf(offset) ?? end) <= end) return [id, offset] as const;
+    findings.push({ kind: 'shortened_purge', topic, subject: `${topic}-r${range.seq}` });
+    return [id, end] as const;
+  });
+  if (findings.length > 0) result.draft.replace(command, topic, [args[0], { pairs }]);
+  return findings;
+}
+
+function nextOffset(state: RangeState, range: RangeTrace, copies: Copies): bigint {
+  const active = [...state.segments].findLast(({ seal }) => !seal);
+  if (!active) return state.sealedEnd ?? FIRST_OFFSET;
+  return copies.longestEnd(segmentOf(range, Number(active.seq))) ?? active.startOffset;
 }
 
 /** Every surviving hold, purge and policy binding is in effect, or named. */

@@ -19,6 +19,8 @@ export interface Insertion extends Pick<Command, 'name' | 'args'> {
 export class Draft {
   readonly state = new MachineState();
   readonly insertions: Insertion[] = [];
+  /** The survivors that an insertion stands in for. */
+  readonly replaced: Command[] = [];
   /** The position in the log, the time of the entry there, and the group's machine version. */
   index = 0;
   time: bigint;
@@ -47,6 +49,21 @@ export class Draft {
     this.apply({ name, args });
     if (name !== 'delete_segment') this.lastAddition = this.index;
     this.insertions.push({ index: this.index, time: this.time, topic, subject, name, args });
+  }
+
+  /** Gives an earlier survivor other arguments. `state` does not change. */
+  replace(command: Command, topic: string, args: Arguments): void {
+    const { index, name, time } = command;
+    const at = this.insertions.findLastIndex((one) => one.index <= index) + 1;
+    this.insertions.splice(at, 0, {
+      index,
+      time: time ?? this.time,
+      topic,
+      subject: topic,
+      name,
+      args,
+    });
+    this.replaced.push(command);
   }
 
   has({ key }: RangeTrace): boolean {

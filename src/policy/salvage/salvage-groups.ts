@@ -220,6 +220,12 @@ export function groupObstacle({ group, chosen, pieces, model }: Remains): Error 
   return model ? null : refuseSalvage(`group ${group} is unknown, and has no usable config file`);
 }
 
+/** The machine versions of the commands that change no segment. */
+const VERSIONS_OF_IGNORED: Readonly<Record<string, number>> = {
+  bind_topic_policy: 4,
+  open_group: GENERATIONS_VERSION,
+};
+
 /** A surviving command proves the machine version that introduced it, even if every election is lost. */
 export function provenVersions(
   { pieces, report }: Remains,
@@ -227,8 +233,7 @@ export function provenVersions(
 ): Remains['versions'] {
   let highest = Number(report.machineVersion);
   for (const { name, args } of commands) {
-    const since =
-      name === 'open_group' ? GENERATIONS_VERSION : COMMANDS[`${name}/${args.length}`]?.[0];
+    const since = VERSIONS_OF_IGNORED[name] ?? COMMANDS[`${name}/${args.length}`]?.[0];
     if (since) highest = Math.max(highest, since);
   }
   return versionSteps(pieces, highest);
@@ -237,10 +242,15 @@ export function provenVersions(
 const NO_EDITS = { inserted: [], omitted: [], omittedCommits: [] };
 
 /** A group that keeps its merged log. */
-export function keptGroup(remains: Remains, merged: MergedGroup): RebuiltGroup {
+export function keptGroup(
+  remains: Remains,
+  merged: MergedGroup,
+  edits: Pick<MetadataEdits, 'findings'> | null = null,
+): RebuiltGroup {
+  const findings = edits?.findings ?? [];
   const group = withSummary(merged, remains);
-  const salvage = { ...remains.report, ...NO_EDITS };
-  const isSalvaged = salvage.gaps.length > 0 || salvage.assumed.includes('name');
+  const salvage = { ...remains.report, ...NO_EDITS, ...(findings.length > 0 && { findings }) };
+  const isSalvaged = salvage.gaps.length + findings.length > 0 || salvage.assumed.includes('name');
   return isSalvaged ? { ...group, summary: { ...group.summary, salvage } } : group;
 }
 

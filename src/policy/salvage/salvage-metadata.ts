@@ -3,17 +3,13 @@
  * later commands or the log directories prove that it was lost. See docs/internals/raft-salvage.md.
  */
 import { itemAt } from '../../basics/lists.js';
-import { elementsOf, pairsOf, textOf, unsignedOf } from '../../format/raft/term-access.js';
+import { pairsOf, unsignedOf } from '../../format/raft/term-access.js';
 import { Copies } from './copies.js';
 import { Draft, type Insertion } from './draft.js';
 import type { ByNode, CopyEvidence } from './evidence.js';
-import {
-  findRangeHistory,
-  type RangeChange,
-  type RangeHistory,
-  type TopicFacts,
-} from './range-history.js';
-import { ObstacleRefusal, refuseTopic, type Obstacle } from './refusal.js';
+import type { RangeChange, RangeHistory } from './range-history.js';
+import { historyOf, type Sources } from './topic-history.js';
+import { ObstacleRefusal, refuseTopic } from './refusal.js';
 import { SegmentInference, type Losses, type Verdict } from './segments.js';
 import {
   BINDINGS,
@@ -23,30 +19,17 @@ import {
   type CommitShape,
   type Consumer,
 } from './survivors.js';
-import {
-  commandsOf,
-  firstUseOf,
-  hasSealBefore,
-  keyBitsOf,
-  mayHaveUnprovenHead,
-  rangeOf,
-  type RangeTrace,
-  type SegmentTrace,
-  type TopicTrace,
-  type Traces,
-} from './traces.js';
+import { keyBitsOf, rangeOf, type RangeTrace, type TopicTrace, type Traces } from './traces.js';
 import type { SalvageFinding } from '../plan/plan.js';
 import { checkResult } from './check-result.js';
 import { reconcile } from './reconcile.js';
-import { parseSegmentName } from '../../format/layout/names.js';
+import { RestartGuesses } from './restarts.js';
 
-export interface SalvageInputs extends Losses {
+export interface SalvageInputs extends Losses, Pick<Sources, 'versions'> {
   readonly commands: readonly Command[];
   readonly consumers: readonly Consumer[];
   readonly traces: Traces;
   readonly evidence: ByNode<CopyEvidence>;
-  /** From each index on, the group has at least this machine version. Ascending. */
-  readonly versions: readonly { readonly index: number; readonly version: number }[];
   /** The time of the insertions at the end, in epoch milliseconds. */
   readonly now: bigint;
 }
@@ -65,24 +48,17 @@ export interface MetadataEdits {
 /** @throws RefusedError `ERAFT` if the result would be a guess, or would leave a directory unlisted. */
 export function salvageMetadata(inputs: SalvageInputs): MetadataEdits {
   const copies = new Copies(inputs.evidence);
-  const continued = new Set<string>();
+  const guesses = new RestartGuesses();
   for (;;) {
     const traces = inputs.traces.uncorrected();
-    const { gaps, findings } = reconcile(traces, copies, inputs, continued);
     try {
+      const { gaps, findings } = reconcile(traces, copies, inputs, guesses);
       return withFindings(findings, new MetadataSalvage({ ...inputs, traces, gaps }, copies).run());
     } catch (error) {
-      // If the rest of the log rules out that a range began again, its segment is only overrun.
-      const topic = error instanceof ObstacleRefusal ? topicOf(error.obstacle) : undefined;
-      const isGuess = findings.some((one) => one.kind === 'reused' && one.topic === topic);
-      if (topic === undefined || !isGuess || continued.has(topic)) throw error;
-      continued.add(topic);
+      if (!(error instanceof ObstacleRefusal)) throw error;
+      guesses.revise(error, traces, copies, inputs);
     }
   }
-}
-
-function topicOf(obstacle: Obstacle): string | undefined {
-  return 'topic' in obstacle ? obstacle.topic : parseSegmentName(obstacle.segment)?.topic;
 }
 
 function withFindings(findings: readonly SalvageFinding[], edits: MetadataEdits): MetadataEdits {
@@ -147,7 +123,7 @@ class MetadataSalvage {
     return {
       insertions: this.#draft.insertions,
       findings: [...this.#questions, ...findings],
-      omitted: left.omit,
+      omitted: [...left.omit, ...this.#draft.replaced],
       refused: left.refused,
       ambiguousCommits: this.#ambiguousCommits,
     };
@@ -165,66 +141,14 @@ class MetadataSalvage {
   }
 
   #planOf(topic: TopicTrace): TopicPlan {
-    const used = [...topic.ranges.values()].filter(({ proven }) => proven.length > 0);
-    const ranges = used.map((range) => {
-      const writes = range.proven.flatMap((one) => commandsOf(one, 'register_segment').slice(0, 1));
-      const lastWrite = writes.reduce(
-        (last, { index }) => Math.max(last, index),
-        range.restartedAt,
-      );
-      return [
-        range.seq,
-        { firstUse: firstUseOf(range), lastWrite, keys: this.#copies.keysOf(range) },
-      ] as const;
-    });
-    const facts = { keyBits: keyBitsOf(topic), gaps: this.#inputs.gaps, ranges: new Map(ranges) };
-    // Record times come from producers, so they only choose among the histories that fit without them.
-    const history =
-      findRangeHistory({ ...facts, changes: this.#changesOf(topic, true) }) ??
-      findRangeHistory({ ...facts, changes: this.#changesOf(topic, false) });
+    const { gaps, versions } = this.#inputs;
+    const history = historyOf(topic, { copies: this.#copies, gaps, versions });
     if (!history)
       throw refuseTopic(
         topic.name,
         `no history of splits and merges was found that fits the keys of topic ${topic.name}`,
       );
     return { ...history, pending: [...history.changes] };
-  }
-
-  /** The surviving splits and merges that the server may have accepted. */
-  #changesOf(topic: TopicTrace, usesTimes: boolean): TopicFacts['changes'] {
-    return topic.changes.flatMap((command) => {
-      const { index, args } = command;
-      const parents = args.flatMap((id) =>
-        textOf(elementsOf(id)[0]) === topic.name ? (seqOf(id) ?? []) : [],
-      );
-      const unsealed = parents
-        .flatMap((seq) => topic.ranges.get(seq)?.proven.at(-1) ?? [])
-        .filter((last) => !hasSealBefore(last, index));
-      const isRefused =
-        parents.length < args.length ||
-        unsealed.some((last) => this.#prevents(last, command, usesTimes));
-      const isDoubtful =
-        unsealed.length > 0 ||
-        parents.some((seq) => mayHaveUnprovenHead(rangeOf(topic, seq), index));
-      return isRefused ? [] : { index, parents, isDoubtful };
-    });
-  }
-
-  /** Whether a range's last segment, for which no earlier seal survives, made the server refuse to retire the range. */
-  #prevents(last: SegmentTrace, { index, time }: Command, usesTimes: boolean): boolean {
-    const { gaps, versions } = this.#inputs;
-    // Release 0.7.8 retires a range that has an active segment.
-    if (versions.length === 0) return false;
-    const [[registration], earliest] = [
-      commandsOf(last, 'register_segment'),
-      this.#copies.earliestOf(last),
-    ];
-    if (usesTimes && time !== null && earliest !== null && earliest > time) return true;
-    // A registration that is newer than the first record may repeat a lost one.
-    const mayRepeat =
-      earliest !== null && (!usesTimes || earliest < (registration?.time ?? earliest));
-    const since = registration && !mayRepeat ? registration.index : 0;
-    return !gaps.some((gap) => since < gap && gap < index);
   }
 
   #pendingOf(topic: TopicTrace): RangeChange[] {

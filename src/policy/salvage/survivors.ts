@@ -40,12 +40,14 @@ export interface PositionShape {
   readonly source: number | null;
 }
 
-/** What the commits of one group say about one topic, whether or not the server accepted them. */
+/** What the commits of one group say about one topic, unless a surviving opening fences them. */
 export interface Consumer {
   readonly group: string;
   readonly topic: string;
   /** The number of times that the group has at least been opened. */
   epoch: number;
+  /** The openings that survive. */
+  opened: number;
   /** By range, and then by source. */
   readonly progress: Map<number, Map<number, Progress>>;
 }
@@ -144,9 +146,11 @@ export class Survivors {
   }
 
   #track(index: number, { group, topic, cursors, generation }: OffsetCommit<number | null>): void {
-    const consumer = this.#consumers.get(topic)?.get(group) ?? this.#newConsumer(topic, group);
+    const consumer = this.#consumerOf(topic, group);
     // The upper 32 bits count the openings, each of which is an earlier entry.
     const epoch = Math.min(index, Math.floor(Number(generation) / 2 ** 32));
+    const isFenced = epoch > 0 && epoch < consumer.opened;
+    if (isFenced) return;
     consumer.epoch = Math.max(consumer.epoch, epoch);
     for (const { key: range, cursor } of cursors) {
       if (range === null || !cursor) continue;
@@ -169,8 +173,10 @@ export class Survivors {
     }
   }
 
-  #newConsumer(topic: string, group: string): Consumer {
-    const consumer = { group, topic, epoch: 0, progress: new Map() };
+  #consumerOf(topic: string, group: string): Consumer {
+    const known = this.#consumers.get(topic)?.get(group);
+    if (known) return known;
+    const consumer = { group, topic, epoch: 0, opened: 0, progress: new Map() };
     this.#consumers.set(
       topic,
       (this.#consumers.get(topic) ?? new Map<string, Consumer>()).set(group, consumer),
@@ -189,12 +195,9 @@ export class Survivors {
         'Upgrade malachi, or restore ra/ from a backup',
       );
     this.#listed.clear();
-    this.commands.push({
-      index,
-      time: entryTime(bytes),
-      name,
-      args,
-      topic: topicOf({ name, args }),
-    });
+    const topic = topicOf({ name, args });
+    const group = name === 'open_group' ? textOf(args[0]) : null;
+    if (topic !== null && group !== null) this.#consumerOf(topic, group).opened++;
+    this.commands.push({ index, time: entryTime(bytes), name, args, topic });
   }
 }

@@ -65,6 +65,20 @@ export function commandsOf({ commands }: SegmentTrace, name: string): Command[] 
   return commands.filter((command) => command.name === name);
 }
 
+export function isHeldAt({ topic }: RangeTrace, index: number): boolean {
+  const hold = topic.holds.findLast((one) => one.index < index);
+  return hold !== undefined && hold.args[1] !== 'nil';
+}
+
+/** Omits the deletions that a surviving hold refuses. */
+export function deletionsOf(segment: SegmentTrace): Command[] {
+  return commandsOf(segment, 'delete_segment').filter((one) => !isHeldAt(segment.range, one.index));
+}
+
+export function hasGapBetween(gaps: readonly number[], after: number, before: number): boolean {
+  return gaps.some((gap) => after < gap && gap < before);
+}
+
 export function hasSealBefore(segment: SegmentTrace, index: number): boolean {
   return commandsOf(segment, 'seal_segment').some((seal) => seal.index < index);
 }
@@ -184,7 +198,7 @@ export class Traces {
   }
 
   #addCommand(command: Command): void {
-    const { name, args } = command;
+    const { name, args, index } = command;
     if (command.topic === null) return;
     const topic = this.topic(command.topic);
     const bits = name === 'create_topic' && isTopicName(topic.name) ? unsignedOf(args[1]) : null;
@@ -198,7 +212,7 @@ export class Traces {
     const segment = segmentOf(rangeOf(topic, rangeSeq), seq);
     // A range that has expired completely uses its segment numbers again.
     if (name === 'register_segment' && beginsAgain(segment, command))
-      this.restart(segment.range, command.index);
+      this.restart(segment.range, index);
     segment.commands.push(command);
     this.segments.set(command, segment);
   }
@@ -222,10 +236,7 @@ export class Traces {
     const donated = copies
       .filter(({ segment }) => parseSegmentName(segment))
       .map((copy) => ({ copy, segment: this.#segmentNamed(copy.segment) }))
-      .filter(
-        ({ segment }) =>
-          segment.diskStart === null && commandsOf(segment, 'delete_segment').length === 0,
-      );
+      .filter(({ segment }) => segment.diskStart === null && deletionsOf(segment).length === 0);
     for (const { copy, segment } of donated.sort((a, b) => b.segment.seq - a.segment.seq)) {
       const others = [...segment.range.segments.values()].filter(
         ({ diskStart }) => diskStart !== null,
@@ -252,9 +263,9 @@ export function hasDirectory({ holders, diskStart }: SegmentTrace): boolean {
 
 /** A registration that follows a deletion is a mere retry if the segment may still be the range's active one. */
 function beginsAgain(segment: SegmentTrace, { args }: Command): boolean {
-  const deletion = commandsOf(segment, 'delete_segment').at(-1);
+  const deletion = deletionsOf(segment).at(-1);
   const isExpired = (one: SegmentTrace): boolean =>
-    commandsOf(one, 'delete_segment').some(({ index }) => hasSealBefore(one, index));
+    deletionsOf(one).some(({ index }) => hasSealBefore(one, index));
   // Retention deletes in order, so a later deletion proves a lost one.
   if (!deletion) return isExpired(segment.range.segments.get(segment.seq + 1) ?? segment);
   const next = segment.range.segments.get(segment.seq + 1);

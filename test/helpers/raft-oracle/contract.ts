@@ -110,10 +110,11 @@ class Contract {
   }
 
   #checkDirectories(): void {
-    const { disks, lost } = this.#recovery;
+    const { disks, lost, findings } = this.#recovery;
     const { state, commands } = this.#before;
     for (const [name, copies] of disks) {
-      if (this.#after.segments.has(name) || this.#isNamed('unlisted', topicOf(name))) continue;
+      const isNamed = findings.some((one) => one.kind === 'unlisted' && one.subject === name);
+      if (this.#after.segments.has(name) || isNamed) continue;
       const deletions = commands.filter(
         (one) => one.name === 'delete_segment' && segmentName(one.args[0]) === name,
       );
@@ -199,6 +200,8 @@ class Contract {
             [...(disks.get(name)?.values() ?? [])].flat(),
           );
           const effect = records.some(({ offset }) => offset < start) ? 'records' : 'no records';
+          const reachesEnd = range?.isActive && range.purgedBelow >= endOf(range, originalDisks);
+          if (reachesEnd && this.#isNamed('shortened_purge', topic)) continue;
           this.#fail(`purge: survives without effect, and ${effect} return`, `entry ${index}`);
         }
     }

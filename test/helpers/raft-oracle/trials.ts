@@ -182,7 +182,7 @@ export class Cluster {
       if (!plan) throw new Error(`no plan: ${JSON.stringify(diagnosis.steps)}`);
       const fillLost = (diagnosis.consumerGroups ?? []).map(({ segment }) => segment);
       if (fillLost.length > 0) await hosts.plan({ ...SALVAGE, fillLost }, access);
-      await hosts.run('apply', access);
+      await hosts.run('apply', { ...access, confirmedVolumes: [...this.roots.keys()] });
       const disks = readDisks(this.roots);
       const review = plan.raftGroups?.find(({ group }) => storesTopics(group))?.salvage;
       const outcomes = this.raftDirectories

@@ -213,6 +213,10 @@ function describeInsertion({ name, subject, args }: Insertion): string {
       ]),
     ],
     open_group: ['open'],
+    set_range_starts: [
+      'purge',
+      ...(pairsOf(args[1]) ?? []).flatMap(([id, start]) => [`r${seqOf(id)}`, Number(start)]),
+    ],
   }[name] ?? [name.split('_')[0], subjects];
   return `+${words.join(' ')}`;
 }

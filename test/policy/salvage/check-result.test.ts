@@ -129,7 +129,7 @@ describe('a directory', () => {
       'stays unlisted if it is the short orphan of a range that goes on',
       `${SEALED}, register s1 5, delete s0`,
       's0 0-2 n1, s1 5-6',
-      [],
+      ['unlisted orders-r0-s0'],
       LOST_TAIL,
     ],
     ['stays unlisted if a survivor deletes it', `${SEALED}, delete s0`, ONE, [], LOST_TAIL],
@@ -229,5 +229,58 @@ describe('a donor', () => {
       's0 0-5 donor, s1 5-8',
       [],
     ],
+  ]);
+});
+
+describe('a range', () => {
+  const ANEW = ['reused orders-r0'];
+  testCases([
+    [
+      'began again in the gap that explains two different seals',
+      `${SEALED}, gap, +delete s0, +register s0 0, seal s0 3, register s1 3, +delete s0`,
+      's1 3-4',
+      ANEW,
+      LOST_TAIL,
+    ],
+    [
+      'began again if its only directory is far older than its log',
+      'create, register s4 9, seal s4 1, +delete s4, +register s0 0',
+      ONE,
+      ANEW,
+    ],
+    [
+      'did not begin again after its split, whatever the record times',
+      `${SEALED}, split r0`,
+      's0 0-8 time=9',
+      [],
+      LOST_TAIL,
+    ],
+    [
+      'did not begin again after a deletion under a hold',
+      `${SEALED}, hold, !delete s0`,
+      `${ONE} time=9`,
+      [],
+      LOST_TAIL,
+    ],
+    [
+      'is not cut at a leftover directory on one replica',
+      'create, gap, +register s0 0',
+      `${ONE}, s1 2-3 n1`,
+      ['unlisted orders-r0-s1'],
+    ],
+    [
+      'is not cut by an inferred seal that no file confirms',
+      'create, register s0 0, gap, register s1 2, seal s1 0, +seal s0 0, +delete s0, +register s0 0',
+      ONE,
+      ANEW,
+      LOST_TAIL,
+    ],
+    [
+      'is purged only up to the offset at which it resumes',
+      `${SEALED}, +purge r0 0, -purge r0 5, gap, delete s0`,
+      '',
+      ['shortened_purge orders-r0'],
+    ],
+    ['keeps a purge that ends with its records', `${SEALED}, gap, purge r0 5`, ONE, []],
   ]);
 });

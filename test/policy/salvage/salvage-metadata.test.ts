@@ -109,13 +109,13 @@ describe('a surviving split', () => {
       `${ONE}, ${CHILD}`,
     ],
     [
-      'was refused if the only gap precedes that segment',
-      'create, gap, register s0 0, !split r0, +seal s0 5, +split r0, +register r1s0 0',
+      'is kept if the registration after the gap may be a repetition',
+      'create, gap, register s0 0, +seal s0 5, split r0, +register r1s0 0',
       `${ONE} time=3, ${CHILD}`,
     ],
     [
-      'was refused if the first record of a segment is newer',
-      'create, gap, !split r0, +register s0 0, +seal s0 5, +split r0, +register r1s0 0',
+      'is kept although the first record of a segment seems newer',
+      'create, gap, +register s0 0, +seal s0 5, split r0, +register r1s0 0',
       `${ONE} time=4, ${CHILD}`,
     ],
     [

@@ -348,8 +348,12 @@ describe('a purge after a gap', () => {
       `${OPEN}, gap, +seal s0 5, +register s1 5, purge r0 6`,
       's0 0-7, s1 5-8 time=5',
     ],
-    ['is kept beyond a segment that was active', 'create, gap, register s0 0, purge r0 6', ONE],
-    ['is kept if nothing shows the end', `${OPEN}, gap, purge r0 6`],
+    [
+      'ends with the records of a segment that was active',
+      'create, gap, register s0 0, +purge r0 5, -purge r0 6',
+      ONE,
+    ],
+    ['ends at the start of a segment without records', `${OPEN}, gap, +purge r0 0, -purge r0 6`],
     ['is left to the state machine if no segment is active', `${SEALED}, gap, purge r0 6`, ONE],
   ]);
 });
