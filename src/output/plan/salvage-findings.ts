@@ -7,7 +7,7 @@ const TEXT: Readonly<Record<SalvageFinding['kind'], (names: string) => string>> 
   reused: (names) =>
     `The surviving commands for ${names} do not match the files. They are taken for those of an expired segment of the same name, so all records on disk are kept.`,
   unlisted: (names) =>
-    `Left unlisted, because they seem to be left over from expired segments: ${names}. The nodes delete such directories. To keep the records, export them with malachi dump.`,
+    `Left unlisted, because they seem to be left over from expired segments: ${names}. The nodes delete such directories. To keep the records, as for a legal hold, export them with malachi dump before you start a node.`,
   saved: (names) =>
     `The files contradict the saved metadata of ${names}, so it is ignored for the whole range.`,
   donor: (names) =>

@@ -14,6 +14,7 @@ import { isOrphan } from './restarts.js';
 import { BINDINGS, seqOf, type Command, type Consumer, type Progress } from './survivors.js';
 import {
   commandsOf,
+  deletionsOf,
   extentOf,
   rangeOf,
   segmentOf,
@@ -62,14 +63,16 @@ export function checkResult(result: SalvageResult): SalvageFinding[] {
 
 /** Every directory is listed, deleted or named. Its seal fits it, and its records are on its replicas. */
 function checkDirectory(
-  { draft, copies, deleted }: SalvageResult,
+  { draft, copies, deleted, lastCertain }: SalvageResult,
   segment: SegmentTrace,
 ): SalvageFinding[] {
   const { name, range, id } = segment;
   const listed = draft.listed(segment);
   if (!listed) {
     if (!segment.isStray && !deleted.has(segment)) throw refuseSegment(name, 'cannot be listed');
-    return isOrphan(segment, copies)
+    // After a gap, a lost hold may have refused the deletion.
+    const isCertain = deletionsOf(segment).every(({ index }) => index <= lastCertain);
+    return isCertain && isOrphan(segment, copies)
       ? []
       : [{ kind: 'unlisted', topic: range.topic.name, subject: name }];
   }
@@ -77,21 +80,26 @@ function checkDirectory(
   const end = seal ? startOffset + seal.length : (copies.longestEnd(segment) ?? startOffset);
   if (seal && !copies.sizeFits(segment, { end, bytes: seal.byteSize }))
     throw refuseSegment(name, 'has another size than its seal');
-  if (seal && copies.mostlyExceed(segment, end) && !isConfirmed(segment, startOffset, end))
-    throw refuseSegment(name, 'has records beyond its inferred seal');
+  if (seal && copies.mostlyExceed(segment, end)) requireConfirmedEnd(segment, end, copies);
   const better = copies.betterReplicas(segment, replicas, end);
   if (better) draft.insert(range.topic.name, name, 'set_segment_replicas', [id, better]);
   return [];
 }
 
-/** Whether a surviving seal, the saved metadata or the files of a later segment give a segment this end. */
-function isConfirmed(segment: SegmentTrace, start: bigint, end: bigint): boolean {
-  const { range, seq, saved } = segment;
-  return (
-    saved?.state === 'sealed' ||
-    commandsOf(segment, 'seal_segment').some((seal) => extentOf(seal, start)?.end === end) ||
-    range.proven.some((later) => later.seq > seq && later.diskStart !== null)
-  );
+/** Records on most copies are cut only by a surviving or saved seal, or by the files of a later segment. */
+function requireConfirmedEnd(segment: SegmentTrace, end: bigint, copies: Copies): void {
+  const { name, range, seq, saved, diskStart } = segment;
+  const seals = commandsOf(segment, 'seal_segment');
+  if (saved?.state === 'sealed' || seals.some((seal) => extentOf(seal, diskStart)?.end === end))
+    return;
+  const next = range.proven.find((later) => later.seq > seq && later.diskStart !== null);
+  if (!next) throw refuseSegment(name, 'has records beyond its inferred seal');
+  const begunAt = copies.earliestOf(next);
+  if (begunAt !== null && copies.isNewerThan(segment, begunAt))
+    throw refuseSegment(
+      next.name,
+      `starts inside ${name} and has older records, so it may be left over from an expired segment`,
+    );
 }
 
 /** No consumer may skip the records that its range receives next. A consumer that moves back reads records again. */

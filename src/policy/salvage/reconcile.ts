@@ -73,22 +73,27 @@ export function reconcile(
  * starts where the earlier segment did, or at offsets that more replicas have in the previous segment.
  */
 function dropLeftovers(range: RangeTrace, copies: Copies): void {
+  let written: SegmentTrace | undefined;
   for (const [at, segment] of range.proven.entries()) {
-    const { commands, diskStart, earlierStart } = segment;
     const previous = range.proven[at - 1];
-    if (!previous || commands.length > 0) continue;
-    const isOld = diskStart !== null && diskStart === earlierStart;
-    const rivals =
-      diskStart === null || hasSealBefore(previous, Infinity)
-        ? 0
-        : copies.countLonger(previous, diskStart);
-    const isOutvoted =
-      segment.holders.length > 0 &&
-      range.proven
-        .slice(at)
-        .every((one) => one.commands.length === 0 && one.holders.length < rivals);
-    segment.isStray =
-      previous.isStray || (isOld && !copies.endsAt(previous, diskStart)) || isOutvoted;
+    const { commands, diskStart, earlierStart, holders } = segment;
+    if (previous && commands.length === 0) {
+      const isOld =
+        diskStart !== null &&
+        diskStart === earlierStart &&
+        !copies.endsAt(written ?? previous, diskStart);
+      const rivals =
+        diskStart === null || hasSealBefore(previous, Infinity)
+          ? 0
+          : copies.countLonger(previous, diskStart);
+      const isOutvoted = (one: SegmentTrace): boolean =>
+        one.commands.length === 0 && one.holders.length < rivals;
+      segment.isStray =
+        previous.isStray ||
+        isOld ||
+        (holders.length > 0 && isOutvoted(segment) && range.proven.slice(at).every(isOutvoted));
+    }
+    if (diskStart !== null) written = segment;
   }
   rankSegments(range);
 }

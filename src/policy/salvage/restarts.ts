@@ -105,12 +105,13 @@ export function findRestart(
   for (const segment of range.proven.filter(({ holders }) => holders.length > 0)) {
     const outdated = outdatedCommand(segment, copies, losses);
     if (!outdated || isContinued(segment, copies, losses)) continue;
-    // A record time only raises the question whether a complete log is an old backup.
+    // A complete log may be an old backup if the records are newer, or several replicas have a deleted segment.
     const isNewer = outdated.time !== null && copies.isNewerThan(segment, outdated.time);
-    const gaps = losses.isTailLost || isNewer ? losses.gaps : losses.gaps.slice(0, -1);
+    const isBack = outdated.name === 'delete_segment' && segment.holders.length > 1;
+    const gaps = losses.isTailLost || isNewer || isBack ? losses.gaps : losses.gaps.slice(0, -1);
+    const firstNew = firstNewCommand(range, gaps.find((gap) => gap > outdated.index) ?? Infinity);
     const possible = gaps.filter(
-      (gap) =>
-        gap > outdated.index && gap < firstNewCommand(range, outdated.index) && gap < retiredAt(),
+      (gap) => gap > outdated.index && gap < firstNew && gap < retiredAt(),
     );
     const index = possible.findLast((gap) => !isHeldAt(range, gap)) ?? possible.at(-1);
     if (index !== undefined) return { segment, index, isNewer };
@@ -125,6 +126,8 @@ function certainSeal(segment: SegmentTrace, { gaps, lastSure }: Losses) {
     commandsOf(segment, 'seal_segment'),
   ];
   if (!seal || seal.index > lastSure) return null;
+  if (registration && seal.index < registration.index && !hasGapBetween(gaps, 0, seal.index))
+    return null;
   const isUnbroken = !gaps.some(
     (gap) => gap < seal.index && gap > Number(registration?.index ?? -Infinity),
   );
@@ -158,13 +161,16 @@ function outdatedCommand(
   if (startsElsewhere(segment)) return seal?.command ?? registrations[0];
   if (!seal)
     return deletion?.time && copies.isNewerThan(segment, deletion.time) ? deletion : undefined;
-  const isRegisteredAgain = losses.gaps.some(
-    (gap) => seal.command.index < gap && gap < Number(registrations.at(-1)?.index),
-  );
   const differs = copies.mostlyExceed(segment, seal.end) || !copies.sizeFits(segment, seal);
-  return differs || (isRegisteredAgain && copies.longestEnd(segment) !== seal.end)
+  return differs ||
+    (isRegisteredAgain(segment, seal.command, losses) && copies.longestEnd(segment) !== seal.end)
     ? seal.command
     : undefined;
+}
+
+function isRegisteredAgain(segment: SegmentTrace, seal: Command, { gaps }: Losses): boolean {
+  const last = commandsOf(segment, 'register_segment').at(-1);
+  return last !== undefined && hasGapBetween(gaps, seal.index, last.index);
 }
 
 /** Whether the files continue the range as the log describes it, so that the segment is merely overrun or damaged. */
@@ -176,8 +182,19 @@ function isContinued(segment: SegmentTrace, copies: Copies, losses: Losses): boo
       ? later.diskStart === seal.end
       : Number(later.diskStart) >= seal.end);
   if (seal && !copies.sizeFits(segment, seal)) return false;
+  const isLatest = (next?.commands ?? []).every(
+    ({ index }) => index < Number(segment.commands.at(-1)?.index),
+  );
+  if (
+    seal &&
+    isLatest &&
+    isRegisteredAgain(segment, seal.command, losses) &&
+    !copies.endsAt(segment, seal.end)
+  )
+    return false;
+  const rivals = seal ? copies.countLonger(segment, seal.end) : 0;
   const isLive = (later: SegmentTrace): boolean =>
-    later.holders.length > 0 && deletionsOf(later).length === 0;
+    later.holders.length >= Math.max(1, rivals) && deletionsOf(later).length === 0;
   if (seal && next && isLive(next) && next.diskStart === seal.end) return true;
   if (seal && next?.seq === segment.seq + 1 && (startOf(next) ?? seal.end) !== seal.end)
     return false;

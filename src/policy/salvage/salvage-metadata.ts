@@ -162,8 +162,9 @@ class MetadataSalvage {
     const topic =
       traces.isCurrent(command) && command.topic !== null && traces.topics.get(command.topic);
     const isDoubtful = index > Math.min(this.#firstGap, lastSure);
-    const segment = topic ? traces.segments.get(command) : undefined;
-    if (segment) {
+    const segment = traces.segments.get(command);
+    if (segment && !topic && isDoubtful) this.#create(segment.range.topic, true);
+    if (segment && topic) {
       if (isDoubtful && segment.rank !== null) this.#reach(segment.range, true);
       const verdict = isDoubtful ? this.#segments.prepare(command, segment) : 'keep';
       if (verdict !== 'keep') return verdict;

@@ -213,10 +213,10 @@ export class SegmentInference {
     return this.#losses.gaps.some((gap) => gap < this.#draft.index && (!since || since < gap));
   }
 
-  /** Whether the segment began after the current position, by its records or else by its registration. */
+  /** Whether the segment may have begun after the current position, by its registration or its records. */
   #isLater(segment: SegmentTrace): boolean {
     const earliest = this.#copies.earliestOf(segment);
-    return earliest === null ? this.#isRegisteredLater(segment) : earliest > this.#draft.time;
+    return this.#isRegisteredLater(segment) || (earliest !== null && earliest > this.#draft.time);
   }
 
   #isRegisteredLater(segment: SegmentTrace): boolean {

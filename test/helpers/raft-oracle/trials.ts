@@ -254,7 +254,7 @@ async function orRefusal(work: () => Promise<Outcome>): Promise<Outcome> {
     const [reason = ''] = error.message.replace(/^.*?: /, '').split(/\. |: /);
     return {
       kind: 'refused',
-      reason: reason.replace(/\S+-r\d+-s\d+/, 'SEGMENT').replace(/topic \S+$/, 'a topic'),
+      reason: reason.replace(/\S+-r\d+-s\d+/g, 'SEGMENT').replace(/topic \S+$/, 'a topic'),
     };
   }
 }

@@ -86,6 +86,17 @@ export function describeTrial({ seed, clockError, outages }: Trial): string {
   return lines.join('\n');
 }
 
+/** The contract allows this, but the operator then has to export the records. */
+function unlistsLiveRecords({ original, originalDisks, outcome }: Outage): boolean {
+  const findings = outcome.kind === 'refused' ? [] : (outcome.review?.findings ?? []);
+  return findings.some(
+    ({ kind, subject }) =>
+      kind === 'unlisted' &&
+      [...(originalDisks.get(subject)?.values() ?? [])].some(({ length }) => length > 0) &&
+      replay(original).state.segments.has(subject),
+  );
+}
+
 /** Counts trials by result. A trial counts once for each invariant that it violates. */
 export class Tally {
   readonly #seeds = new Map<string, { label: string; size: number }[]>();
@@ -106,6 +117,8 @@ export class Tally {
       one.outcome.kind === 'refused' ? [] : (one.outcome.review?.findings ?? []),
     );
     keys.push(...findings.map(({ kind }) => `with a finding: ${kind}`));
+    if (outages.some(unlistsLiveRecords))
+      keys.push('named in the review: a live segment is unlisted');
     const label = outages.length > 1 ? `${seed}(2nd)` : String(seed);
     const size = outages.reduce((sum, { original }) => sum + original.length, 0);
     for (const key of new Set(keys)) {

@@ -13,6 +13,11 @@ import { runTrial, type Plans } from '../../helpers/raft-oracle/wide-trials.js';
 import { casesOfTier } from '../../helpers/tier.js';
 
 const { WIDE_FIRST, WIDE_SEEDS, WIDE_SHOW, WIDE_PLANS } = process.env;
+/** Histories with a rare coincidence, such as a leftover directory beside a reused name. */
+const RARE = [
+  211, 214, 268, 348, 382, 459, 491, 512, 569, 581, 624, 638, 661, 678, 699, 1180, 1339, 1386, 1388,
+  1406, 1459, 10027, 10235, 10613, 10779, 10786, 11180, 11303, 20046, 21378, 21758,
+];
 const SEEDS =
   WIDE_SHOW?.split(',').map(Number) ??
   Array.from({ length: Number(WIDE_SEEDS ?? 40) }, (_, n) => Number(WIDE_FIRST ?? 1) + n);
@@ -23,7 +28,7 @@ afterAll(() => {
   if (WIDE_SEEDS) process.stdout.write(`${String(tally)}\n`);
 });
 
-test.each(WIDE_SEEDS || WIDE_SHOW ? SEEDS : casesOfTier(SEEDS))(
+test.each(WIDE_SEEDS || WIDE_SHOW ? SEEDS : casesOfTier([...SEEDS, ...RARE]))(
   'both outages of history %i are salvaged',
   async (seed) => {
     const trial = await runTrial(seed, PLANS);
