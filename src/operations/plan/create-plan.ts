@@ -111,7 +111,8 @@ function withoutPlan(
     null,
   );
   const outcome = { after: 'plan', planned: [], decisions: [] } as const;
-  const diagnosis = withAdvice(controller, { ...outline, steps }, request, outcome);
+  const summary = { ...outline.summary, isHealthy: false };
+  const diagnosis = withAdvice(controller, { ...outline, steps, summary }, request, outcome);
   return { diagnosis, plan: null, previousPlan: null, unproven: [] };
 }
 
@@ -135,7 +136,8 @@ function afterPlan(
     ...alternatives.map((choice) => keeping(choice, keepingCall(request, choice))),
   ];
   const outcome = { after: 'plan', planned, decisions } as const;
-  return withAdvice(controller, { ...diagnosis, steps }, request, outcome);
+  const summary = { ...diagnosis.summary, isHealthy: steps.length === 0 };
+  return withAdvice(controller, { ...diagnosis, steps, summary }, request, outcome);
 }
 
 interface Workspace {
@@ -169,11 +171,10 @@ async function planIn(
   const { metadata, state } = rebuild;
   const planned = { ...request, ...raft, inputs, metadata, state, newRoots };
   const result = await planSegments({ ...controller, disk }, planned, workspace, rebuild);
-  const { start, summary, steps } = result.diagnosis;
+  const { start } = result.diagnosis;
   const diagnosis = {
     ...result.diagnosis,
     ...(start && { start: startBeforeRebuild(rebuild, start) }),
-    summary: { ...summary, isHealthy: steps.length === 0 },
   };
   return { ...result, diagnosis };
 }

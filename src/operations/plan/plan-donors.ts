@@ -2,7 +2,7 @@
 import { InvalidInputError } from '../../errors.js';
 import type { Diagnosis } from '../diagnose/diagnose.js';
 import type { Examination } from '../diagnose/examine.js';
-import { mayNeedDonor } from '../../policy/plan/plan-steps.js';
+import { extensibleSegments, mayNeedDonor } from '../../policy/plan/plan-steps.js';
 import type { Controller } from '../../remote/transport/host.js';
 import type { PlanInvocation } from './plan-commands.js';
 import { DonorArchives } from '../../engine/donors/donor-archives.js';
@@ -10,7 +10,7 @@ import type { Donor } from '../../engine/donors/donors.js';
 import { loadDonors } from '../../engine/donors/load-donors.js';
 
 /**
- * Returns the donors of the segments that may lack records or that have placeholders.
+ * Returns the donors of the segments that may lack records.
  *
  * @param scratch receives the extracted files. The caller removes it, also on an interrupt.
  * @throws InvalidInputError for an unusable donor; RefusedError for one of another cluster or format.
@@ -23,14 +23,19 @@ export async function planDonors(
   scratch: string,
 ): Promise<ReadonlyMap<string, readonly Donor[]>> {
   if (names.length === 0) return new Map();
-  const needed = new Set(
-    [...diagnosis.segments.filter(mayNeedDonor), ...diagnosis.filled].map(({ segment }) => segment),
-  );
+  const needed = new Set([
+    ...diagnosis.segments.filter(mayNeedDonor).map(({ segment }) => segment),
+    ...extensibleSegments(diagnosis.filled, snapshot),
+  ]);
   const segments = new Set([...needed, ...(snapshot?.byName.keys() ?? [])]);
   if (!snapshot && diagnosis.summary.segments === 0)
     throw new InvalidInputError(
       '--donor: the nodes have neither segments nor metadata, so it is not known what to restore. Check the mounts, or restore log/ and ra/ of every node from the backup',
     );
+  if (segments.size === 0) {
+    note('--donor: not used, because no metadata lists a segment. A salvage can use it.');
+    return new Map();
+  }
   const donors = await loadDonors(disk, {
     names,
     segments,

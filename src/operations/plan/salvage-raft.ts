@@ -3,7 +3,10 @@ import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import type { Piece } from '../../policy/raft-merge/merge-group.js';
 import { readPieces } from '../../engine/raft/read-pieces.js';
-import { isRaftRefusal } from '../../policy/salvage/refusal.js';
+import { stampOf } from '../../engine/quarantine/quarantine-name.js';
+import { RefusedError } from '../../errors.js';
+import { setAsideCommands } from '../../policy/salvage/set-aside.js';
+import { ObstacleRefusal, isRaftRefusal } from '../../policy/salvage/refusal.js';
 import { storesTopics } from '../../format/raft/groups.js';
 import type { MergeRequest, RebuiltGroup } from '../../policy/raft-merge/merge-cluster.js';
 import {
@@ -24,7 +27,8 @@ import type { Responses } from '../../remote/messages.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEveryHost, openHosts } from '../../remote/transport/hosts.js';
 import type { FetchedRaft } from './fetch-raft.js';
-import type { PlanInvocation } from './plan-commands.js';
+import { commandOnNode } from './advise.js';
+import { planCommands, type PlanInvocation } from './plan-commands.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import { readMetadata } from '../../engine/cluster/metadata.js';
 import { DonorArchives } from '../../engine/donors/donor-archives.js';
@@ -190,7 +194,27 @@ async function infer(
       versions,
     };
   } catch (error) {
+    if (error instanceof ObstacleRefusal) return withSetAside(controller, request, hosts, error);
     if (isRaftRefusal(error)) return error;
     throw error;
   }
+}
+
+function withSetAside(
+  controller: Controller,
+  request: PlanInvocation,
+  hosts: readonly ListedHost[],
+  { code, message, obstacle }: ObstacleRefusal,
+): Error {
+  const next = setAsideCommands(obstacle, {
+    volumes: hosts.map(({ host: { target }, copies }) => ({
+      node: target.node,
+      root: target.root,
+      segments: copies.map(({ segment }) => segment),
+    })),
+    salvage: planCommands(request).diagnose([]),
+    run: stampOf(new Date()),
+    onHost: (node, command) => commandOnNode(controller, request, node, command),
+  });
+  return Object.assign(new RefusedError(code, message), { next });
 }

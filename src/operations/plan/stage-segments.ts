@@ -95,7 +95,7 @@ export async function stageSegments(
   const { survey, examination, scratch, choices, blocks, donors } = request;
   const { staleness, unlisted } = examination.review;
   const unhealthy = request.diagnosis.segments.filter(needsStaging).map(({ segment }) => segment);
-  // A healthy segment only has donors if they might replace its placeholders.
+  // A healthy segment only has donors if they might add records to it.
   const affected = [...new Set([...unhealthy, ...donors.keys(), ...namedSegments(request)])].filter(
     (name) => isCopyName(name) && !staleness.has(name) && !unlisted.has(name),
   );

@@ -1,4 +1,5 @@
 /* Runs the recovery steps on one batch of staged segments, with the local repair engine. */
+import { extensibleSegments, needsStaging } from '../../policy/plan/plan-steps.js';
 import { basename } from 'node:path';
 import { removeTree } from '../../disk/tree.js';
 import { parseNodeRoot } from '../../engine/cluster/nodes.js';
@@ -78,7 +79,7 @@ export async function repairStaged(
   first: StagedDiagnosis,
   effects: Effects,
 ): Promise<StagedDiagnosis> {
-  let latest = (await replacePlaceholders(run, first, effects)) ? await diagnoseStaged(run) : first;
+  let latest = (await extendFromDonors(run, first, effects)) ? await diagnoseStaged(run) : first;
   let segments = run.request.segments ?? [];
   for (let pass = 0; pass < MAX_PASSES; pass++) {
     const chosenActions = segments.flatMap((segment): StagedAction[] => {
@@ -112,16 +113,23 @@ export function repairWith(
   return chosenRepair(options, [...usual, ...optionsOf('--without', request.without ?? [])]);
 }
 
-/** A copy with placeholders counts as healthy, so no step would restore its records from a donor. */
-async function replacePlaceholders(
+/** No step would restore records to a segment that counts as healthy. */
+async function extendFromDonors(
   run: StagedRun,
   first: StagedDiagnosis,
   effects: Effects,
 ): Promise<boolean> {
   const { donorsBySegment, without = [] } = run.request;
-  const filled = new Set(first.diagnosis.filled.map(({ segment }) => segment));
-  const segments = [...filled].filter(
-    (segment) => donorsBySegment?.has(segment) && repairOptions(run.choices, segment).length === 0,
+  const { filled, segments: findings } = first.diagnosis;
+  const extensible = extensibleSegments(filled, first.examination.snapshot);
+  // The steps repair the other segments, with the same donors.
+  for (const { segment } of findings.filter(needsStaging))
+    if (filled.every((one) => one.segment !== segment)) extensible.delete(segment);
+  const segments = (run.request.segments ?? []).filter(
+    (segment) =>
+      extensible.has(segment) &&
+      donorsBySegment?.has(segment) &&
+      repairOptions(run.choices, segment).length === 0,
   );
   if (segments.length === 0) return false;
   const call = { name: 'repair', options: optionsOf('--without', without) };

@@ -87,11 +87,11 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
     return { tone: 'bad', verdict: 'No segment copies were found, so nothing was checked' };
   if (steps.some(({ kind }) => kind === 'volume'))
     return { tone: 'bad', verdict: 'A log directory is empty and may have lost records' };
-  if (
-    errors.length === 0 &&
-    steps.some(({ action, segments }) => action === 'apply_plan' && segments.length === 0)
-  )
-    return inconclusive(`No corruption in ${total}, but the plan changes the Raft directories`);
+  const plan = errors.length === 0 ? steps.find(does('apply_plan')) : undefined;
+  if (plan)
+    return inconclusive(
+      `No corruption in ${total}, but the plan changes ${plan.segments.length === 0 ? 'the Raft directories' : count(plan.segments.length, 'segment')}`,
+    );
   if (errors.length === 0 && steps.length > 0)
     return inconclusive(`No corruption in ${total}; whether any records are missing is not known`);
   return inconclusive(`No problems found in ${total}${errorSuffix(errors)}`);

@@ -92,7 +92,7 @@ function filelessRemarks({ activeWithoutFiles = [], consumerGroups = [] }: Diagn
   return [
     `No replica has a log file for ${sentenceList(firstOf(names, MAX_LISTED_RANGES, (rest) => `${rest} more (see --json)`))}. ` +
       'This is normal for an active segment that has received no records. ' +
-      'Any records produced since the segment was opened are lost, and the nodes will reuse their offsets.',
+      'Unless a backup restores them, any records produced since the segment was opened are lost, and the nodes will reuse their offsets.',
   ];
 }
 

@@ -2,6 +2,7 @@
  * Rewrites the recovery steps for an operator who uses a plan. One `apply` replaces every backup,
  * transfer and repair. Each remaining decision becomes an option of the next `diagnose`.
  */
+import type { Snapshot } from '../../control-plane/snapshot.js';
 import { count } from '../../basics/counting.js';
 import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import {
@@ -81,6 +82,15 @@ export function mayNeedDonor(diagnosis: SegmentDiagnosis): boolean {
   const hasIntactReplica = copies.some(({ need, swept }) => need === 'nothing' && !swept);
   const isCertain = conflictRecords === 0n && lost.length + notKnown.length === 0;
   return needsStaging(diagnosis) && !(control?.state === 'sealed' && hasIntactReplica && isCertain);
+}
+
+/** The segments that a donor can add records to, even if they are healthy: active ones, and those with placeholders. */
+export function extensibleSegments(
+  filled: readonly { readonly segment: string }[],
+  snapshot: Snapshot | null,
+): Set<string> {
+  const active = (snapshot?.segments ?? []).filter(({ state }) => state === 'active');
+  return new Set([...filled.map(({ segment }) => segment), ...active.map(({ name }) => name)]);
 }
 
 /** Returns `null` if starting the nodes is all that the segment needs. */

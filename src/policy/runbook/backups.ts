@@ -80,7 +80,7 @@ const COPY_COMMAND = ['cp', '-a', '-L', '-n'];
 
 /** Builds the commands that copy or move copies to a backup. */
 export function copyAsideCommands(
-  targets: readonly TargetCopy[],
+  targets: readonly { readonly copy: Pick<TargetCopy['copy'], 'node' | 'directory'> }[],
   { outside, run }: BackupLocation,
   method: 'copy' | 'move' = 'copy',
 ): Command[] {

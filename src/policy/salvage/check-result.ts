@@ -94,8 +94,7 @@ function requireConfirmedEnd(segment: SegmentTrace, end: bigint, copies: Copies)
     return;
   const next = range.proven.find((later) => later.seq > seq && later.diskStart !== null);
   if (!next) throw refuseSegment(name, 'has records beyond its inferred seal');
-  const begunAt = copies.earliestOf(next);
-  if (begunAt !== null && copies.isNewerThan(segment, begunAt))
+  if (copies.predates(next, segment))
     throw refuseSegment(
       next.name,
       `starts inside ${name} and has older records, so it may be left over from an expired segment`,

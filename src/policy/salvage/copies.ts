@@ -98,6 +98,12 @@ export class Copies {
     return times.length > 0 ? times.reduce(smaller) : null;
   }
 
+  /** Whether a segment has older records than some copy of another. */
+  predates(segment: SegmentTrace, other: SegmentTrace): boolean {
+    const earliest = this.earliestOf(segment);
+    return earliest !== null && this.isNewerThan(other, earliest);
+  }
+
   keysOf({ proven }: RangeTrace): RangeFacts['keys'] {
     return proven
       .flatMap((segment) => this.#of(segment).flatMap(({ keys }) => keys ?? []))

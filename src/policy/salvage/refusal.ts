@@ -1,4 +1,5 @@
 import { RefusedError } from '../../errors.js';
+import { parseSegmentName } from '../../format/layout/names.js';
 
 const RESTORE_RAFT = 'Restore ra/ from a backup. malachi dump can read the records without it';
 
@@ -11,6 +12,11 @@ export function refuseSalvage(reason: string, advice = RESTORE_RAFT): RefusedErr
 
 /** The copies that a salvage cannot list. Without them, the rest may be salvaged. */
 export type Obstacle = { readonly topic: string } | { readonly segment: string };
+
+/** `null` for a directory whose name is not that of a segment. */
+export function topicOf(obstacle: Obstacle): string | null {
+  return 'topic' in obstacle ? obstacle.topic : (parseSegmentName(obstacle.segment)?.topic ?? null);
+}
 
 export class ObstacleRefusal extends RefusedError {
   readonly obstacle: Obstacle;

@@ -4,7 +4,7 @@
  */
 import { parseSegmentName } from '../../format/layout/names.js';
 import type { Copies } from './copies.js';
-import type { ObstacleRefusal } from './refusal.js';
+import { topicOf, type ObstacleRefusal } from './refusal.js';
 import type { Losses } from './segments.js';
 import type { Command } from './survivors.js';
 import {
@@ -44,23 +44,29 @@ export class RestartGuesses {
     return isNewer || !this.#continued.has(topic.name);
   }
 
-  /** @throws RefusedError `ERAFT` if no other guess is left. */
-  revise(refusal: ObstacleRefusal, traces: Traces, copies: Copies, losses: Losses): void {
+  /** Returns `null` if there is another guess to try, and otherwise the refusal to report. */
+  revise(
+    refusal: ObstacleRefusal,
+    traces: Traces,
+    copies: Copies,
+    losses: Losses,
+  ): ObstacleRefusal | null {
     const { obstacle } = refusal;
     const id = 'segment' in obstacle ? parseSegmentName(obstacle.segment) : null;
-    const topic = 'topic' in obstacle ? obstacle.topic : id?.topic;
-    if (topic !== undefined && this.#doubtful.has(topic) && !this.#continued.has(topic)) {
+    const topic = topicOf(obstacle);
+    if (topic !== null && this.#doubtful.has(topic) && !this.#continued.has(topic)) {
       this.#continued.add(topic);
-      return;
+      return null;
     }
-    if (!id) throw refusal;
+    if (!id) return refusal;
     const range = rangeOf(traces.topic(id.topic), Number(id.range));
     const tried = this.#assumed.get(range.key) ?? { gap: firstUseOf(range), refusal };
     const gaps = hasLostTail(traces, losses) ? losses.gaps : losses.gaps.slice(0, -1);
     const gap = gaps.find((one) => one > tried.gap);
     if (gap === undefined || range.proven.some((one) => matchesSealBefore(one, gap, copies)))
-      throw tried.refusal;
+      return tried.refusal;
     this.#assumed.set(range.key, { ...tried, gap });
+    return null;
   }
 }
 
@@ -194,7 +200,9 @@ function isContinued(segment: SegmentTrace, copies: Copies, losses: Losses): boo
     return false;
   const rivals = seal ? copies.countLonger(segment, seal.end) : 0;
   const isLive = (later: SegmentTrace): boolean =>
-    later.holders.length >= Math.max(1, rivals) && deletionsOf(later).length === 0;
+    later.holders.length >= Math.max(1, rivals) &&
+    deletionsOf(later).length === 0 &&
+    !copies.predates(later, segment);
   if (seal && next && isLive(next) && next.diskStart === seal.end) return true;
   if (seal && next?.seq === segment.seq + 1 && (startOf(next) ?? seal.end) !== seal.end)
     return false;

@@ -43,7 +43,7 @@ import {
   type Piece,
 } from '../raft-merge/merge-group.js';
 import { electionsIn, gapsIn, survivingPieces, versionSteps } from './chain.js';
-import { isRaftRefusal, refuseSalvage } from './refusal.js';
+import { UNVERIFIABLE_REASON, isRaftRefusal, refuseSalvage } from './refusal.js';
 import type { MetadataEdits } from './salvage-metadata.js';
 import type { Losses } from './segments.js';
 import type { Command, Survivors } from './survivors.js';
@@ -160,7 +160,8 @@ function obstacleOf(
     group,
     hasCommands: hasCommands(chosen),
   }));
-  if (hasDataShards || areGroupsSharded(groups)) return refuseSalvage('the cluster is sharded');
+  if (hasDataShards || areGroupsSharded(groups))
+    return refuseSalvage(`the cluster is sharded, which is not supported ${UNVERIFIABLE_REASON}`);
   if (names.length > 1)
     return refuseSalvage(
       `the metadata group has several names: ${sentenceList(names)}`,

@@ -9,7 +9,7 @@ import { Draft, type Insertion } from './draft.js';
 import type { ByNode, CopyEvidence } from './evidence.js';
 import type { RangeChange, RangeHistory } from './range-history.js';
 import { historyOf, type Sources } from './topic-history.js';
-import { ObstacleRefusal, refuseTopic } from './refusal.js';
+import { ObstacleRefusal, refuseTopic, topicOf } from './refusal.js';
 import { SegmentInference, type Losses, type Verdict } from './segments.js';
 import {
   BINDINGS,
@@ -19,7 +19,14 @@ import {
   type CommitShape,
   type Consumer,
 } from './survivors.js';
-import { keyBitsOf, rangeOf, type RangeTrace, type TopicTrace, type Traces } from './traces.js';
+import {
+  isGivenUp,
+  keyBitsOf,
+  rangeOf,
+  type RangeTrace,
+  type TopicTrace,
+  type Traces,
+} from './traces.js';
 import type { SalvageFinding } from '../plan/plan.js';
 import { checkResult } from './check-result.js';
 import { reconcile } from './reconcile.js';
@@ -49,14 +56,24 @@ export interface MetadataEdits {
 export function salvageMetadata(inputs: SalvageInputs): MetadataEdits {
   const copies = new Copies(inputs.evidence);
   const guesses = new RestartGuesses();
+  const emptied = new Set<string | null>();
   for (;;) {
-    const traces = inputs.traces.uncorrected();
+    const traces = inputs.traces.uncorrected(emptied);
     try {
       const { gaps, findings } = reconcile(traces, copies, inputs, guesses);
-      return withFindings(findings, new MetadataSalvage({ ...inputs, traces, gaps }, copies).run());
+      return withFindings(
+        findings,
+        new MetadataSalvage({ ...inputs, traces, gaps }, copies, emptied).run(),
+      );
     } catch (error) {
       if (!(error instanceof ObstacleRefusal)) throw error;
-      guesses.revise(error, traces, copies, inputs);
+      const refusal = guesses.revise(error, traces, copies, inputs);
+      if (!refusal) continue;
+      // A topic without files, such as one that was set aside, must not block the others.
+      const topic = topicOf(refusal.obstacle);
+      const hasFiles = [...traces.stored.values()].some(({ range }) => range.topic.name === topic);
+      if (hasFiles || emptied.has(topic)) throw refusal;
+      emptied.add(topic);
     }
   }
 }
@@ -75,6 +92,7 @@ interface TopicPlan extends Pick<RangeHistory, 'isUnambiguous'> {
 
 class MetadataSalvage {
   readonly #inputs: SalvageInputs;
+  readonly #emptied: ReadonlySet<string | null>;
   readonly #draft: Draft;
   readonly #copies: Copies;
   readonly #segments: SegmentInference;
@@ -87,8 +105,9 @@ class MetadataSalvage {
   /** The keys of the ranges that existed before the first gap. */
   #certainRanges: ReadonlySet<string> | null = null;
 
-  constructor(inputs: SalvageInputs, copies: Copies) {
+  constructor(inputs: SalvageInputs, copies: Copies, emptied: ReadonlySet<string | null>) {
     this.#inputs = inputs;
+    this.#emptied = emptied;
     this.#firstGap = itemAt(inputs.gaps, 0);
     this.#draft = new Draft(inputs.now);
     this.#copies = copies;
@@ -105,7 +124,7 @@ class MetadataSalvage {
     const left: Record<Exclude<Verdict, 'keep'>, Command[]> = { omit: [], refused: [] };
     for (const command of commands) {
       this.#moveTo(command.index, command.time ?? now);
-      const verdict = this.#process(command);
+      const verdict = isGivenUp(command, this.#emptied) ? 'omit' : this.#process(command);
       if (verdict !== 'keep') left[verdict].push(command);
     }
     this.#moveTo(itemAt(gaps, gaps.length - 1), now);
@@ -223,7 +242,8 @@ class MetadataSalvage {
 
   /** Whether a consumer's position may have meant other records in the lost history. */
   #isAmbiguous({ topic, seq, key }: RangeTrace, source: number): boolean {
-    const isCertain = seq === 0 || this.#certainRanges?.has(key) === true;
+    const isCertain =
+      seq === 0 || this.#emptied.has(topic.name) || this.#certainRanges?.has(key) === true;
     return !isCertain && !this.#plans.get(topic)?.isUnambiguous(seq, source);
   }
 

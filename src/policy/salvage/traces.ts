@@ -4,7 +4,7 @@ import { isTopicName, parseSegmentName, segmentName } from '../../format/layout/
 import { elementsOf, keyOf, unsignedOf } from '../../format/raft/term-access.js';
 import type { Term } from '../../format/raft/term.js';
 import { DONOR, type ByNode, type CopyQuery, type Extent, type ListedCopy } from './evidence.js';
-import { refuseSegment } from './refusal.js';
+import { refuseSegment, topicOf } from './refusal.js';
 import { RANGE_COMMANDS, SEGMENT_COMMANDS, segmentIdOf, seqOf, type Command } from './survivors.js';
 import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
 
@@ -157,9 +157,19 @@ export class Traces {
         throw refuseSegment(segment.name, 'may belong to a deleted topic');
   }
 
-  /** The same evidence, without any later correction. */
-  uncorrected(): Traces {
-    return new Traces(...this.#sources);
+  /**
+   * The same evidence, without any later correction.
+   *
+   * @param emptied topics whose ranges and segments are given up.
+   */
+  uncorrected(emptied: ReadonlySet<string | null> = new Set()): Traces {
+    const [commands, listings, saved = []] = this.#sources;
+    const isKept = ({ segment }: ListedCopy): boolean => !emptied.has(topicOf({ segment }));
+    return new Traces(
+      commands.filter((command) => !isGivenUp(command, emptied)),
+      new Map([...listings, [DONOR, listings.get(DONOR)?.filter(isKept) ?? []]]),
+      saved.filter(({ topic }) => !emptied.has(topic)),
+    );
   }
 
   /** A command says nothing about today's segments if its topic was deleted later, or its range began again. */
@@ -248,6 +258,14 @@ export class Traces {
       else this.unusedDonations.push(copy);
     }
   }
+}
+
+/** An emptied topic keeps its creation and its settings. */
+export function isGivenUp({ topic, name }: Command, emptied: ReadonlySet<string | null>): boolean {
+  return (
+    emptied.has(topic) &&
+    [...SEGMENT_COMMANDS, ...RANGE_COMMANDS, 'set_range_starts'].includes(name)
+  );
 }
 
 /** Call after any change to the evidence of a range. */

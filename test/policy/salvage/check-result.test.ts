@@ -284,3 +284,9 @@ describe('a range', () => {
     ['keeps a purge that ends with its records', `${SEALED}, gap, purge r0 5`, ONE, []],
   ]);
 });
+
+test('gives up the commands of a refused topic only once it has no files', () => {
+  const log = 'create, -register r2s0 0, -seal r2s0 5, hold, commit r2 1 5, gap, +commit r2 0 0';
+  expect(() => salvaged(log, 'r2s0 0-5')).toThrow('no history');
+  expect(salvaged(log)).toBe(log);
+});

@@ -1,5 +1,5 @@
 /* The printed commands lead out of a salvage that assumed too much. */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { Console } from '../../helpers/advice/console.js';
@@ -108,4 +108,12 @@ test('does not suggest going on without the nodes that a majority needs', () => 
   const { stdout } = run(`diagnose v ${without} ${PLAN} --rebuild-raft --json`);
   expect(stdout).toContain('Mount an empty volume');
   expect(stdout).not.toContain(without);
+});
+
+test('carries a donor over to the salvage that it offers', () => {
+  const { cwd, root, find, follow } = cluster('single-ra');
+  cpSync(join(root, 'n1'), join(cwd, 'backup'), { recursive: true });
+  remove(find(/orders-r0-s0$/));
+  expect(follow(`v ${PLAN} --donor backup`)).toMatchObject(HEALTHY);
+  expect(pathsBelow(root, /log\/orders-r0-s0\/\d+\.log$/)).toHaveLength(1);
 });

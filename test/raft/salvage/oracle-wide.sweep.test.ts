@@ -16,7 +16,7 @@ const { WIDE_FIRST, WIDE_SEEDS, WIDE_SHOW, WIDE_PLANS } = process.env;
 /** Histories with a rare coincidence, such as a leftover directory beside a reused name. */
 const RARE = [
   211, 214, 268, 348, 382, 459, 491, 512, 569, 581, 624, 638, 661, 678, 699, 1180, 1339, 1386, 1388,
-  1406, 1459, 10027, 10235, 10613, 10779, 10786, 11180, 11303, 20046, 21378, 21758,
+  1406, 1459, 10027, 10235, 10613, 10779, 10786, 11180, 11303, 20046, 21378, 21758, 30751,
 ];
 const SEEDS =
   WIDE_SHOW?.split(',').map(Number) ??
