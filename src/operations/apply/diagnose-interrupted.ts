@@ -146,7 +146,7 @@ function diagnosisOf(
     onHost: (node, command) => commandOnNode(controller, request, node, command),
   });
   const origin = marker
-    ? `. It was started on ${marker.host}, ${marker.command === null ? `from ${marker.file}` : `as "${marker.command}"`}`
+    ? `. The plan ${marker.file} was started on host ${marker.host}${marker.command === null ? '' : `, as "${marker.command}"`}`
     : '';
   const finding = {
     path: marker?.file ?? ways?.path ?? out,

@@ -58,7 +58,7 @@ export function adviseAfterInterruption(facts: InterruptionFacts): {
 
 /** The direction of the interrupted run comes first. */
 function finishing({ goal, apply, undo, losesData, diagnose }: InterruptionFacts): Candidate[] {
-  const losses = losesData ? ', with the losses that its review lists' : '';
+  const losses = losesData ? ', with the losses that it lists without --apply' : '';
   const applying = apply && {
     commands: [apply],
     dataLoss: losesData,
@@ -89,13 +89,15 @@ function abandoning(facts: InterruptionFacts): Candidate {
   );
   const cause = hasFile
     ? 'With these targets, the plan can be neither resumed nor undone.'
-    : "The plan's file was not found here. If you have it, pass it to malachi apply instead.";
+    : "The plan's file was not found. If you have it, put it back with its .blocks file and diagnose again. Otherwise, abandon the plan.";
   const state = abandonment.keepsResult ? 'that the plan has installed' : 'from before the plan';
   const names = renames.map(({ from, to }) => (abandonment.keepsResult ? to : from));
   const sentences = [
     cause,
-    `With the nodes stopped, keep the Raft state ${state}, move the other directories aside, and plan again.`,
-    abandonment.keepsResult ? 'A node that lacks this state then needs a Raft rebuild.' : [],
+    `With the nodes stopped, keep the Raft state ${state}, move the other directories aside, remove the plan's markers, and plan again.`,
+    abandonment.keepsResult
+      ? 'Any loss of that plan remains, and the diagnosis offers a Raft rebuild for a node that lacks this state.'
+      : [],
     names.length > 0 ? `This state requires the nodes to start as ${sentenceList(names)}.` : [],
     'Delete any ra/abandoned-* directory once the cluster runs, because it contains password hashes.',
   ];
