@@ -1,5 +1,5 @@
 // Repairs one record from a backup archive, and compares the time with that of `tar -t`.
-// Usage: node bench/archives.mjs [GIB…]. Requires GNU tar, gzip, zstd and bash.
+// Usage: npm run bench -- archives [GIB…]. Requires GNU tar, gzip, zstd and bash.
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,11 +8,12 @@ import { pack } from 'tar-stream';
 import { encodeFrame } from '../dist/format/frame/frame.js';
 import { MIB, median, noise, withDirectory } from './files.mjs';
 import { MACHINE, bin, newLog, reporter, timed } from './processes.mjs';
+import { sized } from './size.mjs';
 
 const SIZES_GIB = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [0.5, 5];
 const SEGMENT_BYTES = 16 * MIB;
 const BLOCK_BYTES = 512;
-const RUNS = 3;
+const RUNS = sized(3, 1);
 const FORMATS = {
   tar: (bytes) => bytes,
   'tar.gz': (bytes) => gzipSync(bytes),

@@ -6,6 +6,7 @@ import { encodeFrame } from '../dist/format/frame/frame.js';
 import { MIB, compare, noise, processorMs, rateOver, withDirectory } from './files.mjs';
 import { newLog, timeOver, usageOf } from './processes.mjs';
 import { scan } from './scan.mjs';
+import { sized } from './size.mjs';
 
 const FRONT_BYTES = 62;
 
@@ -28,7 +29,7 @@ function scanOverRecords(directory, valueBytes, codec) {
 function textFrames(valueBytes) {
   const numbers = [...new Uint32Array(noise(MIB / 4).buffer)];
   const text = Buffer.from(numbers.map((n) => `order=${n % 99991} user=${n >>> 20} `).join(''));
-  return Array.from({ length: Math.ceil((32 * MIB) / (valueBytes + 39)) }, (_, n) => {
+  return Array.from({ length: Math.ceil(sized(32 * MIB, MIB / 8) / (valueBytes + 39)) }, (_, n) => {
     const value = text.subarray((n * valueBytes) % MIB).subarray(0, valueBytes);
     return encodeFrame({ offset: BigInt(n), timestamp: 1n, key: null, value, headers: [] });
   });

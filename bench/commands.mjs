@@ -26,6 +26,7 @@ import {
   tinyRoot,
   usageOf,
 } from './processes.mjs';
+import { sized } from './size.mjs';
 
 const bareDump = fileURLToPath(new URL('./bare-dump.mjs', import.meta.url));
 const bareHashes = fileURLToPath(new URL('./bare-hashes.mjs', import.meta.url));
@@ -74,7 +75,7 @@ export function* dumping() {
 }
 
 const SEARCHED_SEGMENTS = 8;
-const SEGMENT_RECORDS = (64 * MIB) / 1024;
+const SEGMENT_RECORDS = sized((64 * MIB) / 1024, 256);
 
 /** The key has the length and prefix of every stored key, and every timestamp is in range. */
 const NO_MATCH = ['--key', 'order-x00000', '--since', '2020-01-01', '--until', '2030-01-01'];

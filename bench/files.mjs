@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { encodeFrame } from '../dist/format/frame/frame.js';
+import { sized } from './size.mjs';
 
 export const MIB = 1024 * 1024;
 
@@ -34,7 +35,7 @@ export function noise(length, seed = 1) {
 export function writeFile(path, size, next) {
   const file = openSync(path, 'w');
   let written = 0;
-  while (written < size) written += writeSync(file, next(written));
+  while (written < sized(size, Math.min(size, MIB))) written += writeSync(file, next(written));
   closeSync(file);
 }
 
@@ -63,7 +64,7 @@ export function writeSegment(path, size, valueBytes) {
 }
 
 /** Number of timed runs for each side of a comparison. */
-export const RUNS = 7;
+export const RUNS = sized(7, 1);
 
 const window = Buffer.alloc(4 * MIB);
 
@@ -101,7 +102,7 @@ export function median(values) {
 /** Returns the median times of alternating runs, after one warm-up run of each function. */
 export function compare(first, second, timeOf = elapsedMs) {
   const times = { first: [], second: [] };
-  for (let run = -1; run < RUNS; run++) {
+  for (let run = sized(-1, 0); run < RUNS; run++) {
     const firstMs = timeOf(first);
     const secondMs = timeOf(second);
     if (run < 0) continue;

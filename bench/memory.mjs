@@ -4,6 +4,7 @@ import { closeSync, ftruncateSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { MIB, withDirectory } from './files.mjs';
+import { sized } from './size.mjs';
 
 const WANTED_MIB = 150;
 const scan = `
@@ -76,7 +77,7 @@ function peakMib(code, ...args) {
 
 const base = peakMib('').mib;
 console.log(`node alone: ${base.toFixed(0)} MiB; wanted at most ${WANTED_MIB} MiB more`);
-for (const [name, size, pieces] of files) {
+for (const [name, size, pieces] of files.filter(([, size]) => size < sized(Infinity, GIB))) {
   withDirectory((directory) => {
     const path = join(directory, 'measured.log');
     sparse(path, size, pieces);

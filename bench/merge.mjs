@@ -7,6 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { withDirectory } from './files.mjs';
 import { bin } from './processes.mjs';
+import { sized } from './size.mjs';
 
 const REPLICAS = 3;
 const TOPIC_SEGMENTS = 1000;
@@ -113,16 +114,14 @@ const REPORT =
   'console.error(`\\n${((userCPUTime + systemCPUTime) / 1e6).toFixed(0)} s, ${(maxRSS * 1024 / 1e6).toFixed(0)} MB`); });';
 const preload = ['--import', `data:text/javascript,${encodeURIComponent(REPORT)}`];
 
-for (const [hosts, copies] of [
-  [200, 5000],
-  [3, 100_000],
-]) {
+for (const [hosts, copies] of [sized([200, 5000], [6, 500]), [3, sized(100_000, 1000)]]) {
   withDirectory((directory) => {
     const given = writeCluster(clusterOf(hosts, copies), directory);
     for (const command of [['plan-overrun'], ['compare', '--only-findings', '--jobs', '1']]) {
       const run = spawnSync(process.execPath, [...preload, bin, ...command, ...given, '--json'], {
         maxBuffer: 2 ** 30,
       });
+      if (run.status === null || run.status > 1) throw new Error(run.stderr.toString());
       const cost = run.stderr.toString().trim().split('\n').at(-1);
       console.log(`${hosts} hosts, ${command[0]}: exit ${run.status}, ${cost}`);
     }

@@ -6,6 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { sized } from './size.mjs';
 
 const bin = fileURLToPath(new URL('../bin/malachi.js', import.meta.url));
 const nodes = [1, 2, 3].map((number) => `malachi@n${number}.example.org`);
@@ -49,7 +50,7 @@ function writeCluster(directory, segments, start) {
 }
 
 for (const start of [0n, 2n ** 53n + 1n]) {
-  const seconds = [10_000, 100_000].map((segments) => {
+  const seconds = sized([10_000, 100_000], [10, 100]).map((segments) => {
     const directory = mkdtempSync(join(tmpdir(), 'malachi-bench-'));
     const args = writeCluster(directory, segments, start);
     const preload = ['--import', `data:text/javascript,${encodeURIComponent(report)}`];
@@ -57,6 +58,7 @@ for (const start of [0n, 2n ** 53n + 1n]) {
     const run = spawnSync(process.execPath, [...preload, bin, 'plan-overrun', ...args]);
     const elapsed = (performance.now() - startedAt) / 1000;
     rmSync(directory, { recursive: true });
+    if (run.status === null || run.status > 1) throw new Error(String(run.stderr));
     const peak = Math.round(parseFloat(String(run.stderr)));
     console.log(`from offset ${start}: ${segments} segments, ${elapsed.toFixed(2)} s, ${peak} MiB`);
     return elapsed;

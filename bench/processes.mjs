@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { encodeFrame } from '../dist/format/frame/frame.js';
 import { MIB, compare, writeSegment } from './files.mjs';
+import { sized } from './size.mjs';
 
 export const bin = fileURLToPath(new URL('../bin/malachi.js', import.meta.url));
 const LOG = '00000000000000000000.log';
@@ -95,7 +96,7 @@ export function newLog(root, segment) {
 export function largeRoot(root, files, fileMib, valueBytes = 1024) {
   const first = newLog(root, 0);
   writeSegment(first, fileMib * MIB, valueBytes);
-  for (let n = 1; n < files; n++) copyFileSync(first, newLog(root, n));
+  for (let n = 1; n < sized(files, Math.min(files, 8)); n++) copyFileSync(first, newLog(root, n));
   // Flush now so that writeback does not affect the measurement.
   spawnSync('sync');
   return root;
@@ -105,6 +106,6 @@ export function largeRoot(root, files, fileMib, valueBytes = 1024) {
 export function tinyRoot(root, directories) {
   const value = Buffer.from('tiny');
   const frame = encodeFrame({ offset: 0n, timestamp: 0n, key: null, value, headers: [] });
-  for (let n = 0; n < directories; n++) writeFileSync(newLog(root, n), frame);
+  for (let n = 0; n < sized(directories, 2); n++) writeFileSync(newLog(root, n), frame);
   return root;
 }

@@ -21,12 +21,16 @@ import { encodeFrame } from '../dist/format/frame/frame.js';
 import { NODES, writeCluster } from './cluster.mjs';
 import { withDirectory } from './files.mjs';
 import { MACHINE, usageOf, usageOfNode } from './processes.mjs';
+import { IS_TINY, sized } from './size.mjs';
 
 const BARE = fileURLToPath(new URL('bare-raft.mjs', import.meta.url));
 const SLOTS = 4096;
 const ENTRIES_PER_WAL = 256 * SLOTS;
 const ENTRIES_PER_ROLL = 200;
-const ROUNDS = 3;
+const ROUNDS = sized(3, 1);
+const LOST_FILE = sized(10, 1);
+const ENTRIES = sized(500_000, 20_000);
+const MANY_ENTRIES = sized(10 * ENTRIES, ENTRIES);
 const MODE = process.argv[2];
 const IS_REBUILD = ['rebuild', 'salvage', 'holes'].includes(MODE);
 const TIME = 1_800_000_000_000;
@@ -155,7 +159,7 @@ function check(label, value, limit) {
   console.log(
     `  ${label}: ${value.toFixed(1)} (limit ${limit})${value > limit ? ' EXCEEDED' : ''}`,
   );
-  if (value > limit) process.exitCode = 1;
+  if (value > limit && !IS_TINY) process.exitCode = 1;
 }
 
 /** Three members, of which `damage` spoils some. Only the plan is measured. */
@@ -195,13 +199,13 @@ function measureRebuild(count, damage, option = '--rebuild-raft', write = writeS
 /** Each member loses another file, so all three directories are read and rewritten. */
 function loseSegments(volumes) {
   for (const [at, volume] of volumes.entries())
-    rmSync(join(volume, `ra/malachi@n${at + 1}/UID`, fileName(10 * (at + 1), 'segment')));
+    rmSync(join(volume, `ra/malachi@n${at + 1}/UID`, fileName(LOST_FILE * (at + 1), 'segment')));
 }
 
 /** Every member loses the same file. */
 function loseEntries(volumes) {
   for (const [at, volume] of volumes.entries())
-    rmSync(join(volume, `ra/malachi@n${at + 1}/UID`, fileName(10, 'segment')));
+    rmSync(join(volume, `ra/malachi@n${at + 1}/UID`, fileName(sized(LOST_FILE, 2), 'segment')));
 }
 
 /** Inserts `garbage` in the middle of one member's first log file. Returns the CPU seconds of the plan. */
@@ -258,7 +262,9 @@ if (MODE === 'holes') {
   };
   for (const [layout, write] of Object.entries({ '.wal': appendWal, '.segment': writeSegment }))
     for (const [name, garbageOf] of Object.entries(contents)) {
-      const seconds = [4096, 6 << 20, 60 << 20].map((size) => measureHole(write, garbageOf(size)));
+      const seconds = sized([4096, 6 << 20, 60 << 20], [4096]).map((size) =>
+        measureHole(write, garbageOf(size)),
+      );
       const [baseline, small, large] = seconds;
       console.log(
         `4 KiB, 6 MiB and 60 MiB of ${name} in a ${layout} file: ${seconds.map((one) => one.toFixed(2)).join(', ')} s of CPU`,
@@ -271,10 +277,10 @@ if (MODE === 'holes') {
 if (MODE === 'salvage') {
   const cases = {
     '500,000 entries with one gap, over a plain rebuild': [
-      measureRebuild(500_000, loseEntries, '--salvage-raft'),
-      measureRebuild(500_000, loseSegments),
+      measureRebuild(ENTRIES, loseEntries, '--salvage-raft'),
+      measureRebuild(ENTRIES, loseSegments),
     ],
-    '10,000 segments without Raft state, over a diagnosis': measureInference(10_000),
+    '10,000 segments without Raft state, over a diagnosis': measureInference(sized(10_000, 10)),
   };
   for (const [label, [salvage, baseline]] of Object.entries(cases)) {
     console.log(
@@ -286,7 +292,7 @@ if (MODE === 'salvage') {
   process.exit();
 }
 if (IS_REBUILD) {
-  const [small, large] = [500_000, 5_000_000].map((count) => {
+  const [small, large] = [ENTRIES, MANY_ENTRIES].map((count) => {
     const { cpuSeconds, readingSeconds, peakMib } = measureRebuild(count, loseSegments);
     console.log(
       `${count} entries: ${cpuSeconds.toFixed(2)} s of CPU, metadata --ra-dir ${readingSeconds.toFixed(2)} s`,
@@ -299,7 +305,7 @@ if (IS_REBUILD) {
   process.exit();
 }
 for (const [layout, write] of Object.entries({ '.segment': writeSegment, '.wal': appendWal })) {
-  const [small, large] = [500_000, 5_000_000].map((count) => {
+  const [small, large] = [ENTRIES, MANY_ENTRIES].map((count) => {
     const { seconds, bareSeconds, peakMib } = measure(count, write);
     console.log(
       `${count} entries in ${layout} files: ${seconds.toFixed(2)} s of CPU, bare loop ${bareSeconds.toFixed(2)} s`,

@@ -1,13 +1,14 @@
 // Measures each command's read amplification on 3 x 8 copies, two of them corrupt. Linux only.
 //
-// node bench/reading.mjs [MIB_A_COPY [VALUE_BYTES]]   (64 1024)
+// npm run bench -- reading [MIB_A_COPY [VALUE_BYTES]]   (64 1024)
 import { closeSync, openSync, statSync, writeSync } from 'node:fs';
 import { NODES, commandsOn, logOf, writeCluster } from './cluster.mjs';
 import { MIB, median, recordFrames, withDirectory } from './files.mjs';
 import { MACHINE, usageOf } from './processes.mjs';
+import { sized } from './size.mjs';
 
 const SEGMENTS = 8;
-const RUNS = 3;
+const RUNS = sized(3, 1);
 const WANTED = { compare: 1.1, inspect: 1.1, diagnose: 1.1, report: 1.1, repair: 1.5, scrub: 1.1 };
 const [copyMib = 64, valueBytes = 1024] = process.argv.slice(2).map(Number);
 const records = Math.ceil((copyMib * MIB) / (valueBytes + 39));

@@ -1,6 +1,6 @@
 // Measures `diagnose --plan-out` and `apply` together, through three agents, beside `cat` and `cp`.
 //
-// node bench/recovery.mjs [CASE...] [SEALED [SEALED_MIB [ACTIVE [ACTIVE_MIB]]]]   (16 64 4 32)
+// npm run bench -- recovery [CASE...] [SEALED [SEALED_MIB [ACTIVE [ACTIVE_MIB]]]]   (16 64 4 32)
 //
 // CASE is power-cut, quick, replaced-disk or many-segments (default: all). The sizes do not apply to
 // many-segments.
@@ -11,6 +11,7 @@ import { encodeFrame } from '../dist/format/frame/frame.js';
 import { logName } from './cluster.mjs';
 import { MIB, noise, withDirectory } from './files.mjs';
 import { MACHINE, bin, reporter, timed } from './processes.mjs';
+import { sized } from './size.mjs';
 
 const CASES = ['power-cut', 'quick', 'replaced-disk', 'many-segments'];
 const args = process.argv.slice(2);
@@ -198,7 +199,7 @@ function largeSegments(directory) {
 
 function manySegments(directory) {
   process.chdir(directory);
-  writeCluster(directory, { active: 300, activeRecords: 200 });
+  writeCluster(directory, { active: sized(300, 3), activeRecords: 200 });
   execFileSync('sync');
   const cluster = bytesOf('n?/log');
   const local = () => timed([process.execPath, bin, 'diagnose', '--cluster', 'local.json']).elapsed;

@@ -1,7 +1,7 @@
 // Measures the cost of repairing 12 hosts from one controller: network traffic, round trips, memory
 // and staging space. Each host is a local agent behind a command prefix that records its traffic.
 //
-// node bench/remote.mjs [SEGMENTS [DAMAGED [DIRECTORY]]]   (10000 500; DIRECTORY keeps the output)
+// npm run bench -- remote [SEGMENTS [DAMAGED [DIRECTORY]]]   (10000 500; DIRECTORY keeps the output)
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';

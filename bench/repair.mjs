@@ -1,7 +1,7 @@
 // Measures time and peak memory of `repair` against `compare` on three 1 GiB copies, each corrupt
 // at different positions. Requires 10 GiB of temporary disk space.
 //
-// node bench/repair.mjs [MIB_A_COPY]   (1024)
+// npm run bench -- repair [MIB_A_COPY]   (1024)
 import { spawnSync } from 'node:child_process';
 import {
   closeSync,
@@ -16,6 +16,7 @@ import {
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { MIB, withDirectory, writeSegment } from './files.mjs';
+import { sized } from './size.mjs';
 
 const bin = fileURLToPath(new URL('../bin/malachi.js', import.meta.url));
 const copyBytes = Number(process.argv[2] ?? 1024) * MIB;
@@ -23,7 +24,7 @@ const copyBytes = Number(process.argv[2] ?? 1024) * MIB;
 const VALUE_BYTES = 68;
 const NODES = ['n1', 'n2', 'n3'];
 const DAMAGES = 100;
-const RUNS = 3;
+const RUNS = sized(3, 1);
 
 const report =
   'data:text/javascript,process.on("exit",()=>console.error("peak "+process.resourceUsage().maxRSS/1024))';

@@ -5,9 +5,10 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { createServer } from 'vite';
 import { htmlReport } from '../scripts/html-report.mjs';
+import { IS_TINY, sized } from './size.mjs';
 
-const RUNS = 5;
-const SEGMENTS = Number(process.env.SEGMENTS ?? 100_000);
+const RUNS = sized(5, 1);
+const SEGMENTS = Number(process.env.SEGMENTS ?? sized(100_000, 1000));
 const WANTED = { bytes: 3_000_000, usableMs: 3000, elements: 20_000, longestTaskMs: 200 };
 
 const server = await createServer({
@@ -35,7 +36,7 @@ try {
   console.log(`${SEGMENTS} segments of 3 copies, medians of ${RUNS}`);
   for (const [key, value] of Object.entries(found)) {
     const isOver = value > (WANTED[key] ?? Infinity);
-    if (isOver) process.exitCode = 1;
+    if (isOver && !IS_TINY) process.exitCode = 1;
     const wanted = WANTED[key] === undefined ? '' : `  wanted at most ${WANTED[key]}`;
     console.log(`${key.padEnd(14)} ${String(Math.round(value)).padStart(9)}${wanted}`);
   }

@@ -1,64 +1,59 @@
-// `npm run bench` prints each ratio with its target and previous value, and saves the results in
-// bench/results.json. `npm run bench -- WORD…` selects benchmarks by name. Requires an idle machine
-// with 5 GiB of disk and 5 GiB of memory for the page cache.
-import { readFileSync, writeFileSync } from 'node:fs';
-import { batching } from './batches.mjs';
-import {
-  comparing,
-  dumping,
-  growing,
-  recording,
-  rescuing,
-  searching,
-  sharing,
-  starting,
-} from './commands.mjs';
-import { RUNS } from './files.mjs';
-import { MACHINE as machine } from './processes.mjs';
-import { scanning } from './scan.mjs';
+// npm run bench -- NAME [ARGUMENT...]   runs one benchmark. The top of its file describes the arguments.
+// npm run bench -- --tiny [NAME...]     checks that the benchmarks still run, and ignores their speed.
+import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
 
-const resultsPath = new URL('./results.json', import.meta.url);
+/** What each benchmark measures, and the arguments of its tiny runs. */
+const BENCHMARKS = {
+  archives: ['Repairing from a backup archive, beside tar', '0.015625'],
+  core: ['inspect, plan-overrun and settle on many small copies, beside find', '10 1'],
+  healing: ['The error rates of bit correction and splicing', '100 10 10'],
+  memory: ['Peak memory on very large files', ''],
+  merge: ['compare and plan-overrun on the inventories of 200 hosts', ''],
+  'plan-overrun': ['plan-overrun on large inventories', ''],
+  raft: ['Reading, rebuilding and salvaging Raft state', '', 'rebuild', 'salvage', 'holes'],
+  ratios: ['Startup, scans and commands, beside minimal programs', ''],
+  reading: ['The bytes that each command reads', '0.1'],
+  recovery: [
+    'diagnose and apply through agents, beside cat and cp',
+    'quick replaced-disk many-segments 1 0.1 1 0.1',
+  ],
+  remote: ['Traffic, calls and memory of a repair of 12 hosts', '100 20'],
+  repair: ['repair of large copies, beside compare', '1'],
+  report: ['The HTML report in Chromium', ''],
+  scrub: ['False positives of scrub beside a writer', '0'],
+  segments: ['Time and memory of each command on many segments', '10'],
+  speed: ['The throughput of diagnose and inspect, beside cat', '0.1 1'],
+};
 
-function lastResults() {
-  try {
-    return JSON.parse(readFileSync(resultsPath, 'utf8')).rows;
-  } catch {
-    return {};
+function run(name, args, options) {
+  const file = fileURLToPath(new URL(`${name}.mjs`, import.meta.url));
+  // Node parses extra certificates at every start.
+  const env = { ...process.env, NODE_EXTRA_CA_CERTS: undefined, ...options.env };
+  const result = spawnSync(process.execPath, [file, ...args], { ...options, env });
+  if (result.status !== 0) process.exitCode = 1;
+  return result;
+}
+
+function runTiny(name) {
+  const [, ...lines] = BENCHMARKS[name];
+  for (const line of lines) {
+    const args = line.split(' ').filter(Boolean);
+    const { status, stdout, stderr } = run(name, args, { env: { BENCH_TINY: '1' } });
+    const outcome = status === 0 ? 'ok' : `FAILED\n${stdout}${stderr}`;
+    console.log(`${[name, ...args].join(' ')}: ${outcome}`);
   }
 }
 
-const shown = (value) => (value === undefined ? '' : value.toFixed(value < 10 ? 2 : 0));
-
-const rows = lastResults();
-const words = process.argv.slice(2).join(' ');
-console.log(`${machine}, medians of ${RUNS} alternating runs`);
-console.log(`${'   now'} ${'  last'}  wanted`);
-let missed = 0;
-for (const suite of [
-  starting,
-  scanning,
-  batching,
-  dumping,
-  searching,
-  sharing,
-  comparing,
-  recording,
-  rescuing,
-  growing,
-]) {
-  for (const { name, atLeast, atMost, measure } of suite()) {
-    if (!name.includes(words)) continue;
-    const result = measure();
-    const { value, remark = '' } = typeof result === 'number' ? { value: result } : result;
-    const wanted = atLeast ? `>= ${atLeast}` : atMost ? `<= ${atMost}` : '';
-    const isMissed = value < (atLeast ?? 0) || value > (atMost ?? Infinity);
-    if (isMissed) missed++;
-    const last = shown(rows[name]?.value);
-    console.log(
-      `${shown(value).padStart(6)} ${last.padStart(6)}  ${wanted.padEnd(7)} ${isMissed ? 'MISSED ' : ''}${name}${remark}`,
-    );
-    rows[name] = { value: Number(value.toPrecision(3)), atLeast, atMost };
-  }
+const isKnown = (name) => Object.hasOwn(BENCHMARKS, name);
+const [first, ...rest] = process.argv.slice(2);
+if (isKnown(first)) {
+  run(first, rest, { stdio: 'inherit' });
+} else if (first === '--tiny' && rest.every(isKnown)) {
+  (rest.length > 0 ? rest : Object.keys(BENCHMARKS)).forEach(runTiny);
+} else {
+  console.log('Usage: npm run bench -- NAME [ARGUMENT...] | --tiny [NAME...]\n');
+  for (const [name, [subject]] of Object.entries(BENCHMARKS))
+    console.log(`${name.padEnd(13)} ${subject}`);
+  if (first !== undefined) process.exitCode = 2;
 }
-writeFileSync(resultsPath, `${JSON.stringify({ machine, runs: RUNS, rows }, null, 2)}\n`);
-if (missed > 0) console.log(`${missed} missed.`);

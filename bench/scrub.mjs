@@ -1,7 +1,7 @@
 // Checks that scrub reports no false positives while a writer appends, rolls, seals, deletes,
 // backfills and renames. Then corrupts 1,000 bytes in sealed files and expects one pass to find all.
 //
-// node bench/scrub.mjs [SECONDS]   (180)
+// npm run bench -- scrub [SECONDS]   (180)
 import { spawn, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,7 +1,7 @@
 // Measures each command's CPU time and peak memory on many small segments with three replicas.
 // 300,000 segments take 7 GiB of disk and 2.7 million inodes.
 //
-// node bench/segments.mjs [SEGMENTS…]   (10000 30000 100000 300000)
+// npm run bench -- segments [SEGMENTS…]   (10000 30000 100000 300000)
 import { commandsOn, writeCluster } from './cluster.mjs';
 import { recordFrames, withDirectory } from './files.mjs';
 import { MACHINE, usageOf } from './processes.mjs';

@@ -1,16 +1,17 @@
 // Compares a diagnosis with a scan, and a scan with `cat`, on 3 x 8 healthy segments. Linux only.
 //
-// Usage: node bench/speed.mjs [MIB_PER_COPY [RUNS]]. Defaults: 64 and 5.
+// Usage: npm run bench -- speed [MIB_PER_COPY [RUNS]]. Defaults: 64 and 5.
 import { execFileSync } from 'node:child_process';
 import { statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NODES, commandsOn, logName, logOf, writeCluster } from './cluster.mjs';
 import { MIB, median, recordFrames, withDirectory } from './files.mjs';
 import { MACHINE, bin, timed } from './processes.mjs';
+import { sized } from './size.mjs';
 
 const SEGMENTS = 8;
 const VALUE_BYTES = 1024;
-const COLD_RUNS = 3;
+const COLD_RUNS = sized(3, 1);
 const [copyMib = 64, runs = 5] = process.argv.slice(2).map(Number);
 
 /** Each row is a command, its baseline and the highest acceptable ratio. */

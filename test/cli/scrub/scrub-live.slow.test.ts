@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 
 const bench = fileURLToPath(new URL('../../../bench/scrub.mjs', import.meta.url));
 
-// For a three-minute run, use npm run bench:scrub.
+// For a three-minute run, use npm run bench -- scrub.
 test('reports no false findings during writes and detects 1,000 corrupt bytes in one pass', () => {
   const { status, stdout, stderr } = spawnSync(process.execPath, [bench, '5'], {
     encoding: 'utf8',
