@@ -16,7 +16,7 @@ if (isLinkedGitCheckout()) {
     [
       'npm would link malachi-kit to a temporary checkout, and then delete the',
       'checkout. To install from a git URL, add --install-links:',
-      '  npm install --global --install-links GIT_URL',
+      '  npm install --global --allow-git=all --install-links GIT_URL',
     ].join('\n'),
   );
   process.exit(1);

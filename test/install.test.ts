@@ -1,8 +1,9 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, readdirSync, renameSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { planPackages } from '../scripts/package/tools.mjs';
+import { tempDirectory } from './helpers/disk/temp.js';
 import { SKIP_SSH_OPTIONS, volumes } from './helpers/remote/ssh-volumes.js';
 
 const LINUX = { platform: 'linux', arch: 'x64' };
@@ -60,4 +61,13 @@ test('the error for a missing agent points to a loop that installs it', () => {
   expect(stdout).toBe(run('--version').stdout.repeat(3));
   expect(readdirSync(join(cwd, 'n2'))).toEqual(['bin']);
   expect(diagnose().status).toBe(0);
+});
+
+test('a launcher without a build says how to build it', () => {
+  const bin = join(tempDirectory(), 'bin');
+  cpSync('bin', bin, { recursive: true });
+  const { status, stderr } = spawnSync(process.execPath, [join(bin, 'malachi.js')], {
+    encoding: 'utf8',
+  });
+  expect([status, stderr]).toEqual([3, expect.stringMatching(/^malachi: .* Run "npm ci .*\n$/)]);
 });

@@ -1,19 +1,33 @@
-// Tests the documented installation from a git URL. The repository is a stand-in with the real
+// Tests the documented installations from a git URL and a clone. The repository is a stand-in with the real
 // manifest and `prepare` hook but a trivial build, because the real build takes minutes.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { manifest, root } from '../source.mjs';
+import { PACKED_NODE, nodeBinary } from './node-binary.mjs';
+
+const NPM_VERSIONS = ['10.9.11', '11.21.3', '12.2.3'];
 
 /** @param work an empty directory. */
 export function checkGitInstall(work) {
   const url = `git+file://${createRepository(join(work, 'repository'))}`;
-  const run = (prefix, script) =>
-    spawnSync('sh', ['-ec', script], {
+  for (const version of NPM_VERSIONS) checkWith(version, url, join(work, version));
+}
+
+function checkWith(version, url, work) {
+  execFileSync('npm', ['install', '--silent', '--no-audit', '--prefix', work, `npm@${version}`]);
+  // npm 12 does not run on Node 20.
+  const programs = [
+    join(work, 'node_modules/.bin'),
+    dirname(nodeBinary(PACKED_NODE, process.arch)),
+  ];
+  const install = (prefix, script) => {
+    const { status, stderr } = spawnSync('sh', ['-ec', script], {
       cwd: work,
       encoding: 'utf8',
       env: {
         ...process.env,
+        PATH: [...programs, process.env.PATH].join(':'),
         GIT_URL: url,
         npm_config_prefix: join(work, prefix),
         npm_config_cache: join(work, 'cache'),
@@ -21,28 +35,29 @@ export function checkGitInstall(work) {
         npm_config_audit: 'false',
       },
     });
-  const works = (prefix) =>
-    spawnSync(join(work, prefix, 'bin/malachi'), { encoding: 'utf8' }).stdout === 'built\n';
-
-  const documented = run('documented', documentedCommands());
-  if (!works('documented'))
-    throw new Error(`installing from a git URL failed:\n${documented.stderr}`);
-
-  // Depending on the npm version, a direct installation either works or must explain its failure.
-  const direct = run('direct', 'npm install --global "$GIT_URL"');
+    const { stdout } = spawnSync(join(work, prefix, 'bin/malachi'), { encoding: 'utf8' });
+    return { status, stderr, works: stdout === 'built\n' };
+  };
+  const documented = {
+    url: documentedCommand(/^(npm install .*"\$GIT_URL")$/m),
+    checkout: `git clone -q ../repository clone; cd clone; ${documentedCommand(/`(npm .*)` in a checkout/)}`,
+  };
+  for (const [prefix, script] of Object.entries(documented)) {
+    const { works, stderr } = install(prefix, script);
+    if (!works) throw new Error(`npm ${version}: ${script} failed:\n${stderr}`);
+  }
+  // Depending on the npm version, an installation without --install-links either works or must explain its failure.
+  const direct = install('direct', 'npm install --global --allow-git=all "$GIT_URL"');
   const isRefused = direct.status !== 0 && direct.stderr.includes('--install-links GIT_URL');
-  if (!isRefused && !works('direct'))
-    throw new Error(`npm install --global GIT_URL failed without advice:\n${direct.stderr}`);
-  console.log(
-    `git URL: --install-links works, a plain install ${isRefused ? 'is refused' : 'works'}`,
-  );
+  if (!isRefused && !direct.works)
+    throw new Error(`npm ${version}: a plain install failed without advice:\n${direct.stderr}`);
+  console.log(`npm ${version}: the documented installs work`);
 }
 
-function documentedCommands() {
-  const page = readFileSync(`${root}docs/packages.md`, 'utf8');
-  const [, commands] = /^(npm install .*"\$GIT_URL")$/m.exec(page) ?? [];
-  if (!commands) throw new Error('docs/packages.md: found no commands to install from a git URL');
-  return commands;
+function documentedCommand(pattern) {
+  const [, command] = pattern.exec(readFileSync(`${root}docs/packages.md`, 'utf8')) ?? [];
+  if (!command) throw new Error(`docs/packages.md: found no command that matches ${pattern}`);
+  return command;
 }
 
 function createRepository(directory) {
