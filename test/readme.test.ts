@@ -1,5 +1,4 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
@@ -14,8 +13,8 @@ const pages = directories
 
 // After an intended output change: npx vitest run test/readme.test.ts --update
 test.each(pages)('%s shows what the commands print', async (path) => {
-  // Line wrapping depends on the length of this path.
-  const place = tempDirectory(tmpdir());
+  // Line wrapping depends on the length of this path, so TMPDIR is not used.
+  const place = tempDirectory('/tmp');
   const present = withCurrentOutput(readFileSync(path, 'utf8'), place);
   await expect(present).toMatchFileSnapshot(path);
 });

@@ -1,4 +1,4 @@
-import { cpSync, existsSync, mkdtempSync, rmSync, statfsSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, realpathSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
@@ -17,7 +17,7 @@ const DEFAULT_PARENT = hasFreeSpace(IN_MEMORY) ? IN_MEMORY : tmpdir();
 
 /** Creates a directory that is removed when the test finishes. */
 export function tempDirectory(parent = DEFAULT_PARENT): string {
-  const path = mkdtempSync(join(parent, 'malachi-test-'));
+  const path = mkdtempSync(join(realpathSync(parent), 'malachi-test-'));
   onTestFinished(() => rmSync(path, { recursive: true, force: true }));
   return path;
 }
