@@ -17,7 +17,7 @@ const POLICY_LAYERS = [
   'plan',
   'next',
   'raft-merge',
-  'salvage',
+  'raft-salvage',
   'sequence',
   'scrub',
 ];
@@ -35,10 +35,9 @@ const LAYERS = [
   ['store', ['errors.ts', 'format', 'disk']],
   ['control-plane', ['errors.ts', 'format']],
   ['policy', ['errors.ts', 'format', 'control-plane']],
-  ['engine', BELOW_ENGINE],
-  ['jobs', [...BELOW_ENGINE, 'engine', 'executable.ts']],
-  ['remote', [...BELOW_ENGINE, 'engine', 'jobs/auto-runner']],
-  ['operations', [...BELOW_ENGINE, 'engine', 'jobs/auto-runner', 'remote']],
+  ['engine', [...BELOW_ENGINE, 'executable.ts']],
+  ['remote', [...BELOW_ENGINE, 'engine']],
+  ['operations', [...BELOW_ENGINE, 'engine', 'remote']],
 ];
 
 export default {
@@ -71,7 +70,7 @@ export default {
       name: 'output-only-renders',
       severity: 'error',
       from: { path: '^src/output' },
-      to: { path: '^src/(cli|jobs|remote)/' },
+      to: { path: '^src/(cli|remote)/' },
     },
     {
       name: 'library-is-independent-of-the-cli',

@@ -11,7 +11,7 @@ export const MODULES = {
     source: 'src/policy/raft-merge/*.ts',
     tests: 'test/policy/raft-merge/',
   },
-  salvage: { source: 'src/policy/salvage/*.ts', tests: 'test/policy/salvage/' },
+  salvage: { source: 'src/policy/raft-salvage/*.ts', tests: 'test/policy/raft-salvage/' },
   quick: {
     source: 'src/policy/plan/unread-segments.ts',
     tests: 'test/policy/plan/unread-segments.test.ts',

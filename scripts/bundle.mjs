@@ -15,7 +15,7 @@ const source = (path) => `${root}src/${path}.ts`;
 /** Modules that every command loads first. */
 const MAIN = ['cli/run'].map(source);
 /** Worker thread support, which most runs do not need. */
-const POOL = ['jobs/pool'].map(source);
+const POOL = ['engine/runtime/pool'].map(source);
 /** Additional modules for `inspect`, the most frequently used command. */
 const INSPECT = [
   'cli/program',

@@ -4,7 +4,7 @@ import pLimit from 'p-limit';
 import { nodeDisk } from './disk/node-disk.js';
 import { runToOutcome, type JobKind } from './engine/runtime/jobs.js';
 import { monotonicMs } from './engine/runtime/monotonic.js';
-import type { WorkerMessage, WorkerRequest } from './jobs/threads.js';
+import type { WorkerMessage, WorkerRequest } from './engine/runtime/threads.js';
 import { compareJob } from './operations/compare/compare-job.js';
 import { inspectJob } from './operations/inspect/inspect-job.js';
 import { inventoryJob } from './engine/inventory/inventory-job.js';

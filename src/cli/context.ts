@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import type { Disk, FileStat } from '../disk/disk.js';
 import { isStorageError, orNull, type ExitCode } from '../errors.js';
-import { autoRunner } from '../jobs/auto-runner.js';
+import { autoRunner } from '../engine/runtime/auto-runner.js';
 import type { JobRunner } from '../engine/runtime/jobs.js';
 import type { Progress } from '../engine/runtime/progress.js';
 import type { Output } from '../output/output.js';

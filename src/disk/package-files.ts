@@ -27,6 +27,10 @@ export function buildVersion(disk: Disk): string {
 /** Reads a file shipped with the package. `path` is relative to the package root. */
 export function readPackageFile(disk: Disk, path: string): string {
   if (isExecutable) return embeddedText(path);
-  const file = fileURLToPath(new URL(`../../${path}`, import.meta.url));
-  return readSmallFile(disk, file, 1 << 20).toString('utf8');
+  return readSmallFile(disk, packagePath(path), 1 << 20).toString('utf8');
+}
+
+/** This module is two directories below the package root, in the library and in the bundled CLI. */
+export function packagePath(path: string): string {
+  return fileURLToPath(new URL(`../../${path}`, import.meta.url));
 }

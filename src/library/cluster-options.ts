@@ -1,7 +1,7 @@
 import { isNodeName } from '../control-plane/copy-key.js';
 import { nodeDisk } from '../disk/node-disk.js';
 import { InvalidInputError } from '../errors.js';
-import { autoRunner } from '../jobs/auto-runner.js';
+import { autoRunner } from '../engine/runtime/auto-runner.js';
 import type { NodeRoot } from '../engine/cluster/nodes.js';
 import type { JobRunner } from '../engine/runtime/jobs.js';
 import type { Progress } from '../engine/runtime/progress.js';

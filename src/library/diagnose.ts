@@ -14,7 +14,7 @@ import {
 } from './cluster-options.js';
 import { isRemote } from '../operations/cluster/cluster.js';
 import { unlessInterrupted } from '../operations/apply/unless-interrupted.js';
-import type { ClusterRequest } from '../operations/plan/survey-hosts.js';
+import type { ClusterRequest } from '../operations/hosts/survey-hosts.js';
 import type { Controller } from '../remote/transport/host.js';
 
 /** A recovery step. Each command is an argument list. */
@@ -73,7 +73,7 @@ async function diagnoseCluster(
   options: DiagnoseOptions,
 ): Promise<inner.Diagnosis> {
   if (isRemote(request)) {
-    const { diagnoseHosts } = await import('../operations/plan/diagnose-hosts.js');
+    const { diagnoseHosts } = await import('../operations/hosts/diagnose-hosts.js');
     // A host that is named in `hosts` must answer.
     const failedHosts = options.targets === undefined ? undefined : request.failedHosts;
     return diagnoseHosts(controller, { ...request, failedHosts });

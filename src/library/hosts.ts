@@ -7,7 +7,7 @@ import {
   DEFAULT_HOST_TIMEOUT_SECONDS,
   DEFAULT_PARALLEL_HOSTS,
 } from '../policy/common/plan-defaults.js';
-import type { ClusterRequest } from '../operations/plan/survey-hosts.js';
+import type { ClusterRequest } from '../operations/hosts/survey-hosts.js';
 import { AgentPool } from '../remote/transport/agent-pool.js';
 import type { Controller } from '../remote/transport/host.js';
 import {

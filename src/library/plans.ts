@@ -17,7 +17,7 @@ import {
 } from './cluster-options.js';
 import { withStepTexts, type Diagnosis, type WithNext } from './diagnose.js';
 import { requireAllHosts } from '../operations/cluster/cluster.js';
-import { parseGroupName } from '../policy/salvage/group-name.js';
+import { parseGroupName } from '../policy/raft-salvage/group-name.js';
 
 /** The options of `malachi diagnose --plan-out`, with the same defaults. */
 export interface CreatePlanOptions extends Omit<ClusterOptions, 'segments'>, HostOptions {

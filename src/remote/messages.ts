@@ -20,7 +20,7 @@ import type { DigestedCopy, SourceQuery } from '../policy/plan/prefix-copies.js'
 import type { NodeRaft } from '../engine/raft/node-report.js';
 import type { FoundVolume } from '../policy/naming/name-volumes.js';
 import type { VolumeFacts } from '../policy/start/assess-volumes.js';
-import type { CopyEvidence } from '../policy/salvage/evidence.js';
+import type { CopyEvidence } from '../policy/raft-salvage/evidence.js';
 import type { Permit } from '../policy/metadata/authorize.js';
 import type { PlanMarker } from '../policy/plan/interrupted-plan.js';
 

@@ -14,7 +14,7 @@ import { nodeDisk } from '../../src/disk/node-disk.js';
 import { combineRaftReports } from '../../src/engine/raft/node-report.js';
 import { readRaft } from '../../src/engine/raft/read-raft.js';
 import { BLOCK_BYTES } from '../../src/policy/plan/plan.js';
-import { diagnoseHosts } from '../../src/operations/plan/diagnose-hosts.js';
+import { diagnoseHosts } from '../../src/operations/hosts/diagnose-hosts.js';
 import { openHosts } from '../../src/remote/transport/hosts.js';
 import { writeMetadata } from '../helpers/clusters/faulty-cluster.js';
 import { frames } from '../helpers/clusters/copies.js';

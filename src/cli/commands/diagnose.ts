@@ -20,7 +20,7 @@ import { parseBytes, parseHistoryChoice } from '../options/parsers.js';
 import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS, requireCluster } from '../options/nodes.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
 import { DEFAULT_METADATA_GROUP } from '../../format/raft/groups.js';
-import { parseGroupName } from '../../policy/salvage/group-name.js';
+import { parseGroupName } from '../../policy/raft-salvage/group-name.js';
 import { parseRename } from '../../policy/raft-merge/rename-nodes.js';
 import { unlessInterrupted } from '../../operations/apply/unless-interrupted.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';

@@ -29,7 +29,7 @@ import { mapPositions } from '../../format/scan/walk.js';
 import { writtenEnd } from '../../format/scan/written-end.js';
 import type { Run } from '../../policy/runs/catalogue.js';
 import { scanRuns } from '../../policy/runs/scan-runs.js';
-import type { CopyEvidence, CopyQuery, Extent } from '../../policy/salvage/evidence.js';
+import type { CopyEvidence, CopyQuery, Extent } from '../../policy/raft-salvage/evidence.js';
 import type { LogFile } from '../copies/copy-files.js';
 import { withLogFile } from './scan-log-file.js';
 

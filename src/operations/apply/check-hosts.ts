@@ -22,7 +22,7 @@ import {
   type ClusterHosts,
   type HostOutcome,
 } from '../../remote/transport/hosts.js';
-import { loadMetadata, metadataDigest } from '../plan/cluster-metadata.js';
+import { loadMetadata, metadataDigest } from '../hosts/cluster-metadata.js';
 import { isSamePlace, readAppliedPlaces, type AppliedPlace } from '../plan/applied-file.js';
 import { checkProcedure, unlockProcedure } from '../../remote/agent/handlers.js';
 import { underOldNames } from '../cluster/node-names.js';

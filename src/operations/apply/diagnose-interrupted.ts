@@ -30,7 +30,7 @@ import { NO_CHOICES, commandOnNode, guessTargets } from '../plan/advise.js';
 import { isFinished, readAppliedPlaces } from '../plan/applied-file.js';
 import { confirmations, planCommands } from '../plan/plan-commands.js';
 import { readPlanFile } from '../plan/plan-file.js';
-import { remainingFailures, type ClusterRequest } from '../plan/survey-hosts.js';
+import { remainingFailures, type ClusterRequest } from '../hosts/survey-hosts.js';
 import { runPlan } from './run-plan.js';
 import { clusterOf } from './check-hosts.js';
 import { does } from '../../policy/runbook/step.js';

@@ -43,7 +43,7 @@ import {
   type PlanRunRequest,
 } from './check-hosts.js';
 import { isBlock, outgoingBlocks, pendingParts } from './outgoing-blocks.js';
-import { diagnoseHosts } from '../plan/diagnose-hosts.js';
+import { diagnoseHosts } from '../hosts/diagnose-hosts.js';
 import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { recordAppliedPlaces } from '../plan/applied-file.js';
 import { count } from '../../basics/counting.js';

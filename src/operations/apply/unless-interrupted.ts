@@ -6,7 +6,7 @@ import { isStorageError, orNull } from '../../errors.js';
 import { DEFAULT_PLAN, appliedFileOf } from '../../policy/common/plan-defaults.js';
 import type { Controller } from '../../remote/transport/host.js';
 import type { Diagnosis } from '../diagnose/diagnose.js';
-import type { ClusterRequest } from '../plan/survey-hosts.js';
+import type { ClusterRequest } from '../hosts/survey-hosts.js';
 
 export interface DiagnosisRoute<T> {
   /** Where a new plan would be written. */

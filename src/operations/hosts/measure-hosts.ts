@@ -20,8 +20,8 @@ import {
   type ClusterHosts,
   type HostFailure,
 } from '../../remote/transport/hosts.js';
-import { loadMetadata } from '../plan/cluster-metadata.js';
-import { requireSeparateVolumes } from '../plan/survey-hosts.js';
+import { loadMetadata } from './cluster-metadata.js';
+import { requireSeparateVolumes } from './survey-hosts.js';
 import { withHostFiles } from './host-files.js';
 import { big, flag, measuredCopy, problems, shaped, text } from './schemas.js';
 

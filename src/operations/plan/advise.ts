@@ -19,7 +19,7 @@ import { RebuildRefusal } from '../../policy/raft-merge/histories.js';
 import { hostCommand, type RemoteDefaults } from '../../remote/transport/host-command.js';
 import type { Diagnosis } from '../diagnose/diagnose.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';
-import type { ClusterRequest } from './survey-hosts.js';
+import type { ClusterRequest } from '../hosts/survey-hosts.js';
 import { takesInventory } from '../../policy/runbook/step.js';
 
 type Services = RemoteDefaults & { readonly disk: Disk };

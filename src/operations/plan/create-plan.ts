@@ -7,7 +7,7 @@ import { realDirectory } from '../../disk/durable.js';
 import { lockFile } from '../../disk/lock.js';
 import { makeDirectories } from '../../disk/tree.js';
 import { InvalidInputError } from '../../errors.js';
-import { autoRunner } from '../../jobs/auto-runner.js';
+import { autoRunner } from '../../engine/runtime/auto-runner.js';
 import { conclude, inputsOfRequest, type Diagnosis } from '../diagnose/diagnose.js';
 import { examine, type Examination } from '../diagnose/examine.js';
 import { changedCopies, segmentOf, countChanges } from '../../policy/plan/copy-files.js';
@@ -39,7 +39,7 @@ import {
 import { withScratch } from './scratch.js';
 import { stageSegments } from './stage-segments.js';
 import { dropTrustedDoubts } from './staged-repair.js';
-import { surveyHosts } from './survey-hosts.js';
+import { surveyHosts } from '../hosts/survey-hosts.js';
 import { DiscardedRecords } from './discarded-records.js';
 import type { SegmentUnproven } from '../../policy/model/unproven.js';
 import { withDirectory } from '../../disk/empty-directories.js';

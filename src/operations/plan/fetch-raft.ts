@@ -20,7 +20,7 @@ import type { RaftTree, UnreadableFile } from '../../policy/plan/plan.js';
 import { decodeJson, protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEveryHost, openHosts } from '../../remote/transport/hosts.js';
-import { remainingFailures, type ClusterRequest } from './survey-hosts.js';
+import { remainingFailures, type ClusterRequest } from '../hosts/survey-hosts.js';
 import { sumOf } from '../../basics/lists.js';
 import { ROOT_USER } from '../../policy/start/assess-volumes.js';
 import { raftProcedure } from '../../remote/agent/handlers.js';

@@ -3,7 +3,7 @@ import { inputsOfRequest } from '../diagnose/diagnose.js';
 import type { PlanCommands } from '../../policy/plan/plan-steps.js';
 import { reconstructionOptions } from '../../policy/plan/actions.js';
 import type { ClusterPlan, PlanChoices } from '../../policy/plan/plan.js';
-import type { ClusterRequest } from './survey-hosts.js';
+import type { ClusterRequest } from '../hosts/survey-hosts.js';
 
 /** A request for a plan, as the operator would type it. */
 export interface PlanInvocation extends ClusterRequest {

@@ -24,7 +24,7 @@ import type { Examination } from '../diagnose/examine.js';
 import type { BlockWriter } from './block-file.js';
 import { NO_EFFECT } from './effects.js';
 import type { Staging } from './staging.js';
-import type { HostSurvey } from './survey-hosts.js';
+import type { HostSurvey } from '../hosts/survey-hosts.js';
 import { digestProcedure } from '../../remote/agent/handlers.js';
 
 /** A segment whose incomplete copies are all proven to be prefixes of the source. */

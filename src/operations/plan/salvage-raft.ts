@@ -1,12 +1,12 @@
-/* `--salvage-raft`: gathers the surviving commands and the evidence of the segments for `policy/salvage`. */
+/* `--salvage-raft`: gathers the surviving commands and the evidence of the segments for `policy/raft-salvage`. */
 import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import type { Piece } from '../../policy/raft-merge/merge-group.js';
 import { readPieces } from '../../engine/raft/read-pieces.js';
 import { stampOf } from '../../engine/quarantine/quarantine-name.js';
 import { RefusedError } from '../../errors.js';
-import { setAsideCommands } from '../../policy/salvage/set-aside.js';
-import { ObstacleRefusal, isRaftRefusal } from '../../policy/salvage/refusal.js';
+import { setAsideCommands } from '../../policy/raft-salvage/set-aside.js';
+import { ObstacleRefusal, isRaftRefusal } from '../../policy/raft-salvage/refusal.js';
 import { storesTopics } from '../../format/raft/groups.js';
 import type { MergeRequest, RebuiltGroup } from '../../policy/raft-merge/merge-cluster.js';
 import {
@@ -18,10 +18,10 @@ import {
   rewrittenGroup,
   type InferredMetadata,
   type Remains,
-} from '../../policy/salvage/salvage-groups.js';
-import { salvageMetadata } from '../../policy/salvage/salvage-metadata.js';
-import { Survivors } from '../../policy/salvage/survivors.js';
-import { Traces, copyQueries } from '../../policy/salvage/traces.js';
+} from '../../policy/raft-salvage/salvage-groups.js';
+import { salvageMetadata } from '../../policy/raft-salvage/salvage-metadata.js';
+import { Survivors } from '../../policy/raft-salvage/survivors.js';
+import { Traces, copyQueries } from '../../policy/raft-salvage/traces.js';
 import { copiesProcedure, evidenceProcedure } from '../../remote/agent/handlers.js';
 import type { Responses } from '../../remote/messages.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
@@ -35,7 +35,7 @@ import { DonorArchives } from '../../engine/donors/donor-archives.js';
 import { listDonorSegments, loadDonors } from '../../engine/donors/load-donors.js';
 import { readCopyEvidence } from '../../engine/reading/copy-evidence.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
-import { DONOR, type CopyEvidence, type CopyQuery } from '../../policy/salvage/evidence.js';
+import { DONOR, type CopyEvidence, type CopyQuery } from '../../policy/raft-salvage/evidence.js';
 import { withScratch } from './scratch.js';
 
 type ListedHost = Responses['copies'] & { readonly host: Host };

@@ -9,7 +9,7 @@ import { withFile } from '../../disk/file-source.js';
 import type { Donor } from '../../engine/donors/donors.js';
 import { RefusedError } from '../../errors.js';
 import { isCopyName } from '../../format/layout/names.js';
-import { autoRunner } from '../../jobs/auto-runner.js';
+import { autoRunner } from '../../engine/runtime/auto-runner.js';
 import type { Diagnosis } from '../diagnose/diagnose.js';
 import type { Examination } from '../diagnose/examine.js';
 import { batchesOf, stagingBytes } from '../../policy/plan/batches.js';
@@ -44,7 +44,7 @@ import {
 import { diagnoseStaged, repairStaged, type StagedRun } from './staged-repair.js';
 import { effectiveOptions, keepingChoices } from './try-options.js';
 import { Staging, type ListedHost, type StagedNode } from './staging.js';
-import type { HostSurvey } from './survey-hosts.js';
+import type { HostSurvey } from '../hosts/survey-hosts.js';
 import type { DiscardedRecords } from './discarded-records.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { listProcedure } from '../../remote/agent/handlers.js';

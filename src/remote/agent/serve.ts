@@ -9,7 +9,7 @@ import { nextEventLoopTurn, yieldToEventLoop } from '../../engine/runtime/event-
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { monotonicMs } from '../../engine/runtime/monotonic.js';
 import { InvalidInputError, StorageError, isExpected } from '../../errors.js';
-import { autoRunner } from '../../jobs/auto-runner.js';
+import { autoRunner } from '../../engine/runtime/auto-runner.js';
 import { requestHead } from '../messages.js';
 import { validated } from '../plan-schema.js';
 import { BlockFlow, costOf } from '../transport/flow.js';

@@ -8,7 +8,7 @@ import { sharedProgress, type Controller, type Host, type Transfer } from './hos
 import { withAccessAdvice } from './host-failure.js';
 import { remoteHost } from './remote-host.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
-import { autoRunner } from '../../jobs/auto-runner.js';
+import { autoRunner } from '../../engine/runtime/auto-runner.js';
 import type { Agent } from '../agent/agent.js';
 import type { Target } from '../messages.js';
 import { protocolError } from './frames.js';

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
-import { autoRunner } from '../../../src/jobs/auto-runner.js';
+import { autoRunner } from '../../../src/engine/runtime/auto-runner.js';
 import { parseFormatMarker } from '../../../src/format/layout/markers.js';
 import { listForChange } from '../../../src/engine/copies/copy-directory.js';
 import { listCopyFiles } from '../../../src/engine/copies/copy-files.js';

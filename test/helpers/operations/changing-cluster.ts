@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { inProcessRunner, type JobRunner } from '../../../src/engine/runtime/jobs.js';
 import { fileStem } from '../../../src/format/layout/names.js';
 import { diagnose, type Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
-import { diagnoseHosts } from '../../../src/operations/plan/diagnose-hosts.js';
+import { diagnoseHosts } from '../../../src/operations/hosts/diagnose-hosts.js';
 import { RECORD_BYTES, recordsOf } from '../cli/small-cluster.js';
 import { tempDirectory } from '../disk/temp.js';
 import { noop, numbered } from '../raft/encoder.js';

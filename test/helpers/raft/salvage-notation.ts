@@ -11,14 +11,14 @@
  */
 import { addTo } from '../../../src/basics/lists.js';
 import { elementsOf, nodeOf, pairsOf } from '../../../src/format/raft/term-access.js';
-import type { Insertion } from '../../../src/policy/salvage/draft.js';
-import { DONOR, type CopyEvidence } from '../../../src/policy/salvage/evidence.js';
+import type { Insertion } from '../../../src/policy/raft-salvage/draft.js';
+import { DONOR, type CopyEvidence } from '../../../src/policy/raft-salvage/evidence.js';
 import {
   salvageMetadata,
   type SalvageInputs,
-} from '../../../src/policy/salvage/salvage-metadata.js';
-import { Survivors, seqOf } from '../../../src/policy/salvage/survivors.js';
-import { Traces, rangeOf, segmentOf } from '../../../src/policy/salvage/traces.js';
+} from '../../../src/policy/raft-salvage/salvage-metadata.js';
+import { Survivors, seqOf } from '../../../src/policy/raft-salvage/survivors.js';
+import { Traces, rangeOf, segmentOf } from '../../../src/policy/raft-salvage/traces.js';
 import { atom, map, term, tuple, type Value } from './encoder.js';
 import type { ListedSegment } from '../../../src/control-plane/listed-segment.js';
 

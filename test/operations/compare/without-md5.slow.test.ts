@@ -11,7 +11,7 @@ import type { ListOptions } from '../../../src/operations/compare/compared-nodes
 import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
 import { contentOf } from '../../../src/policy/model/compare-verdict.js';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/digested-range.js';
-import { diagnoseHosts } from '../../../src/operations/plan/diagnose-hosts.js';
+import { diagnoseHosts } from '../../../src/operations/hosts/diagnose-hosts.js';
 import { runInProcess } from '../../helpers/cli/in-process.js';
 import { NODES, SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.js';
 import { writeBatches } from '../../helpers/clusters/batch-copy.js';

@@ -4,7 +4,7 @@ import {
   isRaftRefusal,
   refuseSalvage,
   refuseSegment,
-} from '../../../src/policy/salvage/refusal.js';
+} from '../../../src/policy/raft-salvage/refusal.js';
 
 test('a refusal gives its reason, and advises a backup', () => {
   expect(refuseSalvage('it is sharded').message).toMatch(

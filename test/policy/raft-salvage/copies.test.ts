@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { nodeOf } from '../../../src/format/raft/term-access.js';
-import { Copies } from '../../../src/policy/salvage/copies.js';
-import { Traces } from '../../../src/policy/salvage/traces.js';
+import { Copies } from '../../../src/policy/raft-salvage/copies.js';
+import { Traces } from '../../../src/policy/raft-salvage/traces.js';
 import { evidenceOf, segmentIn } from '../../helpers/raft/salvage-notation.js';
 
 /** The copies, and their segment s0. */

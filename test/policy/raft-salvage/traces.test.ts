@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { CopyQuery } from '../../../src/policy/salvage/evidence.js';
+import type { CopyQuery } from '../../../src/policy/raft-salvage/evidence.js';
 import {
   Traces,
   copyQueries,
@@ -9,7 +9,7 @@ import {
   startOf,
   startsElsewhere,
   successorOf,
-} from '../../../src/policy/salvage/traces.js';
+} from '../../../src/policy/raft-salvage/traces.js';
 import {
   evidenceOf,
   segmentIn,

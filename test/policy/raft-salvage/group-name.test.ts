@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseGroupName } from '../../../src/policy/salvage/group-name.js';
+import { parseGroupName } from '../../../src/policy/raft-salvage/group-name.js';
 
 test.each(['malachi_log', 'x', 'eu-1.log@prod', 'x'.repeat(255)])('accepts %s', (name) => {
   expect(parseGroupName(name)).toBe(name);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Draft } from '../../../src/policy/salvage/draft.js';
+import { Draft } from '../../../src/policy/raft-salvage/draft.js';
 import { survivorsOf } from '../../helpers/raft/salvage-notation.js';
 
 function replay(log: string, version = 0): Draft {

@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
-import { findRangeHistory, type TopicFacts } from '../../../src/policy/salvage/range-history.js';
+import {
+  findRangeHistory,
+  type TopicFacts,
+} from '../../../src/policy/raft-salvage/range-history.js';
 
 /** By range number: the lowest and highest key position. */
 function factsOf(

@@ -1,7 +1,8 @@
 import { Worker } from 'node:worker_threads';
-import { EXECUTABLE_ENTRY, embeddedText, isExecutable } from '../executable.js';
-import type { Job } from '../engine/runtime/job-queue.js';
-import type { Outcome } from '../engine/runtime/jobs.js';
+import { packagePath } from '../../disk/package-files.js';
+import { EXECUTABLE_ENTRY, embeddedText, isExecutable } from '../../executable.js';
+import type { Job } from './job-queue.js';
+import type { Outcome } from './jobs.js';
 
 /** A batch of jobs sent to a worker. */
 export interface WorkerRequest {
@@ -48,9 +49,8 @@ export class Thread {
   }
 }
 
-/** The library and the bundled CLI are both one directory below `dist/`. */
 function startWorker(): Worker {
   return isExecutable
     ? new Worker(embeddedText(EXECUTABLE_ENTRY), { eval: true })
-    : new Worker(new URL('../bundle/worker.js', import.meta.url));
+    : new Worker(packagePath('dist/bundle/worker.js'));
 }

@@ -12,8 +12,8 @@ import {
   type InferredMetadata,
   type Remains,
   type SalvageRequest,
-} from '../../../src/policy/salvage/salvage-groups.js';
-import { salvageMetadata } from '../../../src/policy/salvage/salvage-metadata.js';
+} from '../../../src/policy/raft-salvage/salvage-groups.js';
+import { salvageMetadata } from '../../../src/policy/raft-salvage/salvage-metadata.js';
 import { withVersions } from '../../helpers/raft/salvage-members.js';
 import { NOW, inputsOf, survivorsOf } from '../../helpers/raft/salvage-notation.js';
 import { configOf, snapshotAt, survivor, type SurvivorSpec } from '../../helpers/raft/survivors.js';

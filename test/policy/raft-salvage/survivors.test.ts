@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Term } from '../../../src/format/raft/term.js';
-import { Survivors, seqOf } from '../../../src/policy/salvage/survivors.js';
+import { Survivors, seqOf } from '../../../src/policy/raft-salvage/survivors.js';
 import { TIME, atom, command, map, noop, term, tuple } from '../../helpers/raft/encoder.js';
 import { survivorsOf } from '../../helpers/raft/salvage-notation.js';
 import { CREATE, range, register, seal } from '../../helpers/raft/volumes.js';

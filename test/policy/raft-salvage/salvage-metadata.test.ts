@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { salvageMetadata } from '../../../src/policy/salvage/salvage-metadata.js';
-import { Traces } from '../../../src/policy/salvage/traces.js';
+import { salvageMetadata } from '../../../src/policy/raft-salvage/salvage-metadata.js';
+import { Traces } from '../../../src/policy/raft-salvage/traces.js';
 import { NOW, inputsOf, salvaged, type SalvageCase } from '../../helpers/raft/salvage-notation.js';
 
 const ONE = 's0 0-5';

@@ -2,9 +2,9 @@ import { cpSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { blankFile } from '../helpers/disk/blank-file.js';
-import { bareEnvironment, bin } from '../helpers/cli/cli.js';
-import { tempDirectory } from '../helpers/disk/temp.js';
+import { blankFile } from '../../helpers/disk/blank-file.js';
+import { bareEnvironment, bin } from '../../helpers/cli/cli.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const MIB = 1024 * 1024;
 const LOG = '00000000000000000000.log';

@@ -1,11 +1,11 @@
 /* Diagnoses a cluster whose nodes may be on other hosts, without writing a plan. */
-import { autoRunner } from '../../jobs/auto-runner.js';
+import { autoRunner } from '../../engine/runtime/auto-runner.js';
 import { diagnose, type Diagnosis } from '../diagnose/diagnose.js';
 import type { DiagnoseRequest } from '../diagnose/survey.js';
 import type { Controller } from '../../remote/transport/host.js';
-import { withScratch } from './scratch.js';
+import { withScratch } from '../plan/scratch.js';
 import { surveyHosts, type ClusterRequest } from './survey-hosts.js';
-import { offeringPlan } from './advise.js';
+import { offeringPlan } from '../plan/advise.js';
 
 /**
  * Takes every host's inventory and runs `operation`, which diagnoses from them. No record leaves

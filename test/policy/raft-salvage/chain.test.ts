@@ -4,7 +4,7 @@ import {
   gapsIn,
   survivingPieces,
   versionSteps,
-} from '../../../src/policy/salvage/chain.js';
+} from '../../../src/policy/raft-salvage/chain.js';
 import { withVersions } from '../../helpers/raft/salvage-members.js';
 import { survivor, survivors, type SurvivorSpec } from '../../helpers/raft/survivors.js';
 

@@ -4,10 +4,10 @@
  * are done, so output order does not depend on scheduling.
  */
 import pLimit from 'p-limit';
-import { nodeDisk } from '../disk/node-disk.js';
-import type { Job, JobQueue } from '../engine/runtime/job-queue.js';
-import { runToOutcome, type JobKind, type Outcome } from '../engine/runtime/jobs.js';
-import { totalBytes } from '../engine/runtime/progress.js';
+import { nodeDisk } from '../../disk/node-disk.js';
+import type { Job, JobQueue } from './job-queue.js';
+import { runToOutcome, type JobKind, type Outcome } from './jobs.js';
+import { totalBytes } from './progress.js';
 import { Thread } from './threads.js';
 
 /** Jobs are batched to avoid one message per small file. */

@@ -1,7 +1,7 @@
-import type { Disk } from '../disk/disk.js';
-import { JobQueue } from '../engine/runtime/job-queue.js';
-import { runInProcess, type JobRunner } from '../engine/runtime/jobs.js';
-import type { Progress } from '../engine/runtime/progress.js';
+import type { Disk } from '../../disk/disk.js';
+import { JobQueue } from './job-queue.js';
+import { runInProcess, type JobRunner } from './jobs.js';
+import type { Progress } from './progress.js';
 
 /** Below this total size, starting a worker costs more time than it saves. */
 const MIN_PARALLEL_BYTES = 32 * 1024 * 1024;
