@@ -66,7 +66,9 @@ interface ReadRequest {
 }
 
 /** @throws InvalidInputError */
-export function clusterOf(options: ReadingOptions & Pick<HostOptions, 'targets'>): ReadRequest {
+export function parseClusterOptions(
+  options: ReadingOptions & Pick<HostOptions, 'targets'>,
+): ReadRequest {
   const nodes = nodeRoots(options.nodes ?? {});
   const inventories = listOf('inventories', options.inventories);
   if (nodes.length + inventories.length + listOf('targets', options.targets).length === 0) {

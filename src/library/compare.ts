@@ -3,7 +3,12 @@ import type { Comparison, ComparisonEnd } from '../operations/compare/compare.js
 import { readMetadata } from '../engine/cluster/metadata.js';
 import { collectStream, type AnswerStream } from '../engine/runtime/stream.js';
 import type { ComparedSegment } from '../policy/model/compare-verdict.js';
-import { clusterOf, runnerOf, type ReadingOptions, type TargetOptions } from './cluster-options.js';
+import {
+  parseClusterOptions,
+  runnerOf,
+  type ReadingOptions,
+  type TargetOptions,
+} from './cluster-options.js';
 
 /**
  * Checks whether replicas contain the same records, like `malachi compare`. Changes nothing.
@@ -22,7 +27,7 @@ export async function* compareStream(
 ): AnswerStream<ComparedSegment, ComparisonEnd> {
   const operation = await import('../operations/compare/compare.js');
   const { resolveLocalTargets } = await import('./hosts.js');
-  const request = clusterOf(options);
+  const request = parseClusterOptions(options);
   const { nodes, metadata } = (await resolveLocalTargets(options)) ?? request;
   const snapshot = metadata.length > 0 ? readMetadata(nodeDisk, metadata) : null;
   const listing = { ...request, progress: options.progress };

@@ -5,7 +5,7 @@ import { commandArgv } from '../policy/common/command-call.js';
 import type { FlatStep } from '../output/diagnosis/step-document.js';
 import type { StartDecision } from '../policy/start/decide-start.js';
 import {
-  clusterOf,
+  parseClusterOptions,
   listOf,
   runnerOf,
   type HostOptions,
@@ -55,7 +55,7 @@ export async function diagnose(options: DiagnoseOptions): Promise<WithNext<Diagn
   const without = listOf('without', options.without);
   const { withController, resolveOptions, ON_VOLUMES } = await import('./hosts.js');
   return withController(options, async (controller) => {
-    const base = { ...clusterOf(options), running, without, wholeCopies, backfill };
+    const base = { ...parseClusterOptions(options), running, without, wholeCopies, backfill };
     const cluster = await resolveOptions(controller, options, { search: ON_VOLUMES, without });
     const request = { ...base, ...cluster };
     const diagnosis = await unlessInterrupted(controller.disk, {

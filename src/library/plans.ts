@@ -6,7 +6,7 @@ import type { Problem } from '../engine/runtime/problem.js';
 import { DEFAULT_STAGING_GIB } from '../policy/common/plan-defaults.js';
 import type { ClusterPlan, NodeRun } from '../policy/plan/plan.js';
 import {
-  clusterOf,
+  parseClusterOptions,
   listOf,
   requireInteger,
   requireKnownOptions,
@@ -133,7 +133,7 @@ export async function createPlan(
   const operation = await import('../operations/plan/create-plan.js');
   const { prefer = {}, stagingBytes = DEFAULT_STAGING_GIB * 2 ** 30 } = options;
   return withController(options, async (controller) => {
-    const request = clusterOf(options);
+    const request = parseClusterOptions(options);
     const without = listOf('without', options.without);
     const salvageRaft = options.salvageRaft === true;
     const raftGroup =

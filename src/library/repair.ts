@@ -12,7 +12,7 @@ import {
 import type { RepairRequest } from '../operations/repair/repair.js';
 import {
   atExit,
-  clusterOf,
+  parseClusterOptions,
   requireKnownOptions,
   listOf,
   runnerOf,
@@ -121,7 +121,7 @@ function requestOf(options: Options): RepairRequest {
     metadata,
     segments = [],
     ignoreFormat,
-  } = clusterOf({ ...options, inventories: [] });
+  } = parseClusterOptions({ ...options, inventories: [] });
   const apply = options.apply === true;
   const yes = options.yes === true;
   if (apply && out !== undefined) {

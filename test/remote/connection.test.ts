@@ -11,7 +11,7 @@ import { inspectProcedure } from '../../src/operations/hosts/inspect-hosts.js';
 import type { Procedure } from '../../src/remote/agent/agent.js';
 import { serve } from '../../src/remote/agent/serve.js';
 import { AgentPool, type Connector } from '../../src/remote/transport/agent-pool.js';
-import { encodeFrame } from '../../src/remote/transport/frames.js';
+import { encodeWireFrame } from '../../src/remote/transport/frames.js';
 import type { Controller } from '../../src/remote/transport/host.js';
 import { openHosts } from '../../src/remote/transport/hosts.js';
 import { remoteHost } from '../../src/remote/transport/remote-host.js';
@@ -104,7 +104,7 @@ test('changes no host if one loses its lock after its check', async () => {
 test('rejects a response of the wrong shape', async () => {
   const hosts = hostsOf(outage());
   hosts.fromHost = (chunk) =>
-    encodeFrame({ type: 'message', id: chunk.readUInt32BE(5), value: { result: null } });
+    encodeWireFrame({ type: 'message', id: chunk.readUInt32BE(5), value: { result: null } });
   const inspecting = hosts.command((controller) =>
     itemAt(openHosts(controller, hosts.cluster), 0).call(inspectProcedure, {}),
   );

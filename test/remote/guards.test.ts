@@ -19,7 +19,7 @@ import { nodeDisk } from '../../src/disk/node-disk.js';
 import type { ClusterPlan, CopyPlan } from '../../src/policy/plan/plan.js';
 import { StorageError } from '../../src/errors.js';
 import { readPlanFile } from '../../src/operations/plan/plan-file.js';
-import { encodeFrame } from '../../src/remote/transport/frames.js';
+import { encodeWireFrame } from '../../src/remote/transport/frames.js';
 import { writeMetadata } from '../helpers/clusters/faulty-cluster.js';
 import { logName, writeLog, framesOf } from '../helpers/clusters/log-files.js';
 import { withOpenFile } from '../helpers/disk/open-file.js';
@@ -252,7 +252,7 @@ test('an agent writes through no link that appeared after planning', async () =>
 function editResponses(hosts: MemoryHosts, request: string, edit: (json: string) => string): void {
   hosts.fromHost = (chunk, { node, kind }) =>
     node === N2 && kind === request && chunk.includes('"result"')
-      ? encodeFrame({
+      ? encodeWireFrame({
           type: 'message',
           id: chunk.readUInt32BE(5),
           value: JSON.parse(edit(chunk.toString('utf8', 9))),

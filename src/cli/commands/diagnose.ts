@@ -227,7 +227,7 @@ async function runDiagnose(context: Context, options: Options): Promise<void> {
   } = await unlessInterrupted(context.disk, {
     out: options.planOut ?? undefined,
     diagnose: () => diagnoseCluster(context, request),
-    connect: async () => (await import('../remote/diagnose.js')).connect(context, request),
+    connect: async () => (await import('../remote/diagnose.js')).hostInputsOf(context, request),
     report: (diagnosis) => ({
       diagnosis,
       ...(options.planOut !== null && { fields: { plan: null } }),

@@ -121,7 +121,7 @@ export async function diagnoseWithPlan(
   };
 }
 
-export function connect(context: Context, options: Options) {
+export function hostInputsOf(context: Context, options: Options) {
   return { controller: controllerOf(context, options), cluster: requestOf(options) };
 }
 

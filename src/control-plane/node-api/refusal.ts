@@ -12,7 +12,7 @@ import { parseJsonText } from '../json-text.js';
  * - `unavailable`: temporarily unavailable
  * - `other`: an unexpected HTTP status
  */
-export type Refusal =
+export type ApiRefusal =
   | { readonly kind: 'login' | 'token' | 'not_found' | 'unavailable' }
   | { readonly kind: 'role'; readonly role: string | null }
   | { readonly kind: 'busy'; readonly waitMs: number }
@@ -32,7 +32,7 @@ const MAX_WAIT_MS = 60_000;
  * Classifies a non-200 response from any Malachi release.
  * @param isLogin whether the request contained a password.
  */
-export function refusalOf(response: ErrorResponse, isLogin = false): Refusal {
+export function apiRefusalOf(response: ErrorResponse, isLogin = false): ApiRefusal {
   const { status } = response;
   const problem = problemIn(response.body);
   // Up to release 0.20 a wrong password or token is a 403, and there are no roles.

@@ -35,7 +35,7 @@ import { readSettlingMarker } from '../commit/intent-markers.js';
 import {
   authorize,
   evidenceOf,
-  type Evidence,
+  type SealEvidence,
   type Refusal,
 } from '../../policy/metadata/authorize.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
@@ -151,7 +151,7 @@ export function judge<T>(
   disk: Disk,
   { measured, nodes, trustMetadata }: OverrunInputs,
   state: ClusterState,
-  decide: (evidence: Evidence) => T,
+  decide: (evidence: SealEvidence) => T,
 ): Promise<T> {
   const withFiles = measured?.withFiles ?? withLocalFiles(disk, nodes);
   return withFiles((files) => decide(evidenceOf(state, files, trustMetadata)));

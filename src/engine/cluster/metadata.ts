@@ -7,7 +7,7 @@ import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
 import { rangeKey } from '../../format/layout/names.js';
 import { topicJson } from '../../control-plane/raft/topic-json.js';
 import { isRaftDirectory } from '../raft/raft-sources.js';
-import { isComplete, lastChangeOf, type RaftState } from '../raft/read-raft.js';
+import { isComplete, lastRaftChangeOf, type RaftState } from '../raft/read-raft.js';
 import { RaftReplays } from '../raft/raft-replays.js';
 
 const NO_TEXT_FILE = new Set(['EISDIR', 'ENOTREG', 'EFBIG']);
@@ -49,7 +49,7 @@ export function snapshotOf(disk: Disk, files: readonly string[], raft: RaftState
     ...snapshot,
     nodes: new Set([...snapshot.nodes, ...raft.groups.flatMap(({ voters }) => voters)]),
     isCurrent: isComplete(raft),
-    changedAt: lastChangeOf(raft),
+    changedAt: lastRaftChangeOf(raft),
     retiredRanges: new Set(
       raft.topics.flatMap(({ name: topic, ranges }) =>
         ranges.flatMap(({ seq: range, state }) =>

@@ -36,7 +36,10 @@ export function compareClusters(
   roots: readonly { readonly root: string }[],
   others: readonly ClusterInput[] = [],
 ): { readonly cluster: string | null; readonly apart: string | null } {
-  const ofRoots = roots.map(({ root }) => ({ name: root, cluster: clusterOf(disk, root) }));
+  const ofRoots = roots.map(({ root }) => ({
+    name: root,
+    cluster: readClusterIdentity(disk, root),
+  }));
   const identified = [...ofRoots, ...others].filter(({ cluster }) => cluster !== null);
   const [first] = identified;
   const other = identified.find(({ cluster }) => cluster !== first?.cluster);
@@ -51,7 +54,7 @@ export function compareClusters(
 export function clusterInputAt(disk: Disk, path: string): ClusterInput {
   try {
     for (let at = disk.realPath(path); ; at = dirname(at)) {
-      const cluster = clusterOf(disk, at);
+      const cluster = readClusterIdentity(disk, at);
       if (cluster !== null || at === dirname(at)) return { name: path, cluster };
     }
   } catch (error) {
@@ -60,7 +63,7 @@ export function clusterInputAt(disk: Disk, path: string): ClusterInput {
 }
 
 /** The name in a log directory's cluster marker; `null` if it is absent or unreadable. */
-export function clusterOf(disk: Disk, root: string): string | null {
+export function readClusterIdentity(disk: Disk, root: string): string | null {
   try {
     const path = join(root, CLUSTER_MARKER);
     const text = documentText(path, readSmallFile(disk, path, MARKER_LIMIT_BYTES));

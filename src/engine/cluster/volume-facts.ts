@@ -23,7 +23,7 @@ import { hasLogName, namesIn } from '../copies/find-volumes.js';
 import { holdsCopy } from '../copies/roots-below.js';
 import { ownRaftDirectories } from '../raft/raft-sources.js';
 import type { NodeRoot } from './nodes.js';
-import { clusterOf } from './one-cluster.js';
+import { readClusterIdentity } from './one-cluster.js';
 
 /**
  * @param onHost set if the node's own host describes the volume. `elsewhere` lists the node's Raft directories, if the
@@ -50,7 +50,7 @@ export function volumeFacts(
     raft: raftDirectory !== null ? 'present' : (elsewhere ?? hasParent) ? 'empty' : 'absent',
     hasIncarnation: has(INCARNATION_MARKER),
     hasShards: names.some(isShardName),
-    clusterName: clusterOf(disk, root),
+    clusterName: readClusterIdentity(disk, root),
     hasSegments,
     user,
     logOwner: firstUser(disk, [root]),

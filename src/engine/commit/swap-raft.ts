@@ -53,7 +53,7 @@ export interface RaftChange {
 export type SwapProgress = 'before' | 'swapping' | 'archiving' | 'after';
 
 /** Free space that a step needs on the file system of `path`, which exists. */
-export interface SpaceNeed {
+export interface SwapSpace {
   readonly path: string;
   readonly bytes: number;
 }
@@ -133,7 +133,7 @@ export class RaftSwap {
   }
 
   /** @param sizes of the files and directories that `install` is to build. */
-  spaceToInstall(sizes: readonly number[]): SpaceNeed[] {
+  spaceToInstall(sizes: readonly number[]): SwapSpace[] {
     const [disk, { directory, staged, superseded, backup, before }] = [this.#disk, this.#change];
     if (this.progress === 'after') return [];
     const old = this.progress === 'before' ? directory : superseded;
@@ -146,7 +146,7 @@ export class RaftSwap {
   }
 
   /** @param source as for `undo`. */
-  spaceToUndo(source: string): SpaceNeed[] {
+  spaceToUndo(source: string): SwapSpace[] {
     const [disk, { staged, backup, before }] = [this.#disk, this.#change];
     if (this.progress !== 'after' || before === null) return [];
     const renames = source === backup && isSameDevice(disk, source, staged);
@@ -338,7 +338,7 @@ function sizesIn(disk: Disk, path: string): number[] {
 }
 
 /** Each file and directory occupies whole blocks. What an interrupted run left at `temporary` is removed first. */
-function spaceFor(disk: Disk, temporary: string, sizes: readonly number[]): SpaceNeed {
+function spaceFor(disk: Disk, temporary: string, sizes: readonly number[]): SwapSpace {
   const occupied = (list: readonly number[]): number =>
     sumOf(list, (size) => Math.max(1, Math.ceil(size / DISK_BLOCK_BYTES)) * DISK_BLOCK_BYTES);
   const bytes = Math.max(0, occupied(sizes) - occupied(sizesIn(disk, temporary)));

@@ -67,7 +67,7 @@ export function isComplete({ faults, conflicts, uncertainties, groups }: RaftSta
 }
 
 /** The time of the last change to a topic, in epoch milliseconds; `null` if unknown. */
-export function lastChangeOf({ groups }: RaftMetadata): bigint | null {
+export function lastRaftChangeOf({ groups }: RaftMetadata): bigint | null {
   const times = groups.flatMap(({ changedAt }) => changedAt ?? []);
   return times.length > 0 ? times.reduce(larger) : null;
 }

@@ -98,7 +98,7 @@ export async function withPlanHosts<T>(
   request: PlanRunRequest,
   work: (hosts: readonly Host[]) => Promise<T>,
 ): Promise<T> {
-  const cluster = clusterOf(request);
+  const cluster = plannedClusterOf(request);
   const nodes = withRaftDirectories(
     controller.disk,
     cluster.nodes,
@@ -133,7 +133,7 @@ export async function checkHosts(
   planHosts: readonly Host[],
 ): Promise<CheckedCluster> {
   const { plan, goal, apply, assumeUnused } = request;
-  const cluster = clusterOf(request);
+  const cluster = plannedClusterOf(request);
   const metadata = metadataPaths(controller, request);
   // The digests of the Raft directories cover the metadata of a plan that rebuilds them.
   const usesRaft = goal === 'apply' && !plan.raftGroups;
@@ -180,7 +180,7 @@ export async function checkHosts(
     });
     for (const { host, quarantine, volatileQuarantine, unfinished } of hosts)
       if (unfinished > 0)
-        warnOfVolatileQuarantine(controller, host, quarantine, volatileQuarantine);
+        warnOfVolatileHostQuarantines(controller, host, quarantine, volatileQuarantine);
     const isStale = usesRaft && metadataDigest(state) !== plan.metadata.sha256;
     if (isStale) errors.push(staleProblem(request, 'the metadata has changed'));
     else permits.push(...(await collectPermits(controller, request, state, hosts, errors)));
@@ -193,7 +193,7 @@ export async function checkHosts(
 }
 
 /** The plan supplies locations only for local nodes, and only if no cluster was given. */
-export function clusterOf(request: PlanRunRequest): ClusterHosts {
+export function plannedClusterOf(request: PlanRunRequest): ClusterHosts {
   const { plan, path } = request;
   const { nodes, hosts } = underOldNames(request, plan.renamedNodes);
   const roots = plan.nodes.map(({ node, root, remote }) => {
@@ -235,7 +235,7 @@ export function metadataPaths({ disk }: Controller, request: PlanRunRequest): re
     );
   const own =
     paths.length > 0 && paths.every(isOnVolume)
-      ? findRaftDirectories(disk, localNodes(clusterOf(request)))
+      ? findRaftDirectories(disk, localNodes(plannedClusterOf(request)))
       : [];
   return own.length > 0 ? own.map((path) => resolve(path)) : paths;
 }
@@ -244,7 +244,7 @@ const VOLATILE = { memory: 'in memory', container: "in a container's writable la
 
 export type VolatileKind = keyof typeof VOLATILE;
 
-export function warnOfVolatileQuarantine(
+export function warnOfVolatileHostQuarantines(
   { note }: Controller,
   host: Host,
   quarantine: string,
@@ -301,7 +301,7 @@ export function appliedPlaceOf(
     quarantine,
   }: CheckedHost,
 ): AppliedPlace {
-  const access = clusterOf(request).hosts.get(node);
+  const access = plannedClusterOf(request).hosts.get(node);
   const via = !access ? [] : 'ssh' in access ? [access.ssh] : [...access.exec];
   return { node, via, root, quarantine };
 }

@@ -32,7 +32,7 @@ import { confirmations, planCommands } from '../plan/plan-commands.js';
 import { readPlanFile } from '../plan/plan-file.js';
 import { remainingFailures, type ClusterRequest } from '../hosts/survey-hosts.js';
 import { runPlan } from './run-plan.js';
-import { clusterOf } from './check-hosts.js';
+import { plannedClusterOf } from './check-hosts.js';
 import { does } from '../../policy/runbook/step.js';
 
 /** The errors that no rerun gets past. */
@@ -280,7 +280,7 @@ async function isPossible(
   };
   const request = { ...run, ...options, nodes, hosts, metadata: [] };
   // The real run names the volumes with the help of the plan.
-  if (orNull(() => clusterOf(request), isInvalidInput) === null) return true;
+  if (orNull(() => plannedClusterOf(request), isInvalidInput) === null) return true;
   try {
     const { errors } = await runPlan({ ...controller, note: () => undefined }, request);
     return errors.every(({ code }) => !DEAD_ENDS.includes(code));

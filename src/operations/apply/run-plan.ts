@@ -33,7 +33,7 @@ import { BlockReader, blockFileOf } from '../plan/block-file.js';
 import {
   appliedPlaceOf,
   checkHosts,
-  clusterOf,
+  plannedClusterOf,
   metadataPaths,
   lostLocks,
   releaseLocks,
@@ -79,7 +79,7 @@ function nextWithoutDiagnosis(
   request: PlanRunRequest,
   { plan, applied, nodes, errors }: Omit<PlanRun, 'next'>,
 ): NextCommand[] {
-  const cluster = clusterOf(request);
+  const cluster = plannedClusterOf(request);
   const metadata = metadataPaths(controller, request);
   const invocation = {
     ...cluster,

@@ -9,7 +9,7 @@ import {
   authorize,
   evidenceOf,
   type Change,
-  type Evidence,
+  type SealEvidence,
 } from '../../policy/metadata/authorize.js';
 import { NO_FILES, type ClusterFiles } from '../../policy/metadata/check-metadata.js';
 import type { CopyProbe } from '../../policy/metadata/check-seal.js';
@@ -70,7 +70,7 @@ export class MetadataReview {
       leftovers: new Set(),
     };
     if (!state.snapshot || (unhealthy.length === 0 && !state.separate)) return findings;
-    const judge = (evidence: Evidence, change: Change): void => {
+    const judge = (evidence: SealEvidence, change: Change): void => {
       const verdict = authorize(evidence, change);
       if (
         verdict.kind === 'refused' &&

@@ -14,8 +14,8 @@ import { isUnanswered } from '../../engine/runtime/problem.js';
 import { volumeOf, type Procedure } from '../../remote/agent/agent.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { onEachHost } from '../../remote/transport/hosts.js';
-import { warnOfVolatileQuarantine, type VolatileKind } from '../apply/check-hosts.js';
-import { sealCopies, type SealedCopies, type SealOptions } from '../settle/seal-copies.js';
+import { warnOfVolatileHostQuarantines, type VolatileKind } from '../apply/check-hosts.js';
+import { sealCopies, type SealedCopies, type SealCopiesOptions } from '../settle/seal-copies.js';
 import { unknownResult, type SealResult } from '../settle/seal-result.js';
 import type { Blocker, WorkItem } from '../settle/settle-work.js';
 import {
@@ -31,7 +31,7 @@ import { protocolError } from '../../remote/transport/frames.js';
 import { raftStamp } from '../../engine/raft/raft-replays.js';
 import { raftDirectoriesOf } from '../../remote/agent/inventory.js';
 
-interface SealInput extends Omit<SealOptions, 'run'> {
+interface SealInput extends Omit<SealCopiesOptions, 'run'> {
   readonly items: readonly WorkItem[];
   readonly run: RunRecord | null;
   /** The Raft state from which the verdicts were derived. */
@@ -160,7 +160,7 @@ async function sealOnHosts(
       if (output.results.length !== items.length) throw protocolError('the wrong number of copies');
       for (const id of output.runIds) run?.addRun(id);
       if (apply && output.quarantine !== null)
-        warnOfVolatileQuarantine(controller, host, output.quarantine, output.volatileKind);
+        warnOfVolatileHostQuarantines(controller, host, output.quarantine, output.volatileKind);
       return output;
     },
   );

@@ -3,7 +3,7 @@ import { InvalidInputError, MalachiError } from '../../errors.js';
 import { nearest } from '../../basics/nearest.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { withProgress, type Progress } from '../../engine/runtime/progress.js';
-import { Session, type SessionOptions } from './session.js';
+import { Session, type LoginOptions } from './session.js';
 import type { TopicSource, TopicReading } from './topic-source.js';
 import {
   topicNames,
@@ -14,7 +14,7 @@ import {
 } from '../../control-plane/node-api/lists.js';
 import type { JsonNode } from '../../control-plane/json-node.js';
 
-export interface MetadataRequest extends SessionOptions {
+export interface MetadataRequest extends LoginOptions {
   /** A node's dashboard URL, including any proxy path prefix, without a trailing slash. */
   readonly url: string;
   /** Topics to fetch; empty selects all topics. */

@@ -1,9 +1,9 @@
-import { refusalOf, type Refusal } from '../../control-plane/node-api/refusal.js';
+import { apiRefusalOf, type ApiRefusal } from '../../control-plane/node-api/refusal.js';
 import { MalachiError, StorageError, InvalidInputError } from '../../errors.js';
 import { RETRYABLE_CODES, type HttpResponse, type Network } from '../../network/network.js';
 import type { Credentials } from './access.js';
 
-export interface SessionOptions {
+export interface LoginOptions {
   readonly network: Network;
   readonly access: Credentials;
   /** Injectable so that tests do not wait. */
@@ -12,7 +12,7 @@ export interface SessionOptions {
 
 export type Reply =
   | { readonly kind: 'answer'; readonly body: Uint8Array }
-  | { readonly kind: 'refused'; readonly refusal: Refusal };
+  | { readonly kind: 'refused'; readonly refusal: ApiRefusal };
 
 /** Maximum response size, within the file size limit of `--metadata`. */
 const MAX_RESPONSE_BYTES = 400_000_000;
@@ -25,7 +25,7 @@ const FIRST_PAUSE_MS = 500;
 
 /** An authenticated HTTP session with one node. The caller must call `close`. */
 export class Session {
-  readonly #options: SessionOptions;
+  readonly #options: LoginOptions;
   /** Base URL for login, without a trailing slash. */
   readonly #loginUrl: string;
   #token: string | null;
@@ -36,7 +36,7 @@ export class Session {
   #address: string | undefined;
   #failedLogin: MalachiError | null = null;
 
-  constructor(loginUrl: string, options: SessionOptions) {
+  constructor(loginUrl: string, options: LoginOptions) {
     this.#loginUrl = loginUrl;
     this.#options = options;
     this.#token = options.access.kind === 'token' ? options.access.token : null;
@@ -55,7 +55,7 @@ export class Session {
       const response = await this.#tryGet(url, isPublic, tries);
       if (response === null) continue;
       if (response.status === 200) return { kind: 'answer', body: response.body };
-      const refusal = refusalOf(response);
+      const refusal = apiRefusalOf(response);
       if (refusal.kind === 'token' && this.#options.access.kind === 'login' && !isRenewed) {
         // The token expired or the node restarted.
         isRenewed = true;
@@ -71,7 +71,7 @@ export class Session {
     }
   }
 
-  refused(url: string, refusal: Refusal): MalachiError {
+  refused(url: string, refusal: ApiRefusal): MalachiError {
     return refusedError(url, refusal, this.#options.access);
   }
 
@@ -133,14 +133,14 @@ export class Session {
     for (let tries = 1; ; tries++) {
       const response = await this.#send(url, { 'Content-Type': 'application/json' }, body);
       if (response.status === 200) return tokenIn(url, response.body);
-      const refusal = refusalOf(response, true);
+      const refusal = apiRefusalOf(response, true);
       const isTransient = refusal.kind === 'busy' || refusal.kind === 'unavailable';
       if (!isTransient || tries >= MAX_BUSY_ATTEMPTS) throw this.refused(url, refusal);
       await this.#pause(refusal, tries);
     }
   }
 
-  async #pause(refusal: Refusal | null, tries: number): Promise<void> {
+  async #pause(refusal: ApiRefusal | null, tries: number): Promise<void> {
     const backoffMs = FIRST_PAUSE_MS * 2 ** (tries - 1);
     await this.#options.sleep(refusal?.kind === 'busy' ? refusal.waitMs : backoffMs);
   }
@@ -158,7 +158,7 @@ function tokenIn(url: string, body: Uint8Array): string {
 }
 
 /** Builds the error for a final rejection. Never includes a password, token or response body. */
-function refusedError(url: string, refusal: Refusal, access: Credentials): MalachiError {
+function refusedError(url: string, refusal: ApiRefusal, access: Credentials): MalachiError {
   switch (refusal.kind) {
     case 'login':
       return new InvalidInputError(

@@ -6,7 +6,7 @@ import { describeTarget } from '../../engine/cluster/describe-target.js';
 import { RefusedError, isExpected, orNull } from '../../errors.js';
 import { commandArgv, type Command } from '../../policy/common/command-call.js';
 import { NO_VOLUME } from '../../policy/naming/name-volumes.js';
-import { hostTarget, likelyRoot, volumeOf } from '../../policy/naming/other-volumes.js';
+import { hostTarget, likelyRoot, volumePathOf } from '../../policy/naming/other-volumes.js';
 import {
   adviseAfterDiagnosis,
   adviseAfterRefusal,
@@ -143,8 +143,8 @@ export function guessTargets(
       hostTarget({ node, root: isLocal ? resolve(root) : root }, destination) ?? [],
   );
   const local = guesses
-    .filter(({ root }) => isLocal && root !== model.root && pathExists(disk, volumeOf(root)))
-    .map(({ root }) => volumeOf(root));
+    .filter(({ root }) => isLocal && root !== model.root && pathExists(disk, volumePathOf(root)))
+    .map(({ root }) => volumePathOf(root));
   if (isLocal && local.length === 0 && nodes.length === 1)
     local.push(...blankSiblings(disk, volumes));
   const ifComplete = (targets: string[]) => (targets.length === nodes.length ? targets : null);
@@ -155,7 +155,7 @@ export function guessTargets(
 
 /** Lists the empty directories in the common parent of the volumes. Each may be a replaced disk. */
 function blankSiblings(disk: Disk, nodes: ClusterRequest['nodes']): string[] {
-  const volumes = nodes.map(({ root }) => volumeOf(root));
+  const volumes = nodes.map(({ root }) => volumePathOf(root));
   const [parent, other] = new Set(volumes.map((path) => dirname(path)));
   if (parent === undefined || other !== undefined || volumes.length < 2) return [];
   return (orNull(() => describeTarget(disk, parent), isExpected) ?? []).flatMap(

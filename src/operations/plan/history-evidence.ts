@@ -10,7 +10,7 @@ import { Traces, commandsOf } from '../../policy/raft-salvage/traces.js';
 import { readCommands } from './salvage-raft.js';
 
 /** Returns `null` for a group without topics, and if a snapshot or an unknown command hides some. */
-export function readHistory(disk: Disk, history: History): HistoryContents | null {
+export function readRaftHistory(disk: Disk, history: History): HistoryContents | null {
   if (history.some(({ group, snapshot }) => snapshot !== null || !storesTopics(group))) return null;
   return orNull(() => {
     const { commands } = readCommands(disk, survivingPieces(history));

@@ -38,7 +38,7 @@ import {
 import { RefusedError } from '../../errors.js';
 import { contradictionOf, correctingCommands } from '../../policy/raft-merge/assumptions.js';
 import { historyChoices } from '../../policy/raft-merge/history-choices.js';
-import { readHistory } from './history-evidence.js';
+import { readRaftHistory } from './history-evidence.js';
 import {
   mergeCluster,
   type MergeRequest,
@@ -55,7 +55,7 @@ import type { BlockWriter } from './block-file.js';
 import { fetchRaft, type FetchedRaft } from './fetch-raft.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';
 import { commandOnNode } from './advise.js';
-import { listCopies, salvageRaft } from './salvage-raft.js';
+import { listCopiesOnHosts, salvageRaft } from './salvage-raft.js';
 import { checkRenames, leftoversOf, renamedGroup } from '../../policy/raft-merge/rename-nodes.js';
 import { suppliedState, type ClusterState } from '../../engine/cluster/cluster-state.js';
 
@@ -168,10 +168,10 @@ async function mergeOrSalvage(
       : { groups: mergeCluster(merging), ifUnlisted: minorityRefusal };
   } catch (error) {
     if (!(error instanceof RebuildRefusal) || !error.waysOn.undecided) throw error;
-    const hosts = await listCopies(controller, request, fetched);
+    const hosts = await listCopiesOnHosts(controller, request, fetched);
     const remedies = historyChoices(
       error.waysOn.undecided,
-      (history) => readHistory(controller.disk, history),
+      (history) => readRaftHistory(controller.disk, history),
       new Set(hosts.flatMap(({ copies }) => copies.map(({ segment }) => segment))),
     );
     throw new RebuildRefusal(error.message, { remedies });

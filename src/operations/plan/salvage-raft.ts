@@ -60,7 +60,7 @@ export async function salvageRaft(
   merging: MergeRequest,
   fetched: readonly FetchedRaft[],
 ): Promise<{ readonly groups: RebuiltGroup[]; readonly ifUnlisted: () => Error | null }> {
-  const hosts = await listCopies(controller, request, fetched);
+  const hosts = await listCopiesOnHosts(controller, request, fetched);
   const { metadata, replays } = request;
   const saved =
     metadata.length > 0 ? readMetadata(controller.disk, metadata, replays).segments : [];
@@ -93,7 +93,7 @@ export async function salvageRaft(
   return { groups, ifUnlisted: () => deferred };
 }
 
-export function listCopies(
+export function listCopiesOnHosts(
   controller: Controller,
   request: PlanInvocation,
   fetched: readonly FetchedRaft[],

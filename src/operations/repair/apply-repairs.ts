@@ -27,7 +27,7 @@ import type { LockedVolume, NodeAccess } from '../../engine/commit/write-session
 import { refusalOf } from '../../engine/cluster/cluster-files.js';
 import { entryInMarker } from '../../engine/commit/intent-markers.js';
 import type { Previewed } from '../../engine/commit/preview.js';
-import { authorize, type Evidence, type Permit } from '../../policy/metadata/authorize.js';
+import { authorize, type SealEvidence, type Permit } from '../../policy/metadata/authorize.js';
 import type { SpaceNeed } from '../../engine/commit/space.js';
 import { spaceToRebuild } from '../../engine/rebuild/prepare.js';
 
@@ -51,7 +51,7 @@ interface ResumeOptions extends ChangeOptions, Previewed {
  */
 export function* resumeInterruptedRepairs(
   disk: Disk,
-  { volumes, evidence }: { readonly volumes: LockedVolumes; readonly evidence: Evidence },
+  { volumes, evidence }: { readonly volumes: LockedVolumes; readonly evidence: SealEvidence },
   tasks: Iterable<RepairTask>,
   options: ResumeOptions,
   leftOvers: Problem[],

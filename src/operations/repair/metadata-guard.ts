@@ -1,7 +1,7 @@
 /* Applies the verdicts of `authorize` to the planned repairs. */
 import { larger } from '../../basics/bigints.js';
 import type { Disk } from '../../disk/disk.js';
-import { authorize, type Evidence } from '../../policy/metadata/authorize.js';
+import { authorize, type SealEvidence } from '../../policy/metadata/authorize.js';
 import { NOTHING_TO_REBUILD } from '../../engine/assess/segment-rebuild.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
 import { metadataProblem } from '../../engine/cluster/cluster-files.js';
@@ -19,7 +19,7 @@ export interface GuardOptions {
 
 /** Gives a segment's plans their permit, or cancels them and reports the segment as unrepaired. */
 export function guardRepair(
-  evidence: Evidence,
+  evidence: SealEvidence,
   task: RepairTask,
   pending: PendingSegment,
   { segments: selected, legalHold }: GuardOptions,

@@ -83,7 +83,7 @@ export interface RepairResult extends RepairEnd {
   readonly segments: readonly RepairedSegment[];
 }
 
-export function emptySummary(): Record<RepairOutcome, number> {
+export function emptyRepairSummary(): Record<RepairOutcome, number> {
   return countsOf(REPAIR_OUTCOMES);
 }
 

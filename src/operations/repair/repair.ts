@@ -48,7 +48,7 @@ import {
   type TaskInputs,
 } from './plan-tasks.js';
 import {
-  emptySummary,
+  emptyRepairSummary,
   type RepairResult,
   type RepairedSegment,
   type RepairEnd,
@@ -82,7 +82,7 @@ import { unprovenOf, withoutSample, type SegmentUnproven } from '../../policy/mo
 import { withRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { clusterFiles } from '../../engine/cluster/cluster-files.js';
 import type { Previewed } from '../../engine/commit/preview.js';
-import { evidenceOf, type Evidence } from '../../policy/metadata/authorize.js';
+import { evidenceOf, type SealEvidence } from '../../policy/metadata/authorize.js';
 import type { ClusterFiles } from '../../policy/metadata/check-metadata.js';
 import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
 import { forecastSpace, type SpaceNeed } from '../../engine/commit/space.js';
@@ -186,7 +186,7 @@ export async function* repairStream(
     const results = isWritten
       ? executeRepairs(disk, volumes, request, pendingStream, needs, changeOptions, listener)
       : pendingStream;
-    const summary = emptySummary();
+    const summary = emptyRepairSummary();
     const unproven: SegmentUnproven[] = [];
     const errors = listedNodes.flatMap((node) => node.listing?.problems ?? []);
     const forecast: SpaceNeed[] = [];
@@ -237,12 +237,12 @@ function filesOf(disk: Disk, nodes: readonly NodeToRepair[]): ClusterFiles {
 
 function reviewer(
   disk: Disk,
-  evidence: Evidence,
+  evidence: SealEvidence,
   { segments, isMetadataImplicit, apply, preview }: RepairRequest,
   { legalHold }: RepairListener,
   resumed: (tasks: Iterable<RepairTask>) => Iterable<RepairTask>,
 ): Review {
-  const guardWith = (facts: Evidence) => (task: RepairTask, pending: PendingSegment) =>
+  const guardWith = (facts: SealEvidence) => (task: RepairTask, pending: PendingSegment) =>
     guardRepair(facts, task, pending, { segments, legalHold });
   const unconfirmed = ({ directory, files }: CopyRebuild): Problem | null => {
     const refusal = preview?.review(

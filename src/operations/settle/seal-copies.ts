@@ -18,7 +18,7 @@ import { settleJob, type SettleInput } from './settle-job.js';
 import type { Blocker, WorkItem } from './settle-work.js';
 import { forecastSpace, type SpaceNeed } from '../../engine/commit/space.js';
 
-export interface SealOptions {
+export interface SealCopiesOptions {
   readonly apply: boolean;
   readonly dropRot: boolean;
   /** The quarantine for truncated data; `null` disables the backup. */
@@ -53,7 +53,7 @@ export async function sealCopies(
   disk: Disk,
   accessByNode: ReadonlyMap<string, NodeAccess>,
   items: readonly WorkItem[],
-  options: SealOptions,
+  options: SealCopiesOptions,
   { progress, runner = inProcessRunner(disk, progress) }: SealServices,
 ): Promise<SealedCopies> {
   const copies = await locate(disk, accessByNode, items);

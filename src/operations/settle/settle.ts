@@ -15,7 +15,7 @@ import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.j
 import {
   sealCopies,
   type SealedCopies,
-  type SealOptions,
+  type SealCopiesOptions,
   type SealServices,
 } from './seal-copies.js';
 import type { SealResult } from './seal-result.js';
@@ -29,14 +29,14 @@ import {
   type WorkItem,
 } from './settle-work.js';
 import { WriteSession, type SessionListener } from '../../engine/commit/write-session.js';
-import { authorize, type Evidence } from '../../policy/metadata/authorize.js';
+import { authorize, type SealEvidence } from '../../policy/metadata/authorize.js';
 import { STALENESS_TEXT } from '../../policy/metadata/staleness.js';
 import { metadataProblem, refusalOf } from '../../engine/cluster/cluster-files.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { copyName } from '../../control-plane/copy-key.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 
-export interface SettleRequest extends SealOptions, Previewed {
+export interface SettleRequest extends SealCopiesOptions, Previewed {
   readonly inputs: OverrunInputs;
   /** Path of a saved plan to follow, instead of planning now. */
   readonly plan: string | null;
@@ -148,7 +148,7 @@ export async function settleCluster(
 }
 
 /** Reports the active segments that may have been sealed after the metadata was saved. */
-function rolledSegments({ activeSegments }: SettleWork, evidence: Evidence): Problem[] {
+function rolledSegments({ activeSegments }: SettleWork, evidence: SealEvidence): Problem[] {
   return activeSegments.flatMap((segment) => {
     const verdict = authorize(evidence, { segment });
     if (verdict.kind !== 'refused' || verdict.reason !== 'rolled') return [];

@@ -20,7 +20,7 @@ import {
 import { isTrusted, refusalText, type Doubt, type StalenessReason } from './staleness.js';
 
 /** Everything that is known about the volumes that are to change. */
-export interface Evidence {
+export interface SealEvidence {
   /** The supplied metadata; `null` if there is none. */
   readonly snapshot: Snapshot | null;
   readonly own: OwnState;
@@ -31,7 +31,7 @@ export interface Evidence {
   readonly check: MetadataCheck | null;
 }
 
-export interface KnownState extends Pick<Evidence, 'snapshot' | 'own'> {
+export interface KnownState extends Pick<SealEvidence, 'snapshot' | 'own'> {
   /** Returns the hosts' copies of a segment that is not staged. Set only while a plan is being staged. */
   readonly unstagedCopiesOf?: ClusterFiles['copiesOf'];
 }
@@ -40,7 +40,7 @@ export function evidenceOf(
   { snapshot, own, unstagedCopiesOf = NO_FILES.copiesOf }: KnownState,
   listed: ClusterFiles,
   trusted: readonly string[] = [],
-): Evidence {
+): SealEvidence {
   const copiesOf = (segment: string) => [...listed.copiesOf(segment), ...unstagedCopiesOf(segment)];
   const files = { ...listed, copiesOf };
   return { snapshot, own, files, trusted, check: snapshot && new MetadataCheck(snapshot, files) };
@@ -93,7 +93,7 @@ export interface Refusal {
 }
 
 /** Pure, but may ask `evidence.files` for facts that take a read, so avoid calling it for healthy segments. */
-export function authorize(evidence: Evidence, change: Change): Verdict {
+export function authorize(evidence: SealEvidence, change: Change): Verdict {
   const { snapshot, own, trusted } = evidence;
   const { segment, saved, ignores } = change;
   const entry = snapshot?.byName.get(segment);
@@ -113,7 +113,7 @@ export function authorize(evidence: Evidence, change: Change): Verdict {
 
 /** Yields the result of each check, most decisive first. Later checks may read files. */
 function* doubtsAbout(
-  { snapshot, own, files, check }: Evidence,
+  { snapshot, own, files, check }: SealEvidence,
   change: Change,
   entry: ListedSegment | undefined,
 ): Generator<Doubt | null, void> {

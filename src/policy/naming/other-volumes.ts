@@ -26,7 +26,7 @@ function directoryNames(node: string): string[] {
 }
 
 /** The directory that has `log/` and `ra/`, or else the log directory itself. */
-export function volumeOf(root: string): string {
+export function volumePathOf(root: string): string {
   return basename(root) === 'log' ? dirname(root) : root;
 }
 
@@ -39,5 +39,5 @@ export function hostTarget({ node, root }: KnownVolume, destination = ''): strin
   const host = hostOf(node);
   if (host === null) return null;
   const [, login = '', port = ''] = /^((?:ssh:\/\/)?(?:.*@)?).*?(:\d+)?$/.exec(destination) ?? [];
-  return `${login}${host}${login.startsWith('ssh://') ? port : ''}:${volumeOf(root)}`;
+  return `${login}${host}${login.startsWith('ssh://') ? port : ''}:${volumePathOf(root)}`;
 }

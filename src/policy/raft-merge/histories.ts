@@ -148,7 +148,7 @@ export function isNamedBy(choice: string, { node, uid }: Survivor): boolean {
  *
  * @returns `null` if the operator must choose.
  */
-export function chooseHistory(
+export function chooseRaftHistory(
   histories: readonly History[],
   choices: readonly string[],
 ): History | null {

@@ -8,7 +8,7 @@ import { DATA_LOSS } from '../../basics/next-command.js';
 import {
   SALVAGE,
   nameOf,
-  chooseHistory,
+  chooseRaftHistory,
   countCommands,
   hasCommands,
   historiesOf,
@@ -73,7 +73,7 @@ export function chooseHistories({ choices, ...request }: MergeRequest): ChosenGr
   const groups = [...groupBy(members, ({ group }) => group)]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([group, own]) => ({ group, histories: historiesOf(own) }))
-    .map((group) => ({ ...group, chosen: chooseHistory(group.histories, choices) }));
+    .map((group) => ({ ...group, chosen: chooseRaftHistory(group.histories, choices) }));
   const undecided = groups.flatMap(({ chosen, histories }) =>
     chosen ? [] : [histories.filter(hasCommands)],
   );

@@ -8,16 +8,22 @@ import { parseSegmentName } from '../../format/layout/names.js';
 import { pairsOf, keyOf, unsignedOf } from '../../format/raft/term-access.js';
 import type { SalvageFinding } from '../plan/plan.js';
 import type { Copies } from './copies.js';
-import type { Draft } from './draft.js';
+import type { DraftLog } from './draft.js';
 import { refuseSegment } from './refusal.js';
 import { isOrphan } from './restarts.js';
-import { BINDINGS, seqOf, type Command, type Consumer, type Progress } from './survivors.js';
+import {
+  BINDINGS,
+  seqOf,
+  type RaftCommand,
+  type Consumer,
+  type ConsumerProgress,
+} from './survivors.js';
 import {
   commandsOf,
   deletionsOf,
-  extentOf,
-  rangeOf,
-  segmentOf,
+  sealedExtentOf,
+  rangeTraceOf,
+  segmentTraceOf,
   type RangeTrace,
   type SegmentTrace,
   type Traces,
@@ -26,10 +32,10 @@ import type { Term } from '../../format/raft/term.js';
 import { FIRST_OFFSET } from './segments.js';
 
 export interface SalvageResult {
-  readonly draft: Draft;
+  readonly draft: DraftLog;
   readonly traces: Traces;
   readonly copies: Copies;
-  readonly commands: readonly Command[];
+  readonly commands: readonly RaftCommand[];
   readonly consumers: readonly Consumer[];
   /** Commands up to this index have the same effect as in the old log. */
   readonly lastCertain: number;
@@ -90,7 +96,10 @@ function checkDirectory(
 function requireConfirmedEnd(segment: SegmentTrace, end: bigint, copies: Copies): void {
   const { name, range, seq, saved, diskStart } = segment;
   const seals = commandsOf(segment, 'seal_segment');
-  if (saved?.state === 'sealed' || seals.some((seal) => extentOf(seal, diskStart)?.end === end))
+  if (
+    saved?.state === 'sealed' ||
+    seals.some((seal) => sealedExtentOf(seal, diskStart)?.end === end)
+  )
     return;
   const next = range.proven.find((later) => later.seq > seq && later.diskStart !== null);
   if (!next) throw refuseSegment(name, 'has records beyond its inferred seal');
@@ -107,7 +116,7 @@ function rewind(
   { topic, group, progress }: Consumer,
 ): SalvageFinding[] {
   const positions = [...progress].flatMap(([seq, bySource]): (readonly [Term, Term])[] => {
-    const range = rangeOf(traces.topic(topic), seq);
+    const range = rangeTraceOf(traces.topic(topic), seq);
     const state = draft.state.ranges.get(range.key);
     // A topic that is created again would inherit the position.
     const isInherited = [...bySource].some(
@@ -134,7 +143,7 @@ function rewind(
  * diagnosis reports until a donor or placeholders have closed the gap.
  */
 function safeOffset(
-  { furthest, last, index }: Progress,
+  { furthest, last, index }: ConsumerProgress,
   state: RangeState,
   { restartedAt }: RangeTrace,
 ): bigint | null {
@@ -153,7 +162,7 @@ function reopenGroups({ draft, consumers }: SalvageResult): void {
 }
 
 /** A purge beyond the offset at which its range resumes would hide the next records. It is made to end there. */
-function shortenPurge(result: SalvageResult, command: Command): SalvageFinding[] {
+function shortenPurge(result: SalvageResult, command: RaftCommand): SalvageFinding[] {
   const { name, topic, index, args } = command;
   if (name !== 'set_range_starts' || topic === null) return [];
   const findings: SalvageFinding[] = [];
@@ -161,7 +170,7 @@ function shortenPurge(result: SalvageResult, command: Command): SalvageFinding[]
     const state = result.draft.state.ranges.get(keyOf(id));
     if (!state?.isActive || !state.purges.some((one) => one.index === index))
       return [id, offset] as const;
-    const range = rangeOf(result.traces.topic(topic), Number(seqOf(id)));
+    const range = rangeTraceOf(result.traces.topic(topic), Number(seqOf(id)));
     const end = nextOffset(state, range, result.copies);
     if ((unsignedOf(offset) ?? end) <= end) return [id, offset] as const;
     findings.push({ kind: 'shortened_purge', topic, subject: `${topic}-r${range.seq}` });
@@ -174,13 +183,13 @@ function shortenPurge(result: SalvageResult, command: Command): SalvageFinding[]
 function nextOffset(state: RangeState, range: RangeTrace, copies: Copies): bigint {
   const active = [...state.segments].findLast(({ seal }) => !seal);
   if (!active) return state.sealedEnd ?? FIRST_OFFSET;
-  return copies.longestEnd(segmentOf(range, Number(active.seq))) ?? active.startOffset;
+  return copies.longestEnd(segmentTraceOf(range, Number(active.seq))) ?? active.startOffset;
 }
 
 /** Every surviving hold, purge and policy binding is in effect, or named. */
 function checkSetting(
   { draft: { state }, traces, lastCertain }: SalvageResult,
-  command: Command,
+  command: RaftCommand,
 ): SalvageFinding[] {
   const { name, index, topic, args } = command;
   if (topic === null || index <= lastCertain || !traces.isCurrent(command)) return [];

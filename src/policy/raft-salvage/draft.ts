@@ -3,11 +3,11 @@ import { COMMANDS, type Arguments } from '../../control-plane/raft/commands.js';
 import { MachineState, type SegmentState } from '../../control-plane/raft/machine-state.js';
 import { RaftFormatError } from '../../format/raft/term.js';
 import { refuseSalvage } from './refusal.js';
-import type { Command } from './survivors.js';
+import type { RaftCommand } from './survivors.js';
 import type { RangeTrace, SegmentTrace } from './traces.js';
 
 /** A command that the log must have lost. */
-export interface Insertion extends Pick<Command, 'name' | 'args'> {
+export interface Insertion extends Pick<RaftCommand, 'name' | 'args'> {
   /** It precedes the survivor with this index. The end of the log counts as one. */
   readonly index: number;
   readonly time: bigint;
@@ -16,11 +16,11 @@ export interface Insertion extends Pick<Command, 'name' | 'args'> {
   readonly subject: string;
 }
 
-export class Draft {
+export class DraftLog {
   readonly state = new MachineState();
   readonly insertions: Insertion[] = [];
   /** The survivors that an insertion stands in for. */
-  readonly replaced: Command[] = [];
+  readonly replaced: RaftCommand[] = [];
   /** The position in the log, the time of the entry there, and the group's machine version. */
   index = 0;
   time: bigint;
@@ -33,7 +33,7 @@ export class Draft {
   }
 
   /** Applies a command by the rules of the newest release. @throws RefusedError `ERAFT` if it is malformed. */
-  apply({ name, args }: Pick<Command, 'name' | 'args'>): void {
+  apply({ name, args }: Pick<RaftCommand, 'name' | 'args'>): void {
     const [since, handler] = COMMANDS[`${name}/${args.length}`] ?? [];
     if (since === undefined || since > this.version) return;
     const { state, version, index, time: timestamp } = this;
@@ -52,7 +52,7 @@ export class Draft {
   }
 
   /** Gives an earlier survivor other arguments. `state` does not change. */
-  replace(command: Command, topic: string, args: Arguments): void {
+  replace(command: RaftCommand, topic: string, args: Arguments): void {
     const { index, name, time } = command;
     const at = this.insertions.findLastIndex((one) => one.index <= index) + 1;
     this.insertions.splice(at, 0, {

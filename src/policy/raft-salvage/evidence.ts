@@ -5,7 +5,7 @@ import type { OffsetRange } from '../common/offset-ranges.js';
 export const DONOR = '';
 
 /** A segment directory. */
-export interface ListedCopy {
+export interface SegmentDirectory {
   readonly segment: string;
   /** The offset in the name of the first file; `null` if there is none. */
   readonly start: bigint | null;
@@ -29,7 +29,7 @@ export interface CopyQuery {
 }
 
 /** Covers the records after corruption too, and counts a corrupt record whose header is intact. */
-export interface CopyEvidence extends ListedCopy {
+export interface CopyEvidence extends SegmentDirectory {
   readonly start: bigint;
   readonly isBatch: boolean;
   /** The offset after the last record; `start` if there is none. */

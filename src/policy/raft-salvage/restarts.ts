@@ -6,18 +6,18 @@ import { parseSegmentName } from '../../format/layout/names.js';
 import type { Copies } from './copies.js';
 import { topicOf, type ObstacleRefusal } from './refusal.js';
 import type { Losses } from './segments.js';
-import type { Command } from './survivors.js';
+import type { RaftCommand } from './survivors.js';
 import {
   commandsOf,
   deletionsOf,
-  extentOf,
+  sealedExtentOf,
   firstUseOf,
   hasGapBetween,
   isHeldAt,
-  rangeOf,
+  rangeTraceOf,
   startOf,
   startsElsewhere,
-  successorOf,
+  provenSuccessorOf,
   type RangeTrace,
   type SegmentTrace,
   type Traces,
@@ -59,7 +59,7 @@ export class RestartGuesses {
       return null;
     }
     if (!id) return refusal;
-    const range = rangeOf(traces.topic(id.topic), Number(id.range));
+    const range = rangeTraceOf(traces.topic(id.topic), Number(id.range));
     const tried = this.#assumed.get(range.key) ?? { gap: firstUseOf(range), refusal };
     const gaps = hasLostTail(traces, losses) ? losses.gaps : losses.gaps.slice(0, -1);
     const gap = gaps.find((one) => one > tried.gap);
@@ -73,7 +73,7 @@ export class RestartGuesses {
 /** Such a segment shows that the commands before `index` still describe the files. */
 function matchesSealBefore(segment: SegmentTrace, index: number, copies: Copies): boolean {
   const seal = commandsOf(segment, 'seal_segment').at(-1);
-  const extent = seal && seal.index < index ? extentOf(seal, segment.diskStart) : null;
+  const extent = seal && seal.index < index ? sealedExtentOf(seal, segment.diskStart) : null;
   return extent !== null && deletionsOf(segment).length === 0 && copies.endsAt(segment, extent.end);
 }
 
@@ -137,7 +137,7 @@ function certainSeal(segment: SegmentTrace, { gaps, lastSure }: Losses) {
   const isUnbroken = !gaps.some(
     (gap) => gap < seal.index && gap > Number(registration?.index ?? -Infinity),
   );
-  const extent = extentOf(seal, segment.diskStart ?? startOf(segment));
+  const extent = sealedExtentOf(seal, segment.diskStart ?? startOf(segment));
   return isUnbroken && extent ? { ...extent, command: seal } : null;
 }
 
@@ -145,7 +145,7 @@ function certainSeal(segment: SegmentTrace, { gaps, lastSure }: Losses) {
 export function isOrphan(segment: SegmentTrace, copies: Copies): boolean {
   const [seal] = commandsOf(segment, 'seal_segment');
   const deletion = deletionsOf(segment).at(-1);
-  const extent = seal && extentOf(seal, startOf(segment));
+  const extent = seal && sealedExtentOf(seal, startOf(segment));
   if (!deletion || !extent) return false;
   return (
     (copies.longestEnd(segment) ?? startOf(segment)) === extent.end &&
@@ -159,7 +159,7 @@ function outdatedCommand(
   segment: SegmentTrace,
   copies: Copies,
   losses: Losses,
-): Command | undefined {
+): RaftCommand | undefined {
   const [seal, deletion] = [certainSeal(segment, losses), deletionsOf(segment).at(-1)];
   if (seal && deletion && deletion.index > seal.command.index)
     return isOrphan(segment, copies) ? undefined : deletion;
@@ -174,14 +174,14 @@ function outdatedCommand(
     : undefined;
 }
 
-function isRegisteredAgain(segment: SegmentTrace, seal: Command, { gaps }: Losses): boolean {
+function isRegisteredAgain(segment: SegmentTrace, seal: RaftCommand, { gaps }: Losses): boolean {
   const last = commandsOf(segment, 'register_segment').at(-1);
   return last !== undefined && hasGapBetween(gaps, seal.index, last.index);
 }
 
 /** Whether the files continue the range as the log describes it, so that the segment is merely overrun or damaged. */
 function isContinued(segment: SegmentTrace, copies: Copies, losses: Losses): boolean {
-  const [seal, next] = [certainSeal(segment, losses), successorOf(segment)];
+  const [seal, next] = [certainSeal(segment, losses), provenSuccessorOf(segment)];
   const follows = (later: SegmentTrace): boolean =>
     !seal ||
     (later.seq === segment.seq + 1

@@ -46,9 +46,9 @@ import { electionsIn, gapsIn, survivingPieces, versionSteps } from './chain.js';
 import { UNVERIFIABLE_REASON, isRaftRefusal, refuseSalvage } from './refusal.js';
 import type { MetadataEdits } from './salvage-metadata.js';
 import type { Losses } from './segments.js';
-import type { Command, Survivors } from './survivors.js';
+import type { RaftCommand, Survivors } from './survivors.js';
 
-export interface SalvageRequest extends MergeRequest {
+export interface RaftSalvageRequest extends MergeRequest {
   /** The names in the nodes' `malachi.cluster`. */
   readonly markers: readonly string[];
   /** The value of `--raft-group`. */
@@ -75,7 +75,7 @@ export interface ClusterRemains {
 }
 
 /** @throws RefusedError `ERAFT` if the operator must choose a history or add a volume; InvalidInputError. */
-export function remainsOf(original: SalvageRequest): ClusterRemains {
+export function remainsOf(original: RaftSalvageRequest): ClusterRemains {
   const names = metadataNames(original);
   const metadata = names[0] ?? DEFAULT_METADATA_GROUP;
   const request = { ...original, members: withMetadataMembers(original.members, metadata) };
@@ -110,7 +110,7 @@ export function remainsOf(original: SalvageRequest): ClusterRemains {
   };
 }
 
-function metadataNames({ members, markers, groupName }: SalvageRequest): string[] {
+function metadataNames({ members, markers, groupName }: RaftSalvageRequest): string[] {
   const names = members.flatMap(({ group }) => group ?? []).filter(storesTopics);
   return [...new Set([...names.sort(), ...markers, ...(groupName === null ? [] : [groupName])])];
 }
@@ -135,7 +135,7 @@ function withMetadataMembers(members: readonly SurvivingMember[], group: string)
 function absentGroups(
   present: readonly Remains[],
   metadata: string,
-  { markers }: SalvageRequest,
+  { markers }: RaftSalvageRequest,
 ): string[] {
   const names = present.map(({ group }) => group);
   const hasMetadata = names.some(storesTopics);
@@ -154,7 +154,7 @@ function obstacleOf(
   surviving: readonly ChosenGroup[],
   names: readonly string[],
   voters: readonly string[],
-  { nodes, hasDataShards }: SalvageRequest,
+  { nodes, hasDataShards }: RaftSalvageRequest,
 ): Error | null {
   const groups = surviving.map(({ group, chosen }) => ({
     group,
@@ -230,7 +230,7 @@ const VERSIONS_OF_IGNORED: Readonly<Record<string, number>> = {
 /** A surviving command proves the machine version that introduced it, even if every election is lost. */
 export function provenVersions(
   { pieces, report }: Remains,
-  commands: readonly Command[],
+  commands: readonly RaftCommand[],
 ): Remains['versions'] {
   let highest = Number(report.machineVersion);
   for (const { name, args } of commands) {

@@ -5,24 +5,24 @@
 import { itemAt } from '../../basics/lists.js';
 import { pairsOf, unsignedOf } from '../../format/raft/term-access.js';
 import { Copies } from './copies.js';
-import { Draft, type Insertion } from './draft.js';
+import { DraftLog, type Insertion } from './draft.js';
 import type { ByNode, CopyEvidence } from './evidence.js';
 import type { RangeChange, RangeHistory } from './range-history.js';
 import { historyOf, type Sources } from './topic-history.js';
 import { ObstacleRefusal, refuseTopic, topicOf } from './refusal.js';
-import { SegmentInference, type Losses, type Verdict } from './segments.js';
+import { SegmentInference, type Losses, type CommandVerdict } from './segments.js';
 import {
   BINDINGS,
   RANGE_COMMANDS,
   seqOf,
-  type Command,
+  type RaftCommand,
   type CommitShape,
   type Consumer,
 } from './survivors.js';
 import {
   isGivenUp,
   keyBitsOf,
-  rangeOf,
+  rangeTraceOf,
   type RangeTrace,
   type TopicTrace,
   type Traces,
@@ -33,7 +33,7 @@ import { reconcile } from './reconcile.js';
 import { RestartGuesses } from './restarts.js';
 
 export interface SalvageInputs extends Losses, Pick<Sources, 'versions'> {
-  readonly commands: readonly Command[];
+  readonly commands: readonly RaftCommand[];
   readonly consumers: readonly Consumer[];
   readonly traces: Traces;
   readonly evidence: ByNode<CopyEvidence>;
@@ -44,9 +44,9 @@ export interface SalvageInputs extends Losses, Pick<Sources, 'versions'> {
 export interface MetadataEdits {
   readonly insertions: readonly Insertion[];
   /** Survivors that the server may have accepted, but that contradict the directories. */
-  readonly omitted: readonly Command[];
+  readonly omitted: readonly RaftCommand[];
   /** Survivors without any effect. They are left out too, so that every release replays the log alike. */
-  readonly refused: readonly Command[];
+  readonly refused: readonly RaftCommand[];
   /** Commits whose positions depend on a lost split or merge. */
   readonly ambiguousCommits: ReadonlySet<CommitShape>;
   readonly findings: readonly SalvageFinding[];
@@ -93,7 +93,7 @@ interface TopicPlan extends Pick<RangeHistory, 'isUnambiguous'> {
 class MetadataSalvage {
   readonly #inputs: SalvageInputs;
   readonly #emptied: ReadonlySet<string | null>;
-  readonly #draft: Draft;
+  readonly #draft: DraftLog;
   readonly #copies: Copies;
   readonly #segments: SegmentInference;
   readonly #plans = new Map<TopicTrace, TopicPlan>();
@@ -109,7 +109,7 @@ class MetadataSalvage {
     this.#inputs = inputs;
     this.#emptied = emptied;
     this.#firstGap = itemAt(inputs.gaps, 0);
-    this.#draft = new Draft(inputs.now);
+    this.#draft = new DraftLog(inputs.now);
     this.#copies = copies;
     this.#restarts = inputs.traces
       .ranges()
@@ -121,7 +121,7 @@ class MetadataSalvage {
 
   run(): MetadataEdits {
     const { commands, consumers, traces, gaps, lastSure, now } = this.#inputs;
-    const left: Record<Exclude<Verdict, 'keep'>, Command[]> = { omit: [], refused: [] };
+    const left: Record<Exclude<CommandVerdict, 'keep'>, RaftCommand[]> = { omit: [], refused: [] };
     for (const command of commands) {
       this.#moveTo(command.index, command.time ?? now);
       const verdict = isGivenUp(command, this.#emptied) ? 'omit' : this.#process(command);
@@ -175,7 +175,7 @@ class MetadataSalvage {
   }
 
   /** Inserts what a survivor needs, and applies it unless it must be left out. */
-  #process(command: Command): Verdict {
+  #process(command: RaftCommand): CommandVerdict {
     const { traces, lastSure } = this.#inputs;
     const { name, index } = command;
     const topic =
@@ -213,11 +213,11 @@ class MetadataSalvage {
     return true;
   }
 
-  #preparePurge({ args }: Command, topic: TopicTrace): boolean {
+  #preparePurge({ args }: RaftCommand, topic: TopicTrace): boolean {
     this.#create(topic, false);
     return (pairsOf(args[1]) ?? []).every(([id, term]) => {
       const [seq, offset] = [seqOf(id), unsignedOf(term)];
-      const range = seq === null ? null : rangeOf(topic, seq);
+      const range = seq === null ? null : rangeTraceOf(topic, seq);
       if (!range || offset === null || this.#restarts.includes(range)) return true;
       const newest = range.proven[this.#segments.countReached(range, offset) - 1];
       // Record times come from producers, so they cannot show that the server refused the purge.
@@ -229,12 +229,12 @@ class MetadataSalvage {
     });
   }
 
-  #prepareOther({ name, commit }: Command, topic: TopicTrace): void {
+  #prepareOther({ name, commit }: RaftCommand, topic: TopicTrace): void {
     // A later creation may be a refused duplicate, and the topic would then lose its hold or policy.
     this.#create(topic, name === 'set_topic_hold' || BINDINGS.includes(name));
     if (!commit) return;
     for (const { range: seq, source } of commit.positions) {
-      const range = rangeOf(topic, seq);
+      const range = rangeTraceOf(topic, seq);
       this.#reach(range, false);
       if (source !== null && this.#isAmbiguous(range, source)) this.#ambiguousCommits.add(commit);
     }
@@ -274,7 +274,7 @@ class MetadataSalvage {
   #retireParents(topic: TopicTrace): RangeTrace[] {
     const change = this.#pendingOf(topic).shift();
     if (!change) return [];
-    const parents = change.parents.map((seq) => rangeOf(topic, seq));
+    const parents = change.parents.map((seq) => rangeTraceOf(topic, seq));
     for (const range of parents) this.#segments.retire(range, change.isLost);
     return parents;
   }

@@ -4,17 +4,17 @@ import type { Arguments } from '../../control-plane/raft/commands.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { endOffset } from '../../control-plane/listed-segment.js';
 import type { Copies } from './copies.js';
-import type { Draft } from './draft.js';
+import type { DraftLog } from './draft.js';
 import { UNVERIFIABLE_REASON, refuseSalvage, refuseSegment } from './refusal.js';
-import type { Command } from './survivors.js';
+import type { RaftCommand } from './survivors.js';
 import {
   commandsOf,
-  extentOf,
+  sealedExtentOf,
   hasDirectory,
   hasSealBefore,
-  segmentOf,
+  segmentTraceOf,
   startOf,
-  successorOf,
+  provenSuccessorOf,
   type RangeTrace,
   type SegmentTrace,
 } from './traces.js';
@@ -29,7 +29,7 @@ export interface Losses {
 }
 
 /** `refused`: the server refused the command too. `omit`: the server may have accepted it. */
-export type Verdict = 'keep' | 'omit' | 'refused';
+export type CommandVerdict = 'keep' | 'omit' | 'refused';
 
 /** Where a range without segments starts. */
 export const FIRST_OFFSET = 0n;
@@ -44,7 +44,7 @@ interface RangeProgress {
 
 export class SegmentInference {
   readonly deleted = new Set<SegmentTrace>();
-  readonly #draft: Draft;
+  readonly #draft: DraftLog;
   readonly #copies: Copies;
   readonly #losses: Losses;
   readonly #progress = new Map<RangeTrace, RangeProgress>();
@@ -56,14 +56,14 @@ export class SegmentInference {
   readonly #maybeActive = new Set<SegmentTrace>();
   #replicas: number | null = null;
 
-  constructor(draft: Draft, copies: Copies, losses: Losses) {
+  constructor(draft: DraftLog, copies: Copies, losses: Losses) {
     this.#draft = draft;
     this.#copies = copies;
     this.#losses = losses;
   }
 
   /** Inserts what a survivor needs, if it follows a gap or may never have been committed. */
-  prepare(command: Command, segment: SegmentTrace): Verdict {
+  prepare(command: RaftCommand, segment: SegmentTrace): CommandVerdict {
     const { name, index, args } = command;
     const { range, rank } = segment;
     if (rank === null) {
@@ -93,7 +93,7 @@ export class SegmentInference {
     const mayLackSeal = this.#mayLackSeal(segment);
     if (!mayLackSeal && index <= this.#losses.lastSure) return 'keep';
     // The server refuses to delete an active segment. Only an existing successor proves that one on disk was sealed.
-    const next = successorOf(segment);
+    const next = provenSuccessorOf(segment);
     const wasSealed = segment.diskStart === null || (next !== undefined && !this.#isLater(next));
     if (name === 'delete_segment' && mayLackSeal && wasSealed) this.#seal(segment, null);
     return name !== 'seal_segment' || this.#sealFits(segment, command) ? 'keep' : 'omit';
@@ -107,7 +107,7 @@ export class SegmentInference {
     this.catchUp(range, this.countReached(range, offset));
     const { active } = this.#progressOf(range);
     if (!active || !this.#mayLackSeal(active)) return true;
-    const next = successorOf(active);
+    const next = provenSuccessorOf(active);
     const emptyEnd = hasDirectory(active) ? this.#listed(active).startOffset : offset;
     return offset <= ((next && startOf(next)) ?? this.#copies.longestEnd(active) ?? emptyEnd);
   }
@@ -130,7 +130,7 @@ export class SegmentInference {
   }
 
   /** Applies a survivor. Returns `false` if the state machine refuses it. */
-  apply(command: Command, segment: SegmentTrace): boolean {
+  apply(command: RaftCommand, segment: SegmentTrace): boolean {
     // The seal that a split or merge needs may have been inserted before the server's own.
     const wasActive = () => !hasSealBefore(segment, command.index) && !this.#mayLackSeal(segment);
     if (command.name === 'delete_segment' && wasActive()) return false;
@@ -175,7 +175,7 @@ export class SegmentInference {
     for (const { seq, seal, replicas } of [...segments].sort(
       (a, b) => Number(a.seq) - Number(b.seq),
     )) {
-      const segment = segmentOf(range, Number(seq));
+      const segment = segmentTraceOf(range, Number(seq));
       const isOnDisk = hasDirectory(segment);
       if (isOnDisk && occasion === 'early') return;
       const isGone = occasion === 'at_end' && !isOnDisk && this.#copies.haveVolumes(replicas);
@@ -195,7 +195,7 @@ export class SegmentInference {
   clear(range: RangeTrace): void {
     const draft = this.#draft;
     for (const { seq, seal } of [...(draft.state.ranges.get(range.key)?.segments ?? [])]) {
-      const segment = segmentOf(range, Number(seq));
+      const segment = segmentTraceOf(range, Number(seq));
       const { name, id } = segment;
       if (!seal) draft.insert(range.topic.name, name, 'seal_segment', [id, 0n, 0n, draft.time]);
       draft.insert(range.topic.name, name, 'delete_segment', [id]);
@@ -242,7 +242,7 @@ export class SegmentInference {
     if (end >= start) return;
     // Whole segments are missing. One segment without copies stands for them, so that they are an ordinary loss.
     const listed = [...(draft.state.ranges.get(range.key)?.segments ?? [])];
-    const filler = segmentOf(
+    const filler = segmentTraceOf(
       range,
       1 + listed.reduce((last, { seq }) => Math.max(last, Number(seq)), 0),
     );
@@ -281,7 +281,7 @@ export class SegmentInference {
       const args = [segment.id, saved.length, saved.byteSize, saved.sealedAt ?? draft.time];
       return this.#insert(segment, 'seal_segment', args);
     }
-    const next = successorOf(segment);
+    const next = provenSuccessorOf(segment);
     const limit = nextStart ?? (next ? startOf(next) : null);
     const longest = larger(start, this.#copies.longestEnd(segment) ?? start);
     const isBeforeHole = hasDirectory(segment) && next && next.seq > segment.seq + 1;
@@ -293,18 +293,18 @@ export class SegmentInference {
     this.#insert(segment, 'seal_segment', [segment.id, end - start, bytes, draft.time]);
   }
 
-  #laterSeal(segment: SegmentTrace): Command | undefined {
+  #laterSeal(segment: SegmentTrace): RaftCommand | undefined {
     return commandsOf(segment, 'seal_segment').find(
       (seal) => seal.index > this.#draft.index && this.#sealFits(segment, seal),
     );
   }
 
   /** Whether the directories agree with a surviving seal. If not, it was refused or never committed. */
-  #sealFits(segment: SegmentTrace, seal: Command): boolean {
+  #sealFits(segment: SegmentTrace, seal: RaftCommand): boolean {
     const { startOffset, replicas } = this.#listed(segment);
-    const extent = extentOf(seal, startOffset);
+    const extent = sealedExtentOf(seal, startOffset);
     if (!extent || !this.#copies.sizeFits(segment, extent)) return false;
-    const [{ end }, next] = [extent, successorOf(segment)];
+    const [{ end }, next] = [extent, provenSuccessorOf(segment)];
     const nextStart = next ? startOf(next) : null;
     if (next && nextStart !== null)
       return end === nextStart || (end < nextStart && next.seq > segment.seq + 1);

@@ -16,7 +16,7 @@ import {
 import { RaftFormatError, TermReader } from '../../format/raft/term.js';
 import { refuseSalvage } from './refusal.js';
 
-export interface Command {
+export interface RaftCommand {
   readonly index: number;
   readonly time: bigint | null;
   readonly name: string;
@@ -49,10 +49,10 @@ export interface Consumer {
   /** The openings that survive. */
   opened: number;
   /** By range, and then by source. */
-  readonly progress: Map<number, Map<number, Progress>>;
+  readonly progress: Map<number, Map<number, ConsumerProgress>>;
 }
 
-export interface Progress {
+export interface ConsumerProgress {
   furthest: number | bigint;
   /** The offset and the index of the last commit. */
   last: number | bigint;
@@ -76,11 +76,11 @@ export function seqOf(id: MaybeTerm): number | null {
   return seq !== null && seq <= Number.MAX_SAFE_INTEGER ? Number(seq) : null;
 }
 
-export function segmentIdOf({ name, args }: Pick<Command, 'name' | 'args'>): MaybeTerm {
+export function segmentIdOf({ name, args }: Pick<RaftCommand, 'name' | 'args'>): MaybeTerm {
   return args[name === 'register_segment' ? 1 : 0];
 }
 
-function topicOf(command: Pick<Command, 'name' | 'args'>): string | null {
+function topicOf(command: Pick<RaftCommand, 'name' | 'args'>): string | null {
   const { name, args } = command;
   if (name === 'define_policy') return null;
   if (name === 'open_group') return textOf(args[1]);
@@ -90,7 +90,7 @@ function topicOf(command: Pick<Command, 'name' | 'args'>): string | null {
 
 export class Survivors {
   /** In order. */
-  readonly commands: Command[] = [];
+  readonly commands: RaftCommand[] = [];
   /** The indexes of the commits after the first gap. */
   readonly commits = new Map<CommitShape, number[]>();
   readonly consumers: Consumer[] = [];
@@ -164,7 +164,7 @@ export class Survivors {
       } else
         consumer.progress.set(
           range,
-          (bySource ?? new Map<number, Progress>()).set(source, {
+          (bySource ?? new Map<number, ConsumerProgress>()).set(source, {
             furthest: offset,
             last: offset,
             index,

@@ -2,7 +2,7 @@
 import { elementsOf, textOf } from '../../format/raft/term-access.js';
 import type { Copies } from './copies.js';
 import { findRangeHistory, type RangeHistory, type TopicFacts } from './range-history.js';
-import { seqOf, type Command } from './survivors.js';
+import { seqOf, type RaftCommand } from './survivors.js';
 import {
   commandsOf,
   firstUseOf,
@@ -10,7 +10,7 @@ import {
   hasSealBefore,
   keyBitsOf,
   mayHaveUnprovenHead,
-  rangeOf,
+  rangeTraceOf,
   type SegmentTrace,
   type TopicTrace,
 } from './traces.js';
@@ -63,7 +63,8 @@ function changesOf(topic: TopicTrace, sources: Sources): TopicFacts['changes'] {
     const isRefused =
       parents.length < args.length || unsealed.some((last) => prevents(last, command, sources));
     const isDoubtful =
-      unsealed.length > 0 || parents.some((seq) => mayHaveUnprovenHead(rangeOf(topic, seq), index));
+      unsealed.length > 0 ||
+      parents.some((seq) => mayHaveUnprovenHead(rangeTraceOf(topic, seq), index));
     return isRefused ? [] : { index, parents, isDoubtful };
   });
 }
@@ -71,7 +72,7 @@ function changesOf(topic: TopicTrace, sources: Sources): TopicFacts['changes'] {
 /** Whether a range's last segment, for which no earlier seal survives, made the server refuse to retire the range. */
 function prevents(
   last: SegmentTrace,
-  { index }: Command,
+  { index }: RaftCommand,
   { gaps, versions, copies }: Sources,
 ): boolean {
   // Release 0.7.8 retires a range that has an active segment.

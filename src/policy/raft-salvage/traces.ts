@@ -3,9 +3,21 @@ import { smaller } from '../../basics/bigints.js';
 import { isTopicName, parseSegmentName, segmentName } from '../../format/layout/names.js';
 import { elementsOf, keyOf, unsignedOf } from '../../format/raft/term-access.js';
 import type { Term } from '../../format/raft/term.js';
-import { DONOR, type ByNode, type CopyQuery, type Extent, type ListedCopy } from './evidence.js';
+import {
+  DONOR,
+  type ByNode,
+  type CopyQuery,
+  type Extent,
+  type SegmentDirectory,
+} from './evidence.js';
 import { refuseSegment, topicOf } from './refusal.js';
-import { RANGE_COMMANDS, SEGMENT_COMMANDS, segmentIdOf, seqOf, type Command } from './survivors.js';
+import {
+  RANGE_COMMANDS,
+  SEGMENT_COMMANDS,
+  segmentIdOf,
+  seqOf,
+  type RaftCommand,
+} from './survivors.js';
 import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
 
 /** The server's default, for a topic whose creation is lost. */
@@ -15,11 +27,11 @@ export interface TopicTrace {
   readonly name: string;
   readonly ranges: Map<number, RangeTrace>;
   /** The surviving splits and merges. */
-  readonly changes: Command[];
+  readonly changes: RaftCommand[];
   /** `null` if no valid creation survives. */
   createdBits: number | null;
   /** The surviving commands that set or release a hold. */
-  readonly holds: Command[];
+  readonly holds: RaftCommand[];
 }
 
 export interface RangeTrace {
@@ -44,7 +56,7 @@ export interface SegmentTrace {
   readonly id: Term;
   readonly key: string;
   /** In order. */
-  commands: Command[];
+  commands: RaftCommand[];
   /** The first offset on disk; `null` if no node or donor has a log file. */
   diskStart: bigint | null;
   /** The nodes that have a directory. */
@@ -61,7 +73,7 @@ export interface SegmentTrace {
 
 export const keyBitsOf = ({ createdBits }: TopicTrace): number => createdBits ?? DEFAULT_KEY_BITS;
 
-export function commandsOf({ commands }: SegmentTrace, name: string): Command[] {
+export function commandsOf({ commands }: SegmentTrace, name: string): RaftCommand[] {
   return commands.filter((command) => command.name === name);
 }
 
@@ -71,7 +83,7 @@ export function isHeldAt({ topic }: RangeTrace, index: number): boolean {
 }
 
 /** Omits the deletions that a surviving hold refuses. */
-export function deletionsOf(segment: SegmentTrace): Command[] {
+export function deletionsOf(segment: SegmentTrace): RaftCommand[] {
   return commandsOf(segment, 'delete_segment').filter((one) => !isHeldAt(segment.range, one.index));
 }
 
@@ -83,11 +95,11 @@ export function hasSealBefore(segment: SegmentTrace, index: number): boolean {
   return commandsOf(segment, 'seal_segment').some((seal) => seal.index < index);
 }
 
-export function successorOf({ range, rank }: SegmentTrace): SegmentTrace | undefined {
+export function provenSuccessorOf({ range, rank }: SegmentTrace): SegmentTrace | undefined {
   return rank === null ? undefined : range.proven[rank + 1];
 }
 
-export function rangeOf(topic: TopicTrace, seq: number): RangeTrace {
+export function rangeTraceOf(topic: TopicTrace, seq: number): RangeTrace {
   const existing = topic.ranges.get(seq);
   if (existing) return existing;
   const id = { tuple: [{ text: topic.name }, BigInt(seq)] };
@@ -96,7 +108,7 @@ export function rangeOf(topic: TopicTrace, seq: number): RangeTrace {
   return range;
 }
 
-export function segmentOf(range: RangeTrace, seq: number): SegmentTrace {
+export function segmentTraceOf(range: RangeTrace, seq: number): SegmentTrace {
   const existing = range.segments.get(seq);
   if (existing) return existing;
   const id = { tuple: [range.id, BigInt(seq)] };
@@ -126,20 +138,20 @@ export function segmentOf(range: RangeTrace, seq: number): SegmentTrace {
 export class Traces {
   readonly topics = new Map<string, TopicTrace>();
   /** The segment of each segment command that counts as evidence. */
-  readonly segments = new Map<Command, SegmentTrace>();
+  readonly segments = new Map<RaftCommand, SegmentTrace>();
   /** The segments that have a directory on a node. */
   readonly stored = new Map<string, SegmentTrace>();
   /** The segments that only a donor has, and that no node's segment continues. */
-  readonly unusedDonations: ListedCopy[] = [];
+  readonly unusedDonations: SegmentDirectory[] = [];
   /** By topic, the index of its last deletion. */
   readonly #deletions = new Map<string | null, number>();
   readonly #sources: ConstructorParameters<typeof Traces>;
-  readonly #superseded = new Set<Command>();
+  readonly #superseded = new Set<RaftCommand>();
 
   /** @throws RefusedError `ERAFT` if a directory may belong to a deleted topic. */
   constructor(
-    commands: readonly Command[],
-    listings: ByNode<ListedCopy>,
+    commands: readonly RaftCommand[],
+    listings: ByNode<SegmentDirectory>,
     saved: readonly ListedSegment[] = [],
   ) {
     this.#sources = [commands, listings, saved];
@@ -164,7 +176,7 @@ export class Traces {
    */
   uncorrected(emptied: ReadonlySet<string | null> = new Set()): Traces {
     const [commands, listings, saved = []] = this.#sources;
-    const isKept = ({ segment }: ListedCopy): boolean => !emptied.has(topicOf({ segment }));
+    const isKept = ({ segment }: SegmentDirectory): boolean => !emptied.has(topicOf({ segment }));
     return new Traces(
       commands.filter((command) => !isGivenUp(command, emptied)),
       new Map([...listings, [DONOR, listings.get(DONOR)?.filter(isKept) ?? []]]),
@@ -173,7 +185,7 @@ export class Traces {
   }
 
   /** A command says nothing about today's segments if its topic was deleted later, or its range began again. */
-  isCurrent(command: Command): boolean {
+  isCurrent(command: RaftCommand): boolean {
     const deletedAt = this.#deletions.get(command.topic);
     return !this.#superseded.has(command) && (deletedAt === undefined || command.index > deletedAt);
   }
@@ -207,7 +219,7 @@ export class Traces {
     return topic;
   }
 
-  #addCommand(command: Command): void {
+  #addCommand(command: RaftCommand): void {
     const { name, args, index } = command;
     if (command.topic === null) return;
     const topic = this.topic(command.topic);
@@ -219,7 +231,7 @@ export class Traces {
     const id = segmentIdOf(command);
     const [rangeSeq, seq] = [seqOf(elementsOf(id)[0]), seqOf(id)];
     if (rangeSeq === null || seq === null) return;
-    const segment = segmentOf(rangeOf(topic, rangeSeq), seq);
+    const segment = segmentTraceOf(rangeTraceOf(topic, rangeSeq), seq);
     // A range that has expired completely uses its segment numbers again.
     if (name === 'register_segment' && beginsAgain(segment, command))
       this.restart(segment.range, index);
@@ -231,10 +243,10 @@ export class Traces {
     const id = parseSegmentName(name);
     if (!id || ![id.range, id.segment].every((seq) => seq <= Number.MAX_SAFE_INTEGER))
       throw refuseSegment(name, 'is not the name of a segment');
-    return segmentOf(rangeOf(this.topic(id.topic), Number(id.range)), Number(id.segment));
+    return segmentTraceOf(rangeTraceOf(this.topic(id.topic), Number(id.range)), Number(id.segment));
   }
 
-  #addCopy(node: string, { segment: name, start }: ListedCopy): void {
+  #addCopy(node: string, { segment: name, start }: SegmentDirectory): void {
     const segment = this.#segmentNamed(name);
     if (start !== null) segment.diskStart = smaller(segment.diskStart ?? start, start);
     segment.holders.push(node);
@@ -242,7 +254,7 @@ export class Traces {
   }
 
   /** A backup also has segments that have expired since. They count only if they directly precede those that remain. */
-  #addDonations(copies: readonly ListedCopy[]): void {
+  #addDonations(copies: readonly SegmentDirectory[]): void {
     const donated = copies
       .filter(({ segment }) => parseSegmentName(segment))
       .map((copy) => ({ copy, segment: this.#segmentNamed(copy.segment) }))
@@ -261,7 +273,10 @@ export class Traces {
 }
 
 /** An emptied topic keeps its creation and its settings. */
-export function isGivenUp({ topic, name }: Command, emptied: ReadonlySet<string | null>): boolean {
+export function isGivenUp(
+  { topic, name }: RaftCommand,
+  emptied: ReadonlySet<string | null>,
+): boolean {
   return (
     emptied.has(topic) &&
     [...SEGMENT_COMMANDS, ...RANGE_COMMANDS, 'set_range_starts'].includes(name)
@@ -280,7 +295,7 @@ export function hasDirectory({ holders, diskStart }: SegmentTrace): boolean {
 }
 
 /** A registration that follows a deletion is a mere retry if the segment may still be the range's active one. */
-function beginsAgain(segment: SegmentTrace, { args }: Command): boolean {
+function beginsAgain(segment: SegmentTrace, { args }: RaftCommand): boolean {
   const deletion = deletionsOf(segment).at(-1);
   const isExpired = (one: SegmentTrace): boolean =>
     deletionsOf(one).some(({ index }) => hasSealBefore(one, index));
@@ -353,7 +368,7 @@ export function startOf(segment: SegmentTrace): bigint | null {
   const last = registrations.at(-1);
   if (last && !last.isEarly) return last.start;
   if (segment.saved) return segment.saved.startOffset;
-  const [[seal], next] = [commandsOf(segment, 'seal_segment'), successorOf(segment)];
+  const [[seal], next] = [commandsOf(segment, 'seal_segment'), provenSuccessorOf(segment)];
   // A directory without a log file is that of a segment without records.
   const length = seal ? unsignedOf(seal.args[1]) : hasDirectory(segment) ? 0n : null;
   const end = length !== null && next?.seq === segment.seq + 1 ? startOf(next) : null;
@@ -375,7 +390,7 @@ export function firstUseOf({ proven }: RangeTrace): number {
 function claimedSeals(segment: SegmentTrace): Extent[] {
   const { diskStart, saved } = segment;
   const seals = commandsOf(segment, 'seal_segment').flatMap(
-    (seal) => extentOf(seal, diskStart) ?? [],
+    (seal) => sealedExtentOf(seal, diskStart) ?? [],
   );
   return saved?.state === 'sealed'
     ? [...seals, { end: endOffset(saved), bytes: saved.byteSize }]
@@ -383,7 +398,7 @@ function claimedSeals(segment: SegmentTrace): Extent[] {
 }
 
 /** The end and the size that a seal gives a segment; `null` if the seal is malformed or the start is unknown. */
-export function extentOf({ args }: Command, start: bigint | null): Extent | null {
+export function sealedExtentOf({ args }: RaftCommand, start: bigint | null): Extent | null {
   const [length, bytes] = [unsignedOf(args[1]), unsignedOf(args[2])];
   return start === null || length === null || bytes === null
     ? null
@@ -401,7 +416,7 @@ export function copyQueries(traces: Traces, firstGap: number): Map<string, CopyQ
     .flatMap(({ proven }) => proven.filter(({ diskStart }) => diskStart !== null));
   const queries = readable.map((segment): CopyQuery => {
     const { name, range } = segment;
-    const next = successorOf(segment);
+    const next = provenSuccessorOf(segment);
     const seals = claimedSeals(segment);
     const probes = [
       ...new Set([...seals.map(({ end }) => end), (next && startOf(next)) ?? []].flat()),

@@ -44,7 +44,10 @@ import { spaceToInstall, spaceToResume } from './planned-space.js';
 import { markerPathIn } from '../../engine/copies/plan-traces.js';
 
 /** Finds every reason to refuse before any host is changed. */
-export async function check(agent: Agent, request: Requests['check']): Promise<Responses['check']> {
+export async function checkPlan(
+  agent: Agent,
+  request: Requests['check'],
+): Promise<Responses['check']> {
   const { disk } = agent;
   const { goal, dryRun, assumeUnused, readsRaft } = request;
   const isChanged = countChanges(request.plan) > 0;

@@ -1,5 +1,5 @@
 /* What a node's copies prove about the metadata, for `--salvage-raft`. */
-import { clusterOf } from '../../engine/cluster/one-cluster.js';
+import { readClusterIdentity } from '../../engine/cluster/one-cluster.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { readCopyEvidence } from '../../engine/reading/copy-evidence.js';
@@ -23,7 +23,7 @@ export async function listCopies(agent: Agent): Promise<Responses['copies']> {
     return { segment, start: first?.baseOffset ?? null };
   });
   const hasShards = disk.readDirectory(root).some(({ name }) => isShardName(name));
-  return { clusterName: clusterOf(disk, root), hasShards, copies };
+  return { clusterName: readClusterIdentity(disk, root), hasShards, copies };
 }
 
 /** Omits the segments that have no log file on this node. @throws StorageError if a read fails. */

@@ -1,7 +1,7 @@
 /* The procedures that locate, plan and apply. */
 import { REQUESTS, RESPONSES, type Requests, type Responses } from '../messages.js';
 import type { Agent, Procedure } from './agent.js';
-import { check } from './check.js';
+import { checkPlan } from './check.js';
 import { digest } from './digest.js';
 import { install } from './install.js';
 import { inventory } from './inventory.js';
@@ -61,7 +61,7 @@ export const listProcedure = procedure('list', list);
 export const digestProcedure = procedure('digest', digest, SPOOLS);
 /** The caller counts the blocks against the ranges that it requested. */
 export const readProcedure = procedure('read', read, { maxBlockBytes: Infinity });
-export const checkProcedure = procedure('check', check, { locking: 'holds' });
+export const checkProcedure = procedure('check', checkPlan, { locking: 'holds' });
 export const markProcedure = procedure('mark', mark, { isReadOnly: false, locking: 'holds' });
 export const unmarkProcedure = procedure('unmark', unmark, WRITES);
 export const tracesProcedure = procedure('traces', traces);

@@ -10,7 +10,7 @@ import {
   RaftSwap,
   staleRaft,
   type RaftChange,
-  type SpaceNeed,
+  type SwapSpace,
   type SwapProgress,
 } from '../../engine/commit/swap-raft.js';
 import { requireWritable } from '../../engine/commit/writable.js';
@@ -99,7 +99,7 @@ export class PlannedRaft {
   }
 
   /** Lists the space that the remaining steps need. Sum the entries of each file system. */
-  spaceNeeded(goal: 'apply' | 'undo'): SpaceNeed[] {
+  spaceNeeded(goal: 'apply' | 'undo'): SwapSpace[] {
     return this.#swaps.flatMap((swap) => swap.spaceNeeded(goal)).filter(({ bytes }) => bytes > 0);
   }
 
@@ -174,7 +174,7 @@ class PlannedSwap {
     if (pathExists(disk, own)) for (const path of [own, dirname(own)]) requireWritable(disk, path);
   }
 
-  spaceNeeded(goal: 'apply' | 'undo'): SpaceNeed[] {
+  spaceNeeded(goal: 'apply' | 'undo'): SwapSpace[] {
     if (goal === 'undo') return this.#swap.spaceToUndo(join(this.entry, RAFT_STATE));
     const { after } = this.#plan;
     const directories = after ? ['', ...after.directories].map(() => 0) : [];

@@ -17,7 +17,7 @@ import {
   FrameReader,
   NO_CALL,
   buildId,
-  encodeFrame,
+  encodeWireFrame,
   encodeGreeting,
   isSameBuild,
   protocolError,
@@ -58,7 +58,7 @@ export async function serve(host: AgentProcess): Promise<SessionEnd> {
     throw new InvalidInputError(
       `agent: expected a request from malachi ${buildId(version)}, found ${controller ?? 'none'}`,
     );
-  await output.result(encodeFrame({ type: 'message', id: NO_CALL, value: { isAnswered } }));
+  await output.result(encodeWireFrame({ type: 'message', id: NO_CALL, value: { isAnswered } }));
   // Otherwise the agent exits, which makes the prefix deliver the output.
   return isAnswered ? new Session(host).run(reader) : 'closed';
 }
@@ -189,7 +189,7 @@ class Session {
   }
 
   #write(frame: Frame<Uint8Array>): Promise<void> {
-    return this.#host.output.result(encodeFrame(frame));
+    return this.#host.output.result(encodeWireFrame(frame));
   }
 
   #services(id: number, flow: BlockFlow): Omit<Agent, 'target'> {

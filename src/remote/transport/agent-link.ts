@@ -8,7 +8,7 @@ import {
   FrameReader,
   NO_CALL,
   buildId,
-  encodeFrame,
+  encodeWireFrame,
   encodeGreeting,
   isSameBuild,
   protocolError,
@@ -89,7 +89,7 @@ export class AgentLink {
     const id = ++this.#lastId;
     const flow = new BlockFlow({ hasCredits: !this.isSingleUse });
     const call: OpenCall = { ...request, flow, ownWaits: 0 };
-    const message = encodeFrame({ type: 'message', id, value: call.request });
+    const message = encodeWireFrame({ type: 'message', id, value: call.request });
     if (this.isClosed) flow.end();
     this.#calls.set(id, call);
     try {
@@ -141,18 +141,18 @@ export class AgentLink {
         call.ownWaits++;
         const block = await blocks.next().finally(() => call.ownWaits--);
         if (block.done === true || !(await call.flow.reserve(block.value))) break;
-        await write(encodeFrame({ type: 'block', id, bytes: block.value }));
+        await write(encodeWireFrame({ type: 'block', id, bytes: block.value }));
       }
     } catch (cause) {
       // The call still waits for its reply, so that the agent can remove its partial files.
       call.sendError = { cause };
     }
-    if (blocks) await write(encodeFrame({ type: 'end', id, amount: 0 }));
+    if (blocks) await write(encodeWireFrame({ type: 'end', id, amount: 0 }));
     if (this.isSingleUse) this.#connection.closeInput();
   }
 
   #notify(frame: Frame): void {
-    if (!this.isSingleUse && !this.isClosed) void this.#connection.write(encodeFrame(frame));
+    if (!this.isSingleUse && !this.isClosed) void this.#connection.write(encodeWireFrame(frame));
   }
 
   async *#incoming(): AsyncGenerator<Buffer> {

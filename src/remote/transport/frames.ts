@@ -64,7 +64,7 @@ export function encodeJson(value: unknown): Buffer {
   return Buffer.from(text);
 }
 
-export function encodeFrame(frame: Frame<Uint8Array>): Buffer {
+export function encodeWireFrame(frame: Frame<Uint8Array>): Buffer {
   const payload =
     frame.type === 'block'
       ? frame.bytes

@@ -18,7 +18,7 @@ import {
   type SalvageInputs,
 } from '../../../src/policy/raft-salvage/salvage-metadata.js';
 import { Survivors, seqOf } from '../../../src/policy/raft-salvage/survivors.js';
-import { Traces, rangeOf, segmentOf } from '../../../src/policy/raft-salvage/traces.js';
+import { Traces, rangeTraceOf, segmentTraceOf } from '../../../src/policy/raft-salvage/traces.js';
 import { atom, map, term, tuple, type Value } from './encoder.js';
 import type { ListedSegment } from '../../../src/control-plane/listed-segment.js';
 
@@ -146,7 +146,7 @@ export function tracesOf(log: string, copies = ''): Traces {
 
 export function segmentIn(traces: Traces, segment: string) {
   const [range, seq] = numbersOf(segment);
-  return segmentOf(rangeOf(traces.topic('orders'), range), seq);
+  return segmentTraceOf(rangeTraceOf(traces.topic('orders'), range), seq);
 }
 
 export type Circumstances = Partial<Pick<SalvageInputs, 'lastSure' | 'isTailLost' | 'versions'>> & {

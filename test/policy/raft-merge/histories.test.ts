@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { LEASE_GROUP } from '../../../src/format/raft/groups.js';
 import {
   SALVAGE,
-  chooseHistory,
+  chooseRaftHistory,
   countCommands,
   hasCommands,
   historiesOf,
@@ -95,13 +95,13 @@ describe('choosing a history', () => {
     ['keeps the first of equal empty ones', ['A', 'A'], [], 0],
   ])('%s', (_, specs, choices, at) => {
     const histories = survivors(specs).map((member) => [member]);
-    expect(chooseHistory(histories, choices)).toBe(at === null ? null : histories[at]);
+    expect(chooseRaftHistory(histories, choices)).toBe(at === null ? null : histories[at]);
   });
 
   test('follows any node of a history', () => {
     const members = survivors(['Aa', 'Aa', 'Aa']);
     const histories = [members.slice(0, 1), members.slice(1)];
-    expect(chooseHistory(histories, ['n3'])).toBe(histories[1]);
+    expect(chooseRaftHistory(histories, ['n3'])).toBe(histories[1]);
   });
 });
 

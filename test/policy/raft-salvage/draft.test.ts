@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { Draft } from '../../../src/policy/raft-salvage/draft.js';
+import { DraftLog } from '../../../src/policy/raft-salvage/draft.js';
 import { survivorsOf } from '../../helpers/raft/salvage-notation.js';
 
-function replay(log: string, version = 0): Draft {
-  const draft = Object.assign(new Draft(0n), { version });
+function replay(log: string, version = 0): DraftLog {
+  const draft = Object.assign(new DraftLog(0n), { version });
   for (const command of survivorsOf(log).commands) {
     draft.index = command.index;
     draft.apply(command);

@@ -11,7 +11,7 @@ import {
   rewrittenGroup,
   type InferredMetadata,
   type Remains,
-  type SalvageRequest,
+  type RaftSalvageRequest,
 } from '../../../src/policy/raft-salvage/salvage-groups.js';
 import { salvageMetadata } from '../../../src/policy/raft-salvage/salvage-metadata.js';
 import { withVersions } from '../../helpers/raft/salvage-members.js';
@@ -23,7 +23,7 @@ const PREFIX = 'Elixir.Malachi.Log';
 const [USERS, RING] = [`${PREFIX}Users`, `${PREFIX}Ring`];
 
 type Spec = SurvivorSpec & { readonly versions?: number[] };
-type More = Partial<SalvageRequest>;
+type More = Partial<RaftSalvageRequest>;
 
 /** One group's members, on the first nodes. */
 function members(...specs: (Spec | string)[]): Survivor[] {

@@ -8,7 +8,7 @@ import {
   mayHaveUnprovenHead,
   startOf,
   startsElsewhere,
-  successorOf,
+  provenSuccessorOf,
 } from '../../../src/policy/raft-salvage/traces.js';
 import {
   evidenceOf,
@@ -35,7 +35,9 @@ test('a directory or any command but a registration proves a segment', () => {
   const traces = tracesOf(log, 's0 0-5');
   const { range } = segmentIn(traces, 's0');
   expect(range.proven.map(({ seq }) => seq)).toEqual([0, 2, 4, 10]);
-  const successors = ['s0', 's1', 's10'].map((one) => successorOf(segmentIn(traces, one))?.seq);
+  const successors = ['s0', 's1', 's10'].map(
+    (one) => provenSuccessorOf(segmentIn(traces, one))?.seq,
+  );
   expect(successors).toEqual([2, undefined, undefined]);
 });
 
