@@ -188,7 +188,7 @@ function measureRebuild(count, damage, option = '--rebuild-raft', write = writeS
       0,
     );
     // A salvaged log has one more election, which sets the machine version.
-    if (group.entries !== count - lost + (group.salvage ? 1 : 0))
+    if (group.entries !== count - lost + (group.salvage ? 1 + group.salvage.inserted.length : 0))
       throw new Error('the merged log is incomplete');
     return { ...rebuild, readingSeconds: reading.cpuSeconds };
   } finally {

@@ -13,6 +13,7 @@ import { encodeFrame } from '../dist/format/frame/frame.js';
 import { logName } from './cluster.mjs';
 import { MIB } from './files.mjs';
 import { MACHINE, bin, reporter } from './processes.mjs';
+import { IS_TINY } from './size.mjs';
 
 const [SEGMENTS = 10_000, DAMAGED = 500] = process.argv.slice(2, 4).map(Number);
 const KEEP = process.argv[4];
@@ -89,16 +90,32 @@ function contains(bytes, marker) {
   return ['latin1', 'hex', 'base64'].some((encoding) => bytes.includes(whole.toString(encoding)));
 }
 
+/** The frames that follow the greeting line. The type `J` is a request or a response. */
+function* framesIn(bytes) {
+  for (let at = bytes.indexOf('\n', 1) + 1; at < bytes.length;) {
+    const end = at + 9 + bytes.readUInt32BE(at + 1);
+    yield {
+      type: String.fromCharCode(bytes[at]),
+      call: bytes.readUInt32BE(at + 5),
+      payload: bytes.subarray(at + 9, end),
+    };
+    at = end;
+  }
+}
+
 function trafficIn(directory) {
   const traffic = { sent: 0, received: 0, fetched: 0, healthy: false, damaged: false };
   const calls = new Map(HOSTS.map((host) => [host, 0]));
   for (const name of readdirSync(directory).filter((one) => !one.endsWith('.down'))) {
     const [up, down] = [name, `${name}.down`].map((one) => readFileSync(join(directory, one)));
     const [host] = name.split('.');
-    calls.set(host, calls.get(host) + 1);
+    const requests = [...framesIn(up)].filter(({ type, call }) => type === 'J' && call > 0);
+    const reads = requests.filter(({ payload }) => payload.includes('"kind":"read"'));
+    calls.set(host, calls.get(host) + requests.length);
     traffic.sent += up.length;
     traffic.received += down.length;
-    if (up.includes('{"kind":"read"')) traffic.fetched += down.length;
+    for (const { call, payload } of framesIn(down))
+      if (reads.some((read) => read.call === call)) traffic.fetched += payload.length;
     for (const [kind, marker] of Object.entries(MARKERS))
       traffic[kind] ||= contains(up, marker) || contains(down, marker);
   }
@@ -221,7 +238,11 @@ try {
   for (const { name, peakMib } of [planned, applied])
     check(peakMib < MAX_PEAK_MIB, `${name}: the controller stays under ${MAX_PEAK_MIB} MiB`);
   for (const { name, staging, limit } of plans)
-    check(staging > 0 && staging <= limit, `${name}: staging stays within ${mib(limit)}`);
+    // A tiny run can end between two samples.
+    check(
+      (staging > 0 || IS_TINY) && staging <= limit,
+      `${name}: staging stays within ${mib(limit)}`,
+    );
 } finally {
   rmSync(scratch, { recursive: true });
 }
