@@ -18,6 +18,7 @@ import { amount, fileReport, flag, gaps, problems, shaped } from './schemas.js';
 import { validated } from '../../remote/plan-schema.js';
 
 const REPORTS_PER_BLOCK = 256;
+const SUMMARY_KEYS = Object.keys(emptySummary()) as (keyof InspectionEnd['summary'])[];
 const reportBlock = v.array(fileReport);
 
 export const inspectProcedure: Procedure<InspectOptions, InspectionEnd> = {
@@ -34,7 +35,7 @@ export const inspectProcedure: Procedure<InspectOptions, InspectionEnd> = {
     v.object({
       gaps,
       errors: problems,
-      summary: v.object(v.entriesFromList(Object.keys(emptySummary()), amount)),
+      summary: v.object(v.entriesFromList(SUMMARY_KEYS, amount)),
     }),
   ),
   // The controller keeps the reports in memory. This is enough for a million files.

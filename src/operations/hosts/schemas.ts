@@ -4,11 +4,22 @@ import { TAIL_CLASSES } from '../../format/scan/tail.js';
 import { SEAL_OUTCOMES } from '../../policy/seal/seal-decision.js';
 import { permit } from '../../remote/messages.js';
 
+/** What a schema must check of `T`: every required key, with its type. It may accept any string for a set of strings. */
+type Shape<T> = T extends string
+  ? string
+  : T extends readonly unknown[]
+    ? { readonly [K in keyof T]: Shape<T[K]> }
+    : T extends object
+      ? { readonly [K in keyof T]: Shape<T[K]> | (undefined extends T[K] ? undefined : never) }
+      : T;
+
 /**
  * Validates a value and passes on the original. A parsed copy would have its keys in the schema's order,
  * and JSON output must not depend on the host.
  */
-export function shaped<T>(schema: v.GenericSchema): v.GenericSchema<unknown, T> {
+export function shaped<T>(
+  schema: v.GenericSchema<unknown, Shape<NoInfer<T>>>,
+): v.GenericSchema<unknown, T> {
   const check = v.rawCheck<unknown>(({ dataset, addIssue }) => {
     const [issue] = v.safeParse(schema, dataset.value, { abortEarly: true }).issues ?? [];
     if (!issue) return;
