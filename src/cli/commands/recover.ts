@@ -67,7 +67,10 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
   const { RecoveryPage } = await import('../../output/pages/recover.js');
   const currentRun = startRun(context, options.cluster, { paths });
   const request = {
-    ...options,
+    preallocBytes: options.preallocBytes,
+    discardRecoverable: options.discardRecoverable,
+    quarantine: options.quarantine,
+    ignoreFormat: options.ignoreFormat,
     run: currentRun,
     knownNodes: options.cluster.knownNodes,
     rules: options.release ?? undefined,

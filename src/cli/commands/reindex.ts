@@ -53,7 +53,8 @@ async function runReindex(context: Context, options: Options, paths: string[]): 
   const { renderReindex } = await import('../../output/pages/reindex.js');
   const progress = context.progress(options);
   const request = {
-    ...options,
+    indexInterval: options.indexInterval,
+    ignoreFormat: options.ignoreFormat,
     assumeUnused: options.yes,
     onInterrupt: context.onInterrupt,
     progress,

@@ -137,7 +137,21 @@ async function repairWith(
   const { healBits, splice, fillLost } = options;
   const currentRun = startRun(context, options.cluster, options);
   const request = {
-    ...options,
+    nodes: options.nodes,
+    metadata: options.metadata,
+    replays: options.replays,
+    segments: options.segments,
+    trustMetadata: options.trustMetadata,
+    donors: options.donors,
+    prefer: options.prefer,
+    without: options.without,
+    shard: options.shard,
+    discardUnproven: options.discardUnproven,
+    maxMend: options.maxMend,
+    quarantine: options.quarantine,
+    out: options.out,
+    yes: options.yes,
+    ignoreFormat: options.ignoreFormat,
     run: currentRun,
     reconstruction: { healBits, splice, fillLost },
     isMetadataImplicit: options.cluster.metadataSource === 'volumes',

@@ -91,7 +91,9 @@ async function runRestore(context: Context, options: Options): Promise<void> {
   const { renderRestoration } = await import('../../output/pages/restore.js');
   const { disk, output } = context;
   const request = {
-    ...options,
+    nodes: options.nodes,
+    runs: options.runs,
+    ignoreFormat: options.ignoreFormat,
     assumeUnused: options.yes,
     knownNodes: options.cluster.knownNodes,
     record: startRun(context, options.cluster, { nodes: options.nodes }).record,

@@ -92,7 +92,10 @@ async function runSettle(context: Context, options: Options): Promise<void> {
   const planLimit = hasOption(context.call, '--batch-size') ? options.batchSize : undefined;
   if (options.all && planLimit !== undefined) context.output.note('--all overrides --batch-size.');
   const request = {
-    ...options,
+    plan: options.plan,
+    all: options.all,
+    dropRot: options.dropRot,
+    quarantine: options.quarantine,
     planLimit,
     run: currentRun,
     inputs: options,

@@ -77,7 +77,7 @@ export async function settle(
   request: SettleRequest,
   listener: SettleListener,
 ): Promise<SettleResult> {
-  const { inputs, apply, assumeUnused } = request;
+  const { inputs, apply, dropRot, run, assumeUnused } = request;
   const { nodes, ignoreFormat = false } = inputs;
   checkNodeRoots(disk, nodes, { ignoreFormat: true });
   const roots = nodes.map(({ root }) => root);
@@ -92,7 +92,14 @@ export async function settle(
     });
     const cluster: SettleCluster = {
       nodes: new Map([...access].map(([node, { accessError }]) => [node, accessError === null])),
-      seal: (items) => sealCopies(disk, access, items, { ...request, quarantine }, listener),
+      seal: (items) =>
+        sealCopies(
+          disk,
+          access,
+          items,
+          { apply, dropRot, run, assumeUnused, quarantine },
+          listener,
+        ),
     };
     return await settleCluster(disk, request, cluster, listener);
   } finally {
@@ -113,10 +120,10 @@ export async function settleCluster(
   cluster: SettleCluster,
   { progress, legalHold, note }: SettleListener,
 ): Promise<SettleResult> {
-  const { inputs, plan, apply } = request;
+  const { inputs, plan, all, dropRot, apply } = request;
   const work =
     plan === null
-      ? await workFromInputs(disk, inputs, cluster.nodes, { ...request, progress, note })
+      ? await workFromInputs(disk, inputs, cluster.nodes, { all, dropRot, progress, note })
       : workFromOverrunPlan(disk, plan, inputs, cluster.nodes, request.planLimit);
   const { verdicts, rolled } = await judge(disk, inputs, work.state, (evidence) => ({
     verdicts: work.copies.map(({ copy, saved }) => ({
