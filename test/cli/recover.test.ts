@@ -15,6 +15,7 @@ import { fixtures, goldenRoot } from '../helpers/clusters/golden.js';
 import { schemaViolations } from '../helpers/cli/schema.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
 import { treeState } from '../helpers/disk/tree-state.js';
+import { OPEN_FILES, requireLinux } from '../helpers/machine/linux.js';
 
 interface JsonResult {
   applied: boolean;
@@ -121,6 +122,7 @@ describe('exit codes', () => {
   });
 
   test('exits 4 if the file is open', () => {
+    requireLinux(OPEN_FILES);
     const { cwd, root } = rootWith('torn-payload');
     const log = join(root, 'torn-payload', '00000000000000000000.log');
     const fd = openSync(log, 'r');

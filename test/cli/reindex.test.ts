@@ -14,6 +14,7 @@ import { fixtures } from '../helpers/clusters/golden.js';
 import { schemaViolations } from '../helpers/cli/schema.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 import { treeState } from '../helpers/disk/tree-state.js';
+import { OPEN_FILES, requireLinux } from '../helpers/machine/linux.js';
 
 interface JsonResult {
   files: { path: string; state: string; rebuilt: boolean }[];
@@ -95,7 +96,8 @@ test('exits 3 if the format marker is unreadable', () => {
   expect(run.answer.summary).toMatchObject({ files: 1 });
 });
 
-test('refuses an open file, a symlink and a locked log directory', () => {
+test('refuses an open file', () => {
+  requireLinux(OPEN_FILES);
   const cwd = incident();
   const fd = openSync(join(cwd, `${first}.log`), 'r');
   try {
@@ -105,6 +107,10 @@ test('refuses an open file, a symlink and a locked log directory', () => {
   } finally {
     closeSync(fd);
   }
+});
+
+test('refuses a symlink and a locked log directory', () => {
+  const cwd = incident();
   symlinkSync('/etc/hostname', join(cwd, `${first}.idx`));
   const link = reindex(cwd, 'n1', '--apply');
   expect(link.answer.errors).toMatchObject([{ code: 'ELINK' }]);

@@ -11,8 +11,9 @@ const bundle = fileURLToPath(new URL('../../dist/bundle/main.js', import.meta.ur
 /** Runs a command and prints the project files and Node built-in modules that it loaded. */
 const SCRIPT = `
   const [bundle, ...args] = process.argv.slice(1);
+  const preloaded = Object.keys(require.cache).length;
   require(bundle).run(args).then(() => {
-    const files = Object.keys(require.cache);
+    const files = Object.keys(require.cache).slice(preloaded);
     const builtins = process.moduleLoadList.filter((name) => name.startsWith('NativeModule '));
     process.stderr.write(JSON.stringify({ files, builtins }));
   });`;

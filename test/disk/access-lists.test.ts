@@ -6,6 +6,7 @@ import { malachiInNewProcess } from '../helpers/cli/cli.js';
 import { goldenRoot } from '../helpers/clusters/golden.js';
 import { logName } from '../helpers/clusters/log-files.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
+import { requireLinux } from '../helpers/machine/linux.js';
 
 const shellOutput = (line: string): string =>
   spawnSync('sh', ['-c', line], { encoding: 'utf8' }).stdout.trim();
@@ -20,6 +21,7 @@ describe.each([
     ['keeps its access control list', 'u::rw,u:4242:r,g::-,o::-'],
     ["does not inherit the directory's default ACL if it had no ACL", 'u::rw,g::r,o::-'],
   ])('%s', (_, list) => {
+    requireLinux('POSIX access control lists');
     const place = tempDirectory();
     const [copy, PATH] = [join(place, 'n1/events-r0-s0'), join(place, 'bin')];
     mkdirSync(PATH);

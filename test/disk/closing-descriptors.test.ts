@@ -7,6 +7,7 @@ import { nodeDisk } from '../../src/disk/node-disk.js';
 import { overlay } from '../../src/disk/overlay.js';
 import { StorageError } from '../../src/errors.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
+import { OPEN_FILES, requireLinux } from '../helpers/machine/linux.js';
 
 const LOG = 'log/t-r0-s0/00000000000000000000.log';
 const WAL = 'ra/malachi@n1/0000000000000001.wal';
@@ -17,6 +18,7 @@ const WAL = 'ra/malachi@n1/0000000000000001.wal';
  * @param race runs once, just before the scan reads the descriptor's flags.
  */
 function scanWith(name: string, race: (reopen: (path: string | null) => void) => void) {
+  requireLinux(OPEN_FILES);
   const volume = nodeDisk.realPath(tempDirectory());
   for (const file of [LOG, WAL]) {
     mkdirSync(join(volume, file, '..'), { recursive: true });

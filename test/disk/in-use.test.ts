@@ -11,9 +11,11 @@ import { FilesOfRoot } from '../../src/disk/watched-files.js';
 import { FaultyDisk } from '../helpers/disk/faulty-disk.js';
 import { processName } from '../helpers/disk/process-name.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
+import { OPEN_FILES, requireLinux } from '../helpers/machine/linux.js';
 
 /** Starts a process that holds a file open until the test ends. @returns its pid. */
 async function holdOpen(path: string, flags = 'O_RDWR'): Promise<number> {
+  requireLinux(OPEN_FILES);
   const script = `
     const { O_RDONLY, O_RDWR, O_NONBLOCK } = require('fs').constants;
     require('fs').openSync(process.argv[1], ${flags}); console.log(1); setInterval(Number, 1e6)`;

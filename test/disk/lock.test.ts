@@ -7,10 +7,11 @@ import { nodeDisk } from '../../src/disk/node-disk.js';
 import { currentProcess } from '../../src/disk/process-identity.js';
 import { CrashError, FaultyDisk } from '../helpers/disk/faulty-disk.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
+import { isLinux, requireLinux } from '../helpers/machine/linux.js';
 
 const self = currentProcess(nodeDisk);
-/** A dead process whose PID was reused by this process. */
-const dead = { ...self, startTime: '1' };
+/** A dead process. On Linux, which shows start times, this process has reused its PID. */
+const dead = isLinux ? { ...self, startTime: '1' } : { ...self, pid: 2 ** 22 };
 
 describe('the lock on a log directory', () => {
   test('excludes a second run and leaves no files after release', () => {
@@ -27,6 +28,7 @@ describe('the lock on a log directory', () => {
   });
 
   test('is taken over from a dead process', () => {
+    requireLinux('boot IDs');
     const pid = Number(execFileSync(process.execPath, ['-p', 'process.pid'], { encoding: 'utf8' }));
     for (const holder of [
       { ...self, pid },
@@ -89,6 +91,7 @@ describe('the lock on a log directory', () => {
   });
 
   test('is taken over from an earlier boot only on a local file system', () => {
+    requireLinux('boot IDs');
     const holder = { ...self, bootId: 'another start, or another machine of the same name' };
     const root = tempDirectory();
     const { path } = lockLogRoot(nodeDisk, root, holder);

@@ -20,6 +20,7 @@ import {
 import { ROUTES, type Route } from '../helpers/gate/routes.js';
 import type { Site } from '../helpers/gate/site.js';
 import { casesOfTier } from '../helpers/tier.js';
+import { isLinux } from '../helpers/machine/linux.js';
 
 const HOLD_WARNING = /under\s+legal\s+hold/;
 
@@ -73,6 +74,8 @@ const cases = Object.entries(ROUTES).flatMap(([name, route]) =>
 test.each(casesOfTier(cases))('%s (layout: %s)', async (_, layout, route) => {
   let site = prepared(route, layout);
   for (const [name, hazard] of hazardsOf(route, layout)) {
+    // Only Linux can detect a running node.
+    if (!isLinux && name.startsWith('running node')) continue;
     const undo = hazard.begin(site);
     const { output, wrote, truncated, isPristine } = attempt(route, site);
     await undo();

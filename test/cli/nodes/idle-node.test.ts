@@ -8,6 +8,7 @@ import { bin, malachi } from '../../helpers/cli/cli.js';
 import { SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
+import { OPEN_FILES, requireLinux } from '../../helpers/machine/linux.js';
 
 const WAL = 'ra/malachi@n1/0000000000000001.wal';
 const CLUSTER =
@@ -28,6 +29,7 @@ function prepare() {
 }
 
 function openWal(volume: string, flags = 'a', name = WAL): void {
+  requireLinux(OPEN_FILES);
   const path = join(volume, name);
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, 'RAWA\x01');

@@ -11,6 +11,7 @@ import { nodesOf } from '../../helpers/cli/plan.js';
 import { processName } from '../../helpers/disk/process-name.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
+import { OPEN_FILES, requireLinux } from '../../helpers/machine/linux.js';
 
 interface SettleJson {
   schema: string;
@@ -147,6 +148,7 @@ describe('refusals', () => {
   };
 
   test('skips a node with an open file, reports the process and settles the other nodes', async () => {
+    requireLinux(OPEN_FILES);
     const cluster = tempCopy(clusterRoot);
     const file = join(cluster, 'n2/shard_0/Z-r0-s0/00000000000000000000.log');
     const script = 'require("fs").openSync(process.argv[1]);console.log(1);setInterval(Number,1e6)';

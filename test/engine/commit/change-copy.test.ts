@@ -1,5 +1,13 @@
-import { spawnSync } from 'node:child_process';
-import { appendFileSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import {
+  appendFileSync,
+  closeSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readdirSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
@@ -22,6 +30,7 @@ import {
 } from '../../helpers/operations/repair-scenarios.js';
 import { SCENARIOS } from '../../helpers/operations/settling.js';
 import { clearanceOf, lockedVolume } from '../../helpers/operations/locking.js';
+import { OPEN_FILES, requireLinux } from '../../helpers/machine/linux.js';
 
 /** A disk that calls `meanwhile` once the removed data is durable in the quarantine. */
 function afterQuarantineSync({ root }: MadeCopy, meanwhile: () => void): Disk {
@@ -107,6 +116,7 @@ describe.each(Object.keys(WRITERS))('%s when a node starts during the backup', (
   });
 
   test('does not change a copy if the node has opened a neighbouring copy', () => {
+    requireLinux(OPEN_FILES);
     const copy = prepare();
     const before = filesOf(copy);
     const other = join(copy.logRoot, 'orders-r0-s0');
@@ -121,7 +131,8 @@ describe.each(Object.keys(WRITERS))('%s when a node starts during the backup', (
 
 /** Starts a process that holds the file open for writing until the test ends. */
 function holdOpen(path: string): void {
-  const script = 'exec 3<>"$1"; sleep 600 >/dev/null 2>&1 & echo $!';
-  const { stdout } = spawnSync('sh', ['-c', script, 'sh', path], { encoding: 'utf8' });
-  onTestFinished(() => void process.kill(Number(stdout), 'SIGKILL'));
+  const fd = openSync(path, 'r+');
+  const holder = spawn('sleep', ['600'], { stdio: ['ignore', fd, 'ignore'] });
+  closeSync(fd);
+  onTestFinished(() => void holder.kill('SIGKILL'));
 }

@@ -11,3 +11,5 @@ export const isLinux = process.platform === 'linux' && existsSync('/proc/self/fd
 export function requireLinux(feature: string): void {
   TestRunner.getCurrentTest()?.context.skip(!isLinux, `only Linux has ${feature}`);
 }
+
+export const OPEN_FILES = 'the open files of other processes in /proc';

@@ -5,6 +5,8 @@ const fs = require('node:fs');
 
 const NAMESPACE_LINK = '/proc/self/ns/pid';
 const HOST_NAMESPACE = 'pid:[4026531836]';
+/** The parent of the kernel's threads, which every host has. */
+const KTHREADD = '2';
 
 /** Lets `handle` answer the calls of an `fs` function whose path matches. */
 function intercept(name, pattern, handle) {
@@ -48,7 +50,9 @@ function showOnlyDescendants(ancestor) {
     const entries = orElse(() => real(path, ...rest), []);
     const pidOf = (entry) => String(entry.name ?? entry);
     const processes = entries.filter((entry) => /^\d+$/.test(pidOf(entry)));
-    const own = processes.filter((entry) => isDescendant(pidOf(entry), ancestor));
+    const own = processes.filter(
+      (entry) => pidOf(entry) === KTHREADD || isDescendant(pidOf(entry), ancestor),
+    );
     // Forget the processes that have ended, because their PIDs are used again.
     strangers.clear();
     for (const entry of processes) if (!own.includes(entry)) strangers.add(pidOf(entry));
