@@ -157,7 +157,8 @@ describe('the lock on a log directory', () => {
       next.release();
       expect(readdirSync(root)).toEqual([]);
     }
-    expect(moments).toBeGreaterThan(8);
+    // On Linux, reading /proc adds to the steps.
+    expect(moments).toBeGreaterThan(isLinux ? 8 : 7);
   });
 
   test('can be acquired after a crash at any step of acquisition', () => {
