@@ -139,6 +139,9 @@ const UNNAMED_ERRORS: [number, [string, string]][] = [
 let errorTexts: ReturnType<typeof getSystemErrorMap> | undefined;
 
 function withStorageError<T>(subject: string | number, call: () => T): T {
+  // A missing file is routine, and its stack traces would cost more than the system call.
+  const { stackTraceLimit } = Error;
+  Reflect.set(Error, 'stackTraceLimit', 0);
   try {
     return call();
   } catch (error) {
@@ -157,6 +160,8 @@ function withStorageError<T>(subject: string | number, call: () => T): T {
       });
     }
     throw error;
+  } finally {
+    Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
   }
 }
 

@@ -11,11 +11,16 @@ const MIN_PARALLEL_BYTES = 32 * 1024 * 1024;
  *
  * @param workers number of threads, at least 1. With 1, no worker is started.
  */
-export function autoRunner(disk: Disk, workers: number, progress?: Progress): JobRunner {
+export function autoRunner(
+  disk: Disk,
+  workers: number,
+  progress?: Progress,
+  minParallelBytes = MIN_PARALLEL_BYTES,
+): JobRunner {
   return {
     run: (kind, jobs) =>
       JobQueue.use(jobs, progress, async function* (queue) {
-        if (workers === 1 || queue.size < 2 || queue.bytes < MIN_PARALLEL_BYTES) {
+        if (workers === 1 || queue.size < 2 || queue.bytes < minParallelBytes) {
           yield* runInProcess(disk, kind, queue);
           return;
         }

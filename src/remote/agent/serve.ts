@@ -36,6 +36,8 @@ export interface AgentProcess {
   readonly output: { result(bytes: Uint8Array): Promise<void>; readonly readerGone: boolean };
 }
 
+/** A worker must first compile the code for inventories. An agent reads about this much in that time. */
+const MIN_PARALLEL_BYTES = 256 * 1024 * 1024;
 const HEARTBEAT_MS = 250;
 /** How long to wait for the controller's greeting. A timeout means that the command prefix buffers the output. */
 const ANSWER_MS = 3000;
@@ -204,7 +206,7 @@ class Session {
       onInterrupt,
       locks: this.#locks,
       lockExpirySeconds: this.#lockExpirySeconds,
-      runner: autoRunner(disk, jobs, sharedProgress(beat, report('total'))),
+      runner: autoRunner(disk, jobs, sharedProgress(beat, report('total')), MIN_PARALLEL_BYTES),
       advance: beat,
       send: async (bytes) => {
         if (!(await flow.reserve(bytes))) throw disconnected();
