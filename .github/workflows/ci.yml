@@ -39,6 +39,8 @@ jobs:
           node-version: ${{ matrix.node }}
           cache: npm
       - run: .ci/run quick
+      - if: matrix.node == 20
+        run: TEST_PLATFORM=darwin npm test
 
   debian:
     name: ${{ matrix.name }}
@@ -54,7 +56,7 @@ jobs:
         include:
           # Some quick tests run only as root, or only with the programs that slow installs.
           - { name: slow, stages: quick slow }
-          - { name: packages, stages: packages }
+          - { name: packages, stages: packages bench }
           - { name: deploy, stages: deploy }
     steps:
       - uses: actions/checkout@v6

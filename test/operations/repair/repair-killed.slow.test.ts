@@ -150,8 +150,10 @@ it.each<[string, string | null]>([
       reset();
       const counting = new FaultyDisk();
       expect((await run(counting, place, true, first)).summary.mended).toBe(2);
-      const { changes } = counting;
-      for (let nth = 1; nth <= changes; nth++) {
+      const changes = counting.calls.filter((call) => call.changes);
+      for (let nth = 1; nth <= changes.length; nth++) {
+        // A kill after a sync leaves the same files as a kill after the change before it.
+        if (changes[nth - 1]?.name.startsWith('sync')) continue;
         reset();
         const where = `killed at ${nth}, which kept ${first ?? 'nothing'}`;
         const disk = new FaultyDisk().injectAtChange({ kind: 'crash', when: 'after' }, nth);
