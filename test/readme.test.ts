@@ -14,7 +14,7 @@ const pages = directories
 // After an intended output change: npx vitest run test/readme.test.ts --update
 test.each(pages)('%s shows what the commands print', async (path) => {
   // Line wrapping depends on the length of this path, so TMPDIR is not used.
-  const place = tempDirectory('/tmp');
+  const place = tempDirectory(`${process.env['MALACHI_ROOT'] ?? ''}/tmp`);
   const present = withCurrentOutput(readFileSync(path, 'utf8'), place);
   await expect(present).toMatchFileSnapshot(path);
 });

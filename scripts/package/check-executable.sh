@@ -53,7 +53,7 @@ inside $words tmp/answer.log >/dev/null
 cmp "$host/tmp/expected.log" "$host/tmp/answer.log"
 
 # Run the examples in the documentation.
-MALACHI_PROGRAM="$host/inside" MALACHI_ROOT="$host" TMPDIR="$host/tmp" npx vitest run test/readme.test.ts
+MALACHI_PROGRAM="$host/inside" MALACHI_ROOT="$host" npx vitest run test/readme.test.ts
 
 # Generate enough data to start worker threads.
 mkdir "$host/many"
