@@ -5,6 +5,7 @@ import { pathExists } from '../../disk/durable.js';
 import { describeTarget } from '../../engine/cluster/describe-target.js';
 import { RefusedError, isExpected, orNull } from '../../errors.js';
 import { commandArgv, type Command } from '../../policy/common/command-call.js';
+import { DEFAULT_PLAN } from '../../policy/common/plan-defaults.js';
 import { NO_VOLUME } from '../../policy/naming/name-volumes.js';
 import { hostTarget, likelyRoot, volumePathOf } from '../../policy/naming/other-volumes.js';
 import {
@@ -24,7 +25,6 @@ import { takesInventory } from '../../policy/runbook/step.js';
 
 type Services = RemoteDefaults & { readonly disk: Disk };
 type AnyCluster = Omit<ClusterRequest, 'hosts'> & Partial<Pick<ClusterRequest, 'hosts'>>;
-import { DEFAULT_PLAN } from '../../policy/common/plan-defaults.js';
 
 export const NO_CHOICES: PlanChoices = {
   prefer: [],

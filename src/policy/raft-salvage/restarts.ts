@@ -127,16 +127,12 @@ export function findRestart(
 
 /** The seal that the server certainly accepted: no entry is lost between it and the registration. */
 function certainSeal(segment: SegmentTrace, { gaps, lastSure }: Losses) {
-  const [[registration], [seal]] = [
-    commandsOf(segment, 'register_segment'),
-    commandsOf(segment, 'seal_segment'),
-  ];
+  const [registration] = commandsOf(segment, 'register_segment');
+  const [seal] = commandsOf(segment, 'seal_segment');
   if (!seal || seal.index > lastSure) return null;
   if (registration && seal.index < registration.index && !hasGapBetween(gaps, 0, seal.index))
     return null;
-  const isUnbroken = !gaps.some(
-    (gap) => gap < seal.index && gap > Number(registration?.index ?? -Infinity),
-  );
+  const isUnbroken = !hasGapBetween(gaps, registration?.index ?? -Infinity, seal.index);
   const extent = sealedExtentOf(seal, segment.diskStart ?? startOf(segment));
   return isUnbroken && extent ? { ...extent, command: seal } : null;
 }
@@ -160,7 +156,8 @@ function outdatedCommand(
   copies: Copies,
   losses: Losses,
 ): RaftCommand | undefined {
-  const [seal, deletion] = [certainSeal(segment, losses), deletionsOf(segment).at(-1)];
+  const seal = certainSeal(segment, losses);
+  const deletion = deletionsOf(segment).at(-1);
   if (seal && deletion && deletion.index > seal.command.index)
     return isOrphan(segment, copies) ? undefined : deletion;
   const registrations = commandsOf(segment, 'register_segment');
@@ -181,7 +178,8 @@ function isRegisteredAgain(segment: SegmentTrace, seal: RaftCommand, { gaps }: L
 
 /** Whether the files continue the range as the log describes it, so that the segment is merely overrun or damaged. */
 function isContinued(segment: SegmentTrace, copies: Copies, losses: Losses): boolean {
-  const [seal, next] = [certainSeal(segment, losses), provenSuccessorOf(segment)];
+  const seal = certainSeal(segment, losses);
+  const next = provenSuccessorOf(segment);
   const follows = (later: SegmentTrace): boolean =>
     !seal ||
     (later.seq === segment.seq + 1
@@ -199,10 +197,13 @@ function isContinued(segment: SegmentTrace, copies: Copies, losses: Losses): boo
   )
     return false;
   const rivals = seal ? copies.countLonger(segment, seal.end) : 0;
+  const sealedAt = seal?.command.time ?? null;
+  const isNewer = sealedAt !== null && copies.isNewerThan(segment, sealedAt);
+  // A directory that may be left over from expired segments confirms nothing.
   const isLive = (later: SegmentTrace): boolean =>
     later.holders.length >= Math.max(1, rivals) &&
     deletionsOf(later).length === 0 &&
-    !copies.predates(later, segment);
+    !(isNewer && copies.predates(later, segment));
   if (seal && next && isLive(next) && next.diskStart === seal.end) return true;
   if (seal && next?.seq === segment.seq + 1 && (startOf(next) ?? seal.end) !== seal.end)
     return false;

@@ -174,8 +174,8 @@ export class Survivors {
   }
 
   #consumerOf(topic: string, group: string): Consumer {
-    const known = this.#consumers.get(topic)?.get(group);
-    if (known) return known;
+    const existing = this.#consumers.get(topic)?.get(group);
+    if (existing) return existing;
     const consumer = { group, topic, epoch: 0, opened: 0, progress: new Map() };
     this.#consumers.set(
       topic,

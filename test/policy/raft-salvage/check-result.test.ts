@@ -100,6 +100,13 @@ describe('the seal of a segment', () => {
       [],
       LOST_TAIL,
     ],
+    [
+      'cuts an overrun whose successor has backdated records',
+      `${SEALED}, register s1 5`,
+      's0 0-8 time=2, s1 5-6 time=1',
+      [],
+      LOST_TAIL,
+    ],
     ['cuts an overrun under a legal hold', `${SEALED}, hold`, 's0 0-8', [], LOST_TAIL],
     ['cuts an overrun in a retired range', `${SEALED}, split r0`, 's0 0-8', [], LOST_TAIL],
   ]);

@@ -31,7 +31,7 @@ test.each(ROUTES)('sets aside the topics whose keys fit no history (%s, %s)', (n
   expect(others()).toEqual(before);
   const kept = pathsBelow(root, /malachi-kept\/.*\/[ab]-r1-s0$/);
   expect(kept.map((path) => readTree(path))).toEqual(stuck);
-  expect(shell.runAny(`malachi dump ${kept[0]}`, cwd).status).toBe(0);
+  expect(shell.runAny(`malachi dump ${join(String(kept[0]), '../..')}`, cwd).status).toBe(0);
 });
 
 test('sets aside a topic whose commands survive in part', () => {
