@@ -8,7 +8,6 @@ import {
   FrameReader,
   NO_CALL,
   buildId,
-  encodeHeader,
   encodeWireFrame,
   encodeGreeting,
   isSameBuild,
@@ -131,7 +130,7 @@ export class AgentLink {
   }
 
   async #send(id: number, call: OpenCall, message: Buffer): Promise<void> {
-    const write = async (bytes: Uint8Array): Promise<void> => {
+    const write = async (bytes: Buffer): Promise<void> => {
       await this.#connection.write(bytes);
       this.#silentSeconds = 0;
     };
@@ -142,10 +141,7 @@ export class AgentLink {
         call.ownWaits++;
         const block = await blocks.next().finally(() => call.ownWaits--);
         if (block.done === true || !(await call.flow.reserve(block.value))) break;
-        // Two writes in one turn keep the frame together, without a copy of the block.
-        await Promise.all(
-          [encodeHeader({ type: 'block', id }, block.value), block.value].map(write),
-        );
+        await write(encodeWireFrame({ type: 'block', id, bytes: block.value }));
       }
     } catch (cause) {
       // The call still waits for its reply, so that the agent can remove its partial files.

@@ -69,17 +69,10 @@ export function encodeWireFrame(frame: Frame<Uint8Array>): Buffer {
     frame.type === 'block'
       ? frame.bytes
       : encodeJson(frame.type === 'message' ? frame.value : frame.amount);
-  return Buffer.concat([encodeHeader(frame, payload), payload]);
-}
-
-export function encodeHeader(
-  { type, id }: Pick<Frame, 'type' | 'id'>,
-  payload: Uint8Array,
-): Buffer {
-  const header = Buffer.alloc(HEADER_BYTES, TYPES[type]);
+  const header = Buffer.alloc(HEADER_BYTES, TYPES[frame.type]);
   header.writeUInt32BE(payload.length, 1);
-  header.writeUInt32BE(id, 5);
-  return header;
+  header.writeUInt32BE(frame.id, 5);
+  return Buffer.concat([header, payload]);
 }
 
 export function protocolError(finding: string): StorageError {
@@ -160,7 +153,7 @@ export class FrameReader {
 
   #take(length: number): Buffer {
     const bytes = this.#joined();
-    this.#chunks = length < bytes.length ? [bytes.subarray(length)] : [];
+    this.#chunks = [bytes.subarray(length)];
     this.#bytes -= length;
     return bytes.subarray(0, length);
   }
