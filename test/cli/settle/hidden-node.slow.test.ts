@@ -35,7 +35,10 @@ const PROCESSES_ALONE = withMount('mount -t proc -o subset=pid proc /proc');
 
 function run(sandbox: readonly string[], args: readonly string[], environment = bareEnvironment) {
   const [program = '', ...before] = [...sandbox, process.execPath, worldReadableBin()];
-  return spawnSync(program, [...before, ...args], { encoding: 'utf8', env: environment });
+  return spawnSync(program, [...before, ...args], {
+    encoding: 'utf8',
+    env: { ...environment, TEST_PROCESS: '' },
+  });
 }
 
 /** Before Linux 5.8, `/proc` mount options are shared and would affect the entire machine. */

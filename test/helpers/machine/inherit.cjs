@@ -16,9 +16,15 @@ function withPreload(env) {
   return { TEST_PLATFORM, TEST_PROCESS, ...env, NODE_OPTIONS };
 }
 
+/** Another user may be unable to read the preload. An empty TEST_PROCESS asks for the real machine. */
+function adapted(options) {
+  if (options?.uid !== undefined || options?.env?.TEST_PROCESS === '')
+    return { ...options, env: { ...(options.env ?? process.env), NODE_OPTIONS: undefined } };
+  return options?.env ? { ...options, env: withPreload(options.env) } : options;
+}
+
 function inheriting(start) {
-  return (...args) =>
-    start(...args.map((arg) => (arg?.env ? { ...arg, env: withPreload(arg.env) } : arg)));
+  return (...args) => start(...args.map(adapted));
 }
 
 process.env.NODE_OPTIONS = withPreload(process.env).NODE_OPTIONS;
