@@ -15,6 +15,14 @@ const REMOTE = 'n1:v/n1 n2:v/n2 n3:v/n3';
 const DAMAGE = {
   empty: (path: string) => truncateSync(path),
   torn: (path: string) => truncateSync(path, 200),
+  'empty, without Raft state': (path: string) => {
+    truncateSync(path);
+    remove(join(path, '../../../ra'));
+  },
+  'missing, without Raft state': (path: string) => {
+    remove(join(path, '..'));
+    remove(join(path, '../../../ra'));
+  },
   missing: (path: string) => remove(join(path, '..')),
 };
 
@@ -22,6 +30,8 @@ test.each([
   ['empty', 'v', '--donor backup'],
   ['empty', REMOTE, '--donor backup.tar --quick'],
   ['empty', 'v', '--donor backup --salvage-raft'],
+  ['empty, without Raft state', REMOTE, '--donor backup --salvage-raft'],
+  ['missing, without Raft state', 'v', '--donor backup.tar --salvage-raft'],
   ['torn', REMOTE, '--donor backup'],
   ['missing', 'v', '--donor backup.tar'],
 ] as const)('restores a segment that is %s on all of %s, with %s', (damage, targets, options) => {

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { realDirectory } from '../../disk/durable.js';
 import { lockFile } from '../../disk/lock.js';
 import { makeDirectories } from '../../disk/tree.js';
-import { InvalidInputError } from '../../errors.js';
+import { InvalidInputError, StorageError, isFull, isStorageError } from '../../errors.js';
 import { autoRunner } from '../../engine/runtime/auto-runner.js';
 import { conclude, inputsOfRequest, type Diagnosis } from '../diagnose/diagnose.js';
 import { examine, type Examination } from '../diagnose/examine.js';
@@ -93,6 +93,13 @@ export async function createPlan(
       }
     });
   } catch (error) {
+    // The checks of free space have their own advice. A failed system call has a cause.
+    if (isStorageError(error) && isFull(error) && error.cause !== undefined)
+      throw new StorageError(
+        error.code,
+        error.path,
+        `${error.message}, or give --plan-out a path on another file system`,
+      );
     throw withWaysOn(controller, request, error);
   } finally {
     unregister();

@@ -177,8 +177,12 @@ async function infer(
         return [host.target.node, await host.call(evidenceProcedure, { queries: own })] as const;
       },
     );
-    const onNodes = new Set(answers.flatMap(([, copies]) => copies.map(({ segment }) => segment)));
-    const unheld = [...queries.values()].filter(({ segment }) => !onNodes.has(segment));
+    const written = answers.flatMap(([, copies]) => copies.filter(({ start, end }) => end > start));
+    const onNodes = new Set(written.map(({ segment }) => segment));
+    const inDonors = new Set(donated.map(({ segment }) => segment));
+    const unheld = [...queries.values()].filter(
+      ({ segment }) => !onNodes.has(segment) && inDonors.has(segment),
+    );
     const versions = provenVersions(remains, commands);
     return {
       ...salvageMetadata({

@@ -167,7 +167,9 @@ function fallbackName(
   const isExpected = isInvented || (known.length === 0 && hasPeer);
   const isUsable = volume.obstacle === null && volume.isDenied !== true;
   const isEmptyDisk = isExpected && isUsable && !NO_VOLUME.test(directory);
-  if ((isBlank && !isEmptyDisk) || (known.length > 0 && !isNested)) return null;
+  // A salvage may have taken one node for the whole cluster. The plan then offers the correction.
+  const mayBePeer = invents === true && known.length === 1;
+  if ((isBlank && !isEmptyDisk) || (known.length > 0 && !isNested && !mayBePeer)) return null;
   if (isNested) return isInvented && !directory.includes('@') ? `malachi@${directory}` : directory;
   const isNamedAfterNode = path !== root && !COMMON_DIRECTORIES.includes(directory);
   const usesHost = isAloneOnHost(volume, volumes) && (host !== null || !isNamedAfterNode);
@@ -197,7 +199,7 @@ function unnamed(volume: TargetVolume, nodes: readonly string[]): InvalidInputEr
     host === null ? `use --node NAME=${root} instead` : 'list it as NAME in a cluster file';
   const correction =
     nodes.length === 1
-      ? '. If a salvage took that node for the whole cluster, move its Raft directory out of ra/, and salvage all volumes together'
+      ? `. If a salvage took ${nodes.join()} for the whole cluster, diagnose all volumes with --plan-out FILE --salvage-raft`
       : '';
   return new InvalidInputError(
     `${target}: cannot determine the node, because there is no Raft directory beside ${root}: ${remedy}, where NAME is one of ${nodes.toSorted().join(', ')}${correction}`,

@@ -96,9 +96,9 @@ function abandoning(facts: InterruptionFacts): Candidate {
     cause,
     `With the nodes stopped, keep the Raft state ${state}, move the other directories aside, remove the plan's markers, and plan again.`,
     abandonment.keepsResult
-      ? 'Any loss of that plan remains, and the diagnosis offers a Raft rebuild for a node that lacks this state.'
+      ? 'Data that the plan has discarded does not return. The diagnosis offers a Raft rebuild for any node that the plan had not reached.'
       : [],
-    names.length > 0 ? `This state requires the nodes to start as ${sentenceList(names)}.` : [],
+    names.length > 0 ? `The nodes must then start as ${sentenceList(names)}.` : [],
     'Delete any ra/abandoned-* directory once the cluster runs, because it contains password hashes.',
   ];
   return { commands: [...moves, replan], dataLoss: false, reason: sentences.flat().join(' ') };

@@ -98,6 +98,10 @@ export class Copies {
     return times.length > 0 ? times.reduce(smaller) : null;
   }
 
+  earliestDonatedOf(segment: SegmentTrace): bigint | null {
+    return this.#of(segment).find(({ node }) => node === DONOR)?.earliest ?? null;
+  }
+
   /** Whether a segment has older records than some copy of another. */
   predates(segment: SegmentTrace, other: SegmentTrace): boolean {
     const earliest = this.earliestOf(segment);

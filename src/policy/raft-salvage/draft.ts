@@ -45,10 +45,10 @@ export class DraftLog {
     }
   }
 
-  insert(topic: string, subject: string, name: string, args: Arguments): void {
+  insert(topic: string, subject: string, name: string, args: Arguments, time = this.time): void {
     this.apply({ name, args });
     if (name !== 'delete_segment') this.lastAddition = this.index;
-    this.insertions.push({ index: this.index, time: this.time, topic, subject, name, args });
+    this.insertions.push({ index: this.index, time, topic, subject, name, args });
   }
 
   /** Gives an earlier survivor other arguments. `state` does not change. */

@@ -257,12 +257,11 @@ export class SegmentInference {
     if (this.#copies.isBatch(segment) || segment.saved?.format === 'batch')
       throw batchRefusal(segment, 'registration');
     const size = this.#progressOf(range).replicas ?? this.#replicas;
-    this.#insert(segment, 'register_segment', [
-      range.id,
-      id,
-      this.#copies.replicasOf(segment, size),
-      start,
-    ]);
+    const args = [range.id, id, this.#copies.replicasOf(segment, size), start];
+    // A repair distrusts a donor whose records are much older than the registration.
+    const { time } = this.#draft;
+    const openedAt = smaller(time, this.#copies.earliestDonatedOf(segment) ?? time);
+    this.#insert(segment, 'register_segment', args, openedAt);
   }
 
   /** Inserts a seal: a later survivor that fits, else the saved one, else at the successor's start, else at the end of the longest copy. */
@@ -320,8 +319,9 @@ export class SegmentInference {
     return state;
   }
 
-  #insert(segment: SegmentTrace, name: string, args: Arguments): void {
-    const insert = () => this.#draft.insert(segment.range.topic.name, segment.name, name, args);
+  #insert(segment: SegmentTrace, name: string, args: Arguments, time?: bigint): void {
+    const insert = () =>
+      this.#draft.insert(segment.range.topic.name, segment.name, name, args, time);
     if (!this.#track(segment, insert))
       throw refuseSegment(
         segment.name,

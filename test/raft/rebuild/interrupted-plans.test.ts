@@ -165,3 +165,17 @@ test.each([
   expect([exitCode, stdout]).toEqual([0, expect.stringContaining(text)]);
   expect((await runInProcess(['diagnose', volumes])).stdout).not.toContain(text);
 });
+
+test('suggests another file system for a plan that does not fit', async () => {
+  const plan = join(tempDirectory(), 'plan.json');
+  const full = overlay(nodeDisk, {
+    write: () => {
+      throw new StorageError('ENOSPC', plan, `${plan}: no space left`, { cause: new Error() });
+    },
+  });
+  const { exitCode, stderr } = await runInProcess(
+    ['diagnose', intactVolumes('short'), '--plan-out', plan],
+    full,
+  );
+  expect([exitCode, stderr]).toEqual([3, expect.stringContaining('--plan-out a path on another')]);
+});

@@ -46,6 +46,8 @@ test.each([
   ['n1 n2 n3', 'v'],
   ['n1 n2 n3', 'n1:v/n1 n2:v/n2 n3:v/n3'],
   ['n1', 'v'],
+  ['n1', `v/n1 v/n2 v/n3 ${PLAN} --salvage-raft`],
+  ['n1', `n1:v/n1 n2:v/n2 n3:v/n3 ${PLAN} --salvage-raft`],
 ])('joins the nodes after separate salvages of %s, given %s', (hosts, targets) => {
   const { root, follow, salvage, metadataConfigs } = cluster('short');
   expect(follow('v')).toMatchObject(HEALTHY);
