@@ -13,7 +13,7 @@ export interface ConnectionEnd {
 
 /** A byte stream to a process on another host. Tests replace it to inject faults. */
 export interface Connection {
-  /** Resolves when the process has accepted the bytes, or has stopped reading. */
+  /** Resolves when the process has accepted the bytes, or has stopped reading. The buffer may then be reused. */
   write(bytes: Uint8Array): Promise<void>;
   closeInput(): void;
   /** Ends early, without an error, if the connection is lost. */

@@ -42,19 +42,11 @@ export class Output {
     return this.#readerGone || this.#failure !== null;
   }
 
-  /** Writes a chunk of the result, respecting backpressure. */
+  /** Writes a chunk of the result. Resolves once the chunk has left this process, or the write has failed. */
   async result(text: string | Uint8Array): Promise<void> {
     if (this.readerGone || text.length === 0) return;
     this.#isEmpty = false;
-    if (!this.#stdout.write(text)) {
-      await new Promise<void>((resolve) => {
-        const onDone = (): void => {
-          this.#stdout.off('drain', onDone).off('error', onDone).off('close', onDone);
-          resolve();
-        };
-        this.#stdout.on('drain', onDone).on('error', onDone).on('close', onDone);
-      });
-    }
+    await new Promise((resolve) => this.#stdout.write(text, resolve));
   }
 
   /**

@@ -132,7 +132,7 @@ function streamingAgents({ hasTerminal = false, loginMs = 0, buffers = '' } = {}
     state.connections++;
     const [input, output] = [new PassThrough(), new PassThrough()];
     const held: Uint8Array[] = [];
-    const deliver = (bytes: Uint8Array) => output.writableEnded || output.write(bytes);
+    const deliver = (bytes: Uint8Array) => output.writableEnded || output.write(Buffer.from(bytes));
     const end = (): void => [input, output].forEach((stream) => stream.end());
     let inputClosed = (): void => undefined;
     const run = async (): Promise<void> => {
@@ -150,7 +150,9 @@ function streamingAgents({ hasTerminal = false, loginMs = 0, buffers = '' } = {}
         output: {
           readerGone: false,
           result: (bytes) =>
-            Promise.resolve(void (buffers === 'output' ? held.push(bytes) : deliver(bytes))),
+            Promise.resolve(
+              void (buffers === 'output' ? held.push(Buffer.from(bytes)) : deliver(bytes)),
+            ),
         },
       }).catch(() => undefined);
       held.forEach(deliver);
@@ -158,7 +160,8 @@ function streamingAgents({ hasTerminal = false, loginMs = 0, buffers = '' } = {}
     };
     void run();
     return {
-      write: (bytes) => Promise.resolve(void (input.writableEnded || input.write(bytes))),
+      write: (bytes) =>
+        Promise.resolve(void (input.writableEnded || input.write(Buffer.from(bytes)))),
       closeInput: () => {
         input.end();
         inputClosed();

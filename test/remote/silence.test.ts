@@ -61,7 +61,8 @@ function lockingHost(work: (agent: Agent) => Promise<unknown>) {
       input,
       output: {
         readerGone: false,
-        result: (bytes) => (link.isDead ? forever : Promise.resolve(void output.write(bytes))),
+        result: (bytes) =>
+          link.isDead ? forever : Promise.resolve(void output.write(Buffer.from(bytes))),
       },
     }).then((end) => (link.end = end));
     let queued = Buffer.alloc(0);

@@ -27,7 +27,7 @@ export interface Agent {
   advance(amount: number): void;
   /** Sends a block to the controller. The caller may reuse the buffer afterwards. */
   send(bytes: Uint8Array): Promise<void>;
-  /** @throws StorageError if the controller has no more blocks. */
+  /** The block is valid until the next call. @throws StorageError if the controller has no more blocks. */
   receive(): Promise<Uint8Array>;
 }
 

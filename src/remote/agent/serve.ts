@@ -21,6 +21,7 @@ import {
   encodeGreeting,
   isSameBuild,
   protocolError,
+  writeWireFrame,
   type Frame,
 } from '../transport/frames.js';
 import { sharedProgress } from '../transport/host.js';
@@ -191,7 +192,7 @@ class Session {
   }
 
   #write(frame: Frame<Uint8Array>): Promise<void> {
-    return this.#host.output.result(encodeWireFrame(frame));
+    return writeWireFrame(frame, (bytes) => this.#host.output.result(bytes));
   }
 
   #services(id: number, flow: BlockFlow): Omit<Agent, 'target'> {

@@ -12,6 +12,7 @@ import {
   encodeGreeting,
   isSameBuild,
   protocolError,
+  writeWireFrame,
   type Frame,
 } from './frames.js';
 import { installAdvice, type Failure } from './host-failure.js';
@@ -141,7 +142,7 @@ export class AgentLink {
         call.ownWaits++;
         const block = await blocks.next().finally(() => call.ownWaits--);
         if (block.done === true || !(await call.flow.reserve(block.value))) break;
-        await write(encodeWireFrame({ type: 'block', id, bytes: block.value }));
+        await writeWireFrame({ type: 'block', id, bytes: block.value }, write);
       }
     } catch (cause) {
       // The call still waits for its reply, so that the agent can remove its partial files.

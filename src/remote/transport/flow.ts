@@ -2,6 +2,8 @@
  * Flow control for the blocks of one call. The sender stops after a window of blocks that the receiver
  * has not consumed. A slow call therefore buffers little, and never stalls the others on its connection.
  */
+import { releaseBuffer } from './block-buffers.js';
+
 const WINDOW_BYTES = 8 * 1024 * 1024;
 /** Charged for each frame, so that empty frames are bounded too. */
 const FRAME_COST = 1024;
@@ -28,6 +30,7 @@ export class BlockFlow {
   readonly #changed = new Condition();
   readonly #window: number;
   readonly #queue: Buffer[] = [];
+  #lastTaken: Buffer | null = null;
   #queued = 0;
   #unconsumed = 0;
   #hasEnded = false;
@@ -70,10 +73,12 @@ export class BlockFlow {
     this.#changed.notify();
   }
 
-  /** Returns `null` once the flow has ended and its queue is empty. */
+  /** A block is valid until the next call. Returns `null` once the flow has ended and its queue is empty. */
   async take(): Promise<Buffer | null> {
+    if (this.#lastTaken) releaseBuffer(this.#lastTaken);
     await this.#changed.until(() => this.#hasEnded || this.#queue.length > 0);
     const block = this.#queue.shift() ?? null;
+    this.#lastTaken = block;
     if (block) this.#queued -= costOf(block);
     this.#changed.notify();
     return block;

@@ -4,6 +4,7 @@
  * big-endian, and the payload. Output before the greeting is skipped, because shell profiles print some.
  */
 import { StorageError } from '../../errors.js';
+import { borrowBuffer, releaseBuffer } from './block-buffers.js';
 
 const GREETING = 'malachi-agent ';
 const PROTOCOL = 5;
@@ -69,10 +70,22 @@ export function encodeWireFrame(frame: Frame<Uint8Array>): Buffer {
     frame.type === 'block'
       ? frame.bytes
       : encodeJson(frame.type === 'message' ? frame.value : frame.amount);
-  const header = Buffer.alloc(HEADER_BYTES, TYPES[frame.type]);
-  header.writeUInt32BE(payload.length, 1);
-  header.writeUInt32BE(frame.id, 5);
-  return Buffer.concat([header, payload]);
+  const bytes = borrowBuffer(HEADER_BYTES + payload.length);
+  bytes.writeUInt8(TYPES[frame.type], 0);
+  bytes.writeUInt32BE(payload.length, 1);
+  bytes.writeUInt32BE(frame.id, 5);
+  bytes.set(payload, HEADER_BYTES);
+  return bytes;
+}
+
+/** @param write must not use the bytes once it has resolved. */
+export async function writeWireFrame(
+  frame: Frame<Uint8Array>,
+  write: (bytes: Buffer) => Promise<void>,
+): Promise<void> {
+  const bytes = encodeWireFrame(frame);
+  await write(bytes);
+  releaseBuffer(bytes);
 }
 
 export function protocolError(finding: string): StorageError {
@@ -121,7 +134,8 @@ export class FrameReader {
     if (!(await this.#fill(HEADER_BYTES))) return null;
     const header = this.#take(HEADER_BYTES);
     const type = TYPE_NAMES.get(header.readUInt8(0));
-    const [length, id] = [header.readUInt32BE(1), header.readUInt32BE(5)];
+    const length = header.readUInt32BE(1);
+    const id = header.readUInt32BE(5);
     if (type === undefined || length > MAX_FRAME_BYTES)
       throw protocolError('an invalid frame; check that the connection does not use a terminal');
     if (!(await this.#fill(length, onPart))) return null;
@@ -152,10 +166,15 @@ export class FrameReader {
   }
 
   #take(length: number): Buffer {
-    const bytes = this.#joined();
-    this.#chunks = [bytes.subarray(length)];
+    const bytes = borrowBuffer(length);
+    let filled = 0;
+    this.#chunks = this.#chunks.flatMap((chunk) => {
+      const copied = chunk.copy(bytes, filled);
+      filled += copied;
+      return copied < chunk.length ? [chunk.subarray(copied)] : [];
+    });
     this.#bytes -= length;
-    return bytes.subarray(0, length);
+    return bytes;
   }
 }
 

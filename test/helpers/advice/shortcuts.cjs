@@ -19,8 +19,8 @@ function startAgent() {
   const own = { stdout: process.stdout, stderr: process.stderr };
   // The controller destroys its ends, which a real agent sees as the end of its input.
   const [input, output] = [new PassThrough(), new PassThrough()];
-  stdin.on('data', (chunk) => input.write(chunk)).on('close', () => input.end());
-  output.on('data', (chunk) => stdout.destroyed || stdout.write(chunk));
+  stdin.on('data', (chunk) => input.write(Buffer.from(chunk))).on('close', () => input.end());
+  output.on('data', (chunk) => stdout.destroyed || stdout.write(Buffer.from(chunk)));
   inputs.push(input);
   define('stdin', { get: () => inputs.shift() ?? { isTTY: false } });
   define('stdout', { value: output });
