@@ -5,7 +5,8 @@ type Offsets = Readonly<Record<'first' | 'last', IntegerLike>>;
 
 /** Adds thousands separators: `1,048,576`. Avoids Intl, which takes 13 ms to initialize. */
 export function number(value: IntegerLike): string {
-  return value.toString().replace(/\B(?=(\d{3})+$)/g, ',');
+  const digits = value.toString();
+  return digits.length < 4 ? digits : digits.replace(/\B(?=(\d{3})+$)/g, ',');
 }
 
 /** A number and its noun: `1 record`, `3 records`. */

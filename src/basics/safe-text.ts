@@ -12,7 +12,7 @@ const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t'
 
 /** Escapes every character that a terminal could interpret as a command. */
 export function safeText(text: string): string {
-  return text.replace(UNSAFE, (char) => SHORT[char] ?? unicodeEscape(char));
+  return isPlain(text) ? text : text.replace(UNSAFE, (char) => SHORT[char] ?? unicodeEscape(char));
 }
 
 /** Escapes the unsafe characters that `JSON.stringify` leaves unescaped. */

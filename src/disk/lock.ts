@@ -95,10 +95,8 @@ interface FoundLock {
 function listLocks(disk: Disk, root: string, prefix: string): FoundLock[] {
   return disk
     .readDirectory(root)
-    .map(({ name }) => ({
-      path: join(root, name),
-      generation: name.startsWith(prefix) ? Number(name.slice(prefix.length)) : NaN,
-    }))
+    .filter(({ name }) => name.startsWith(prefix))
+    .map(({ name }) => ({ path: join(root, name), generation: Number(name.slice(prefix.length)) }))
     .filter(({ generation }) => Number.isSafeInteger(generation));
 }
 

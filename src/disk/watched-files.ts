@@ -95,10 +95,11 @@ export function* logFilesBelow(
   // Other directories are skipped if they have vanished or are unreadable.
   const isWatched = directory === watchedFiles.root || directory === watchedFiles.directory;
   for (const { name, kind, utf8 } of isWatched ? list() : (orNull(list, isStorageError) ?? [])) {
-    const path = join(directory, name);
-    if (isForeignDirectory(name)) continue;
-    if (kind === 'directory' && utf8) yield* logFilesBelow(disk, path, watchedFiles);
-    else if (kind === 'file' && utf8 && name.endsWith(LOG_SUFFIX)) yield path;
+    const isLog = kind === 'file' && name.endsWith(LOG_SUFFIX);
+    if (!utf8 || !(isLog || kind === 'directory') || isForeignDirectory(name)) continue;
+    const path = withSlash(directory) + name;
+    if (isLog) yield path;
+    else yield* logFilesBelow(disk, path, watchedFiles);
   }
 }
 

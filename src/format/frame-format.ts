@@ -150,7 +150,9 @@ const SEARCHED_BYTES = 32 * 1024 * 1024;
  */
 export function formatOf(source: ByteSource, rules: Rules = 'older'): FrameFormat {
   const records = rules === 'older' ? olderRecordFrames : recordFrames;
-  const front = readBytes(source, 0, Math.min(source.size, BATCH_FRONT_BYTES));
+  // A buffer from Node's pool costs much less than a new one, and this runs for every file.
+  const front = Buffer.allocUnsafe(Math.min(source.size, BATCH_FRONT_BYTES));
+  source.readInto(front, 0);
   if (startsWithMagic(front)) return records;
   if (lengthsAgree(front)) return batchFrames;
   const part = prefixSource(source, SEARCHED_BYTES);

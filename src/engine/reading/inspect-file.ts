@@ -55,18 +55,27 @@ export function inspectFileSteps(
   options: InspectFileOptions,
 ): Interruptible<InspectedFile> {
   return withFileSteps(disk, target.path, (source) =>
-    withKernel(function* (kernel) {
-      const byRules = (rules: Rules) =>
-        inspectSource(disk, source, kernel, target, { ...options, rules });
-      const olderReading = yield* byRules('older');
-      if (!rulesMayDiffer(olderReading.report)) return olderReading;
-      const newerReading = yield* mapPositions(byRules('newer'), () => source.size);
-      const isNewer = (options.rules ?? inferRecoveryRules(disk, dirname(target.path))) === 'newer';
-      return isNewer
-        ? withOther(newerReading, olderReading.report, 'older')
-        : withOther(olderReading, newerReading.report, 'newer');
-    }),
+    withKernel((kernel) => inspectByBothRules(disk, source, kernel, target, options)),
   );
+}
+
+/** Not inline: V8 gives each generator closure its own prototype, which is costly once per file. */
+function* inspectByBothRules(
+  disk: Disk,
+  source: FileSource,
+  kernel: FrameKernel,
+  target: FileTarget,
+  options: InspectFileOptions,
+): Interruptible<InspectedFile> {
+  const byRules = (rules: Rules) =>
+    inspectSource(disk, source, kernel, target, { ...options, rules });
+  const olderReading = yield* byRules('older');
+  if (!rulesMayDiffer(olderReading.report)) return olderReading;
+  const newerReading = yield* mapPositions(byRules('newer'), () => source.size);
+  const isNewer = (options.rules ?? inferRecoveryRules(disk, dirname(target.path))) === 'newer';
+  return isNewer
+    ? withOther(newerReading, olderReading.report, 'older')
+    : withOther(olderReading, newerReading.report, 'newer');
 }
 
 /** Server versions differ on unparsable or out-of-sequence records, and on partial headers. */

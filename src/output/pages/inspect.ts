@@ -57,8 +57,7 @@ export class InspectionPage {
   #findings = '';
   #needsIntactCopy = false;
   #hasSegments = false;
-  /** Where a plan can be written: a log directory cannot hold one. */
-  #planDirectory = '.';
+  readonly #roots = new Set<string>();
   /** Whether an operand is a file or a copy, which `diagnose` does not accept. */
   #hasPartialOperand = false;
 
@@ -83,11 +82,11 @@ export class InspectionPage {
   }
 
   item(file: FileReport): string {
-    const path = resolve(file.path);
     this.#hasSegments ||= parseSegmentName(file.segment) !== null;
-    this.#hasPartialOperand ||= this.#operands.has(path) || this.#operands.has(dirname(path));
-    const root = dirname(dirname(path));
-    if (`${resolve()}/`.startsWith(`${root}/`)) this.#planDirectory = relative('.', dirname(root));
+    const path = resolve(file.path);
+    const copy = dirname(path);
+    this.#hasPartialOperand ||= this.#operands.has(path) || this.#operands.has(copy);
+    this.#roots.add(dirname(copy));
     if (file.map) this.#mapped.push(file);
     for (const range of file.filled ?? [])
       this.#placeholders.push({ segment: file.segment, ...range });
@@ -107,7 +106,7 @@ export class InspectionPage {
       .join('');
     const planLine =
       this.#hasSegments && !this.#hasPartialOperand
-        ? planTargetsCommandLine(this.#call, this.#planDirectory)
+        ? planTargetsCommandLine(this.#call, planDirectory([...this.#roots]))
         : null;
     const needsRepair = this.#needsIntactCopy || end.gaps.length > 0;
     const advice = renderAdvice(needsRepair, planLine, this.#lacksMetadata, this.#style);
@@ -117,6 +116,12 @@ export class InspectionPage {
     const topics = renderTopics(end.topics ?? [], this.#style);
     return `${files}${topics}${maps}${this.#findings}${gaps}${advice}${closing}`;
   }
+}
+
+/** Where a plan can be written: a log directory cannot hold one. */
+function planDirectory(roots: readonly string[]): string {
+  const enclosing = roots.findLast((root) => `${resolve()}/`.startsWith(`${root}/`));
+  return enclosing === undefined ? '.' : relative('.', dirname(enclosing));
 }
 
 function renderTopics(totals: readonly TopicTotal[], style: Style): string {
