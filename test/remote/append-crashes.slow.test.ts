@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { logName } from '../helpers/clusters/log-files.js';
+import { forEachCrashState } from '../helpers/disk/crash-states.js';
 import { LOSSES } from '../helpers/disk/crashes.js';
 import type { Fault } from '../helpers/disk/faulty-disk.js';
 import { readTree } from '../helpers/disk/tree.js';
@@ -24,21 +25,22 @@ describe.each(['process killed', 'unsynced writes lost', 'unsynced truncations l
       'during %s keeps every old record, and %s then completes',
       async (first, second) => {
         const cluster = powerCut();
-        const { run, fail, repaired, root } = await damagedHost(cluster);
+        const { run, fail, repaired, root, volume } = await damagedHost(cluster);
         const before = readTree(root);
         const oldRecords = cluster.segments.map(({ truth }) => Buffer.concat(truth.slice(0, 5)));
-        let nth = 1;
-        for (; ; nth++) {
-          await run(first === 'apply' ? 'undo' : 'apply');
-          if (!(await fail(first, CRASH, nth, loss))) break;
+        if (first === 'undo') await run('apply');
+        const crashAt = (nth: number) => fail(first, CRASH, nth, loss);
+        const changes = await forEachCrashState({ volume, crashAt }, async (nth) => {
           for (const [range, bytes] of oldRecords.entries()) {
             const log = readFileSync(join(cluster.copy(1, range), logName(0)));
             expect(log.subarray(0, bytes.length), `change ${nth}`).toEqual(bytes);
           }
           await run(second);
           expect(readTree(root), `change ${nth}`).toEqual(second === 'apply' ? repaired : before);
-        }
-        expect(nth).toBeGreaterThan(30);
+          // The recovered volume must also accept the opposite run.
+          if (first === second) await run(first === 'apply' ? 'undo' : 'apply');
+        });
+        expect(changes).toBeGreaterThan(30);
       },
     );
   },

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { forEachCrashState } from '../helpers/disk/crash-states.js';
 import { LOSSES } from '../helpers/disk/crashes.js';
 import type { Fault } from '../helpers/disk/faulty-disk.js';
 import { readTree } from '../helpers/disk/tree.js';
@@ -20,27 +21,28 @@ describe.each(['unsynced lost', 'unsynced bytes lost'] as const)('power loss: %s
   });
 
   test('resumes an install from any point', async () => {
-    const { run, fail, repaired, root } = await damagedHost();
+    const { run, fail, volume, repaired, root } = await damagedHost();
     const before = readTree(root);
-    let nth = 1;
-    for (; await fail('apply', CRASH, nth, loss); nth++) {
+    const crashAt = (nth: number) => fail('apply', CRASH, nth, loss);
+    const changes = await forEachCrashState({ volume, crashAt }, async (nth) => {
       await run('apply');
       expect(readTree(root), `change ${nth}`).toEqual(repaired);
       await run('undo');
       expect(readTree(root), `change ${nth}`).toEqual(before);
-    }
-    expect(nth).toBeGreaterThan(50);
+    });
+    expect(changes).toBeGreaterThan(50);
   });
 
   test('resumes an undo from any point', async () => {
-    const { run, fail, root } = await damagedHost();
+    const { run, fail, volume, root } = await damagedHost();
     const before = readTree(root);
-    let nth = 1;
-    for (await run('apply'); await fail('undo', CRASH, nth, loss); nth++) {
+    await run('apply');
+    const crashAt = (nth: number) => fail('undo', CRASH, nth, loss);
+    const changes = await forEachCrashState({ volume, crashAt }, async (nth) => {
       await run('undo');
       expect(readTree(root), `change ${nth}`).toEqual(before);
       await run('apply');
-    }
-    expect(nth).toBeGreaterThan(30);
+    });
+    expect(changes).toBeGreaterThan(30);
   });
 });

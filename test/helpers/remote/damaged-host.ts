@@ -1,4 +1,4 @@
-import { readdirSync, rmSync, lutimesSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { itemAt } from '../../../src/basics/lists.js';
@@ -9,6 +9,7 @@ import { BlockReader, blockFileOf } from '../../../src/operations/plan/block-fil
 import { checkHosts, withPlanHosts } from '../../../src/operations/apply/check-hosts.js';
 import { outgoingBlocks } from '../../../src/operations/apply/outgoing-blocks.js';
 import { localHost } from '../../../src/remote/transport/hosts.js';
+import { resetTimes } from '../disk/crash-states.js';
 import type { PowerLoss } from '../disk/durable-image.js';
 import { CrashError, FaultyDisk, type Fault } from '../disk/faulty-disk.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
@@ -26,12 +27,6 @@ import { permitFor } from '../operations/locking.js';
 const [N1] = NODES;
 
 type TestCluster = Parameters<typeof hostsOf>[0];
-
-/** A simulated power loss rewrites every file, but a plan depends on their modification times. */
-export function resetTimes(directory: string): void {
-  for (const name of readdirSync(directory, { recursive: true, encoding: 'utf8' }))
-    lutimesSync(join(directory, name), 1e9, 1e9);
-}
 
 /** Drives the agent of the damaged node directly, which is much faster than a whole run. */
 export async function damagedHost(cluster: TestCluster = outage({ batches: true })) {

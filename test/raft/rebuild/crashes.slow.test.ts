@@ -5,8 +5,9 @@ import { StorageError } from '../../../src/errors.js';
 import { LOSSES } from '../../helpers/disk/crashes.js';
 import { FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
+import { resettableFixture } from '../../helpers/disk/resettable-fixture.js';
 import { readTree } from '../../helpers/disk/tree.js';
-import { resetTimes } from '../../helpers/remote/damaged-host.js';
+import { forEachCrashState, resetTimes } from '../../helpers/disk/crash-states.js';
 import { N1, pathsBelow, remove } from '../../helpers/raft/real-volumes.js';
 import { remoteVolumes } from '../../helpers/raft/rebuild.js';
 
@@ -49,7 +50,7 @@ async function oneNode(state: keyof typeof STATES, isCrossDevice: boolean) {
     return disk.changes >= nth;
   };
   const raft = () => [...readTree(volume)].filter(([path]) => path.startsWith('ra'));
-  return { run, raft };
+  return { run, raft, volume };
 }
 
 /** Most changes create files in a directory that is not in use yet, so CI samples them. */
@@ -64,27 +65,34 @@ test.each([
 ] as const)(
   'survives a power loss for %s state (other file system: %s)',
   async (state, isCrossDevice) => {
-    const { run, raft } = await oneNode(state, isCrossDevice);
+    const { run, raft, volume } = await oneNode(state, isCrossDevice);
     const before = raft();
     await run('apply');
     const after = raft();
     expect(after).not.toEqual(before);
-    let nth = 1;
-    for (; await run('undo', nth); nth += STEP) {
+    const crashesOf = (goal: 'apply' | 'undo') => ({
+      volume,
+      step: STEP,
+      crashAt: (nth: number) => run(goal, nth),
+    });
+    await forEachCrashState(crashesOf('undo'), async (nth) => {
       await run('undo');
       expect(raft(), `undo, change ${nth}`).toEqual(before);
       await run('apply');
-    }
-    for (nth = 1; await run('apply', nth); nth += STEP) {
+    });
+    const changes = await forEachCrashState(crashesOf('apply'), async (nth) => {
       // An interrupted run can be resumed or undone.
-      if (nth % 2 === 0) {
-        await run('apply');
-        expect(raft(), `apply, change ${nth}`).toEqual(after);
-      }
+      const interrupt = resettableFixture(() => ({ root: volume }));
+      await run('undo');
+      expect(raft(), `undo of change ${nth}`).toEqual(before);
+      interrupt();
+      resetTimes(volume);
+      await run('apply');
+      expect(raft(), `apply, change ${nth}`).toEqual(after);
       await run('undo');
       expect(raft(), `apply and undo, change ${nth}`).toEqual(before);
-    }
-    expect(nth).toBeGreaterThan(50);
+    });
+    expect(changes).toBeGreaterThan(50);
   },
   600_000,
 );
