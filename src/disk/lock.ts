@@ -130,7 +130,8 @@ function refuseIfHeld(disk: Disk, root: string, lock: FoundLock, self: ProcessId
     );
   }
   const expiry = shortHolder?.expirySeconds
-    ? `. The process is the agent of a remote command. If that command has lost its connection, the lock expires ${count(shortHolder.expirySeconds / 60, 'minute')} after the last contact`
+    ? '. The process is the agent of a remote command. If that command has lost its connection, ' +
+      `the lock expires ${count(shortHolder.expirySeconds / 60, 'minute')} after the last contact`
     : '';
   const isLocal = (): boolean => disk.isLocal(root);
   switch (processState(disk, holder, shortHolder ? abbreviate(self) : self, isLocal)) {

@@ -150,7 +150,9 @@ export function shortagesOf(spaces: readonly FileSystemSpace[], purpose: string)
   return spaces.flatMap(({ path, freeBytes, neededBytes, withoutBackups }) => {
     if (neededBytes <= freeBytes) return [];
     const shortage = `${neededBytes} bytes are needed ${purpose}, ${freeBytes} are free`;
-    const prune = `Free ${neededBytes - freeBytes} more bytes on this file system, for example by enlarging it, or by deleting older backups with malachi quarantine prune`;
+    const prune =
+      `Free ${neededBytes - freeBytes} more bytes on this file system, ` +
+      'for example by enlarging it, or by deleting older backups with malachi quarantine prune';
     const move =
       withoutBackups <= freeBytes ? ', or use --quarantine DIR on another file system' : '';
     return new StorageError('ENOSPC', path, `${path}: ${shortage}. ${prune}${move}`);

@@ -99,7 +99,8 @@ export class RaftSwap {
 
   /** The digest of the old directory stays `before` if its bad sectors become readable. */
   digestAt(path: string): string | null {
-    const [disk, { before, unreadable }] = [this.#disk, this.#change];
+    const disk = this.#disk;
+    const { before, unreadable } = this.#change;
     const isOld = unreadable !== undefined && digestAt(disk, path, { unreadable }) === before;
     return isOld ? before : digestAt(disk, path);
   }
@@ -134,7 +135,8 @@ export class RaftSwap {
 
   /** @param sizes of the files and directories that `install` is to build. */
   spaceToInstall(sizes: readonly number[]): SwapSpace[] {
-    const [disk, { directory, staged, superseded, backup, before }] = [this.#disk, this.#change];
+    const disk = this.#disk;
+    const { directory, staged, superseded, backup, before } = this.#change;
     if (this.progress === 'after') return [];
     const old = this.progress === 'before' ? directory : superseded;
     const copies =
@@ -147,7 +149,8 @@ export class RaftSwap {
 
   /** @param source as for `undo`. */
   spaceToUndo(source: string): SwapSpace[] {
-    const [disk, { staged, backup, before }] = [this.#disk, this.#change];
+    const disk = this.#disk;
+    const { staged, backup, before } = this.#change;
     if (this.progress !== 'after' || before === null) return [];
     const renames = source === backup && isSameDevice(disk, source, staged);
     return renames ? [] : [spaceFor(disk, staged, sizesIn(disk, source))];
@@ -207,7 +210,8 @@ export class RaftSwap {
     if (this.#damage === undefined) return;
     throw new RefusedError(
       'ENOCOPY',
-      `${this.#change.directory}: refused, the old Raft directory cannot be restored: ${this.#damage}. Keep the nodes stopped, and finish the plan with malachi apply`,
+      `${this.#change.directory}: refused, the old Raft directory cannot be restored: ` +
+        `${this.#damage}. Keep the nodes stopped, and finish the plan with malachi apply`,
     );
   }
 

@@ -93,7 +93,9 @@ export function interruptedPlanOn(
     role !== 'node' && (scope === 'cluster' || basename(path).startsWith('.malachi-old-'));
   const path = markerPathIn(disk, place.root) ?? raftEntriesAt(disk, place).find(counts)?.path;
   if (path === undefined) return null;
-  const message = `${path}: a plan was interrupted while it changed the Raft state. Do not start any node. Run malachi diagnose on all volumes to resume or undo the plan`;
+  const message =
+    `${path}: a plan was interrupted while it changed the Raft state. ` +
+    'Do not start any node. Run malachi diagnose on all volumes to resume or undo the plan';
   return { path, code: INTERRUPTED_PLAN, message, exitCode: 1 };
 }
 

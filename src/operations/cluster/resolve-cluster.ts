@@ -177,7 +177,8 @@ function noteNames(
   for (const { host, node, root, otherRoots = [] } of volumes)
     for (const other of otherRoots)
       note(
-        `Warning: ${host === null ? '' : `${host}:`}${root} has no copies, and ${other} is not used. If that is the log directory of ${node}, name it as the target.`,
+        `Warning: ${host === null ? '' : `${host}:`}${root} has no copies, and ${other} is not used. ` +
+          `If that is the log directory of ${node}, name it as the target.`,
       );
   const assumed = volumes.filter(({ owner }) => owner === null);
   for (const { target, host, path, isNested, node } of assumed)

@@ -60,7 +60,8 @@ export async function withHostFiles<T>(
       if (!copy) unprobed.add(segment);
       return copy ? copy[key] : null;
     };
-    const [baseOffset, firstTimestamp] = [fact('baseOffset'), fact('firstTimestamp')];
+    const baseOffset = fact('baseOffset');
+    const firstTimestamp = fact('firstTimestamp');
     return { node, baseOffset, firstTimestamp, logicalBytes: fact('logicalBytes') };
   };
   const populated = hosts.filter(({ complete, copies }) => complete && copies.size > 0);

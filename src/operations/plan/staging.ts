@@ -211,7 +211,8 @@ export class Staging {
         if (bytes.length !== block.bytes || digestOf(bytes) !== block.sha256)
           throw new RefusedError(
             'EOUTDATED',
-            `${join(host.target.root, block.path, block.name)} changed while it was read. Check that the node is stopped, and run the command again`,
+            `${join(host.target.root, block.path, block.name)} changed while it was read. ` +
+              'Check that the node is stopped, and run the command again',
           );
         store(block.sha256, bytes);
         progress?.advance(bytes.length);

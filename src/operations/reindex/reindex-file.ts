@@ -105,7 +105,8 @@ export function* reindexFilesSteps(
   const fileOf = new Map(presentFiles.map((file) => [file.name, file]));
   const spaceFor = (changes: readonly FileChange[]): SpaceNeed[] =>
     changes.map(writeOf).flatMap(({ name, newBytes }) => {
-      const [path, old] = [place.directory, fileOf.get(name)];
+      const path = place.directory;
+      const old = fileOf.get(name);
       const released = old ? [{ path, bytes: -occupied(Math.min(newBytes, old.sizeBytes)) }] : [];
       return [{ path, bytes: occupied(newBytes) }, ...released];
     });

@@ -90,7 +90,8 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
   const plan = errors.length === 0 ? steps.find(does('apply_plan')) : undefined;
   if (plan)
     return inconclusive(
-      `No corruption in ${total}, but the plan changes ${plan.segments.length === 0 ? 'the Raft directories' : count(plan.segments.length, 'segment')}`,
+      `No corruption in ${total}, ` +
+        `but the plan changes ${plan.segments.length === 0 ? 'the Raft directories' : count(plan.segments.length, 'segment')}`,
     );
   if (errors.length === 0 && steps.length > 0)
     return inconclusive(`No corruption in ${total}; whether any records are missing is not known`);

@@ -34,12 +34,17 @@ export const METADATA_TEXT = {
 function fetchMetadataText(segments: string, step: Step<'fetch_metadata'>): string {
   if (step.mayLackVnode)
     return (
-      `No vnode group lists ${segments}, so the nodes would delete the files. Unless the topic was deleted, its group has lost every member: ` +
-      'restore ra/ from a backup, or export the records with malachi dump. A salvage cannot recreate a vnode. To confirm, fetch the metadata from a running node.'
+      `No vnode group lists ${segments}, so the nodes would delete the files. ` +
+      'Unless the topic was deleted, its group has lost every member: ' +
+      'restore ra/ from a backup, or export the records with malachi dump. ' +
+      'A salvage cannot recreate a vnode. To confirm, fetch the metadata from a running node.'
     );
   if (segments !== '')
     return `${REFRESH}: it does not list ${segments}. Nodes delete copies that the control plane does not list.`;
-  return `Fetch the metadata from a running node. It is required to check that the copies are complete. If you have a snapshot, pass it with --metadata FILE. ${NO_NODE}`;
+  return (
+    'Fetch the metadata from a running node. It is required to check that the copies are complete. ' +
+    `If you have a snapshot, pass it with --metadata FILE. ${NO_NODE}`
+  );
 }
 
 function refreshText(segments: string, step: Step<'refresh_metadata'>): string {
@@ -49,9 +54,15 @@ function refreshText(segments: string, step: Step<'refresh_metadata'>): string {
   if (doubt === 'uncertain')
     return `${MORE_METADATA}: ${segments} ${STALENESS_TEXT.uncertain} and cannot be changed until then.`;
   if (doubt)
-    return `${REFRESH}, then run malachi diagnose again: ${segments} ${STALENESS_TEXT[doubt]}. If the result is the same, continue with the next step.${raftState ? '' : ` ${NO_NODE}`}`;
+    return (
+      `${REFRESH}, then run malachi diagnose again: ${segments} ${STALENESS_TEXT[doubt]}. ` +
+      `If the result is the same, continue with the next step.${raftState ? '' : ` ${NO_NODE}`}`
+    );
   if (cause === 'outdated' && raftState)
-    return `${MORE_METADATA}: the Raft state that was read does not list ${segments}. Until then, only the listed segments can be repaired.`;
+    return (
+      `${MORE_METADATA}: the Raft state that was read does not list ${segments}. ` +
+      'Until then, only the listed segments can be repaired.'
+    );
   return causeText(segments, cause);
 }
 
@@ -60,12 +71,18 @@ function causeText(segments: string, cause: Step<'refresh_metadata'>['cause']): 
     case 'running':
       return 'If a node is running, fetch the metadata before you stop it.';
     case 'outdated':
-      return `${REFRESH}: it was saved before the creation of ${segments}. Until then, only the listed segments can be repaired. ${NO_NODE}`;
+      return (
+        `${REFRESH}: it was saved before the creation of ${segments}. ` +
+        `Until then, only the listed segments can be repaired. ${NO_NODE}`
+      );
     case 'unowned':
       return `${REFRESH}: the records after the sealed length of ${segments} belong to no listed segment. ${DIAGNOSE_AGAIN}`;
     case 'not_known':
       return `${REFRESH}: no copy of ${segments} ends at the sealed length, and the sealed size could not be verified. ${DIAGNOSE_AGAIN}`;
     case undefined:
-      return `${REFRESH}: the copies of ${segments} agree with each other but not with the metadata. ${DIAGNOSE_AGAIN} Otherwise continue. ${UNREPAIRABLE}`;
+      return (
+        `${REFRESH}: the copies of ${segments} agree with each other but not with the metadata. ` +
+        `${DIAGNOSE_AGAIN} Otherwise continue. ${UNREPAIRABLE}`
+      );
   }
 }

@@ -43,7 +43,8 @@ const TEXT_OF: StepTexts = {
   stop: (_, { nodes }) =>
     `Stop ${nodes} and all other running nodes. A copy cannot be changed while its node is running.`,
   first_inventory: (step) =>
-    `Take an inventory (adjust the log directory if necessary)${fetchText(step)}. This node may have the only copy of some records, which starting the nodes could discard.`,
+    `Take an inventory (adjust the log directory if necessary)${fetchText(step)}. ` +
+    'This node may have the only copy of some records, which starting the nodes could discard.',
   fix_errors: (step, { nodes, segments }) =>
     step.segments.length === 0
       ? `Resolve these findings${obstacleText(step.obstacles)}.`
@@ -55,12 +56,15 @@ const TEXT_OF: StepTexts = {
     `Resume the interrupted command on ${segments}${at}. If it was malachi apply or the undo of a plan, run that command again instead. The remaining steps depend on its result.` +
     (obstacles ? ` Blocked${obstacleText(obstacles)}.` : ''),
   check_mount: (_, { nodes }) =>
-    `Check that the correct volume is mounted for ${nodes}: all copies are missing, or many are corrupt. If the volume is correct, continue. Otherwise mount it and diagnose again.`,
+    `Check that the correct volume is mounted for ${nodes}: all copies are missing, or many are corrupt. ` +
+    'If the volume is correct, continue. Otherwise mount it and diagnose again.',
   check_swapped: swappedText,
   create_log_directory: (_, { nodes }) =>
-    `Check that the correct volume is mounted for ${nodes}: it has no log directory. Do not start any node yet. If the disk was replaced, continue.`,
+    `Check that the correct volume is mounted for ${nodes}: it has no log directory. ` +
+    'Do not start any node yet. If the disk was replaced, continue.',
   chown_log_directory: (_, { nodes }) =>
-    `Give the log directory of ${nodes} to the node's user. Root owns the directory or some of its contents, so the node could not write to them.`,
+    `Give the log directory of ${nodes} to the node's user. ` +
+    'Root owns the directory or some of its contents, so the node could not write to them.',
   chown_raft: (_, { nodes }) =>
     `Give the Raft directory of ${nodes} to the node's user. The node cannot write to some of its files, so it would not start.`,
   export_backups: (_, { segments }) =>
@@ -69,7 +73,8 @@ const TEXT_OF: StepTexts = {
   back_up_copies: (_, { segments }) =>
     `Back up ${segments}. These files may contain the only surviving copy of some records.`,
   move_strays: (_, { segments }) =>
-    `If the repairs succeeded, move the stray copies of ${segments} to a backup. The replicas now have every record that could be verified.`,
+    `If the repairs succeeded, move the stray copies of ${segments} to a backup. ` +
+    'The replicas now have every record that could be verified.',
   export: (_, { nodes }) => `Export the records needed on ${nodes}.`,
   copy: ({ files }) => `Create this directory and copy ${listOrCount(files, 'file')} into it.`,
   unpack: (_, { nodes }) =>

@@ -101,7 +101,9 @@ export function renderAdvice(
   const sizes =
     planLine !== null && lacksMetadata
       ? paragraph(
-          `${UNCHECKED} No Raft state was found. To check the sizes, run malachi plan-overrun with the same paths and a snapshot as --metadata FILE. Add --partial if a node is missing.`,
+          `${UNCHECKED} No Raft state was found. ` +
+            'To check the sizes, run malachi plan-overrun with the same paths and a snapshot as --metadata FILE. ' +
+            'Add --partial if a node is missing.',
           style,
         )
       : suggestCommand(

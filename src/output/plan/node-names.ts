@@ -8,7 +8,8 @@ export function renameSentences({ renamedNodes = [] }: PlanContents): string[] {
   if (names.length === 0) return [];
   return [
     `The nodes must start under new names: ${sentenceList(names)}. ` +
-      "According to Malachi's source code, the names are in RELEASE_NODE, MALACHI_ADVERTISED_HOST, MALACHI_LOG_NODES and MALACHI_LOG_TOPOLOGY: update those that you set.",
+      "According to Malachi's source code, the names are in RELEASE_NODE, MALACHI_ADVERTISED_HOST, " +
+      'MALACHI_LOG_NODES and MALACHI_LOG_TOPOLOGY: update those that you set.',
   ];
 }
 

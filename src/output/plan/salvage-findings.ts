@@ -5,15 +5,18 @@ import { listOf } from './name-list.js';
 
 const TEXT: Readonly<Record<SalvageFinding['kind'], (names: string) => string>> = {
   reused: (names) =>
-    `The surviving commands for ${names} do not match the files. They are taken for those of an expired segment of the same name, so all records on disk are kept.`,
+    `The surviving commands for ${names} do not match the files. ` +
+    'They are taken for those of an expired segment of the same name, so all records on disk are kept.',
   unlisted: (names) =>
-    `Left unlisted, because they seem to be left over from expired segments: ${names}. The nodes delete such directories. To keep the records, as for a legal hold, export them with malachi dump before you start a node.`,
+    `Left unlisted, because they seem to be left over from expired segments: ${names}. The nodes delete such directories. ` +
+    'To keep the records, as for a legal hold, export them with malachi dump before you start a node.',
   saved: (names) =>
     `The files contradict the saved metadata of ${names}, so it is ignored for the whole range.`,
   donor: (names) =>
     `Not restored from the donors, because they do not continue the remaining segments and may have expired: ${names}.`,
   rewound: (names) =>
-    `Consumer groups that are moved back, because they would skip new records: ${names}. The records that they had read beyond that point have expired or are lost.`,
+    `Consumer groups that are moved back, because they would skip new records: ${names}. ` +
+    'The records that they had read beyond that point have expired or are lost.',
   hold: (names) =>
     `The legal hold of ${names} is not in effect, because nothing else remains of the topic.`,
   binding: (names) =>
@@ -21,9 +24,11 @@ const TEXT: Readonly<Record<SalvageFinding['kind'], (names: string) => string>> 
   purge: (names) =>
     `A surviving purge of ${names} is not in effect. Unless the server refused it too, repeat it.`,
   early_purge: (names) =>
-    `A surviving purge reaches ${names}, whose records have later times. Unless the producers' clocks were wrong, export those records with malachi dump before you start a node.`,
+    `A surviving purge reaches ${names}, whose records have later times. ` +
+    `Unless the producers' clocks were wrong, export those records with malachi dump before you start a node.`,
   shortened_purge: (names) =>
-    `A surviving purge of ${names} would hide new records, so it now ends after the last stored record. Repeat the purge if you restore later records from a backup.`,
+    `A surviving purge of ${names} would hide new records, so it now ends after the last stored record. ` +
+    'Repeat the purge if you restore later records from a backup.',
 };
 
 export function findingSentences({ findings = [] }: GroupSalvage): string[] {

@@ -160,7 +160,9 @@ export const behindCopy: CopyFinding = {
   term: 'behind',
   aliases: ['possibly behind'],
   summary: 'a copy of an active segment that is shorter than another replica',
-  what: 'This is normal if the nodes stopped during writes. Without metadata, a copy is only "possibly behind": the segment may be sealed, and the longer copy overrun.',
+  what:
+    'This is normal if the nodes stopped during writes. ' +
+    'Without metadata, a copy is only "possibly behind": the segment may be sealed, and the longer copy overrun.',
   node: 'A follower catches up. A primary does not: it reuses the offsets of the records that only followers have.',
   next: 'Resync the copies before starting any node. Run the repair that "malachi diagnose" prints.',
   tone: 'work',

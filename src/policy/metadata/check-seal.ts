@@ -107,7 +107,9 @@ function laterSegment(
     ({ copy }) =>
       successors.some(({ node }) => node === copy.node) || copy.logicalBytes() === seal.byteSize,
   );
-  const detail = `${source} describes it as of ${timeText(knownUntil)}, but its first record on ${first.copy.node} is from ${timeText(first.writtenAt)}`;
+  const detail =
+    `${source} describes it as of ${timeText(knownUntil)}, ` +
+    `but its first record on ${first.copy.node} is from ${timeText(first.writtenAt)}`;
   return isConfirmed ? null : { reason: 'reused', detail };
 }
 

@@ -61,7 +61,10 @@ export function refusalText(
   snapshot: Snapshot | null,
 ): string {
   if (reason === 'uncertain' && dependsOnUnknownRules([segment], snapshot))
-    return `${segment} ${UNKNOWN_RULES_TEXT}, so it is not changed. Upgrade malachi, or fetch the metadata from a running node with ${FETCH_COMMAND}`;
+    return (
+      `${segment} ${UNKNOWN_RULES_TEXT}, so it is not changed. ` +
+      `Upgrade malachi, or fetch the metadata from a running node with ${FETCH_COMMAND}`
+    );
   if (reason === 'uncertain')
     return `${segment} ${STALENESS_TEXT.uncertain}, so it is not changed. Run "malachi diagnose" with the Raft directories of all nodes`;
   const doubt = reason === 'contradicted' ? 'is not changed' : STALENESS_TEXT[reason];

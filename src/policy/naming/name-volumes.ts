@@ -202,6 +202,7 @@ function unnamed(volume: TargetVolume, nodes: readonly string[]): InvalidInputEr
       ? `. If a salvage took ${nodes.join()} for the whole cluster, diagnose all volumes with --plan-out FILE --salvage-raft`
       : '';
   return new InvalidInputError(
-    `${target}: cannot determine the node, because there is no Raft directory beside ${root}: ${remedy}, where NAME is one of ${nodes.toSorted().join(', ')}${correction}`,
+    `${target}: cannot determine the node, because there is no Raft directory beside ${root}: ` +
+      `${remedy}, where NAME is one of ${nodes.toSorted().join(', ')}${correction}`,
   );
 }

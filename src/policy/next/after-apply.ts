@@ -63,7 +63,9 @@ function candidateAfter(facts: RunFacts): Candidate {
       ...replanning,
       // No plan is written beside one that has begun to change the Raft state.
       commands: [...(plan.raftGroups ? [undoing(apply)] : []), replan],
-      reason: `A replica that the plan copies from is unreadable. Keep the nodes stopped, ${plan.raftGroups ? 'undo the plan, ' : ''}and create a new plan from the other replicas.`,
+      reason:
+        'A replica that the plan copies from is unreadable. Keep the nodes stopped, ' +
+        `${plan.raftGroups ? 'undo the plan, ' : ''}and create a new plan from the other replicas.`,
     };
   if (codes.length === 0 && hasPendingChanges) return { ...candidate, reason: applyReason(plan) };
   if (codes.length === 0)

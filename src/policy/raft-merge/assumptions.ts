@@ -41,7 +41,9 @@ export function contradictionOf(
   );
   if (nodes.length > 1 && alone.length > (allowsStrangers ? 1 : 0) && !hasPeers)
     return {
-      finding: `${nodes.length} volumes were given, but the Raft state of ${sentenceList(alone)} is that of a single-node cluster. If the volumes do not belong together, give one at a time`,
+      finding:
+        `${nodes.length} volumes were given, but the Raft state of ${sentenceList(alone)} is that of a single-node cluster. ` +
+        'If the volumes do not belong together, give one at a time',
       mistake: 'took one node for the whole cluster',
     };
   const metadata = members.filter(({ group }) => group !== undefined && storesTopics(group));
@@ -86,7 +88,9 @@ export function correctingCommands(
   const startingOver = {
     commands: [...moves, withOptions(plan, [{ flag: '--salvage-raft' }])],
     dataLoss: true,
-    reason: `Only if a salvage ${mistake}, move the Raft state aside and salvage again. This discards its users, rights and consumer positions.`,
+    reason:
+      `Only if a salvage ${mistake}, move the Raft state aside and salvage again. ` +
+      'This discards its users, rights and consumer positions.',
   };
   return rank([...(group === undefined ? [] : [keeping]), startingOver], null);
 }

@@ -130,7 +130,8 @@ export function leftoversOf(
     throw refuseRebuild(
       `the volume of ${node} has metadata under another name, in the Raft directory of ${sentenceList(rivals)}. ` +
         'If a plan has renamed the node, finish it with malachi apply, and omit --rename-node from now on. ' +
-        'Otherwise move the obsolete directory out of ra/, or correct the node name. To give that state another name, use --rename-node OLD=NEW',
+        'Otherwise move the obsolete directory out of ra/, or correct the node name. ' +
+        'To give that state another name, use --rename-node OLD=NEW',
     );
   const leftovers = own.flatMap(({ name, digest, kind }) =>
     kind === 'failed_start' && digest !== null ? { name, digest } : [],

@@ -358,7 +358,8 @@ class Construction {
 }
 
 function undone(draft: Draft, undo: Undo): Omit<Draft, 'flaws'> {
-  const [parents, divided] = [new Map(draft.parents), new Set(draft.divided)];
+  const parents = new Map(draft.parents);
+  const divided = new Set(draft.divided);
   for (const block of createdBy(undo)) parents.delete(block);
   divided.delete(undo.block);
   for (const [n, block] of retiredBy(undo).entries()) {

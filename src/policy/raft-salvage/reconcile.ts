@@ -107,7 +107,8 @@ function dropContradicted(range: RangeTrace, copies: Copies): SegmentTrace[] {
     one.holders.length === 0 && one.commands.length === 0;
   const contradicted = range.proven.filter((segment, at) => {
     const { saved, diskStart } = segment;
-    const [previous, next] = [range.proven[at - 1], range.proven[at + 1]];
+    const previous = range.proven[at - 1];
+    const next = range.proven[at + 1];
     const start = startOf(segment);
     if (isSupplied(segment) && start !== null) {
       const overlapsPrevious =

@@ -291,7 +291,8 @@ class MetadataSalvage {
 
   /** Appends what only the directories and the saved metadata show. */
   #finish(): void {
-    const [{ traces }, segments] = [this.#inputs, this.#segments];
+    const { traces } = this.#inputs;
+    const segments = this.#segments;
     for (const topic of this.#plans.keys()) {
       this.#create(topic, true);
       while (this.#pendingOf(topic).length > 0) this.#insertChange(topic);

@@ -303,7 +303,8 @@ export class SegmentInference {
     const { startOffset, replicas } = this.#listed(segment);
     const extent = sealedExtentOf(seal, startOffset);
     if (!extent || !this.#copies.sizeFits(segment, extent)) return false;
-    const [{ end }, next] = [extent, provenSuccessorOf(segment)];
+    const { end } = extent;
+    const next = provenSuccessorOf(segment);
     const nextStart = next ? startOf(next) : null;
     if (next && nextStart !== null)
       return end === nextStart || (end < nextStart && next.seq > segment.seq + 1);

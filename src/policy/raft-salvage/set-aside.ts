@@ -57,6 +57,8 @@ function moving(
   return {
     commands: [...moves, salvage],
     dataLoss: true,
-    reason: `Set ${subject} aside, and salvage the rest. The cluster will not serve these records. They stay in ${join(BACKUP_DIRECTORY, SET_ASIDE, run)} on each volume, where malachi dump can export them.`,
+    reason:
+      `Set ${subject} aside, and salvage the rest. The cluster will not serve these records. ` +
+      `They stay in ${join(BACKUP_DIRECTORY, SET_ASIDE, run)} on each volume, where malachi dump can export them.`,
   };
 }

@@ -229,7 +229,8 @@ export class Traces {
     if (RANGE_COMMANDS.includes(name)) topic.changes.push(command);
     if (!SEGMENT_COMMANDS.includes(name)) return;
     const id = segmentIdOf(command);
-    const [rangeSeq, seq] = [seqOf(elementsOf(id)[0]), seqOf(id)];
+    const rangeSeq = seqOf(elementsOf(id)[0]);
+    const seq = seqOf(id);
     if (rangeSeq === null || seq === null) return;
     const segment = segmentTraceOf(rangeTraceOf(topic, rangeSeq), seq);
     // A range that has expired completely uses its segment numbers again.
@@ -368,7 +369,8 @@ export function startOf(segment: SegmentTrace): bigint | null {
   const last = registrations.at(-1);
   if (last && !last.isEarly) return last.start;
   if (segment.saved) return segment.saved.startOffset;
-  const [[seal], next] = [commandsOf(segment, 'seal_segment'), provenSuccessorOf(segment)];
+  const [seal] = commandsOf(segment, 'seal_segment');
+  const next = provenSuccessorOf(segment);
   // A directory without a log file is that of a segment without records.
   const length = seal ? unsignedOf(seal.args[1]) : hasDirectory(segment) ? 0n : null;
   const end = length !== null && next?.seq === segment.seq + 1 ? startOf(next) : null;
@@ -399,7 +401,8 @@ function claimedSeals(segment: SegmentTrace): Extent[] {
 
 /** The end and the size that a seal gives a segment; `null` if the seal is malformed or the start is unknown. */
 export function sealedExtentOf({ args }: RaftCommand, start: bigint | null): Extent | null {
-  const [length, bytes] = [unsignedOf(args[1]), unsignedOf(args[2])];
+  const length = unsignedOf(args[1]);
+  const bytes = unsignedOf(args[2]);
   return start === null || length === null || bytes === null
     ? null
     : { end: start + length, bytes };

@@ -128,7 +128,8 @@ export function startForMetadataChoices(
   const when =
     `${backups.length > 0 ? 'Then' : `${condition},`} block all producers and start ${nodes} with MALACHI_RETENTION_ORPHAN_SWEEP=report. ` +
     (nodesIn(inputs.start, 'unchecked').length > 0
-      ? 'This assumes that the nodes have their Raft state, which was not checked. If in doubt, back up all log directories first: without that state, a start can delete every segment. '
+      ? 'This assumes that the nodes have their Raft state, which was not checked. ' +
+        'If in doubt, back up all log directories first: without that state, a start can delete every segment. '
       : '') +
     'Before you allow producers, fetch the metadata, stop the nodes again and repeat the diagnosis';
   return [...backups, { when, host: null, commands: fetchMetadataCommands(inputs) }];

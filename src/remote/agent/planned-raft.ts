@@ -189,7 +189,8 @@ class PlannedSwap {
 
   /** Receives the blocks of the new files, unless the new directory is already in place. */
   async install(volume: LockedVolume, run: RunRecord | undefined): Promise<void> {
-    const [disk, { directory, superseded, backup }] = [this.#disk, this.#change];
+    const disk = this.#disk;
+    const { directory, superseded, backup } = this.#change;
     const { node } = this.#agent.target;
     try {
       await this.#swap.install(volume, async (staged) => {
