@@ -238,7 +238,11 @@ async function run(
       plan,
       path,
       apply: options.apply === true,
-      ...cluster,
+      nodes: cluster.nodes,
+      hosts: cluster.hosts,
+      metadata: cluster.metadata,
+      ...(cluster.inputs && { inputs: cluster.inputs }),
+      replays: cluster.replays,
       hasExplicitMetadata: options.metadata !== undefined,
       quarantine: { local: resolve(quarantine), remote: quarantine },
       confirmedVolumes: yes
