@@ -188,11 +188,12 @@ describe('the in-use check', () => {
 
 describe('the cost of the in-use check', () => {
   const KTHREADD = '2 (kthreadd) S 0 0 0';
-  test.skipIf(!existsSync('/proc/2')).each([
+  test.for([
     ['skips a kernel thread', KTHREADD, ' ', 0],
     ['inspects a process whose PID may be the start of a longer one', KTHREADD, '', 1],
     ['inspects the children of an ordinary process 2', '2 (kthreadd) S 1 0 0', ' ', 1],
-  ])('%s', async (_, stat, end, holders) => {
+  ] as const)('%s', async ([, stat, end, holders], { skip }) => {
+    skip(!existsSync('/proc/2'), 'needs process 2 in the /proc of Linux');
     const { root, file } = makeCopy();
     const pid = await holdOpen(file);
     const texts = { '/proc/2/stat': stat, '/proc/2/task/2/children': `3 ${pid}${end}` };

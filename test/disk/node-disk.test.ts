@@ -5,6 +5,7 @@ import { expect, test, vi } from 'vitest';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { StorageError } from '../../src/errors.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
+import { requireLinux } from '../helpers/machine/linux.js';
 
 vi.mock('node:fs', async (load) => {
   const real = await load<typeof fs>();
@@ -39,11 +40,12 @@ test('throws when listing a missing directory', () => {
   expect(() => nodeDisk.readDirectory(join(tempDirectory(), 'none'))).toThrow(StorageError);
 });
 
-test.runIf(process.platform === 'linux').each([
+test.each([
   [-74, 'EBADMSG', '(EBADMSG)'],
   [-117, 'EUCLEAN', '(EUCLEAN)'],
   [-122, 'EDQUOT', 'disk quota exceeded (EDQUOT): raise the disk quota'],
 ])('reports error %i as %s, although Node.js has no name for it', (errno, code, text) => {
+  requireLinux('these error numbers');
   vi.mocked(fs.readdirSync).mockImplementationOnce(() => {
     throw Object.assign(new Error('unknown'), { errno, code: `Unknown system error ${errno}` });
   });

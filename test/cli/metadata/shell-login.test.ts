@@ -7,6 +7,7 @@ import { activeJson, topicJson } from '../../helpers/clusters/snapshots.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { runScriptAsync } from '../../helpers/network/beside.js';
 import { PASSWORD, startFakeNode, USER } from '../../helpers/network/played-node.js';
+import { requireLinux } from '../../helpers/machine/linux.js';
 
 const page = fileURLToPath(new URL('../../../docs/metadata.md', import.meta.url));
 const orders = topicJson('orders', [activeJson(0)]);
@@ -33,21 +34,16 @@ test('reads the password from a process substitution', async () => {
 });
 
 // util-linux script(1) provides the terminal.
-test.runIf(process.platform === 'linux')(
-  'prompts for credentials on a terminal without echoing the password',
-  async () => {
-    const node = await startFakeNode([orders]);
-    const line = `malachi metadata --no-progress --url ${node.url} --out m.json`;
-    const replies = [
-      ['User: ', `${USER}\n`],
-      ['Password: ', `${PASSWORD}\n`],
-    ] as const;
-    const { status, text } = await runScriptAsync(line, tempDirectory(), replies, [
-      'script',
-      '-qec',
-    ]);
-    expect(status, text).toBe(0);
-    expect(text).toContain('Written: m.json, 1 topic with 1 segment.');
-    expect(text).not.toContain(PASSWORD);
-  },
-);
+test('prompts for credentials on a terminal without echoing the password', async () => {
+  requireLinux('the options of script that provide the terminal');
+  const node = await startFakeNode([orders]);
+  const line = `malachi metadata --no-progress --url ${node.url} --out m.json`;
+  const replies = [
+    ['User: ', `${USER}\n`],
+    ['Password: ', `${PASSWORD}\n`],
+  ] as const;
+  const { status, text } = await runScriptAsync(line, tempDirectory(), replies, ['script', '-qec']);
+  expect(status, text).toBe(0);
+  expect(text).toContain('Written: m.json, 1 topic with 1 segment.');
+  expect(text).not.toContain(PASSWORD);
+});

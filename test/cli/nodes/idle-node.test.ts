@@ -80,19 +80,17 @@ test('ignores a reader of the WAL and a node of the same name on another volume'
   expect(run('recover volume/log --apply').status).toBe(0);
 });
 
-test.runIf(nodeDisk.whoHolds([bin], 'writers').kind === 'free')(
-  'detects an idle node in another container',
-  () => {
-    const { volume } = prepare();
-    const root = join(volume, 'log');
-    const disk = overlay(nodeDisk, {
-      readDirectory: (path) => (path === '/proc' ? [] : nodeDisk.readDirectory(path)),
-      readLink: (path) => (path === '/proc/self/ns/pid' ? 'pid:[1]' : nodeDisk.readLink(path)),
-    });
-    openWal(volume, 'r');
-    expect(isNodeRunning(disk, { root })).toBe(false);
-    openWal(volume);
-    expect(isNodeRunning(disk, { root })).toBe(true);
-    expect(() => requireUnused(disk, { root }, true)).toThrow(`${WAL} open: stop the node first`);
-  },
-);
+test('detects an idle node in another container', ({ skip }) => {
+  skip(nodeDisk.whoHolds([bin], 'writers').kind !== 'free', 'needs the file leases of Linux');
+  const { volume } = prepare();
+  const root = join(volume, 'log');
+  const disk = overlay(nodeDisk, {
+    readDirectory: (path) => (path === '/proc' ? [] : nodeDisk.readDirectory(path)),
+    readLink: (path) => (path === '/proc/self/ns/pid' ? 'pid:[1]' : nodeDisk.readLink(path)),
+  });
+  openWal(volume, 'r');
+  expect(isNodeRunning(disk, { root })).toBe(false);
+  openWal(volume);
+  expect(isNodeRunning(disk, { root })).toBe(true);
+  expect(() => requireUnused(disk, { root }, true)).toThrow(`${WAL} open: stop the node first`);
+});

@@ -6,6 +6,7 @@ import { bareEnvironment, bin } from '../../helpers/cli/cli.js';
 import { threeNodes } from '../../helpers/cli/diagnosing.js';
 import { SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.js';
 import { readTree } from '../../helpers/disk/tree.js';
+import { requireLinux } from '../../helpers/machine/linux.js';
 
 /** Stops the process in the middle of a change, after it has renamed a log file. */
 const PRELOAD = `
@@ -26,10 +27,11 @@ os.waitpid(pid, os.WUNTRACED)
 os.close(terminal)
 print(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))`;
 
-test.runIf(process.platform === 'linux' && spawnSync('python3', ['-V']).status === 0).each([
+test.runIf(spawnSync('python3', ['-V']).status === 0).each([
   ['/dev/tty', '129'],
   ['/dev/null', '0'],
 ])('after a hangup, a repair with output to %s finishes the copy and exits %s', (output, code) => {
+  requireLinux('this sequence of signals when a terminal closes');
   const cluster = new SmallCluster();
   const { cwd } = cluster;
   cluster.write('n2', 0, recordsOf(0, 5));
