@@ -50,11 +50,24 @@ export function pendingSegmentOf(
     length: entry.state === 'sealed' ? entry.length : null,
   };
   return {
-    segment: { segment, control, ...findings, copies: pendingCopies.map(({ copy }) => copy) },
+    segment: {
+      segment,
+      control,
+      ...findings,
+      copies: pendingCopies.map(({ copy }) => withCompletedRepair(copy, copies)),
+    },
     rebuilds: pendingCopies.map(({ rebuild }) => rebuild),
     problems,
     endBeforeCommit,
   };
+}
+
+/** An interrupted repair is completed before the assessment, so a copy that is then skipped or fails has changed too. */
+function withCompletedRepair(copy: RepairedCopy, tasks: readonly TaskCopy[]): RepairedCopy {
+  const task = tasks.find(({ directory }) => directory === copy.directory);
+  return task?.begun?.outcome === 'finished' && !task.writeError
+    ? { ...copy, begun: task.begun }
+    : copy;
 }
 
 /** Cancels the plans for which `refusalOf` returns a problem. */
@@ -65,7 +78,9 @@ export function withRefusals(
   const copies = pending.segment.copies.map((copy, at): PendingCopy => {
     const rebuild = pending.rebuilds[at] ?? null;
     const refusal = rebuild && refusalOf(rebuild);
-    return refusal ? failedCopy(copy.replica, copy.directory, refusal) : { copy, rebuild };
+    if (!refusal) return { copy, rebuild };
+    const refused = failedCopy(copy.replica, copy.directory, refusal).copy;
+    return { copy: { ...refused, begun: copy.begun }, rebuild: null };
   });
   const segment = { ...pending.segment, copies: copies.map(({ copy }) => copy) };
   return { ...pending, segment, rebuilds: copies.map(({ rebuild }) => rebuild) };

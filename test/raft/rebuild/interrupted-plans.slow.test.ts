@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { follow, runInProcess } from '../../helpers/cli/in-process.js';
 import { CrashError, FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -69,9 +69,13 @@ class Outage {
 
   async run(command: string, disk: FaultyDisk): Promise<void> {
     const argv = [command, this.plan, this.volumes, ...this.quarantine, '--apply', '--yes'];
-    await runInProcess(argv, disk).catch((error: unknown) => {
-      if (!(error instanceof CrashError)) throw error;
-    });
+    // The hosts take turns by the clock. Stop it, so that every run makes its changes in the same order.
+    const clock = vi.spyOn(process.hrtime, 'bigint').mockReturnValue(0n);
+    await runInProcess(argv, disk)
+      .catch((error: unknown) => {
+        if (!(error instanceof CrashError)) throw error;
+      })
+      .finally(() => clock.mockRestore());
     // The lock of a dead process would be taken over. This process is still alive.
     pathsBelow(this.work, /\.lock\./).forEach(remove);
   }
@@ -113,7 +117,10 @@ class Outage {
       expect(offer.command).not.toMatch(/:\/|--raft-history|--without|--prefer|--fill-lost/);
       const lines = offer.command.split(/ && |; /);
       const last = String(lines.pop());
-      for (const line of lines) expect((await follow(line, this.work)).exitCode, line).toBe(0);
+      for (const line of lines) {
+        const { exitCode, stdout, stderr } = await follow(line, this.work);
+        expect(exitCode, `${offer.command}\n${stdout}${stderr}`).toBe(0);
+      }
       const needsQuarantine = last.startsWith('malachi apply') && !last.includes('--quarantine');
       const options = ['--json', ...(needsQuarantine ? this.quarantine : [])];
       const { exitCode, stdout, stderr } = await follow([last, ...options].join(' '), this.work);
@@ -170,3 +177,38 @@ test.each(Object.keys(PLANS) as (keyof typeof PLANS)[])(
   },
   600_000,
 );
+
+test('diagnose leads out of a lost salvage plan that was changing a copy, before any host had swapped', async () => {
+  const outage = new Outage();
+  const { work, volumes } = outage;
+  mkdirSync(work);
+  unpackVolumes('lagging-survivor', work);
+  const salvage = [...outage.diagnose, '--salvage-raft'];
+  await runInProcess(salvage);
+  const disk = new FaultyDisk()
+    .inject(
+      { kind: 'fail', code: 'EIO' },
+      ({ name, path }) => name === 'write' && path.includes('/ra/.malachi-new'),
+    )
+    .inject(
+      { kind: 'crash', when: 'after' },
+      ({ name, path }) => name === 'rename' && path.includes('/orders-r0-s4/REPAIRING'),
+    );
+  await outage.run('apply', disk);
+  rmSync(outage.plan);
+  const adviceOf = async (argv: readonly string[]): Promise<string[]> => {
+    const { next = [] } = JSON.parse((await runInProcess([...argv, '--json'])).stdout) as Result;
+    return String(next[0]?.command).split(/ && |; /);
+  };
+  for (const line of await adviceOf(outage.diagnose)) await follow(line, work);
+
+  const [repair] = await adviceOf(salvage);
+  const { exitCode, stdout } = await follow([repair, ...outage.quarantine].join(' '), work);
+  // Until the salvage, the metadata allows no further repair.
+  expect(exitCode, `${repair}\n${stdout}`).toBe(1);
+  expect(stdout).toContain('3 skipped');
+  expect(stdout).toContain('an interrupted repair was completed');
+  expect(pathsBelow(volumes, /REPAIRING/)).toEqual([]);
+  const planned = await runInProcess([...salvage, '--json']);
+  expect(await outage.followAdvice(JSON.parse(planned.stdout) as Result)).toHaveLength(1);
+});
