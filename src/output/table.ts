@@ -1,7 +1,7 @@
 /*
  * Borderless tables. `table-layout.ts` fits the cells to the terminal and cli-table3 draws them.
- * cli-table3 needs all rows at once and takes quadratic time, so listings beyond 1,000 rows are
- * streamed as padded lines with the same columns.
+ * cli-table3 needs all rows at once and takes quadratic time, so longer listings are streamed as
+ * padded lines that look the same.
  */
 import { createRequire } from 'node:module';
 import type CliTable from 'cli-table3';
@@ -24,6 +24,8 @@ export type Row = readonly (Cell | string)[];
 
 /** Batch size for streamed listings. A later batch can widen a column from that point on. */
 const BATCH_ROWS = 1000;
+/** The most rows that cli-table3 draws without a noticeable delay. */
+const DRAWN_ROWS = 100;
 
 /** Renders a complete table, fitted to the terminal where possible. */
 export function renderTable(
@@ -58,7 +60,7 @@ export class Table {
   }
 
   end(): string {
-    const isShort = this.#widths === null && this.#batch.length <= BATCH_ROWS;
+    const isShort = this.#widths === null && this.#batch.length <= DRAWN_ROWS;
     return this.#render(isShort ? drawRows : padRows);
   }
 

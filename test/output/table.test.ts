@@ -75,9 +75,9 @@ test('prints a long segment name once, as a heading above its copies', () => {
   ]);
 });
 
-test('aligns wide characters throughout a long table', () => {
+test.each([100, 101, 1000])('aligns wide characters throughout a table of %i rows', (length) => {
   const names = ['分區-r0-s0', 'a-r0-s0', 'a-topic-r0-s1'];
-  const rows = Array.from({ length: 1000 }, (_, n) => [names[n % 3] ?? '', String(n)]);
+  const rows = Array.from({ length }, (_, n) => [names[n % 3] ?? '', String(n)]);
   const lines = renderTable(columns, rows, { ...style, columns: Infinity }).split('\n');
   const padded = (name: string): string => name + ' '.repeat(13 - displayWidth(name));
   expect(lines).toEqual([
