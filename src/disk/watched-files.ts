@@ -1,4 +1,5 @@
 import { join, basename } from 'node:path';
+import { childPath } from '../basics/paths.js';
 import { isStorageError, orNull } from '../errors.js';
 import { LOG_SUFFIX, isForeignDirectory, parseCopyFileName } from '../format/layout/names.js';
 import type { Disk, FileStat } from './disk.js';
@@ -97,7 +98,7 @@ export function* logFilesBelow(
   for (const { name, kind, utf8 } of isWatched ? list() : (orNull(list, isStorageError) ?? [])) {
     const isLog = kind === 'file' && name.endsWith(LOG_SUFFIX);
     if (!utf8 || !(isLog || kind === 'directory') || isForeignDirectory(name)) continue;
-    const path = withSlash(directory) + name;
+    const path = childPath(directory, name);
     if (isLog) yield path;
     else yield* logFilesBelow(disk, path, watchedFiles);
   }

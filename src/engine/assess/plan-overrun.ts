@@ -179,8 +179,8 @@ export async function measureInputs(
   const state = inputs.metadata.length > 0 ? readClusterState(disk, inputs, inputs.nodes) : null;
   if (!state?.snapshot) {
     throw new InvalidInputError(
-      'the sealed lengths are unknown: pass a snapshot with --metadata FILE (see: ' +
-        'malachi explain snapshot), or volumes with usable Raft state. To check the Raft state, run malachi diagnose',
+      'the sealed lengths are unknown: pass a snapshot with --metadata FILE (see: malachi explain snapshot), ' +
+        'or volumes with usable Raft state. To check the Raft state, run malachi diagnose',
     );
   }
   if (inputs.nodes.length + inputs.inventories.length + measured.nodes.length === 0) {

@@ -1,5 +1,5 @@
-import { join } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
+import { childPath } from '../../basics/paths.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import {
   fileStem,
@@ -65,12 +65,12 @@ export function listCopyFiles(
     if (!matchesLogGlob(name)) {
       const log = logOf(name);
       if (log !== null && !names.has(log))
-        problems.push(orphanedSidecarProblem(join(path, name), log));
+        problems.push(orphanedSidecarProblem(childPath(path, name), log));
       const rotated = rotatedFileProblem(disk, path, name);
       if (rotated) problems.push(rotated);
       continue;
     }
-    const filePath = join(path, name);
+    const filePath = childPath(path, name);
     const baseOffset = parseLogName(name);
     if (baseOffset === null) {
       problems.push(toProblem(filePath, badName(filePath, `<20 digits>${LOG_SUFFIX}`)));

@@ -3,6 +3,7 @@
  * Listing errors are recorded, so that an unreadable copy is never mistaken for a missing one.
  */
 import { basename, dirname, join } from 'node:path';
+import { childPath } from '../../basics/paths.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { StorageError, unlessMissing } from '../../errors.js';
@@ -53,7 +54,7 @@ export function* copiesBelow(
       yield { parent, name };
       continue;
     }
-    const path = join(parent, name);
+    const path = childPath(parent, name);
     if (!mayBeDirectory(disk, entry, path)) continue;
     // Ignore errors in directories that a node would not read. Any other could contain copies.
     const isIgnoredByNode = isForeignDirectory(name) || (isRoot && !mayHoldCopies(name));
@@ -76,7 +77,7 @@ export function* copyFilesBelow(
   entries?: readonly DirectoryEntry[],
 ): Generator<CopyFiles> {
   for (const { parent, name } of copiesBelow(disk, root, problems, entries)) {
-    const path = join(parent, name);
+    const path = childPath(parent, name);
     const copy = orProblem(path, problems, () => listCopyFiles(disk, path));
     if (copy) yield copy;
   }
@@ -176,7 +177,7 @@ export class RootListing {
 
   /** Returns the path of a segment's copy, which may not exist. */
   directoryOf(segment: string): string {
-    return join(this.#parents.get(segment) ?? this.root, segment);
+    return childPath(this.#parents.get(segment) ?? this.root, segment);
   }
 
   /**
@@ -209,11 +210,11 @@ export class RootListing {
   #add({ parent, name }: CopyEntry): void {
     if (!this.has(name)) {
       this.#parents.set(name, parent);
-      const shard = parent === this.root ? null : shardOf(join(parent, name));
+      const shard = parent === this.root ? null : shardOf(childPath(parent, name));
       if (shard !== null) this.#shards.set(topicOf(name), shard);
       return;
     }
-    const path = join(parent, name);
+    const path = childPath(parent, name);
     const message = `${path}: expected one copy of a segment in a log directory, found another at ${this.directoryOf(name)}`;
     this.#addObstacle(toProblem(path, new StorageError('EDUPLICATE', path, message)));
   }

@@ -156,7 +156,7 @@ export function mayHoldCopies(name: string): boolean {
 
 /** Whether a directory is unrelated to Malachi at any depth: lost+found or a hidden directory. */
 export function isForeignDirectory(name: string): boolean {
-  return !mayHoldCopies(name) && (name === 'lost+found' || name.startsWith('.'));
+  return (name === 'lost+found' || name.startsWith('.')) && !mayHoldCopies(name);
 }
 
 /** Whether a name can be an Erlang external term (first byte 131) in unpadded URL-safe Base64. */

@@ -147,8 +147,9 @@ export function isSettledAt(
 
 /** Summarizes the states of all replicas of a segment. */
 export function standingOfSegment(copies: ReadonlyMap<string, CopyAtSeal>): SegmentStanding {
+  const nodes = [...copies.keys()];
   const nodesAt = (word: Standing): string[] =>
-    [...copies].filter(([, { standing }]) => standing === word).map(([node]) => node);
+    nodes.filter((node) => copies.get(node)?.standing === word);
   const good = nodesAt('good');
   const goodAfterSettle = nodesAt('good_after_settle');
   return {

@@ -1,0 +1,10 @@
+import { join } from 'node:path';
+
+/** An empty segment, `.` or `..`. */
+const REDUNDANT = /\/\/|(?:^|\/)\.\.?(?:\/|$)/;
+
+/** Equals `join`, but skips its costly normalization if there is nothing to normalize. For loops over all copies. */
+export function childPath(directory: string, name: string): string {
+  const path = `${directory}/${name}`;
+  return directory === '' || name === '' || REDUNDANT.test(path) ? join(directory, name) : path;
+}
