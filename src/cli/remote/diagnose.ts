@@ -144,7 +144,7 @@ function renderPlan(
       : `Wrote ${out}. The plan ${planSummary(plan)}.`,
     ...(previousPlan
       ? [
-          `The previous plan is now ${previousPlan}. Keep it to undo its changes, with any .discarded file.`,
+          `The previous plan is now ${previousPlan}. Unless it was undone, keep it and any .discarded file for an undo.`,
         ]
       : []),
     // The operator has accepted the loss in these segments.

@@ -90,7 +90,8 @@ export function correctingCommands(
     dataLoss: true,
     reason:
       `Only if a salvage ${mistake}, move the Raft state aside and salvage again. ` +
-      'This discards its users, rights and consumer positions.',
+      'This discards its users, rights and consumer positions. ' +
+      'Delete ra/assumed-* once the cluster runs, because it contains password hashes.',
   };
   return rank([...(group === undefined ? [] : [keeping]), startingOver], null);
 }
