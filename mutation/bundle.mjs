@@ -3,9 +3,12 @@ import { readdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { build } from 'esbuild';
 
+/** Generated cases take too long to repeat for every mutant. */
+const DIRECT_TEST = /(?<!-generated)\.test\.ts$/;
+
 const [tests, outfile] = process.argv.slice(2);
 const files = tests.endsWith('/')
-  ? readdirSync(tests).flatMap((name) => (name.endsWith('.test.ts') ? tests + name : []))
+  ? readdirSync(tests).flatMap((name) => (DIRECT_TEST.test(name) ? tests + name : []))
   : [tests];
 await build({
   stdin: {
