@@ -1,31 +1,10 @@
 import { expect, test } from 'vitest';
 import {
   findRangeHistory,
-  type RangeHistory,
   type TopicFacts,
 } from '../../../src/policy/raft-salvage/range-history.js';
-import { generate, replay, type Scenario } from '../../helpers/raft/range-histories.js';
-
-/** Replays the history, checks it against the facts, and returns its ranges. */
-function expectFit(facts: TopicFacts, history: RangeHistory | null) {
-  expect(history).not.toBeNull();
-  const changes = history?.changes ?? [];
-  const ranges = replay(changes);
-  const indexes = changes.map(({ index }) => index);
-  expect(indexes).toEqual(indexes.toSorted((a, b) => a - b));
-  for (const { index, parents, isLost } of changes) {
-    if (isLost) expect(facts.gaps).toContain(index);
-    else expect(facts.changes.find((one) => one.index === index)?.parents).toEqual(parents);
-  }
-  // The ranges of one key descend from each other in the order of their numbers, so its records stay in order.
-  const misfits = [...facts.ranges].filter(([number, { keys, firstUse, lastWrite }]) => {
-    const range = ranges[number];
-    if (!range || range.createdAt >= firstUse || range.retiredAt < lastWrite) return true;
-    return keys !== null && (keys.lowest < range.start || keys.highest >= range.end);
-  });
-  expect(misfits).toEqual([]);
-  return ranges;
-}
+import { expectConstructed, expectFit } from '../../helpers/raft/history-fit.js';
+import { generate, type Scenario } from '../../helpers/raft/range-histories.js';
 
 const scenarios = [24, 48, 200].flatMap((changes) =>
   (['none', 'head', 'tail', 'holes'] as const).flatMap((log) =>
@@ -44,12 +23,7 @@ const isQuick = ({ changes, log, expired }: Scenario): boolean =>
 test.each(scenarios.filter(isQuick))(
   'constructs $changes changes and keeps the active ranges (log: $log, expired: $expired)',
   (scenario) => {
-    for (const seed of seedsFor(scenario)) {
-      const { facts, ranges } = generate(scenario, seed);
-      const found = expectFit(facts, findRangeHistory(facts, 1));
-      const active = [...ranges.keys()].filter((one) => ranges[one]?.retiredAt === Infinity);
-      expect(active.filter((one) => found[one]?.retiredAt !== Infinity)).toEqual([]);
-    }
+    for (const seed of seedsFor(scenario)) expectConstructed(scenario, seed);
   },
 );
 
