@@ -70,6 +70,10 @@ export const quarantineCommand: CommandSpec<typeof OPTIONS> = {
 
 async function runQuarantine(context: Context, options: Options): Promise<void> {
   const [action, ...operands] = context.call.operands ?? [];
+  if (process.env['MALACHI_CLUSTER'] && operands.length + options.nodes.length === 0)
+    context.output.note(
+      'quarantine ignores MALACHI_CLUSTER. To include the backups on its hosts, pass the file with --cluster.',
+    );
   await (action === 'list' ? runList : runPrune)(context, options, operands);
 }
 
