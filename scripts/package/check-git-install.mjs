@@ -38,8 +38,10 @@ function checkWith(version, url, work) {
     const { stdout } = spawnSync(join(work, prefix, 'bin/malachi'), { encoding: 'utf8' });
     return { status, stderr, works: stdout === 'built\n' };
   };
+  const fromUrl = documentedCommand(/^(npm uninstall .*\nnpm install .*"\$GIT_URL")$/m);
   const documented = {
-    url: documentedCommand(/^(npm install .*"\$GIT_URL")$/m),
+    // The second run is an upgrade.
+    url: `${fromUrl}\n${fromUrl}`,
     checkout: `git clone -q ../repository clone; cd clone; ${documentedCommand(/`(npm .*)` in a checkout/)}`,
   };
   for (const [prefix, script] of Object.entries(documented)) {
