@@ -33,7 +33,7 @@ function report(name, target, { args, baseline, prepare }) {
   );
 }
 
-console.log(`${MACHINE}; ${3 * segments} copies, medians of ${runs} runs`);
+console.log(`${MACHINE}; ${3 * segments} copies, runs: ${runs}. The targets are for 30000 copies.`);
 withDirectory((directory) => {
   writeCluster(directory, { to: segments, records: RECORDS, framesFrom });
   const commands = commandsOn(directory, directory);

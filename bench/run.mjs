@@ -52,7 +52,8 @@ if (isKnown(first)) {
 } else if (first === '--tiny' && rest.every(isKnown)) {
   (rest.length > 0 ? rest : Object.keys(BENCHMARKS)).forEach(runTiny);
 } else {
-  console.log('Usage: npm run bench -- NAME [ARGUMENT...] | --tiny [NAME...]\n');
+  console.log('Usage: npm run bench -- NAME [ARGUMENT...] | --tiny [NAME...]');
+  console.log('The top of bench/NAME.mjs describes the arguments.\n');
   for (const [name, [subject]] of Object.entries(BENCHMARKS))
     console.log(`${name.padEnd(13)} ${subject}`);
   if (first !== undefined) process.exitCode = 2;

@@ -106,6 +106,12 @@ export const needs: ExplanationGroup = {
       next: 'Correct the file as "malachi diagnose" describes.',
     },
     {
+      term: 'target',
+      summary: 'a path that names the files of one or more nodes',
+      what: 'A target is a log directory, a volume (with log/ and ra/), or a directory of volumes.',
+      next: 'Prefix it with [USER@]HOST: to reach it through SSH.',
+    },
+    {
       term: 'cluster file',
       aliases: ['--cluster', 'cluster', 'MALACHI_CLUSTER'],
       summary: 'a file that lists log directories, inventories, metadata and quarantine',

@@ -43,7 +43,8 @@ export const plans: ExplanationGroup = {
       what:
         '"malachi diagnose --plan-out FILE --rebuild-raft" merges the surviving entries of each Raft ' +
         'group. Applying the plan replaces the Raft directory of each node that needs it, and moves ' +
-        'the old directory to the quarantine. An unchosen history stops the rebuild, and a gap needs --salvage-raft.',
+        'the old directory to the quarantine. If the members have unrelated logs, choose one with --raft-history. ' +
+        'If entries are lost on every member, use --salvage-raft.',
       next: 'Give the volumes of all nodes, including empty ones. Protect FILE.blocks: it contains password hashes.',
     },
     {

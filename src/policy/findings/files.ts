@@ -77,7 +77,8 @@ export const torn: FileFinding = {
     'or it is too large for the node to check fully. Intact records may follow it; see "malachi explain beyond".',
   node: 'On restart, the node discards the torn record and everything after it, unless the file is sealed.',
   next:
-    'If inspect finds no later records and prints no warning, restarting is safe. "malachi recover --apply" does the same truncation ' +
+    'If inspect finds no later records and prints no warning, a restart loses no record of this file. Other replicas may still ' +
+    'have more records, so run "malachi diagnose" first. "malachi recover --apply" does the same truncation ' +
     'and quarantines the tail. If inspect warns of a corrupt record or finds later records, do not start the node. Run "malachi diagnose ' +
     'TARGETS --plan-out plan.json" with the volumes of all nodes, and apply the plan. ' +
     'If there is no other copy, export the intact records with "malachi salvage" (see salvage).',
