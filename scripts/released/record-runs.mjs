@@ -29,9 +29,6 @@ function run(args, killAfter = -1, killAt = '') {
 }
 
 function save(name) {
-  const paths = readdirSync(cwd, { recursive: true });
-  for (const path of paths.filter((one) => one.includes('malachi-toolkit.lock')))
-    rmSync(join(cwd, path));
   // A plan covers modification times to the nanosecond, which only this format preserves.
   const format = ['--format=posix', '--pax-option=delete=atime,delete=ctime'];
   execFileSync('tar', [...format, '-czf', join(target, `${name}.tar.gz`), '.'], { cwd });

@@ -6,8 +6,17 @@ import { fixtures } from '../helpers/clusters/golden.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 
 // For each format: the commit that introduced it, followed by the releases.
-const SIZES = ['3aad730', 'a24dc02', '00fbef0', '0b24f10', '0ad1c2e', '82c7f2fc', '07433049'];
-const RECORDS = ['964bf3d', '00fbef0', '0b24f10', '0ad1c2e', '82c7f2fc', '07433049'];
+const SIZES = [
+  '3aad730',
+  'a24dc02',
+  '00fbef0',
+  '0b24f10',
+  '0ad1c2e',
+  '82c7f2fc',
+  '07433049',
+  '2dad2622',
+];
+const RECORDS = ['964bf3d', '00fbef0', '0b24f10', '0ad1c2e', '82c7f2fc', '07433049', '2dad2622'];
 const STATES = [
   ['f1a6d56', '2026-12-19T00:34'],
   ['00fbef0', '2026-12-19T00:34'],
@@ -15,6 +24,7 @@ const STATES = [
   ['0ad1c2e', '2026-12-26T08'],
   ['82c7f2fc', '2026-12-26T20'],
   ['07433049', '2026-12-27T20'],
+  ['2dad2622', '2026-12-29T05'],
 ];
 
 const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
@@ -77,7 +87,7 @@ test.each(STATES)('resumes a scrub from a state file of %s', (commit, writtenAt)
   expect(rot?.first_seen).toContain(writtenAt);
 });
 
-const SINCE_METADATA = ['0b24f10', '0ad1c2e', '82c7f2fc', '07433049'];
+const SINCE_METADATA = ['0b24f10', '0ad1c2e', '82c7f2fc', '07433049', '2dad2622'];
 
 test.each(SINCE_METADATA)('reads a metadata file saved by %s', (commit) => {
   const cwd = prepareCluster();

@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { PLACE, renamePlace } from '../../scripts/released/left.mjs';
@@ -26,15 +26,35 @@ const RECORDED = [
   ['byte-ranges', '07433049'],
   ['raft-salvage', '07433049'],
   ['raft-rename', '07433049'],
+  ['raft-salvage', '2dad2622'],
 ] as const;
+
+const LOCK = 'n1/log/malachi-toolkit.lock.1';
+
+function unpackRun(commit: string, name: string, state: State): string {
+  const cwd = tempDirectory();
+  unpack(join(fixtures, 'released', commit, 'runs', `${name}-${state}.tar.gz`), cwd);
+  renamePlace(cwd, PLACE, cwd);
+  return cwd;
+}
+
+test('reads the lock and the marker of a plan that 2dad2622 left on another host', () => {
+  const cwd = unpackRun('2dad2622', 'raft-salvage', 'half-applied');
+  const resumed = malachi([...RUNS['raft-salvage'].apply, '--apply', '--yes', '--json'], { cwd });
+  expect(resumed.status).toBe(4);
+  expect(resumed.stdout).toMatch(/process \d+ on host recorder/);
+  rmSync(join(cwd, LOCK));
+  const { stdout } = malachi(['diagnose', 'n1', '--json'], { cwd });
+  expect(JSON.parse(stdout)).toHaveProperty('interrupted_plan.id', '790ab9670382d4e0');
+});
 
 describe.each(RECORDED)('a %s run of %s', (name, commit) => {
   const { apply, undo } = RUNS[name];
 
   function stored(state: State): string {
-    const cwd = tempDirectory();
-    unpack(join(fixtures, 'released', commit, 'runs', `${name}-${state}.tar.gz`), cwd);
-    renamePlace(cwd, PLACE, cwd);
+    const cwd = unpackRun(commit, name, state);
+    // The lock of another host is never taken over.
+    rmSync(join(cwd, LOCK), { force: true });
     return cwd;
   }
 
