@@ -98,8 +98,10 @@ export const nodeDisk: Disk =
  */
 function freeBytes(path: string, user?: 'self' | 'any'): number {
   const stats = fs.statfsSync(path);
-  const { bavail, bsize, files, ffree } = stats;
+  const { blocks, bavail, bsize, files, ffree } = stats;
   if (user === 'any' && files > 0 && ffree === 0) return 0;
+  // ramfs and an unlimited tmpfs report no size. Unlike Infinity, this value survives JSON.
+  if (blocks === 0) return Number.MAX_SAFE_INTEGER;
   if (process.platform !== 'linux' || isLocalFileSystem(path))
     return (user === 'any' ? bavail : usableBlocks(stats)) * bsize;
   const { stdout } = childProcess().spawnSync('stat', ['-f', '-c', '%S', '--', path]);

@@ -151,7 +151,7 @@ export function shortagesOf(spaces: readonly FileSystemSpace[], purpose: string)
     if (neededBytes <= freeBytes) return [];
     const shortage = `${neededBytes} bytes are needed ${purpose}, ${freeBytes} are free`;
     const prune =
-      `Free ${neededBytes - freeBytes} more bytes on this file system, ` +
+      `Free ${neededBytes - freeBytes} more bytes on this file system, plus a margin for its own metadata, ` +
       'for example by enlarging it, or by deleting older backups with malachi quarantine prune';
     const move =
       withoutBackups <= freeBytes ? ', or use --quarantine DIR on another file system' : '';

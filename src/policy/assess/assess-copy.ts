@@ -55,7 +55,8 @@ export function assessCopy<V extends VersionOutline>(
       isActive ? 'no copy of the segment has any records' : 'the segment has no records',
     );
   }
-  if (start === end && files.length === 0 && isActive) return as(isShort ? 'short' : 'whole');
+  if (start === end && files.length === 0 && (isActive || seal))
+    return as(isShort ? 'short' : 'whole');
   if (spans.some(({ kind }) => kind === 'conflict')) return as('conflict');
   if (!spans.every((span) => span.kind === 'known')) return as('incomplete');
   const mismatch = seal && describeSizeMismatch(evidence.sizeOf(spans), seal);

@@ -104,7 +104,9 @@ export function segmentVerdictOf(segment: SegmentCopies): SegmentVerdict {
     return { verdict: nobodyHasAny && noneIsDue ? 'benign' : 'missing', nodes: missingNodes };
   }
   const emptyNodes = where(({ status }) => status === 'empty');
-  if (emptyNodes.length > 0) return { verdict: 'empty', nodes: emptyNodes };
+  // A segment that is sealed before its first record has only a fence.
+  if (emptyNodes.length > 0 && control?.length !== 0n)
+    return { verdict: 'empty', nodes: emptyNodes };
   if (segment.unlisted) return { verdict: 'extra', nodes };
 
   const laggingNodes = minority(copies, ({ records }) => records);
