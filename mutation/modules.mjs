@@ -6,6 +6,10 @@ export const MODULES = {
     source: 'src/policy/metadata/{authorize,check-seal,contradictions}.ts',
     tests: 'test/policy/metadata/authorize.test.ts',
   },
+  unlisted: {
+    source: 'src/policy/metadata/unlisted.ts',
+    tests: 'test/policy/metadata/unlisted.test.ts',
+  },
   start: { source: 'src/policy/start/*.ts', tests: 'test/policy/start/' },
   'raft-merge': {
     source: 'src/policy/raft-merge/*.ts',

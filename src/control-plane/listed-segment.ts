@@ -1,5 +1,7 @@
 import type { SegmentId } from '../format/layout/names.js';
 
+export type RangeId = Pick<SegmentId, 'topic' | 'range'>;
+
 /** Facts that only the Raft state records. Each is absent if it does not apply. */
 export interface RaftFacts {
   /** Why this entry may differ after a restart. No command changes such a segment. */
@@ -37,6 +39,12 @@ export interface ActiveSegment extends SegmentFacts {
 }
 
 export type ListedSegment = SealedSegment | ActiveSegment;
+
+/** The last entry of a segment that the Raft log deletes, alone or with its topic. */
+export interface DeletedSegment extends Pick<SegmentFacts, 'name' | 'startOffset' | 'replicaSet'> {
+  /** `null` if the segment was still active. */
+  readonly byteSize: bigint | null;
+}
 
 /** A segment with no derivable directory name: its topic is not path-safe, or a `seq` is null. */
 export interface ForeignSegment {

@@ -30,6 +30,8 @@ export interface SealContext {
   readonly successorFollows: boolean;
   /** Replaces `sealedAt` for complete Raft state: the time of its last change. */
   readonly currentAt: bigint | null;
+  /** A first record has this later time, but the files of the whole cluster have confirmed the seal. */
+  readonly confirmedUntil?: bigint;
 }
 
 /** The parts of a saved plan that `settle` needs. */
@@ -97,6 +99,7 @@ function readSeal(node: JsonNode): SealContext {
     currentAt: node.has('current_at')
       ? node.field('current_at').nullable((time) => time.u64())
       : null,
+    ...(node.has('confirmed_until') && { confirmedUntil: node.field('confirmed_until').u64() }),
   };
 }
 

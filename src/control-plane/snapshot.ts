@@ -7,9 +7,10 @@ import { InvalidInputError } from '../errors.js';
 import { positionsBySegment, type PlacedPosition } from './consumer-positions.js';
 import { compareSegmentIds } from './copy-key.js';
 import { refuseOverlaps, unownedOffsets } from './offset-ranges.js';
-import type { ForeignSegment, ListedSegment } from './listed-segment.js';
+import type { ForeignSegment, ListedSegment, DeletedSegment, RangeId } from './listed-segment.js';
 import { readTopics, type PlacedSegment, type ReplicaSets } from './topic-response.js';
 import { topicsOf } from './topic-texts.js';
+import { rangeKey } from '../format/layout/names.js';
 
 /** The control plane's segment metadata at one point in time. */
 export interface Snapshot {
@@ -30,8 +31,12 @@ export interface Snapshot {
    * `false`: an unlisted segment may still exist in the control plane.
    */
   readonly isCurrent?: boolean;
-  /** The keys of the ranges that a split or merge has replaced. Only Raft state records them. */
+  /** The keys of the ranges that a split or merge has replaced. Absent if there are none. */
   readonly retiredRanges?: ReadonlySet<string>;
+  /** The listed ranges that have no segment. Absent if there are none. */
+  readonly emptyRanges?: readonly RangeId[];
+  /** The deleted segments of each name, oldest first. Only Raft state records them. */
+  readonly deleted?: ReadonlyMap<string, readonly DeletedSegment[]>;
   /** Set only for Raft state: the time of its last change, in epoch milliseconds; `null` if unknown. */
   readonly changedAt?: bigint | null;
   /** @deprecated Never set. */
@@ -57,6 +62,8 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
   const foreign = new Map<string, ForeignSegment>();
   const nodes = new Set<string>();
   const positions: PlacedPosition[] = [];
+  const retiredRanges = new Set<string>();
+  const emptyRanges: RangeId[] = [];
   let isExcerpt = false;
   let isIncomplete = false;
   for (const { name, text } of sources) {
@@ -68,6 +75,8 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
     isExcerpt ||= parsed.nodes.length > 0;
     for (const node of parsed.nodes) nodes.add(node);
     for (const position of parsed.positions) positions.push(position);
+    for (const range of parsed.retiredRanges) retiredRanges.add(rangeKey(range));
+    for (const range of parsed.emptyRanges) emptyRanges.push(range);
     for (const segment of parsed.foreign) {
       foreign.set(segment.label, segment);
       for (const node of segment.replicaSet) nodes.add(node);
@@ -90,6 +99,8 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
     nodes,
     ...(isIncomplete && { isCurrent: false }),
     ...(isExcerpt && { isExcerpt }),
+    ...(retiredRanges.size > 0 && { retiredRanges }),
+    ...(emptyRanges.length > 0 && { emptyRanges }),
     ...(gaps.size > 0 && { unowned: gaps }),
     ...(positions.length > 0 && { positions: positionsBySegment(positions, segments) }),
   };

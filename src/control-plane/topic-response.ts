@@ -3,7 +3,13 @@ import { isTopicName, segmentName } from '../format/layout/names.js';
 import { readPositions, type PlacedPosition } from './consumer-positions.js';
 import { isNodeName } from './copy-key.js';
 import type { JsonNode, JsonLocation } from './json-node.js';
-import type { ActiveSegment, ForeignSegment, ListedSegment, RaftFacts } from './listed-segment.js';
+import type {
+  ActiveSegment,
+  ForeignSegment,
+  ListedSegment,
+  RaftFacts,
+  RangeId,
+} from './listed-segment.js';
 
 /** A segment and its location in the source document, for error messages. */
 export interface PlacedSegment {
@@ -12,6 +18,8 @@ export interface PlacedSegment {
 }
 
 export interface ParsedTopics {
+  readonly retiredRanges: RangeId[];
+  readonly emptyRanges: RangeId[];
   readonly segments: PlacedSegment[];
   readonly foreign: ForeignSegment[];
   /** Nodes from `known_nodes`, which the output of `compare` lists in addition to replica sets. */
@@ -26,7 +34,14 @@ export type ReplicaSets = Map<string, readonly string[]>;
 
 /** Validates `/topic` responses and collects their segments. */
 export function readTopics(topics: Iterable<JsonNode>, replicaSets: ReplicaSets): ParsedTopics {
-  const parsed: ParsedTopics = { segments: [], foreign: [], nodes: [], positions: [] };
+  const parsed: ParsedTopics = {
+    retiredRanges: [],
+    emptyRanges: [],
+    segments: [],
+    foreign: [],
+    nodes: [],
+    positions: [],
+  };
   for (const topic of topics) readTopic(topic, parsed, replicaSets);
   return parsed;
 }
@@ -51,6 +66,7 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
       ? range.field('logical_start').nullable((start) => start.u64())
       : null;
     const legalHold = Boolean(node.field('legal_hold').value);
+    const segmentsBefore = labels.size;
     for (const segment of range.field('segments').elements('an array of segments')) {
       readSegment(segment, {
         topic,
@@ -63,6 +79,10 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
         replicaSets,
       });
     }
+    if (rangeSeq === null) continue;
+    const id = { topic, range: rangeSeq };
+    if (range.field('state').value === 'sealed') parsed.retiredRanges.push(id);
+    if (labels.size === segmentsBefore) parsed.emptyRanges.push(id);
   }
 }
 

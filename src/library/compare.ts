@@ -1,6 +1,5 @@
 import { nodeDisk } from '../disk/node-disk.js';
 import type { Comparison, ComparisonEnd } from '../operations/compare/compare.js';
-import { readMetadata } from '../engine/cluster/metadata.js';
 import { collectStream, type AnswerStream } from '../engine/runtime/stream.js';
 import type { ComparedSegment } from '../policy/model/compare-verdict.js';
 import {
@@ -9,6 +8,7 @@ import {
   type ReadingOptions,
   type TargetOptions,
 } from './cluster-options.js';
+import { NO_STATE, readClusterState } from '../engine/cluster/cluster-state.js';
 
 /**
  * Checks whether replicas contain the same records, like `malachi compare`. Changes nothing.
@@ -29,7 +29,7 @@ export async function* compareStream(
   const { resolveLocalTargets } = await import('./hosts.js');
   const request = parseClusterOptions(options);
   const { nodes, metadata } = (await resolveLocalTargets(options)) ?? request;
-  const snapshot = metadata.length > 0 ? readMetadata(nodeDisk, metadata) : null;
+  const state = metadata.length > 0 ? readClusterState(nodeDisk, { metadata }, nodes) : NO_STATE;
   const listing = { ...request, progress: options.progress };
-  return yield* operation.compareStream(nodeDisk, nodes, snapshot, listing, runnerOf(options));
+  return yield* operation.compareCluster(nodeDisk, nodes, state, listing, runnerOf(options));
 }

@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import { firstOf, number, offsetsText, sentenceList } from '../basics/counting.js';
+import { firstOf, number, offsetsText, sentenceList, listOrCount } from '../basics/counting.js';
 
 export { count, firstOf, number, offsetsText, sentenceList } from '../basics/counting.js';
 
@@ -76,4 +76,8 @@ export function shortList(names: readonly string[], most: number): string {
 
 export function lowerFirst(text: string): string {
   return text.charAt(0).toLowerCase() + text.slice(1);
+}
+
+export function leftoversText(segments: readonly string[]): string {
+  return `Expired, and left for the nodes to delete: ${listOrCount(segments, 'segment')}.`;
 }

@@ -37,6 +37,13 @@ const segment = v.object({
   changedAt: size,
 });
 
+const deletedSegment = v.object({
+  name: v.string(),
+  startOffset: u64,
+  replicaSet: names,
+  byteSize: v.nullable(u64),
+});
+
 const range = v.object({
   seq: v.nullable(u64),
   keyStart: u64,
@@ -109,6 +116,7 @@ const member = v.object({
   replay: v.nullable(
     v.object({
       topics: v.array(topic),
+      deleted: v.array(deletedSegment),
       voters: names,
       version: v.number(),
       unknownRules: v.nullable(v.string()),

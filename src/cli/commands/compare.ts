@@ -7,7 +7,7 @@ import { warnOfUnknownNodes, warnOfMixedClusters, warnOfEmptyLogDirs } from '../
 import { IGNORE_FORMAT, RUNNER_OPTIONS, onlyFindingsOption } from '../options/common.js';
 import { flagOption } from '../options/kinds.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
-import { CLUSTER_OPTIONS, snapshotOf } from '../options/nodes.js';
+import { CLUSTER_OPTIONS } from '../options/nodes.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
 import type { StateSources } from '../../engine/cluster/cluster-state.js';
 
@@ -72,14 +72,17 @@ async function printComparison(
   options: Options & StateSources,
   hostErrors: readonly Problem[],
 ): Promise<void> {
-  const { compareStream } = await import('../../operations/compare/compare.js');
+  const { compareCluster } = await import('../../operations/compare/compare.js');
+  const { NO_STATE, readClusterState } = await import('../../engine/cluster/cluster-state.js');
   const { isSound } = await import('../../operations/compare/compared-segment.js');
   const { nodes, inventories, ignoreFormat, copies, onlyFindings } = options;
-  const snapshot = await snapshotOf(context.disk, options);
+  const state =
+    options.metadata.length > 0 ? readClusterState(context.disk, options, nodes) : NO_STATE;
+  const { snapshot } = state;
   const progress = context.progress(options);
   const md5 = options.json || copies;
   const request = { inventories, ignoreFormat, onlyLooks: true, progress, md5 };
-  const stream = compareStream(context.disk, nodes, snapshot, request, context.runner(options));
+  const stream = compareCluster(context.disk, nodes, state, request, context.runner(options));
   async function* withHostErrors(): typeof stream {
     const end = yield* stream;
     return { ...end, errors: [...end.errors, ...hostErrors] };

@@ -116,6 +116,8 @@ function sealTopic({ state }: CommandContext, [name]: Arguments): void {
 function deleteTopic({ state }: CommandContext, [name]: Arguments): void {
   const topic = writableTopic(state, name);
   if (!topic || topic.isHeld) return;
+  for (const { segments } of topic.ranges.values())
+    for (const segment of segments) state.recordDeletion(segment);
   state.removeTopic(topic);
   markInherited(state, topic.name);
 }
@@ -251,7 +253,9 @@ function sealSegment({ state, index, allowsEarlyRule }: CommandContext, args: Ar
 
 function deleteSegment({ state }: CommandContext, [id]: Arguments): void {
   const segment = writableSegment(state, id);
-  if (segment?.seal && !segment.range.topic.isHeld) state.removeSegment(segment);
+  if (!segment?.seal || segment.range.topic.isHeld) return;
+  state.recordDeletion(segment);
+  state.removeSegment(segment);
 }
 
 function setReplicas({ state, index }: CommandContext, [id, replicas, expected]: Arguments): void {

@@ -13,6 +13,8 @@ import {
   type MaybeTerm,
 } from '../../format/raft/term-access.js';
 import { RaftFormatError } from '../../format/raft/term.js';
+import { segmentName } from '../../format/layout/names.js';
+import type { DeletedSegment } from '../listed-segment.js';
 
 export interface TopicState {
   readonly name: string;
@@ -89,6 +91,7 @@ export class MachineState {
   /** By topic, then by group. The topic may have been deleted. */
   readonly consumers = new Map<string, Map<string, GroupState>>();
   readonly replicaSets = new Map<string, readonly string[]>();
+  readonly deleted: DeletedSegment[] = [];
 
   /** Returns a deep copy. Every field must therefore be public, plain data. */
   clone(): MachineState {
@@ -167,6 +170,12 @@ export class MachineState {
       );
       range.sealedEnd = ends.length > 0 ? ends.reduce(larger) : null;
     }
+  }
+
+  recordDeletion({ range, seq, startOffset, replicas, seal }: SegmentState): void {
+    if (range.seq === null || seq === null) return;
+    const name = segmentName({ topic: range.topic.name, range: range.seq, segment: seq });
+    this.deleted.push({ name, startOffset, replicaSet: replicas, byteSize: seal && seal.byteSize });
   }
 
   /** Equal replica sets share one array. */

@@ -14,12 +14,14 @@ import { MachineState } from './machine-state.js';
 import type { MemberLog } from './member-log.js';
 import { replayedTopic, type ReplayedTopic } from './topics.js';
 import { CommitReader } from './commit-reader.js';
+import type { DeletedSegment } from '../listed-segment.js';
 
 /** The outcome of a replay, as plain data. */
 export interface ReplayResult extends Readonly<
   Pick<Replay, 'voters' | 'version' | 'unknownRules' | 'lastChange' | 'changedAt'>
 > {
   readonly topics: readonly ReplayedTopic[];
+  readonly deleted: readonly DeletedSegment[];
 }
 
 /** Applies the entries of one member. `log`, from an earlier pass, identifies overwritten entries. */
@@ -56,7 +58,7 @@ export class Replay implements EntrySink {
     const topics = [...state.topics.values()].map((topic) =>
       replayedTopic(topic, state.migrating.has(topic.name), positionsIn(state, topic)),
     );
-    return { topics, voters, version, unknownRules, lastChange, changedAt };
+    return { topics, deleted: state.deleted, voters, version, unknownRules, lastChange, changedAt };
   }
 
   loadSnapshot({ index, voters, machineVersion }: SnapshotHeader, state: Buffer): void {

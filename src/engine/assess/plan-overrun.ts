@@ -9,14 +9,14 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError, isExpected, orNull } from '../../errors.js';
-import { sealContextOf } from '../../policy/metadata/check-seal.js';
+import { sealContextOf, withConfirmation } from '../../policy/metadata/check-seal.js';
 import {
   planOverrun,
   validateNodeNames,
   type OverrunPlan,
   type OverrunPlanOptions,
 } from '../../policy/seal/overrun-plan.js';
-import { problemsOf, type RootOptions } from '../copies/root-listing.js';
+import { problemsOf, type RootOptions, type RootListing } from '../copies/root-listing.js';
 import { withNamedFile } from '../cluster/metadata.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import { requireOneCluster, type ClusterInput } from '../cluster/one-cluster.js';
@@ -28,9 +28,18 @@ import {
 import type { Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
 import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
-import { blockedByUncertainty } from '../../policy/seal/skipped-copies.js';
-import { refusalText } from '../../policy/metadata/staleness.js';
-import { metadataProblem, withLocalFiles, type WithFiles } from '../cluster/cluster-files.js';
+import {
+  blockedByUncertainty,
+  type SkippedCopy,
+  type SkipReason,
+} from '../../policy/seal/skipped-copies.js';
+import { refusalText, type StalenessReason } from '../../policy/metadata/staleness.js';
+import {
+  metadataProblem,
+  withLocalFiles,
+  hiddenFindingProblems,
+  type WithFiles,
+} from '../cluster/cluster-files.js';
 import { readSettlingMarker } from '../commit/intent-markers.js';
 import {
   authorize,
@@ -40,6 +49,7 @@ import {
 } from '../../policy/metadata/authorize.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
+import { hiddenBySnapshot } from '../../policy/metadata/hidden-findings.js';
 
 export interface OverrunInputs extends RootOptions, StateSources {
   readonly nodes: readonly NodeRoot[];
@@ -82,12 +92,16 @@ export interface OverrunPlanResult extends OverrunPlan {
   readonly nodes?: readonly string[];
   /** Copies of this batch that `settle` would refuse; absent if there are none. */
   readonly refused?: readonly RefusedCopy[];
+  /** The segments in `skipped` that have expired or were deleted; absent if there are none. */
+  readonly leftovers?: readonly string[];
   /** Measurement failures, both local and recorded in inventories. */
   readonly errors: readonly Problem[];
 }
 
 export interface Measured {
   readonly state: ClusterState;
+  /** Of the local nodes. */
+  readonly listings: ReadonlyMap<string, RootListing>;
   /** The complete metadata; `snapshot` has only the selected segments. */
   readonly metadata: Snapshot;
   readonly snapshot: Snapshot;
@@ -112,53 +126,85 @@ export async function overrunPlanFromInputs(
 ): Promise<PlannedFrom> {
   const measures = await measureInputs(disk, inputs, progress);
   const batch = planMeasured(measures, inputs);
+  const { metadata } = measures;
   const segments = [...new Set(batch.actions.map(({ segment }) => segment))];
-  const verdicts =
-    segments.length === 0
-      ? []
-      : await judge(disk, inputs, measures.state, (evidence) =>
-          segments.map((segment) => [segment, authorize(evidence, { segment })] as const),
-        );
-  const refusals = new Map(
-    verdicts.flatMap(([segment, verdict]) =>
-      verdict.kind === 'refused' ? [[segment, verdict]] : [],
-    ),
-  );
+  const { refusals, seals, doubts, leftovers } = await judge(disk, inputs, measures, (evidence) => {
+    const { copiesOf } = evidence.files;
+    const refusals = refusalsOf(evidence, segments);
+    const seals = segments.flatMap((name) => {
+      const entry = refusals.has(name) ? undefined : metadata.byName.get(name);
+      if (entry?.state !== 'sealed') return [];
+      const context = sealContextOf(entry, metadata, copiesOf);
+      // A batch does not record --trust-metadata.
+      return evidence.trusted.includes(name) ? context : withConfirmation(context, copiesOf);
+    });
+    return { refusals, seals, ...reviewSkipped(evidence, batch.skipped, ['rolled']) };
+  });
   const refused = batch.actions.flatMap(({ replica, segment }) => {
     const refusal = refusals.get(segment);
     return refusal ? { replica, segment, reason: refusal.reason, message: refusal.message } : [];
   });
-  const seals = segments.flatMap((name) => {
-    const entry = refusals.has(name) ? undefined : measures.metadata.byName.get(name);
-    return entry?.state === 'sealed' ? sealContextOf(entry, measures.metadata) : [];
-  });
   const answer = {
     ...batch,
     actions: batch.actions.filter(({ segment }) => !refusals.has(segment)),
-    errors: [
-      ...batch.errors,
-      ...[...refusals].map(([segment, { message }]) => metadataProblem(segment, message)),
-    ],
+    errors: [...batch.errors, ...refusalProblems(refusals), ...doubts],
     seals,
-    nodes: [...measures.metadata.nodes].sort(compareUtf8),
+    nodes: [...metadata.nodes].sort(compareUtf8),
     ...(refused.length > 0 && { refused }),
+    ...(leftovers.length > 0 && { leftovers }),
   };
   return { ...measures, answer };
+}
+
+function refusalsOf(
+  evidence: SealEvidence,
+  segments: readonly string[],
+  ignores: readonly StalenessReason[] = [],
+): Map<string, Refusal> {
+  return new Map(
+    segments.flatMap((segment) => {
+      const verdict = authorize(evidence, { segment, ignores });
+      return verdict.kind === 'refused' ? [[segment, verdict]] : [];
+    }),
+  );
+}
+
+function refusalProblems(refusals: ReadonlyMap<string, Refusal>): Problem[] {
+  return [...refusals].map(([segment, { message }]) => metadataProblem(segment, message));
+}
+
+/** Finds the skipped segments that are leftovers, and those that may have been sealed since the metadata was saved. */
+export function reviewSkipped(
+  evidence: SealEvidence,
+  skipped: readonly SkippedCopy[],
+  ignores: readonly StalenessReason[] = [],
+): { readonly doubts: Problem[]; readonly leftovers: string[] } {
+  const skippedAs = (wanted: SkipReason): string[] => [
+    ...new Set(skipped.flatMap(({ segment, reason }) => (reason === wanted ? segment : []))),
+  ];
+  return {
+    doubts: refusalProblems(
+      refusalsOf(evidence, skippedAs('active'), [...ignores, 'uncertain', 'contradicted']),
+    ),
+    leftovers: skippedAs('not_in_metadata').filter(
+      (name) => evidence.check?.classify(name) === 'leftover',
+    ),
+  };
 }
 
 /** Runs `decide`, which must be pure, on the evidence of the local or remote nodes. */
 export function judge<T>(
   disk: Disk,
   { measured, nodes, trustMetadata }: OverrunInputs,
-  state: ClusterState,
+  { state, listings }: Pick<Measured, 'state' | 'listings'>,
   decide: (evidence: SealEvidence) => T,
 ): Promise<T> {
-  const withFiles = measured?.withFiles ?? withLocalFiles(disk, nodes);
+  const withFiles = measured?.withFiles ?? withLocalFiles(disk, nodes, listings);
   return withFiles((files) => decide(evidenceOf(state, files, trustMetadata)));
 }
 
 export function planMeasured(
-  { snapshot, supplied, errors }: Measured,
+  { state, snapshot, supplied, errors }: Measured,
   inputs: OverrunInputs & Pick<OverrunPlanOptions, 'selects' | 'dropRot'>,
 ): OverrunPlanResult {
   const failedCopies = new Set(inputs.failed.map(renderCopyKey));
@@ -166,7 +212,8 @@ export function planMeasured(
   const refusals = blockedByUncertainty(snapshot, supplied, failedCopies).map((segment) =>
     metadataProblem(segment, refusalText(segment, { reason: 'uncertain' }, snapshot)),
   );
-  return { ...batch, errors: [...errors, ...refusals] };
+  const hidden = hiddenBySnapshot(state, inputs.segments, supplied, failedCopies);
+  return { ...batch, errors: [...errors, ...refusals, ...hiddenFindingProblems(hidden)] };
 }
 
 /** Loads the metadata and measures every copy. Throws the same errors as `overrunPlanFromInputs`. */
@@ -203,8 +250,12 @@ export async function measureInputs(
   );
 
   const localNodes: MeasuredNode[] = [];
-  for (const node of inputs.nodes)
-    localNodes.push(await measureNode(disk, node, inputs, progress, metadata));
+  const listings = new Map<string, RootListing>();
+  for (const root of inputs.nodes) {
+    const [node, listing] = await measureNode(disk, root, inputs, progress, metadata);
+    localNodes.push(node);
+    listings.set(root.node, listing);
+  }
   const supplied = [...localNodes, ...remoteNodes].map((node) =>
     snapshot === metadata ? node : { ...node, copies: listedCopies(node, snapshot) },
   );
@@ -213,7 +264,14 @@ export async function measureInputs(
     ...inventories.flatMap(({ problems }) => problems),
   ];
   const relevant = problemsOf(inputs.segments ?? [], errors);
-  return { state, metadata, snapshot, supplied, errors: [...relevant, ...measured.errors] };
+  return {
+    state,
+    listings,
+    metadata,
+    snapshot,
+    supplied,
+    errors: [...relevant, ...measured.errors],
+  };
 }
 
 /** @param metadata shares its segment names between nodes to save memory: there may be a million copies. */
@@ -223,16 +281,22 @@ export async function measureNode(
   options: RootOptions,
   progress?: Progress,
   metadata?: Snapshot,
-): Promise<MeasuredNode> {
+): Promise<[MeasuredNode, RootListing]> {
   const copies = new Map<string, MeasuredCopy | null>();
   const settling: MeasuredNode['settling'][number][] = [];
-  const end = await measureRoot(disk, root, options, progress, (segment, copy, directory) => {
-    copies.set(metadata?.byName.get(segment)?.name ?? segment, copy);
-    if (copy?.unfinished !== 'settle') return;
-    const marker = orNull(() => readSettlingMarker(disk, directory), isExpected);
-    settling.push({ segment, endOffset: marker?.endOffset ?? null });
-  });
-  return { node, copies, settling, ...end };
+  const { listing, errors } = await measureRoot(
+    disk,
+    root,
+    options,
+    progress,
+    (segment, copy, directory) => {
+      copies.set(metadata?.byName.get(segment)?.name ?? segment, copy);
+      if (copy?.unfinished !== 'settle') return;
+      const marker = orNull(() => readSettlingMarker(disk, directory), isExpected);
+      settling.push({ segment, endOffset: marker?.endOffset ?? null });
+    },
+  );
+  return [{ node, copies, settling, complete: listing.complete, errors }, listing];
 }
 
 /** Restricts a snapshot to the named segments. The node list stays complete. */
@@ -260,7 +324,7 @@ function listedCopies({ copies }: NodeCopies, { byName }: Snapshot): NodeCopies[
 }
 
 /** Whether the plan found a problem. Being unable to measure any copy counts as a problem. */
-export function needsAttention(batch: OverrunPlan): boolean {
+export function needsAttention(batch: OverrunPlanResult): boolean {
   return (
     batch.unsettled > 0 ||
     batch.short.length > 0 ||
@@ -277,6 +341,16 @@ export function needsAttention(batch: OverrunPlan): boolean {
 export function measuredNothing({
   measured,
   skipped,
-}: Pick<OverrunPlan, 'skipped'> & { readonly measured: number | null }): boolean {
-  return measured === 0 && skipped.some(({ reason }) => reason !== 'active');
+  leftovers = [],
+}: Pick<OverrunPlanResult, 'skipped' | 'leftovers'> & {
+  readonly measured: number | null;
+}): boolean {
+  const hasNoSeal = ({ segment, reason }: SkippedCopy): boolean =>
+    reason === 'active' || reason === 'not_a_replica' || leftovers.includes(segment);
+  return measured === 0 && !skipped.every(hasNoSeal);
+}
+
+/** Whether the metadata may hide an overrun. */
+export function doubtsMetadata({ errors }: Pick<OverrunPlanResult, 'errors'>): boolean {
+  return errors.some(({ code }) => code === 'EMETADATA');
 }

@@ -8,8 +8,6 @@ import { withKernel } from '../../format/kernel/kernel-pool.js';
 import { prefixSource } from '../../format/scan/byte-source.js';
 import { loadBytes } from '../../format/scan/loaded-bytes.js';
 import { runToEnd } from '../../format/scan/walk.js';
-import type { ClusterFiles } from '../../policy/metadata/check-metadata.js';
-import type { CopyProbe } from '../../policy/metadata/check-seal.js';
 import { listCopyFiles, type LogFile } from '../copies/copy-files.js';
 import { RootListing } from '../copies/root-listing.js';
 import { probeFile } from '../reading/probe.js';
@@ -17,15 +15,24 @@ import { orProblem, type Problem } from '../runtime/problem.js';
 import type { NodeRoot } from './nodes.js';
 import { RefusedError } from '../../errors.js';
 import type { Refusal } from '../../policy/metadata/authorize.js';
+import type { ClusterFiles, CopyProbe } from '../../policy/metadata/cluster-files.js';
+import { readLogFile } from '../../format/scan/read-log-file.js';
+import { hiddenFindingsText } from '../../policy/metadata/hidden-findings.js';
 
 /** Runs a check on the nodes' files. The check must be pure, because it may be repeated. */
 export type WithFiles = <T>(check: (files: ClusterFiles) => T) => Promise<T>;
 
-export function withLocalFiles(disk: Disk, nodes: readonly NodeRoot[]): WithFiles {
+/** @param known the listings that the command has already made, by node. */
+export function withLocalFiles(
+  disk: Disk,
+  nodes: readonly NodeRoot[],
+  known: ReadonlyMap<string, RootListing>,
+): WithFiles {
   return async (check) => {
-    const listings = new Map<string, RootListing>();
+    const listings = new Map(known);
     for (const { node, root } of nodes)
-      listings.set(node, await RootListing.of(disk, root, { ignoreFormat: true }));
+      if (!known.get(node)?.complete)
+        listings.set(node, await RootListing.of(disk, root, { ignoreFormat: true }));
     return check(clusterFiles(disk, listings));
   };
 }
@@ -54,16 +61,32 @@ export function clusterFiles(disk: Disk, listings: ReadonlyMap<string, RootListi
  * @param directory `null` for a copy on another host.
  */
 export function probeCopy(disk: Disk, node: string, directory: string | null): CopyProbe {
-  const probe = (read: (files: readonly LogFile[]) => bigint | null) => () =>
+  const probe = (read: (files: readonly LogFile[], isFenced: boolean) => bigint | null) => () =>
     directory === null
       ? null
-      : orProblem(directory, [], () => read(listCopyFiles(disk, directory).logFiles));
+      : orProblem(directory, [], () => {
+          const { logFiles, fenced } = listCopyFiles(disk, directory);
+          return read(logFiles, fenced);
+        });
+  const sizeOf = (files: readonly LogFile[]) =>
+    BigInt(sumOf(files, (file) => probeFile(disk, file)));
   return {
     node,
     baseOffset: probe(([first]) => first?.baseOffset ?? null),
+    endOffset: probe((files) => endOffset(disk, files.at(-1))),
+    fencedBytes: probe((files, isFenced) => (isFenced ? sizeOf(files) : null)),
     firstTimestamp: probe(([first]) => (first ? firstTimestamp(disk, first) : null)),
-    logicalBytes: probe((files) => BigInt(sumOf(files, (file) => probeFile(disk, file)))),
+    logicalBytes: probe(sizeOf),
   };
+}
+
+function endOffset(disk: Disk, lastFile: LogFile | undefined): bigint | null {
+  if (!lastFile) return null;
+  const { path, baseOffset } = lastFile;
+  const { state } = withFile(disk, path, (file) =>
+    runToEnd(withKernel((kernel) => readLogFile(file, kernel, { baseOffset, parse: false }))),
+  );
+  return baseOffset + BigInt(state.records);
 }
 
 function firstTimestamp(disk: Disk, { path, baseOffset }: LogFile): bigint | null {
@@ -91,4 +114,9 @@ export function refusalOf({ reason, message }: Refusal): RefusedError {
 /** Reports work that is left undone because the metadata is stale or missing. */
 export function metadataProblem(path: string, message: string): Problem {
   return { path, code: 'EMETADATA', message, exitCode: 1 };
+}
+
+export function hiddenFindingProblems(segments: readonly string[]): Problem[] {
+  const [first] = segments;
+  return first === undefined ? [] : [metadataProblem(first, hiddenFindingsText(segments))];
 }

@@ -4,11 +4,11 @@ import { topicsOf } from '../../control-plane/topic-texts.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
-import { rangeKey } from '../../format/layout/names.js';
 import { topicJson } from '../../control-plane/raft/topic-json.js';
 import { isRaftDirectory } from '../raft/raft-sources.js';
 import { isComplete, lastRaftChangeOf, type RaftState } from '../raft/read-raft.js';
 import { RaftReplays } from '../raft/raft-replays.js';
+import { groupBy } from '../../basics/lists.js';
 
 const NO_TEXT_FILE = new Set(['EISDIR', 'ENOTREG', 'EFBIG']);
 
@@ -50,13 +50,7 @@ export function snapshotOf(disk: Disk, files: readonly string[], raft: RaftState
     nodes: new Set([...snapshot.nodes, ...raft.groups.flatMap(({ voters }) => voters)]),
     isCurrent: isComplete(raft),
     changedAt: lastRaftChangeOf(raft),
-    retiredRanges: new Set(
-      raft.topics.flatMap(({ name: topic, ranges }) =>
-        ranges.flatMap(({ seq: range, state }) =>
-          state === 'sealed' && range !== null ? rangeKey({ topic, range }) : [],
-        ),
-      ),
-    ),
+    deleted: groupBy(raft.deleted, ({ name }) => name),
   };
 }
 

@@ -2,7 +2,7 @@ import { compareSegmentNames } from '../../control-plane/copy-key.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { InvalidInputError } from '../../errors.js';
 import { parseSegmentName } from '../../format/layout/names.js';
-import { unknownNodeText } from '../../policy/seal/overrun-plan.js';
+import { unknownNodeText, misnamedNode } from '../../policy/seal/overrun-plan.js';
 
 /**
  * Returns the nodes that are in no replica set. Each is a former replica or a mistyped name.
@@ -19,17 +19,10 @@ export function unknownNodes(names: readonly string[], snapshot: Snapshot | null
   return unknownNames;
 }
 
-/**
- * Refuses an unknown node name if a known node was not supplied. The name is probably a typo that
- * would make the known node's copies look missing. If all known nodes were supplied, the extra node
- * is accepted: it stores other topics or is a former replica.
- *
- * @throws InvalidInputError
- */
+/** @throws InvalidInputError for a name that would make a listed node's copies look missing. */
 export function refuseMisnamed(names: readonly string[], snapshot: Snapshot | null): void {
-  if (!snapshot || [...snapshot.nodes].every((node) => names.includes(node))) return;
-  const unknownName = names.find((name) => !snapshot.nodes.has(name));
-  if (unknownName === undefined) return;
+  const unknownName = snapshot && misnamedNode(snapshot, names);
+  if (!unknownName) return;
   throw new InvalidInputError(
     `${unknownNodeText(snapshot, unknownName)}; if the node is a former replica, pass its log directory to repair with --donor`,
   );

@@ -81,11 +81,15 @@ function readInventoryEntry(
   const scanned = isRead ? scannedFiles(files, holding.files, ranges, seal) : null;
   const shard = copy.field('shard').nullable((number) => shardName(number.u64()));
   const directory = shard === null ? segment : join(shard, segment);
+  const first = log.has('first_timestamp') && {
+    firstTimestamp: log.field('first_timestamp').u64(),
+  };
   return {
     reading: {
       holding,
       problems,
       scanned,
+      ...first,
       ...(shard !== null && { shard }),
       ...readSettledClaim(copy),
       ...(copy.has('unfinished') && { unfinished: copy.field('unfinished').text('a command') }),
@@ -95,7 +99,7 @@ function readInventoryEntry(
       doubtful,
       ...(log.has('in_place') && { inPlace: readOffsetRanges(log.field('in_place')) }),
       ...(log.has('unverified') && { unverified: readOffsetRanges(log.field('unverified')) }),
-      ...(log.has('first_timestamp') && { firstTimestamp: log.field('first_timestamp').u64() }),
+      ...first,
       ...(log.has('tail') && { tail: readTail(log.field('tail')) }),
     },
     directory,

@@ -57,7 +57,7 @@ export async function takeInventory(
   const inventories: NodeInventory[] = [];
   for (const { node, root } of nodes) {
     const copies: CopyInventory[] = [];
-    const { complete, errors } = await measureRoot(
+    const { listing, errors } = await measureRoot(
       disk,
       root,
       options,
@@ -66,7 +66,7 @@ export async function takeInventory(
         copies.push({ segment, shard: shardOf(path), ...(copy ?? UNMEASURED) });
       },
     );
-    inventories.push({ node, root, complete, copies, errors });
+    inventories.push({ node, root, complete: listing.complete, copies, errors });
   }
   return inventories;
 }
@@ -78,7 +78,7 @@ export async function measureRoot(
   options: RootOptions,
   progress: Progress | undefined,
   take: (segment: string, copy: MeasuredCopy | null, directory: string) => void,
-): Promise<Pick<NodeInventory, 'complete' | 'errors'>> {
+): Promise<{ readonly listing: RootListing; readonly errors: readonly Problem[] }> {
   const listing = await RootListing.of(disk, root, options);
   const errors = [...listing.problems];
   const selection = new Set(options.segments);
@@ -97,7 +97,7 @@ export async function measureRoot(
       await yieldToEventLoop();
     }
   });
-  return { complete: listing.complete, errors };
+  return { listing, errors };
 }
 
 /**

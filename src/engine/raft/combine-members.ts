@@ -17,6 +17,7 @@ import { compareGroups } from '../../policy/start/raft-groups.js';
 import { isIntact, type Member } from './member-directory.js';
 import type { NodeReading } from './node-directory.js';
 import { countSegments } from './replay-members.js';
+import type { DeletedSegment } from '../../control-plane/listed-segment.js';
 
 export interface RaftGroup {
   readonly name: string;
@@ -48,6 +49,7 @@ export interface RaftMetadata {
 export interface RaftState extends RaftMetadata {
   readonly conflicts: readonly RaftFault[];
   readonly nodes: readonly RaftNode[];
+  readonly deleted: readonly DeletedSegment[];
   /** By group, the segments whose registration is not known to be committed. */
   readonly uncommitted: ReadonlyMap<string, readonly string[]>;
 }
@@ -81,7 +83,8 @@ export function combineMembers(
   const byGroup = groupBy(members.sort(compareLogs), ({ group }) => group);
   const uncertainties: RaftUncertainty[] = [];
   const { conflicts } = compareGroups(nodes);
-  const results = [...replay([...byGroup.values()])].map(([member, result]) =>
+  const replays = [...replay([...byGroup.values()])];
+  const results = replays.map(([member, result]) =>
     describeGroup(
       member,
       result,
@@ -112,6 +115,7 @@ export function combineMembers(
     ].map((same) => itemAt(same, 0)),
     conflicts: conflicts.map(({ path, message }) => ({ path, message })),
     nodes,
+    deleted: replays.flatMap(([, { deleted }]) => deleted),
     uncommitted: new Map(results.map(({ group, uncommitted }) => [group.name, uncommitted])),
   };
 }

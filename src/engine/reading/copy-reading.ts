@@ -15,6 +15,8 @@ export interface CopyReading extends SettledClaim {
   readonly unfinished?: string;
   /** The name of the copy's shard directory, if an inventory records one. */
   readonly shard?: string;
+  /** Only from an inventory. */
+  readonly firstTimestamp?: bigint;
   /** Maps and hex dumps of the corrupt files, if requested. */
   readonly damaged?: readonly DamagedFile[];
 }

@@ -32,7 +32,7 @@ export function authorizePlan(
       copiesRecords: copies.some(({ copiedRecords }) => copiedRecords > 0n),
       agreeingSizes: agree ? (planned.get(segment) ?? []).flatMap(sizeBefore) : [],
       // These depend on which copies exist. The plan has checked that, and a partly applied plan changes it.
-      ignores: ['rolled', 'expired'],
+      ignores: ['rolled', 'fenced', 'expired'],
     };
   });
   return withHostFiles(controller, hosts, (files) => {

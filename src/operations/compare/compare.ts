@@ -44,6 +44,9 @@ import { basename } from 'node:path';
 import { ruleFor } from '../../policy/model/digested-range.js';
 import { segmentTargetOf } from '../../policy/model/assessment-request.js';
 import { unprovenChoice } from '../../policy/model/unproven.js';
+import type { KnownState } from '../../policy/metadata/authorize.js';
+import { differingSegments } from '../../policy/metadata/hidden-findings.js';
+import { hiddenFindingProblems } from '../../engine/cluster/cluster-files.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
 export type PlacedPiece = SegmentExport & { readonly logRoot: string | null };
@@ -88,6 +91,30 @@ export function compareStream(
   ...request: Parameters<typeof examineStream>
 ): AnswerStream<ComparedSegment, ComparisonEnd> {
   return mapStream(examineStream(...request), ({ segment }) => segment);
+}
+
+/** Like `compareStream`, and also fails if the metadata hides a difference that the nodes' Raft state shows. */
+export async function* compareCluster(
+  disk: Disk,
+  roots: readonly NodeRoot[],
+  state: KnownState,
+  options: ListOptions,
+  runner: JobRunner,
+): AnswerStream<ComparedSegment, ComparisonEnd> {
+  const end = yield* compareStream(disk, roots, state.snapshot, options, runner);
+  const segments = end.summary.passed ? differingSegments(state, options.segments) : [];
+  if (state.own.kind === 'absent' || segments.length === 0) return end;
+  const hidden: string[] = [];
+  for await (const compared of compareStream(
+    disk,
+    roots,
+    state.own.snapshot,
+    { ...options, segments },
+    runner,
+  ))
+    if (!isSound(compared) || compared.notSupplied.length > 0) hidden.push(compared.segment);
+  const summary = { ...end.summary, passed: hidden.length === 0 };
+  return { ...end, summary, errors: hiddenFindingProblems(hidden) };
 }
 
 /** A compared segment, with the details gathered while reading its copies. */
@@ -251,7 +278,7 @@ function* chooseSegments(
       entry,
       replicas.map(({ node }) => node),
       previewOptions ? previewOptions.without : [],
-      previewOptions && snapshot?.positions?.get(segment),
+      previewOptions && snapshot,
     );
     const input: CopiesToCompare = {
       segment,

@@ -47,7 +47,7 @@ import {
   nodesIn,
   type StartDecision,
 } from '../../policy/start/decide-start.js';
-import { compareOwnState, type OwnStateFindings } from './own-state-findings.js';
+import { shouldOmitMetadata } from './own-state-findings.js';
 import { basename, join } from 'node:path';
 import { withFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
@@ -161,8 +161,7 @@ export function conclude(
     diagnoseSegment(facts, repairPreviews.get(facts.segment) ?? EMPTY_REPAIR_PREVIEW),
   );
   const segments = (backfill ? diagnoses.map(withBackfills) : diagnoses).sort(compareSeverity);
-  const ownState = compareOwnState(disk, request, examination, segments);
-  const fileless = [...cluster.placement.fileless, ...ownState.fileless];
+  const fileless = [...cluster.placement.fileless, ...examination.hidden.fileless];
   const failures = request.hosts?.failures ?? [];
   const errors = uniqueProblems([
     ...comparison.errors,
@@ -174,7 +173,7 @@ export function conclude(
   const total = countSegments(request, comparison);
   const sizeOnly = request.unread?.sizeOnly ?? null;
   const consumerGroups = consumerGaps(snapshot, repairPreviews, staleness, request.segments);
-  const findings = { segments, errors, consumerGroups, ownState };
+  const findings = { segments, errors, consumerGroups };
   const steps = recoverySteps(segments, stepInputs(disk, request, examination, findings));
   const start =
     examination.start && offeredBan(steps) ? forbidStart(examination.start) : examination.start;
@@ -235,10 +234,7 @@ function stepInputs(
     segments,
     errors,
     consumerGroups,
-    ownState,
-  }: Required<Pick<Diagnosis, 'segments' | 'errors' | 'consumerGroups'>> & {
-    ownState: OwnStateFindings;
-  },
+  }: Required<Pick<Diagnosis, 'segments' | 'errors' | 'consumerGroups'>>,
 ): StepInputs {
   const { metadata, hosts, without = [], backfill = false } = request;
   const { boot, fixes, raft, snapshot, outside, backups, cluster, backupRecords, start } =
@@ -248,7 +244,7 @@ function stepInputs(
   const { volumes, shards } = cluster.placement;
   return {
     ...cluster,
-    ...ownState,
+    prefersOwnState: shouldOmitMetadata(disk, request, examination, segments),
     boot,
     start: start ?? NOT_EXAMINED,
     raftRemains: examination.raftRemains,

@@ -26,7 +26,7 @@ import type { BootFindings } from '../../policy/start/booted-state.js';
 import type { StartDecision } from '../../policy/start/decide-start.js';
 import { MetadataReview, isEarlierBackup, type MetadataFindings } from './metadata-review.js';
 import type { RaftRemains } from '../../policy/start/offer-rebuild.js';
-import { examineBoot } from './own-state-findings.js';
+import { examineBoot, findHidden, type HiddenFindings } from './own-state-findings.js';
 import { examineStart } from './raft-findings.js';
 import { recordsOnlyInBackups } from './recheck.js';
 import { comparableWith } from './reread.js';
@@ -43,6 +43,7 @@ export interface Examination extends RunningState, ClusterState {
   readonly nodes: readonly NodeRoot[];
   readonly fixes: readonly VolumeFix[];
   readonly boot: BootFindings;
+  readonly hidden: HiddenFindings;
   /** A working directory outside every log directory. */
   readonly outside: string;
   readonly problems: readonly Problem[];
@@ -86,7 +87,7 @@ export async function examine(
   const problems: Problem[] = raft ? faultProblems(raft.faults) : [];
   const backups = findBackups(disk, nodes, problems);
   const review = new MetadataReview();
-  const firstPass = await survey(disk, review.observe({ ...request, nodes }), {
+  const firstPass = await survey(disk, review.observe({ ...request, nodes }, state), {
     snapshot: comparableWith(request, snapshot),
     kept: backups,
     runner,
@@ -94,8 +95,9 @@ export async function examine(
   });
   requireLostNodes(without, snapshot, firstPass);
 
+  const context = { disk, request: { ...request, nodes }, runner };
   const { cluster, ...runningState } = await confirmFindings(
-    { disk, request: { ...request, nodes }, snapshot, usesRaft: raft !== null, backups, runner },
+    { ...context, snapshot, usesRaft: raft !== null, backups },
     firstPass,
   );
   const findings = review.findings(disk, state, cluster);
@@ -117,6 +119,7 @@ export async function examine(
     fixes,
     ...state,
     boot,
+    hidden: await findHidden(context, state, cluster, unhealthy),
     outside,
     problems,
     backups,

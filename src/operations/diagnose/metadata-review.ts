@@ -1,7 +1,7 @@
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import type { BackupRecords } from '../../policy/runbook/backups.js';
-import type { Unlisted, StalenessReason } from '../../policy/metadata/staleness.js';
+import type { StalenessReason } from '../../policy/metadata/staleness.js';
 import { isMeasured } from '../../policy/model/copy-holding.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import type { ClusterState } from '../../engine/cluster/cluster-state.js';
@@ -11,8 +11,6 @@ import {
   type Change,
   type SealEvidence,
 } from '../../policy/metadata/authorize.js';
-import { NO_FILES, type ClusterFiles } from '../../policy/metadata/check-metadata.js';
-import type { CopyProbe } from '../../policy/metadata/check-seal.js';
 import { endOf } from './observations.js';
 import { isOfEarlierSegment } from '../../policy/runbook/earlier-backup.js';
 import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
@@ -20,9 +18,19 @@ import { probeCopy } from '../../engine/cluster/cluster-files.js';
 import type { LocatedSegment } from './recheck.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
+import {
+  NO_FILES,
+  type ClusterFiles,
+  type CopyProbe,
+} from '../../policy/metadata/cluster-files.js';
+import type { Unlisted } from '../../policy/metadata/unlisted.js';
+import type { ExaminedSegment } from '../compare/compare.js';
+import type { CopyReading } from '../../engine/reading/copy-reading.js';
+import { ownEntryOf } from '../../policy/metadata/contradictions.js';
 
 export interface MetadataFindings {
   readonly staleness: Map<string, StalenessReason>;
+  /** Omits the leftovers. */
   readonly unlisted: Map<string, Unlisted>;
   /** Expired or purged segments that a node has not deleted yet. */
   readonly leftovers: Set<string>;
@@ -32,27 +40,24 @@ export interface MetadataFindings {
 
 /** Collects the input of the metadata check during a survey of log directories and inventories. */
 export class MetadataReview {
-  /** Only unhealthy segments and their successors are stored. */
-  readonly #locations = new Map<string, readonly CopyToCompare[]>();
-  /** By stored segment and node. Copies on other hosts cannot be probed, but their inventories list the offsets. */
-  readonly #firstOffsets = new Map<string, bigint | null>();
+  /** Only the segments that a check can ask about are stored. */
+  readonly #segments = new Map<string, Pick<ExaminedSegment, 'copies' | 'readings'>>();
   readonly #populatedNodes = new Set<string>();
   #unread: ReadonlySet<string> = new Set();
 
   /** Returns the request to pass to the survey. */
-  observe(request: DiagnoseRequest): DiagnoseRequest {
+  observe(request: DiagnoseRequest, { own }: ClusterState): DiagnoseRequest {
     let wasHealthy = true;
     if (request.unread) this.#unread = request.unread.names;
     return {
       ...request,
       onCompared: (examined, healthy) => {
-        const { segment, copies } = examined;
-        if (!healthy || !wasHealthy) {
-          this.#locations.set(segment.segment, copies);
-          for (const [node, { holding }] of examined.readings)
-            this.#firstOffsets.set(`${segment.segment}/${node}`, holding.firstOffset);
-        }
-        wasHealthy = healthy;
+        const { copies, readings } = examined;
+        const { segment, control } = examined.segment;
+        const isUnknownToNodes = own.kind !== 'absent' && !ownEntryOf(segment, own);
+        if (!healthy || !wasHealthy || isUnknownToNodes || control?.state === 'active')
+          this.#segments.set(segment, { copies, readings });
+        wasHealthy = healthy && !isUnknownToNodes;
         for (const copy of copies) if (exists(copy)) this.#populatedNodes.add(copy.node);
         request.onCompared?.(examined, healthy);
       },
@@ -90,9 +95,9 @@ export class MetadataReview {
       // Running nodes seal segments at any time.
       const endOfCopies = running.length > 0 && control?.state === 'active' ? null : endOf(facts);
       judge(evidence, { segment, endOfCopies, agreeingSizes });
-      const unlisted = evidence.check?.whyUnlisted(segment);
-      if (unlisted) findings.unlisted.set(segment, unlisted);
-      if (evidence.check?.isLeftover(segment)) findings.leftovers.add(segment);
+      const unlisted = evidence.check?.classify(segment);
+      if (unlisted === 'leftover') findings.leftovers.add(segment);
+      else if (unlisted) findings.unlisted.set(segment, unlisted);
     }
     if (!state.separate || running.length > 0) return findings;
     // Copies that agree with each other are still not healthy if the nodes' own state contradicts their entry.
@@ -105,18 +110,18 @@ export class MetadataReview {
   }
 
   #files(disk: Disk, snapshot: Snapshot): ClusterFiles {
-    const locationsOf = (segment: string) => this.#locations.get(segment) ?? [];
+    const locationsOf = (segment: string) => this.#segments.get(segment)?.copies ?? [];
     const unreadOn = (segment: string): readonly string[] =>
       (this.#unread.has(segment) && snapshot.byName.get(segment)?.replicaSet) || [];
     for (const node of [...this.#unread].flatMap(unreadOn)) this.#populatedNodes.add(node);
-    const probeOf = (segment: string, copy: CopyToCompare): CopyProbe => ({
-      ...probeCopy(disk, copy.node, directoriesOf([copy])[0] ?? null),
-      ...(copy.place.kind === 'inventory' && {
-        baseOffset: () => this.#firstOffsets.get(`${segment}/${copy.node}`) ?? null,
-      }),
-    });
+    const probeOf = (segment: string, copy: CopyToCompare): CopyProbe => {
+      const reading = this.#segments.get(segment)?.readings.get(copy.node);
+      return reading && copy.place.kind === 'inventory'
+        ? probeInventory(copy.node, reading)
+        : probeCopy(disk, copy.node, directoriesOf([copy])[0] ?? null);
+    };
     return {
-      segments: this.#locations.keys(),
+      segments: [...this.#segments.keys()],
       copiesOf: (segment) => [
         ...locationsOf(segment)
           .filter(exists)
@@ -129,6 +134,20 @@ export class MetadataReview {
         ),
     };
   }
+}
+
+function probeInventory(node: string, { holding, firstTimestamp }: CopyReading): CopyProbe {
+  const bytes = isMeasured(holding)
+    ? BigInt(sumOf(holding.files, ({ size, logicalBytes }) => logicalBytes ?? size))
+    : null;
+  return {
+    node,
+    baseOffset: () => holding.firstOffset,
+    endOffset: () => holding.nextOffset,
+    fencedBytes: () => (holding.fenced ? bytes : null),
+    firstTimestamp: () => firstTimestamp ?? null,
+    logicalBytes: () => bytes,
+  };
 }
 
 function exists({ place }: CopyToCompare): boolean {

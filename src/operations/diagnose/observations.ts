@@ -12,21 +12,26 @@ import { standingOfSegment } from '../../policy/seal/seal-standing.js';
 import type { ExaminedSegment } from '../compare/compare.js';
 import { hasGrown } from '../../engine/reading/live-file.js';
 import { orProblem } from '../../engine/runtime/problem.js';
+import { unownedAfter } from '../../policy/metadata/check-seal.js';
 
 /** @param without permanently lost nodes, whose replicas are not expected. */
 export function factsOf(
-  { segment, readings }: ExaminedSegment,
+  { segment, readings, repairPreview }: ExaminedSegment,
   snapshot: Snapshot | null,
   without: readonly string[],
 ): ComparedFacts {
   const { segment: name, copies } = segment;
+  const sizes = () =>
+    [...copies.values()].map(({ bytes }) => (bytes === null ? null : BigInt(bytes)));
+  const isStray = (node: string): boolean =>
+    !copies.has(node) && !repairPreview.leftovers.includes(node);
   return {
     ...withoutReplicas(segment, without),
     strays: new Map(
-      [...readings].flatMap(([node, { holding }]) => (copies.has(node) ? [] : [[node, holding]])),
+      [...readings].flatMap(([node, { holding }]) => (isStray(node) ? [[node, holding]] : [])),
     ),
     primary: snapshot?.byName.get(name)?.primary ?? null,
-    unowned: snapshot?.unowned?.get(name) ?? null,
+    unowned: snapshot && unownedAfter(name, snapshot, sizes),
   };
 }
 

@@ -4,17 +4,20 @@ import type { ClusterState } from '../../engine/cluster/cluster-state.js';
 import { compareWithRaft } from '../../engine/raft/compare-file.js';
 import { isExpected, orNull } from '../../errors.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
-import type { StepInputs } from '../../policy/runbook/step-inputs.js';
 import {
   NO_BOOT_FINDINGS,
   checkBootedState,
-  omittedSegments,
   type BootFindings,
 } from '../../policy/start/booted-state.js';
 import { prefersOwnState } from '../../policy/start/choose-source.js';
 import type { MetadataFindings } from './metadata-review.js';
 import { asFileless, type FilelessSegment } from './observations.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
+import { reread, type RereadContext } from './reread.js';
+import { hasLogFile, type ComparedFacts } from '../../policy/assess/copy-state.js';
+import { isHealthy } from '../../policy/assess/health.js';
+import { isPurged } from '../../policy/metadata/check-metadata.js';
+import { differingSegments } from '../../policy/metadata/hidden-findings.js';
 
 /** Checks the segments on disk against the Raft state that the nodes would boot from. */
 export function examineBoot(
@@ -28,56 +31,78 @@ export function examineBoot(
   const listed = new Set([...placement.onDisk.keys(), ...(unread?.names ?? [])]);
   return checkBootedState(
     { snapshot: own.snapshot, uncommitted: booted.uncommitted },
-    { listed, unlisted: new Set(review.unlisted.keys()) },
+    { listed, unlisted: new Set([...review.unlisted.keys(), ...review.leftovers]) },
+    review.files,
   );
+}
+
+export interface HiddenFindings {
+  /** The segments that need attention only by the nodes' Raft state. */
+  readonly segments: readonly string[];
+  /** Active segments that have no files and are missing from the supplied metadata. */
+  readonly fileless: readonly FilelessSegment[];
+}
+
+/** Checks the seemingly healthy segments again, if the Raft state of stopped nodes lists them differently. */
+export async function findHidden(
+  context: RereadContext,
+  state: ClusterState,
+  cluster: Survey,
+  unhealthy: readonly ComparedFacts[],
+): Promise<HiddenFindings> {
+  const { request } = context;
+  const { own, snapshot } = state;
+  const reported = new Set(unhealthy.map(({ segment }) => segment));
+  const names = differingSegments(state, request.segments, 'all').filter(
+    (name) => !reported.has(name),
+  );
+  if (own.kind === 'absent' || names.length === 0 || !isComparable(request, cluster))
+    return { segments: [], fileless: [] };
+  const { readings } = await reread(context, names, own.snapshot, false);
+  const hidden = { segments: [] as string[], fileless: [] as FilelessSegment[] };
+  for (const [name, { facts, preview }] of readings) {
+    const entry = own.snapshot.byName.get(name);
+    const isFileless = entry?.state === 'active' && ![...facts.copies.values()].some(hasLogFile);
+    if (!isHealthy(facts, preview) && !isPurged(entry)) hidden.segments.push(name);
+    else if (isFileless && !snapshot?.byName.has(name)) hidden.fileless.push(asFileless(entry));
+  }
+  return hidden;
+}
+
+/** Running nodes keep changing their state, and inventory files come without it. */
+function isComparable({ hosts }: DiagnoseRequest, { running, isRemote }: Survey): boolean {
+  return running.length === 0 && (!isRemote || hosts !== undefined);
 }
 
 interface Findings extends ClusterState {
   readonly boot: BootFindings;
   readonly cluster: Survey;
   readonly review: MetadataFindings;
+  readonly hidden: HiddenFindings;
 }
 
-export interface OwnStateFindings extends Pick<StepInputs, 'newerRaftState' | 'prefersOwnState'> {
-  /** Active segments that have no files and are missing from the supplied metadata. */
-  readonly fileless: readonly FilelessSegment[];
-}
-
-/** Compares the supplied metadata with the Raft state of stopped nodes. */
-export function compareOwnState(
+/** Whether the next diagnosis should omit the supplied metadata. */
+export function shouldOmitMetadata(
   disk: Disk,
   request: DiagnoseRequest,
-  { own, separate, snapshot, boot, cluster, review: { staleness, unlisted } }: Findings,
+  { own, separate, snapshot, boot, cluster, hidden, review: { staleness, unlisted } }: Findings,
   segments: readonly SegmentDiagnosis[],
-): OwnStateFindings {
-  const usesInventories = cluster.isRemote && !request.hosts;
-  if (
-    !separate ||
-    own.kind === 'absent' ||
-    !snapshot ||
-    cluster.running.length > 0 ||
-    usesInventories
-  )
-    return { newerRaftState: [], prefersOwnState: false, fileless: [] };
-  const current = own.snapshot;
-  const nodes = request.segments ? [] : [...cluster.nodes.keys()];
-  const omitted = omittedSegments(snapshot, current, { nodes, unlisted: [...unlisted.keys()] });
-  const doubts = new Set(staleness.values());
-  const isQuestioned = segments.some(
-    ({ segment, copies }) =>
-      staleness.has(segment) ||
-      unlisted.has(segment) ||
-      copies.some(({ need }) => need === 'retake'),
-  );
-  const needsAge = isQuestioned || omitted.hasRecords || doubts.size + boot.forgotten.length > 0;
-  const newer =
-    needsAge && own.kind === 'majority'
-      ? orNull(() => compareWithRaft(disk, request.metadata, snapshot, current), isExpected)
-      : null;
-  const facts = { newer, isQuestioned, doubts, omitsRecords: omitted.hasRecords };
-  return {
-    newerRaftState: newer === 'raft' ? separate.nodes.map(({ directory }) => directory) : [],
-    prefersOwnState: prefersOwnState({ ...facts, isOwnComplete: current.isCurrent === true }),
-    fileless: omitted.active.map(asFileless),
-  };
+): boolean {
+  if (!separate || own.kind === 'absent' || !snapshot || !isComparable(request, cluster))
+    return false;
+  const hasFindings = segments.length + staleness.size + boot.forgotten.length > 0;
+  const compare = () => compareWithRaft(disk, request.metadata, snapshot, own.snapshot);
+  return prefersOwnState({
+    newer: hasFindings && own.kind === 'majority' ? orNull(compare, isExpected) : null,
+    isOwnComplete: own.snapshot.isCurrent === true,
+    isQuestioned: segments.some(
+      ({ segment, copies }) =>
+        staleness.has(segment) ||
+        unlisted.has(segment) ||
+        copies.some(({ need }) => need === 'retake'),
+    ),
+    doubts: new Set(staleness.values()),
+    hasFindings,
+    hidesFindings: hidden.segments.length > 0,
+  });
 }

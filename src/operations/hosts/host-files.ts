@@ -4,13 +4,17 @@ import { itemAt } from '../../basics/lists.js';
 import { probeCopy } from '../../engine/cluster/cluster-files.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
-import type { ClusterFiles } from '../../policy/metadata/check-metadata.js';
-import type { CopyProbe } from '../../policy/metadata/check-seal.js';
 import type { Procedure } from '../../remote/agent/agent.js';
 import { protocolError } from '../../remote/transport/frames.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEveryHost } from '../../remote/transport/hosts.js';
-import { big, texts } from './schemas.js';
+import { big, text } from './schemas.js';
+import {
+  COPY_FACTS,
+  type ClusterFiles,
+  type CopyProbe,
+  type CopyFact,
+} from '../../policy/metadata/cluster-files.js';
 
 export interface HostCopies {
   readonly host: Host;
@@ -21,25 +25,18 @@ export interface HostCopies {
   readonly complete: boolean;
 }
 
-type ProbedCopy = Readonly<Record<Exclude<keyof CopyProbe, 'node'>, bigint | null>>;
+type Question = readonly [segment: string, fact: CopyFact];
 
-export const probeProcedure: Procedure<readonly string[], readonly ProbedCopy[]> = {
+export const probeProcedure: Procedure<readonly Question[], readonly (bigint | null)[]> = {
   name: 'probe',
   isReadOnly: true,
-  request: texts,
-  response: v.array(
-    v.object(v.entriesFromList(['baseOffset', 'firstTimestamp', 'logicalBytes'], v.nullable(big))),
-  ),
-  run: async ({ disk, target }, segments) => {
+  request: v.array(v.tuple([text, v.picklist(COPY_FACTS)])),
+  response: v.array(v.nullable(big)),
+  run: async ({ disk, target }, questions) => {
     const listing = await RootListing.of(disk, target.root, ANY_FORMAT);
-    return segments.map((segment) => {
-      const probe = probeCopy(disk, target.node, listing.directoryOf(segment));
-      return {
-        baseOffset: probe.baseOffset(),
-        firstTimestamp: probe.firstTimestamp(),
-        logicalBytes: probe.logicalBytes(),
-      };
-    });
+    return questions.map(([segment, fact]) =>
+      probeCopy(disk, target.node, listing.directoryOf(segment))[fact](),
+    );
   },
 };
 
@@ -52,17 +49,18 @@ export async function withHostFiles<T>(
   hosts: readonly HostCopies[],
   check: (files: ClusterFiles) => T,
 ): Promise<T> {
-  const probed = new Map<string, ProbedCopy>();
-  const unprobed = new Set<string>();
+  const probed = new Map<string, bigint | null>();
+  const unprobed = new Map<string, Question>();
   const probeOf = (node: string, segment: string): CopyProbe => {
-    const fact = (key: keyof ProbedCopy) => () => {
-      const copy = probed.get(`${node}/${segment}`);
-      if (!copy) unprobed.add(segment);
-      return copy ? copy[key] : null;
+    const ask = (fact: CopyFact) => () => {
+      const value = probed.get(`${node}/${segment}/${fact}`);
+      if (value === undefined) unprobed.set(`${segment}/${fact}`, [segment, fact]);
+      return value ?? null;
     };
-    const baseOffset = fact('baseOffset');
-    const firstTimestamp = fact('firstTimestamp');
-    return { node, baseOffset, firstTimestamp, logicalBytes: fact('logicalBytes') };
+    return {
+      node,
+      ...Object.fromEntries(COPY_FACTS.map((fact) => [fact, ask(fact)])),
+    } as CopyProbe;
   };
   const populated = hosts.filter(({ complete, copies }) => complete && copies.size > 0);
   const files: ClusterFiles = {
@@ -76,11 +74,11 @@ export async function withHostFiles<T>(
     const result = check(files);
     if (unprobed.size === 0) return result;
     await onEveryHost(controller, { label: 'Checking' }, hosts, async ({ host, node, copies }) => {
-      const segments = [...unprobed].filter((segment) => copies.has(segment));
-      const facts = segments.length > 0 ? await host.call(probeProcedure, segments) : [];
-      if (facts.length !== segments.length) throw protocolError('the wrong number of copies');
-      for (const [at, segment] of segments.entries())
-        probed.set(`${node}/${segment}`, itemAt(facts, at));
+      const questions = [...unprobed.values()].filter(([segment]) => copies.has(segment));
+      const values = questions.length > 0 ? await host.call(probeProcedure, questions) : [];
+      if (values.length !== questions.length) throw protocolError('the wrong number of copies');
+      for (const [at, [segment, fact]] of questions.entries())
+        probed.set(`${node}/${segment}/${fact}`, itemAt(values, at));
     });
     unprobed.clear();
   }

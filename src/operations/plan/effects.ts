@@ -22,6 +22,7 @@ import type { SegmentDiscards } from './discarded-records.js';
 import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
 import type { Taken } from '../../policy/repair/layout.js';
 import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
+import { REPLACES_LEFTOVER } from '../../policy/findings/segments.js';
 
 export interface StagedDiagnosis {
   readonly examination: Examination;
@@ -159,7 +160,7 @@ export class Effects {
       });
       if (rejected?.some((source) => source.in === node))
         this.#rejected.set(`${segment}/${node}`, reason);
-      else if (reason !== null)
+      else if (reason !== null && reason !== REPLACES_LEFTOVER)
         this.#losses.push({ ...loss, kind: 'removed', offsets: [], reason });
       if (placeholders.length > 0)
         this.#losses.push({ ...loss, kind: 'placeholders', offsets: placeholders, reason: null });

@@ -337,7 +337,7 @@ export function requireListedSegments(
   { groups, ifUnlisted }: RaftRebuild,
   { review }: Examination,
 ): void {
-  const unlisted = [...review.unlisted.keys()].filter((name) => !review.leftovers.has(name));
+  const unlisted = [...review.unlisted.keys()];
   const refusal = unlisted.length > 0 && ifUnlisted(unlisted, groups);
   if (refusal) throw refusal;
 }

@@ -229,7 +229,9 @@ async function saveDiscarded(
   effects: Effects,
 ): Promise<void> {
   for (const segment of segments) {
-    const copies = staging.copiesOf(segment);
+    // Deleted records must not be offered for a replay.
+    const { leftovers = [] } = examination.cluster.repairPreviews.get(segment) ?? {};
+    const copies = staging.copiesOf(segment).filter(({ node }) => !leftovers.includes(node));
     if (copies.every(({ superseded }) => superseded === null)) continue;
     const discards = await runCooperatively(discarded.add(staging.disk, segment, copies));
     effects.addDiscards(segment, discards, examination.snapshot?.byName.get(segment));

@@ -1,15 +1,20 @@
 /* Applies the verdicts of `authorize` to the planned repairs. */
 import { larger } from '../../basics/bigints.js';
 import type { Disk } from '../../disk/disk.js';
-import { authorize, type SealEvidence } from '../../policy/metadata/authorize.js';
+import { authorize, type SealEvidence, type KnownState } from '../../policy/metadata/authorize.js';
 import { NOTHING_TO_REBUILD } from '../../engine/assess/segment-rebuild.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
-import { metadataProblem } from '../../engine/cluster/cluster-files.js';
+import { metadataProblem, hiddenFindingProblems } from '../../engine/cluster/cluster-files.js';
 import { pendingSegmentOf, type PendingSegment } from './segment-result.js';
 import { jobFor, repairJob } from './repair-job.js';
 import { runEachInProcess } from '../../engine/runtime/jobs.js';
 import { segmentTargetOf } from '../../policy/model/assessment-request.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
+import { ownEntryOf } from '../../policy/metadata/contradictions.js';
+import { OMIT_METADATA } from '../../policy/metadata/staleness.js';
+import { differingSegments } from '../../policy/metadata/hidden-findings.js';
+import { chooseNames, tasksOf, type TaskInputs } from './plan-tasks.js';
+import type { Problem } from '../../engine/runtime/problem.js';
 
 export interface GuardOptions {
   /** The segments that the operator has selected. */
@@ -24,25 +29,25 @@ export function guardRepair(
   pending: PendingSegment,
   { segments: selected, legalHold }: GuardOptions,
 ): PendingSegment {
-  const { snapshot, check } = evidence;
+  const { snapshot, own, check } = evidence;
   const { segment } = task;
   const entry = snapshot?.byName.get(segment) ?? null;
   const skip = (reason: string): PendingSegment => {
     const copies = task.copies.map((copy) => ({ ...copy, skipped: reason }));
     return pendingSegmentOf({ ...task, copies }, entry, { ok: true, value: NOTHING_TO_REBUILD });
   };
-  if (check?.whyUnlisted(segment) && !check.isLeftover(segment)) {
-    return withheld(
-      pending,
-      `${segment} is not in the metadata and was not checked. Refresh the metadata with ${FETCH_COMMAND}`,
-    );
+  const unlisted = check?.classify(segment);
+  if (unlisted && unlisted !== 'leftover') {
+    const advice = ownEntryOf(segment, own)
+      ? OMIT_METADATA
+      : `Refresh the metadata with ${FETCH_COMMAND}`;
+    return withheld(pending, `${segment} is not in the metadata and was not checked. ${advice}`);
   }
-  if (entry && check?.isLeftover(segment)) return skip('all of its records were purged');
+  if (entry && unlisted) return skip('all of its records were purged');
   const { copies, conflictRecords } = pending.segment;
   const hasChanges = pending.rebuilds.some(Boolean);
   const reported = snapshot ? pending : reportOutOfSync(pending);
-  if (!hasChanges && copies.every(({ outcome }) => outcome === 'whole' || outcome === 'skipped'))
-    return reported;
+  if (!hasChanges && !needsRepair(pending)) return reported;
   const agree = conflictRecords === 0n && task.prefer === null;
   const counts = copies.flatMap(({ records }) => records ?? []);
   // Naming a segment and supplying its backup is an explicit request to restore it.
@@ -116,6 +121,35 @@ export async function additiveRepair(
     if (isAdditive && isUseful) return guard(task, pending);
   }
   return fallback;
+}
+
+/**
+ * Previews the repair by the nodes' Raft state, where that differs from the supplied metadata, and
+ * reports the segments that would still need one.
+ */
+export async function hiddenRepairs(
+  disk: Disk,
+  state: KnownState,
+  inputs: TaskInputs,
+): Promise<Problem[]> {
+  const differing = new Set(differingSegments(state, inputs.segments));
+  if (state.own.kind === 'absent' || differing.size === 0) return [];
+  const own = { ...inputs, snapshot: state.own.snapshot, segments: [] };
+  const names = chooseNames(own).filter((name) => differing.has(name));
+  const hidden: string[] = [];
+  const jobOf = (task: RepairTask) => jobFor(disk, task);
+  for await (const [task, result] of runEachInProcess(
+    disk,
+    repairJob,
+    tasksOf(disk, names, own, new Map()),
+    jobOf,
+  ))
+    if (needsRepair(pendingSegmentOf(task, null, result))) hidden.push(task.segment);
+  return hiddenFindingProblems(hidden);
+}
+
+function needsRepair({ segment }: PendingSegment): boolean {
+  return segment.copies.some(({ outcome }) => outcome !== 'whole' && outcome !== 'skipped');
 }
 
 function withheld(pending: PendingSegment, message: string): PendingSegment {

@@ -65,7 +65,7 @@ export function planTasks(
 }
 
 /** Creates the tasks lazily. */
-function* tasksOf(
+export function* tasksOf(
   disk: Disk,
   names: readonly string[],
   inputs: TaskInputs,
@@ -111,7 +111,7 @@ function taskOf(
   const placeIn = (listing: RootListing) => listing.placeFor(segment, listings, shard);
   return {
     segment,
-    ...segmentTargetOf(entry, nodeNames, without, snapshot?.positions?.get(segment)),
+    ...segmentTargetOf(entry, nodeNames, without, snapshot),
     copies: nodes.flatMap((node) => copyOf(disk, segment, node, entry, isLeftOut, placeIn) ?? []),
     donors,
     prefer,

@@ -39,7 +39,7 @@ import {
   lockedVolumesOf,
   type LockedVolumes,
 } from './apply-repairs.js';
-import { guardRepair, additiveRepair, withoutMetadata } from './metadata-guard.js';
+import { guardRepair, additiveRepair, withoutMetadata, hiddenRepairs } from './metadata-guard.js';
 import {
   planTasks,
   chooseNames,
@@ -83,9 +83,10 @@ import { withRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { clusterFiles } from '../../engine/cluster/cluster-files.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { evidenceOf, type SealEvidence } from '../../policy/metadata/authorize.js';
-import type { ClusterFiles } from '../../policy/metadata/check-metadata.js';
 import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
 import { forecastSpace, type SpaceNeed } from '../../engine/commit/space.js';
+import type { ClusterFiles } from '../../policy/metadata/cluster-files.js';
+import { differingSegments } from '../../policy/metadata/hidden-findings.js';
 
 export interface RepairRequest extends StateSources, Previewed {
   readonly nodes: readonly NodeRoot[];
@@ -196,6 +197,11 @@ export async function* repairStream(
       errors.push(...problems);
       unproven.push(...unprovenOf(segment).map(withoutSample));
       yield segment;
+    }
+    // A dry run with changes already has a finding.
+    if (differingSegments(state).length > 0 && (changes || summary.mended === 0)) {
+      const current = await listNodes(disk, accessByNode.values(), request, undefined);
+      errors.push(...(await hiddenRepairs(disk, state, { ...inputs, nodes: current })));
     }
     return {
       foreign: snapshot?.foreign.map(({ label }) => label) ?? [],

@@ -12,10 +12,10 @@ import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.j
 import type { RaftReplays } from '../../engine/raft/raft-replays.js';
 import { MalachiError } from '../../errors.js';
 import { authorize, evidenceOf, type Verdict } from '../../policy/metadata/authorize.js';
-import { NO_FILES } from '../../policy/metadata/check-metadata.js';
 import { planSealSteps, type CopyToSeal } from './plan-copy.js';
 import { sealAsPlanned } from './seal-as-planned.js';
 import { failedResult, type SealResult } from './seal-result.js';
+import { NO_FILES } from '../../policy/metadata/cluster-files.js';
 
 export interface SealOptions extends ChangeOptions, WriteOptions {
   /** Also discard corrupt data (rot) after the sealed end. */

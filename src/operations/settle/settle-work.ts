@@ -5,7 +5,6 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError } from '../../errors.js';
-import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import {
   standingOnceSettled,
@@ -17,7 +16,7 @@ import { findUnreached } from '../../policy/seal/unreached-segments.js';
 import type { CopyToSeal } from './plan-copy.js';
 import type { SealResult } from './seal-result.js';
 import { readText } from '../../engine/cluster/metadata.js';
-import { readClusterState, type ClusterState } from '../../engine/cluster/cluster-state.js';
+import { readClusterState } from '../../engine/cluster/cluster-state.js';
 import {
   measureInputs,
   planMeasured,
@@ -47,8 +46,6 @@ export interface OverrunFindings {
   /** Counts of short copies and of fences without a recorded seal; `null` with a saved plan. */
   readonly shortCopies: number | null;
   readonly orphanedFences: number | null;
-  /** Offsets after a segment's sealed end that the metadata assigns to no other segment. */
-  readonly unowned: readonly (OffsetRange & { readonly segment: string })[];
   /** The copies and segments that were not compared with a seal. Empty with a saved plan. */
   readonly skipped: readonly SkippedCopy[];
   readonly skippedByReason: SkipCounts;
@@ -76,11 +73,8 @@ export interface BatchCounts {
   readonly waiting: number;
 }
 
-export interface SettleWork {
+export interface SettleWork extends Pick<Measured, 'state' | 'listings'> {
   readonly copies: readonly { readonly copy: PendingCopy; readonly saved?: SavedSeal }[];
-  readonly state: ClusterState;
-  /** Selected segments that were skipped because the metadata lists them as active. */
-  readonly activeSegments: readonly string[];
   readonly counts: BatchCounts;
   readonly findings: OverrunFindings;
   /** Lists the segments in which no copy reaches the sealed length; `null` with a saved plan. */
@@ -135,7 +129,7 @@ export function workFromOverrunPlan(
   return {
     copies,
     state,
-    activeSegments: [],
+    listings: new Map(),
     counts: {
       nextAfter,
       ...(isLast && { isLast }),
@@ -146,7 +140,6 @@ export function workFromOverrunPlan(
     findings: {
       shortCopies: null,
       orphanedFences: null,
-      unowned: unownedIn(state.snapshot),
       skipped: [],
       skippedByReason: {},
       skippedOverruns: refusedOn.filter((node) => accessByNode.has(node)).length,
@@ -155,11 +148,6 @@ export function workFromOverrunPlan(
     unreached: null,
     errors: inputs.measured?.errors ?? [],
   };
-}
-
-function unownedIn(snapshot: Snapshot | null): OverrunFindings['unowned'] {
-  if (!snapshot?.unowned) return [];
-  return [...snapshot.unowned].map(([segment, offsets]) => ({ segment, ...offsets }));
 }
 
 function copiesElsewhere(
@@ -214,9 +202,7 @@ export async function workFromInputs(
   return {
     copies: [...unfinished, ...actions.map(plannedCopy)].map((copy) => ({ copy })),
     state: measurement.state,
-    activeSegments: snapshot.segments.flatMap(({ state, name }) =>
-      state === 'active' ? name : [],
-    ),
+    listings: measurement.listings,
     counts: {
       nextAfter,
       ...(isLast && { isLast }),
@@ -227,7 +213,6 @@ export async function workFromInputs(
     findings: {
       shortCopies: result.short.length,
       orphanedFences: result.orphanedFences.length,
-      unowned: unownedIn(snapshot),
       skipped,
       skippedByReason,
       skippedOverruns,

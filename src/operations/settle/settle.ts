@@ -8,7 +8,12 @@ import type { Disk } from '../../disk/disk.js';
 import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/seal/seal-decision.js';
 import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
 import { checkNodeRoots } from '../../engine/cluster/nodes.js';
-import { judge, type OverrunInputs } from '../../engine/assess/plan-overrun.js';
+import {
+  judge,
+  reviewSkipped,
+  type OverrunInputs,
+  type OverrunPlanResult,
+} from '../../engine/assess/plan-overrun.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
@@ -23,18 +28,18 @@ import {
   workFromInputs,
   workFromOverrunPlan,
   type OverrunFindings,
-  type SettleWork,
   type BatchCounts,
   type AccessByNode,
   type WorkItem,
 } from './settle-work.js';
 import { WriteSession, type SessionListener } from '../../engine/commit/write-session.js';
 import { authorize, type SealEvidence } from '../../policy/metadata/authorize.js';
-import { STALENESS_TEXT } from '../../policy/metadata/staleness.js';
-import { metadataProblem, refusalOf } from '../../engine/cluster/cluster-files.js';
+import { refusalOf } from '../../engine/cluster/cluster-files.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { copyName } from '../../control-plane/copy-key.js';
-import { FETCH_COMMAND } from '../../policy/common/command-call.js';
+import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import { unownedAfter } from '../../policy/metadata/check-seal.js';
+import { sizesOf } from '../../policy/metadata/cluster-files.js';
 
 export interface SettleRequest extends SealCopiesOptions, Previewed {
   readonly inputs: OverrunInputs;
@@ -45,10 +50,12 @@ export interface SettleRequest extends SealCopiesOptions, Previewed {
   readonly all: boolean;
 }
 
-export interface SettleResult extends OverrunFindings, BatchCounts {
+export interface SettleResult
+  extends OverrunFindings, BatchCounts, Pick<OverrunPlanResult, 'leftovers'> {
   readonly applied: boolean;
   readonly results: readonly SealResult[];
-
+  /** Offsets after a segment's sealed end that the metadata assigns to no other segment. */
+  readonly unowned: readonly (OffsetRange & { readonly segment: string })[];
   /** Segments in which no copy reaches the sealed length; `null` with a saved plan. */
   readonly unreached: readonly UnreachedSegment[] | null;
   readonly summary: Readonly<Record<SealOutcome, number>>;
@@ -125,12 +132,13 @@ export async function settleCluster(
     plan === null
       ? await workFromInputs(disk, inputs, cluster.nodes, { all, dropRot, progress, note })
       : workFromOverrunPlan(disk, plan, inputs, cluster.nodes, request.planLimit);
-  const { verdicts, rolled } = await judge(disk, inputs, work.state, (evidence) => ({
+  const { verdicts, unowned, doubts, leftovers } = await judge(disk, inputs, work, (evidence) => ({
     verdicts: work.copies.map(({ copy, saved }) => ({
       copy,
       verdict: authorize(evidence, { segment: copy.segment, saved }),
     })),
-    rolled: rolledSegments(work, evidence),
+    unowned: unownedIn(evidence),
+    ...reviewSkipped(evidence, work.findings.skipped),
   }));
   const items = verdicts.map(({ copy, verdict }): WorkItem => {
     if (verdict.kind === 'refused')
@@ -147,21 +155,19 @@ export async function settleCluster(
     results,
     ...work.counts,
     ...work.findings,
+    unowned,
+    ...(leftovers.length > 0 && { leftovers }),
     unreached: work.unreached?.(results) ?? null,
     summary: countsOf(SEAL_OUTCOMES, outcomes),
-    errors: [...work.errors, ...rolled, ...errors],
+    errors: [...work.errors, ...doubts, ...errors],
     ...request.run?.result(),
   };
 }
 
-/** Reports the active segments that may have been sealed after the metadata was saved. */
-function rolledSegments({ activeSegments }: SettleWork, evidence: SealEvidence): Problem[] {
-  return activeSegments.flatMap((segment) => {
-    const verdict = authorize(evidence, { segment });
-    if (verdict.kind !== 'refused' || verdict.reason !== 'rolled') return [];
-    return metadataProblem(
-      segment,
-      `${segment} ${STALENESS_TEXT.rolled}. Refresh the metadata with ${FETCH_COMMAND}`,
-    );
+function unownedIn({ snapshot, files }: SealEvidence): SettleResult['unowned'] {
+  if (!snapshot?.unowned) return [];
+  return [...snapshot.unowned.keys()].flatMap((segment) => {
+    const gap = unownedAfter(segment, snapshot, () => sizesOf(files.copiesOf(segment)));
+    return gap ? { segment, ...gap } : [];
   });
 }

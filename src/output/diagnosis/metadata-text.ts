@@ -17,8 +17,6 @@ const NO_NODE =
 
 export const METADATA_TEXT = {
   refresh_metadata: (step, { segments }) => refreshText(segments, step),
-  refresh_from_disk: () =>
-    'Refresh the metadata file from the Raft state on disk, which is newer. No node needs to be running.',
   omit_metadata: ({ clusterFile }) =>
     'The supplied metadata may be stale, and the nodes boot from their own Raft state. ' +
     (clusterFile

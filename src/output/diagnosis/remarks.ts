@@ -7,7 +7,7 @@ import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { count, offsetRangesText, MAX_LISTED_RANGES, number } from '../../basics/counting.js';
 import { placeholderLines } from '../../policy/findings/placeholders.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
-import { firstOf, sentenceList, offsetsText, shortList } from '../words.js';
+import { firstOf, sentenceList, offsetsText, shortList, leftoversText } from '../words.js';
 import type { Step } from '../../policy/runbook/step.js';
 import { usesPlan } from './plan-steps.js';
 import { raftSentences } from './start-text.js';
@@ -41,11 +41,7 @@ function leftoverRemarks({ leftovers, earlierBackups }: Diagnosis): string[] {
   const list = (names: readonly string[]): string =>
     sentenceList(firstOf(names, MAX_LISTED_BACKUPS, (rest) => `${number(rest)} more`));
   const remarks: string[] = [];
-  if (leftovers)
-    remarks.push(
-      `Presumably expired or purged, but still on disk: ${list(leftovers)}. Running nodes delete such copies. ` +
-        'If you copied a segment back after a salvage, plan with --salvage-raft to list it again.',
-    );
+  if (leftovers) remarks.push(leftoversText(leftovers));
   if (earlierBackups)
     remarks.push(
       `Ignored backups whose timestamps suggest a deleted segment of the same name: ${list(earlierBackups)}.`,

@@ -24,8 +24,8 @@ interface StepFlags {
     | 'move_aside'
     | 'keep_stopped';
   /**
-   * For `retake` and `metadata`: the Raft state is already `used`, is `newer` than the supplied
-   * file, or must be `saved` as a file for use with inventories.
+   * For `retake` and `metadata`: the Raft state is already `used`, or must be `saved` as a file for
+   * use with inventories. Only earlier releases report `newer`.
    */
   readonly raftState?: 'used' | 'newer' | 'saved';
   /** For `retake`: the next diagnosis omits the supplied metadata, and uses the nodes' own Raft state. */
@@ -35,7 +35,6 @@ interface StepFlags {
 }
 
 const FLAGS: Readonly<Partial<Record<StepAction, StepFlags>>> = {
-  refresh_from_disk: { raftState: 'newer' },
   omit_metadata: { omitMetadata: true },
   save_metadata: { raftState: 'saved' },
   add_nodes: { viaPlan: 'add_nodes' },

@@ -65,7 +65,7 @@ export const needs: ExplanationGroup = {
       what:
         'The metadata omits the newest segment (outdated), assigns some offsets to no segment ' +
         '(unowned), or has a sealed size that no copy matches. It is probably stale or was ' +
-        'edited. A listed segment may also have been sealed (rolled), removed by retention ' +
+        'edited. A listed segment may also have been sealed (rolled, fenced), removed by retention ' +
         "(expired) or recreated (reused), or the nodes' own Raft state may differ (contradicted). " +
         'repair and settle change such a segment only with ' +
         '--trust-metadata.',

@@ -1,6 +1,10 @@
 import { compareCopyKeys, copyName, parseCopyKey } from '../../control-plane/copy-key.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
-import { measuredNothing, type OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
+import {
+  measuredNothing,
+  doubtsMetadata,
+  type OverrunPlanResult,
+} from '../../engine/assess/plan-overrun.js';
 import type { CommandCall } from '../../policy/common/command-call.js';
 import { nextBatchLine, planCommandLine, settleCommandLine } from '../command-line.js';
 import type { RunView } from '../page.js';
@@ -137,10 +141,11 @@ function renderConfirmed(copies: readonly CopyName[], style: Style): string {
   return section(style.chalk.green(title), [COPY_COLUMN], rows, style);
 }
 
-/** Every range has an active segment, so those are only counted. */
+/** Every range has an active segment, so those are only counted, like the leftovers. */
 function renderSkipped(batch: OverrunPlanResult, style: Style): string {
+  const leftovers = new Set(batch.leftovers);
   const rows = batch.skipped.flatMap(({ segment, replica, reason }) =>
-    reason === 'active'
+    reason === 'active' || leftovers.has(segment)
       ? []
       : [[replica === null ? segment : copyName({ segment, replica }), reason]],
   );
@@ -168,7 +173,7 @@ function renderSummary(batch: OverrunPlanResult, style: Style): string {
   const { yellow, red, green } = style.chalk;
   const parts: string[] = [];
   if (batch.unsettled > 0) parts.push(yellow(`${number(batch.unsettled)} overrun`));
-  else if (batch.measured > 0) parts.push('none overrun');
+  else if (batch.measured > 0 && !doubtsMetadata(batch)) parts.push('none overrun');
   if (batch.short.length > 0) parts.push(red(`${number(batch.short.length)} short`));
   if (batch.confirmed.length > 0) parts.push(green(`${number(batch.confirmed.length)} confirmed`));
   if (batch.orphanedFences.length > 0) {

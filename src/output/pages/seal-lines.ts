@@ -1,9 +1,9 @@
 import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
 import { paragraph, paragraphs } from '../prose.js';
 import { type Style } from '../style.js';
-import { count, number, firstOf, numberOr } from '../words.js';
-import type { OverrunPlan } from '../../policy/seal/overrun-plan.js';
-import type { SkipReason } from '../../policy/seal/skipped-copies.js';
+import { count, number, firstOf, numberOr, leftoversText } from '../words.js';
+import { countSkips, type SkipReason } from '../../policy/seal/skipped-copies.js';
+import type { OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 
 /** Limit for text output. JSON output lists every segment. */
 const SHOWN = 10;
@@ -46,12 +46,19 @@ function copies(amount: number): string {
 
 /** Counts what was not compared with a seal, by reason. Empty if nothing was skipped. */
 export function skippedText(
-  { skippedByReason, skippedOverruns }: Pick<OverrunPlan, 'skippedByReason' | 'skippedOverruns'>,
+  {
+    skipped,
+    leftovers = [],
+    skippedOverruns,
+  }: Pick<OverrunPlanResult, 'skipped' | 'leftovers' | 'skippedOverruns'>,
   style: Style,
 ): string {
-  const lines = (Object.entries(skippedByReason) as [SkipReason, number][]).map(
+  const expired = new Set(leftovers);
+  const counts = countSkips(skipped.filter(({ segment }) => !expired.has(segment)));
+  const lines = (Object.entries(counts) as [SkipReason, number][]).map(
     ([reason, amount]) => `Skipped ${SKIP_TEXTS[reason](amount)} (${reason}).`,
   );
+  if (leftovers.length > 0) lines.push(leftoversText(leftovers));
   const overruns = `${count(skippedOverruns, 'skipped copy is', 'skipped copies are')} overrun.`;
   return (
     paragraphs(lines, style) +

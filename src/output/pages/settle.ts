@@ -22,7 +22,7 @@ import { offsetsText } from '../../basics/counting.js';
 import { nextBatchLine, METADATA_LINE } from '../command-line.js';
 import { skippedText, unreachedText } from './seal-lines.js';
 import { hasOption } from '../../policy/common/command-call.js';
-import { measuredNothing } from '../../engine/assess/plan-overrun.js';
+import { measuredNothing, doubtsMetadata } from '../../engine/assess/plan-overrun.js';
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
@@ -122,6 +122,7 @@ function emptyBatchLine(result: SettleResult, { call }: RunView): string {
   if (remaining > 0)
     return `Nothing to settle in this batch. Before --after, ${count(remaining, 'copy is', 'copies are')} not settled.`;
   if (skippedOverruns > 0 || measuredNothing(result)) return 'Nothing can be settled yet.';
+  if (doubtsMetadata(result)) return 'Nothing can be settled with this metadata.';
   if (!measured) return 'Nothing to settle.';
   // Copies in inventories are measured, but their overruns are not part of the result.
   if (hasOption(call, '--inventory')) return 'Nothing to settle on the given nodes.';

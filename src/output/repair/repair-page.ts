@@ -10,7 +10,7 @@ import type {
 import type { InterruptedRepair } from '../../engine/assess/repair-task.js';
 import { placeholderLines } from '../../policy/findings/placeholders.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
-import { REPLACED_BAD_SECTORS, nodeToPrefer } from '../../policy/assess/copy-reason.js';
+import { nodeToPrefer, describesLoss } from '../../policy/assess/copy-reason.js';
 import type { ChangeView } from '../page.js';
 import { indented, joinSections, paragraphs } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
@@ -181,7 +181,7 @@ function reasonLines(copies: readonly RepairedCopy[], isApplied: boolean): strin
   return [...groups.values()].map((group) => {
     const { outcome, reason } = itemAt(group, 0);
     const names = sentenceList(group.map(nameOf));
-    return changesFiles(outcome) && reason !== REPLACED_BAD_SECTORS
+    return changesFiles(outcome) && describesLoss(reason)
       ? `${DATA_LOSS}on ${names}, ${reason}.`
       : `${outcomeLabel(outcome, isApplied)}, ${names}: ${reason}.`;
   });

@@ -11,12 +11,12 @@ import {
   type KnownSpan,
 } from '../model/choice.js';
 import { chooseHistory } from '../membership/histories.js';
-import { findSuspects } from '../membership/reused-names.js';
+import { findSuspects, findLeftovers } from '../membership/reused-names.js';
 import { rangeOf, type CopyRange } from './copy-range.js';
 import { reasonOf, type CopyReason } from './copy-reason.js';
 import { remainderOf, type Evidence } from '../model/evidence.js';
 import { assessCopy, type CopyOutcome } from './assess-copy.js';
-import { ownerOf, type Outline } from '../model/outline.js';
+import { ownerOf, sourceOf, type Outline } from '../model/outline.js';
 import {
   isCommittedBeyond,
   type CopyToAssess,
@@ -54,7 +54,7 @@ export type CopyAssessment<V, Copy> = CopyOutcome<V> & CopyReason & { readonly c
  * Assesses all copies of a segment. Both `repair` and `diagnose` build on the result, whether the
  * evidence comes from log directories or from inventories.
  *
- * 1. Classify the runs as proven, rejected or unproven.
+ * 1. Drop the leftovers of a deleted segment, and classify the runs as proven, rejected or unproven.
  * 2. Split the offsets into spans and find every version of each span.
  * 3. Choose one version per span, or mark the span as missing or conflicting.
  * 4. If allowed, reconstruct missing records or insert placeholders.
@@ -65,11 +65,12 @@ export function* assess<
   V extends VersionOutline,
   Copy extends CopyToAssess & { readonly node: string },
 >(
-  evidence: Evidence<V>,
+  allSources: Evidence<V>,
   copies: readonly Copy[],
   request: AssessmentRequest,
 ): Interruptible<Assessment<V, Copy>> {
   const question = withUnread(request);
+  const evidence = withoutLeftovers(allSources, copies, question);
   const reason = describeStartMismatch(evidence.outline, question);
   if (reason !== null) return refuseAll(copies, reason, evidence.outline, question);
   const history = yield* chooseRecords(evidence, copies, question);
@@ -103,6 +104,26 @@ export function* assess<
     ...result,
     resolutions: resolutionsOf(alternatives, history.versions, question.seal, sizeOf),
   };
+}
+
+/** A leftover supplies no records, whichever source the operator prefers. */
+function withoutLeftovers<V extends VersionOutline>(
+  evidence: Evidence<V>,
+  copies: readonly CopyToAssess[],
+  question: AssessmentRequest,
+): Evidence<V> {
+  const { outline } = evidence;
+  const leftovers = findLeftovers(evidence, copies, question);
+  const rejectedFrom = question.seal?.startOffset ?? question.activeFrom;
+  if (leftovers.size === 0 || rejectedFrom === null) return evidence;
+  return evidence.withRuns({
+    embedded: new Set(outline.runs.filter((run) => leftovers.has(sourceOf(outline, run)))),
+    rejected: new Set(),
+    unproven: new Set(),
+    sources: outline.sources.map((source, at) =>
+      leftovers.has(at) ? { ...source, rejectedFrom, isLeftover: true } : source,
+    ),
+  });
 }
 
 /** The records that the copies should have, before any padding. */

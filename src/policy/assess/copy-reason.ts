@@ -1,7 +1,7 @@
 import { sumOf, itemAt } from '../../basics/lists.js';
 import { count, offsetRangesText } from '../../basics/counting.js';
 import { isDamage } from '../../format/scan/tail.js';
-import { REUSED_NAME_REASON } from '../findings/segments.js';
+import { REUSED_NAME_REASON, REPLACES_LEFTOVER } from '../findings/segments.js';
 import { countOffsets, mergeRanges, subtractRanges } from '../common/offset-ranges.js';
 import { remainderOf } from '../model/evidence.js';
 import type { ReconstructionOptions } from '../model/reconstructed-record.js';
@@ -27,8 +27,12 @@ export interface CopyReason {
   readonly prefer?: string;
 }
 
-/** The only reason of a repaired copy that does not describe discarded data. */
 export const REPLACED_BAD_SECTORS = 'a log file had bad sectors and was replaced; check the disk';
+
+/** Whether the reason of a repaired copy describes discarded data. */
+export function describesLoss(reason: string | null): boolean {
+  return reason !== null && reason !== REPLACED_BAD_SECTORS && reason !== REPLACES_LEFTOVER;
+}
 
 export function reasonOf(
   outline: Outline,
@@ -38,6 +42,9 @@ export function reasonOf(
 ): CopyReason {
   if (isSuspect && copy.outcome === 'conflict') return { reason: REUSED_NAME_REASON };
   if (copy.outcome === 'mended') {
+    const { source } = copy.range;
+    if (source !== null && outline.sources[source]?.isLeftover)
+      return { reason: REPLACES_LEFTOVER };
     const cut = describeTruncation(outline, copy.range, question.reconstruction);
     const reasons = [
       describeRejection(outline, copy.range) ?? describeOutOfRange(outline, copy.range),

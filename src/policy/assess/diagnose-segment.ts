@@ -72,7 +72,8 @@ export interface SegmentDiagnosis extends SegmentFacts {
 }
 
 /** Determines the state and required action of every copy. All advice derives from this result. */
-export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): SegmentDiagnosis {
+export function diagnoseSegment(compared: ComparedFacts, preview: RepairPreview): SegmentDiagnosis {
+  const facts = withEmptyLeftovers(compared, preview);
   const { segment, control, verdict, notSupplied } = facts;
   const { lost, unsure, conflictRecords, differing, notKnown, endBeforeCommit } = preview;
   const unowned = facts.unowned ? recordsAmong(facts.unowned, facts.copies) : [];
@@ -97,7 +98,8 @@ export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): S
     let state: CopyState =
       usual === 'retake' && ownState === 'good_after_settle' ? 'damaged' : ownState;
     if (state === 'good') state = lacksTail ? 'short' : stateOfIntact(facts, copyPreview);
-    const isDiverged = copyPreview?.isDiverged === true && state !== 'damaged';
+    const isDiverged =
+      preview.leftovers.includes(node) || (copyPreview?.isDiverged === true && state !== 'damaged');
     if (isDiverged || (preview.conflictCause === 'manifest' && state === 'bad_index'))
       state = 'damaged';
     return {
@@ -140,6 +142,16 @@ export function diagnoseSegment(facts: ComparedFacts, preview: RepairPreview): S
     ...(unproven.length > 0 && { unproven }),
     ...(conflictCause && { conflictCause }),
   };
+}
+
+/** A leftover has none of this segment's records, so no other copy is behind it. */
+function withEmptyLeftovers(facts: ComparedFacts, { leftovers }: RepairPreview): ComparedFacts {
+  const nothing = { records: 0, bytes: 0, firstOffset: null, nextOffset: null, files: [] };
+  const copies = [...facts.copies].map(([node, copy]): [string, CopyHolding] => [
+    node,
+    leftovers.includes(node) && isMeasured(copy) ? { ...copy, ...nothing } : copy,
+  ]);
+  return { ...facts, copies: new Map(copies) };
 }
 
 function diagnoseStrays(

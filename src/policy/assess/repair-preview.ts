@@ -34,6 +34,8 @@ export interface RepairPreview extends SegmentLosses {
    * to an earlier segment of the same name. Otherwise empty.
    */
   readonly suspects: readonly string[];
+  /** The sources that are left over from a deleted segment of the same name. */
+  readonly leftovers: readonly string[];
   /** Extra options for a local repair: earlier backups as donors, or the node to prefer. */
   readonly options: readonly GivenOption[];
   /** Ranges to export from one host for the repair on another. */
@@ -71,6 +73,7 @@ export const EMPTY_REPAIR_PREVIEW: RepairPreview = {
   unproven: [],
   resolutions: [],
   suspects: [],
+  leftovers: [],
   options: [],
   pieces: [],
   needsAllCopies: false,
@@ -142,6 +145,7 @@ export function repairPreviewOf(
     unproven,
     conflictCause: causes.includes(undefined) ? undefined : causes[0],
     resolutions,
+    leftovers: outline.sources.flatMap(({ name, isLeftover }) => (isLeftover ? name : [])),
     suspects: [...new Set(suspects.map(({ run }) => ownerOf(outline, run).name))],
   };
 }

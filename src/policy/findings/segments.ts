@@ -189,9 +189,12 @@ export const truncatedCorruption: SegmentFinding = {
     ),
 };
 
+export const REPLACES_LEFTOVER =
+  'the copy is left over from a deleted segment of the same name, so the repair replaces it';
+
 /** Whether repair will truncate corrupt bytes that may have contained records. */
 export function truncatesCorruption({ need, reason }: CopyNeed): boolean {
-  return need === 'repair' && reason !== null;
+  return need === 'repair' && reason !== null && reason !== REPLACES_LEFTOVER;
 }
 
 export const unprovenRecords: SegmentFinding = {

@@ -1,8 +1,12 @@
-import { itemAt } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import type { Span, VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
 import { endOf, filesOf, sourceOf } from '../model/outline.js';
-import type { CopyToAssess, AssessmentRequest } from '../model/assessment-request.js';
+import type {
+  CopyToAssess,
+  AssessmentRequest,
+  SegmentTarget,
+} from '../model/assessment-request.js';
 import { sourcesOf } from './histories.js';
 
 /** Producers set timestamps, so only a large difference is worth a question. */
@@ -14,6 +18,49 @@ export function predates(timestamp: bigint | null = null, openedAt: bigint | nul
 }
 
 /**
+ * Finds the sources that are left over from a segment of the same name that the Raft log deletes.
+ * Timestamps are only compared for equality: sources whose first records differ share no history.
+ */
+export function findLeftovers(
+  evidence: Pick<Evidence<VersionOutline>, 'outline' | 'firstTimestamp'>,
+  copies: readonly CopyToAssess[],
+  { earlier = [], seal, activeFrom, primary, absent }: SegmentTarget,
+): Set<number> {
+  if (earlier.length === 0) return new Set();
+  const holders = evidence.outline.sources.flatMap(({ name, role }, source) => {
+    const files = filesOf(evidence.outline.files, source);
+    const [start, time] = [files[0]?.baseOffset, evidence.firstTimestamp(source)];
+    if (start === undefined || time === null || files[0]?.records === 0) return [];
+    const bytes = BigInt(sumOf(files, ({ validBytes }) => validBytes));
+    return { source, name, role, start, time, bytes };
+  });
+  const replicas = holders.filter(({ role }) => role === 'replica');
+  const isMajority = (count: number): boolean => 2 * count > copies.length + absent.length;
+  const isLeftover = ({ source, name, role, start, time, bytes }: (typeof holders)[number]) => {
+    const entries = earlier.filter(({ startOffset }) => startOffset === start);
+    const allies = replicas.filter((other) => other.start === start && other.time === time);
+    const rivals = replicas.filter((other) => other.start === start && other.time !== time);
+    if (entries.length === 0 || isMajority(allies.length + absent.length)) return false;
+    // A restart serves the primary's records, and a roll seals at their end.
+    if (allies.some((ally) => ally.name === primary) && (seal?.byteSize ?? bytes) === bytes)
+      return false;
+    if (isMajority(rivals.length) || start < (seal?.startOffset ?? activeFrom ?? start))
+      return true;
+    // Without a majority, the copy itself must show that it belongs to the deleted entry.
+    const isFenced = copies.some((copy) => copy.source === source && copy.fenced);
+    return (
+      allies.every((ally) => ally.source === source) &&
+      entries.some((entry) =>
+        role === 'stray' && !seal
+          ? entry.replicaSet.includes(name)
+          : entry.byteSize === bytes && seal?.byteSize !== bytes && (isFenced || rivals.length > 0),
+      )
+    );
+  };
+  return new Set(holders.filter(isLeftover).map(({ source }) => source));
+}
+
+/**
  * Finds copies that may belong to an earlier segment of the same name. Such a copy shares no record
  * with a trusted source, and either its records predate the segment, or it is a fenced follower of
  * an active segment that no other replica has written to.
@@ -22,8 +69,9 @@ export function findSuspects<V extends VersionOutline>(
   evidence: Evidence<V>,
   spans: readonly Span<V>[],
   copies: readonly CopyToAssess[],
-  { seal, activeFrom, prefer, without, openedAt = null, primary = null }: AssessmentRequest,
+  request: AssessmentRequest,
 ): Set<number> {
+  const { seal, activeFrom, prefer, without, earlier, openedAt = null, primary = null } = request;
   const { outline } = evidence;
   const groups = spans.flatMap(({ versions }) => versions.map((one) => sourcesOf(outline, one)));
   const holders = [...new Set(groups.flat())];
@@ -46,10 +94,16 @@ export function findSuspects<V extends VersionOutline>(
     holders.length === 1 &&
     copies.some((copy) => copy.source === source) &&
     copies.every((copy) => copy.fenced === (copy.source === source));
+  // If the Raft log shows that the name is new, only a donor can come from another segment.
+  const mayBeEarlier = (source: number): boolean =>
+    earlier?.length !== 0 || itemAt(outline.sources, source).role === 'donor';
   // An exported range is passed on purpose, and is too short to share records with anything.
-  const suspects = holders.filter(
-    (source) => filesOf(outline.files, source).length > 0 && (isOld(source) || isLoneFence(source)),
-  );
+  const suspects = holders
+    .filter(mayBeEarlier)
+    .filter(
+      (source) =>
+        filesOf(outline.files, source).length > 0 && (isOld(source) || isLoneFence(source)),
+    );
   const isSuspect = (source: number | null): boolean => suspects.some((one) => one === source);
   const isConfirmed =
     groups.some((group) => group.some(isSuspect) && !group.every(isSuspect)) ||

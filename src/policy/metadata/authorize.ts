@@ -7,17 +7,19 @@ import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { SealContext } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { sealOf, type Seal } from '../seal/seal-decision.js';
-import { MetadataCheck, NO_FILES, type ClusterFiles } from './check-metadata.js';
-import { checkSeal, sealContextOf } from './check-seal.js';
+import { MetadataCheck } from './check-metadata.js';
+import { checkSeal, sealContextOf, checkFences } from './check-seal.js';
 import {
   batchDifference,
   contradiction,
   ownEntryOf,
   sealedElsewhere,
+  isSuperseded,
   type Claim,
   type OwnState,
 } from './contradictions.js';
 import { isTrusted, refusalText, type Doubt, type StalenessReason } from './staleness.js';
+import { NO_FILES, type ClusterFiles } from './cluster-files.js';
 
 /** Everything that is known about the volumes that are to change. */
 export interface SealEvidence {
@@ -105,7 +107,7 @@ export function authorize(evidence: SealEvidence, change: Change): Verdict {
       return {
         kind: 'refused',
         reason: doubt.reason,
-        message: refusalText(segment, doubt, snapshot),
+        message: refusalText(segment, doubt, snapshot, isSuperseded(entry, own)),
       };
   const legalHold = [entry, ownEntryOf(segment, own)].find((one) => one?.legalHold)?.topic ?? null;
   return { kind: 'authorized', permit: { segment } as Permit, legalHold };
@@ -124,15 +126,25 @@ function* doubtsAbout(
   if (entry?.uncertain) yield { reason: 'uncertain' };
   yield contradiction(segment, claim, own);
   if (!claim.seal) {
-    if (check?.hasRolled(segment)) yield { reason: 'rolled' };
+    if (entry && check?.hasRolled(entry)) yield { reason: 'rolled' };
+    if (entry && own.kind !== 'majority') yield checkFences(entry, files.copiesOf);
     const sizes = () => files.copiesOf(segment).flatMap((copy) => copy.logicalBytes() ?? []);
     yield sealedElsewhere(segment, own, endOfCopies, change.copiesRecords ? sizes : () => []);
     return;
   }
-  if (check?.mayHaveExpired(segment)) yield { reason: 'expired' };
-  const context =
-    snapshot && entry?.state === 'sealed' ? sealContextOf(entry, snapshot) : saved?.context;
-  const facts = { segment, source: claim.source, own, endOfCopies, agreeingSizes };
+  const sealed = entry?.state === 'sealed' ? entry : null;
+  if (sealed && check?.mayHaveExpired(sealed)) yield { reason: 'expired' };
+  const listed = snapshot && sealed && sealContextOf(sealed, snapshot, files.copiesOf);
+  const context = listed ? { ...saved?.context, ...listed } : saved?.context;
+  const facts = {
+    segment,
+    source: claim.source,
+    own,
+    endOfCopies,
+    agreeingSizes,
+    replicas: sealed && sealed.replicaSet.length,
+    isLeftover: (name: string) => check?.classify(name) === 'leftover',
+  };
   yield checkSeal(claim.seal, context ?? null, facts, files.copiesOf);
 }
 

@@ -1,39 +1,75 @@
 import { larger, smaller } from '../../basics/bigints.js';
-import { endOffset, type SealedSegment } from '../../control-plane/listed-segment.js';
+import {
+  endOffset,
+  type SealedSegment,
+  type ListedSegment,
+} from '../../control-plane/listed-segment.js';
 import type { SealContext } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, segmentName } from '../../format/layout/names.js';
 import type { Seal } from '../seal/seal-decision.js';
 import { ownEntryOf, type OwnState } from './contradictions.js';
 import type { Doubt } from './staleness.js';
-
-/** Facts about one copy, read on demand. `null` means unknown. */
-export interface CopyProbe {
-  readonly node: string;
-  readonly baseOffset: () => bigint | null;
-  readonly firstTimestamp: () => bigint | null;
-  /** The size that a node compares with the sealed size. */
-  readonly logicalBytes: () => bigint | null;
-}
+import { sizesOf, type CopyProbe } from './cluster-files.js';
+import { groupBy } from '../../basics/lists.js';
+import type { OffsetRange } from '../common/offset-ranges.js';
 
 const CLOCK_SKEW_MS = 60_000n;
 
+/** Gathers what the metadata and the other copies say about a seal. A saved batch carries this to each host. */
 export function sealContextOf(
   entry: SealedSegment,
-  { unowned, byName, isCurrent, isExcerpt, changedAt }: Snapshot,
+  snapshot: Snapshot,
+  copiesOf: CopiesOf,
 ): SealContext {
+  const { byName, isCurrent, changedAt } = snapshot;
   const { name, sealedAt = null } = entry;
-  const successor = byName.get(successorOf(name));
-  // An excerpt omits segments, so there only a gap before the direct successor counts.
-  const gapFollows = unowned?.has(name) === true && (!isExcerpt || successor !== undefined);
   return {
     segment: name,
     sealedAt: isCurrent ? null : sealedAt,
-    gapFollows,
-    successorFollows: successor?.startOffset === endOffset(entry),
+    gapFollows: unownedAfter(name, snapshot, () => sizesOf(copiesOf(name))) !== null,
+    successorFollows: byName.get(successorOf(name))?.startOffset === endOffset(entry),
     // Complete Raft state can still be a backup that is older than the files.
     currentAt: isCurrent && sealedAt !== null ? larger(sealedAt, changedAt ?? sealedAt) : null,
   };
+}
+
+/** For a seal that the files have confirmed: keeps a host that sees only its own copy from doubting it again. */
+export function withConfirmation(context: SealContext, copiesOf: CopiesOf): SealContext {
+  const times = newerCopies(context, copiesOf).map(({ writtenAt }) => writtenAt);
+  return times.length > 0 ? { ...context, confirmedUntil: times.reduce(larger) } : context;
+}
+
+/**
+ * The offsets between a seal and the next listed segment, unless a segment that has expired had them.
+ *
+ * @param sizes of the segment's copies.
+ */
+export function unownedAfter(
+  segment: string,
+  { unowned, byName, deleted, isCurrent, isExcerpt }: Snapshot,
+  sizes: () => readonly (bigint | null)[],
+): OffsetRange | null {
+  const [gap, entry] = [unowned?.get(segment), byName.get(segment)];
+  if (!gap || entry?.state !== 'sealed') return null;
+  const successor = successorOf(segment);
+  if (byName.has(successor)) return gap;
+  const isExplained =
+    isExcerpt === true ||
+    deleted?.get(successor)?.at(-1)?.startOffset === gap.first ||
+    // A snapshot records no deletions.
+    (!isCurrent && isSizeConfirmed(entry.byteSize, entry.replicaSet.length, sizes()));
+  return isExplained ? null : gap;
+}
+
+/** Whether too few copies differ from the sealed size for a later write to have been acknowledged. */
+function isSizeConfirmed(
+  byteSize: bigint,
+  replicas: number,
+  sizes: readonly (bigint | null)[],
+): boolean {
+  const matching = sizes.filter((size) => size === byteSize).length;
+  return 2 * (Math.max(replicas, sizes.length) - matching) <= replicas;
 }
 
 export interface SealFacts {
@@ -41,6 +77,9 @@ export interface SealFacts {
   /** Who claims the seal, for messages. */
   readonly source: string;
   readonly own: OwnState;
+  /** The size of the replica set; `null` if unknown. */
+  readonly replicas: number | null;
+  readonly isLeftover: (segment: string) => boolean;
   /** `null` if the copies were not read. */
   readonly endOfCopies: bigint | null;
   readonly agreeingSizes: readonly number[];
@@ -61,16 +100,15 @@ export function checkSeal(
     exceeds(endOfCopies, seal.endOffset) ||
     copiesOf(segment).some((copy) => exceeds(copy.logicalBytes(), seal.byteSize));
   if (gap !== null && isOverrun()) return { reason: 'unowned', detail: gap };
-  const knownUntil = context?.sealedAt ?? context?.currentAt ?? null;
-  if (knownUntil === null || agreeingSizes.includes(Number(seal.byteSize))) return null;
-  return laterSegment(seal, knownUntil, facts, copiesOf);
+  if (!context || agreeingSizes.includes(Number(seal.byteSize))) return null;
+  return laterSegment(seal, context, facts, copiesOf);
 }
 
 /** Describes why the offsets after the seal would belong to no segment; `null` if they would belong to one. */
 function gapAfter(
   seal: Seal,
   context: SealContext | null,
-  { segment, source, own }: SealFacts,
+  { segment, source, own, isLeftover }: SealFacts,
   copiesOf: CopiesOf,
 ): string | null {
   const claim = `${source} seals it at offset ${seal.endOffset}`;
@@ -81,7 +119,7 @@ function gapAfter(
   // A copy that has lost its first file starts later, so the earliest start counts.
   const starts = copiesOf(successor).flatMap((copy) => copy.baseOffset() ?? []);
   const start = starts.length > 0 ? starts.reduce(smaller) : null;
-  if (exceeds(start, seal.endOffset))
+  if (exceeds(start, seal.endOffset) && !isLeftover(successor))
     return `${claim}, but ${successor} starts at ${start} on disk`;
   return context?.gapFollows ? `${claim}, but starts the next segment later` : null;
 }
@@ -89,17 +127,16 @@ function gapAfter(
 /** A range that has expired completely restarts at segment 0, so a name can be used again. */
 function laterSegment(
   seal: Seal,
-  knownUntil: bigint,
-  { segment, source }: SealFacts,
+  context: SealContext,
+  { segment, source, replicas }: SealFacts,
   copiesOf: CopiesOf,
 ): Doubt | null {
-  const newer = copiesOf(segment).flatMap((copy) => {
-    const writtenAt = copy.firstTimestamp();
-    return exceeds(writtenAt, knownUntil + CLOCK_SKEW_MS) ? { copy, writtenAt } : [];
-  });
+  const newer = newerCopies(context, copiesOf);
   const [first] = newer;
   if (!first) return null;
   // Producers set timestamps, so files that confirm the seal take precedence.
+  const sizes = sizesOf(copiesOf(segment));
+  if (replicas !== null && isSizeConfirmed(seal.byteSize, replicas, sizes)) return null;
   const successors = copiesOf(successorOf(segment)).filter(
     (copy) => copy.baseOffset() === seal.endOffset,
   );
@@ -108,9 +145,36 @@ function laterSegment(
       successors.some(({ node }) => node === copy.node) || copy.logicalBytes() === seal.byteSize,
   );
   const detail =
-    `${source} describes it as of ${timeText(knownUntil)}, ` +
+    `${source} describes it as of ${timeText(context.sealedAt ?? context.currentAt)}, ` +
     `but its first record on ${first.copy.node} is from ${timeText(first.writtenAt)}`;
   return isConfirmed ? null : { reason: 'reused', detail };
+}
+
+/** The copies whose first record is newer than anything that is known about the seal. */
+function newerCopies(context: SealContext, copiesOf: CopiesOf) {
+  const knownUntil = context.confirmedUntil ?? context.sealedAt ?? context.currentAt;
+  if (knownUntil === null) return [];
+  return copiesOf(context.segment).flatMap((copy) => {
+    const writtenAt = copy.firstTimestamp();
+    return writtenAt !== null && writtenAt > knownUntil + CLOCK_SKEW_MS ? { copy, writtenAt } : [];
+  });
+}
+
+/** A failover fences the followers and seals there. A longer copy then has an overrun, which must not spread. */
+export function checkFences(
+  { name, replicaSet, startOffset }: ListedSegment,
+  copiesOf: CopiesOf,
+): Doubt | null {
+  const replicas = copiesOf(name).filter(({ node }) => replicaSet.includes(node));
+  const fenced = replicas.filter((copy) => copy.fencedBytes() !== null);
+  const [end] =
+    [...groupBy(fenced, (copy) => copy.endOffset() ?? startOffset)].find(
+      ([, { length }]) => 2 * length > replicaSet.length,
+    ) ?? [];
+  const longer = end !== undefined && replicas.find((copy) => exceeds(copy.endOffset(), end));
+  return longer
+    ? { reason: 'fenced', detail: `${longer.node} has records from offset ${end} onward` }
+    : null;
 }
 
 /** A producer can set a time that is no date. */

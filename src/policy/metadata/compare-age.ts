@@ -26,7 +26,9 @@ export function newerSource(
   const votes = new Set<NewerSource>();
   for (const [range, saved] of rangesOf(file)) {
     const current = raftRanges.get(range);
-    const order = current ? compareProgress(saved, current) : 0;
+    // A range that has expired completely begins again at segment 0.
+    const isComparable = current && !raft.deleted?.has(itemAt(saved, saved.length - 1).name);
+    const order = isComparable ? compareProgress(saved, current) : 0;
     if (order !== 0) votes.add(order > 0 ? 'file' : 'raft');
   }
   if (votes.size === 1) return itemAt([...votes], 0);

@@ -4,7 +4,7 @@ import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
 import { newerSource } from './compare-age.js';
 
 /**
- * Adds the current consumer positions and the nodes that have no replica. If both snapshots list the
+ * Adds the current consumer positions, the deletions and the nodes that have no replica. If both snapshots list the
  * same segments, also copies the retired ranges.
  */
 export function completeMetadata(supplied: Snapshot, own: Snapshot): Snapshot {
@@ -12,8 +12,13 @@ export function completeMetadata(supplied: Snapshot, own: Snapshot): Snapshot {
   const { retiredRanges } = own;
   // Retired ranges mark unlisted segments as expired, so both snapshots must be complete.
   const isComplete = own.isCurrent === true && supplied.isExcerpt !== true;
+  // If only one of them lists a name, its deletion may be that of the listed segment.
+  const deleted = [...(own.deleted ?? [])].filter(
+    ([name]) => supplied.byName.has(name) === own.byName.has(name),
+  );
   return {
     ...supplied,
+    deleted: new Map([...(supplied.deleted ?? []), ...deleted]),
     nodes: new Set([...supplied.nodes, ...own.nodes]),
     ...(own.positions && { positions: currentPositions(supplied, own) }),
     ...(isSame && isComplete && retiredRanges && { retiredRanges }),

@@ -1,6 +1,6 @@
 /* Compares what a file, a batch or a plan claims about a segment with better sources. */
 import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
-import type { Snapshot } from '../../control-plane/snapshot.js';
+import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
 import type { Seal } from '../seal/seal-decision.js';
 import type { Doubt } from './staleness.js';
 
@@ -23,6 +23,13 @@ const OWN = "the nodes' Raft state";
 
 export function ownEntryOf(segment: string, own: OwnState): ListedSegment | undefined {
   return own.kind === 'absent' ? undefined : own.snapshot.byName.get(segment);
+}
+
+/** Whether a Raft majority lists a supplied entry differently, or no longer. */
+export function isSuperseded(entry: ListedSegment | undefined, own: OwnState): boolean {
+  if (!entry || own.kind !== 'majority') return false;
+  const current = ownEntryOf(entry.name, own);
+  return current ? !isSameSegment(entry, current) : own.snapshot.deleted?.has(entry.name) === true;
 }
 
 /**

@@ -4,7 +4,7 @@ import { FETCH_COMMAND } from '../common/command-call.js';
 
 /** Why the metadata entry of a segment may be stale. */
 export type StalenessReason =
-  'rolled' | 'expired' | 'reused' | 'unowned' | 'uncertain' | 'contradicted';
+  'rolled' | 'fenced' | 'expired' | 'reused' | 'unowned' | 'uncertain' | 'contradicted';
 
 export interface Doubt {
   readonly reason: StalenessReason;
@@ -14,9 +14,14 @@ export interface Doubt {
 
 export const TRUST_FLAG = '--trust-metadata';
 
+export const OMIT_METADATA =
+  'Run the command again without --metadata and --ra-dir, or their keys in a cluster file';
+
 /** Each text follows the name of one or more segments. */
 export const STALENESS_TEXT: Readonly<Record<StalenessReason, string>> = {
   rolled: 'may have been sealed since the metadata was saved (a newer segment exists on disk)',
+  fenced:
+    'may have been sealed since the metadata was saved (most replicas are fenced at one offset)',
   expired:
     'may have expired since the metadata was saved (oldest in the range, and missing on most or all replicas)',
   reused:
@@ -59,6 +64,7 @@ export function refusalText(
   segment: string,
   { reason, detail }: Doubt,
   snapshot: Snapshot | null,
+  hasNewerRaftState = false,
 ): string {
   if (reason === 'uncertain' && dependsOnUnknownRules([segment], snapshot))
     return (
@@ -70,6 +76,7 @@ export function refusalText(
   const doubt = reason === 'contradicted' ? 'is not changed' : STALENESS_TEXT[reason];
   const finding = `${segment} ${doubt}${detail ? `: ${detail}` : ''}`;
   const override = `${TRUST_FLAG} ${segment}`;
+  if (reason !== 'contradicted' && hasNewerRaftState) return `${finding}. ${OMIT_METADATA}`;
   if (reason !== 'contradicted')
     return `${finding}. Refresh the metadata with ${FETCH_COMMAND}. If the metadata is current, add ${override}`;
   const options = snapshot ? '--metadata and --ra-dir, and their keys in a cluster file' : '--plan';
@@ -79,15 +86,6 @@ export function refusalText(
 export function legalHoldText(topic: string): string {
   return `topic ${topic} is under legal hold. Check that changing its files is permitted, and keep the quarantine`;
 }
-
-/**
- * Why the metadata does not list a segment:
- *
- * - `newer`: the segment is newer than every listed segment of its range
- * - `topic`: the topic is not listed
- * - `older`: a later segment is listed or the range is retired, so this one may have expired
- */
-export type Unlisted = 'newer' | 'topic' | 'older';
 
 /**
  * Whether only newer metadata can resolve a doubt, so that trusting the metadata is not offered.

@@ -1,36 +1,154 @@
-import { compareSegmentIds } from '../../control-plane/copy-key.js';
-import type { ListedSegment } from '../../control-plane/listed-segment.js';
+/* The one decision on a segment that is on disk but not in the metadata. docs/metadata.md states the rules. */
+import { larger } from '../../basics/bigints.js';
+import { addTo, groupBy } from '../../basics/lists.js';
+import {
+  endOffset,
+  type DeletedSegment,
+  type ListedSegment,
+} from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { parseSegmentName, rangeKey } from '../../format/layout/names.js';
-import type { Unlisted } from './staleness.js';
+import { parseSegmentName, rangeKey, type SegmentId } from '../../format/layout/names.js';
+import { NO_FILES, type ClusterFiles, type CopyProbe } from './cluster-files.js';
 
-/** Relates the names of segments on disk to the segments that the metadata lists. */
-export class ListedSegments {
+/**
+ * - `leftover`: the segment was deleted, and a node has not removed its copy yet. This is no finding.
+ * - `older`: it precedes a listed segment or range, but nothing confirms its deletion
+ * - `newer`: it may have been opened after the metadata was saved
+ * - `topic`: its topic is not listed
+ */
+export type Unlisted = 'leftover' | 'older' | 'newer' | 'topic';
+
+export class UnlistedSegments {
   readonly #snapshot: Snapshot;
-  /** By range and by topic. */
-  readonly #newest = new Map<string, ListedSegment>();
+  readonly #files: ClusterFiles;
+  /** The segments of every listed range, oldest first. */
+  readonly #ranges: Map<string, ListedSegment[]>;
+  readonly #newestRanges = new Map<string, bigint>();
+  /** By range, the segments on disk that come after every listed one. */
+  readonly #later = new Map<string, string[]>();
+  readonly #mayHaveAdvanced = new Map<string, boolean>();
+  #fewestReplicas = Infinity;
 
-  constructor(snapshot: Snapshot) {
+  constructor(snapshot: Snapshot, files = NO_FILES) {
+    const { segments, byName, emptyRanges = [] } = snapshot;
     this.#snapshot = snapshot;
-    for (const entry of snapshot.segments)
-      this.#newest.set(rangeKey(entry), entry).set(entry.topic, entry);
+    this.#files = files;
+    this.#ranges = groupBy(segments, rangeKey);
+    for (const range of emptyRanges.map(rangeKey))
+      if (!this.#ranges.has(range)) this.#ranges.set(range, []);
+    for (const { topic, range } of [...segments, ...emptyRanges])
+      this.#newestRanges.set(topic, larger(this.#newestRanges.get(topic) ?? range, range));
+    for (const { replicaSet } of segments)
+      this.#fewestReplicas = Math.min(this.#fewestReplicas, replicaSet.length);
+    for (const name of new Set(files.segments.filter((segment) => !byName.has(segment)))) {
+      const id = parseSegmentName(name);
+      if (id && !this.#isOlder(id)) addTo(this.#later, rangeKey(id), name);
+    }
   }
 
-  hasRange(range: string): boolean {
-    return this.#newest.has(range);
+  /** `undefined` if the range is not listed. */
+  listedIn(range: string): readonly ListedSegment[] | undefined {
+    return this.#ranges.get(range);
   }
 
   /** Returns `null` for a listed segment and for an invalid name. */
-  whyUnlisted(segment: string): Unlisted | null {
+  classify(segment: string): Unlisted | null {
     const id = this.#snapshot.byName.has(segment) ? null : parseSegmentName(segment);
     if (!id) return null;
-    const { retiredRanges } = this.#snapshot;
-    const newestInRange = this.#newest.get(rangeKey(id));
-    if (!newestInRange && retiredRanges?.has(rangeKey(id))) return 'older';
-    const newest = newestInRange ?? this.#newest.get(id.topic);
-    if (!newest) return 'topic';
-    // Raft state lists every retired range, so this range is active or new.
-    if (!newestInRange && retiredRanges) return 'newer';
-    return compareSegmentIds(id, newest) > 0 ? 'newer' : 'older';
+    if (this.#isLeftover(segment, id)) return 'leftover';
+    if (!this.#newestRanges.has(id.topic)) return 'topic';
+    return this.#isOlder(id) ? 'older' : 'newer';
   }
+
+  #isOlder(id: SegmentId): boolean {
+    if (this.#snapshot.retiredRanges?.has(rangeKey(id))) return true;
+    const listed = this.#ranges.get(rangeKey(id));
+    if (!listed) return id.range < (this.#newestRanges.get(id.topic) ?? id.range);
+    return id.segment < (listed.at(-1) ?? id).segment;
+  }
+
+  #isLeftover(segment: string, id: SegmentId): boolean {
+    const { deleted, retiredRanges, isCurrent, isExcerpt } = this.#snapshot;
+    const deletions = deleted?.get(segment);
+    if (deletions && this.#fitsDeletion(segment, deletions)) return true;
+    // The other rules need a complete list.
+    if (isCurrent === false || isExcerpt) return false;
+    // A retired range gets no new segment.
+    if (retiredRanges?.has(rangeKey(id))) return true;
+    const listed = this.#ranges.get(rangeKey(id));
+    if (!listed) return false;
+    const [oldest] = listed;
+    if (oldest && id.segment < oldest.segment && this.#isStillStored(oldest)) return true;
+    // Raft state would have recorded the deletion.
+    if (isCurrent) return false;
+    return this.#isOlder(id) ? this.#isOnMinority(segment) : !this.#hasAdvanced(rangeKey(id));
+  }
+
+  /** A node that was down may have a short or overrun copy. If most replicas do, the name is in use again. */
+  #fitsDeletion(segment: string, deletions: readonly DeletedSegment[]): boolean {
+    const copies = this.#files.copiesOf(segment);
+    const entriesOf = (copy: CopyProbe): readonly DeletedSegment[] => {
+      const start = copy.baseOffset();
+      return deletions.filter(({ startOffset }) => (start ?? startOffset) === startOffset);
+    };
+    const hasOtherSize = (copy: CopyProbe): boolean =>
+      copy.logicalBytes() !== 0n &&
+      entriesOf(copy).every(({ byteSize }) => byteSize !== copy.logicalBytes());
+    const replicas = Math.min(
+      copies.length + this.#files.missingOn(segment).length,
+      ...deletions.map(({ replicaSet }) => replicaSet.length),
+    );
+    return (
+      copies.every((copy) => entriesOf(copy).length > 0) &&
+      2 * copies.filter(hasOtherSize).length <= replicas
+    );
+  }
+
+  /** If the oldest listed segment is gone too, its range may have expired and begun again at segment 0. */
+  #isStillStored(oldest: ListedSegment): boolean {
+    const hasCopy = this.#files.copiesOf(oldest.name).length > 0;
+    const isActive = oldest.state === 'active';
+    if (this.#snapshot.isCurrent) return hasCopy || isActive;
+    return hasCopy && (isActive || !isMostlyMissing(oldest, this.#files));
+  }
+
+  /** Whether every node is known, and too few have the segment for a write to have been acknowledged. */
+  #isOnMinority(segment: string): boolean {
+    const holders = this.#files.copiesOf(segment).map(({ node }) => node);
+    const known = [...holders, ...this.#files.missingOn(segment)];
+    return (
+      [...this.#snapshot.nodes].every((node) => known.includes(node)) &&
+      2 * holders.length <= Math.min(this.#fewestReplicas, known.length)
+    );
+  }
+
+  /** Whether any segment after the listed ones may be live. All of them then stay findings. */
+  #hasAdvanced(range: string): boolean {
+    const newest = this.#ranges.get(range)?.at(-1);
+    const mayBeLive = (segment: string): boolean =>
+      !this.#isOnMinority(segment) || (newest !== undefined && this.#continues(newest, segment));
+    const result =
+      this.#mayHaveAdvanced.get(range) ?? this.#later.get(range)?.some(mayBeLive) ?? true;
+    this.#mayHaveAdvanced.set(range, result);
+    return result;
+  }
+
+  /** A backup of running nodes can have the next segment on one node only. */
+  #continues(newest: ListedSegment, segment: string): boolean {
+    const starts = this.#files.copiesOf(segment).flatMap((copy) => copy.baseOffset() ?? []);
+    if (newest.state === 'sealed') return starts.includes(endOffset(newest));
+    // A copy whose first record is not the primary's may itself be a leftover.
+    const copies = this.#files.copiesOf(newest.name);
+    const first = copies.find(({ node }) => node === newest.primary)?.firstTimestamp() ?? null;
+    const related = copies.filter(
+      (copy) => first === null || (copy.firstTimestamp() ?? first) === first,
+    );
+    const ends = [newest.startOffset, ...related.map((copy) => copy.endOffset())];
+    return starts.some((start) => ends.includes(start));
+  }
+}
+
+export function isMostlyMissing({ name, replicaSet }: ListedSegment, files: ClusterFiles): boolean {
+  const missing = files.missingOn(name).filter((node) => replicaSet.includes(node));
+  return 2 * missing.length > replicaSet.length;
 }

@@ -3,7 +3,7 @@ import { renderCopyKey, type CopyKey } from '../../control-plane/copy-key.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { segmentName } from '../../format/layout/names.js';
 import { TRUST_FLAG } from './staleness.js';
-import { ListedSegments } from './unlisted.js';
+import { UnlistedSegments } from './unlisted.js';
 
 export interface UnmatchedOption {
   readonly message: string;
@@ -21,8 +21,8 @@ export function unmatchedOptions(
     const name = segmentName(key.segment);
     const entry = snapshot.byName.get(name);
     if (entry?.replicaSet.includes(key.replica)) return [];
-    const isGone =
-      entry !== undefined || new ListedSegments(snapshot).whyUnlisted(name) === 'older';
+    const kind = new UnlistedSegments(snapshot).classify(name);
+    const isGone = kind !== 'newer' && kind !== 'topic';
     const replicas = entry ? ` (its replicas are ${entry.replicaSet.join(', ')})` : '';
     return {
       message: `--failed ${renderCopyKey(key)}: the metadata has no such replica${replicas}`,

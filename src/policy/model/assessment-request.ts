@@ -1,9 +1,10 @@
 import type { ConsumerPosition } from '../../control-plane/consumer-positions.js';
-import type { ListedSegment } from '../../control-plane/listed-segment.js';
+import type { ListedSegment, DeletedSegment } from '../../control-plane/listed-segment.js';
 import type { ReconstructionOptions } from './reconstructed-record.js';
 import { sealOf, type Seal } from '../seal/seal-decision.js';
 import type { Source } from './outline.js';
 import type { UnprovenChoice } from './unproven.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
 
 /** The target state of a segment's copies. Without metadata, each copy keeps its own bounds. */
 export interface SegmentTarget {
@@ -13,6 +14,8 @@ export interface SegmentTarget {
   /** When the segment was opened, in epoch milliseconds. */
   readonly openedAt?: bigint | null;
   readonly primary?: string | null;
+  /** The deleted segments that had this name. Absent if the metadata does not record deletions. */
+  readonly earlier?: readonly DeletedSegment[];
   /** The consumer positions that an active segment must reach. */
   readonly positions?: readonly ConsumerPosition[];
   /** Replicas that were not supplied. */
@@ -26,14 +29,17 @@ export function segmentTargetOf(
   entry: ListedSegment | null,
   nodes: readonly string[],
   without: readonly string[],
-  positions?: readonly ConsumerPosition[],
+  snapshot: Snapshot | null = null,
 ): SegmentTarget {
+  const positions = entry && snapshot?.positions?.get(entry.name);
+  const earlier = entry && (snapshot?.deleted?.get(entry.name) ?? (snapshot?.isCurrent && []));
   return {
     seal: entry?.state === 'sealed' ? sealOf(entry) : null,
     activeFrom: entry?.state === 'active' ? entry.startOffset : null,
     openedAt: entry?.openedAt ?? null,
     primary: entry && entry.primary,
     ...(entry?.state === 'active' && positions && { positions }),
+    ...(earlier && { earlier }),
     absent: entry ? entry.replicaSet.filter((node) => !nodes.includes(node)) : [],
     without,
   };

@@ -44,22 +44,23 @@ export interface Evidence<V extends VersionOutline> {
   pad?(bounds: SpanBounds, previous: ChosenSpan<V> | undefined): KnownSpan<V>;
 }
 
-/** The runs that are not proven. */
+/** The runs that are not proven, and the sources if their marks change. */
 export type RunSelection = Readonly<
   Record<'embedded' | 'rejected' | 'unproven', ReadonlySet<RunOutline>>
->;
+> &
+  Partial<Pick<Outline, 'sources'>>;
 
 /** Drops the embedded runs, and moves the rejected runs to `unverified`. */
 export function selectRuns<
   R extends RunOutline,
   O extends { runs: readonly R[]; unverified?: readonly R[] },
->(outline: O, { embedded, rejected, unproven }: RunSelection): O {
+>(outline: O, { embedded, rejected, unproven, sources }: RunSelection): O {
   const runs = outline.runs.filter((run) => !embedded.has(run) && !rejected.has(run));
   const unverified = [
     ...(outline.unverified ?? []),
     ...outline.runs.filter((run) => rejected.has(run)),
   ];
-  return { ...outline, runs, unverified, unproven };
+  return { ...outline, runs, unverified, unproven, ...(sources && { sources }) };
 }
 
 /** Offsets whose records match a manifest's hash, and offsets that a manifest contradicts. */

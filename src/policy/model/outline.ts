@@ -31,6 +31,8 @@ export interface Source {
   readonly rejectedFrom?: bigint;
   /** Set instead if the source agrees with the chosen history again: the offsets in between. */
   readonly rejectedRange?: OffsetRange;
+  /** The source is left over from a deleted segment of the same name, and is rejected from the start. */
+  readonly isLeftover?: true;
 }
 
 /** Sizes are in bytes, with the records encoded as record frames. */

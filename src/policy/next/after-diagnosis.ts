@@ -183,7 +183,6 @@ function closingDiagnosis({ steps, commands }: NextFacts): CommandCall {
 /** What the commands do, for the steps that need no decision and that a plan cannot replace. */
 const CORRECTIONS: Readonly<Partial<Record<StepAction, string>>> = {
   resume: 'resume the interrupted command',
-  refresh_from_disk: 'refresh the metadata file',
   remove_stray_files: 'remove the stray files',
   restore_name: 'set the node name back, move the Raft state of the other name aside',
   move_copies: 'move the misplaced copies',
@@ -220,9 +219,7 @@ function corrections(facts: NextFacts): Candidate[] {
   if (steps.length === 0) return [];
   // A required rebuild or salvage already includes the corrections that block a plan.
   if (needsOffer(facts.steps) && steps.every(preventsPlanning)) return [];
-  const savesMetadata = steps.some(does('refresh_from_disk'));
-  const diagnosis = savesMetadata ? closingDiagnosis(facts) : facts.commands.diagnose([]);
-  const commands = [...steps.flatMap((step) => runnable(step, facts)), diagnosis];
+  const commands = [...steps.flatMap((step) => runnable(step, facts)), facts.commands.diagnose([])];
   return [lossless(commands, `First ${actionsOf(steps)}, and then plan the repair.`)];
 }
 

@@ -9,25 +9,27 @@ const MAX_LISTED = 3;
 type Selection = readonly (DecisionChoice & { readonly segments: readonly string[] })[];
 
 /**
- * Returns one alternative for each node whose records can be kept. Where that node has no version of its own,
- * the alternative takes the segment's first choice. `--trust-metadata` is always an alternative of its own.
+ * Returns every segment's first choice, and one alternative for each node whose records can be kept.
+ * Where that node has no version of its own, the alternative takes the segment's first choice.
+ * `--trust-metadata` is always an alternative of its own.
  */
 export function combineDecisions(decisions: readonly Decision[]): Remedy[] {
   const open = decisions.filter(({ choices }) => choices.length > 0);
   const doubts = open.filter(({ step }) => step.action === 'plan_trust');
   const losses = open.filter(({ step }) => step.action !== 'plan_trust');
   const versions = losses.flatMap(({ choices }) => choices.flatMap(({ history }) => history ?? []));
-  const keepers = versions.length > 0 ? versions.map(({ nodes }) => nodes[0]) : [undefined];
+  const keepers = [null, ...versions.map(({ nodes }) => nodes[0])];
   const selections = [...keepers.map((node) => select(losses, node)), select(doubts, undefined)];
   const remedies = selections.filter(({ length }) => length > 0).map(remedyOf);
   const distinct = groupBy(remedies, ({ options }) => JSON.stringify(options)).values();
   return [...distinct].map((same) => itemAt(same, 0));
 }
 
-/** @param node `undefined` selects the choices that keep no node's version. */
-function select(decisions: readonly Decision[], node: string | undefined): Selection {
+/** @param node `undefined` selects the choices that keep no node's version, and `null` the first choices. */
+function select(decisions: readonly Decision[], node: string | undefined | null): Selection {
   const keeps = ({ history }: DecisionChoice): boolean =>
-    node === undefined ? !history?.nodes.length : history?.nodes.includes(node) === true;
+    node === null ||
+    (node === undefined ? !history?.nodes.length : history?.nodes.includes(node) === true);
   return decisions.map(({ step: { segments }, choices }) => ({
     ...(choices.find(keeps) ?? itemAt(choices, 0)),
     segments,

@@ -80,7 +80,8 @@ export function prefixSegmentOf(
   if (!control || conflictRecords > 0n || lost.length + unowned.length > 0) return null;
   const complete = copies.filter(({ need, state }) => need === 'nothing' && state === 'good');
   const others = copies.filter(
-    ({ need, status, swept }) => need === 'repair' && PREFIX_STATUSES.includes(status) && !swept,
+    ({ need, status, swept, diverged }) =>
+      need === 'repair' && PREFIX_STATUSES.includes(status) && !swept && !diverged,
   );
   const source = nodes.find((node) => complete.some((one) => one.node === node));
   const model = source === undefined ? undefined : holdings.get(source);

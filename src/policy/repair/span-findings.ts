@@ -156,10 +156,12 @@ function withSample(
 function unusedFrames(catalogue: Catalogue): Pick<SpanFindings, 'unverified' | 'rejected'> {
   const { sources, unverified: runs = [] } = catalogue;
   const unverified = runs.map((run) => ({ in: ownerOf(catalogue, run).name, ...rangeOfRun(run) }));
-  const rejected = sources.flatMap(({ name, rejectedFrom, rejectedRange: range }) => {
-    if (range) return { in: name, fromOffset: range.first, toOffset: range.last };
-    return rejectedFrom === undefined ? [] : { in: name, fromOffset: rejectedFrom };
-  });
+  const rejected = sources
+    .filter(({ isLeftover }) => !isLeftover)
+    .flatMap(({ name, rejectedFrom, rejectedRange: range }) => {
+      if (range) return { in: name, fromOffset: range.first, toOffset: range.last };
+      return rejectedFrom === undefined ? [] : { in: name, fromOffset: rejectedFrom };
+    });
   return { ...(unverified.length > 0 && { unverified }), ...(rejected.length > 0 && { rejected }) };
 }
 

@@ -71,7 +71,15 @@ export function addConflictStep(
     diagnosis.control?.state === 'active' && copies.some(({ status }) => isDamage(status));
   const healing = isEndDamaged ? RECONSTRUCT_OPTIONS : [];
   const { suspects, conflictCause } = repairPreviewFor(segment, inputs);
-  const choices = optionsFor(diagnosis, candidates, inputs).flatMap((option) => {
+  // First comes what a restart would serve, and then what most replicas have. A leftover is neither.
+  const weightOf = ({ nodes }: Option): number =>
+    nodes.some((node) => node === diagnosis.primary)
+      ? copies.length
+      : replicas.filter(({ copy }) => nodes.includes(copy.node)).length;
+  const options = optionsFor(diagnosis, candidates, inputs).sort(
+    (a, b) => weightOf(b) - weightOf(a),
+  );
+  const choices = options.flatMap((option) => {
     const { nodes, cost } = option;
     const node = nodes.find((one) => holders.some((copy) => copy.node === one)) ?? nodes[0];
     const isComplete = copies.some(

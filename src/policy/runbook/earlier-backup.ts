@@ -1,5 +1,5 @@
 import type { BackupRecords } from './backups.js';
-import type { CopyProbe } from '../metadata/check-seal.js';
+import type { CopyProbe } from '../metadata/cluster-files.js';
 
 /** A range must be idle for this long before it can expire completely and reuse its segment names. */
 const IDLE_RANGE_MS = 7n * 86_400_000n;

@@ -42,29 +42,22 @@ export function fetchMetadataCommands(inputs: StepInputs): Command[] {
 }
 
 /**
- * Saves the Raft state as a file if it is newer than the supplied file, or if inventories are
- * requested: with inventories, every host needs the metadata as a file. If stale metadata cannot be
- * refreshed in this way, adds a step to omit it instead.
+ * Adds the step that switches to the nodes' own Raft state, or saves that state as a file: with
+ * inventories, every host needs one.
  */
 export function addRaftMetadataStep(steps: StepList, inputs: StepInputs): void {
-  const isNewer = inputs.newerRaftState.length > 0;
-  // A refresh would also replace the only record of the segments that the nodes do not list.
-  const canRefresh =
-    !inputs.hasAgents && !inputs.usesRaftState && inputs.boot.forgotten.length === 0;
-  if (isNewer ? !canRefresh : inputs.prefersOwnState) {
+  if (inputs.prefersOwnState) {
     const { cluster } = inputs.inputOptions.find(({ flag }) => flag === '--metadata') ?? {};
     steps.add({ action: 'omit_metadata', ...(cluster && { clusterFile: cluster }) });
     return;
   }
-  if (inputs.hasAgents) return;
-  const save = (directories: readonly string[]): Command[] => {
-    const out = { flag: '--out', value: metadataFile(inputs) };
-    const options = [...optionsOf('--ra-dir', directories), out];
-    return [{ name: 'metadata', options }];
-  };
-  if (isNewer) steps.add({ action: 'refresh_from_disk', commands: save(inputs.newerRaftState) });
-  else if (inputs.usesRaftState && inputs.absent.length > 0 && inputs.running.length === 0)
-    steps.add({ action: 'save_metadata', nodes: inputs.absent, commands: save(inputs.metadata) });
+  const { hasAgents, usesRaftState, absent, running, metadata } = inputs;
+  if (hasAgents || !usesRaftState || absent.length === 0 || running.length > 0) return;
+  const options = [
+    ...optionsOf('--ra-dir', metadata),
+    { flag: '--out', value: metadataFile(inputs) },
+  ];
+  steps.add({ action: 'save_metadata', nodes: absent, commands: [{ name: 'metadata', options }] });
 }
 
 /** Requests fresh metadata for unlisted segments, with a choice to move deleted ones aside. */

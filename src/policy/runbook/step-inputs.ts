@@ -1,4 +1,4 @@
-import type { Unlisted, StalenessReason } from '../metadata/staleness.js';
+import type { StalenessReason } from '../metadata/staleness.js';
 import { join } from 'node:path';
 import { optionsOf, type GivenOption } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
@@ -17,6 +17,7 @@ import type { StartDecision } from '../start/decide-start.js';
 import type { RaftRemains } from '../start/offer-rebuild.js';
 import type { VolumeFix } from '../start/assess-volumes.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
+import type { Unlisted } from '../metadata/unlisted.js';
 
 /** The state of the quarantine entry used by an interrupted restore. */
 export type InterruptedRestore =
@@ -41,9 +42,7 @@ export interface StepInputs extends BackupLocation {
   /** `metadata` lists Raft directories. */
   readonly usesRaftState: boolean;
   readonly snapshot: Snapshot | null;
-  /** The nodes' own Raft directories, if they have newer metadata than `metadata`. */
-  readonly newerRaftState: readonly string[];
-  /** The nodes' own Raft state contradicts `metadata`, or settles a doubt about it. */
+  /** The nodes' own Raft state is newer than `metadata`, contradicts it, or settles a doubt about it. */
   readonly prefersOwnState: boolean;
   readonly boot: BootFindings;
   readonly start: StartDecision;

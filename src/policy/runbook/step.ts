@@ -8,7 +8,7 @@ import type { SwappedVolume } from './placement.js';
 
 /** The actions of each kind of step. The kinds are in execution order, and each has an entry in `malachi explain`. */
 export const ACTIONS_OF = {
-  retake: ['refresh_metadata', 'refresh_from_disk', 'omit_metadata'],
+  retake: ['refresh_metadata', 'omit_metadata'],
   metadata: ['fetch_metadata', 'save_metadata'],
   stop: ['stop'],
   look: [

@@ -234,7 +234,7 @@ function addDiagnosis(
   const lacksMetadata = inputs.metadata.length === 0 || unverified.length > 0;
   const isLastResort =
     lacksMetadata &&
-    inputs.newerRaftState.length === 0 &&
+    !inputs.prefersOwnState &&
     steps.has('metadata', 'retake') &&
     !steps.has('look', 'finish') &&
     !inputs.isPartial &&

@@ -108,10 +108,7 @@ export function planOverrun(
   };
 }
 
-/**
- * @throws {InvalidInputError} for a duplicate node, or a node that is in no replica set. An unknown
- *   name is probably a typo, and the node's copies would be ignored.
- */
+/** @throws {InvalidInputError} for a duplicate or misnamed node, and for metadata that lists no range. */
 export function validateNodeNames(snapshot: Snapshot, names: readonly string[]): void {
   const earlierNames = new Set<string>();
   for (const name of names) {
@@ -121,8 +118,20 @@ export function validateNodeNames(snapshot: Snapshot, names: readonly string[]):
       );
     }
     earlierNames.add(name);
-    if (!snapshot.nodes.has(name)) throw new InvalidInputError(unknownNodeText(snapshot, name));
   }
+  const isBlank = snapshot.nodes.size === 0 && !snapshot.emptyRanges;
+  const unknownName = isBlank ? names[0] : misnamedNode(snapshot, names);
+  if (unknownName !== undefined)
+    throw new InvalidInputError(unknownNodeText(snapshot, unknownName));
+}
+
+/**
+ * While a listed node is missing, an unknown name is probably a typo for it. Otherwise the extra
+ * node has no replica: it stores other topics, or its replicas have moved or expired.
+ */
+export function misnamedNode({ nodes }: Snapshot, names: readonly string[]): string | undefined {
+  if ([...nodes].every((node) => names.includes(node))) return undefined;
+  return names.find((name) => !nodes.has(name));
 }
 
 /** The error message for an unknown node, with the list of valid names. */

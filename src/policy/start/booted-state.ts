@@ -2,12 +2,9 @@
  * Compares the segments on disk with the Raft state that the nodes would boot from. The orphan sweep
  * deletes every segment that this state does not list, whatever a metadata file says.
  */
-import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
-import { isPurged } from '../metadata/check-metadata.js';
-import { gapsAfter } from '../metadata/consumer-gaps.js';
-import type { Unlisted } from '../metadata/staleness.js';
-import { ListedSegments } from '../metadata/unlisted.js';
+import { UnlistedSegments, type Unlisted } from '../metadata/unlisted.js';
+import type { ClusterFiles } from '../metadata/cluster-files.js';
 
 export interface BootedState {
   readonly snapshot: Snapshot;
@@ -22,7 +19,7 @@ export interface SegmentsOnDisk {
 }
 
 export interface BootFindings {
-  /** The segments on disk that the state does not list. */
+  /** The segments on disk that the state does not list, except for leftovers. */
   readonly unlisted: ReadonlyMap<string, Unlisted>;
   /** The `unlisted` segments that are in the supplied metadata and cannot have expired. */
   readonly forgotten: readonly string[];
@@ -42,12 +39,13 @@ export const NO_BOOT_FINDINGS: BootFindings = {
 export function checkBootedState(
   { snapshot, uncommitted }: BootedState,
   onDisk: SegmentsOnDisk,
+  files: ClusterFiles,
 ): BootFindings {
-  const listing = new ListedSegments(snapshot);
+  const listing = new UnlistedSegments(snapshot, files);
   const unlisted = new Map<string, Unlisted>();
   for (const segment of [...onDisk.listed, ...onDisk.unlisted]) {
-    const reason = listing.whyUnlisted(segment);
-    if (reason) unlisted.set(segment, reason);
+    const reason = listing.classify(segment);
+    if (reason && reason !== 'leftover') unlisted.set(segment, reason);
   }
   return {
     unlisted,
@@ -60,39 +58,5 @@ export function checkBootedState(
       segments.some((one) => onDisk.listed.has(one) || onDisk.unlisted.has(one)) ? group : [],
     ),
     isComplete: snapshot.isCurrent !== false,
-  };
-}
-
-export interface OmittedSegments {
-  /** At least one omitted segment is known to have had records. */
-  readonly hasRecords: boolean;
-  /** Active segments of which no record is known. They were never written, or are lost. */
-  readonly active: readonly ListedSegment[];
-}
-
-/**
- * Finds the segments on `nodes` that only the nodes' own state lists: they are neither in the supplied
- * metadata nor among the `unlisted` segments on disk.
- */
-export function omittedSegments(
-  supplied: Snapshot,
-  own: Snapshot,
-  { nodes, unlisted }: { readonly nodes: readonly string[]; readonly unlisted: readonly string[] },
-): OmittedSegments {
-  const [listing, onDisk] = [new ListedSegments(supplied), new Set(unlisted)];
-  const omitted = own.segments.filter(
-    (entry) =>
-      !entry.uncertain &&
-      !onDisk.has(entry.name) &&
-      (listing.whyUnlisted(entry.name) ?? 'older') !== 'older' &&
-      entry.replicaSet.some((node) => nodes.includes(node)),
-  );
-  const hasRecords = (entry: ListedSegment): boolean =>
-    entry.state === 'sealed'
-      ? entry.length > 0n && !isPurged(entry)
-      : gapsAfter(entry.name, entry.startOffset, own).length > 0;
-  return {
-    hasRecords: omitted.some(hasRecords),
-    active: omitted.filter((entry) => entry.state === 'active' && !hasRecords(entry)),
   };
 }

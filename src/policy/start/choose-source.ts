@@ -8,16 +8,18 @@ export interface SourceFacts {
   /** The files of some segment do not fit the supplied metadata. */
   readonly isQuestioned: boolean;
   readonly doubts: ReadonlySet<StalenessReason>;
-  /** The nodes' Raft state lists records that are neither in the supplied metadata nor on disk. */
-  readonly omitsRecords: boolean;
+  /** Some segment needs attention. */
+  readonly hasFindings: boolean;
+  /** The nodes' Raft state shows a finding that the supplied metadata does not. */
+  readonly hidesFindings: boolean;
 }
 
 /** Whether the Raft state of stopped nodes should replace the supplied metadata. */
 export function prefersOwnState(facts: SourceFacts): boolean {
   const { newer, doubts } = facts;
-  if (facts.omitsRecords || doubts.has('contradicted')) return true;
+  if (facts.hidesFindings || doubts.has('contradicted')) return true;
   // Only a saved file can have these doubts. Complete Raft state resolves them, even with identical entries.
   if (newer === 'neither')
     return facts.isOwnComplete && (doubts.has('expired') || doubts.has('reused'));
-  return newer !== null && facts.isQuestioned;
+  return newer === 'raft' ? facts.hasFindings : newer !== null && facts.isQuestioned;
 }

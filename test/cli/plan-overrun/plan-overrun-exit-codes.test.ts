@@ -97,8 +97,8 @@ describe('exit codes', () => {
       /\/no\/such: no such file or directory$/,
     ],
     [
-      'a node in no replica set',
-      [...all, '--node', 'malachi@n9=/'],
+      'an unknown node in place of a replica',
+      [...metadata, '--node', n1, '--node', 'malachi@n9=/'],
       /^malachi: node "malachi@n9" is in no replica set of the metadata: its nodes are malachi@n1, malachi@n2, malachi@n3$/,
     ],
     [

@@ -6,7 +6,7 @@ import { restoreEntry, type Restoration } from '../../../src/engine/quarantine/r
 import { NO_STATE } from '../../../src/engine/cluster/cluster-state.js';
 import type { Clearance } from '../../../src/engine/commit/change-copy.js';
 import { authorize, evidenceOf, type Permit } from '../../../src/policy/metadata/authorize.js';
-import { NO_FILES } from '../../../src/policy/metadata/check-metadata.js';
+import { NO_FILES } from '../../../src/policy/metadata/cluster-files.js';
 
 /** Its locks leave no file, so that a simulated crash need not be followed by a new process. */
 const unmarkedDisk: Disk = { ...nodeDisk, symbolicLink: () => undefined };

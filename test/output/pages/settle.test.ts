@@ -141,7 +141,11 @@ describe('settle output', () => {
     const applied = resultWith([{ ...trimmed, quarantine }], {
       applied: true,
       remaining: 7,
-      skippedByReason: { replica_not_supplied: 2 },
+      skipped: ['n4', 'n5'].map((replica) => ({
+        segment: 'events-r0-s2',
+        replica,
+        reason: 'replica_not_supplied',
+      })),
       skippedOverruns: 1,
     });
     const options = [...inputs, { flag: '--after', value: 'a-r0-s0/n' }, { flag: '--apply' }];

@@ -15,6 +15,7 @@ import {
   snapshotOf,
   topicJson,
 } from '../../helpers/clusters/snapshots.js';
+import { probedFiles, type ProbedCopy as Copy } from '../../helpers/clusters/probes.js';
 
 type Json = Record<string, unknown>;
 
@@ -35,14 +36,6 @@ const minority = (...segments: Json[]): OwnState => ({
   snapshot: listing(...segments),
 });
 
-interface Copy {
-  readonly segment?: string;
-  readonly node?: string;
-  readonly base?: bigint;
-  readonly time?: number;
-  readonly bytes?: bigint;
-}
-
 interface Situation extends Partial<Change> {
   readonly snapshot?: Snapshot | null;
   readonly own?: OwnState;
@@ -52,6 +45,7 @@ interface Situation extends Partial<Change> {
 }
 
 const OVERRUN: Copy = { base: 0n, bytes: 150n };
+const SEALED_PEERS: Copy[] = [N2, N3].map((node) => ({ node, bytes: 100n }));
 
 function verdictOf({
   snapshot = listing(sealed()),
@@ -61,19 +55,7 @@ function verdictOf({
   trusted,
   ...change
 }: Situation): Verdict {
-  const files = {
-    segments: copies.map(({ segment = S0 }) => segment),
-    missingOn: () => missing,
-    copiesOf: (name: string) =>
-      copies
-        .filter(({ segment = S0 }) => segment === name)
-        .map(({ node = N1, base = null, time, bytes = null }) => ({
-          node,
-          baseOffset: () => base,
-          firstTimestamp: () => (time === undefined ? null : BigInt(time)),
-          logicalBytes: () => bytes,
-        })),
-  };
+  const files = { ...probedFiles(copies), missingOn: () => missing };
   return authorize(evidenceOf({ snapshot, own }, files, trusted), { segment: S0, ...change });
 }
 
@@ -199,6 +181,12 @@ describe("the nodes' own state", () => {
 
 describe('the offsets after the seal', () => {
   const next = (base: bigint): Copy => ({ segment: S1, base });
+  const withGap = listing(sealed(), activeJson(2, { start_offset: 9 }));
+  const deleting = (startOffset: bigint, snapshot = withGap): Snapshot => ({
+    ...snapshot,
+    isCurrent: true,
+    deleted: new Map([[S1, [{ name: S1, startOffset, replicaSet: NODES, byteSize: null }]]]),
+  });
 
   test.each<[string, Situation, boolean]>([
     ['starts at the seal', { copies: [OVERRUN, next(3n)] }, false],
@@ -247,6 +235,28 @@ describe('the offsets after the seal', () => {
       { copies: [OVERRUN, next(4n)], ...batch({ successorFollows: true }) },
       false,
     ],
+    ['was deleted', { snapshot: deleting(3n) }, false],
+    [
+      'was deleted, but started later',
+      { snapshot: deleting(4n), copies: [OVERRUN, ...SEALED_PEERS] },
+      true,
+    ],
+    [
+      'is a leftover',
+      { snapshot: deleting(4n, listing(sealed())), copies: [OVERRUN, next(4n)], missing: [N2] },
+      false,
+    ],
+    ['is not listed', { snapshot: withGap }, true],
+    [
+      'is not listed, and most copies have the sealed size',
+      { snapshot: withGap, copies: [OVERRUN, ...SEALED_PEERS] },
+      false,
+    ],
+    [
+      'is listed later, and most copies have the sealed size',
+      { snapshot: listing(sealed(), successor(4)), copies: [OVERRUN, ...SEALED_PEERS] },
+      true,
+    ],
     ['is listed later', { snapshot: listing(sealed(), successor(4)) }, true],
     ['was listed later when a batch was made', batch({ gapFollows: true }), true],
     [
@@ -294,6 +304,22 @@ describe('a reused name', () => {
     ['is newer than the Raft state of a batch', batch({ currentAt: BigInt(SEALED_AT) }), true],
     ['is in a copy of the sealed size', { copies: [later, { ...later, bytes: 100n }] }, false],
     ['is beside an older copy of the sealed size', { copies: [later, { bytes: 100n }] }, true],
+    ['is beside a majority of the sealed size', { copies: [later, ...SEALED_PEERS] }, false],
+    [
+      'is on as many nodes as have the sealed size',
+      { copies: [later, later, ...SEALED_PEERS] },
+      true,
+    ],
+    [
+      'was confirmed for a batch',
+      batch({ sealedAt: 1n, confirmedUntil: BigInt(LIMIT + 1) }),
+      false,
+    ],
+    [
+      'is newer than a confirmation',
+      batch({ sealedAt: 1n, confirmedUntil: BigInt(SEALED_AT) }),
+      true,
+    ],
     ['agrees with a copy of the sealed size', { agreeingSizes: [100] }, false],
     ['has a successor at the seal', { copies: [later, { segment: S1, base: 3n }] }, false],
     ['has a successor before the seal', { copies: [later, { segment: S1, base: 2n }] }, true],
@@ -378,4 +404,57 @@ test('reports a legal hold from either source', () => {
   expect(verdictOf({ own: { kind: 'minority', snapshot: onHold } })).toMatchObject({
     legalHold: 't',
   });
+});
+
+describe('fences on an active segment', () => {
+  const fence = (node: string, end = 3n): Copy => ({ node, end, fenced: true });
+  const failover = [{ end: 4n }, fence(N2), fence(N3)];
+
+  test.each<[string, Situation, boolean]>([
+    ['most replicas end before another', {}, true],
+    [
+      'they have no log file',
+      { copies: [{ end: 1n }, { node: N2, fenced: true }, { node: N3, fenced: true }] },
+      true,
+    ],
+    ['no replica is longer', { copies: [{ end: 3n }, fence(N2), fence(N3)] }, false],
+    ['they are at different offsets', { copies: [{ end: 4n }, fence(N2), fence(N3, 2n)] }, false],
+    ['one replica has a fence', { copies: [{ end: 4n }, fence(N2), { node: N3, end: 3n }] }, false],
+    [
+      'one of two replicas has a fence',
+      { snapshot: listing(activeJson(0, { replica_set: [N1, N2] })) },
+      false,
+    ],
+    ['a Raft majority has no seal', { own: majority(activeJson(0)) }, false],
+    ['a Raft minority has no seal', { own: minority(activeJson(0)) }, true],
+  ])('whether they show a seal if %s', (_, situation, expected) => {
+    const reason = reasonOf({ snapshot: listing(activeJson(0)), copies: failover, ...situation });
+    expect(reason).toBe(expected ? 'fenced' : null);
+  });
+});
+
+test.each<[string, OwnState, string]>([
+  ['a majority has sealed the segment', majority(sealed()), 'without --metadata'],
+  [
+    'a majority has deleted it',
+    { kind: 'majority', snapshot: { ...listing(), deleted: new Map([[S0, []]]) } },
+    'without --metadata',
+  ],
+  ['a majority does not know it', majority(), 'Refresh'],
+  ['a majority agrees', majority(activeJson(0)), 'Refresh'],
+  ['a minority has sealed it', minority(sealed()), 'Refresh'],
+])('the advice about a rolled segment if %s', (_, own, advice) => {
+  expect(messageOf({ snapshot: listing(activeJson(0)), copies: [{ segment: S1 }], own })).toContain(
+    advice,
+  );
+});
+
+test.each([
+  [SEALED_AT - 1, 'refused'],
+  [SEALED_AT, 'authorized'],
+  [null, 'authorized'],
+])('a missing segment sealed at %s may have expired before its predecessor: %s', (time, kind) => {
+  const snapshot = listing(sealed(), sealedJson(1, { start_offset: 3, sealed_at: time }));
+  const evidence = evidenceOf({ snapshot, own: { kind: 'absent' } }, probedFiles(SEALED_PEERS));
+  expect(authorize(evidence, { segment: S1 }).kind).toBe(kind);
 });

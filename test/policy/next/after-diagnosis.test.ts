@@ -54,7 +54,6 @@ const CHOWN: Draft = { action: 'chown_log_directory', commands: [['chown', 'x']]
 const REFRESH: Draft = { action: 'refresh_metadata', commands: [metadataCall(['malachi@n1'])] };
 const STRAY: Draft = { action: 'remove_stray_files', commands: [['rm', 'x']] };
 const MKDIR: Draft = { action: 'create_log_directory', commands: [['mkdir', 'x']] };
-const NEWER: Draft = { action: 'refresh_from_disk', commands: [{ name: 'metadata' }] };
 const TRANSFER: Draft = { action: 'first_inventory', fetch: { from: '', to: '' }, nodes: ['n2'] };
 const UNREACHABLE: Draft = { action: 'reach_hosts', nodes: ['n2'] };
 /** The closing diagnosis, which reads the saved metadata. */
@@ -277,12 +276,6 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
   ['a correction without a command', [{ ...CHOWN, commands: [] }], {}, []],
   ['a correction that saves no metadata', [CHOWN, REREAD], {}, [`chown x && ${PLAN}`]],
   [
-    'newer Raft state',
-    [NEWER, CHOWN, REREAD],
-    {},
-    [`malachi metadata; chown x && ${PLAN} --metadata m`],
-  ],
-  [
     'unlisted segments',
     [{ action: 'fetch_metadata', choices: [MOVE] }],
     {},
@@ -319,7 +312,6 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
 
 test.each<[string, Draft]>([
   ['resume the interrupted command', { action: 'resume' }],
-  ['refresh the metadata file', NEWER],
   ['remove the stray files', STRAY],
   [
     'set the node name back, move the Raft state of the other name aside',

@@ -35,16 +35,20 @@ test.each<[string, Decision[], string[]]>([
     'conflicts and a loss',
     [conflict('a', ['n1'], ['n2']), conflict('b', ['n3', 'n2'], ['n1']), loss('c')],
     [
+      'prefer a=n1, prefer b=n3, fill c',
       'prefer a=n1, prefer b=n1, fill c',
       'prefer a=n2, prefer b=n3, fill c',
-      'prefer a=n1, prefer b=n3, fill c',
     ],
   ],
   ['unproven records', [conflict('a', ['n1'], [])], ['prefer a=n1', 'discard a']],
   [
     'a loss beside rival versions',
     [loss('a'), conflict('b', ['n1'], ['n2']), conflict('c', ['n2'], ['n1'])],
-    ['fill a, prefer b=n1, prefer c=n1', 'fill a, prefer b=n2, prefer c=n2'],
+    [
+      'fill a, prefer b=n1, prefer c=n2',
+      'fill a, prefer b=n1, prefer c=n1',
+      'fill a, prefer b=n2, prefer c=n2',
+    ],
   ],
   ['stale metadata and a loss', [DOUBT, loss('a')], ['fill a', 'trust d']],
 ])('combines %s', (_, decisions, alternatives) => {

@@ -7,16 +7,18 @@ const AGREEING: SourceFacts = {
   isOwnComplete: true,
   isQuestioned: false,
   doubts: new Set(),
-  omitsRecords: false,
+  hasFindings: false,
+  hidesFindings: false,
 };
 const doubt = (reason: StalenessReason) => ({ isQuestioned: true, doubts: new Set([reason]) });
 
 test.each<[string, Partial<SourceFacts>, boolean]>([
   ['both agree', {}, false],
   ['they differ, but the files fit', { newer: 'raft' }, false],
-  ['even a minority lists lost records', { newer: null, omitsRecords: true }, true],
+  ['even a minority lists lost records', { newer: null, hidesFindings: true }, true],
   ['even a minority contradicts an entry', { newer: null, ...doubt('contradicted') }, true],
-  ['a newer state may explain the files', { newer: 'raft', isQuestioned: true }, true],
+  ['a newer state may explain a finding', { newer: 'raft', hasFindings: true }, true],
+  ['an older state cannot explain a finding', { newer: 'file', hasFindings: true }, false],
   ['an older state may explain the files', { newer: 'file', isQuestioned: true }, true],
   ['only a minority may explain the files', { newer: null, ...doubt('expired') }, false],
   ['the same state rules out an expiry', doubt('expired'), true],

@@ -1,0 +1,37 @@
+import type { ClusterFiles } from '../../../src/policy/metadata/cluster-files.js';
+import { NODES } from './snapshots.js';
+
+/** The facts about one copy. Omitted facts are unknown. */
+export interface ProbedCopy {
+  readonly segment?: string;
+  readonly node?: string;
+  readonly base?: bigint;
+  readonly end?: bigint;
+  readonly time?: number;
+  readonly bytes?: bigint;
+  readonly fenced?: boolean;
+}
+
+/** @param nodes the given nodes that have any segment. */
+export function probedFiles(
+  copies: readonly ProbedCopy[],
+  nodes: readonly string[] = NODES,
+): ClusterFiles {
+  const nameOf = ({ segment = 't-r0-s0' }: ProbedCopy): string => segment;
+  const copiesOf = (name: string) =>
+    copies
+      .filter((copy) => nameOf(copy) === name)
+      .map(({ node = 'malachi@n1', base, end, time, bytes, fenced }) => ({
+        node,
+        baseOffset: () => base ?? null,
+        endOffset: () => end ?? null,
+        fencedBytes: () => (fenced ? (bytes ?? 0n) : null),
+        firstTimestamp: () => (time === undefined ? null : BigInt(time)),
+        logicalBytes: () => bytes ?? null,
+      }));
+  return {
+    segments: copies.map(nameOf),
+    copiesOf,
+    missingOn: (name) => nodes.filter((node) => copiesOf(name).every((copy) => copy.node !== node)),
+  };
+}

@@ -1,0 +1,117 @@
+import { describe, expect, test } from 'vitest';
+import type { Snapshot } from '../../../src/control-plane/snapshot.js';
+import {
+  NODES,
+  activeJson,
+  sealedJson,
+  snapshotOf,
+  topicJson,
+} from '../../helpers/clusters/snapshots.js';
+import { UnlistedSegments, type Unlisted } from '../../../src/policy/metadata/unlisted.js';
+import { probedFiles, type ProbedCopy } from '../../helpers/clusters/probes.js';
+
+const [N1, N2] = NODES as [string, string];
+const S1 = 't-r0-s1';
+const listing = (...segments: Record<string, unknown>[]): Snapshot =>
+  snapshotOf(topicJson('t', segments), topicJson('other', [activeJson(0)]));
+const RETIRED = snapshotOf(topicJson('t', [], { state: 'sealed' }));
+
+/** Copies on the first `count` nodes. */
+const on = (count: number, facts: ProbedCopy = {}): ProbedCopy[] =>
+  NODES.slice(0, count).map((node) => ({ node, segment: S1, base: 5n, bytes: 100n, ...facts }));
+
+type Case = [string, Unlisted | null, Snapshot, ProbedCopy[], nodes?: string[]];
+
+function check(...[, expected, snapshot, copies, nodes]: Case): void {
+  expect(new UnlistedSegments(snapshot, probedFiles(copies, nodes)).classify(S1)).toBe(expected);
+}
+
+describe('with Raft state', () => {
+  const current = (snapshot: Snapshot): Snapshot => ({ ...snapshot, isCurrent: true });
+  const deleting = (snapshot = listing(), starts = [5n], replicaSet = NODES): Snapshot => {
+    const entry = { name: S1, replicaSet, byteSize: 100n };
+    const entries = starts.map((startOffset) => ({ ...entry, startOffset }));
+    return { ...current(snapshot), deleted: new Map([[S1, entries]]) };
+  };
+  const other = { bytes: 99n };
+
+  test.each<Case>([
+    ['a deleted segment on every node', 'leftover', deleting(), on(3)],
+    ['a segment of a deleted topic', 'leftover', deleting(snapshotOf()), on(1)],
+    [
+      'a deleted segment of incomplete state',
+      'leftover',
+      { ...deleting(), isCurrent: false },
+      on(1),
+    ],
+    ['one copy of another size', 'leftover', deleting(), on(1, other)],
+    ['one such copy, with a lost volume', 'leftover', deleting(), on(1, other), [N1, N2]],
+    ['one such copy, on the only volume', 'newer', deleting(), on(1, other), [N1]],
+    ['one such copy, without replication', 'newer', deleting(listing(), [5n], [N1]), on(1, other)],
+    ['two copies of another size', 'newer', deleting(), on(2, other)],
+    ['two empty copies', 'leftover', deleting(), on(2, { bytes: 0n })],
+    ['a copy with another start', 'newer', deleting(), on(1, { base: 6n })],
+    [
+      'a copy of the first of two deleted segments',
+      'leftover',
+      deleting(listing(), [5n, 6n]),
+      on(1),
+    ],
+    ['one copy without a deletion', 'newer', current(listing()), on(1)],
+    ['a name that is listed again', null, deleting(listing(activeJson(1))), on(1)],
+    ['a segment before an unwritten one', 'leftover', current(listing(activeJson(2))), on(3)],
+    ['a segment before a lost one', 'older', current(listing(sealedJson(2))), on(3)],
+    ['a retired range of incomplete state', 'older', { ...RETIRED, isCurrent: false }, on(1)],
+  ])('%s is %s', check);
+});
+
+describe('with a snapshot', () => {
+  const active = (end: bigint, time = 1): ProbedCopy[] => [
+    { node: N1, end: 2n, time: 1 },
+    { node: N2, end, time },
+    ...on(1),
+  ];
+  const next = { segment: 't-r0-s2' };
+  const gap = listing(sealedJson(0), activeJson(2, { start_offset: 9 }));
+
+  test.each<Case>([
+    ['a segment of a retired range', 'leftover', RETIRED, on(3)],
+    ['a segment of an unlisted topic', 'topic', snapshotOf(), on(1)],
+    [
+      'a segment of an omitted, earlier range',
+      'older',
+      snapshotOf(topicJson('t', [], { seq: 1 })),
+      on(1),
+    ],
+    [
+      'a segment before a stored one',
+      'leftover',
+      listing(sealedJson(2)),
+      [...on(3), ...on(2, next)],
+    ],
+    [
+      'a segment before an expired one',
+      'older',
+      listing(sealedJson(2)),
+      [...on(2), ...on(1, next)],
+    ],
+    ['one copy in a gap', 'leftover', gap, on(1)],
+    ['two copies in a gap', 'older', gap, on(2)],
+    ['one copy in an empty range', 'leftover', listing(), on(1)],
+    ['one copy, in an excerpt', 'newer', { ...listing(), isExcerpt: true }, on(1)],
+    ['one copy, with a lost volume', 'newer', listing(), on(1), [N1, N2]],
+    [
+      'one copy, without replication',
+      'newer',
+      listing(sealedJson(0, { replica_set: [N1] })),
+      on(1),
+    ],
+    ['two copies in an empty range', 'newer', listing(), on(2)],
+    ['one copy beside a live segment', 'newer', listing(), [...on(1), ...on(2, next)]],
+    ['one copy that continues a seal', 'newer', listing(sealedJson(0, { length: 5 })), on(1)],
+    ['one copy that starts elsewhere', 'leftover', listing(sealedJson(0)), on(1)],
+    ['one copy that continues an active copy', 'newer', listing(activeJson(0)), active(5n)],
+    ['one copy that continues no active copy', 'leftover', listing(activeJson(0)), active(4n)],
+    ['one copy that continues another history', 'leftover', listing(activeJson(0)), active(5n, 2)],
+  ])('%s is %s', check);
+});
