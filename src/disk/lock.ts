@@ -22,6 +22,8 @@ import {
  */
 const LOCK_PREFIX = 'malachi-toolkit.lock.';
 
+export const LOCKED = 'ELOCKED';
+
 /** The longest expiry that fits in the target: three digits in base 36. */
 const MAX_EXPIRY_MINUTES = 36 ** 3 - 1;
 
@@ -49,10 +51,22 @@ export function lockLogRoot(
   return takeLock(disk, root, LOCK_PREFIX, self);
 }
 
+export function isLockName(name: string): boolean {
+  return name.startsWith(LOCK_PREFIX);
+}
+
+/** Describes the holder for which `lockLogRoot` would refuse; `null` if there is none. */
+export function heldLock(disk: Disk, root: string): string | null {
+  const reasons = listLocks(disk, root, LOCK_PREFIX).map((lock) =>
+    whyHeld(disk, root, lock, currentProcess(disk)),
+  );
+  return reasons.find((reason) => reason !== null) ?? null;
+}
+
 /** Fails as `lockLogRoot` would, without taking the lock. */
 export function requireUnlocked(disk: Disk, root: string): void {
-  for (const lock of listLocks(disk, root, LOCK_PREFIX))
-    refuseIfHeld(disk, root, lock, currentProcess(disk));
+  const reason = heldLock(disk, root);
+  if (reason !== null) throw refused(root, reason);
 }
 
 /** Locks a single file. The lock is stored in the same directory. */
@@ -119,16 +133,19 @@ function make(disk: Disk, root: string, text: string, path: string): void {
 }
 
 function refuseIfHeld(disk: Disk, root: string, lock: FoundLock, self: ProcessIdentity): void {
+  const reason = whyHeld(disk, root, lock, self);
+  if (reason !== null) throw refused(root, reason);
+}
+
+/** Returns `null` if the lock is gone or its holder is dead. */
+function whyHeld(disk: Disk, root: string, lock: FoundLock, self: ProcessIdentity): string | null {
   const text = readLock(disk, lock.path);
-  if (text === null) return;
+  if (text === null) return null;
   const shortHolder = parseHolder(text);
   const holder = shortHolder ?? parseJsonHolder(text);
-  if (!holder) {
-    throw refused(
-      root,
-      `${lock.path} is not a valid lock: remove it if no other malachi command is running`,
-    );
-  }
+  if (!holder)
+    return `${lock.path} is not a valid lock: remove it if no other malachi command is running`;
+  // The agent itself releases the lock, so only a holder that is known to run has an expiry.
   const expiry = shortHolder?.expirySeconds
     ? '. The process is the agent of a remote command. If that command has lost its connection, ' +
       `the lock expires ${count(shortHolder.expirySeconds / 60, 'minute')} after the last contact`
@@ -136,14 +153,13 @@ function refuseIfHeld(disk: Disk, root: string, lock: FoundLock, self: ProcessId
   const isLocal = (): boolean => disk.isLocal(root);
   switch (processState(disk, holder, shortHolder ? abbreviate(self) : self, isLocal)) {
     case 'dead':
-      return;
+      return null;
     case 'alive':
-      throw refused(root, `locked by process ${holder.pid}: wait for it to finish${expiry}`);
+      return `locked by process ${holder.pid}: wait for it to finish${expiry}`;
     case 'unknown':
-      throw refused(
-        root,
+      return (
         `locked by process ${holder.pid} on host ${holder.host}, which is not visible from here: ` +
-          `remove ${lock.path} if that process has ended${expiry}`,
+        `wait for it to finish, or remove ${lock.path} if that process has ended`
       );
   }
 }
@@ -189,5 +205,5 @@ function parseJsonHolder(text: string): ProcessIdentity | null {
 }
 
 function refused(root: string, reason: string): RefusedError {
-  return new RefusedError('ELOCKED', `${root}: refused, ${reason}`);
+  return new RefusedError(LOCKED, `${root}: refused, ${reason}`);
 }

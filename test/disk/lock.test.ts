@@ -196,3 +196,10 @@ function attempt<T>(take: () => T): T | null {
 function startTimeOf(pid: number): string {
   return execFileSync('awk', ['{ print $22 }', `/proc/${pid}/stat`], { encoding: 'utf8' }).trim();
 }
+
+test('promises no expiry for an agent that may have been killed', () => {
+  const root = tempDirectory();
+  const agent = { ...currentProcess(nodeDisk), host: 'container', expirySeconds: 600 };
+  lockLogRoot(nodeDisk, root, agent);
+  expect(() => lockLogRoot(nodeDisk, root)).toThrow(/remove \S+ if that process has ended$/);
+});

@@ -7,6 +7,7 @@ import { LEFT_OVER, orProblem, type Problem } from '../runtime/problem.js';
 import { requireUntouched } from './change-copy.js';
 import { isLeftoverFile, removeLeftovers } from './apply-file-changes.js';
 import type { LockedVolume } from './write-session.js';
+import { heldLock } from '../../disk/lock.js';
 
 /**
  * Removes the temporary files of an interrupted run, or reports them in a dry run. If the copy has
@@ -34,6 +35,7 @@ export function clearLeftovers(
       removeLeftovers(disk, directory);
       return;
     }
+    if (heldLock(disk, logRoot) !== null) return;
     const files = others.length === 0 ? `${first} was` : `${first} and ${others.length} more were`;
     const message = `${directory}: ${files} left by an interrupted run: add --apply to clean up`;
     problems.push({ path: directory, code: LEFT_OVER, message, exitCode: 1 });

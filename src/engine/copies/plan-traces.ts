@@ -10,6 +10,7 @@ import type { PlanMarker, RaftEntry } from '../../policy/plan/interrupted-plan.j
 import { oneOf } from '../runtime/json-fields.js';
 import type { Problem } from '../runtime/problem.js';
 import { schemaOf } from '../../basics/json-output.js';
+import { heldLocks } from './held-locks.js';
 
 /** In the log directory, where a node ignores it. */
 export const PLAN_MARKER = '.malachi-plan';
@@ -93,9 +94,11 @@ export function interruptedPlanOn(
     role !== 'node' && (scope === 'cluster' || basename(path).startsWith('.malachi-old-'));
   const path = markerPathIn(disk, place.root) ?? raftEntriesAt(disk, place).find(counts)?.path;
   if (path === undefined) return null;
-  const message =
-    `${path}: a plan was interrupted while it changed the Raft state. ` +
-    'Do not start any node. Run malachi diagnose on all volumes to resume or undo the plan';
+  const [lock] = heldLocks(disk, [place.root]);
+  const message = lock
+    ? `${lock.message}. A plan is changing the Raft state, so do not start any node`
+    : `${path}: a plan was interrupted while it changed the Raft state. ` +
+      'Do not start any node. Run malachi diagnose on all volumes to resume or undo the plan';
   return { path, code: INTERRUPTED_PLAN, message, exitCode: 1 };
 }
 

@@ -5,7 +5,7 @@ import { RootListing, type RootOptions } from '../copies/root-listing.js';
 import { emptyRoots } from '../cluster/empty-roots.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import type { JobRunner } from '../runtime/jobs.js';
-import type { Problem } from '../runtime/problem.js';
+import { uniqueProblems, type Problem } from '../runtime/problem.js';
 import { totalBytes, type Progress } from '../runtime/progress.js';
 import {
   unreadCopy,
@@ -19,6 +19,7 @@ import { parseSegmentName, rangeKey, shardOf } from '../../format/layout/names.j
 import { prefetchListing } from '../copies/copy-files.js';
 import type { Job } from '../runtime/job-queue.js';
 import { inventoryJob } from './inventory-job.js';
+import { heldLocks } from '../copies/held-locks.js';
 
 /** Each node produces `node`, then a `copy` per copy, then `node_end` with any listing errors. */
 export type RecordsPart =
@@ -53,6 +54,10 @@ export async function* takeRecords(
   runner: JobRunner,
 ): AsyncGenerator<RecordsPart, void> {
   checkNodeRoots(disk, nodes, { ...ANY_FORMAT, onlyLooks: true });
+  // The path can be the same on every host.
+  const locksOf = ({ node, root }: NodeRoot) =>
+    heldLocks(disk, [root]).map((lock) => ({ ...lock, message: `${node}: ${lock.message}` }));
+  const locks = nodes.map(locksOf);
   const listings: RootListing[] = [];
   for (const node of nodes) {
     listings.push(await RootListing.of(disk, node.root, options, options.progress));
@@ -74,7 +79,7 @@ export async function* takeRecords(
       kind: 'node_end',
       isEmpty: emptyRoots(disk, [node]).length > 0,
       complete: listing.complete,
-      errors: listing.problems,
+      errors: [...listing.problems, ...uniqueProblems([...itemAt(locks, at), ...locksOf(node)])],
     };
   }
 }

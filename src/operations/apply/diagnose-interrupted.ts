@@ -23,8 +23,14 @@ import {
 import { newNameOf, type ClusterPlan } from '../../policy/plan/plan.js';
 import { NOT_EXAMINED, forbidStart } from '../../policy/start/decide-start.js';
 import { tracesProcedure } from '../../remote/agent/handlers.js';
-import type { Controller, Host } from '../../remote/transport/host.js';
-import { onEachHost, onEveryHost, openHosts } from '../../remote/transport/hosts.js';
+import type { Controller } from '../../remote/transport/host.js';
+import {
+  onEachHost,
+  openHosts,
+  problemsAmong,
+  valuesAmong,
+  type HostOutcome,
+} from '../../remote/transport/hosts.js';
 import { inputsOfRequest, type Diagnosis } from '../diagnose/diagnose.js';
 import { NO_CHOICES, commandOnNode, guessTargets } from '../plan/advise.js';
 import { isFinished, readAppliedPlaces } from '../plan/applied-file.js';
@@ -34,11 +40,11 @@ import { remainingFailures, type ClusterRequest } from '../hosts/survey-hosts.js
 import { runPlan } from './run-plan.js';
 import { plannedClusterOf } from './check-hosts.js';
 import { does } from '../../policy/runbook/step.js';
+import { unlessLocked } from '../diagnose/locked-cluster.js';
+import { isHeldLock } from '../../engine/copies/held-locks.js';
 
 /** The errors that no rerun gets past. */
 const DEAD_ENDS = ['EOUTDATED', 'ENOCOPY'];
-
-const CHECKING = { label: 'Checking' };
 
 interface PlanFile {
   readonly path: string;
@@ -59,14 +65,23 @@ interface Interruption {
 
 /**
  * @param out the path to suggest for a new plan.
+ * @returns `null` if the plan has finished meanwhile.
  * @throws MultipleErrors if a host fails, because the way on depends on every volume.
  */
 export async function diagnoseInterrupted(
   controller: Controller,
   cluster: ClusterRequest,
   out: string,
-): Promise<Diagnosis> {
-  const volumes = await traceVolumes(controller, cluster);
+): Promise<Diagnosis | null> {
+  const outcomes = await traceVolumes(controller, cluster);
+  const errors = [
+    ...remainingFailures(cluster).map(({ problem }) => problem),
+    ...problemsAmong(outcomes),
+  ];
+  if (errors.some(isHeldLock)) return unlessLocked({ ...unexamined(controller, cluster), errors });
+  if (errors.length > 0) throw new MultipleErrors(errors);
+  const volumes = valuesAmong(outcomes);
+  if (!volumes.some(isInterrupted)) return null;
   const marker = markerAmong(volumes);
   const absent = (marker ? absentNodes(marker, volumes) : []).filter(
     (node) => !cluster.without?.includes(node),
@@ -94,13 +109,7 @@ export async function diagnoseUnmarked(
       ({ path, plan }) => plan.raftGroups && !isFinished(readAppliedPlaces(disk, path, plan.id)),
     );
   if (unfinished.length === 0 || remainingFailures(cluster).length > 0) return null;
-  const outcomes = await onEachHost(
-    controller,
-    CHECKING,
-    hostsOf(controller, cluster),
-    traceVolume,
-  );
-  const volumes = outcomes.flatMap((outcome) => (outcome.ok ? outcome.value : []));
+  const volumes = valuesAmong(await traceVolumes(controller, cluster));
   if (volumes.some(isInterrupted)) return null;
   const files = unfinished.filter(({ plan }) => {
     const swaps = plan.nodes.flatMap(({ raft }) =>
@@ -124,7 +133,6 @@ function diagnosisOf(
   { volumes, nodes, absent, ways }: Interruption,
   out: string,
 ): Diagnosis {
-  const { without = [] } = cluster;
   const marker = markerAmong(volumes);
   const running = volumes.flatMap(({ node, isRunning }) => (isRunning ? node : []));
   const abandonment = abandonPlan(volumes, stampOf(new Date()));
@@ -153,41 +161,46 @@ function diagnosisOf(
     message: `a plan was interrupted on ${sentenceList(nodes)}${origin}`,
   };
   return {
-    nodes: volumes.map(({ node }) => node),
-    directory: controller.disk.realPath('.'),
-    takenAt: null,
-    segments: [],
+    ...unexamined(controller, cluster),
     running,
-    without,
-    lagging: [],
-    filled: [],
-    kept: [],
     start: forbidStart({ ...NOT_EXAMINED, findings: [finding] }),
     interruptedPlan: { id: marker?.plan ?? ways?.plan.id ?? null, file: ways?.path ?? null, nodes },
     steps,
     next,
     operatorSteps: steps.filter(does('stop', 'add_nodes')),
-    summary: { segments: 0, healthy: 0, lostRecords: 0n, isHealthy: false },
     errors: [{ ...finding, code: INTERRUPTED_PLAN, exitCode: 1 }],
   };
 }
 
-async function traceVolumes(
+function unexamined(
+  { disk }: Controller,
+  { nodes, without = [] }: ClusterRequest,
+): Omit<Diagnosis, 'errors'> {
+  return {
+    nodes: nodes.map(({ node }) => node).filter((node) => !without.includes(node)),
+    directory: disk.realPath('.'),
+    takenAt: null,
+    segments: [],
+    running: [],
+    without,
+    lagging: [],
+    filled: [],
+    kept: [],
+    steps: [],
+    summary: { segments: 0, healthy: 0, lostRecords: 0n, isHealthy: false },
+  };
+}
+
+function traceVolumes(
   controller: Controller,
   cluster: ClusterRequest,
-): Promise<TracedVolume[]> {
-  const failures = remainingFailures(cluster);
-  if (failures.length > 0) throw new MultipleErrors(failures.map(({ problem }) => problem));
-  return onEveryHost(controller, CHECKING, hostsOf(controller, cluster), traceVolume);
-}
-
-function hostsOf(controller: Controller, cluster: ClusterRequest): { host: Host }[] {
+): Promise<HostOutcome<TracedVolume>[]> {
   const nodes = cluster.nodes.filter(({ node }) => !cluster.without?.includes(node));
-  return openHosts(controller, { ...cluster, nodes }).map((host) => ({ host }));
-}
-
-async function traceVolume({ host }: { host: Host }): Promise<TracedVolume> {
-  return { ...(await host.call(tracesProcedure, {})), node: host.target.node };
+  const hosts = openHosts(controller, { ...cluster, nodes }).map((host) => ({ host }));
+  return onEachHost(controller, { label: 'Checking' }, hosts, async ({ host }) => ({
+    ...(await host.call(tracesProcedure, {})),
+    node: host.target.node,
+  }));
 }
 
 /** Searches where the plan was applied from, where the next one would be written, and the working directory. */

@@ -141,12 +141,12 @@ async function runOnHosts(
     : onEachHost(controller, changePhase('Restoring', hosts), hosts, (host) =>
         undo(controller, host, request),
       ));
-  await releaseLocks(planHosts);
   if (goal === 'undo') record(hosts.filter((_, index) => changes[index]?.ok));
   const result = { plan, applied: true, nodes: nodesAfter(changes), diagnosis: null };
   const failures: Problem[] = problemsAmong(changes);
   if (failures.length === 0)
     failures.push(...(await unmarkVolumes(controller, request, hosts, goal === 'undo')));
+  await releaseLocks(planHosts);
   if (goal === 'undo' || failures.length > 0) return { ...result, errors: failures };
   record(pending, { finished: true });
   return { ...result, ...(await verify(controller, request, checked, verified)) };
@@ -219,7 +219,7 @@ function verifyBlocks({ disk }: Controller, path: string, hosts: readonly Checke
 /** @param verified receives, by node, the copies that were read back. */
 async function install(
   controller: Controller,
-  { path, run }: PlanRunRequest,
+  { plan, path, run }: PlanRunRequest,
   { hosts, permits }: CheckedCluster,
   verified: Map<string, ReadonlyMap<string, bigint | null>>,
 ): Promise<HostOutcome<number>[]> {
@@ -231,7 +231,9 @@ async function install(
     const request = { ...body, run, raftProgress, pending, permits: [...permits] };
     const send = outgoingBlocks(checked, hosts, store);
     try {
-      const response = await host.call(installProcedure, request, { send });
+      const response = await host.call({ ...installProcedure, locking: lockingOf(plan) }, request, {
+        send,
+      });
       verified.set(host.target.node, new Map(response.verified));
       return response.changedCopies;
     } finally {
@@ -245,6 +247,11 @@ async function install(
   }
 }
 
+/** A marked volume stays locked until its marker is removed. */
+function lockingOf({ raftGroups }: ClusterPlan): 'holds' | 'releases' {
+  return raftGroups ? 'holds' : 'releases';
+}
+
 function changePhase(label: string, hosts: readonly CheckedHost[]): Phase {
   return { label, total: sumOf(hosts, ({ unfinished }) => unfinished), unit: 'copies' };
 }
@@ -252,10 +259,11 @@ function changePhase(label: string, hosts: readonly CheckedHost[]): Phase {
 async function undo(
   { note }: Controller,
   { host, body, quarantine }: CheckedHost,
-  { run }: PlanRunRequest,
+  { plan, run }: PlanRunRequest,
 ): Promise<number> {
   if (countChanges(body.plan) === 0) return 0;
-  const { changedCopies, keptBackups } = await host.call(undoProcedure, { ...body, run });
+  const procedure = { ...undoProcedure, locking: lockingOf(plan) };
+  const { changedCopies, keptBackups } = await host.call(procedure, { ...body, run });
   if (keptBackups > 0)
     note(
       `${host.target.node}: kept ${count(keptBackups, 'backup')} in ${quarantine} that came from another path.`,

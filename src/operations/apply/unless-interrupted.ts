@@ -34,6 +34,7 @@ export async function unlessInterrupted<T>(disk: Disk, route: DiagnosisRoute<T>)
     if (!isInterruptedPlan(error)) throw error;
     const { controller, cluster } = await route.connect();
     const { diagnoseInterrupted } = await import('./diagnose-interrupted.js');
-    return route.report(await diagnoseInterrupted(controller, cluster, out));
+    const interruption = await diagnoseInterrupted(controller, cluster, out);
+    return interruption ? route.report(interruption) : route.diagnose();
   }
 }

@@ -4,6 +4,7 @@ import type { Disk } from '../../disk/disk.js';
 import { realDirectory } from '../../disk/durable.js';
 import { InvalidInputError, unlessMissing } from '../../errors.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
+import { isLockName } from '../../disk/lock.js';
 
 export const CASE_FILE = 'case.json';
 
@@ -62,7 +63,7 @@ function search(disk: Disk, top: FoundCase, problems: Problem[]): Map<string, Fo
           if (target !== null) visit({ name: join(name, entry.name), directory: target }, below);
         });
       if (entry.kind === 'directory') enter();
-      if (entry.kind === 'link') links.push(enter);
+      if (entry.kind === 'link' && !isLockName(entry.name)) links.push(enter);
     }
   };
   visit(top, problems);

@@ -60,6 +60,7 @@ import { RESTORING_MARKER } from '../../format/layout/names.js';
 import type { InterruptedRestore, StepInputs } from '../../policy/runbook/step-inputs.js';
 import { entryInMarker } from '../../engine/commit/intent-markers.js';
 import { INTERRUPTED_PLAN } from '../../engine/copies/plan-traces.js';
+import { unlessLocked } from './locked-cluster.js';
 
 export type { DiagnoseRequest } from './survey.js';
 
@@ -183,7 +184,7 @@ export function conclude(
       staleness.get(one.segment),
     ),
   );
-  return {
+  return unlessLocked({
     nodes: [...cluster.nodes.keys()],
     directory: disk.realPath('.'),
     takenAt: comparison.takenAt,
@@ -213,7 +214,7 @@ export function conclude(
       isHealthy: steps.length === 0,
     },
     errors,
-  };
+  });
 }
 
 function inventoryRoots({ nodes }: Survey): NodeRoot[] {

@@ -36,6 +36,7 @@ import { addTo } from '../../basics/lists.js';
 import { pathExists } from '../../disk/durable.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
 import { requireNoInterruptedPlan } from '../../engine/copies/plan-traces.js';
+import { heldLocks } from '../../engine/copies/held-locks.js';
 
 /** Everything that a diagnosis reads from the copies, the backups and the metadata. */
 export interface Examination extends RunningState, ClusterState {
@@ -84,7 +85,8 @@ export async function examine(
   const state = metadata.length > 0 ? readClusterState(disk, request, nodes) : NO_STATE;
   const { snapshot, raft } = state;
   const outside = safeWorkingDirectory(disk, nodes);
-  const problems: Problem[] = raft ? faultProblems(raft.faults) : [];
+  const roots = nodes.map(({ root }) => root);
+  const problems = [...heldLocks(disk, roots), ...faultProblems(raft?.faults ?? [])];
   const backups = findBackups(disk, nodes, problems);
   const review = new MetadataReview();
   const firstPass = await survey(disk, review.observe({ ...request, nodes }, state), {
@@ -100,6 +102,8 @@ export async function examine(
     { ...context, snapshot, usesRaft: raft !== null, backups },
     firstPass,
   );
+  // A command may have begun during the scan.
+  problems.push(...heldLocks(disk, roots));
   const findings = review.findings(disk, state, cluster);
   const unhealthy = cluster.unhealthy.filter(({ segment }) => !findings.leftovers.has(segment));
   const boot = examineBoot(state, request, cluster, findings);

@@ -139,7 +139,8 @@ async function sealOnHosts(
       raftStamp,
       items: allItems.filter(({ copy }) => copy.replica === node),
     }))
-    .filter(({ items }) => items.length > 0);
+    // A dry run reports the lock of every host.
+    .filter(({ items }) => items.length > 0 || !apply);
   const phase = { label: apply ? 'Settling' : 'Reading' };
   const outcomes = await onEachHost(
     controller,

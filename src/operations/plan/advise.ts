@@ -22,6 +22,7 @@ import type { Diagnosis } from '../diagnose/diagnose.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';
 import type { ClusterRequest } from '../hosts/survey-hosts.js';
 import { takesInventory } from '../../policy/runbook/step.js';
+import { unlessLocked } from '../diagnose/locked-cluster.js';
 
 type Services = RemoteDefaults & { readonly disk: Disk };
 type AnyCluster = Omit<ClusterRequest, 'hosts'> & Partial<Pick<ClusterRequest, 'hosts'>>;
@@ -95,7 +96,7 @@ export function withAdvice(
     targetsOf: (nodes) => guessTargets(services.disk, request, nodes, inventoried),
     onHost: (node, command) => commandOnNode(services, request, node, command),
   });
-  return { ...diagnosis, ...advice };
+  return unlessLocked({ ...diagnosis, ...advice });
 }
 
 /** Turns a command for a node's host into one that the operator can run here. */

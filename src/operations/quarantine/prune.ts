@@ -33,6 +33,7 @@ import { directoriesIn } from '../../engine/copies/roots-below.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { requireUnlocked } from '../../disk/lock.js';
 import { interruptedPlanOn, readPlanMarker } from '../../engine/copies/plan-traces.js';
+import { forecastReadOnly } from '../../engine/commit/forecast.js';
 
 export interface PruneRequest extends Selection, Previewed {
   readonly apply: boolean;
@@ -81,6 +82,7 @@ export async function prune(
     new WriteSession(disk, { assumeUnused: false, ignoreFormat: true, checksPlan: true }, request);
   let session = newSession();
   const lock = (root: string): void => {
+    if (!apply) return requireUnlocked(disk, root);
     if (orNull(() => session.open({ node: null, root }), isFull)) return;
     // No other command can take the lock either, until the next entry is deleted.
     requireUnlocked(disk, root);
@@ -94,7 +96,7 @@ export async function prune(
       orProblem(entry, errors, () => {
         request.preview?.require(apply, entry);
         if (segment === RAFT_LABEL) {
-          pruneRaftBackup(disk, quarantine, stored, apply ? lock : null);
+          pruneRaftBackup(disk, quarantine, stored, { apply, lock });
           return pruned.push({ entry, runId: creator.id, node, segment, bytes });
         }
         const root = logRootOfCopy(directory);
@@ -106,7 +108,7 @@ export async function prune(
           throw uncheckable(entry, root);
         mountedRoots.add(root);
         // A running change has an entry before it has an intent marker.
-        if (apply) lock(root);
+        lock(root);
         requireFinishedPlan(disk, entry, root);
         requireNoInterruptedChange(disk, stored);
         const names = ownFiles(disk, entry);
@@ -123,6 +125,8 @@ export async function prune(
         disk.unlink(path);
         finishRemoval(disk, quarantine, path);
       });
+  if (!apply && pruned.length > 0)
+    errors.push(...forecastReadOnly(disk, [quarantine, ...mountedRoots]));
   return { applied: apply, pruned, partlyPruned, unfinished, errors };
 }
 
@@ -140,24 +144,20 @@ function remove(disk: Disk, quarantine: string, path: string, names: string[]): 
   finishRemoval(disk, quarantine, path);
 }
 
-/**
- * A node without its Raft directory may be in the middle of a rebuild or of its undo.
- *
- * @param lock `null` for a dry run.
- */
+/** A node without its Raft directory may be in the middle of a rebuild or of its undo. */
 function pruneRaftBackup(
   disk: Disk,
   quarantine: string,
   stored: StoredEntry,
-  lock: ((root: string) => void) | null,
+  { apply, lock }: { readonly apply: boolean; readonly lock: (root: string) => void },
 ): void {
   const { entry, directory } = stored;
   for (const root of logRootsOfRaftBackup(disk, stored)) {
-    lock?.(root);
+    lock(root);
     requireFinishedPlan(disk, entry, root);
   }
   if (!pathExists(disk, directory)) throw uncheckable(entry, directory);
-  if (!lock) return;
+  if (!apply) return;
   removeRaftBackup(disk, entry);
   finishRemoval(disk, quarantine, entry);
 }

@@ -24,12 +24,8 @@ import { WriteSession, type LockedVolume } from '../../engine/commit/write-sessi
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { walPathsAt, type NodeRoot } from '../../engine/cluster/nodes.js';
 import type { Previewed } from '../../engine/commit/preview.js';
-import {
-  forecastSpace,
-  spaceForChange,
-  writeOf,
-  type SpaceNeed,
-} from '../../engine/commit/space.js';
+import { spaceForChange, writeOf, type SpaceNeed } from '../../engine/commit/space.js';
+import { forecastObstacles } from '../../engine/commit/forecast.js';
 
 /** Results that are available after every file has been processed. */
 export interface RecoveryEnd {
@@ -82,6 +78,7 @@ export async function* recoverStream(
     refused: 0,
   };
   const forecast: SpaceNeed[] = [];
+  const roots = new Set<string>();
   const session = new WriteSession(disk, request, request);
   try {
     const last = lastOfEach(targets.files, paths);
@@ -98,6 +95,7 @@ export async function* recoverStream(
       }
       const { value } = outcome;
       gaps.push(...value.gaps);
+      roots.add(value.change.logRoot);
       const volume = prepared?.volumes.get(target) ?? null;
       const result = orProblem(target.path, errors, () => {
         const { changes, presentFiles } = value.change;
@@ -120,10 +118,10 @@ export async function* recoverStream(
   } finally {
     session.close();
   }
-  const problems = [...targets.problems, ...errors, ...forecastSpace(disk, forecast)];
+  if (!apply) errors.push(...forecastObstacles(disk, roots, forecast));
   return {
     gaps,
-    errors: problems,
+    errors: [...targets.problems, ...errors],
     summary: { ...summary, gaps: gaps.length },
     ...request.run?.result(),
   };

@@ -30,7 +30,8 @@ import {
 import { clearLeftovers } from '../../engine/commit/leftovers.js';
 import { WriteSession } from '../../engine/commit/write-session.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
-import { forecastSpace, type SpaceNeed } from '../../engine/commit/space.js';
+import type { SpaceNeed } from '../../engine/commit/space.js';
+import { forecastObstacles } from '../../engine/commit/forecast.js';
 
 export interface ReindexResult {
   readonly applied: boolean;
@@ -82,11 +83,11 @@ export async function reindex(
         reach(bytes);
       }
     });
-    clearAll(disk, allFiles, request, session, errors);
+    const roots = clearAll(disk, allFiles, request, session, errors);
+    if (!request.apply) errors.push(...forecastObstacles(disk, roots, forecast));
   } finally {
     session.close();
   }
-  errors.push(...forecastSpace(disk, forecast));
   const unsealedFiles = allFiles.length - indexedFiles.length;
   return { applied: request.apply, files, errors, summary: summarise(files, unsealedFiles) };
 }
@@ -117,22 +118,25 @@ function inGroups(disk: Disk, targets: readonly FileTarget[]): Group[] {
   return groups;
 }
 
-/** Checks every copy for files left by killed runs, including copies that need no index. */
+/** Checks every copy for files left by killed runs, including copies that need no index. Returns their log directories. */
 function clearAll(
   disk: Disk,
   allFiles: readonly FileTarget[],
   request: ReindexRequest,
   session: WriteSession,
   errors: Problem[],
-): void {
+): Set<string> {
+  const roots = new Set<string>();
   const copies = new Map(allFiles.map((target) => [dirname(target.path), target]));
   for (const [directory, target] of copies) {
     orProblem(directory, [], () => {
       const place = placeOf(disk, target);
+      roots.add(place.logRoot);
       const volume = request.apply ? session.open(volumeOfTarget(place, target)) : null;
       clearLeftovers(disk, volume, place, errors);
     });
   }
+  return roots;
 }
 
 function summarise(

@@ -84,9 +84,10 @@ import { clusterFiles } from '../../engine/cluster/cluster-files.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { evidenceOf, type SealEvidence } from '../../policy/metadata/authorize.js';
 import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
-import { forecastSpace, type SpaceNeed } from '../../engine/commit/space.js';
+import type { SpaceNeed } from '../../engine/commit/space.js';
 import type { ClusterFiles } from '../../policy/metadata/cluster-files.js';
 import { differingSegments } from '../../policy/metadata/hidden-findings.js';
+import { forecastObstacles } from '../../engine/commit/forecast.js';
 
 export interface RepairRequest extends StateSources, Previewed {
   readonly nodes: readonly NodeRoot[];
@@ -203,13 +204,14 @@ export async function* repairStream(
       const current = await listNodes(disk, accessByNode.values(), request, undefined);
       errors.push(...(await hiddenRepairs(disk, state, { ...inputs, nodes: current })));
     }
+    if (!isWritten) errors.push(...forecastObstacles(disk, roots, forecast));
     return {
       foreign: snapshot?.foreign.map(({ label }) => label) ?? [],
       overLimit: out === null ? nodesPastLimit(needs.nodes, request.maxMend) : [],
       unproven,
       startOrder: request.nodes.map(({ node }) => node),
       summary,
-      errors: uniqueProblems([...errors, ...leftOvers, ...forecastSpace(disk, forecast)]),
+      errors: uniqueProblems([...errors, ...leftOvers]),
       ...request.run?.result(),
     };
   } finally {

@@ -49,7 +49,8 @@ import { isLeftoverFile } from '../../engine/commit/apply-file-changes.js';
 import { RAFT_LABEL, raftBackupsIn } from '../../engine/quarantine/raft-backup.js';
 import { isFullNodeName, requireOwnVolume } from '../../engine/cluster/volumes.js';
 import type { Previewed } from '../../engine/commit/preview.js';
-import { forecastSpace, type SpaceNeed } from '../../engine/commit/space.js';
+import type { SpaceNeed } from '../../engine/commit/space.js';
+import { forecastObstacles } from '../../engine/commit/forecast.js';
 
 export interface RestoreResult {
   readonly applied: boolean;
@@ -117,7 +118,8 @@ export async function restoreEntries(
       progress?.advance(sumOf(ofCopy, backupBytes));
     }
   });
-  errors.push(...forecastSpace(disk, forecast));
+  const roots = located.map(({ manifest }) => logRootOfCopy(manifest.directory));
+  if (!options.apply) errors.push(...forecastObstacles(disk, roots, forecast));
   return { applied: options.apply, results, unfinished: unfinishedEntries, errors };
 }
 

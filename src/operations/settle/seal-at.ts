@@ -16,6 +16,7 @@ import { planSealSteps, type CopyToSeal } from './plan-copy.js';
 import { sealAsPlanned } from './seal-as-planned.js';
 import { failedResult, type SealResult } from './seal-result.js';
 import { NO_FILES } from '../../policy/metadata/cluster-files.js';
+import { requireUnlocked } from '../../disk/lock.js';
 
 export interface SealOptions extends ChangeOptions, WriteOptions {
   /** Also discard corrupt data (rot) after the sealed end. */
@@ -45,6 +46,7 @@ export function* sealAtSteps(
     // A cancelled generator does not reach `finally`, so the lock is taken after the last yield.
     const node = isFullNodeName(copy.replica) ? copy.replica : null;
     const volume = options.apply ? session.open({ node, root: copy.logRoot }) : null;
+    if (!volume) requireUnlocked(disk, copy.logRoot);
     const verdict = verdictOn(disk, copy, options, replays);
     if (verdict.kind === 'refused') throw refusalOf(verdict);
     if (verdict.legalHold !== null) options.onLegalHold?.(verdict.legalHold);

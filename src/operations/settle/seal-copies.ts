@@ -16,7 +16,8 @@ import { sealAsPlanned } from './seal-as-planned.js';
 import { failedResult, type SealResult } from './seal-result.js';
 import { settleJob, type SettleInput } from './settle-job.js';
 import type { Blocker, WorkItem } from './settle-work.js';
-import { forecastSpace, type SpaceNeed } from '../../engine/commit/space.js';
+import type { SpaceNeed } from '../../engine/commit/space.js';
+import { forecastObstacles } from '../../engine/commit/forecast.js';
 
 export interface SealCopiesOptions {
   readonly apply: boolean;
@@ -76,7 +77,8 @@ export async function sealCopies(
       await outcomes.return();
     }
   });
-  const errors = forecastSpace(disk, forecast);
+  const roots = [...accessByNode.values()].map(({ realRoot }) => realRoot);
+  const errors = options.apply ? [] : forecastObstacles(disk, roots, forecast);
   for (const { copy, clearance } of readable)
     clearLeftovers(disk, clearance?.volume ?? null, copy, errors);
   return { results, errors };

@@ -40,10 +40,12 @@ export interface PlanText {
 /** Renders the text output of `diagnose`: headline, affected copies, losses and recovery steps. */
 export function renderDiagnosis(
   complete: Diagnosis,
-  { copies, isFresh, isFollowUp, showsSteps, precautions = [] }: DiagnosisView,
+  view: DiagnosisView,
   style: Style,
   plan?: PlanText,
 ): string {
+  if (complete.steps.some(does('wait'))) return renderLocked(complete, view, style);
+  const { copies, isFresh, isFollowUp, showsSteps, precautions = [] } = view;
   const diagnosis = withoutUnreachable(complete);
   const segments = diagnosis.segments.filter(
     (one) => plan?.resolves(one.segment) !== true || lacksPrimary(one),
@@ -74,6 +76,20 @@ export function renderDiagnosis(
     renderOperatorSteps(diagnosis, style) +
     paragraphs(stagedStartHints(diagnosis), style);
   return endingWithNext(page, next, style);
+}
+
+/** The findings may be the holder's unfinished work, so the copies are listed only on request. */
+function renderLocked(
+  diagnosis: Diagnosis,
+  { copies, isFresh }: DiagnosisView,
+  style: Style,
+): string {
+  return [
+    `${headline(diagnosis, style)}\n`,
+    isFresh ? '' : ageText(diagnosis, style),
+    copies ? renderCopies(diagnosis, copies, style) : '',
+    renderSteps(diagnosis.steps, style),
+  ].join('');
 }
 
 /** Omits the copies on hosts that did not answer. They would bury the findings on the others. */

@@ -20,6 +20,11 @@ const MAX_LISTED_HOSTS = 3;
 export function headlineOf(diagnosis: Diagnosis): Headline {
   const { summary, segments } = diagnosis;
   const total = count(summary.segments, 'segment');
+  if (diagnosis.steps.some(does('wait')))
+    return {
+      tone: 'unknown',
+      verdict: 'Another malachi command holds a lock, so the files may be changing',
+    };
   if (diagnosis.interruptedPlan)
     return { tone: 'bad', verdict: 'A plan was interrupted, and no node may be started' };
   if (segments.length === 0) return clusterHeadline(diagnosis, total);

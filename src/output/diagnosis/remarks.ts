@@ -13,6 +13,7 @@ import { usesPlan } from './plan-steps.js';
 import { raftSentences } from './start-text.js';
 import { excludedNodeWarnings } from './step-text.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
+import { isHeldLock } from '../../engine/copies/held-locks.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
@@ -141,7 +142,7 @@ export function readErrors(diagnosis: Diagnosis): string[] {
 
 export function errorsBesidePage({ errors, start }: Diagnosis): Diagnosis['errors'] {
   const findings = new Set(start?.findings.map(({ message }) => message));
-  return errors.filter(({ message }) => !findings.has(message));
+  return errors.filter((error) => !findings.has(error.message) && !isHeldLock(error));
 }
 
 const PLAN_CHECKS =

@@ -31,6 +31,7 @@ import {
 } from '../../policy/model/consumer-gap.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
 import type { StepPhrases, StepTexts } from './step-phrases.js';
+import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
 
 const UNLESS_RECONSTRUCTED = 'Records that can be reconstructed are restored instead.';
 /** The number of list items to show in a sentence. JSON output has the full lists. */
@@ -49,6 +50,8 @@ const TEXT_OF: StepTexts = {
     step.segments.length === 0
       ? `Resolve these findings${obstacleText(step.obstacles)}.`
       : `Fix the errors that prevent reading or changing ${segments} on ${nodes}${obstacleText(step.obstacles)}.`,
+  wait: ({ obstacles }) =>
+    `${abbreviatedList(obstacles)}. ${WAIT_FOR_LOCK} Then refresh any saved inventory, and diagnose again.`,
   fix_markers: ({ obstacles }) => `Correct the marker files. ${abbreviatedList(obstacles)}.`,
   move_copies: (_, { nodes, segments }) =>
     `Move ${segments} into the topic's shard directory before you start ${nodes}. The node ignores copies outside that directory.`,

@@ -133,7 +133,7 @@ export const errorCodes: ExplanationGroup = {
     ),
     code(
       'EPLANSTOPPED',
-      'a plan was interrupted while it changed the Raft state',
+      'a plan has not finished changing the Raft state',
       'Some nodes may have the new Raft state and others the old one, so no node may start. Run ' +
         '"malachi diagnose" on all volumes. It prints the commands that resume or undo the plan. If ' +
         'neither is possible, it prints the commands that abandon the plan without deleting any state.',

@@ -117,7 +117,9 @@ export const usingMalachi: ExplanationGroup = {
       summary: 'only one command at a time can write to a log directory',
       what:
         'A command with --apply creates the symlink malachi-toolkit.lock, which identifies its ' +
-        'process. The lock of a dead process is taken over automatically.',
+        'process. The lock of a dead process is taken over automatically, unless the process ' +
+        'ran on another host or in another container. Diagnoses and dry runs name the holder.',
+      next: 'Wait for the holder. Remove the symlink only if you know that its process has ended.',
     },
   ],
 };

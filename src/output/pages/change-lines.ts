@@ -3,9 +3,11 @@ import { countBlockingProblems, type Problem } from '../../engine/runtime/proble
 import { count } from '../../basics/counting.js';
 import { applyCommandLine, diagnoseCommandLine, planCommandLine } from '../command-line.js';
 import type { ChangeView, RunView } from '../page.js';
-import { breakdown, indented, suggestCommand } from '../prose.js';
+import { paragraph, breakdown, indented, suggestCommand } from '../prose.js';
 import { labelOf } from '../labels.js';
 import { hasOption, renderCommand } from '../../policy/common/command-call.js';
+import { isHeldLock } from '../../engine/copies/held-locks.js';
+import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
 
 /* Text shared by all commands that modify files. */
 
@@ -14,14 +16,27 @@ export function dryRunBanner({ applied, willPrompt, style }: ChangeView): string
   return applied || willPrompt ? '' : `${style.chalk.bold('Dry run: nothing was changed.')}\n\n`;
 }
 
+/** Replaces all other advice while another command holds a lock. Otherwise `null`. */
+export function waitText(errors: readonly Problem[], { style }: RunView): string | null {
+  return errors.some(isHeldLock)
+    ? paragraph(`${WAIT_FOR_LOCK} Then run this command again.`, style)
+    : null;
+}
+
 /** Suggests the command that applies a dry run. */
 export function applyText(
-  { applied, willPrompt, call, style }: ChangeView,
+  view: ChangeView,
   hasChanges: boolean,
+  errors: readonly Problem[],
 ): string {
-  return applied || willPrompt || !hasChanges
-    ? ''
-    : suggestCommand('To apply', applyCommandLine(call), style);
+  const { applied, willPrompt, call, style } = view;
+  if (applied || willPrompt) return '';
+  const line = hasChanges ? applyCommandLine(call) : null;
+  return waitText(errors, view) ?? suggestCommand(applyLabel(errors), line, style);
+}
+
+export function applyLabel(errors: readonly Problem[]): string {
+  return `To apply${errors.some(({ code }) => code === 'EROFS') ? ', after remounting read-write' : ''}`;
 }
 
 /** Formats the count of each outcome. In a dry run, the outcomes in `changes` get "would be". */

@@ -64,7 +64,7 @@ const COLUMNS: readonly Column[] = [
 
 /** Text output of `quarantine prune`. */
 export function renderPruning(result: PruneResult, runView: RunView): string {
-  const { applied, pruned, partlyPruned, unfinished } = result;
+  const { applied, pruned, partlyPruned, unfinished, errors } = result;
   const view = { ...runView, applied };
   const bytesOf = (entries: typeof pruned): number => sumOf(entries, ({ bytes }) => bytes);
   const rows = [...groupBy(pruned, ({ runId }) => runId)]
@@ -101,7 +101,7 @@ export function renderPruning(result: PruneResult, runView: RunView): string {
       rows.length > 0 ? renderTable(COLUMNS, rows, view.style) : '',
       unfinishedText(unfinished, view),
       paragraphs(lines.length > 0 ? lines : ['Nothing to delete: no entry matches.'], view.style) +
-        applyText(view, lines.length > 0),
+        applyText(view, lines.length > 0, errors),
     ])
   );
 }

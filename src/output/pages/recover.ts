@@ -134,7 +134,7 @@ function renderSummary({ summary, errors }: RecoveryEnd, view: ChangeView): stri
     (amount, outcome) => `${amount} ${wordsFor(outcome, summary[outcome], view.applied)}`,
   );
   const line = `${count(summary.files, 'file')}${outcomes}${failedPathsText(errors)}.`;
-  return paragraph(line, view.style) + applyText(view, summary.due > 0);
+  return paragraph(line, view.style) + applyText(view, summary.due > 0, errors);
 }
 
 /** Words an outcome for the summary line, using "would" in a dry run. */

@@ -71,5 +71,5 @@ function renderSummary({ applied, summary, errors }: ReindexResult, view: Change
       ? ' Indexes that refer to lost records are preserved as evidence. See malachi explain lost_end.'
       : '';
   const line = `${indexes}${outcome}${remark}${failedPathsText(errors)}.${end}${proof}`;
-  return paragraph(line, view.style) + applyText(view, summary.rebuilt > 0);
+  return paragraph(line, view.style) + applyText(view, summary.rebuilt > 0, errors);
 }

@@ -51,5 +51,5 @@ function renderSummary({ applied, results, errors }: RestoreResult, view: Change
     errors.length > 0 ? `; ${count(errors.length, 'entry', 'entries')} could not be restored` : '';
   if (applied)
     return `Restored ${copies}${failures}.\n${changes.length > 0 ? 'Run malachi diagnose before starting any node.\n' : ''}`;
-  return `Would restore ${copies}${failures}.\n${applyText(view, changes.length > 0)}`;
+  return `Would restore ${copies}${failures}.\n${applyText(view, changes.length > 0, errors)}`;
 }

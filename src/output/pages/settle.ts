@@ -9,6 +9,7 @@ import type { Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
 import { count, number, numberOr, sentenceList } from '../words.js';
 import {
+  waitText,
   dryRunBanner,
   applyText,
   beforeStartText,
@@ -164,9 +165,11 @@ function nextText(result: SettleResult, view: ChangeView): string {
   const { applied, results, measured, remaining, nextAfter, isLast } = result;
   const { call, style, willPrompt } = view;
   if (willPrompt) return '';
+  const wait = waitText(result.errors, view);
+  if (wait !== null) return wait;
   const hasNextBatch = remaining > 0 && !isLast && nextAfter !== null;
   if (!applied && results.some(({ changedFiles }) => changedFiles > 0))
-    return applyText(view, true);
+    return applyText(view, true, result.errors);
   if (!hasNextBatch) return beforeStartText(view);
   return measured === null
     ? `For the next batch, plan again with --no-wrap --after ${shellWord(nextAfter)}.\n`

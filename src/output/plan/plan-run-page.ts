@@ -33,6 +33,8 @@ import {
   sourceSentences,
 } from './plan-review.js';
 import { renameSentences } from './node-names.js';
+import { isHeldLock } from '../../engine/copies/held-locks.js';
+import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
 
 export interface PlanRunView extends ChangeView {
   readonly goal: 'apply' | 'undo';
@@ -79,6 +81,7 @@ function renderOutcome(run: PlanRun, view: PlanRunView): string {
 /** After `apply`, the next command has the advice. */
 function undoAdvice({ errors }: PlanRun, { goal }: PlanRunView): string[] {
   if (goal === 'apply') return [];
+  if (errors.some(isHeldLock)) return [`${WAIT_FOR_LOCK} Then run this command again.`];
   return errors.some(({ code }) => code === 'EOUTDATED')
     ? [
         'The cluster has changed since the plan was applied, so an undo could lose records. Undo any later plan first. To restore the copies that have not changed, run malachi restore with the quarantine on each host.',

@@ -24,7 +24,13 @@ import { OUTCOME_TERMS } from '../explanations/repairing.js';
 import type { ChangeView, RunView } from '../page.js';
 import { indented, paragraphs } from '../prose.js';
 import { count, number, sentenceList } from '../words.js';
-import { beforeStartText, noBackupWarning, outcomesText } from '../pages/change-lines.js';
+import {
+  applyLabel,
+  waitText,
+  beforeStartText,
+  noBackupWarning,
+  outcomesText,
+} from '../pages/change-lines.js';
 import { labelOf } from '../labels.js';
 import type { ConflictCause } from '../../policy/model/choice.js';
 
@@ -52,7 +58,7 @@ export interface RepairTally {
 }
 
 export function renderRepairSummary(end: RepairEnd, tally: RepairTally, run: ChangeView): string {
-  const { summary, overLimit, foreign } = end;
+  const { summary, overLimit, foreign, errors } = end;
   const { applied, call, style, willPrompt, quarantineDisabled } = run;
   const remarks = [summaryLine(end, tally, run)];
   if (quarantineDisabled && !tally.areNew && countRepaired(summary) > 0) {
@@ -92,12 +98,14 @@ export function renderRepairSummary(end: RepairEnd, tally: RepairTally, run: Cha
     );
   }
   const text = paragraphs(remarks, style);
+  const wait = willPrompt ? null : waitText(errors, run);
+  if (wait !== null) return text + wait;
   const next = tally.areNew ? '' : nextText(run);
   if (applied || countRepaired(summary) === 0) return text + next;
   if (willPrompt) return text;
   const condition = overLimit.length > 0 ? ', once you have checked the volume' : '';
   const lines = applyingLines(call, limitThatPasses(overLimit), tally);
-  return `${text}To apply${condition}:\n${indented(lines)}`;
+  return `${text}${applyLabel(errors)}${condition}:\n${indented(lines)}`;
 }
 
 /**

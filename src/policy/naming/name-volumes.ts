@@ -152,7 +152,7 @@ const COMMON_DIRECTORIES = ['malachi', 'data', '_data'];
 
 /** What a new file system, this program or its manual leaves in an otherwise empty directory. */
 export const NO_VOLUME =
-  /^(\..*|lost\+found|HOLD|malachi(-(quarantine|kept|pieces|report)|\..*))$/s;
+  /^(\..*|lost\+found|HOLD|malachi(-(quarantine|kept|pieces|report|toolkit\.lock\.\d+)|\..*))$/s;
 
 function fallbackName(
   volume: TargetVolume,

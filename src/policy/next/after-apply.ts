@@ -5,7 +5,7 @@ import { withoutOptions, type CommandCall } from '../common/command-call.js';
 import { countOffsets } from '../common/offset-ranges.js';
 import { losesData } from '../plan/copy-files.js';
 import type { ClusterPlan, KeepingChoice, PlanChoices } from '../plan/plan.js';
-import { rank, type Candidate } from './candidates.js';
+import { WAIT_FOR_LOCK, rank, type Candidate } from './candidates.js';
 
 /** @param call applies the plan. */
 export function applying(plan: ClusterPlan, call: CommandCall): Candidate {
@@ -56,6 +56,12 @@ function candidateAfter(facts: RunFacts): Candidate {
   const { plan, codes, isBegun, hasPendingChanges, apply, replan } = facts;
   const candidate = applying(plan, apply);
   const replanning = { commands: [replan], dataLoss: hasLossyChoices(choicesOfPlan(plan)) };
+  if (codes.includes('ELOCKED'))
+    return {
+      commands: [withoutOptions(apply, ['--apply', '--yes'])],
+      dataLoss: false,
+      reason: `${WAIT_FOR_LOCK} Then check the plan again.`,
+    };
   if (codes.includes('EOUTDATED') && !isBegun)
     return { ...replanning, reason: 'The cluster no longer matches the plan. Create a new plan.' };
   if (codes.includes('ESOURCE'))

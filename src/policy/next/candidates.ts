@@ -2,6 +2,9 @@
 import type { NextCommand } from '../../basics/next-command.js';
 import { commandArgv, renderCommand, type Command } from '../common/command-call.js';
 
+export const WAIT_FOR_LOCK =
+  'Wait until the lock is released. Do not start a node or change its files.';
+
 export interface Candidate extends Omit<NextCommand, 'command'> {
   /** In order. */
   readonly commands: readonly Command[];

@@ -56,7 +56,7 @@ export const isChangeStep = ({ kind }: Step): boolean => CHANGES.includes(kind);
 
 /** Whether the operator must first do something that changes the files or their location. */
 export function preventsPlanning(step: Step): boolean {
-  return does('reach_hosts', 'stop', 'resume')(step) || correctsLayout(step);
+  return does('wait', 'reach_hosts', 'stop', 'resume')(step) || correctsLayout(step);
 }
 
 /** A plan requires every node to be stopped, even one whose copies need no change. */

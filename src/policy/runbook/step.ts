@@ -12,6 +12,7 @@ export const ACTIONS_OF = {
   metadata: ['fetch_metadata', 'save_metadata'],
   stop: ['stop'],
   look: [
+    'wait',
     'first_inventory',
     'add_nodes',
     'reach_hosts',
@@ -156,6 +157,7 @@ interface Details {
   };
   readonly first_inventory: Inventory;
   readonly inventory: Inventory;
+  readonly wait: Obstacles;
   readonly fix_errors: Obstacles;
   readonly fix_markers: Obstacles;
   readonly keep_stopped: StartBan;

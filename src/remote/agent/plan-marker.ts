@@ -13,12 +13,13 @@ import {
 import { RAFT_STATE, findRaftBackups } from '../../engine/quarantine/raft-backup.js';
 import { digestAt } from '../../engine/raft/raft-tree.js';
 import { describeMembers } from '../../engine/raft/sibling-directories.js';
-import { isExpected, orNull } from '../../errors.js';
+import { RefusedError, isExpected, orNull } from '../../errors.js';
 import type { PlanMarker } from '../../policy/plan/interrupted-plan.js';
 import type { Requests, Responses } from '../messages.js';
 import { volumeOf, type Agent } from './agent.js';
 import { holdLock, makeNewRoot, withLock } from './planned-root.js';
 import { raftPlaceOf } from './raft-place.js';
+import { heldLocks } from '../../engine/copies/held-locks.js';
 
 export async function mark(agent: Agent, request: Requests['mark']): Promise<Responses['mark']> {
   makeNewRoot(agent, request.assumeUnused);
@@ -40,8 +41,11 @@ export async function unmark(
   return {};
 }
 
+/** @throws RefusedError `ELOCKED`, because the traces may then be those of a running plan. */
 export function traces(agent: Agent): Promise<Responses['traces']> {
   const { disk, target } = agent;
+  const [lock] = heldLocks(disk, [target.root]);
+  if (lock) throw new RefusedError(lock.code, lock.message);
   const marker = readPlanMarker(disk, target.root);
   const entries = raftEntriesAt(disk, volumeOf(agent)).map(({ path, role }) => ({
     path,

@@ -29,7 +29,11 @@ import { WriteSession, type LockedVolume } from '../../engine/commit/write-sessi
 import { withDirectory } from '../../disk/empty-directories.js';
 import { requireUnused } from '../../disk/in-use.js';
 import { makeDirectoryWith } from '../../disk/tree.js';
-import { readPlanMarker, requireNoInterruptedPlan } from '../../engine/copies/plan-traces.js';
+import {
+  markerPathIn,
+  readPlanMarker,
+  requireNoInterruptedPlan,
+} from '../../engine/copies/plan-traces.js';
 
 export interface PlannedCopy {
   readonly plan: CopyPlan;
@@ -100,16 +104,22 @@ export function releaseLock({ target, locks }: Agent): void {
   session?.close();
 }
 
-/** Runs `work` with the log directory locked and no node running, and then releases the lock. */
+/**
+ * Runs `work` with the log directory locked and no node running, and then releases the lock. After a
+ * success, a plan marker keeps the lock, because only the lock distinguishes a running plan from an interrupted one.
+ */
 export async function withLock<T>(
   agent: Agent,
   assumeUnused: boolean,
   work: (volume: LockedVolume) => Promise<T>,
 ): Promise<T> {
+  let isMarked = false;
   try {
-    return await work(await holdLock(agent, assumeUnused));
+    const result = await work(await holdLock(agent, assumeUnused));
+    isMarked = markerPathIn(agent.disk, agent.target.root) !== null;
+    return result;
   } finally {
-    releaseLock(agent);
+    if (!isMarked) releaseLock(agent);
   }
 }
 

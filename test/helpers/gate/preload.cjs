@@ -1,7 +1,7 @@
 // Preload with --require. Extends the shortcuts of the advice sweep, whose agents run in this process.
 const childProcess = require('node:child_process');
 const fs = require('node:fs');
-const { basename } = require('node:path');
+const { basename, dirname } = require('node:path');
 const timers = require('node:timers/promises');
 const { deserialize } = require('node:v8');
 
@@ -42,6 +42,23 @@ for (const [name, pathIndex] of Object.entries(MUTATIONS)) {
     return mutate(...args);
   };
 }
+
+// While `read-only` exists, the access check reports that the volumes are mounted read-only.
+const { accessSync, unlinkSync } = fs;
+fs.accessSync = (path, mode) => {
+  if (mode & fs.constants.W_OK && /(^|\/)v\/n\d/.test(path) && fs.existsSync('read-only'))
+    throw Object.assign(new Error('EROFS'), { code: 'EROFS', errno: -30, syscall: 'access' });
+  accessSync(path, mode);
+};
+
+// Records that a plan marker was left without a lock.
+fs.unlinkSync = (path) => {
+  unlinkSync(path);
+  const isLock = (name) => String(name).includes('toolkit.lock');
+  const names = isLock(path) ? readdirSync(dirname(path)) : [];
+  if (names.includes('.malachi-plan') && !names.some(isLock))
+    fs.writeFileSync('unlocked-while-marked', '');
+};
 
 // An agent retries a lock for five seconds. Skip the pauses between its attempts.
 timers.setTimeout = (ms, value, options) => sleep(options ? ms : 0, value, options);
