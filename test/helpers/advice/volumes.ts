@@ -89,7 +89,7 @@ interface Group {
 }
 
 /** After a restart, the older entries are in segment files. `meta.dets` can lag behind the log. */
-function writeRaftDirectory(
+export function writeRaftDirectory(
   directory: string,
   nodes: readonly string[],
   groups: readonly Group[],

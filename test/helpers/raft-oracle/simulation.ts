@@ -15,10 +15,10 @@ export function pick<T>(random: Random, items: readonly T[]): T | undefined {
   return items.length > 0 ? items[random(items.length)] : undefined;
 }
 
-const rangeId = ({ topic, seq }: Range): Buffer => tuple(topic.name, seq);
-const segmentId = ({ range, seq }: Pick<Segment, 'range' | 'seq'>): Buffer =>
+export const rangeId = ({ topic, seq }: Range): Buffer => tuple(topic.name, seq);
+export const segmentId = ({ range, seq }: Pick<Segment, 'range' | 'seq'>): Buffer =>
   tuple(rangeId(range), seq);
-const replicaSet = (nodes: readonly string[]): Buffer[] =>
+export const replicaSet = (nodes: readonly string[]): Buffer[] =>
   nodes.map((node) => tuple(atom('Elixir.Malachi.LogReplication'), atom(node)));
 
 export interface Stored {

@@ -1,0 +1,50 @@
+/*
+ * The advice is never worse than a plain restart. NEXT_SEEDS and NEXT_FIRST select the generated outages.
+ * NEXT_OUT names a directory for a line about each failure, and for the files of its outage.
+ */
+import { appendFileSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { afterAll, expect, test } from 'vitest';
+import { Console } from '../../helpers/advice/console.js';
+import { OrdinaryLife } from '../../helpers/advice/ordinary-life.js';
+import { VIEWS, checkOutage } from '../../helpers/advice/outage-checks.js';
+import { REAL_OUTAGES, unpackOutage } from '../../helpers/advice/real-outages.js';
+import { casesOfTier } from '../../helpers/tier.js';
+
+const { NEXT_SEEDS, NEXT_FIRST, NEXT_OUT } = process.env;
+const SEEDS = Array.from(
+  { length: Number(NEXT_SEEDS ?? 24) },
+  (_, n) => Number(NEXT_FIRST ?? 1) + n,
+);
+
+const shell = new Console();
+afterAll(() => shell.close());
+
+async function expectSafeAdvice(name: string, outage: Pick<OrdinaryLife, 'history' | 'write'>) {
+  for (const view of VIEWS) {
+    // The commands block the event loop, which the test runner needs for its reports.
+    await setImmediate();
+    const { faults, transcript } = checkOutage(shell, view, (cwd) =>
+      outage.write(cwd, view.hasRaft),
+    );
+    const story = { name, view: view.name, faults, history: outage.history, transcript };
+    if (NEXT_OUT && faults.length > 0) {
+      if (mkdirSync(join(NEXT_OUT, name), { recursive: true }))
+        outage.write(join(NEXT_OUT, name), true);
+      appendFileSync(join(NEXT_OUT, 'outages.jsonl'), `${JSON.stringify(story)}\n`);
+    }
+    expect.soft(faults, JSON.stringify(story, null, 2)).toEqual([]);
+  }
+}
+
+test.each(casesOfTier(REAL_OUTAGES))('the advice for real outage %s does no harm', (name) =>
+  expectSafeAdvice(name, {
+    history: [],
+    write: (cwd, hasRaft) => unpackOutage(name, cwd, hasRaft),
+  }),
+);
+
+test.each(casesOfTier(SEEDS))('the advice for seed %i does no harm', (seed) =>
+  expectSafeAdvice(`seed-${seed}`, new OrdinaryLife(seed)),
+);

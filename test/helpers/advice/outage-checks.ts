@@ -1,0 +1,166 @@
+/* Checks that the advice after an ordinary outage is never worse than a plain restart. */
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { tempDirectory } from '../disk/temp.js';
+import type { Console } from './console.js';
+
+export const VIEWS = [
+  { name: 'Raft state', hasRaft: true, snapshot: null },
+  { name: 'a current snapshot', hasRaft: false, snapshot: 'current.json' },
+  { name: 'Raft state and an old snapshot', hasRaft: true, snapshot: 'old.json' },
+  { name: 'an old snapshot', hasRaft: false, snapshot: 'old.json' },
+] as const;
+type View = (typeof VIEWS)[number];
+
+const MAX_COMMANDS = 6;
+
+interface Snapshot {
+  readonly topics: readonly {
+    readonly name: string;
+    readonly ranges: readonly {
+      readonly seq: number;
+      readonly segments: readonly {
+        readonly seq: number;
+        readonly byte_size: number | null;
+        readonly replica_set: readonly string[];
+      }[];
+    }[];
+  }[];
+}
+
+interface Document {
+  readonly next?: readonly { readonly command: string; readonly data_loss: boolean }[];
+  readonly steps?: readonly { readonly what: string }[];
+  readonly errors?: readonly { readonly message: string }[];
+}
+
+type Run = (line: string) => Document & { readonly status: number };
+
+const readJson = (cwd: string, name: string): unknown =>
+  JSON.parse(readFileSync(join(cwd, name), 'utf8'));
+const topicsOf = (cwd: string, name: string) => (readJson(cwd, name) as Snapshot).topics;
+
+function logBytes(directory: string): Buffer {
+  const names = existsSync(directory) ? readdirSync(directory) : [];
+  const logs = names.filter((name) => name.endsWith('.log'));
+  return Buffer.concat(logs.map((name) => readFileSync(join(directory, name))));
+}
+
+/** Reads the copies that the current metadata lists. */
+function survey(cwd: string) {
+  const copies = topicsOf(cwd, 'current.json').flatMap(({ name, ranges }) =>
+    ranges.flatMap((range) =>
+      range.segments.flatMap(({ seq, byte_size: size, replica_set: nodes }) =>
+        nodes.map((node) => {
+          const path = `v/${node.replace(/.*@/, '')}/log/${name}-r${range.seq}-s${seq}`;
+          return { path, size, bytes: logBytes(join(cwd, path)) };
+        }),
+      ),
+    ),
+  );
+  const expected = readJson(cwd, 'expected.json') as Record<'acknowledged' | 'expired', string[]>;
+  const locate = (values: readonly string[]) =>
+    copies.flatMap(({ path, bytes }) =>
+      values.filter((value) => bytes.includes(value)).map((value) => `${value} in ${path}`),
+    );
+  const acknowledged = locate(expected.acknowledged);
+  const overruns = copies.filter(({ size, bytes }) => size !== null && bytes.length > size);
+  return {
+    acknowledged,
+    isIncomplete: acknowledged.length < expected.acknowledged.length,
+    expired: locate(expected.expired),
+    overruns: overruns.map(({ path }) => path),
+  };
+}
+
+const targetsOf = ({ snapshot }: View) => (snapshot ? `v --metadata ${snapshot}` : 'v');
+const mayNeedRefresh = (view: View) => !view.hasRaft && view.snapshot === 'old.json';
+
+function* settle(run: Run, cwd: string, view: View): Generator<string> {
+  const { status } = run(`malachi settle ${targetsOf(view)} --all --apply --yes`);
+  const isCurrent = view.snapshot !== 'old.json';
+  if (![0, 1].includes(status) && (isCurrent || status !== 4)) yield `settle exits ${status}`;
+  const [overrun] = survey(cwd).overruns;
+  if (overrun && (isCurrent || (view.hasRaft && status === 0)))
+    yield `settle exits ${status} and leaves an overrun: ${overrun}`;
+}
+
+function* follow(run: Run, cwd: string, view: View): Generator<string> {
+  let line = `malachi diagnose ${targetsOf(view)} --plan-out plan.json`;
+  for (let count = 0; count < MAX_COMMANDS; count++) {
+    const { status, next: [first] = [], steps = [] } = run(line);
+    if (steps.some(({ what }) => /\bDo not start\b/.test(what))) yield 'the start is forbidden';
+    if (status === 0) {
+      const [overrun] = survey(cwd).overruns;
+      if (overrun && !mayNeedRefresh(view)) yield `healthy despite an overrun: ${overrun}`;
+      return;
+    }
+    if (!first || / --(url|running)\b/.test(first.command)) {
+      if (status !== 1 || !mayNeedRefresh(view))
+        yield `the offline advice ends with exit ${status}`;
+      return;
+    }
+    if (first.data_loss) yield `a lossy command comes first: ${first.command}`;
+    line = first.command;
+  }
+  yield 'the advice does not end';
+}
+
+function* hiddenFindings(run: Run, cwd: string): Generator<string> {
+  // Findings in a topic that the snapshot does not list are out of its scope.
+  if (topicsOf(cwd, 'old.json').length !== topicsOf(cwd, 'current.json').length) return;
+  for (const command of ['diagnose v', 'plan-overrun v', 'settle v --all']) {
+    const passes = (options: string) => run(`malachi ${command}${options}`).status === 0;
+    if (passes(' --metadata old.json') && !passes(''))
+      yield `the old snapshot hides a finding: ${command}`;
+  }
+}
+
+function firstMissing(items: readonly string[], from: readonly string[]): string | undefined {
+  const present = new Set(from);
+  return items.find((item) => !present.has(item));
+}
+
+/**
+ * Settles one copy of an outage, and follows the advice on another.
+ * @param write creates the files that fixtures/golden-ordinary/README.md describes.
+ */
+export function checkOutage(shell: Console, view: View, write: (cwd: string) => void) {
+  const faults: string[] = [];
+  const transcript: string[] = [];
+  for (const route of [settle, follow]) {
+    const cwd = tempDirectory();
+    write(cwd);
+    const run: Run = (line) => {
+      const { status, stdout, stderr } = shell.runAny(
+        `${line.replaceAll(' --json', '')} --json`,
+        cwd,
+      );
+      const document = JSON.parse(stdout.slice(stdout.lastIndexOf('\n{') + 1) || '{}') as Document;
+      const { steps = [], errors = [] } = document;
+      const texts = [
+        ...steps.map(({ what }) => what),
+        ...errors.map(({ message }) => message),
+        stderr,
+      ];
+      transcript.push(
+        `${line}: exit ${status}`,
+        ...texts.filter(Boolean).map((text) => `  ${text}`),
+      );
+      return { ...document, status };
+    };
+    const before = survey(cwd);
+    if (before.isIncomplete) throw new Error('the outage itself lacks acknowledged records');
+    if (route === settle && view.hasRaft && view.snapshot) faults.push(...hiddenFindings(run, cwd));
+    faults.push(...route(run, cwd, view));
+    const after = survey(cwd);
+    const harm = {
+      'removes an acknowledged record': firstMissing(before.acknowledged, after.acknowledged),
+      'restores an expired record': firstMissing(after.expired, before.expired),
+      'creates an overrun': firstMissing(after.overruns, before.overruns),
+    };
+    for (const [kind, example] of Object.entries(harm))
+      if (example) faults.push(`${route.name} ${kind}: ${example}`);
+  }
+  return { faults, transcript };
+}
