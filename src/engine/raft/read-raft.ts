@@ -3,7 +3,7 @@
  *
  * The first pass verifies every member's log and retains only its indexes and terms. The second pass
  * replays the most up-to-date intact member of each metadata group. Both passes stream, so memory
- * depends on the number of segments and not on the length of the log. Files are opened read-only.
+ * depends on the number of segments, including the deleted ones, and not on the length of the log. Files are opened read-only.
  */
 import { basename, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
