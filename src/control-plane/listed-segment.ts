@@ -44,6 +44,8 @@ export type ListedSegment = SealedSegment | ActiveSegment;
 export interface DeletedSegment extends Pick<SegmentFacts, 'name' | 'startOffset' | 'replicaSet'> {
   /** `null` if the segment was still active. */
   readonly byteSize: bigint | null;
+  /** An election could still undo the deletion. */
+  readonly isUncommitted?: true;
 }
 
 /** A segment with no derivable directory name: its topic is not path-safe, or a `seq` is null. */

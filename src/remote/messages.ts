@@ -42,6 +42,7 @@ const deletedSegment = v.object({
   startOffset: u64,
   replicaSet: names,
   byteSize: v.nullable(u64),
+  index: size,
 });
 
 const range = v.object({

@@ -341,6 +341,14 @@ describe('unlisted segments', () => {
     expect(JSON.stringify(diagnose('. --metadata saved.json'))).not.toMatch(/"leftovers"|"mv /);
   });
 
+  test('do not forbid a start while their deletion is not committed', () => {
+    const { at, setLog, diagnose } = volumes('tail');
+    setLog(...TWO_SEGMENTS);
+    const entries = [noop(12), CREATE, ...TWO_SEGMENTS, command('delete_segment', segment(0))];
+    writeFileSync(findFile(at('n1'), '.wal'), memberWal(numbered(entries)));
+    expect(diagnose()).toMatchObject({ start_order: 'together', next: [] });
+  });
+
   test.each([
     ['OTHER/config', ['metadata', 'diagnose']],
     ['OTHER/0000000000000001.segment', ['keep', 'look', 'diagnose']],

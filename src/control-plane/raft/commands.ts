@@ -113,11 +113,11 @@ function sealTopic({ state }: CommandContext, [name]: Arguments): void {
   writableTopic(state, name)?.ranges.forEach((range) => (range.isActive = false));
 }
 
-function deleteTopic({ state }: CommandContext, [name]: Arguments): void {
+function deleteTopic({ state, index }: CommandContext, [name]: Arguments): void {
   const topic = writableTopic(state, name);
   if (!topic || topic.isHeld) return;
   for (const { segments } of topic.ranges.values())
-    for (const segment of segments) state.recordDeletion(segment);
+    for (const segment of segments) state.recordDeletion(segment, index);
   state.removeTopic(topic);
   markInherited(state, topic.name);
 }
@@ -251,10 +251,10 @@ function sealSegment({ state, index, allowsEarlyRule }: CommandContext, args: Ar
   state.putSegment({ ...segment, seal, changedAt: index });
 }
 
-function deleteSegment({ state }: CommandContext, [id]: Arguments): void {
+function deleteSegment({ state, index }: CommandContext, [id]: Arguments): void {
   const segment = writableSegment(state, id);
   if (!segment?.seal || segment.range.topic.isHeld) return;
-  state.recordDeletion(segment);
+  state.recordDeletion(segment, index);
   state.removeSegment(segment);
 }
 

@@ -59,6 +59,10 @@ export interface SegmentState {
   changedAt: number;
 }
 
+export interface Deletion extends DeletedSegment {
+  readonly index: number;
+}
+
 /** The next offset to read. `source` indexes the range's parents, followed by the range itself. */
 export interface Cursor {
   readonly source: number;
@@ -91,7 +95,7 @@ export class MachineState {
   /** By topic, then by group. The topic may have been deleted. */
   readonly consumers = new Map<string, Map<string, GroupState>>();
   readonly replicaSets = new Map<string, readonly string[]>();
-  readonly deleted: DeletedSegment[] = [];
+  readonly deleted: Deletion[] = [];
 
   /** Returns a deep copy. Every field must therefore be public, plain data. */
   clone(): MachineState {
@@ -172,10 +176,16 @@ export class MachineState {
     }
   }
 
-  recordDeletion({ range, seq, startOffset, replicas, seal }: SegmentState): void {
+  recordDeletion({ range, seq, startOffset, replicas, seal }: SegmentState, index: number): void {
     if (range.seq === null || seq === null) return;
     const name = segmentName({ topic: range.topic.name, range: range.seq, segment: seq });
-    this.deleted.push({ name, startOffset, replicaSet: replicas, byteSize: seal && seal.byteSize });
+    this.deleted.push({
+      name,
+      startOffset,
+      replicaSet: replicas,
+      byteSize: seal && seal.byteSize,
+      index,
+    });
   }
 
   /** Equal replica sets share one array. */

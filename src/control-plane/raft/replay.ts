@@ -10,18 +10,17 @@ import {
 import { RaftFormatError, TermReader, decodeTerm } from '../../format/raft/term.js';
 import { COMMANDS, IGNORED_COMMANDS, type Arguments, type Handler } from './commands.js';
 import { commitOffsets, loadPositions, nameOf, openGroup, positionsIn } from './consumer-groups.js';
-import { MachineState } from './machine-state.js';
+import { MachineState, type Deletion } from './machine-state.js';
 import type { MemberLog } from './member-log.js';
 import { replayedTopic, type ReplayedTopic } from './topics.js';
 import { CommitReader } from './commit-reader.js';
-import type { DeletedSegment } from '../listed-segment.js';
 
 /** The outcome of a replay, as plain data. */
 export interface ReplayResult extends Readonly<
   Pick<Replay, 'voters' | 'version' | 'unknownRules' | 'lastChange' | 'changedAt'>
 > {
   readonly topics: readonly ReplayedTopic[];
-  readonly deleted: readonly DeletedSegment[];
+  readonly deleted: readonly Deletion[];
 }
 
 /** Applies the entries of one member. `log`, from an earlier pass, identifies overwritten entries. */

@@ -83,8 +83,7 @@ export function combineMembers(
   const byGroup = groupBy(members.sort(compareLogs), ({ group }) => group);
   const uncertainties: RaftUncertainty[] = [];
   const { conflicts } = compareGroups(nodes);
-  const replays = [...replay([...byGroup.values()])];
-  const results = replays.map(([member, result]) =>
+  const results = [...replay([...byGroup.values()])].map(([member, result]) =>
     describeGroup(
       member,
       result,
@@ -115,7 +114,7 @@ export function combineMembers(
     ].map((same) => itemAt(same, 0)),
     conflicts: conflicts.map(({ path, message }) => ({ path, message })),
     nodes,
-    deleted: replays.flatMap(([, { deleted }]) => deleted),
+    deleted: results.flatMap(({ deleted }) => deleted),
     uncommitted: new Map(results.map(({ group, uncommitted }) => [group.name, uncommitted])),
   };
 }
@@ -134,7 +133,7 @@ function describeGroup(
   members: readonly Member[],
   replaced: RaftFault | undefined,
   uncertainties: RaftUncertainty[],
-): { group: RaftGroup; topics: TopicClaim[]; uncommitted: string[] } {
+): { group: RaftGroup; topics: TopicClaim[]; uncommitted: string[]; deleted: DeletedSegment[] } {
   const { group, node, log } = source;
   const { voters, version, changedAt } = replay;
   const intact = members.filter(isIntact);
@@ -180,6 +179,9 @@ function describeGroup(
       changedAt,
     },
     topics,
+    deleted: replay.deleted.map((entry) =>
+      entry.index > committedIndex ? { ...entry, isUncommitted: true } : entry,
+    ),
     uncommitted: replay.topics.flatMap((topic) => uncommittedSegments(topic, committedIndex)),
   };
 }

@@ -12,7 +12,7 @@ import { NO_FILES, type ClusterFiles, type CopyProbe } from './cluster-files.js'
 
 /**
  * - `leftover`: the segment was deleted, and a node has not removed its copy yet. This is no finding.
- * - `older`: it precedes a listed segment or range, but nothing confirms its deletion
+ * - `older`: it has probably expired, but nothing confirms that
  * - `newer`: it may have been opened after the metadata was saved
  * - `topic`: its topic is not listed
  */
@@ -55,6 +55,8 @@ export class UnlistedSegments {
   classify(segment: string): Unlisted | null {
     const id = this.#snapshot.byName.has(segment) ? null : parseSegmentName(segment);
     if (!id) return null;
+    if (this.fitsDeletion(segment))
+      return this.#snapshot.deleted?.get(segment)?.at(-1)?.isUncommitted ? 'older' : 'leftover';
     if (this.#isLeftover(segment, id)) return 'leftover';
     if (!this.#newestRanges.has(id.topic)) return 'topic';
     return this.#isOlder(id) ? 'older' : 'newer';
@@ -67,11 +69,9 @@ export class UnlistedSegments {
     return id.segment < (listed.at(-1) ?? id).segment;
   }
 
+  /** The rules for a segment whose deletion is not recorded. They need a complete list. */
   #isLeftover(segment: string, id: SegmentId): boolean {
-    const { deleted, retiredRanges, isCurrent, isExcerpt } = this.#snapshot;
-    const deletions = deleted?.get(segment);
-    if (deletions && this.#fitsDeletion(segment, deletions)) return true;
-    // The other rules need a complete list.
+    const { retiredRanges, isCurrent, isExcerpt } = this.#snapshot;
     if (isCurrent === false || isExcerpt) return false;
     // A retired range gets no new segment.
     if (retiredRanges?.has(rangeKey(id))) return true;
@@ -85,7 +85,9 @@ export class UnlistedSegments {
   }
 
   /** A node that was down may have a short or overrun copy. If most replicas do, the name is in use again. */
-  #fitsDeletion(segment: string, deletions: readonly DeletedSegment[]): boolean {
+  fitsDeletion(segment: string): boolean {
+    const deletions = this.#snapshot.deleted?.get(segment);
+    if (!deletions) return false;
     const copies = this.#files.copiesOf(segment);
     const entriesOf = (copy: CopyProbe): readonly DeletedSegment[] => {
       const start = copy.baseOffset();

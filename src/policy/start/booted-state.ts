@@ -45,7 +45,9 @@ export function checkBootedState(
   const unlisted = new Map<string, Unlisted>();
   for (const segment of [...onDisk.listed, ...onDisk.unlisted]) {
     const reason = listing.classify(segment);
-    if (reason && reason !== 'leftover') unlisted.set(segment, reason);
+    // A start loses nothing, whether it commits a pending deletion or undoes it.
+    if (reason && reason !== 'leftover' && !listing.fitsDeletion(segment))
+      unlisted.set(segment, reason);
   }
   return {
     unlisted,
