@@ -81,3 +81,12 @@ export function lowerFirst(text: string): string {
 export function leftoversText(segments: readonly string[]): string {
   return `Expired, and left for the nodes to delete: ${listOrCount(segments, 'segment')}.`;
 }
+
+const MAX_IGNORED_FILES = 3;
+
+/** Reports the stray files that have no needed records. */
+export function ignoredFilesRemarks(paths: readonly string[] = []): string[] {
+  return paths.length > 0
+    ? [`Ignored files that no node reads: ${shortList(paths, MAX_IGNORED_FILES)}.`]
+    : [];
+}

@@ -177,27 +177,6 @@ test.each([
   expect(status).toBe(2);
 });
 
-test('a rotated file is reported on a host, and no writing command changes its copy', () => {
-  const { run, at } = volumes();
-  renameSync(at(`n2/${LOG}`), at(`n2/${LOG}.1`));
-  writeFileSync(at(`n2/${LOG}`), '');
-  const before = readTree(at('n2/log'));
-  for (const command of [
-    ['inspect'],
-    ['plan-overrun'],
-    ['settle'],
-    ['diagnose', '--plan-out', 'plan.json'],
-  ]) {
-    const { status, stdout, stderr } = run(...command, ...REMOTE);
-    expect([status, stdout + stderr]).toEqual([1, expect.stringContaining('.log.1')]);
-  }
-  for (const command of [['apply', 'plan.json'], ['settle']])
-    expect(run(...command, ...REMOTE, '--apply', '--yes').status).not.toBe(0);
-  expect(readTree(at('n2/log'))).toEqual(before);
-  renameSync(at(`n2/${LOG}.1`), at(`n2/${LOG}`));
-  expect(run('diagnose', ...REMOTE).status).toBe(0);
-});
-
 test('diagnose reports a log directory with another name on a host', () => {
   const { run, at } = volumes();
   renameSync(at('n3/log'), at('n3/data'));

@@ -9,7 +9,7 @@ import { requireLinux } from '../helpers/machine/linux.js';
 
 vi.mock('node:fs', async (load) => {
   const real = await load<typeof fs>();
-  return { ...real, readdirSync: vi.fn(real.readdirSync) };
+  return { ...real, readdirSync: vi.fn(real.readdirSync), statfsSync: vi.fn(real.statfsSync) };
 });
 
 /** The error that Node throws if an entry disappears between readdir and lstat. */
@@ -52,4 +52,14 @@ test.each([
   expect(() => nodeDisk.readDirectory(tempDirectory())).toThrow(
     expect.objectContaining({ code, message: expect.stringContaining(text) as string }),
   );
+});
+
+test.each([
+  [0, Number.MAX_SAFE_INTEGER],
+  [1000, 0],
+])('a file system of %i blocks, none of them free, has %i free bytes', (blocks, free) => {
+  const directory = tempDirectory();
+  const stats = Object.assign(fs.statfsSync(directory), { blocks, bfree: 0, bavail: 0 });
+  vi.mocked(fs.statfsSync).mockReturnValueOnce(stats);
+  expect(nodeDisk.freeBytes(directory)).toBe(free);
 });

@@ -19,11 +19,13 @@ import { supportsBatches } from '../copies/root-release.js';
 import { readCopiesSteps, type CopiesRead } from '../reading/read-copies.js';
 import type { Problem } from '../runtime/problem.js';
 import { findingsOf } from '../../policy/repair/span-findings.js';
-import { NOTHING_TO_REBUILD, type SegmentRebuild } from './segment-rebuild.js';
+import { NOTHING_TO_REBUILD, type SegmentRebuild, type AssessedCopy } from './segment-rebuild.js';
 import { OpenFiles } from '../reading/open-files.js';
 import { gatherSourcesSteps, readablePaths } from './gather-sources.js';
 import type { RepairTask } from './repair-task.js';
 import type { Catalogue } from '../../policy/runs/catalogue.js';
+import { checkStrayFiles, strayFileProblems } from '../copies/stray-files.js';
+import { REPLACED_BAD_SECTORS } from '../../policy/assess/copy-reason.js';
 
 /**
  * Reads a segment's copies and donors and plans each copy's repair. Yields the total bytes read.
@@ -42,10 +44,25 @@ export function* readAndAssessSteps(disk: Disk, task: RepairTask): Interruptible
     refuseChanged(segmentRead.copies.flatMap(({ failures }) => failures));
     const { result } = yield* assessReadCopiesSteps(disk, task, segmentRead, files);
     refuseChanged(result.problems);
-    return result;
+    if (task.seal && result.missing.length === 0 && !result.copies.some(isFilled)) return result;
+    const paths = segmentRead.copies.flatMap(({ listing }) => listing?.strayPaths ?? []);
+    return withoutLosses(result, strayFileProblems(checkStrayFiles(disk, paths)));
   } finally {
     files.close();
   }
+}
+
+const isFilled = ({ assessment }: AssessedCopy): boolean => assessment?.outcome === 'filled';
+
+/** Refuses a repair that gives up records while a stray file may have them. */
+function withoutLosses(result: SegmentRebuild, strayFiles: readonly Problem[]): SegmentRebuild {
+  const [first] = strayFiles;
+  if (!first) return result;
+  const discards = ({ assessment }: AssessedCopy): boolean =>
+    Boolean(assessment?.rebuild && assessment.reason && assessment.reason !== REPLACED_BAD_SECTORS);
+  if (result.copies.some((copy) => isFilled(copy) || discards(copy)))
+    throw new RefusedError(first.code, first.message);
+  return { ...result, problems: [...result.problems, ...strayFiles] };
 }
 
 /** Aborts if a file changed during the read: ignoring the file could hide a conflict. */

@@ -9,7 +9,6 @@ import {
   type CopyFileName,
 } from '../../format/layout/names.js';
 import type { CopyFiles } from './copy-files.js';
-import { ROTATED } from './rotated-files.js';
 
 /** A log file, sidecar or marker in a copy's directory. */
 export type PresentFile = CopyFileName & {
@@ -54,17 +53,15 @@ function requireOwnFiles(directory: string, entries: readonly DirectoryEntry[]):
  *
  * @param listing `null` if the directory could not be listed.
  * @returns the names of the copy's intent markers.
- * @throws RefusedError `ELINK`, `EBADNAME`, `EROTATED`
+ * @throws RefusedError `ELINK`, `EBADNAME`
  */
 export function requireChangeable(
   disk: Disk,
   root: string,
   directory: string,
-  listing: Pick<CopyFiles, 'entries' | 'problems'> | null,
+  listing: Pick<CopyFiles, 'entries'> | null,
 ): string[] {
   requireRealDirectory(disk, root, directory);
-  const rotated = listing?.problems.find(({ code }) => code === ROTATED);
-  if (rotated) throw new RefusedError(ROTATED, rotated.message);
   return listing ? requireOwnFiles(directory, listing.entries) : [];
 }
 

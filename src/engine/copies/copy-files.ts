@@ -15,7 +15,7 @@ import {
   parseLogName,
 } from '../../format/layout/names.js';
 import { badName, toProblem, orProblem, type Problem } from '../runtime/problem.js';
-import { EXTRA_LOG, rotatedFileProblem } from './rotated-files.js';
+import { isStrayName } from './stray-files.js';
 
 const NOTES = [...INTENT_MARKERS];
 
@@ -44,12 +44,14 @@ export interface CopyFiles {
   readonly settledMarker: boolean;
   /** The command that was interrupted while changing the copy, if any. */
   readonly unfinished: string | null;
-  /** Misnamed or rotated log files, and sidecars or markers whose log file is missing. */
+  /** Misnamed log files, and sidecars or markers whose log file is missing. */
   readonly problems: readonly Problem[];
+  /** The paths to pass to `checkStrayFiles`. */
+  readonly strayPaths: readonly string[];
 }
 
 /**
- * Lists a copy's directory. Opens a log file only if a rotated file or a backup is beside it.
+ * Lists a copy's directory. Opens no file.
  *
  * @throws StorageError if the directory cannot be listed.
  */
@@ -61,13 +63,13 @@ export function listCopyFiles(
   const names = new Set(entries.map((entry) => entry.name));
   const logFiles: LogFile[] = [];
   const problems: Problem[] = [];
-  for (const { name } of entries) {
+  const strayPaths: string[] = [];
+  for (const { name, kind } of entries) {
     if (!matchesLogGlob(name)) {
       const log = logOf(name);
       if (log !== null && !names.has(log))
         problems.push(orphanedSidecarProblem(childPath(path, name), log));
-      const rotated = rotatedFileProblem(disk, path, name);
-      if (rotated) problems.push(rotated);
+      if (kind !== 'directory' && isStrayName(name)) strayPaths.push(childPath(path, name));
       continue;
     }
     const filePath = childPath(path, name);
@@ -95,6 +97,7 @@ export function listCopyFiles(
     settledMarker: names.has(SETTLED_MARKER),
     unfinished: NOTES.find(([note]) => names.has(note))?.[1] ?? null,
     problems,
+    strayPaths,
   };
 }
 
@@ -139,9 +142,4 @@ function orphanedSidecarProblem(path: string, log: string): Problem {
 /** Whether the problem is an orphaned sidecar or marker. The rest of the copy is still readable. */
 export function isOrphanedSidecar({ code }: Problem): boolean {
   return code === 'ENOLOG';
-}
-
-/** Whether the copy can be assessed despite this problem in its listing. */
-export function leavesCopyReadable(problem: Problem): boolean {
-  return isOrphanedSidecar(problem) || problem.code === EXTRA_LOG;
 }

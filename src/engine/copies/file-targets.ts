@@ -28,6 +28,8 @@ import { itemAt } from '../../basics/lists.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { findLogRoots } from './find-volumes.js';
 import { interruptedPlanOn } from './plan-traces.js';
+import { checkStrayFiles, strayFileProblems } from './stray-files.js';
+import { ignoredPaths } from '../../policy/model/stray-file.js';
 
 /** A log file without sidecars and markers. */
 export const NO_SIDECARS = { sealed: false, indexed: false, manifested: false };
@@ -41,6 +43,8 @@ export interface FileTarget extends LogFile {
   readonly settled?: SettledMarker | null;
   /** The file was given individually, without the rest of its directory. */
   readonly alone?: true;
+  /** The stray files in the directory that have no other records. */
+  readonly ignoredFiles?: readonly string[];
 }
 
 export interface Targets {
@@ -147,7 +151,7 @@ function* targetsBelow(
     return;
   }
   const strays = listCopyFiles(disk, path, entries);
-  if (strays.problems.length > 0) {
+  if (strays.problems.length + strays.strayPaths.length > 0) {
     yield* targetsOf(disk, strays, name, problems);
     return;
   }
@@ -174,10 +178,13 @@ function* targetsOf(
   segment: string,
   problems: Problem[],
 ): Generator<FileTarget> {
-  problems.push(...copy.problems);
+  const strayFiles = checkStrayFiles(disk, copy.strayPaths, copy.fenced);
+  problems.push(...copy.problems, ...strayFileProblems(strayFiles));
+  const ignoredFiles = ignoredPaths(strayFiles);
+  const others = ignoredFiles.length > 0 && { ignoredFiles };
   const marker = orProblem(copy.path, problems, () => readSettled(disk, copy).settled);
   for (const file of copy.logFiles)
-    yield { segment, fenced: copy.fenced, settled: marker, ...file };
+    yield { segment, fenced: copy.fenced, settled: marker, ...file, ...others };
 }
 
 export function fileJob<O>(

@@ -31,6 +31,7 @@ import {
 import { sumUpCopy } from '../reading/sum-up-copy.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import { measureCopy, UNMEASURED, type CopyInventory } from './take-inventory.js';
+import type { StrayFile } from '../../policy/model/stray-file.js';
 
 /** A summary of a copy's contents, sufficient to compare it without access to its files. */
 export type InventoriedLog = CopyHolding &
@@ -53,6 +54,7 @@ type Measured = Omit<CopyInventory, 'segment' | 'shard'>;
 export interface InventoriedCopy extends Measured {
   /** Why commands would refuse to change the copy; absent if it can be changed. */
   readonly refusal?: string;
+  readonly strayFiles?: readonly StrayFile[];
   readonly log: InventoriedLog;
   readonly errors: readonly Problem[];
 }
@@ -127,6 +129,7 @@ export function* inventoryCopiesSteps(
       copies.push({
         ...measure(disk, copy.path, reading),
         ...(refusal !== null && { refusal }),
+        ...(reading.strayFiles && { strayFiles: reading.strayFiles }),
         log,
         errors: reading.problems,
       });

@@ -24,6 +24,7 @@ import type { CopyReading } from '../reading/copy-reading.js';
 import { oneOf } from '../runtime/json-fields.js';
 import type { EntryLocation } from './entry-index.js';
 import type { EntryTexts } from './entry-texts.js';
+import type { StrayFile } from '../../policy/model/stray-file.js';
 
 export interface InventoryEntry {
   /** Equivalent to the result of reading the copy's files. */
@@ -92,6 +93,7 @@ function readInventoryEntry(
       ...first,
       ...(shard !== null && { shard }),
       ...readSettledClaim(copy),
+      ...(copy.has('stray_files') && { strayFiles: readStrayFiles(copy.field('stray_files')) }),
       ...(copy.has('unfinished') && { unfinished: copy.field('unfinished').text('a command') }),
     },
     digests: {
@@ -251,4 +253,11 @@ function scannedFiles(
  */
 function nearestTo(bytes: number, { least, most }: SizeBounds): number {
   return Math.min(Math.max(bytes, least), most);
+}
+
+function readStrayFiles(list: JsonNode): StrayFile[] {
+  return [...list.elements('an array of files')].map((file) => ({
+    path: file.field('path').text('a path'),
+    mayHaveRecords: file.field('may_have_records').value !== false,
+  }));
 }

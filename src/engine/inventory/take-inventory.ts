@@ -16,7 +16,6 @@ import { readSettled } from '../copies/settled-marker.js';
 import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import { withProgress, type Progress } from '../runtime/progress.js';
-import { ROTATED } from '../copies/rotated-files.js';
 
 /** Defers the format check, so that an unsupported format fails only the affected node. */
 export const ANY_FORMAT = { ignoreFormat: true };
@@ -86,12 +85,7 @@ export async function measureRoot(
     for (const segment of listing.segments()) {
       if (selection.size > 0 && !selection.has(segment)) continue;
       const path = listing.directoryOf(segment);
-      const measure = (): MeasuredCopy | null => {
-        const files = listCopyFiles(disk, path);
-        const rotated = files.problems.filter(({ code }) => code === ROTATED);
-        errors.push(...rotated);
-        return rotated.length > 0 ? null : measureCopy(disk, files, listing.mayHoldBatches);
-      };
+      const measure = () => measureCopy(disk, listCopyFiles(disk, path), listing.mayHoldBatches);
       take(segment, listing.obstacleOf(segment) ? null : orProblem(path, errors, measure), path);
       progress?.advance(1);
       await yieldToEventLoop();

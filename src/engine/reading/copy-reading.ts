@@ -3,12 +3,14 @@ import { unmeasured, type CopyHolding } from '../../policy/model/copy-holding.js
 import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
 import type { Problem } from '../runtime/problem.js';
 import type { DamagedFile } from './damaged-file.js';
+import type { StrayFile } from '../../policy/model/stray-file.js';
 
 /** The result of reading one copy of a segment. */
 export interface CopyReading extends SettledClaim {
   readonly holding: CopyHolding;
   /** Read errors and other problems in the copy's directory. */
   readonly problems: readonly Problem[];
+  readonly strayFiles?: readonly StrayFile[];
   /** Per-file scan results, for comparison with the seal; `null` if the copy is unreadable. */
   readonly scanned: readonly ScannedLogFile[] | null;
   /** The command that was interrupted while changing the copy, if any. */

@@ -18,7 +18,7 @@ import {
 import { rangeOfRun, unfinishedWriteIn } from '../../policy/model/outline.js';
 import type { Run } from '../../policy/runs/catalogue.js';
 import { NOT_SEARCHED, extentOf, gapsOf, type FileExtent } from '../../policy/findings/logs.js';
-import { leavesCopyReadable, unfinishedIn } from '../copies/copy-files.js';
+import { isOrphanedSidecar, unfinishedIn } from '../copies/copy-files.js';
 import { readSettled } from '../copies/settled-marker.js';
 import { orProblem } from '../runtime/problem.js';
 import { unreadable, type CopyReading } from './copy-reading.js';
@@ -26,6 +26,7 @@ import type { FileDigests } from './digester.js';
 import type { ReadCopy } from './read-copies.js';
 import type { ReadFile } from './read-in-lockstep.js';
 import { isBadSector } from '../runtime/bad-sectors.js';
+import { checkStrayFiles } from '../copies/stray-files.js';
 
 /**
  * Summarises a copy in the form that inventories use. The copy must have been read with digests.
@@ -39,7 +40,7 @@ export function sumUpCopy(
 ): CopyReading {
   const errors = readings.flatMap(({ unread, unreadIndex }) => unread ?? unreadIndex ?? []);
   const problems = [...failures, ...errors.filter((error) => !isBadSector(error))].slice(0, 1);
-  if (listing && !listing.problems.every(leavesCopyReadable)) return unreadable(listing.problems);
+  if (listing && !listing.problems.every(isOrphanedSidecar)) return unreadable(listing.problems);
   const claim =
     listing && problems.length === 0
       ? orProblem(path, problems, () => readSettled(disk, listing))
@@ -70,8 +71,10 @@ export function sumUpCopy(
     ...(isUnfinished && { unfinishedWrite: true as const }),
     ...(behindDamage.length > 0 && { behindDamage }),
   };
+  const strayFiles = checkStrayFiles(disk, listing.strayPaths);
   return {
     holding,
+    ...(strayFiles.length > 0 && { strayFiles }),
     problems: [...listing.problems, ...errors],
     scanned: readings.map(({ scanned }) => scanned),
     ...claim,

@@ -61,6 +61,12 @@ export function parseLogName(name: string): bigint | null {
   return offset <= MAX_U64 ? offset : null;
 }
 
+/** Returns the name of the log file whose base offset starts `name`, or `null`. */
+export function logNameIn(name: string): string | null {
+  const log = name.slice(0, BASE_OFFSET_DIGITS) + LOG_SUFFIX;
+  return parseLogName(log) === null ? null : log;
+}
+
 type FileOfLog = 'log' | 'sidecar' | 'sealed' | 'manifest';
 
 /** A parsed file name in a copy: a log file, one of its companion files, or a copy-wide marker. */

@@ -47,6 +47,9 @@ import { unprovenChoice } from '../../policy/model/unproven.js';
 import type { KnownState } from '../../policy/metadata/authorize.js';
 import { differingSegments } from '../../policy/metadata/hidden-findings.js';
 import { hiddenFindingProblems } from '../../engine/cluster/cluster-files.js';
+import { strayFileProblems } from '../../engine/copies/stray-files.js';
+import type { LocatedStrayFile } from '../../policy/model/stray-file.js';
+import { strayFilesOf } from '../../policy/assess/stray-files.js';
 
 /** A range to export, with the receiving node's log directory (`null` if unknown). */
 export type PlacedPiece = SegmentExport & { readonly logRoot: string | null };
@@ -69,6 +72,8 @@ export interface ComparisonEnd {
   readonly unknownNodes: readonly string[];
   /** Time of the oldest inventory in epoch milliseconds; `null` without inventories. */
   readonly takenAt: bigint | null;
+  /** Absent if there are none. Those that may have records are also in `errors`. */
+  readonly strayFiles?: readonly LocatedStrayFile[];
   readonly errors: readonly Problem[];
   readonly summary: CompareSummary;
 }
@@ -141,14 +146,12 @@ export async function* examineStream(
   if (options.refusesMisnamed === true) refuseMisnamed(names, snapshot);
   const unrecognizedNodes = unknownNodes(names, snapshot);
   const errors = cluster.nodes.flatMap(({ problems }) => problems);
-  const foreign = options.segments ? [] : (snapshot?.foreign ?? []);
-  const skipped: UncomparedSegment[] = foreign.map(({ label }) => {
-    return { segment: label, reason: 'foreign_id', stray: [] };
-  });
+  const skipped = options.segments ? [] : foreignSegments(snapshot);
   const unreached: UnreachedSegment[] = [];
   const pieces: PlacedPiece[] = [];
   const notKnown: SegmentNotKnown[] = [];
   const unsoundEntries: ListedSegment[] = [];
+  const strayFiles: LocatedStrayFile[] = [];
   const tally = new ComparisonTally(snapshot !== null);
   const selection = chooseSegments(cluster, snapshot, options, (other) => skipped.push(other));
   const jobOf = (segment: ChosenSegment) => jobFor(disk, segment);
@@ -181,24 +184,34 @@ export async function* examineStream(
     if (shortfall) unreached.push(shortfall);
     if (entry && !isSound(segment)) unsoundEntries.push(entry);
     tally.add(segment);
+    strayFiles.push(...strayFilesOf(segment, readings, repairPreview));
     yield { segment, readings, copies, repairPreview, problems };
   }
+  errors.push(...strayFileProblems(strayFiles));
   // A log directory without Malachi files may be an unmounted volume.
   const isMounted =
     cluster.segments().next().done !== true || emptyRoots(disk, roots).length < roots.length;
   const summary = tally.summary(isMounted && skipped.length === 0 && errors.length === 0);
-  const topics = topicDocuments(unsoundEntries, snapshot?.nodes ?? []);
   return {
     skipped,
     unreached,
     pieces,
     ...(notKnown.length > 0 && { notKnown }),
-    topics,
+    topics: topicDocuments(unsoundEntries, snapshot?.nodes ?? []),
     unknownNodes: unrecognizedNodes,
     takenAt: cluster.takenAt,
+    ...(strayFiles.length > 0 && { strayFiles }),
     errors,
     summary,
   };
+}
+
+function foreignSegments(snapshot: Snapshot | null): UncomparedSegment[] {
+  return (snapshot?.foreign ?? []).map(({ label }) => ({
+    segment: label,
+    reason: 'foreign_id',
+    stray: [],
+  }));
 }
 
 function placedPieces(
@@ -222,10 +235,16 @@ function jobFor(disk: Disk, { input }: ChosenSegment): Job<CopiesToCompare> {
 }
 
 /** Whether the copy is missing, or is an empty leftover directory without markers. */
-function isMissingOrEmpty({ holding, problems, settled, unfinished }: CopyReading): boolean {
+function isMissingOrEmpty({
+  holding,
+  problems,
+  settled,
+  unfinished,
+  strayFiles,
+}: CopyReading): boolean {
   if (holding.status === 'missing') return true;
   const isMarked = holding.fenced === true || settled !== null || unfinished !== undefined;
-  return holding.status === 'empty' && problems.length === 0 && !isMarked;
+  return holding.status === 'empty' && problems.length === 0 && !isMarked && !strayFiles;
 }
 
 /**

@@ -61,6 +61,7 @@ import type { InterruptedRestore, StepInputs } from '../../policy/runbook/step-i
 import { entryInMarker } from '../../engine/commit/intent-markers.js';
 import { INTERRUPTED_PLAN } from '../../engine/copies/plan-traces.js';
 import { unlessLocked } from './locked-cluster.js';
+import { neededStrayFiles, type LocatedStrayFile } from '../../policy/model/stray-file.js';
 
 export type { DiagnoseRequest } from './survey.js';
 
@@ -97,6 +98,8 @@ export interface Diagnosis extends ClusterNotices {
   readonly leftovers?: readonly string[];
   /** Backup directories that probably belong to a deleted segment of the same name. */
   readonly earlierBackups?: readonly string[];
+  /** Files beside the log files that no node reads; absent if there are none. */
+  readonly strayFiles?: readonly LocatedStrayFile[];
   /** Consumer positions beyond the end of their range; absent if there are none. */
   readonly consumerGroups?: readonly ConsumerGap[];
   /** If this is set, no copy was checked. `id` and `file` are `null` if the plan is unknown or was not found. */
@@ -199,6 +202,7 @@ export function conclude(
     ...(cluster.tornTails.length > 0 && running.length === 0 && { tornTails: cluster.tornTails }),
     filled: cluster.filled,
     kept: backupRecords,
+    ...(comparison.strayFiles && { strayFiles: comparison.strayFiles }),
     ...(leftovers.size > 0 && { leftovers: [...leftovers] }),
     ...(earlierBackups.length > 0 && { earlierBackups }),
     ...clusterNotices(segments, snapshot, cluster.rangeGaps, start, request.segments),
@@ -276,6 +280,7 @@ function stepInputs(
     outside,
     kept: backupRecords,
     swapped: request.segments ? [] : volumes.swapped(),
+    strayFiles: neededStrayFiles(comparison),
     misplaced: shards.misplaced(),
     badMarkers: comparison.errors.flatMap(({ code, message }) =>
       code === NO_START || code === INTERRUPTED_PLAN ? message : [],

@@ -35,6 +35,7 @@ export const inspectProcedure: Procedure<InspectOptions, InspectionEnd> = {
     v.object({
       gaps,
       errors: problems,
+      ignoredFiles: v.optional(v.array(v.string())),
       summary: v.object(v.entriesFromList(SUMMARY_KEYS, amount)),
     }),
   ),
@@ -88,7 +89,11 @@ export async function* inspectHosts(
     for (const key of Object.keys(summary) as (keyof typeof summary)[])
       summary[key] += end.summary[key];
   }
+  const ignoredFiles = results.flatMap(({ host, end }) =>
+    (end.ignoredFiles ?? []).map((path) => pathOn(host, path)),
+  );
   return {
+    ...(ignoredFiles.length > 0 && { ignoredFiles }),
     gaps: results.flatMap(({ host, end }) => end.gaps.map((gap) => gapOn(host, gap))),
     errors: [
       ...results.flatMap(({ host, end }) => end.errors.map((error) => problemOn(host, error))),

@@ -42,6 +42,8 @@ export interface InspectionEnd {
   readonly gaps: readonly SegmentGap[];
   /** Paths that could not be inspected. */
   readonly errors: readonly Problem[];
+  /** Stray files that have no other records than the log files; absent if there are none. */
+  readonly ignoredFiles?: readonly string[] | undefined;
   /** Present only with `byTopic`. */
   readonly topics?: readonly TopicTotal[];
   readonly summary: InspectSummary;
@@ -86,10 +88,12 @@ export async function* inspectStream(
   const gaps: SegmentGap[] = [];
   const findGaps = gapsOfDirectories((gap) => gaps.push(gap));
   const errors: Problem[] = [];
+  const ignored = new Set<string>();
   const topics = options.byTopic === true ? new TopicTotals() : null;
   const summary = emptySummary();
   for await (const [target, outcome] of runEach(runner, inspectJob, targets.files, jobOf)) {
     findGaps(target, outcome.ok ? outcome.value.report : null);
+    for (const path of target.ignoredFiles ?? []) ignored.add(path);
     if (!outcome.ok) {
       errors.push(outcome.problem);
       continue;
@@ -109,6 +113,7 @@ export async function* inspectStream(
   return {
     gaps,
     errors: allProblems,
+    ...(ignored.size > 0 && { ignoredFiles: [...ignored] }),
     ...(topics && { topics: topics.sorted() }),
     summary: { ...summary, gaps: gaps.length },
   };

@@ -45,6 +45,8 @@ import type { SegmentUnproven } from '../../policy/model/unproven.js';
 import { withDirectory } from '../../disk/empty-directories.js';
 import { localNodes } from '../cluster/cluster.js';
 import { underOldNames } from '../cluster/node-names.js';
+import { truncatesCorruption } from '../../policy/findings/segments.js';
+import { neededStrayFiles } from '../../policy/model/stray-file.js';
 
 export interface PlanRequest extends PlanInvocation {
   readonly stagingBytes: number;
@@ -200,7 +202,12 @@ async function planSegments(
   if (rebuild) requireListedSegments(rebuild, rough);
   const trusted = dropTrustedDoubts(rough, choices);
   const outline = conclude(disk, survey.request, rough);
-  if (outline.running.length > 0 || outline.steps.some(preventsPlanning))
+  const awaited = new Set(neededStrayFiles(rough.cluster.comparison).map(({ segment }) => segment));
+  if (
+    outline.running.length > 0 ||
+    outline.steps.some(preventsPlanning) ||
+    discardsFrom(awaited, choices, outline)
+  )
     return withoutPlan(controller, request, outline);
 
   const donors = await planDonors(controller, request, rough, outline, scratch);
@@ -216,7 +223,10 @@ async function planSegments(
     });
     const examination = refine(rough, staged);
     const diagnosis = conclude(disk, survey.request, examination);
-    const open = { openSteps: openSteps(staged), doubted: doubtedSegments(examination) };
+    const open = {
+      openSteps: openSteps(staged).filter((step) => !step.segments.some((one) => awaited.has(one))),
+      doubted: doubtedSegments(examination),
+    };
     const contents = {
       ...planContentsOf(request, survey, staged, { diagnosis, examination }),
       ...planAdvice(request, staged, trusted, open),
@@ -242,6 +252,16 @@ async function planSegments(
   } finally {
     discarded.close();
   }
+}
+
+/** Whether the plan would give up records of these segments. Stray files are not staged, so no repair would refuse. */
+function discardsFrom(
+  names: ReadonlySet<string>,
+  choices: PlanChoices,
+  outline: Diagnosis,
+): boolean {
+  const truncated = outline.segments.filter(({ copies }) => copies.some(truncatesCorruption));
+  return [...segmentOptions(choices), ...truncated].some(({ segment }) => names.has(segment));
 }
 
 /** A typo must not silently leave a segment unresolved. */

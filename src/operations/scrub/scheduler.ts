@@ -15,6 +15,7 @@ import type { NodeTally } from './node-tally.js';
 import type { SealedFile } from './sealed-files.js';
 import { listCopyFiles, type CopyFiles } from '../../engine/copies/copy-files.js';
 import { copyFilesBelow } from '../../engine/copies/root-listing.js';
+import { checkStrayFiles, strayFileProblems } from '../../engine/copies/stray-files.js';
 
 /** Listing a million files is slow, so listing and checking alternate in slices of this length. */
 const SLICE_MS = 1000;
@@ -177,7 +178,7 @@ function* listSealed(disk: Disk, tally: NodeTally, pause: () => void): Generator
   const unsealedFiles = { files: 0, bytes: 0, doubtful: 0 };
   try {
     for (const copy of copyFilesBelow(disk, root, problems)) {
-      if (copy.problems.length > 0) oddCopies.push(copy);
+      if (copy.problems.length + copy.strayPaths.length > 0) oddCopies.push(copy);
       if (snapshot && copy.logFiles.length > 0) segments.add(basename(copy.path));
       // The node may delete the directory during the listing.
       const listing = orProblem(copy.path, problems, () =>
@@ -226,5 +227,9 @@ function wasDeleted(disk: Disk, { code, path }: Problem): boolean {
 function lastingProblems(disk: Disk, copy: CopyFiles): Problem[] {
   const now = orProblem(copy.path, [], () => listCopyFiles(disk, copy.path));
   const formerPaths = new Set(copy.problems.map(({ path }) => path));
-  return now?.problems.filter(({ path }) => formerPaths.has(path)) ?? [];
+  if (!now) return [];
+  return [
+    ...now.problems.filter(({ path }) => formerPaths.has(path)),
+    ...strayFileProblems(checkStrayFiles(disk, now.strayPaths, now.fenced)),
+  ];
 }

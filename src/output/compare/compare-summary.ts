@@ -11,8 +11,16 @@ import { gapText } from '../../policy/findings/logs.js';
 import { breakdown, paragraph } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
-import { count, number, offsetsText, sentenceList, firstOf } from '../words.js';
+import {
+  count,
+  number,
+  offsetsText,
+  sentenceList,
+  firstOf,
+  ignoredFilesRemarks,
+} from '../words.js';
 import { labelOf } from '../labels.js';
+import { ignoredPaths } from '../../policy/model/stray-file.js';
 
 /** Limit for text output. JSON output lists every name. */
 const SHOWN_NAMES = 10;
@@ -57,7 +65,7 @@ const BY_RANGES = 'Inventories are compared by range, so some records in these r
 
 /** Returns notes that supplement the verdicts. Each note lists the segments it applies to. */
 export function compareRemarks(
-  { skipped, summary, takenAt, notKnown }: ComparisonEnd,
+  { skipped, summary, takenAt, notKnown, strayFiles }: ComparisonEnd,
   { gaps, differences, strays, missing, activeLagging }: SegmentNotes,
 ): string[] {
   const withoutNodes = skipped.filter(({ reason }) => reason === 'replica_not_supplied');
@@ -68,6 +76,7 @@ export function compareRemarks(
     ...differences,
     ...(takenAt !== null && differences.length > 0 ? [BY_RANGES] : []),
     ...notKnownSentences(notKnown).map(safeText),
+    ...ignoredFilesRemarks(ignoredPaths(strayFiles)).map(safeText),
     ...[...strays].map(
       ([node, ids]) =>
         `${safeText(node)}: has a copy but is not in the replica set: ${names(ids)}.`,

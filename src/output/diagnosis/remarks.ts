@@ -7,13 +7,21 @@ import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { count, offsetRangesText, MAX_LISTED_RANGES, number } from '../../basics/counting.js';
 import { placeholderLines } from '../../policy/findings/placeholders.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
-import { firstOf, sentenceList, offsetsText, shortList, leftoversText } from '../words.js';
+import {
+  firstOf,
+  sentenceList,
+  offsetsText,
+  shortList,
+  leftoversText,
+  ignoredFilesRemarks,
+} from '../words.js';
 import type { Step } from '../../policy/runbook/step.js';
 import { usesPlan } from './plan-steps.js';
 import { raftSentences } from './start-text.js';
 import { excludedNodeWarnings } from './step-text.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
+import { ignoredPaths } from '../../policy/model/stray-file.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
@@ -24,6 +32,7 @@ export function remarksOf(diagnosis: Diagnosis): string[] {
     ...noticeSentences(diagnosis),
     ...pastLossRemarks(diagnosis),
     ...leftoverRemarks(diagnosis),
+    ...ignoredFilesRemarks(ignoredPaths(diagnosis.strayFiles)),
     ...nodeRemarks(diagnosis),
     ...backfillRemarks(diagnosis),
   ];

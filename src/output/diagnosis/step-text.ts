@@ -53,6 +53,9 @@ const TEXT_OF: StepTexts = {
   wait: ({ obstacles }) =>
     `${abbreviatedList(obstacles)}. ${WAIT_FOR_LOCK} Then refresh any saved inventory, and diagnose again.`,
   fix_markers: ({ obstacles }) => `Correct the marker files. ${abbreviatedList(obstacles)}.`,
+  use_stray_files: (_, { segments, nodes }) =>
+    `Use the stray files of ${segments} on ${nodes} as donors: they may have records that the replicas lack. ` +
+    'Do not replace a log file with one. Until then, no step that gives up these records is offered.',
   move_copies: (_, { nodes, segments }) =>
     `Move ${segments} into the topic's shard directory before you start ${nodes}. The node ignores copies outside that directory.`,
   resume: ({ obstacles }, { segments, at }) =>

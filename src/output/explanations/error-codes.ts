@@ -59,16 +59,12 @@ export const errorCodes: ExplanationGroup = {
     ),
     code(
       'EROTATED',
-      'a log file was rotated, compressed or renamed',
-      'Nodes only read NAME.log. Stop the node and put the file back under that name. To ' +
-        'repair the copy from other replicas instead, move the file out of the log directory.',
+      'a stray file may have records that the log lacks',
+      'Nodes only read NAME.log. Never replace that file, which may have newer records. With the nodes ' +
+        'stopped, "malachi diagnose" prints the commands that make the stray file a --donor. If you do not ' +
+        'need the file, move it out of the log directory. Until then, repairs that give up records are refused.',
     ),
-    code(
-      'EEXTRALOG',
-      'a rotated or compressed file beside a log file that has records',
-      'The file was not checked. Put it back if the log file lacks its records, or else move ' +
-        'it out of the log directory. This is a finding (exit code 1) and blocks no command.',
-    ),
+    code('EEXTRALOG', 'a stray file, in an inventory of version 0.4.0', 'Take a new inventory.'),
     code(
       'ENORECORD',
       'a donor has no intact records',

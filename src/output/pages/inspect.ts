@@ -24,7 +24,7 @@ import type { RenderCall } from '../salvage-line.js';
 import { RootTables } from './root-tables.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
-import { count, number, sentenceList, abbreviateDistinct } from '../words.js';
+import { count, number, sentenceList, abbreviateDistinct, ignoredFilesRemarks } from '../words.js';
 
 const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
@@ -100,6 +100,7 @@ export class InspectionPage {
   end(end: InspectionEnd): string {
     const closing = [
       ...placeholderLines(this.#placeholders).map(safeText),
+      ...ignoredFilesRemarks(end.ignoredFiles).map(safeText),
       closingLine(end, this.#style),
     ]
       .map((line) => paragraph(line, this.#style))

@@ -2,6 +2,7 @@
  * Decides the next command after a diagnosis. The text, the JSON, the library and the HTML report all show this
  * decision. It starts from the recovery steps for a plan, and leaves to the operator only what no command can do.
  */
+import { dirname } from 'node:path';
 import { sentenceList } from '../../basics/counting.js';
 import type { NextCommand } from '../../basics/next-command.js';
 import {
@@ -10,6 +11,8 @@ import {
   isPlaceholder,
   withOptions,
   withoutOptions,
+  commandArgv,
+  optionsOf,
   type Command,
   type CommandCall,
 } from '../common/command-call.js';
@@ -185,6 +188,7 @@ const CORRECTIONS: Readonly<Partial<Record<StepAction, string>>> = {
   resume: 'resume the interrupted command',
   remove_stray_files: 'remove the stray files',
   restore_name: 'set the node name back, move the Raft state of the other name aside',
+  use_stray_files: 'make donors of the stray files',
   move_copies: 'move the misplaced copies',
   chown_log_directory: "give the files to the node's user",
   chown_raft: "give the files to the node's user",
@@ -214,12 +218,30 @@ function afterCorrections(offer: Candidate, facts: NextFacts): Candidate {
   };
 }
 
+/** A plan reads its donors on this host, so they are fetched before the stray files are moved aside. */
+function correctingCommands(step: Step, facts: NextFacts): Command[] {
+  if (step.action !== 'use_stray_files') return runnable(step, facts);
+  const { host, donors, choices = [] } = step;
+  const fetches =
+    host === null
+      ? []
+      : donors.flatMap(({ from, to }) => [
+          ['mkdir', '-p', dirname(to)],
+          ['sh', '-c', '"$@" >"$0"', to, ...commandArgv(facts.onHost(host, ['cat', from]))],
+        ]);
+  return [...runnable(step, facts), ...fetches, ...choices.flatMap((one) => runnable(one, facts))];
+}
+
 function corrections(facts: NextFacts): Candidate[] {
   const steps = facts.steps.filter(correctionOf);
   if (steps.length === 0) return [];
   // A required rebuild or salvage already includes the corrections that block a plan.
   if (needsOffer(facts.steps) && steps.every(preventsPlanning)) return [];
-  const commands = [...steps.flatMap((step) => runnable(step, facts)), facts.commands.diagnose([])];
+  const donors = steps
+    .filter(does('use_stray_files'))
+    .flatMap((step) => step.donors.map(({ to }) => to));
+  const plan = facts.commands.diagnose(optionsOf('--donor', donors));
+  const commands = [...steps.flatMap((step) => correctingCommands(step, facts)), plan];
   return [lossless(commands, `First ${actionsOf(steps)}, and then plan the repair.`)];
 }
 

@@ -18,6 +18,7 @@ import type { RaftRemains } from '../start/offer-rebuild.js';
 import type { VolumeFix } from '../start/assess-volumes.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
 import type { Unlisted } from '../metadata/unlisted.js';
+import type { LocatedStrayFile } from '../model/stray-file.js';
 
 /** The state of the quarantine entry used by an interrupted restore. */
 export type InterruptedRestore =
@@ -87,6 +88,8 @@ export interface StepInputs extends BackupLocation {
   readonly alreadyBackedUp: ReadonlySet<string>;
   /** Paths of the files with bad sectors. */
   readonly badSectorFiles?: readonly string[];
+  /** The stray files that may have records which the replicas lack. */
+  readonly strayFiles?: readonly LocatedStrayFile[];
   readonly kept: readonly BackupRecords[];
   readonly repairPreviews: ReadonlyMap<string, RepairPreview>;
   /** The copies are on other hosts, so commands must run on those hosts. */

@@ -18,6 +18,7 @@ export const ACTIONS_OF = {
     'reach_hosts',
     'fix_errors',
     'fix_markers',
+    'use_stray_files',
     'move_copies',
     'grant_access',
     'keep_stopped',
@@ -160,6 +161,10 @@ interface Details {
   readonly wait: Obstacles;
   readonly fix_errors: Obstacles;
   readonly fix_markers: Obstacles;
+  readonly use_stray_files: {
+    /** Each donor on the step's host, and the path on the local host at which a plan reads it. */
+    readonly donors: readonly Inventory['fetch'][];
+  };
   readonly keep_stopped: StartBan;
   readonly resume: Partial<Obstacles>;
   readonly check_swapped: { readonly swapped: readonly SwappedVolume[] };

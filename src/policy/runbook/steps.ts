@@ -44,6 +44,7 @@ import { smaller } from '../../basics/bigints.js';
 import { UNKNOWN_ROOT, metadataToCopy, stagingDirectoryOf } from '../digests/export-commands.js';
 import type { Command, GivenOption } from '../common/command-call.js';
 import { lacksLogDirectory } from '../start/assess-volumes.js';
+import { addStrayFileSteps, awaitsStrayFile } from './stray-file-steps.js';
 
 /**
  * Plans the recovery steps: collect missing inputs, resume interrupted commands, back up, repair,
@@ -151,6 +152,7 @@ function addRecovery(
 ): Step[] {
   const { steps, inputs, diagnoses } = runbook;
   if (!isForbidden(inputs)) addMountCheck(steps, inputs);
+  if (inputs.running.length === 0 && !savesRaftState) addStrayFileSteps(steps, inputs);
   addReplaySteps(steps, inputs);
   addRewindStep(steps, inputs);
   if (diagnoses.length + steps.all.length === 0 && isRaftHealthy(inputs.start)) {
@@ -172,7 +174,8 @@ function addRecovery(
       commands: backupCommands(targets, host, inputs),
     });
   }
-  addRepairSteps(steps, segments, inputs);
+  const repairable = segments.filter((one) => !awaitsStrayFile(one, inputs));
+  addRepairSteps(steps, repairable, inputs);
 
   // Starting is only known to be safe once every segment and copy has been checked.
   const isAllSeen =
@@ -180,7 +183,7 @@ function addRecovery(
     inputs.metadata.length > 0 &&
     !savesRaftState &&
     !steps.has('look') &&
-    segments.length === diagnoses.length;
+    repairable.length === diagnoses.length;
   if (!isAllSeen) {
     addDiagnosis(runbook, 'diagnose', runningFlags(inputs));
     addSealing(steps, inputs.isPartial ? segments : [], inputs);

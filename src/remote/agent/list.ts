@@ -14,8 +14,6 @@ import type { ListedCopy, Requests, Responses } from '../messages.js';
 import { isCopyFileName } from '../plan-schema.js';
 import type { Agent } from './agent.js';
 import { RootState, copyStamp, readMarker, resolveRoot } from './root-state.js';
-import { listCopyFiles } from '../../engine/copies/copy-files.js';
-import { ROTATED } from '../../engine/copies/rotated-files.js';
 
 export async function list(agent: Agent, request: Requests['list']): Promise<Responses['list']> {
   const { disk } = agent;
@@ -52,8 +50,6 @@ export async function list(agent: Agent, request: Requests['list']): Promise<Res
 
 function listCopy(disk: Disk, root: string, path: string): ListedCopy | null {
   const directory = join(root, path);
-  // Staged without its rotated file, the copy would seem to have lost those records.
-  if (listCopyFiles(disk, directory).problems.some(({ code }) => code === ROTATED)) return null;
   const stamp = copyStamp(disk, directory);
   const files = hashCopy(disk, directory, true);
   return files && { path, access: isLinked(disk, directory) ? 'linked' : 'writable', stamp, files };

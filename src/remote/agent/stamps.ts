@@ -41,7 +41,8 @@ function stampOf(disk: Disk, directory: string, hasBatches: boolean): CopyStamp 
   const own = disk.stat(directory);
   // A volume that was copied has new directories, but may have kept the times of its files.
   const times = [own.birthNs, ...stats.map(({ mtimeNs }) => mtimeNs)].filter((time) => time > 0n);
-  const isPlain = files.unfinished === null && files.problems.length === 0;
+  const isPlain =
+    files.unfinished === null && files.problems.length + files.strayPaths.length === 0;
   return {
     bytes: isPlain ? measureCopy(disk, files, hasBatches).storedBytes : null,
     createdAt: times.length > 0 ? times.reduce(smaller) : null,

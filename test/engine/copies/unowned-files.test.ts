@@ -41,7 +41,7 @@ test('ignores stray files left by macOS, editors and interrupted nodes', async (
   const before = [listCopyFiles(nodeDisk, copy), listForChange(nodeDisk, root, copy)];
   const [measured] = await inventory();
   const stem = LOG.slice(0, -4);
-  const left = [`._${LOG}`, '.DS_Store', `.${LOG}.swp`, '.x.log', `${LOG}~`, `#${LOG}#`];
+  const left = [`._${LOG}`, '.DS_Store', `.${LOG}.swp`, '.x.log', `#${LOG}#`];
   for (const name of [...left, `${LOG}.rewrite`, `${stem}.manifest.tmp`]) {
     writeFileSync(join(copy, name), 'x'.repeat(100));
   }

@@ -1,0 +1,91 @@
+/* Files that logrotate or an operator left beside a log file. A copy is assessed as if they were absent. */
+import { basename, dirname, join } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { withFile } from '../../disk/file-source.js';
+import { unlessMissing } from '../../errors.js';
+import { findBatches } from '../../format/batch/find-batches.js';
+import { logNameIn, parseCopyFileName } from '../../format/layout/names.js';
+import {
+  prefixSource,
+  readBytes,
+  readInChunks,
+  type ByteSource,
+} from '../../format/scan/byte-source.js';
+import { findFrames } from '../../format/scan/find-frames.js';
+import { writtenEnd } from '../../format/scan/written-end.js';
+import type { StrayFile } from '../../policy/model/stray-file.js';
+import { orProblem, type Problem } from '../runtime/problem.js';
+
+/** The temporary files of the server and of `malachi`. */
+const TEMPORARY = /\.(log\.rewrite|manifest\.tmp|malachi-new|malachi-tmp)$/;
+
+export function isStrayName(name: string): boolean {
+  return parseCopyFileName(name) === null && logNameIn(name) !== null && !TEMPORARY.test(name);
+}
+
+/**
+ * Compares stray files with the log files that they are named after. Omits empty files.
+ *
+ * @param ignoresOverrun for a fenced copy whose seal is unknown: records after the end of a log file do not count.
+ */
+export function checkStrayFiles(
+  disk: Disk,
+  paths: readonly string[],
+  ignoresOverrun = false,
+): StrayFile[] {
+  return paths.flatMap((path) => {
+    const size = orProblem(path, [], () => unlessMissing(() => disk.stat(path).size) ?? 'gone');
+    if (size === 0 || size === 'gone') return [];
+    const isRedundant = orProblem(path, [], () => hasNoOtherRecords(disk, path, ignoresOverrun));
+    return { path, mayHaveRecords: isRedundant !== true };
+  });
+}
+
+function hasNoOtherRecords(disk: Disk, path: string, ignoresOverrun: boolean): boolean {
+  const logName = logNameIn(basename(path));
+  const original = parseCopyFileName(basename(path).replace(/(\.[a-z]+).*/, '$1'));
+  // A backup of an index or a manifest has no records.
+  if (logName === null || (original && original.kind !== 'log')) return true;
+  return withFile(disk, path, (stray) =>
+    withFile(disk, join(dirname(path), logName), (log) =>
+      isContainedIn(ignoresOverrun && log.size > 0 ? prefixSource(stray, log.size) : stray, log),
+    ),
+  );
+}
+
+/** Whether the log has the file's bytes, or at least each intact frame, at the same position. */
+export function isContainedIn(stray: ByteSource, log: ByteSource): boolean {
+  if (isSameRange(stray, log, 0, writtenEnd(stray, 0))) return true;
+  let hasFrames = false;
+  for (const search of [findFrames, findBatches]) {
+    for (const frame of search(stray, 0)) {
+      if (typeof frame === 'number') continue;
+      if (!isSameRange(stray, log, frame.position, frame.position + frame.bytes)) return false;
+      hasFrames = true;
+    }
+  }
+  // A file without frames may be compressed.
+  return hasFrames;
+}
+
+function isSameRange(stray: ByteSource, log: ByteSource, from: number, to: number): boolean {
+  if (to > log.size) return false;
+  let position = from;
+  for (const chunk of readInChunks(stray, from, to)) {
+    if (Buffer.compare(chunk, readBytes(log, position, chunk.length)) !== 0) return false;
+    position += chunk.length;
+  }
+  return true;
+}
+
+/** Returns a finding for each file that may have records. */
+export function strayFileProblems(files: readonly StrayFile[]): Problem[] {
+  return files
+    .filter(({ mayHaveRecords }) => mayHaveRecords)
+    .map(({ path }) => ({
+      path,
+      code: 'EROTATED',
+      message: `${path}: no node reads this file, and it may have records that the log lacks. See malachi explain EROTATED`,
+      exitCode: 1,
+    }));
+}

@@ -1,0 +1,112 @@
+/* Makes donors of the stray files that may have records. No log file is ever replaced with one. */
+import { basename, dirname, join } from 'node:path';
+import { groupBy } from '../../basics/lists.js';
+import { logNameIn, shardOf } from '../../format/layout/names.js';
+import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import { optionsOf, type Command } from '../common/command-call.js';
+import { metadataToCopy, stagingDirectoryOf } from '../digests/export-commands.js';
+import { truncatesCorruption } from '../findings/segments.js';
+import type { LocatedStrayFile } from '../model/stray-file.js';
+import { BACKUP_DIRECTORY } from './backups.js';
+import {
+  APPLY,
+  backupLocationOn,
+  optionsOn,
+  rootOf,
+  sharedOptions,
+  type StepInputs,
+} from './step-inputs.js';
+import type { StepList } from './step-list.js';
+
+/** By extension. This only chooses a command: `--donor` checks the result. */
+const DECOMPRESSORS = new Map([
+  ['gz', ['gzip', '-d']],
+  ['bz2', ['bzip2', '-d']],
+  ['xz', ['xz', '-d']],
+  ['zst', ['zstd', '-d', '--rm']],
+]);
+
+/** Whether the repair of a segment would give up records, and must wait for a stray file. */
+export function awaitsStrayFile(
+  { segment, lost, unsure, conflictRecords, copies }: SegmentDiagnosis,
+  { strayFiles = [] }: StepInputs,
+): boolean {
+  const isLossy =
+    lost.length + unsure.length > 0 || conflictRecords > 0n || copies.some(truncatesCorruption);
+  return isLossy && strayFiles.some((file) => file.segment === segment);
+}
+
+/** A file is moved last, so that a failed command leaves it to the next diagnosis. */
+export function addStrayFileSteps(steps: StepList, inputs: StepInputs): void {
+  const { strayFiles = [], snapshot, isRemote, hasAgents } = inputs;
+  const listed = strayFiles.filter(({ segment }) => snapshot?.byName.has(segment));
+  for (const [host, files] of groupBy(listed, ({ node }) => (isRemote ? node : null))) {
+    const donors = files.map((file) => donorOf(file, host, inputs));
+    const segments = [...new Set(files.map(({ segment }) => segment))];
+    const scope = { host, segments, nodes: [...new Set(files.map(({ node }) => node))] };
+    const commands = donors.flatMap((donor) => donor.commands);
+    // With inventories there is no plan, so each host repairs its own copies.
+    if (host !== null && !hasAgents) {
+      const mkdir = ['mkdir', '-p', stagingDirectoryOf(rootOf(host, inputs))];
+      steps.add({
+        action: 'copy',
+        ...scope,
+        commands: [mkdir],
+        files: metadataToCopy(sharedOptions(inputs)),
+      });
+      const options = [
+        ...optionsOn(host, inputs),
+        ...optionsOf('--segment', segments),
+        ...optionsOf(
+          '--donor',
+          donors.map(({ from }) => from),
+        ),
+      ];
+      commands.push({ name: 'repair', options: [...options, APPLY] });
+    }
+    const when = 'Once a repair with these donors has restored the records, move the files aside';
+    steps.add({
+      action: 'use_stray_files',
+      ...scope,
+      commands,
+      donors: donors.map(({ from, to }) => ({ from, to })),
+      choices: [{ when, host, commands: donors.map(({ move }) => move) }],
+    });
+  }
+}
+
+/** Each file gets a backup directory of its own, in which later diagnoses find it. */
+function donorOf(
+  { node, segment, path }: LocatedStrayFile,
+  host: string | null,
+  inputs: StepInputs,
+) {
+  const name = basename(path);
+  const root = host === null ? null : rootOf(host, inputs);
+  // An inventory's paths can be relative to the directory in which it was taken.
+  const depth = shardOf(dirname(path)) === null ? 2 : 3;
+  const source = root === null ? path : join(root, ...path.split('/').slice(-depth));
+  const log = logNameIn(name) ?? name;
+  const place = join(node + name.slice(log.indexOf('.')), segment, log);
+  const from = join(backupLocationOn(host, inputs).outside, BACKUP_DIRECTORY, inputs.run, place);
+  const to =
+    host === null ? from : join(inputs.outside, BACKUP_DIRECTORY, `${inputs.run}.fetched`, place);
+  // logrotate can compress a file again on every run.
+  const unpacking: Command[] = [];
+  let packed = from;
+  for (const extension of name.split(/[.-]/)) {
+    const program = DECOMPRESSORS.get(extension);
+    if (program) unpacking.unshift([...program, (packed += `.${extension}`)]);
+  }
+  const commands: Command[] = [
+    ['mkdir', '-p', dirname(from)],
+    ['cp', '--', source, packed],
+    ...unpacking,
+  ];
+  return {
+    from,
+    to,
+    commands,
+    move: { sources: [source], destination: `${dirname(dirname(from))}/` },
+  };
+}
