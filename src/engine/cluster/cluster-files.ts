@@ -50,6 +50,9 @@ export function clusterFiles(disk: Disk, listings: ReadonlyMap<string, RootListi
       nodes.flatMap(([node, listing]) =>
         listing.has(segment) ? probeCopy(disk, node, listing.directoryOf(segment)) : [],
       ),
+    emptyNodes: nodes
+      .filter((one) => one[1].complete && !populated.includes(one))
+      .map(([node]) => node),
     missingOn: (segment) =>
       populated.flatMap(([node, listing]) => (listing.has(segment) ? [] : node)),
   };

@@ -247,6 +247,7 @@ function stepInputs(
   const { staleness, unlisted } = examination.review;
   const { comparison, isRemote, running } = cluster;
   const { volumes, shards } = cluster.placement;
+  const hasAllExpired = snapshot?.emptyRanges !== undefined && cluster.bareNodes.length === 0;
   return {
     ...cluster,
     prefersOwnState: shouldOmitMetadata(disk, request, examination, segments),
@@ -255,7 +256,7 @@ function stepInputs(
     raftRemains: examination.raftRemains,
     plannedRaft: request.salvagesRaft ? 'salvage' : request.plannedRaft ? 'rebuild' : null,
     otherFindings: [
-      ...(countSegments(request, comparison) === 0 ? [NOTHING_CHECKED] : []),
+      ...(countSegments(request, comparison) === 0 && !hasAllExpired ? [NOTHING_CHECKED] : []),
       ...comparison.skipped.map(({ segment }) => `${segment} could not be checked`),
       ...errors.map(({ message }) => message),
     ],

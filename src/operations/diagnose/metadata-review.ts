@@ -67,7 +67,9 @@ export class MetadataReview {
   /** Reports the verdicts that a write would get. */
   findings(disk: Disk, state: ClusterState, survey: Survey): MetadataFindings {
     const { unhealthy, repairPreviews, placement, running } = survey;
-    const files = state.snapshot ? this.#files(disk, state.snapshot) : NO_FILES;
+    const files = state.snapshot
+      ? this.#files(disk, state.snapshot, [...survey.nodes.keys()])
+      : NO_FILES;
     const findings: MetadataFindings = {
       files,
       staleness: new Map(),
@@ -109,7 +111,7 @@ export class MetadataReview {
     return findings;
   }
 
-  #files(disk: Disk, snapshot: Snapshot): ClusterFiles {
+  #files(disk: Disk, snapshot: Snapshot, nodes: readonly string[]): ClusterFiles {
     const locationsOf = (segment: string) => this.#segments.get(segment)?.copies ?? [];
     const unreadOn = (segment: string): readonly string[] =>
       (this.#unread.has(segment) && snapshot.byName.get(segment)?.replicaSet) || [];
@@ -128,6 +130,7 @@ export class MetadataReview {
           .map((copy) => probeOf(segment, copy)),
         ...unreadOn(segment).map((node) => probeCopy(disk, node, null)),
       ],
+      emptyNodes: nodes.filter((node) => !this.#populatedNodes.has(node)),
       missingOn: (segment) =>
         locationsOf(segment).flatMap(({ node, place }) =>
           place.kind === 'missing' && this.#populatedNodes.has(node) ? node : [],

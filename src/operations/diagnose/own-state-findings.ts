@@ -90,7 +90,8 @@ export function shouldOmitMetadata(
 ): boolean {
   if (!separate || own.kind === 'absent' || !snapshot || !isComparable(request, cluster))
     return false;
-  const hasFindings = segments.length + staleness.size + boot.forgotten.length > 0;
+  const hasFindings =
+    segments.length + staleness.size + boot.forgotten.length + cluster.emptyNodes.length > 0;
   const compare = () => compareWithRaft(disk, request.metadata, snapshot, own.snapshot);
   return prefersOwnState({
     newer: hasFindings && own.kind === 'majority' ? orNull(compare, isExpected) : null,

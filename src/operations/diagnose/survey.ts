@@ -288,11 +288,11 @@ class Presence {
   /** By node, whether any of its missing copies is known to contain records. */
   readonly #lacking = new Map<string, boolean>();
 
-  add({ copies }: ComparedFacts, healthy: boolean): void {
+  add({ copies, unlisted }: ComparedFacts, healthy: boolean): void {
     for (const [node, { status }] of copies) {
       this.#count(node);
       if (status === 'missing')
-        this.#lacking.set(node, !healthy || this.#lacking.get(node) === true);
+        this.#lacking.set(node, (!healthy && !unlisted) || this.#lacking.get(node) === true);
       else this.#holding.add(node);
     }
   }

@@ -67,6 +67,9 @@ export async function withHostFiles<T>(
     segments: hosts.flatMap(({ copies }) => [...copies.keys()]),
     copiesOf: (segment) =>
       hosts.flatMap(({ node, copies }) => (copies.has(segment) ? probeOf(node, segment) : [])),
+    emptyNodes: hosts.flatMap(({ node, complete, copies }) =>
+      complete && copies.size === 0 ? node : [],
+    ),
     missingOn: (segment) =>
       populated.flatMap(({ node, copies }) => (copies.has(segment) ? [] : node)),
   };

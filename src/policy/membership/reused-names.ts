@@ -18,15 +18,16 @@ export function predates(timestamp: bigint | null = null, openedAt: bigint | nul
 }
 
 /**
- * Finds the sources that are left over from a segment of the same name that the Raft log deletes.
+ * Finds the sources that are left over from a deleted segment of the same name.
  * Timestamps are only compared for equality: sources whose first records differ share no history.
  */
 export function findLeftovers(
   evidence: Pick<Evidence<VersionOutline>, 'outline' | 'firstTimestamp'>,
   copies: readonly CopyToAssess[],
-  { earlier = [], seal, activeFrom, primary, absent }: SegmentTarget,
+  { earlier, seal, activeFrom, primary, absent }: SegmentTarget,
 ): Set<number> {
-  if (earlier.length === 0) return new Set();
+  const liveStart = seal?.startOffset ?? activeFrom;
+  if (earlier?.length === 0 || liveStart === null) return new Set();
   const holders = evidence.outline.sources.flatMap(({ name, role }, source) => {
     const files = filesOf(evidence.outline.files, source);
     const [start, time] = [files[0]?.baseOffset, evidence.firstTimestamp(source)];
@@ -37,15 +38,16 @@ export function findLeftovers(
   const replicas = holders.filter(({ role }) => role === 'replica');
   const isMajority = (count: number): boolean => 2 * count > copies.length + absent.length;
   const isLeftover = ({ source, name, role, start, time, bytes }: (typeof holders)[number]) => {
-    const entries = earlier.filter(({ startOffset }) => startOffset === start);
+    const entries = (earlier ?? []).filter(({ startOffset }) => startOffset === start);
     const allies = replicas.filter((other) => other.start === start && other.time === time);
-    const rivals = replicas.filter((other) => other.start === start && other.time !== time);
+    const rivals = replicas.filter((other) => other.start === liveStart && !allies.includes(other));
+    // Without a Raft log, only a copy that the nodes would ignore and delete is judged.
+    if (!earlier) return role === 'stray' && allies.length === 0 && isMajority(rivals.length);
     if (entries.length === 0 || isMajority(allies.length + absent.length)) return false;
     // A restart serves the primary's records, and a roll seals at their end.
     if (allies.some((ally) => ally.name === primary) && (seal?.byteSize ?? bytes) === bytes)
       return false;
-    if (isMajority(rivals.length) || start < (seal?.startOffset ?? activeFrom ?? start))
-      return true;
+    if (isMajority(rivals.length) || start < liveStart) return true;
     // Without a majority, the copy itself must show that it belongs to the deleted entry.
     const isFenced = copies.some((copy) => copy.source === source && copy.fenced);
     return (

@@ -25,9 +25,16 @@ export interface ClusterFiles {
   readonly copiesOf: (segment: string) => readonly CopyProbe[];
   /** Nodes that have other segments but not this one. An empty volume is no sign of retention. */
   readonly missingOn: (segment: string) => readonly string[];
+  /** Nodes that have no segment at all. */
+  readonly emptyNodes: readonly string[];
 }
 
-export const NO_FILES: ClusterFiles = { segments: [], copiesOf: () => [], missingOn: () => [] };
+export const NO_FILES: ClusterFiles = {
+  segments: [],
+  copiesOf: () => [],
+  missingOn: () => [],
+  emptyNodes: [],
+};
 
 export function sizesOf(copies: readonly CopyProbe[]): (bigint | null)[] {
   return copies.map((copy) => copy.logicalBytes());

@@ -27,6 +27,8 @@ export class UnlistedSegments {
   /** By range, the segments on disk that come after every listed one. */
   readonly #later = new Map<string, string[]>();
   readonly #mayHaveAdvanced = new Map<string, boolean>();
+  /** The nodes that have no segment, and should have none. */
+  readonly #idleNodes: readonly string[];
   #fewestReplicas = Infinity;
 
   constructor(snapshot: Snapshot, files = NO_FILES) {
@@ -40,6 +42,11 @@ export class UnlistedSegments {
       this.#newestRanges.set(topic, larger(this.#newestRanges.get(topic) ?? range, range));
     for (const { replicaSet } of segments)
       this.#fewestReplicas = Math.min(this.#fewestReplicas, replicaSet.length);
+    const isWritten = (entry: ListedSegment): boolean =>
+      entry.state === 'sealed' ? entry.length > 0n : files.copiesOf(entry.name).length > 0;
+    this.#idleNodes = files.emptyNodes.filter(
+      (node) => !segments.some((entry) => entry.replicaSet.includes(node) && isWritten(entry)),
+    );
     for (const name of new Set(files.segments.filter((segment) => !byName.has(segment)))) {
       const id = parseSegmentName(name);
       if (id && !this.#isOlder(id)) addTo(this.#later, rangeKey(id), name);
@@ -97,7 +104,7 @@ export class UnlistedSegments {
       copy.logicalBytes() !== 0n &&
       entriesOf(copy).every(({ byteSize }) => byteSize !== copy.logicalBytes());
     const replicas = Math.min(
-      copies.length + this.#files.missingOn(segment).length,
+      this.#witnessesOf(segment).length,
       ...deletions.map(({ replicaSet }) => replicaSet.length),
     );
     return (
@@ -114,10 +121,15 @@ export class UnlistedSegments {
     return hasCopy && (isActive || !isMostlyMissing(oldest, this.#files));
   }
 
+  /** The nodes whose volumes show whether they had the segment. A lost volume does not. */
+  #witnessesOf(segment: string): string[] {
+    const holders = this.#files.copiesOf(segment).map(({ node }) => node);
+    return [...holders, ...this.#files.missingOn(segment), ...this.#idleNodes];
+  }
+
   /** Whether every node is known, and too few have the segment for a write to have been acknowledged. */
   #isOnMinority(segment: string): boolean {
-    const holders = this.#files.copiesOf(segment).map(({ node }) => node);
-    const known = [...holders, ...this.#files.missingOn(segment)];
+    const [holders, known] = [this.#files.copiesOf(segment), this.#witnessesOf(segment)];
     return (
       [...this.#snapshot.nodes].every((node) => known.includes(node)) &&
       2 * holders.length <= Math.min(this.#fewestReplicas, known.length)

@@ -15,7 +15,7 @@ export interface SegmentTarget {
   readonly openedAt?: bigint | null;
   readonly primary?: string | null;
   /** The deleted segments that had this name. Absent if the metadata does not record deletions. */
-  readonly earlier?: readonly DeletedSegment[];
+  readonly earlier?: readonly DeletedSegment[] | undefined;
   /** The consumer positions that an active segment must reach. */
   readonly positions?: readonly ConsumerPosition[];
   /** Replicas that were not supplied. */

@@ -71,11 +71,11 @@ export function addConflictStep(
     diagnosis.control?.state === 'active' && copies.some(({ status }) => isDamage(status));
   const healing = isEndDamaged ? RECONSTRUCT_OPTIONS : [];
   const { suspects, conflictCause } = repairPreviewFor(segment, inputs);
-  // First comes what a restart would serve, and then what most replicas have. A leftover is neither.
+  // First comes what a restart would serve, and then what most nodes have. A leftover is neither.
   const weightOf = ({ nodes }: Option): number =>
     nodes.some((node) => node === diagnosis.primary)
-      ? copies.length
-      : replicas.filter(({ copy }) => nodes.includes(copy.node)).length;
+      ? copies.length + 1
+      : holders.filter(({ node }) => nodes.includes(node)).length;
   const options = optionsFor(diagnosis, candidates, inputs).sort(
     (a, b) => weightOf(b) - weightOf(a),
   );

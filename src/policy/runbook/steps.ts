@@ -308,9 +308,15 @@ function addMetadataSteps(
   const unquestioned = segments.filter(({ copies }) =>
     copies.every(({ need }) => need !== 'retake'),
   );
-  for (const [doubt, group] of groupBy(unquestioned, ({ segment }) =>
-    inputs.staleness.get(segment),
-  )) {
+  // Retention can empty a volume too. That prevents no repair, but a refresh precedes any placeholders.
+  const isGone = ({ copies, lost }: SegmentDiagnosis): boolean =>
+    inputs.raftRemains.directories.length === 0 &&
+    lost.length > 0 &&
+    copies.every(({ status }) => status === 'missing') &&
+    copies.some(({ node }) => inputs.emptyNodes.includes(node));
+  const doubtOf = (diagnosis: SegmentDiagnosis) =>
+    inputs.staleness.get(diagnosis.segment) ?? (isGone(diagnosis) ? 'expired' : null);
+  for (const [doubt, group] of groupBy(unquestioned, doubtOf)) {
     if (!doubt) continue;
     steps.addFor(replicasOf(group), {
       action: 'refresh_metadata',

@@ -37,6 +37,8 @@ export class OrdinaryLife extends SimulatedCluster {
   /** The newest segment of each range, which the server remembers until a restart. */
   readonly #newest = new Map<Range, Segment>();
   readonly #oldSnapshot: string;
+  /** Taken again after an idle day: only Raft state can show that an older snapshot's names were reused. */
+  #recentSnapshot = '';
   #copies: Copy[] = [];
   #down: { node: string; entries: number } | null = null;
 
@@ -50,7 +52,7 @@ export class OrdinaryLife extends SimulatedCluster {
     for (const name of names) this.submit('create_topic', name, 8);
     for (const { ranges } of this.state.topics.values()) this.#append(itemAt(ranges, 0));
     this.run(names, 3 + this.random(40));
-    this.#oldSnapshot = this.#snapshot();
+    this.#oldSnapshot = this.#recentSnapshot = this.#snapshot();
     this.history.push('take the old snapshot');
     this.run(names, 1 + this.random(5));
   }
@@ -78,12 +80,13 @@ export class OrdinaryLife extends SimulatedCluster {
     const expected = { acknowledged: values(true), expired: values(false) };
     writeFileSync(join(cwd, 'expected.json'), JSON.stringify(expected));
     writeFileSync(join(cwd, 'current.json'), this.#snapshot());
-    writeFileSync(join(cwd, 'old.json'), this.#oldSnapshot);
+    writeFileSync(join(cwd, 'old.json'), hasRaft ? this.#oldSnapshot : this.#recentSnapshot);
   }
 
   override writeLogDirectory(node: string, root: string): void {
     mkdirSync(root, { recursive: true });
     writeFileSync(join(root, 'malachi.cluster'), 'cluster=malachi_log\n');
+    writeFileSync(join(root, 'malachi.format'), 'format=1\nwritten_by=0.22.0\nrequires=0.12.0\n');
     writeFileSync(join(root, 'malachi.incarnation'), '1\n');
     for (const { segment, frames, isFenced } of this.#copies.filter((copy) => copy.node === node)) {
       const directory = join(root, segment.name);
@@ -226,6 +229,7 @@ export class OrdinaryLife extends SimulatedCluster {
     this.seal(range);
     this.time += DAY;
     this.#expire(range.segments);
+    this.#recentSnapshot = this.#snapshot();
     this.elect(11);
     for (const one of this.#newest.keys()) if (one.segments.length === 0) this.#newest.delete(one);
     this.history.push('restart the running nodes');

@@ -29,6 +29,7 @@ interface Snapshot {
 }
 
 interface Document {
+  readonly start_order?: string;
   readonly next?: readonly { readonly command: string; readonly data_loss: boolean }[];
   readonly steps?: readonly { readonly what: string }[];
   readonly errors?: readonly { readonly message: string }[];
@@ -88,8 +89,8 @@ function* settle(run: Run, cwd: string, view: View): Generator<string> {
 function* follow(run: Run, cwd: string, view: View): Generator<string> {
   let line = `malachi diagnose ${targetsOf(view)} --plan-out plan.json`;
   for (let count = 0; count < MAX_COMMANDS; count++) {
-    const { status, next: [first] = [], steps = [] } = run(line);
-    if (steps.some(({ what }) => /\bDo not start\b/.test(what))) yield 'the start is forbidden';
+    const { status, next: [first] = [], start_order: order } = run(line);
+    if (order === 'forbidden') yield 'the start is forbidden';
     if (status === 0) {
       const [overrun] = survey(cwd).overruns;
       if (overrun && !mayNeedRefresh(view)) yield `healthy despite an overrun: ${overrun}`;
@@ -109,7 +110,13 @@ function* follow(run: Run, cwd: string, view: View): Generator<string> {
 function* hiddenFindings(run: Run, cwd: string): Generator<string> {
   // Findings in a topic that the snapshot does not list are out of its scope.
   if (topicsOf(cwd, 'old.json').length !== topicsOf(cwd, 'current.json').length) return;
-  for (const command of ['diagnose v', 'plan-overrun v', 'settle v --all']) {
+  for (const command of [
+    'diagnose v',
+    'plan-overrun v',
+    'settle v --all',
+    'repair v',
+    'compare v',
+  ]) {
     const passes = (options: string) => run(`malachi ${command}${options}`).status === 0;
     if (passes(' --metadata old.json') && !passes(''))
       yield `the old snapshot hides a finding: ${command}`;

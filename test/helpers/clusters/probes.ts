@@ -32,6 +32,7 @@ export function probedFiles(
   return {
     segments: copies.map(nameOf),
     copiesOf,
+    emptyNodes: [],
     missingOn: (name) => nodes.filter((node) => copiesOf(name).every((copy) => copy.node !== node)),
   };
 }

@@ -56,6 +56,12 @@ function leftoversOf(byNode: Record<string, Copy>, changes: Partial<SegmentTarge
 
 test.each<[string, Record<string, Copy>, Partial<SegmentTarget>, string]>([
   ['most replicas have other records', { a: LIVE, b: LIVE, c: SHORT, y: OLD }, {}, 'c,y'],
+  [
+    'a snapshot records no deletions',
+    { a: LIVE, b: LIVE, c: SHORT, y: { time: 3n } },
+    { earlier: undefined },
+    'y',
+  ],
   ['no deletion is recorded', { a: LIVE, b: LIVE, c: OLD }, { earlier: [] }, ''],
   [
     'the deleted segment started elsewhere',

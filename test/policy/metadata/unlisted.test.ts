@@ -115,3 +115,13 @@ describe('with a snapshot', () => {
     ['one copy that continues another history', 'leftover', listing(activeJson(0)), active(5n, 2)],
   ])('%s is %s', check);
 });
+
+test.each([
+  [3, 'newer'],
+  [0, 'leftover'],
+])('one copy beside empty volumes that should have %i records is %s', (length, expected) => {
+  const files = { ...probedFiles(on(1), [N1]), emptyNodes: NODES.slice(1) };
+  expect(new UnlistedSegments(listing(sealedJson(0, { length })), files).classify(S1)).toBe(
+    expected,
+  );
+});
