@@ -2,14 +2,27 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { schemaViolations } from '../helpers/cli/schema.js';
-import { N1, N2, N3, pathsBelow, realVolumes, remove } from '../helpers/raft/real-volumes.js';
+import {
+  N1,
+  N2,
+  N3,
+  pathsBelow,
+  realVolumes,
+  remove,
+  nodeDirectories,
+} from '../helpers/raft/real-volumes.js';
 import { MemoryHosts } from '../helpers/remote/memory-hosts.js';
 
-function cluster(name: string, source: 'Raft state' | 'a snapshot' = 'Raft state') {
+function cluster(
+  name: string,
+  source: 'Raft state' | 'a snapshot' = 'Raft state',
+  isLocal = false,
+) {
   const volumes = realVolumes(name);
   const { root, cwd, run } = volumes;
-  const metadata = source === 'a snapshot' ? [join(cwd, 'saved.json')] : [];
-  if (metadata.length > 0) {
+  const metadata =
+    source === 'a snapshot' ? [join(cwd, 'saved.json')] : isLocal ? nodeDirectories(root) : [];
+  if (source === 'a snapshot') {
     run('metadata --ra-dir v/n1/ra --ra-dir v/n2/ra --ra-dir v/n3/ra --out saved.json');
     pathsBelow(root, /\/ra$/).forEach(remove);
   }
@@ -26,7 +39,11 @@ describe.each([
   test.each(['Raft state', 'a snapshot'] as const)(
     'expired ranges are leftovers with %s',
     async (source) => {
-      const { diagnosis } = await cluster('expired-while-down', source).hosts.plan({}, access);
+      const { diagnosis } = await cluster(
+        'expired-while-down',
+        source,
+        'hosts' in access,
+      ).hosts.plan({}, access);
       expect(diagnosis.leftovers).toHaveLength(6);
       expect(diagnosis.segments).toMatchObject([{ segment: 'orders-r0-s3' }]);
       expect(diagnosis.next).toMatchObject([{ dataLoss: false }]);
@@ -34,7 +51,7 @@ describe.each([
   );
 
   test('a lossless plan replaces a leftover under a live name', async () => {
-    const { hosts, reused } = cluster('expired-and-reused');
+    const { hosts, reused } = cluster('expired-and-reused', 'Raft state', 'hosts' in access);
     const [, live] = reused();
     const { diagnosis } = await hosts.plan({}, access);
     expect(diagnosis.next).toMatchObject([{ dataLoss: false }]);
@@ -48,7 +65,7 @@ describe.each([
     const { hosts } = cluster('expired-and-reused', 'a snapshot');
     const { next = [] } = (await hosts.plan({}, access)).diagnosis;
     expect(next.find(({ dataLoss }) => dataLoss)?.command).toMatch(
-      /json --prefer idle-r0-s0=malachi@n2$/,
+      /reconstruct --prefer idle-r0-s0=malachi@n2$/,
     );
     await hosts.plan({ prefer: [{ segment: 'idle-r0-s0', node: N2 }] }, access);
     await hosts.run('apply', access);

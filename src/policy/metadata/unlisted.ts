@@ -88,7 +88,12 @@ export class UnlistedSegments {
     if (oldest && id.segment < oldest.segment && this.#isStillStored(oldest)) return true;
     // Raft state would have recorded the deletion.
     if (isCurrent) return false;
-    return this.#isOlder(id) ? this.#isOnMinority(segment) : !this.#hasAdvanced(rangeKey(id));
+    if (!this.#isOlder(id)) return !this.#hasAdvanced(rangeKey(id));
+    // Retention can delete a segment before its predecessor. One that every replica has was not deleted.
+    const isInGap = oldest && oldest.segment < id.segment;
+    return isInGap
+      ? this.#mostCopiesOf(segment) < oldest.replicaSet.length
+      : this.#isOnMinority(segment);
   }
 
   /** A node that was down may have a short or overrun copy. If most replicas do, the name is in use again. */
@@ -127,12 +132,18 @@ export class UnlistedSegments {
     return [...holders, ...this.#files.missingOn(segment), ...this.#idleNodes];
   }
 
-  /** Whether every node is known, and too few have the segment for a write to have been acknowledged. */
+  /** The number of copies; `Infinity` if a node is not given or has lost its volume. */
+  #mostCopiesOf(segment: string): number {
+    const witnesses = this.#witnessesOf(segment);
+    const isKnown = [...this.#snapshot.nodes].every((node) => witnesses.includes(node));
+    return isKnown && witnesses.length > 0 ? this.#files.copiesOf(segment).length : Infinity;
+  }
+
+  /** Whether too few nodes have the segment for a write to have been acknowledged. */
   #isOnMinority(segment: string): boolean {
-    const [holders, known] = [this.#files.copiesOf(segment), this.#witnessesOf(segment)];
     return (
-      [...this.#snapshot.nodes].every((node) => known.includes(node)) &&
-      2 * holders.length <= Math.min(this.#fewestReplicas, known.length)
+      2 * this.#mostCopiesOf(segment) <=
+      Math.min(this.#fewestReplicas, this.#witnessesOf(segment).length)
     );
   }
 

@@ -43,15 +43,16 @@ test('backs up the target of a symbolic link instead of the link', async () => {
   cpSync(join(cwd, 'n2', 'bills-r0-s1'), unlisted, { recursive: true });
   renameSync(unlisted, join(cwd, 'volume', 'bills-r0-s9'));
   symlinkSync('../volume/bills-r0-s9', unlisted);
-  // Between listed segments and on most nodes, it is no leftover but does not block a start.
-  cpSync(join(cwd, 'volume', 'bills-r0-s9'), join(cwd, 'n3', 'bills-r0-s9'), { recursive: true });
+  // Between listed segments and on every node, it is no leftover but does not block a start.
+  for (const node of ['n1', 'n3'])
+    cpSync(join(cwd, 'volume', 'bills-r0-s9'), join(cwd, node, 'bills-r0-s9'), { recursive: true });
   const metadata = join(cwd, 'metadata.json');
   writeFileSync(metadata, readFileSync(metadata, 'utf8').replace(/("seq": ?)2/, '$110'));
   for (const node of ['n1', 'n2', 'n3'])
     renameSync(join(cwd, node, 'bills-r0-s2'), join(cwd, node, 'bills-r0-s10'));
   const keep = diagnose(cwd).steps.find(({ kind }) => kind === 'keep');
-  expect(keep?.commands).toHaveLength(3);
+  expect(keep?.commands).toHaveLength(4);
   for (const line of keep?.commands ?? []) await follow(line, cwd);
-  const place = keep?.commands[1]?.split(' ').at(-1) ?? '';
+  const place = keep?.commands[2]?.split(' ').at(-1) ?? '';
   expect(lstatSync(join(cwd, place, 'bills-r0-s9')).isDirectory()).toBe(true);
 });
