@@ -43,7 +43,11 @@ export function evidenceOf(
   listed: ClusterFiles,
   trusted: readonly string[] = [],
 ): SealEvidence {
-  const copiesOf = (segment: string) => [...listed.copiesOf(segment), ...unstagedCopiesOf(segment)];
+  // The staging area has only an empty directory for a copy that is not staged.
+  const copiesOf = (segment: string) => {
+    const unstaged = unstagedCopiesOf(segment);
+    return unstaged.length > 0 ? unstaged : listed.copiesOf(segment);
+  };
   const files = { ...listed, copiesOf };
   return { snapshot, own, files, trusted, check: snapshot && new MetadataCheck(snapshot, files) };
 }

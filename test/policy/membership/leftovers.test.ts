@@ -58,7 +58,7 @@ test.each<[string, Record<string, Copy>, Partial<SegmentTarget>, string]>([
   ['most replicas have other records', { a: LIVE, b: LIVE, c: SHORT, y: OLD }, {}, 'c,y'],
   [
     'a snapshot records no deletions',
-    { a: LIVE, b: LIVE, c: SHORT, y: { time: 3n } },
+    { a: LIVE, b: LIVE, c: SHORT, y: { ...OLD, time: 3n } },
     { earlier: undefined },
     'y',
   ],
