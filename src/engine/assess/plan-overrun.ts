@@ -179,8 +179,8 @@ export function reviewSkipped(
   skipped: readonly SkippedCopy[],
   ignores: readonly StalenessReason[] = [],
 ): { readonly doubts: Problem[]; readonly leftovers: string[] } {
-  const skippedAs = (wanted: SkipReason): string[] => [
-    ...new Set(skipped.flatMap(({ segment, reason }) => (reason === wanted ? segment : []))),
+  const skippedAs = (cause: SkipReason): string[] => [
+    ...new Set(skipped.flatMap(({ segment, reason }) => (reason === cause ? segment : []))),
   ];
   return {
     doubts: refusalProblems(

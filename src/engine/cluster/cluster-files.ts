@@ -22,16 +22,16 @@ import { hiddenFindingsText } from '../../policy/metadata/hidden-findings.js';
 /** Runs a check on the nodes' files. The check must be pure, because it may be repeated. */
 export type WithFiles = <T>(check: (files: ClusterFiles) => T) => Promise<T>;
 
-/** @param known the listings that the command has already made, by node. */
+/** @param cache the listings that the command has already made, by node. */
 export function withLocalFiles(
   disk: Disk,
   nodes: readonly NodeRoot[],
-  known: ReadonlyMap<string, RootListing>,
+  cache: ReadonlyMap<string, RootListing>,
 ): WithFiles {
   return async (check) => {
-    const listings = new Map(known);
+    const listings = new Map(cache);
     for (const { node, root } of nodes)
-      if (!known.get(node)?.complete)
+      if (!cache.get(node)?.complete)
         listings.set(node, await RootListing.of(disk, root, { ignoreFormat: true }));
     return check(clusterFiles(disk, listings));
   };

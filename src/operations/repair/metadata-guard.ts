@@ -131,10 +131,11 @@ export async function hiddenRepairs(
   disk: Disk,
   state: KnownState,
   inputs: TaskInputs,
+  listAgain: () => Promise<TaskInputs['nodes']>,
 ): Promise<Problem[]> {
   const differing = new Set(differingSegments(state, inputs.segments));
   if (state.own.kind === 'absent' || differing.size === 0) return [];
-  const own = { ...inputs, snapshot: state.own.snapshot, segments: [] };
+  const own = { ...inputs, nodes: await listAgain(), snapshot: state.own.snapshot, segments: [] };
   const names = chooseNames(own).filter((name) => differing.has(name));
   const hidden: string[] = [];
   const jobOf = (task: RepairTask) => jobFor(disk, task);

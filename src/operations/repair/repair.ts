@@ -86,8 +86,6 @@ import { evidenceOf, type SealEvidence } from '../../policy/metadata/authorize.j
 import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
 import type { SpaceNeed } from '../../engine/commit/space.js';
 import type { ClusterFiles } from '../../policy/metadata/cluster-files.js';
-import { differingSegments } from '../../policy/metadata/hidden-findings.js';
-import { forecastObstacles } from '../../engine/commit/forecast.js';
 
 export interface RepairRequest extends StateSources, Previewed {
   readonly nodes: readonly NodeRoot[];
@@ -149,7 +147,7 @@ export async function* repairStream(
   request: RepairRequest,
   listener: RepairListener,
 ): AnswerStream<RepairedSegment, RepairEnd> {
-  const { nodes, apply, out, yes, ignoreFormat } = request;
+  const { nodes, apply, out, yes, ignoreFormat, preview } = request;
   checkRequest(disk, request);
   const roots = nodes.map(({ root }) => root);
   const quarantine =
@@ -164,16 +162,14 @@ export async function* repairStream(
     });
     const state = readClusterState(disk, request, nodes);
     const { snapshot } = state;
-    checkAgainstMetadata(request, snapshot);
-    const unmatched = snapshot ? unmatchedOptions(snapshot, [], request.trustMetadata) : [];
-    for (const { message } of unmatched) listener.note?.(message);
+    checkAgainstMetadata(request, snapshot, listener);
     const volumes = lockedVolumesOf(accessByNode.values());
-    const listedNodes = await listNodes(disk, accessByNode.values(), request, listener.progress);
+    const list = () => listNodes(disk, accessByNode.values(), request, listener.progress);
+    const listedNodes = await list();
     const evidence = evidenceOf(state, filesOf(disk, listedNodes), request.trustMetadata);
     const inputs = { ...request, nodes: listedNodes, snapshot };
     const bySegment = await taskDonors(disk, inputs, { ...listener, archives });
     const changeOptions = { quarantine, run: request.run };
-    const { preview } = request;
     const resumeOptions = { ...changeOptions, apply, preview, legalHold: listener.legalHold };
     const leftOvers: Problem[] = [];
     const resumed = (tasks: Iterable<RepairTask>) =>
@@ -200,11 +196,8 @@ export async function* repairStream(
       yield segment;
     }
     // A dry run with changes already has a finding.
-    if (differingSegments(state).length > 0 && (changes || summary.mended === 0)) {
-      const current = await listNodes(disk, accessByNode.values(), request, undefined);
-      errors.push(...(await hiddenRepairs(disk, state, { ...inputs, nodes: current })));
-    }
-    if (!isWritten) errors.push(...forecastObstacles(disk, roots, forecast));
+    if (changes || summary.mended === 0)
+      errors.push(...(await hiddenRepairs(disk, state, inputs, list)));
     return {
       foreign: snapshot?.foreign.map(({ label }) => label) ?? [],
       overLimit: out === null ? nodesPastLimit(needs.nodes, request.maxMend) : [],
@@ -291,7 +284,11 @@ function checkRequest(disk: Disk, request: RepairRequest): void {
 }
 
 /** @throws InvalidInputError */
-function checkAgainstMetadata(request: RepairRequest, snapshot: Snapshot | null): void {
+function checkAgainstMetadata(
+  request: RepairRequest,
+  snapshot: Snapshot | null,
+  { note }: RepairListener,
+): void {
   checkExcludedNodes(request, snapshot);
   if (request.reconstruction.fillLost === true && !snapshot)
     throw new InvalidInputError(
@@ -301,6 +298,8 @@ function checkAgainstMetadata(request: RepairRequest, snapshot: Snapshot | null)
     request.nodes.map(({ node }) => node),
     snapshot,
   );
+  const unmatched = snapshot ? unmatchedOptions(snapshot, [], request.trustMetadata) : [];
+  for (const { message } of unmatched) note?.(message);
 }
 
 /** Replaces a plan that the metadata does not justify. */

@@ -71,14 +71,7 @@ export function addConflictStep(
     diagnosis.control?.state === 'active' && copies.some(({ status }) => isDamage(status));
   const healing = isEndDamaged ? RECONSTRUCT_OPTIONS : [];
   const { suspects, conflictCause } = repairPreviewFor(segment, inputs);
-  // First comes what a restart would serve, and then what most nodes have. A leftover is neither.
-  const weightOf = ({ nodes }: Option): number =>
-    nodes.some((node) => node === diagnosis.primary)
-      ? copies.length + 1
-      : holders.filter(({ node }) => nodes.includes(node)).length;
-  const options = optionsFor(diagnosis, candidates, inputs).sort(
-    (a, b) => weightOf(b) - weightOf(a),
-  );
+  const options = byWeight(optionsFor(diagnosis, candidates, inputs), diagnosis);
   const choices = options.flatMap((option) => {
     const { nodes, cost } = option;
     const node = nodes.find((one) => holders.some((copy) => copy.node === one)) ?? nodes[0];
@@ -157,6 +150,15 @@ function effectOf(
     : `keep the records of ${sentenceList(nodes)}`;
   const effect = sentenceList([...(nodes.length > 0 ? [kept] : []), ...costs]);
   return { effect, isLossy: costs.length > 0 };
+}
+
+/** First comes what a restart would serve, and then what most nodes have. A leftover is neither. */
+function byWeight(options: readonly Option[], { primary, copies }: SegmentDiagnosis): Option[] {
+  const weightOf = ({ nodes }: Option): number =>
+    nodes.some((node) => node === primary)
+      ? copies.length + 1
+      : copies.filter((copy) => hasLogFile(copy) && nodes.includes(copy.node)).length;
+  return options.toSorted((a, b) => weightOf(b) - weightOf(a));
 }
 
 function optionsFor(
