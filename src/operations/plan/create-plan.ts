@@ -47,6 +47,7 @@ import { localNodes } from '../cluster/cluster.js';
 import { underOldNames } from '../cluster/node-names.js';
 import { truncatesCorruption } from '../../policy/findings/segments.js';
 import { neededStrayFiles } from '../../policy/model/stray-file.js';
+import { afterRemoval, segmentsToRemove } from './unlisted-segments.js';
 
 export interface PlanRequest extends PlanInvocation {
   readonly stagingBytes: number;
@@ -197,9 +198,12 @@ async function planSegments(
   const { disk, jobs, progress } = controller;
   const { choices, stagingBytes } = request;
   const survey = await surveyHosts(controller, request, scratch, true);
-  const rough = await examine(disk, survey.request, autoRunner(disk, jobs, progress), progress);
-  requireKnownChoices(choices, rough);
-  if (rebuild) requireListedSegments(rebuild, rough);
+  const examined = await examine(disk, survey.request, autoRunner(disk, jobs, progress), progress);
+  requireKnownChoices(choices, examined);
+  if (rebuild) requireListedSegments(rebuild, examined);
+  const removed =
+    rebuild && choices.salvageRaft ? segmentsToRemove(rebuild.groups, examined) : new Set<string>();
+  const rough = afterRemoval(examined, removed);
   const trusted = dropTrustedDoubts(rough, choices);
   const outline = conclude(disk, survey.request, rough);
   const awaited = new Set(neededStrayFiles(rough.cluster.comparison).map(({ segment }) => segment));
@@ -214,12 +218,13 @@ async function planSegments(
   const discarded = new DiscardedRecords(disk, join(scratch, 'discarded'));
   try {
     const inputs = { survey, examination: rough, diagnosis: outline, scratch, stagingBytes };
+    const outputs = { blocks, discarded };
     const staged = await stageSegments(controller, {
       ...inputs,
+      ...outputs,
       choices,
-      blocks,
-      discarded,
       donors,
+      removed,
     });
     const examination = refine(rough, staged);
     const diagnosis = conclude(disk, survey.request, examination);
@@ -239,7 +244,7 @@ async function planSegments(
       controller,
       place,
       draft,
-      { blocks, discarded },
+      outputs,
       join(scratch, 'plan'),
     );
     disk.syncDirectory(dirname(place.path));

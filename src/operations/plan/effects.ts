@@ -135,6 +135,10 @@ export class Effects {
     return settled.length;
   }
 
+  addUnlisted(segment: string, node: string): void {
+    this.#rejected.set(`${segment}/${node}`, 'the segment stays unlisted');
+  }
+
   addRemoval(segment: string, node: string): void {
     const reason = 'the copy is removed, because this node is not a replica of the segment';
     this.#losses.push({ segment, kind: 'removed', nodes: [node], offsets: [], reason });

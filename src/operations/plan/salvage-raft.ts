@@ -29,7 +29,6 @@ import { onEveryHost, openHosts } from '../../remote/transport/hosts.js';
 import type { FetchedRaft } from './fetch-raft.js';
 import { commandOnNode } from './advise.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';
-import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import { readMetadata } from '../../engine/cluster/metadata.js';
 import { DonorArchives } from '../../engine/donors/donor-archives.js';
 import { listDonorSegments, loadDonors } from '../../engine/donors/load-donors.js';
@@ -37,13 +36,14 @@ import { readCopyEvidence } from '../../engine/reading/copy-evidence.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { DONOR, type CopyEvidence, type CopyQuery } from '../../policy/raft-salvage/evidence.js';
 import { withScratch } from './scratch.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
 
 type ListedHost = Responses['copies'] & { readonly host: Host };
 
 /** The evidence besides the surviving commands. */
 interface Sources {
   readonly hosts: readonly ListedHost[];
-  readonly saved: readonly ListedSegment[];
+  readonly snapshot: Snapshot | null;
   readonly request: PlanInvocation;
 }
 
@@ -62,8 +62,7 @@ export async function salvageRaft(
 ): Promise<{ readonly groups: RebuiltGroup[]; readonly ifUnlisted: () => Error | null }> {
   const hosts = await listCopiesOnHosts(controller, request, fetched);
   const { metadata, replays } = request;
-  const saved =
-    metadata.length > 0 ? readMetadata(controller.disk, metadata, replays).segments : [];
+  const snapshot = metadata.length > 0 ? readMetadata(controller.disk, metadata, replays) : null;
   const now = BigInt(Date.now());
   const cluster = remainsOf({
     ...merging,
@@ -79,7 +78,7 @@ export async function salvageRaft(
     const outcome =
       obstacle ??
       (storesTopics(group)
-        ? await infer(controller, remains, { hosts, saved, request }, now)
+        ? await infer(controller, remains, { hosts, snapshot, request }, now)
         : null);
     if (outcome instanceof Error) {
       // Without its own log to fall back on, or with a doubtful one, the group cannot be written.
@@ -151,11 +150,15 @@ async function readDonors(
   });
 }
 
-/** Returns a refusal as a value. */
+/**
+ * Returns a refusal as a value if the old log may still be kept.
+ *
+ * @throws RefusedError `ERAFT` if the files contradict that log.
+ */
 async function infer(
   controller: Controller,
   remains: Remains,
-  { hosts, saved, request }: Sources,
+  { hosts, snapshot, request }: Sources,
   now: bigint,
 ): Promise<InferredMetadata | Error> {
   try {
@@ -166,7 +169,11 @@ async function infer(
       controller.progress,
     );
     const listings = hosts.map(({ host, copies }) => [host.target.node, copies] as const);
-    const traces = new Traces(commands, new Map([...listings, [DONOR, donated]]), saved);
+    const traces = new Traces(
+      commands,
+      new Map([...listings, [DONOR, donated]]),
+      snapshot?.segments,
+    );
     const queries = copyQueries(traces, itemAt(remains.gaps, 0));
     const answers = await onEveryHost(
       controller,
@@ -191,6 +198,7 @@ async function infer(
         commands,
         consumers,
         traces,
+        snapshot,
         evidence: new Map([...answers, [DONOR, await readDonors(controller, request, unheld)]]),
         now,
       }),
@@ -198,7 +206,7 @@ async function infer(
       versions,
     };
   } catch (error) {
-    if (error instanceof ObstacleRefusal) return withSetAside(controller, request, hosts, error);
+    if (error instanceof ObstacleRefusal) throw withSetAside(controller, request, hosts, error);
     if (isRaftRefusal(error)) return error;
     throw error;
   }

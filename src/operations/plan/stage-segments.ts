@@ -2,7 +2,7 @@
  * Brings the affected segments to the controller in batches of bounded size. Their bytes answer the
  * questions that inventories leave open, and repairing them there yields the files of a plan.
  */
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { addTo, groupBy, sumOf } from '../../basics/lists.js';
 import { requireFreeSpace } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
@@ -48,6 +48,8 @@ import type { HostSurvey } from '../hosts/survey-hosts.js';
 import type { DiscardedRecords } from './discarded-records.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { listProcedure } from '../../remote/agent/handlers.js';
+import { removeTree } from '../../disk/tree.js';
+import { refuseSegment } from '../../policy/raft-salvage/refusal.js';
 
 export interface StagingRequest {
   readonly survey: HostSurvey;
@@ -59,6 +61,8 @@ export interface StagingRequest {
   readonly choices: PlanChoices;
   /** By segment. */
   readonly donors: ReadonlyMap<string, readonly Donor[]>;
+  /** The unlisted segments whose records are saved, and whose copies are removed. */
+  readonly removed: ReadonlySet<string>;
   /** Receives the blocks of the repaired files. */
   readonly blocks: BlockWriter;
   readonly discarded: DiscardedRecords;
@@ -93,16 +97,11 @@ export async function stageSegments(
   request: StagingRequest,
 ): Promise<StagedCluster> {
   const { survey, examination, scratch, choices, blocks, donors } = request;
-  const { staleness, unlisted } = examination.review;
-  const unhealthy = request.diagnosis.segments.filter(needsStaging).map(({ segment }) => segment);
-  // A healthy segment only has donors if they might add records to it.
-  const affected = [...new Set([...unhealthy, ...donors.keys(), ...namedSegments(request)])].filter(
-    (name) => isCopyName(name) && !staleness.has(name) && !unlisted.has(name),
-  );
+  const affected = affectedSegments(request);
   const proven = await provePrefixes(controller, request, withoutQuestions(request, affected));
   const completed = new Set(proven.map(({ segment }) => segment));
   const segments = affected.filter((name) => !completed.has(name));
-  const listings = await listHosts(controller, survey, segments, proven);
+  const listings = await listHosts(controller, request, segments, proven);
   const staging = new Staging(controller, scratch, listings);
   const { disk, nodes } = staging;
   const bytesOf = (segment: string): number =>
@@ -153,7 +152,45 @@ export async function stageSegments(
     const keeping = await findKeepingChoices(run, first, batch, effects);
     batches.push({ segments: batch, first, last, effective, keeping });
   }
+  await stageRemovals(request, staging, effects, copies);
   return { staging, batches, effects, copies, donors, completed };
+}
+
+function affectedSegments(request: StagingRequest): string[] {
+  const { examination, diagnosis, donors, removed } = request;
+  const { staleness, unlisted } = examination.review;
+  const unhealthy = diagnosis.segments.filter(needsStaging).map(({ segment }) => segment);
+  // A healthy segment only has donors if they might add records to it.
+  return [...new Set([...unhealthy, ...donors.keys(), ...namedSegments(request)])].filter(
+    (name) => isCopyName(name) && !staleness.has(name) && !unlisted.has(name) && !removed.has(name),
+  );
+}
+
+/** @throws RefusedError `ERAFT` for a copy that cannot be saved. */
+async function stageRemovals(
+  request: StagingRequest,
+  staging: Staging,
+  effects: Effects,
+  plans: Map<string, CopyPlan[]>,
+): Promise<void> {
+  for (const segment of request.removed) {
+    await staging.load([segment]);
+    for (const node of staging.nodes) {
+      const copy = node.copies.get(segment);
+      if (!copy) continue;
+      if (copy.access !== 'writable')
+        throw refuseSegment(
+          segment,
+          `stays unlisted, but its copy on ${node.node} is ${copy.access}`,
+        );
+      removeTree(staging.disk, join(node.root, copy.path));
+      effects.addUnlisted(segment, node.node);
+      for (const plan of planCopies(staging, node, [segment], effects))
+        addTo(plans, node.node, plan);
+    }
+    await saveDiscarded(request, staging, [segment], effects);
+    staging.unload([segment]);
+  }
 }
 
 /** Looks up the copies of unstaged segments. Checking a seal needs the successor, which may not be staged. */
@@ -240,13 +277,16 @@ async function saveDiscarded(
 
 function listHosts(
   controller: Controller,
-  { hosts }: HostSurvey,
+  { survey: { hosts }, removed }: StagingRequest,
   segments: string[],
   proven: readonly ProvenSegment[],
 ): Promise<ListedHost[]> {
   return onEveryHost(controller, { label: 'Listing' }, hosts, async ({ host, stamp }) => {
     const planned = segmentsOn(host.target.node, proven);
-    const listing = await host.call(listProcedure, { segments, planned });
+    const listing = await host.call(listProcedure, {
+      segments: [...segments, ...removed],
+      planned,
+    });
     if (listing.stamp !== stamp)
       throw new RefusedError(
         'EOUTDATED',
@@ -255,7 +295,10 @@ function listHosts(
     return {
       ...listing,
       host,
-      directories: segments.length + proven.length > 0 ? listing.directories : [],
+      directories:
+        segments.length + proven.length > 0
+          ? listing.directories.filter((path) => !removed.has(basename(path)))
+          : [],
     };
   });
 }

@@ -5,11 +5,11 @@ import { listOf } from './name-list.js';
 
 const TEXT: Readonly<Record<SalvageFinding['kind'], (names: string) => string>> = {
   reused: (names) =>
-    `The surviving commands for ${names} do not match the files. ` +
-    'They are taken for those of an expired segment of the same name, so all records on disk are kept.',
-  unlisted: (names) =>
-    `Left unlisted, because they seem to be left over from expired segments: ${names}. The nodes delete such directories. ` +
-    'To keep the records, as for a legal hold, export them with malachi dump before you start a node.',
+    `The files contradict the surviving commands for ${names}, so the stored records are kept. ` +
+    'They can include expired and unacknowledged records.',
+  forgotten: (names) =>
+    `No longer listed, because no copy exists: ${names}. Their records have expired or are lost.`,
+  unlisted: (names) => `Left unlisted, because they seem to have expired: ${names}.`,
   saved: (names) =>
     `The files contradict the saved metadata of ${names}, so it is ignored for the whole range.`,
   donor: (names) =>
@@ -24,8 +24,8 @@ const TEXT: Readonly<Record<SalvageFinding['kind'], (names: string) => string>> 
   purge: (names) =>
     `A surviving purge of ${names} is not in effect. Unless the server refused it too, repeat it.`,
   early_purge: (names) =>
-    `A surviving purge reaches ${names}, whose records have later times. ` +
-    `Unless the producers' clocks were wrong, export those records with malachi dump before you start a node.`,
+    `A purge after the lost entries hides stored records of ${names}. ` +
+    'If the server had refused it, as under a legal hold, export them with malachi dump before you start a node.',
   shortened_purge: (names) =>
     `A surviving purge of ${names} would hide new records, so it now ends after the last stored record. ` +
     'Repeat the purge if you restore later records from a backup.',

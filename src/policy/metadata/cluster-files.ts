@@ -18,6 +18,10 @@ export interface CopyProbe extends Readonly<Record<CopyFact, () => bigint | null
   readonly node: string;
 }
 
+export const UNKNOWN_FACTS = Object.fromEntries(
+  COPY_FACTS.map((fact) => [fact, () => null]),
+) as Record<CopyFact, () => null>;
+
 /** The segment directories of the given nodes. */
 export interface ClusterFiles {
   /** Includes every segment on disk that the metadata does not list. May contain duplicates. */

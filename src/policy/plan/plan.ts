@@ -149,16 +149,18 @@ export interface GroupSalvage {
 }
 
 /**
- * - `reused`: the segment's name was used again, so the old commands of its range do not apply to it
- * - `unlisted`: the segment seems to have expired, and cannot be joined to its range
+ * - `reused`: the files contradict the commands of the range, or the deletion of the segment, so these are omitted
+ * - `forgotten`: the commands of the segment are omitted, and it has no copy
+ * - `unlisted`: the segment seems to have expired. The plan saves its records, and removes its copies
  * - `saved`, `donor`: the saved metadata or a donor's copy of the segment was not used
  * - `rewound`: the consumer group was moved back
  * - `hold`, `purge`, `binding`: such a surviving command of the topic is not in effect
- * - `early_purge`: a purge is in effect, although records of the segment have later times
+ * - `early_purge`: a purge that follows a gap hides stored records of the segment
  * - `shortened_purge`: a purge now ends at the offset at which the range resumes
  */
 export const SALVAGE_FINDINGS = [
   'reused',
+  'forgotten',
   'unlisted',
   'saved',
   'donor',

@@ -1,6 +1,6 @@
 /*
  * Compares the salvaged metadata with the volumes and the surviving commands, whichever way it was inferred.
- * A violation is corrected if that is safe, named in the review if nothing can be done, and refused otherwise.
+ * A violation is corrected if that is safe, named in the review if nothing can be done, and otherwise fails its range.
  */
 import { GENERATIONS_VERSION } from '../../control-plane/raft/replay.js';
 import type { RangeState } from '../../control-plane/raft/machine-state.js';
@@ -10,7 +10,6 @@ import type { SalvageFinding } from '../plan/plan.js';
 import type { Copies } from './copies.js';
 import type { DraftLog } from './draft.js';
 import { refuseSegment } from './refusal.js';
-import { isOrphan } from './restarts.js';
 import {
   BINDINGS,
   seqOf,
@@ -19,11 +18,10 @@ import {
   type ConsumerProgress,
 } from './survivors.js';
 import {
-  commandsOf,
   deletionsOf,
-  sealedExtentOf,
   rangeTraceOf,
   segmentTraceOf,
+  mayBeReused,
   type RangeTrace,
   type SegmentTrace,
   type Traces,
@@ -67,47 +65,59 @@ export function checkResult(result: SalvageResult): SalvageFinding[] {
   return [...findings, ...commands.flatMap((command) => checkSetting(result, command))];
 }
 
-/** Every directory is listed, deleted or named. Its seal fits it, and its records are on its replicas. */
-function checkDirectory(
-  { draft, copies, deleted, lastCertain }: SalvageResult,
-  segment: SegmentTrace,
-): SalvageFinding[] {
-  const { name, range, id } = segment;
+/** A listed directory has the start and the size of its entry, and its records are on its replicas. */
+function checkDirectory(result: SalvageResult, segment: SegmentTrace): SalvageFinding[] {
+  const { draft, copies, lastCertain } = result;
+  const { name, range, id, diskStart } = segment;
   const listed = draft.listed(segment);
-  if (!listed) {
-    if (!segment.isStray && !deleted.has(segment)) throw refuseSegment(name, 'cannot be listed');
-    // After a gap, a lost hold may have refused the deletion.
-    const isCertain = deletionsOf(segment).every(({ index }) => index <= lastCertain);
-    return isCertain && isOrphan(segment, copies)
-      ? []
-      : [{ kind: 'unlisted', topic: range.topic.name, subject: name }];
-  }
+  if (!listed) return checkUnlisted(result, segment);
   const { startOffset, seal, replicas } = listed;
+  if (diskStart !== null && diskStart !== startOffset)
+    throw refuseSegment(name, 'does not start at the offset that the log registers');
   const end = seal ? startOffset + seal.length : (copies.longestEnd(segment) ?? startOffset);
-  if (seal && !copies.sizeFits(segment, { end, bytes: seal.byteSize }))
+  // Copies that all end before the seal are an ordinary loss, unless they may be those of a later segment.
+  const isShorterSegment = mayBeReused(segment) && (copies.longestEnd(segment) ?? end) < end;
+  if (seal && (isShorterSegment || !copies.sizeFits(segment, { end, bytes: seal.byteSize })))
     throw refuseSegment(name, 'has another size than its seal');
-  if (seal && copies.mostlyExceed(segment, end)) requireConfirmedEnd(segment, end, copies);
+  if (copies.mostlyExceed(segment, end) && !isOverrun(result, segment, end))
+    throw refuseSegment(name, 'has records beyond its seal');
   const better = copies.betterReplicas(segment, replicas, end);
   if (better) draft.insert(range.topic.name, name, 'set_segment_replicas', [id, better]);
-  return [];
+  // After a gap, nothing shows whether the server accepted a purge.
+  const isHidden =
+    end > startOffset &&
+    listed.range.purges.some(({ index, offset }) => index > lastCertain && offset > startOffset);
+  return isHidden ? [{ kind: 'early_purge', topic: range.topic.name, subject: name }] : [];
 }
 
-/** Records on most copies are cut only by a surviving or saved seal, or by the files of a later segment. */
-function requireConfirmedEnd(segment: SegmentTrace, end: bigint, copies: Copies): void {
-  const { name, range, seq, saved, diskStart } = segment;
-  const seals = commandsOf(segment, 'seal_segment');
-  if (
-    saved?.state === 'sealed' ||
-    seals.some((seal) => sealedExtentOf(seal, diskStart)?.end === end)
-  )
-    return;
-  const next = range.proven.find((later) => later.seq > seq && later.diskStart !== null);
-  if (!next) throw refuseSegment(name, 'has records beyond its inferred seal');
-  if (copies.predates(next, segment))
-    throw refuseSegment(
-      next.name,
-      `starts inside ${name} and has older records, so it may be left over from an expired segment`,
-    );
+/** The plan saves the records of every directory that this names. */
+function checkUnlisted(result: SalvageResult, segment: SegmentTrace): SalvageFinding[] {
+  const { copies, deleted } = result;
+  const { name, range, holders, isStray } = segment;
+  const isGone = copies.isMostlyGone(segment) || !copies.hasRecords(segment);
+  const isContinued = () =>
+    laterStored(result, segment).some((later) => later.holders.length >= holders.length);
+  if (!isStray && !(deleted.has(segment) && (isGone || isContinued())))
+    throw refuseSegment(name, 'cannot be listed');
+  const isConfirmed = isGone && deletionsOf(segment).length > 0;
+  return isConfirmed ? [] : [{ kind: 'unlisted', topic: range.topic.name, subject: name }];
+}
+
+/** Whether the next stored segment starts at `end`, on as many nodes as have more records. */
+function isOverrun(result: SalvageResult, segment: SegmentTrace, end: bigint): boolean {
+  const [next] = laterStored(result, segment);
+  if (next?.diskStart !== end || segment.diskStart === end) return false;
+  const skipsNoName = next.seq - segment.seq === Number(next.rank) - Number(segment.rank);
+  return skipsNoName && next.holders.length >= result.copies.countLonger(segment, end);
+}
+
+function laterStored(
+  { draft, copies }: SalvageResult,
+  { range, seq }: SegmentTrace,
+): SegmentTrace[] {
+  return range.proven.filter(
+    (later) => later.seq > seq && copies.hasRecords(later) && draft.listed(later),
+  );
 }
 
 /** No consumer may skip the records that its range receives next. A consumer that moves back reads records again. */
@@ -188,18 +198,14 @@ function nextOffset(state: RangeState, range: RangeTrace, copies: Copies): bigin
 
 /** Every surviving hold, purge and policy binding is in effect, or named. */
 function checkSetting(
-  { draft: { state }, traces, lastCertain }: SalvageResult,
+  { draft, traces, lastCertain }: SalvageResult,
   command: RaftCommand,
 ): SalvageFinding[] {
   const { name, index, topic, args } = command;
   if (topic === null || index <= lastCertain || !traces.isCurrent(command)) return [];
   const finding = (kind: SalvageFinding['kind']) => [{ kind, topic, subject: topic }];
-  const listed = state.topics.get(topic);
+  const listed = draft.state.topics.get(topic);
   if (name === 'set_topic_hold' && !listed && args[1] !== 'nil') return finding('hold');
   if (BINDINGS.includes(name) && !listed) return finding('binding');
-  if (name !== 'set_range_starts') return [];
-  const isPurged = (pairsOf(args[1]) ?? []).every(([id]) =>
-    state.ranges.get(keyOf(id))?.purges.some((purge) => purge.index === index),
-  );
-  return isPurged ? [] : finding('purge');
+  return draft.hasRefusedPurge(command) ? finding('purge') : [];
 }

@@ -1,11 +1,12 @@
 /* Answers the inference's questions about the copies of a segment. */
-import { larger, smaller } from '../../basics/bigints.js';
+import { larger } from '../../basics/bigints.js';
 import { addTo } from '../../basics/lists.js';
 import type { Term } from '../../format/raft/term.js';
 import { countOffsets, intersectRanges, mergeRanges } from '../common/offset-ranges.js';
 import { DONOR, type ByNode, type CopyEvidence, type Extent } from './evidence.js';
 import type { RangeFacts } from './range-history.js';
 import type { RangeTrace, SegmentTrace } from './traces.js';
+import { UNKNOWN_FACTS, type ClusterFiles } from '../metadata/cluster-files.js';
 
 const REPLICA_SERVER = 'Elixir.Malachi.LogReplication';
 /** The server's default replication factor. */
@@ -54,10 +55,6 @@ export class Copies {
     return ends.length > 0 ? ends.reduce(larger) : null;
   }
 
-  endsAt(segment: SegmentTrace, end: bigint): boolean {
-    return this.#of(segment).some((copy) => copy.end === end);
-  }
-
   countLonger(segment: SegmentTrace, end: bigint): number {
     return this.#of(segment).filter((copy) => copy.end > end).length;
   }
@@ -87,25 +84,43 @@ export class Copies {
       });
   }
 
-  /** Whether some copy has only records from after a time. */
-  isNewerThan(segment: SegmentTrace, time: bigint): boolean {
-    return this.#of(segment).some(({ earliest }) => earliest !== null && earliest > time);
+  hasRecords(segment: SegmentTrace): boolean {
+    return this.#of(segment).some(({ start, end }) => end > start);
   }
 
-  /** The time of the oldest record in any copy; `null` if there is none. */
-  earliestOf(segment: SegmentTrace): bigint | null {
-    const times = this.#of(segment).flatMap(({ earliest }) => earliest ?? []);
-    return times.length > 0 ? times.reduce(smaller) : null;
+  /**
+   * Whether most replicas lack the directory, which confirms a deletion. A lost volume may have had it, and
+   * an empty seal leaves a directory only on the primary.
+   */
+  isMostlyGone(segment: SegmentTrace): boolean {
+    const { length } = segment.holders;
+    const lostVolumes = this.#nodes.length - this.#stocked.length;
+    return (
+      length === 0 || (this.hasRecords(segment) && 2 * (length + lostVolumes) < this.#usualReplicas)
+    );
+  }
+
+  /** The nodes' copies, in the form in which they are compared with saved metadata. */
+  asFiles(): ClusterFiles {
+    const onNodes = (name: string) =>
+      (this.#bySegment.get(name) ?? []).filter(({ node }) => node !== DONOR);
+    return {
+      segments: [...this.#bySegment.keys()].filter((name) => onNodes(name).length > 0),
+      copiesOf: (name) =>
+        onNodes(name).map(({ node, start, end }) => ({
+          ...UNKNOWN_FACTS,
+          node,
+          baseOffset: () => start,
+          endOffset: () => end,
+        })),
+      missingOn: (name) =>
+        this.#stocked.filter((node) => onNodes(name).every((copy) => copy.node !== node)),
+      emptyNodes: this.#nodes.filter((node) => !this.#stocked.includes(node)),
+    };
   }
 
   earliestDonatedOf(segment: SegmentTrace): bigint | null {
     return this.#of(segment).find(({ node }) => node === DONOR)?.earliest ?? null;
-  }
-
-  /** Whether a segment has older records than some copy of another. */
-  predates(segment: SegmentTrace, other: SegmentTrace): boolean {
-    const earliest = this.earliestOf(segment);
-    return earliest !== null && this.isNewerThan(other, earliest);
   }
 
   keysOf({ proven }: RangeTrace): RangeFacts['keys'] {

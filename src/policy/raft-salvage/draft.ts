@@ -5,6 +5,7 @@ import { RaftFormatError } from '../../format/raft/term.js';
 import { refuseSalvage } from './refusal.js';
 import type { RaftCommand } from './survivors.js';
 import type { RangeTrace, SegmentTrace } from './traces.js';
+import { keyOf, pairsOf } from '../../format/raft/term-access.js';
 
 /** A command that the log must have lost. */
 export interface Insertion extends Pick<RaftCommand, 'name' | 'args'> {
@@ -64,6 +65,14 @@ export class DraftLog {
       args,
     });
     this.replaced.push(command);
+  }
+
+  /** Whether an applied command is a purge that has had no effect. */
+  hasRefusedPurge({ name, args, index }: RaftCommand): boolean {
+    const pairs = name === 'set_range_starts' ? (pairsOf(args[1]) ?? []) : [];
+    return pairs.some(
+      ([id]) => !this.state.ranges.get(keyOf(id))?.purges.some((purge) => purge.index === index),
+    );
   }
 
   has({ key }: RangeTrace): boolean {

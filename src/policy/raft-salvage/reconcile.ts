@@ -6,16 +6,13 @@ import { itemAt } from '../../basics/lists.js';
 import { endOffset } from '../../control-plane/listed-segment.js';
 import type { SalvageFinding } from '../plan/plan.js';
 import type { Copies } from './copies.js';
-import { refuseSegment } from './refusal.js';
 import type { Losses } from './segments.js';
-import { findRestart, hasLostTail, restartAfterLog, type RestartGuesses } from './restarts.js';
-import { retirementsOf, type Sources } from './topic-history.js';
 import {
   hasDirectory,
-  hasSealBefore,
   rankSegments,
   startOf,
-  startsElsewhere,
+  NEVER,
+  deletionsOf,
   type RangeTrace,
   type SegmentTrace,
   type Traces,
@@ -28,39 +25,30 @@ export interface Reconciled extends Pick<Losses, 'gaps'> {
 /**
  * Corrects the traces. Returns the gaps, including those that only a directory reveals.
  *
- * @throws RefusedError `ERAFT` if the directories contradict a part of the log that has lost nothing.
+ * @param contradicted the keys of the ranges that have failed the check against the files.
  */
 export function reconcile(
   traces: Traces,
   copies: Copies,
-  losses: Losses & Pick<Sources, 'versions'>,
-  guesses: RestartGuesses,
+  losses: Losses,
+  contradicted: ReadonlySet<string>,
 ): Reconciled {
   const findings: SalvageFinding[] = [];
   const gaps = [...losses.gaps];
-  const isTailLost = hasLostTail(traces, losses);
-  const retirements = new Map<string, ReadonlyMap<number, number>>();
-  const retiredAt = ({ topic, seq }: RangeTrace): number => {
-    if (!retirements.has(topic.name))
-      retirements.set(topic.name, retirementsOf(topic, { ...losses, copies }));
-    return retirements.get(topic.name)?.get(seq) ?? Infinity;
-  };
   for (const range of traces.ranges()) {
     const topic = range.topic.name;
-    const assumed = guesses.assumedRestart(range) ?? restartAfterLog(range, losses);
-    if (assumed !== undefined) {
-      traces.restart(range, assumed);
+    if (contradicted.has(range.key)) {
       findings.push({ kind: 'reused', topic, subject: `${topic}-r${range.seq}` });
+      for (const { name } of range.proven.filter(isOnlyInLog))
+        findings.push({ kind: 'forgotten', topic, subject: name });
+      traces.restart(range, NEVER);
     }
-    const restart = findRestart(range, copies, { ...losses, isTailLost }, () => retiredAt(range));
-    if (restart && guesses.accepts(range, restart)) {
-      traces.restart(range, restart.index);
-      findings.push({ kind: 'reused', topic, subject: restart.segment.name });
+    for (const segment of unconfirmedDeletions(range, copies)) {
+      findings.push({ kind: 'reused', topic, subject: segment.name });
+      segment.isSpared = true;
+      traces.omit(segment, ({ name }) => name === 'delete_segment');
     }
     dropLeftovers(range, copies);
-    const misplaced = range.proven.find(startsElsewhere);
-    if (misplaced)
-      throw refuseSegment(misplaced.name, 'does not start at the offset that the log registers');
     for (const { name, saved } of dropContradicted(range, copies))
       findings.push({ kind: saved ? 'saved' : 'donor', topic, subject: name });
     gaps.push(...joinOlderSegments(range, losses));
@@ -68,32 +56,34 @@ export function reconcile(
   return { gaps: [...new Set(gaps)].sort((a, b) => a - b), findings };
 }
 
+function isOnlyInLog(segment: SegmentTrace): boolean {
+  return !hasDirectory(segment) && !segment.saved && deletionsOf(segment).length === 0;
+}
+
+/** A deletion counts if most replicas lack that segment or, since retention deletes in order, a later deleted one. */
+function unconfirmedDeletions({ proven }: RangeTrace, copies: Copies): SegmentTrace[] {
+  const deleted = proven.filter((segment) => deletionsOf(segment).length > 0);
+  const lastConfirmed = deleted.findLastIndex((segment) => copies.isMostlyGone(segment));
+  return deleted.slice(lastConfirmed + 1);
+}
+
 /**
- * A replica that missed a deletion keeps the directory, even after the range has begun again. Such a directory
- * starts where the earlier segment did, or at offsets that more replicas have in the previous segment.
+ * Two directories can claim the same offsets, because a replica that missed a deletion keeps its copy after the range
+ * has begun again. The later one yields if fewer nodes have it. On a tie, it yields if the log deletes it and its successors.
  */
 function dropLeftovers(range: RangeTrace, copies: Copies): void {
-  let written: SegmentTrace | undefined;
-  for (const [at, segment] of range.proven.entries()) {
-    const previous = range.proven[at - 1];
-    const { commands, diskStart, earlierStart, holders } = segment;
-    if (previous && commands.length === 0) {
-      const isOld =
-        diskStart !== null &&
-        diskStart === earlierStart &&
-        !copies.endsAt(written ?? previous, diskStart);
-      const rivals =
-        diskStart === null || hasSealBefore(previous, Infinity)
-          ? 0
-          : copies.countLonger(previous, diskStart);
-      const isOutvoted = (one: SegmentTrace): boolean =>
-        one.commands.length === 0 && one.holders.length < rivals;
-      segment.isStray =
-        previous.isStray ||
-        isOld ||
-        (holders.length > 0 && isOutvoted(segment) && range.proven.slice(at).every(isOutvoted));
+  const stored = range.proven.filter(({ diskStart }) => diskStart !== null);
+  const lastUndeleted = stored.findLastIndex(
+    ({ diskStart, earlierStart }) => diskStart !== earlierStart,
+  );
+  let previous: SegmentTrace | undefined;
+  for (const [at, segment] of stored.entries()) {
+    const { commands, diskStart, holders } = segment;
+    if (previous && diskStart !== null && commands.length === 0 && holders.length > 0) {
+      const lead = copies.countLonger(previous, diskStart) - holders.length;
+      segment.isStray = lead > 0 || (lead === 0 && at > lastUndeleted);
     }
-    if (diskStart !== null) written = segment;
+    if (!segment.isStray) previous = segment;
   }
   rankSegments(range);
 }
@@ -144,6 +134,7 @@ function joinOlderSegments(range: RangeTrace, { gaps }: Losses): number[] {
     .sort((a, b) => a.seq - b.seq)[0];
   const index = first?.commands[0]?.index;
   if (!first || index === undefined || index > itemAt(gaps, 0)) return [];
+  if (!range.proven.some((one) => one.seq >= first.seq && hasDirectory(one))) return [];
   const older = range.proven.filter(({ seq }) => seq < first.seq).reverse();
   for (const [at, segment] of older.entries())
     segment.isStray =

@@ -23,6 +23,7 @@ import {
   isGivenUp,
   keyBitsOf,
   rangeTraceOf,
+  NEVER,
   type RangeTrace,
   type TopicTrace,
   type Traces,
@@ -30,13 +31,16 @@ import {
 import type { SalvageFinding } from '../plan/plan.js';
 import { checkResult } from './check-result.js';
 import { reconcile } from './reconcile.js';
-import { RestartGuesses } from './restarts.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import { UnlistedSegments } from '../metadata/unlisted.js';
 
 export interface SalvageInputs extends Losses, Pick<Sources, 'versions'> {
   readonly commands: readonly RaftCommand[];
   readonly consumers: readonly Consumer[];
   readonly traces: Traces;
   readonly evidence: ByNode<CopyEvidence>;
+  /** The saved metadata, if any. */
+  readonly snapshot?: Snapshot | null;
   /** The time of the insertions at the end, in epoch milliseconds. */
   readonly now: bigint;
 }
@@ -52,30 +56,49 @@ export interface MetadataEdits {
   readonly findings: readonly SalvageFinding[];
 }
 
-/** @throws RefusedError `ERAFT` if the result would be a guess, or would leave a directory unlisted. */
+/**
+ * Checks each range against the files. There is one fallback: a range that fails is registered from its directories.
+ *
+ * @throws RefusedError `ERAFT` if that fails too.
+ */
 export function salvageMetadata(inputs: SalvageInputs): MetadataEdits {
   const copies = new Copies(inputs.evidence);
-  const guesses = new RestartGuesses();
+  const leftovers = leftoversOf(inputs, copies);
+  const contradicted = new Set<string>();
   const emptied = new Set<string | null>();
   for (;;) {
-    const traces = inputs.traces.uncorrected(emptied);
+    const traces = inputs.traces.uncorrected(
+      emptied,
+      new Set(leftovers.map(({ subject }) => subject)),
+    );
     try {
-      const { gaps, findings } = reconcile(traces, copies, inputs, guesses);
-      return withFindings(
-        findings,
-        new MetadataSalvage({ ...inputs, traces, gaps }, copies, emptied).run(),
-      );
+      const { gaps, findings } = reconcile(traces, copies, inputs, contradicted);
+      const salvage = new MetadataSalvage({ ...inputs, traces, gaps }, copies, emptied);
+      return withFindings([...findings, ...leftovers], salvage.run());
     } catch (error) {
       if (!(error instanceof ObstacleRefusal)) throw error;
-      const refusal = guesses.revise(error, traces, copies, inputs);
-      if (!refusal) continue;
+      const range =
+        'segment' in error.obstacle && traces.segmentNamed(error.obstacle.segment).range;
+      if (range && !contradicted.has(range.key)) {
+        contradicted.add(range.key);
+        continue;
+      }
       // A topic without files, such as one that was set aside, must not block the others.
-      const topic = topicOf(refusal.obstacle);
+      const topic = topicOf(error.obstacle);
       const hasFiles = [...traces.stored.values()].some(({ range }) => range.topic.name === topic);
-      if (hasFiles || emptied.has(topic)) throw refusal;
+      if (hasFiles || emptied.has(topic)) throw error;
       emptied.add(topic);
     }
   }
+}
+
+/** The directories that the saved metadata shows to have expired. */
+function leftoversOf({ snapshot, traces }: SalvageInputs, copies: Copies): SalvageFinding[] {
+  if (!snapshot) return [];
+  const unlisted = new UnlistedSegments(snapshot, copies.asFiles());
+  return [...traces.stored.values()]
+    .filter(({ name }) => unlisted.classify(name) === 'leftover')
+    .map(({ name, range }) => ({ kind: 'unlisted', topic: range.topic.name, subject: name }));
 }
 
 function withFindings(findings: readonly SalvageFinding[], edits: MetadataEdits): MetadataEdits {
@@ -98,9 +121,8 @@ class MetadataSalvage {
   readonly #segments: SegmentInference;
   readonly #plans = new Map<TopicTrace, TopicPlan>();
   readonly #ambiguousCommits = new Set<CommitShape>();
-  readonly #questions: SalvageFinding[] = [];
-  /** The ranges that began again after the first gap, and have yet to be cleared. The earliest is last. */
-  readonly #restarts: RangeTrace[];
+  /** The old log before its first gap, if the draft omits segment commands there. */
+  readonly #unedited: DraftLog | null;
   readonly #firstGap: number;
   /** The keys of the ranges that existed before the first gap. */
   #certainRanges: ReadonlySet<string> | null = null;
@@ -111,12 +133,18 @@ class MetadataSalvage {
     this.#firstGap = itemAt(inputs.gaps, 0);
     this.#draft = new DraftLog(inputs.now);
     this.#copies = copies;
-    this.#restarts = inputs.traces
-      .ranges()
-      .filter(({ restartedAt }) => restartedAt >= this.#firstGap)
-      .sort((a, b) => b.restartedAt - a.restartedAt);
     this.#segments = new SegmentInference(this.#draft, this.#copies, inputs);
-    for (const topic of inputs.traces.topics.values()) this.#plans.set(topic, this.#planOf(topic));
+    const { traces } = inputs;
+    const isEdited = [...traces.segments.keys()].some((command) => this.#isOmitted(command));
+    this.#unedited = isEdited ? new DraftLog(inputs.now) : null;
+    // Omitted commands still show when their range existed.
+    const unedited = isEdited ? traces.uncorrected() : traces;
+    for (const topic of traces.topics.values()) {
+      const ranges = new Map(topic.ranges);
+      for (const [seq, { restartedAt }] of topic.ranges)
+        if (restartedAt === NEVER) ranges.set(seq, rangeTraceOf(unedited.topic(topic.name), seq));
+      this.#plans.set(topic, this.#planOf({ ...topic, ranges }));
+    }
   }
 
   run(): MetadataEdits {
@@ -141,7 +169,7 @@ class MetadataSalvage {
     });
     return {
       insertions: this.#draft.insertions,
-      findings: [...this.#questions, ...findings],
+      findings,
       omitted: [...left.omit, ...this.#draft.replaced],
       refused: left.refused,
       ambiguousCommits: this.#ambiguousCommits,
@@ -155,8 +183,6 @@ class MetadataSalvage {
       this.#inputs.versions.findLast((one) => one.index <= index)?.version ?? draft.version;
     draft.index = index;
     draft.time = time;
-    while (Number(this.#restarts.at(-1)?.restartedAt) <= index)
-      for (const range of this.#restarts.splice(-1)) this.#segments.clear(range);
   }
 
   #planOf(topic: TopicTrace): TopicPlan {
@@ -181,8 +207,9 @@ class MetadataSalvage {
     const topic =
       traces.isCurrent(command) && command.topic !== null && traces.topics.get(command.topic);
     const isDoubtful = index > Math.min(this.#firstGap, lastSure);
+    if (!isDoubtful && this.#wasRefusedPurge(command)) return 'refused';
+    if (this.#isOmitted(command)) return 'omit';
     const segment = traces.segments.get(command);
-    if (segment && !topic && isDoubtful) this.#create(segment.range.topic, true);
     if (segment && topic) {
       if (isDoubtful && segment.rank !== null) this.#reach(segment.range, true);
       const verdict = isDoubtful ? this.#segments.prepare(command, segment) : 'keep';
@@ -204,6 +231,23 @@ class MetadataSalvage {
     return 'keep';
   }
 
+  /** A segment command that does not describe the files stays only if the log shows the whole expiry of its range. */
+  #isOmitted(command: RaftCommand): boolean {
+    const { traces } = this.#inputs;
+    const restartedAt = traces.segments.get(command)?.range.restartedAt;
+    if (restartedAt === undefined || traces.isCurrent(command)) return false;
+    return !(command.index < restartedAt && restartedAt < this.#firstGap);
+  }
+
+  /** Omitting a range's segments must not make a refused purge succeed. Call it with each command before the first gap. */
+  #wasRefusedPurge(command: RaftCommand): boolean {
+    const log = this.#unedited;
+    if (!log) return false;
+    [log.index, log.version] = [command.index, this.#draft.version];
+    log.apply(command);
+    return log.hasRefusedPurge(command);
+  }
+
   #prepareChange(topic: TopicTrace, index: number): boolean {
     const pending = this.#pendingOf(topic);
     if (!pending.some((change) => change.index === index && !change.isLost)) return false;
@@ -218,14 +262,9 @@ class MetadataSalvage {
     return (pairsOf(args[1]) ?? []).every(([id, term]) => {
       const [seq, offset] = [seqOf(id), unsignedOf(term)];
       const range = seq === null ? null : rangeTraceOf(topic, seq);
-      if (!range || offset === null || this.#restarts.includes(range)) return true;
-      const newest = range.proven[this.#segments.countReached(range, offset) - 1];
-      // Record times come from producers, so they cannot show that the server refused the purge.
-      if (newest && this.#copies.isNewerThan(newest, this.#draft.time))
-        this.#questions.push({ kind: 'early_purge', topic: topic.name, subject: newest.name });
-      return (
-        !this.#reach(range, newest !== undefined) || this.#segments.preparePurge(range, offset)
-      );
+      if (!range || offset === null) return true;
+      if (!this.#reach(range, this.#segments.countReached(range, offset) > 0)) return true;
+      return this.#draft.index < range.restartedAt || this.#segments.preparePurge(range, offset);
     });
   }
 
@@ -275,7 +314,7 @@ class MetadataSalvage {
     const change = this.#pendingOf(topic).shift();
     if (!change) return [];
     const parents = change.parents.map((seq) => rangeTraceOf(topic, seq));
-    for (const range of parents) this.#segments.retire(range, change.isLost);
+    for (const range of parents) this.#segments.retire(range);
     return parents;
   }
 

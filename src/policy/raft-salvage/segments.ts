@@ -52,8 +52,6 @@ export class SegmentInference {
   /** The index of each surviving registration and seal that was kept. */
   readonly #registeredAt = new Map<SegmentTrace, number>();
   readonly #sealedAt = new Map<SegmentTrace, number>();
-  /** The segments on disk that are sealed only because of an inferred split or merge. */
-  readonly #maybeActive = new Set<SegmentTrace>();
   #replicas: number | null = null;
 
   constructor(draft: DraftLog, copies: Copies, losses: Losses) {
@@ -83,19 +81,11 @@ export class SegmentInference {
       return 'keep';
     }
     this.catchUp(range, rank + 1);
-    if (
-      name === 'delete_segment' &&
-      this.#maybeActive.has(segment) &&
-      !hasSealBefore(segment, index)
-    )
-      return 'omit';
     if (this.#progressOf(range).active !== segment) return 'keep';
     const mayLackSeal = this.#mayLackSeal(segment);
     if (!mayLackSeal && index <= this.#losses.lastSure) return 'keep';
-    // The server refuses to delete an active segment. Only an existing successor proves that one on disk was sealed.
-    const next = provenSuccessorOf(segment);
-    const wasSealed = segment.diskStart === null || (next !== undefined && !this.#isLater(next));
-    if (name === 'delete_segment' && mayLackSeal && wasSealed) this.#seal(segment, null);
+    // Only deletions that the files confirm remain, and the server deletes only sealed segments.
+    if (name === 'delete_segment' && mayLackSeal) this.#seal(segment, null);
     return name !== 'seal_segment' || this.#sealFits(segment, command) ? 'keep' : 'omit';
   }
 
@@ -154,12 +144,10 @@ export class SegmentInference {
   }
 
   /** Registers and seals every segment of a range that is about to be split or merged. */
-  retire(range: RangeTrace, isInferred: boolean): void {
+  retire(range: RangeTrace): void {
     this.catchUp(range);
     const { active } = this.#progressOf(range);
-    if (!active) return;
-    this.#seal(active, null);
-    if (isInferred && active.diskStart !== null) this.#maybeActive.add(active);
+    if (active) this.#seal(active, null);
   }
 
   /**
@@ -191,32 +179,10 @@ export class SegmentInference {
     if (active?.saved?.state === 'sealed') this.#seal(active, null);
   }
 
-  /** Deletes the segments that a range had before it began again. */
-  clear(range: RangeTrace): void {
-    const draft = this.#draft;
-    for (const { seq, seal } of [...(draft.state.ranges.get(range.key)?.segments ?? [])]) {
-      const segment = segmentTraceOf(range, Number(seq));
-      const { name, id } = segment;
-      if (!seal) draft.insert(range.topic.name, name, 'seal_segment', [id, 0n, 0n, draft.time]);
-      draft.insert(range.topic.name, name, 'delete_segment', [id]);
-      if (draft.listed(segment))
-        throw refuseSegment(
-          name,
-          'may have expired and been created again, but its topic is under legal hold',
-        );
-    }
-  }
-
   /** Whether entries were lost between the segment's registration and the current position. */
   #mayLackSeal(segment: SegmentTrace): boolean {
     const since = this.#registeredAt.get(segment);
     return this.#losses.gaps.some((gap) => gap < this.#draft.index && (!since || since < gap));
-  }
-
-  /** Whether the segment may have begun after the current position, by its registration or its records. */
-  #isLater(segment: SegmentTrace): boolean {
-    const earliest = this.#copies.earliestOf(segment);
-    return this.#isRegisteredLater(segment) || (earliest !== null && earliest > this.#draft.time);
   }
 
   #isRegisteredLater(segment: SegmentTrace): boolean {

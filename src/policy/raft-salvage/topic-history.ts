@@ -37,17 +37,6 @@ export function historyOf(topic: TopicTrace, sources: Sources): RangeHistory | n
   return findRangeHistory({ ...facts, changes: changesOf(topic, sources) });
 }
 
-/** By range, the index of the surviving split or merge that retired it, if the log leaves no doubt about that. */
-export function retirementsOf(topic: TopicTrace, sources: Sources): Map<number, number> {
-  const sure = changesOf(topic, sources).filter(({ isDoubtful }) => !isDoubtful);
-  const changes = sure.length > 0 ? (historyOf(topic, sources)?.changes ?? []) : [];
-  return new Map(
-    changes
-      .filter(({ index }) => sure.some((one) => one.index === index))
-      .flatMap(({ index, parents }) => parents.map((range) => [range, index] as const)),
-  );
-}
-
 /** The surviving splits and merges that the server may have accepted. */
 function changesOf(topic: TopicTrace, sources: Sources): TopicFacts['changes'] {
   return topic.changes.flatMap((command) => {
@@ -79,7 +68,7 @@ function prevents(
   if (versions.length === 0) return false;
   const [registration] = commandsOf(last, 'register_segment');
   // The records may date from a lost registration, which the surviving one only repeats.
-  const mayRepeat = copies.earliestOf(last) !== null;
+  const mayRepeat = copies.hasRecords(last);
   const since = registration && !mayRepeat ? registration.index : 0;
   return !hasGapBetween(gaps, since, index);
 }

@@ -23,6 +23,9 @@ import { endOffset, type ListedSegment } from '../../control-plane/listed-segmen
 /** The server's default, for a topic whose creation is lost. */
 const DEFAULT_KEY_BITS = 8;
 
+/** The range is registered from its directories alone. */
+export const NEVER = Infinity;
+
 export interface TopicTrace {
   readonly name: string;
   readonly ranges: Map<number, RangeTrace>;
@@ -45,7 +48,7 @@ export interface RangeTrace {
    * in order. A registration alone proves nothing, because it may have lost a race.
    */
   proven: readonly SegmentTrace[];
-  /** The index by which the range had last expired completely, and began again at segment 0; 0 if it never did. */
+  /** The index from which its segment commands describe the files: 0, that of its last restart at segment 0, or `NEVER`. */
   restartedAt: number;
 }
 
@@ -63,10 +66,12 @@ export interface SegmentTrace {
   readonly holders: string[];
   /** The entry in the saved metadata. */
   saved: ListedSegment | null;
-  /** The first offset of the segment of this name before the range began again. */
+  /** The first offset of an earlier, deleted segment of this name. */
   earlierStart: bigint | null;
   /** The directory is left over from expired segments, and cannot be joined to its range. */
   isStray: boolean;
+  /** Its deletion is omitted, because the files do not confirm it. */
+  isSpared: boolean;
   /** The position in `range.proven`; `null` if the segment is not proven. */
   rank: number | null;
 }
@@ -93,6 +98,14 @@ export function hasGapBetween(gaps: readonly number[], after: number, before: nu
 
 export function hasSealBefore(segment: SegmentTrace, index: number): boolean {
   return commandsOf(segment, 'seal_segment').some((seal) => seal.index < index);
+}
+
+/** Whether the log deletes the segment, or registers its name again after the seal. */
+export function mayBeReused(segment: SegmentTrace): boolean {
+  return (
+    segment.isSpared ||
+    commandsOf(segment, 'register_segment').some(({ index }) => hasSealBefore(segment, index))
+  );
 }
 
 export function provenSuccessorOf({ range, rank }: SegmentTrace): SegmentTrace | undefined {
@@ -129,6 +142,7 @@ export function segmentTraceOf(range: RangeTrace, seq: number): SegmentTrace {
     saved: null,
     earlierStart: null,
     isStray: false,
+    isSpared: false,
     rank: null,
   };
   range.segments.set(seq, segment);
@@ -161,7 +175,7 @@ export class Traces {
     for (const [node, copies] of listings)
       for (const copy of node === DONOR ? [] : copies) this.#addCopy(node, copy);
     for (const entry of saved)
-      if (!this.#deletions.has(entry.topic)) this.#segmentNamed(entry.name).saved = entry;
+      if (!this.#deletions.has(entry.topic)) this.segmentNamed(entry.name).saved = entry;
     this.#addDonations(listings.get(DONOR) ?? []);
     for (const range of this.ranges()) rankSegments(range);
     for (const segment of this.stored.values())
@@ -173,13 +187,18 @@ export class Traces {
    * The same evidence, without any later correction.
    *
    * @param emptied topics whose ranges and segments are given up.
+   * @param leftovers segments whose directories do not count.
    */
-  uncorrected(emptied: ReadonlySet<string | null> = new Set()): Traces {
+  uncorrected(
+    emptied: ReadonlySet<string | null> = new Set(),
+    leftovers: ReadonlySet<string> = new Set(),
+  ): Traces {
     const [commands, listings, saved = []] = this.#sources;
-    const isKept = ({ segment }: SegmentDirectory): boolean => !emptied.has(topicOf({ segment }));
+    const isKept = ({ segment }: SegmentDirectory): boolean =>
+      !leftovers.has(segment) && !emptied.has(topicOf({ segment }));
     return new Traces(
       commands.filter((command) => !isGivenUp(command, emptied)),
-      new Map([...listings, [DONOR, listings.get(DONOR)?.filter(isKept) ?? []]]),
+      new Map([...listings].map(([node, copies]) => [node, copies.filter(isKept)])),
       saved.filter(({ topic }) => !emptied.has(topic)),
     );
   }
@@ -193,14 +212,19 @@ export class Traces {
   /** Assigns the range's commands before `index` to segments that have expired, although their names are in use again. */
   restart(range: RangeTrace, index: number): void {
     for (const segment of range.segments.values()) {
-      segment.earlierStart =
-        registrationsOf(segment).findLast((one) => one.index < index)?.start ?? null;
-      for (const command of segment.commands)
-        if (command.index < index) this.#superseded.add(command);
-      segment.commands = segment.commands.filter((command) => command.index >= index);
+      const isEarlier = (command: { readonly index: number }): boolean => command.index < index;
+      if (deletionsOf(segment).some(isEarlier))
+        segment.earlierStart = registrationsOf(segment).findLast(isEarlier)?.start ?? null;
+      this.omit(segment, isEarlier);
     }
     range.restartedAt = index;
     rankSegments(range);
+  }
+
+  /** Removes some of a segment's commands from the evidence. */
+  omit(segment: SegmentTrace, isOmitted: (command: RaftCommand) => boolean): void {
+    for (const command of segment.commands) if (isOmitted(command)) this.#superseded.add(command);
+    segment.commands = segment.commands.filter((command) => !this.#superseded.has(command));
   }
 
   ranges(): RangeTrace[] {
@@ -240,7 +264,7 @@ export class Traces {
     this.segments.set(command, segment);
   }
 
-  #segmentNamed(name: string): SegmentTrace {
+  segmentNamed(name: string): SegmentTrace {
     const id = parseSegmentName(name);
     if (!id || ![id.range, id.segment].every((seq) => seq <= Number.MAX_SAFE_INTEGER))
       throw refuseSegment(name, 'is not the name of a segment');
@@ -248,7 +272,7 @@ export class Traces {
   }
 
   #addCopy(node: string, { segment: name, start }: SegmentDirectory): void {
-    const segment = this.#segmentNamed(name);
+    const segment = this.segmentNamed(name);
     if (start !== null) segment.diskStart = smaller(segment.diskStart ?? start, start);
     segment.holders.push(node);
     this.stored.set(name, segment);
@@ -258,7 +282,7 @@ export class Traces {
   #addDonations(copies: readonly SegmentDirectory[]): void {
     const donated = copies
       .filter(({ segment }) => parseSegmentName(segment))
-      .map((copy) => ({ copy, segment: this.#segmentNamed(copy.segment) }))
+      .map((copy) => ({ copy, segment: this.segmentNamed(copy.segment) }))
       .filter(({ segment }) => segment.diskStart === null && deletionsOf(segment).length === 0);
     for (const { copy, segment } of donated.sort((a, b) => b.segment.seq - a.segment.seq)) {
       const others = [...segment.range.segments.values()].filter(
@@ -341,16 +365,6 @@ export function mayHaveUnprovenHead({ segments }: RangeTrace, before: number): b
     (segment) =>
       segment.rank === null &&
       registrationsOf(segment).some(({ index, isEarly }) => index < before && !isEarly),
-  );
-}
-
-/** Whether the log registers the segment, but never at the offset at which its copies start. */
-export function startsElsewhere(segment: SegmentTrace): boolean {
-  const registrations = plausibleRegistrations(segment);
-  return (
-    segment.diskStart !== null &&
-    registrations.length > 0 &&
-    registrations.every(({ start }) => start !== segment.diskStart)
   );
 }
 

@@ -1,7 +1,7 @@
-/* Checks a salvaged log against the promises of a salvage, some of which a finding in the review can discharge. */
+/* Checks a salvaged log against the promises of a salvage. A finding in the review excuses no lost record. */
 import type { Disks, RaftEntry } from './files.js';
 import { Machine, commandOf, headOf, rangeName, segmentName, type Range } from './machine.js';
-import { endOf } from './oracle.js';
+import { endOf, serve, type Served } from './oracle.js';
 import { asCount, asPairs, asText } from './terms.js';
 
 export interface Finding {
@@ -23,12 +23,14 @@ export interface Recovery {
   readonly disks: Disks;
   readonly isRewritten: boolean;
   readonly findings: readonly Finding[];
+  /** The IDs of the records in the plan's file of discarded records. */
+  readonly saved: ReadonlySet<string>;
   /** The faults of `Oracle.judge`. */
   readonly faults: readonly string[];
 }
 
-export const UNLISTED_RECORDS = 'directory: unlisted, with acknowledged records';
-export const NEEDS_PADDING = 'position: beyond the end of an active segment';
+const UNLISTED_RECORDS = 'record: unlisted, and not saved';
+const NEEDS_PADDING = 'position: beyond the end of an active segment';
 
 export function replay(log: readonly RaftEntry[]) {
   const state = new Machine('strict');
@@ -48,6 +50,26 @@ export function checkContract(recovery: Recovery): Violation[] {
   return new Contract(recovery).check();
 }
 
+/** The acknowledged, undeleted records on disk that the new log does not serve. Placeholders are no records. */
+export function unservedRecords({
+  original,
+  originalDisks,
+  log,
+  disks,
+}: Pick<Recovery, 'original' | 'originalDisks' | 'log' | 'disks'>) {
+  const after = replay(log).state;
+  const served = new Map(serve(after, disks).map(({ id, bytes }) => [id, bytes]));
+  const fateOf = ({ segment, offset }: Served) => {
+    const entry = after.segments.get(segment);
+    if (!entry) return 'unlisted';
+    if (entry.seal && offset >= entry.start + entry.seal.length) return 'truncated';
+    return offset < entry.range.purgedBelow ? 'hidden by a purge' : 'listed, but not served';
+  };
+  return serve(replay(original).state, originalDisks)
+    .filter(({ id, bytes }) => !served.get(id)?.equals(bytes) && !bytes.includes('malachi-repair'))
+    .map((record) => ({ ...record, fate: fateOf(record) }));
+}
+
 class Contract {
   readonly #recovery: Recovery;
   readonly #before: ReturnType<typeof replay>;
@@ -62,6 +84,7 @@ class Contract {
 
   check(): Violation[] {
     for (const fault of this.#recovery.faults) this.#classify(fault);
+    this.#checkRecords();
     this.#checkDirectories();
     this.#checkConsumers();
     this.#checkSettings();
@@ -79,34 +102,26 @@ class Contract {
 
   #classify(fault: string): void {
     // The other methods check these more strictly.
-    if (/orphan sweep|would skip|hold command|no longer purged/.test(fault)) return;
+    if (/orphan sweep|would skip|hold command|no longer purged|is not served/.test(fault)) return;
     const [, name = '', offset] = /(\S+)@(\d+)/.exec(fault) ?? [];
     const frames = [...(this.#recovery.originalDisks.get(name)?.values() ?? [])].flat();
     // A placeholder from an earlier recovery is not an acknowledged record.
     if (frames.some((one) => one.offset === Number(offset) && one.bytes.includes('malachi-repair')))
       return;
     if (fault.includes(' skips ')) return this.#fail('position: skips a stored record', fault);
-    if (!fault.endsWith('is not served'))
-      return this.#fail(`other: ${fault.replace(/^\S+ \d* ?/, '')}`, fault);
-    const segment = this.#after.segments.get(name);
-    if (!segment) return;
-    if (segment.seal && Number(offset) >= segment.start + segment.seal.length)
-      this.#fail('seal: truncates acknowledged records', fault);
-    else if (Number(offset) < segment.range.purgedBelow) this.#checkHidden(segment.range, fault);
-    else this.#fail('record: listed, but not served', fault);
+    this.#fail(`other: ${fault.replace(/^\S+ \d* ?/, '')}`, fault);
   }
 
-  /** If a registration is lost, only the record times show whether it preceded a purge, so a finding must do. */
-  #checkHidden({ name, topic }: Range, fault: string): void {
-    const isUndecidable = this.#before.commands.some(
-      (one) =>
-        one.name === 'register_segment' &&
-        rangeName(one.args[0]) === name &&
-        this.#recovery.lost.has(one.index),
-    );
-    if (!isUndecidable) this.#fail('purge: hides acknowledged records', fault);
-    else if (!this.#isNamed('purge', topic.name) && !this.#isNamed('early_purge', topic.name))
-      this.#fail('purge: hides acknowledged records after a lost registration', fault);
+  #checkRecords(): void {
+    const { saved, findings } = this.#recovery;
+    for (const { id, segment, fate } of unservedRecords(this.#recovery)) {
+      const isNamed = findings.some(
+        ({ kind, subject }) => kind === 'early_purge' && subject === segment,
+      );
+      if (fate === 'unlisted') {
+        if (!saved.has(id)) this.#fail(UNLISTED_RECORDS, id);
+      } else if (fate !== 'hidden by a purge' || !isNamed) this.#fail(`record: ${fate}`, id);
+    }
   }
 
   #checkDirectories(): void {

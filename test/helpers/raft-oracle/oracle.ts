@@ -48,7 +48,7 @@ function read(range: Range, disks: Disks): Served[] {
   );
 }
 
-function serve({ ranges }: Machine, disks: Disks): Served[] {
+export function serve({ ranges }: Machine, disks: Disks): Served[] {
   return [...ranges.values()].flatMap((range) => (range.isActive ? read(range, disks) : []));
 }
 

@@ -1,5 +1,5 @@
 /* Removes entries from a cluster's metadata log, salvages the rest, and passes the result to the oracle. */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { readSurvivors } from '../../../src/engine/raft/read-survivors.js';
@@ -39,6 +39,8 @@ export type Outcome = { readonly kind: 'refused'; readonly reason: string } | Sa
 export interface Salvaged extends Verdict {
   readonly kind: 'kept' | 'rewritten';
   readonly log: readonly RaftEntry[];
+  /** The IDs of the records that the plan saves. Empty without a plan. */
+  readonly saved: ReadonlySet<string>;
   /** What the review reports about the metadata group. */
   readonly review: Review | undefined;
 }
@@ -193,7 +195,12 @@ export class Cluster {
       const isSame = outcomes.every(({ log }) => log.length === first.log.length);
       const faults = [...outcomes.flatMap((one) => one.faults), ...(isSame ? [] : ['logs differ'])];
       const padding = fillLost.length > 0 ? ['the plan asks to pad a range'] : [];
-      return { ...first, faults, notes: [...first.notes, ...padding] };
+      return {
+        ...first,
+        saved: savedRecords(`${hosts.planPath}.discarded`),
+        faults,
+        notes: [...first.notes, ...padding],
+      };
     });
   }
 
@@ -210,7 +217,7 @@ export class Cluster {
     const verdict = this.oracle.judge(log, new Set(loss), this.#rules, disks);
     if (kind === 'rewritten' && this.#rules === 'early')
       verdict.faults.push(...this.oracle.judge(log, new Set(loss), 'strict', disks).faults);
-    return { kind, log, review, ...verdict };
+    return { kind, log, review, saved: new Set(), ...verdict };
   }
 
   #writeMember(directory: string, length: number, applied: number): void {
@@ -244,6 +251,12 @@ export class Cluster {
     }
     return file;
   }
+}
+
+function savedRecords(path: string): Set<string> {
+  const lines = existsSync(path) ? readFileSync(path, 'utf8').trim().split('\n') : [];
+  const records = lines.map((line) => JSON.parse(line) as { segment: string; offset: number });
+  return new Set(records.map(({ segment, offset }) => `${segment}@${offset}`));
 }
 
 async function orRefusal(work: () => Promise<Outcome>): Promise<Outcome> {

@@ -1,6 +1,6 @@
 /* Prints the history of one trial, and the counts of a batch. */
 import { groupBy } from '../../../src/basics/lists.js';
-import { replay } from './contract.js';
+import { replay, unservedRecords } from './contract.js';
 import type { Disks } from './files.js';
 import type { Term } from './terms.js';
 import { droppedBy, type Outage, type Trial } from './wide-trials.js';
@@ -86,14 +86,9 @@ export function describeTrial({ seed, clockError, outages }: Trial): string {
   return lines.join('\n');
 }
 
-/** The contract allows this, but the operator then has to export the records. */
-function unlistsLiveRecords({ original, originalDisks, outcome }: Outage): boolean {
-  const findings = outcome.kind === 'refused' ? [] : (outcome.review?.findings ?? []);
-  return findings.some(
-    ({ kind, subject }) =>
-      kind === 'unlisted' &&
-      [...(originalDisks.get(subject)?.values() ?? [])].some(({ length }) => length > 0) &&
-      replay(original).state.segments.has(subject),
+function lostHold({ original, loss }: Pick<Outage, 'original' | 'loss'>): boolean {
+  return replay(original).commands.some(
+    ({ name, index }) => name === 'set_topic_hold' && loss.includes(index),
   );
 }
 
@@ -117,14 +112,23 @@ export class Tally {
       one.outcome.kind === 'refused' ? [] : (one.outcome.review?.findings ?? []),
     );
     keys.push(...findings.map(({ kind }) => `with a finding: ${kind}`));
-    if (outages.some(unlistsLiveRecords))
-      keys.push('named in the review: a live segment is unlisted');
+    for (const { outcome, ...outage } of outages)
+      if (outcome.kind !== 'refused')
+        keys.push(
+          ...unservedRecords({ ...outage, log: outcome.log }).map(
+            ({ fate }) => `with a record: ${fate}${lostHold(outage) ? ', after a lost hold' : ''}`,
+          ),
+        );
     const label = outages.length > 1 ? `${seed}(2nd)` : String(seed);
     const size = outages.reduce((sum, { original }) => sum + original.length, 0);
     for (const key of new Set(keys)) {
       if (!this.#seeds.has(key)) this.#seeds.set(key, []);
       this.#seeds.get(key)?.push({ label, size });
     }
+  }
+
+  count(result: 'refused'): number {
+    return this.#seeds.get(result)?.length ?? 0;
   }
 
   /** Lists the seeds with the shortest histories first. */

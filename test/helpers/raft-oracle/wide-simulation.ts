@@ -54,6 +54,11 @@ export class WideSimulation extends SimulatedCluster {
     this.run(this.#names, 4 + this.random(20));
   }
 
+  /** Empties the log directory of one node, unless it is the only one. */
+  loseVolume(node: string): void {
+    if (this.nodes.length > 1) for (const { copies } of this.stored.values()) copies.delete(node);
+  }
+
   override writeLogDirectory(node: string, root: string): void {
     super.writeLogDirectory(node, root);
     for (const [name, { start, frames, copies }] of this.stored) {

@@ -1,13 +1,7 @@
 /* A trial of the wide profile: a history, an outage and its salvage, more writes, and a second outage. */
 import { vi } from 'vitest';
 import type { Random } from '../records/random.js';
-import {
-  NEEDS_PADDING,
-  UNLISTED_RECORDS,
-  checkContract,
-  replay,
-  type Violation,
-} from './contract.js';
+import { checkContract, replay, type Violation } from './contract.js';
 import { readDisks, type Disks, type RaftEntry } from './files.js';
 import { commandOf } from './machine.js';
 import { pick, scrambled } from './simulation.js';
@@ -38,9 +32,9 @@ export interface Trial {
 
 /**
  * Which salvages are planned and applied. The others only run the inference, which is much faster. A plan adds
- * checks and segment repairs, so `failures` confirms each failure and refusal of the inference.
+ * checks and segment repairs, so `failures` confirms each failure of the inference, and `refusals` each refusal too.
  */
-export type Plans = 'padding' | 'failures' | 'all';
+export type Plans = 'failures' | 'refusals' | 'all';
 
 export async function runTrial(seed: number, plans: Plans): Promise<Trial> {
   const simulation = new WideSimulation(seed);
@@ -107,6 +101,9 @@ async function runOutage(
   random: Random,
   plans: Plans,
 ): Promise<Outage> {
+  // The log's length decides, so that the other choices of a seed do not depend on this one.
+  const { nodes, log } = simulation;
+  if (log.length % 4 === 0) simulation.loseVolume(String(nodes[log.length % nodes.length]));
   const cluster = Cluster.simulated(simulation);
   const [original, originalDisks] = [cluster.log, readDisks(cluster.roots)];
   const { kind, loss } = chooseLoss(original, random);
@@ -128,15 +125,10 @@ async function runOutage(
   };
   if (plans !== 'all') {
     const inferred = judge(await cluster.salvage(loss), originalDisks);
-    // A plan pads active segments, and may refuse a kept log that does not list a directory.
-    const isKept = inferred.outcome.kind === 'kept';
+    // Only a plan pads active segments, and saves unlisted records.
     const needsPlan =
-      plans === 'padding'
-        ? inferred.violations.some(
-            ({ invariant }) =>
-              invariant === NEEDS_PADDING || (isKept && invariant === UNLISTED_RECORDS),
-          )
-        : inferred.outcome.kind === 'refused' || inferred.violations.length > 0;
+      inferred.violations.length > 0 ||
+      (plans === 'refusals' && inferred.outcome.kind === 'refused');
     if (!needsPlan) return inferred;
   }
   const outcome = await cluster.planAndApply(loss, false);

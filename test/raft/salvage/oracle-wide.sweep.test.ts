@@ -1,7 +1,7 @@
 /*
  * Salvages histories of the wide profile, twice each. WIDE_FIRST and WIDE_SEEDS select a batch, which prints its counts.
- * WIDE_SHOW=SEED,... prints those histories instead. WIDE_PLANS=padding|failures|all selects the salvages that
- * are also planned and applied. The default is `padding` in a batch, and otherwise `failures`.
+ * WIDE_SHOW=SEED,... prints those histories. WIDE_PLANS=failures|refusals|all selects the salvages that
+ * are also planned and applied. The default is `failures` in a batch, and otherwise `refusals`.
  */
 import { afterAll, expect, test } from 'vitest';
 import { checkContract } from '../../helpers/raft-oracle/contract.js';
@@ -15,13 +15,14 @@ import { casesOfTier } from '../../helpers/tier.js';
 const { WIDE_FIRST, WIDE_SEEDS, WIDE_SHOW, WIDE_PLANS } = process.env;
 /** Histories with a rare coincidence, such as a leftover directory beside a reused name. */
 const RARE = [
-  211, 214, 268, 348, 382, 459, 491, 512, 569, 581, 624, 638, 661, 678, 699, 1180, 1339, 1386, 1388,
-  1406, 1459, 10027, 10235, 10613, 10779, 10786, 11180, 11303, 20046, 21378, 21758, 30751,
+  586, 20340, 21596, 211, 214, 268, 348, 382, 459, 491, 512, 569, 581, 624, 638, 661, 678, 699,
+  1180, 1339, 1386, 1388, 1406, 1459, 10027, 10235, 10613, 10779, 10786, 11180, 11303, 20046, 21378,
+  21758, 30751,
 ];
 const SEEDS =
   WIDE_SHOW?.split(',').map(Number) ??
   Array.from({ length: Number(WIDE_SEEDS ?? 40) }, (_, n) => Number(WIDE_FIRST ?? 1) + n);
-const PLANS = (WIDE_PLANS ?? (WIDE_SEEDS ? 'padding' : 'failures')) as Plans;
+const PLANS = (WIDE_PLANS ?? (WIDE_SEEDS ? 'failures' : 'refusals')) as Plans;
 
 const tally = new Tally();
 afterAll(() => {
@@ -34,9 +35,13 @@ test.each(WIDE_SEEDS || WIDE_SHOW ? SEEDS : casesOfTier([...SEEDS, ...RARE]))(
     const trial = await runTrial(seed, PLANS);
     tally.add(trial);
     if (WIDE_SHOW) process.stdout.write(`${describeTrial(trial)}\n\n`);
-    else if (!WIDE_SEEDS) expect(trial.outages.flatMap(({ violations }) => violations)).toEqual([]);
+    expect(trial.outages.flatMap(({ violations }) => violations)).toEqual([]);
   },
 );
+
+test.runIf(WIDE_SEEDS)('at most 2% of the batch are refused', () => {
+  expect(tally.count('refused')).toBeLessThanOrEqual(0.02 * SEEDS.length);
+});
 
 test.skipIf(WIDE_SEEDS ?? WIDE_SHOW)('the oracle accepts a history without a loss', () => {
   for (const seed of SEEDS) {
@@ -45,7 +50,9 @@ test.skipIf(WIDE_SEEDS ?? WIDE_SHOW)('the oracle accepts a history without a los
     const [disks, lost] = [readDisks(roots), new Set<number>()];
     const { faults } = oracle.judge(log, lost, 'strict');
     const recovery = { original: log, originalDisks: disks, lost, log, disks, faults };
-    expect(checkContract({ ...recovery, isRewritten: false, findings: [] })).toEqual([]);
+    expect(
+      checkContract({ ...recovery, isRewritten: false, findings: [], saved: new Set() }),
+    ).toEqual([]);
     const ids = (records: readonly { id: string }[]) => records.map(({ id }) => id).sort();
     expect(ids(oracle.acknowledged)).toEqual(ids(simulation.retained));
   }

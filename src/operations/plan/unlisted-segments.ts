@@ -1,0 +1,30 @@
+/* The nodes would delete the segments that a salvage leaves unlisted, so its plan saves their records and removes them. */
+import type { PlannedGroup } from '../../policy/plan/plan.js';
+import type { Examination } from '../diagnose/examine.js';
+
+/** Omits the segments whose deletion the new log records and the files confirm. */
+export function segmentsToRemove(
+  groups: readonly PlannedGroup[],
+  { review, snapshot }: Examination,
+): Set<string> {
+  const named = groups
+    .flatMap(({ salvage }) => salvage?.findings ?? [])
+    .flatMap(({ kind, subject }) =>
+      kind === 'unlisted' && !snapshot?.byName.has(subject) ? subject : [],
+    );
+  return new Set([...named, ...review.unlisted.keys()]);
+}
+
+/** The findings that remain once no unlisted segment does. */
+export function afterRemoval(examination: Examination, removed: ReadonlySet<string>): Examination {
+  if (removed.size === 0) return examination;
+  const { review, unhealthy, boot } = examination;
+  const staleness = new Map([...review.staleness].filter(([, doubt]) => doubt !== 'rolled'));
+  const leftovers = new Set([...review.leftovers].filter((name) => !removed.has(name)));
+  return {
+    ...examination,
+    unhealthy: unhealthy.filter(({ segment }) => !removed.has(segment)),
+    review: { ...review, staleness, leftovers, unlisted: new Map() },
+    boot: { ...boot, unlisted: new Map() },
+  };
+}
