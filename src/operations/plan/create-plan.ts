@@ -219,13 +219,8 @@ async function planSegments(
   try {
     const inputs = { survey, examination: rough, diagnosis: outline, scratch, stagingBytes };
     const outputs = { blocks, discarded };
-    const staged = await stageSegments(controller, {
-      ...inputs,
-      ...outputs,
-      choices,
-      donors,
-      removed,
-    });
+    const selection = { choices, donors, removed, trusted };
+    const staged = await stageSegments(controller, { ...inputs, ...selection, ...outputs });
     const examination = refine(rough, staged);
     const diagnosis = conclude(disk, survey.request, examination);
     const open = {

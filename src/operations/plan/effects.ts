@@ -31,6 +31,7 @@ export interface StagedDiagnosis {
 
 type CopyEffect = Pick<CopyPlan, 'action' | 'copiedRecords' | 'overrunRecords'>;
 
+const OVERRULED = '--trust-metadata enforces metadata that the volumes contradict';
 const REWRITTEN = ['mended', 'healed', 'spliced', 'filled'];
 export const NO_EFFECT: CopyEffect = { action: 'none', copiedRecords: 0n, overrunRecords: 0n };
 
@@ -85,11 +86,16 @@ export class Effects {
     );
   }
 
-  /** Accounts for the records that the final copies of a segment lack. */
+  /**
+   * Accounts for the records that the final copies of a segment lack.
+   *
+   * @param isOverruled `--trust-metadata` overrides a refusal, so even an overrun is a loss.
+   */
   addDiscards(
     segment: string,
     { records, byNode }: SegmentDiscards,
     entry: ListedSegment | undefined,
+    isOverruled: boolean,
   ): void {
     this.discardedRecords += records;
     const end = entry?.state === 'sealed' ? entry.startOffset + entry.length : MAX_U64;
@@ -100,7 +106,9 @@ export class Effects {
       const reason = this.#rejected.get(`${segment}/${node}`);
       if (overrun.length > 0) this.#overruns.push({ ...place, offsets: overrun });
       if (offsets.length > 0) this.dropped.push({ ...place, offsets });
-      if (reason !== undefined && offsets.length > 0)
+      if (isOverruled)
+        this.#losses.push({ ...place, kind: 'discarded', offsets: discarded, reason: OVERRULED });
+      else if (reason !== undefined && offsets.length > 0)
         this.#losses.push({ ...place, kind: 'discarded', offsets, reason });
     }
   }
@@ -117,9 +125,8 @@ export class Effects {
   }
 
   /** Returns the number of copies that changed. */
-  addSettling(results: readonly SealResult[], { diagnosis }: StagedDiagnosis): number {
+  addSettling(results: readonly SealResult[]): number {
     const settled = results.filter(({ changedFiles }) => changedFiles > 0);
-    const unowned = new Map(diagnosis.segments.map((one) => [one.segment, one.unowned]));
     for (const { segment, replica: node, droppedRecords } of settled) {
       const effect = this.of(segment, node);
       this.#copies.set(`${segment}/${node}`, {
@@ -127,10 +134,6 @@ export class Effects {
         action: effect.action === 'none' ? 'truncate' : effect.action,
         overrunRecords: effect.overrunRecords + (droppedRecords ? BigInt(droppedRecords) : 0n),
       });
-      const offsets = unowned.get(segment) ?? [];
-      const reason = 'the metadata assigns these offsets to no segment';
-      if (offsets.length > 0 && droppedRecords)
-        this.#losses.push({ segment, kind: 'discarded', nodes: [node], offsets, reason });
     }
     return settled.length;
   }

@@ -63,6 +63,8 @@ export interface StagingRequest {
   readonly donors: ReadonlyMap<string, readonly Donor[]>;
   /** The unlisted segments whose records are saved, and whose copies are removed. */
   readonly removed: ReadonlySet<string>;
+  /** The segments whose refusal `--trust-metadata` overrides. */
+  readonly trusted: readonly string[];
   /** Receives the blocks of the repaired files. */
   readonly blocks: BlockWriter;
   readonly discarded: DiscardedRecords;
@@ -147,7 +149,12 @@ export async function stageSegments(
       for (const plan of plans) saveBlocks(staging, join(node.root, plan.path), plan, blocks);
       for (const plan of plans) addTo(copies, node.node, plan);
     }
-    await saveDiscarded(request, staging, batch, effects);
+    await saveDiscarded(
+      { ...request, trusted: [...request.trusted, ...first.trusted] },
+      staging,
+      batch,
+      effects,
+    );
     staging.unload(loaded);
     const keeping = await findKeepingChoices(run, first, batch, effects);
     batches.push({ segments: batch, first, last, effective, keeping });
@@ -260,7 +267,7 @@ function withoutQuestions(request: StagingRequest, segments: readonly string[]):
 }
 
 async function saveDiscarded(
-  { discarded, examination }: StagingRequest,
+  { discarded, examination, trusted }: StagingRequest,
   staging: Staging,
   segments: readonly string[],
   effects: Effects,
@@ -271,7 +278,12 @@ async function saveDiscarded(
     const copies = staging.copiesOf(segment).filter(({ node }) => !leftovers.includes(node));
     if (copies.every(({ superseded }) => superseded === null)) continue;
     const discards = await runCooperatively(discarded.add(staging.disk, segment, copies));
-    effects.addDiscards(segment, discards, examination.snapshot?.byName.get(segment));
+    effects.addDiscards(
+      segment,
+      discards,
+      examination.snapshot?.byName.get(segment),
+      trusted.includes(segment),
+    );
   }
 }
 

@@ -146,8 +146,7 @@ async function perform(
   if (action.kind === 'remove') return removeStrays(run.staging, action.directories, effects);
   const { call } = action;
   let { segments } = action;
-  if (call.name === 'settle')
-    return effects.addSettling(await runSettle(run, call, segments), before);
+  if (call.name === 'settle') return effects.addSettling(await runSettle(run, call, segments));
   if (action.kind === 'reconstruct') {
     // A failed attempt must not truncate the corrupt bytes before the operator accepts the loss.
     const attempt = await runRepair(run, call, { segments, apply: false });

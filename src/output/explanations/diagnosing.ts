@@ -59,12 +59,13 @@ export const needs: ExplanationGroup = {
         'rolled',
         'expired',
         'reused',
+        'exceeded',
         'contradicted',
       ],
       summary: 'refresh metadata that does not match the files',
       what:
         'The metadata omits the newest segment (outdated), assigns some offsets to no segment ' +
-        '(unowned), or has a sealed size that no copy matches. It is probably stale or was ' +
+        '(unowned), or has a seal that no copy matches (exceeded). It is probably stale or was ' +
         'edited. A listed segment may also have been sealed (rolled, fenced), removed by retention ' +
         "(expired) or recreated (reused), or the nodes' own Raft state may differ (contradicted). " +
         'repair and settle change such a segment only with ' +

@@ -14,7 +14,7 @@ import {
   contradiction,
   ownEntryOf,
   sealedElsewhere,
-  isSuperseded,
+  raftStanding,
   type Claim,
   type OwnState,
 } from './contradictions.js';
@@ -111,7 +111,7 @@ export function authorize(evidence: SealEvidence, change: Change): Verdict {
       return {
         kind: 'refused',
         reason: doubt.reason,
-        message: refusalText(segment, doubt, snapshot, isSuperseded(entry, own)),
+        message: refusalText(segment, doubt, snapshot, raftStanding(segment, entry, own)),
       };
   const legalHold = [entry, ownEntryOf(segment, own)].find((one) => one?.legalHold)?.topic ?? null;
   return { kind: 'authorized', permit: { segment } as Permit, legalHold };

@@ -100,8 +100,31 @@ export function checkSeal(
     exceeds(endOfCopies, seal.endOffset) ||
     copiesOf(segment).some((copy) => exceeds(copy.logicalBytes(), seal.byteSize));
   if (gap !== null && isOverrun()) return { reason: 'unowned', detail: gap };
+  if (isExceededEverywhere(seal, facts, copiesOf))
+    return {
+      reason: 'exceeded',
+      detail: `${facts.source} seals it at offset ${seal.endOffset}, where no segment starts`,
+    };
   if (!context || agreeingSizes.includes(Number(seal.byteSize))) return null;
   return laterSegment(seal, context, facts, copiesOf);
+}
+
+/** A seal takes its length from a replica, so a copy ends there or the next segment starts there. */
+function isExceededEverywhere(
+  seal: Seal,
+  { segment, own }: SealFacts,
+  copiesOf: CopiesOf,
+): boolean {
+  const { replicaSet = [] } = ownEntryOf(segment, own) ?? {};
+  const copies = copiesOf(segment).filter(({ node }) => replicaSet.includes(node));
+  return (
+    replicaSet.length > 1 &&
+    copies.length === replicaSet.length &&
+    // Sizes are cheap, but preallocation makes them too large.
+    sizesOf(copies).every((size) => size !== null && size !== seal.byteSize) &&
+    copiesOf(successorOf(segment)).every((copy) => copy.baseOffset() !== seal.endOffset) &&
+    copies.every((copy) => exceeds(copy.endOffset(), seal.endOffset))
+  );
 }
 
 /** Describes why the offsets after the seal would belong to no segment; `null` if they would belong to one. */

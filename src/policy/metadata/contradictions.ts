@@ -2,7 +2,7 @@
 import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
 import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
 import type { Seal } from '../seal/seal-decision.js';
-import type { Doubt } from './staleness.js';
+import type { Doubt, RaftStanding } from './staleness.js';
 
 /** The Raft state on the given volumes. A minority may lag. */
 export type OwnState =
@@ -25,11 +25,16 @@ export function ownEntryOf(segment: string, own: OwnState): ListedSegment | unde
   return own.kind === 'absent' ? undefined : own.snapshot.byName.get(segment);
 }
 
-/** Whether a Raft majority lists a supplied entry differently, or no longer. */
-export function isSuperseded(entry: ListedSegment | undefined, own: OwnState): boolean {
-  if (!entry || own.kind !== 'majority') return false;
-  const current = ownEntryOf(entry.name, own);
-  return current ? !isSameSegment(entry, current) : own.snapshot.deleted?.has(entry.name) === true;
+/** @param entry `undefined` for a saved batch, which `contradiction` has compared. */
+export function raftStanding(
+  segment: string,
+  entry: ListedSegment | undefined,
+  own: OwnState,
+): RaftStanding {
+  if (own.kind !== 'majority') return 'unknown';
+  const current = ownEntryOf(segment, own);
+  if (current) return isSameSegment(entry ?? current, current) ? 'same' : 'superseded';
+  return entry && own.snapshot.deleted?.has(segment) ? 'superseded' : 'unknown';
 }
 
 /**

@@ -4,7 +4,14 @@ import { FETCH_COMMAND } from '../common/command-call.js';
 
 /** Why the metadata entry of a segment may be stale. */
 export type StalenessReason =
-  'rolled' | 'fenced' | 'expired' | 'reused' | 'unowned' | 'uncertain' | 'contradicted';
+  | 'rolled'
+  | 'fenced'
+  | 'expired'
+  | 'reused'
+  | 'unowned'
+  | 'exceeded'
+  | 'uncertain'
+  | 'contradicted';
 
 export interface Doubt {
   readonly reason: StalenessReason;
@@ -29,6 +36,7 @@ export const STALENESS_TEXT: Readonly<Record<StalenessReason, string>> = {
   uncertain: 'may be recorded differently after a restart (the Raft state is uncertain)',
   contradicted:
     "may have another length or other replicas (the nodes' own Raft state differs from the metadata)",
+  exceeded: 'may have a wrong sealed length (every replica has more records)',
   unowned:
     'may have a wrong sealed length (the metadata assigns the following offsets to no segment)',
 };
@@ -60,11 +68,19 @@ export function isTrusted(
   return trusted.includes(segment) && !snapshot?.byName.get(segment)?.uncertain;
 }
 
+/** How a Raft majority lists a claimed segment. */
+export type RaftStanding = 'same' | 'superseded' | 'unknown';
+
+/** Whether the files question the seal itself. If the nodes' Raft state has that seal, no refresh can help. */
+export function doubtsSeal(reason: StalenessReason): boolean {
+  return reason === 'exceeded' || reason === 'unowned' || reason === 'reused';
+}
+
 export function refusalText(
   segment: string,
   { reason, detail }: Doubt,
   snapshot: Snapshot | null,
-  hasNewerRaftState = false,
+  standing: RaftStanding = 'unknown',
 ): string {
   if (reason === 'uncertain' && dependsOnUnknownRules([segment], snapshot))
     return (
@@ -76,7 +92,12 @@ export function refusalText(
   const doubt = reason === 'contradicted' ? 'is not changed' : STALENESS_TEXT[reason];
   const finding = `${segment} ${doubt}${detail ? `: ${detail}` : ''}`;
   const override = `${TRUST_FLAG} ${segment}`;
-  if (reason !== 'contradicted' && hasNewerRaftState) return `${finding}. ${OMIT_METADATA}`;
+  if (reason !== 'contradicted' && standing === 'superseded') return `${finding}. ${OMIT_METADATA}`;
+  if (standing === 'same' && doubtsSeal(reason))
+    return (
+      `${finding}. The nodes' Raft state has this seal, and may be an old backup. To keep the records, run ` +
+      `"malachi diagnose" with --plan-out plan.json --salvage-raft. DATA LOSS: to enforce the seal, add ${override}`
+    );
   if (reason !== 'contradicted')
     return `${finding}. Refresh the metadata with ${FETCH_COMMAND}. If the metadata is current, add ${override}`;
   const options = snapshot ? '--metadata and --ra-dir, and their keys in a cluster file' : '--plan';

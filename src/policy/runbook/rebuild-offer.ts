@@ -11,6 +11,7 @@ import {
 } from '../start/offer-rebuild.js';
 import type { StepInputs } from './step-inputs.js';
 import { does, type Choice, type Step } from './step.js';
+import { doubtsSeal } from '../metadata/staleness.js';
 
 const SALVAGE: GivenOption = { flag: '--salvage-raft' };
 
@@ -21,6 +22,7 @@ const REASONS: Readonly<Record<SalvageReason, string>> = {
   lost_entries: 'a Raft entry is intact on no member',
   unknown_end: 'a Raft log may have lost its newest entries',
   unlisted: 'the Raft state does not list every segment',
+  doubted_seal: 'the files do not match a seal in the Raft state',
 };
 
 /** Each offer is a choice of the first step that it replaces. */
@@ -88,6 +90,7 @@ function offerFacts(steps: readonly Step[], inputs: StepInputs): OfferFacts {
       (hasAgents || !isRemote),
     hasMetadata: inputs.metadata.length > 0,
     hasUnlisted: !hasUnknownRules && unlistedSegments(inputs).length > 0,
+    hasDoubtedSeals: !inputs.prefersOwnState && [...staleness.values()].some(doubtsSeal),
     hasUncertainSeals: !hasUnknownRules && [...staleness.values()].includes('uncertain'),
     isRequested: false,
   };
@@ -156,6 +159,12 @@ function findingOf(offer: RebuildOffer, inputs: StepInputs): string | null {
   if (offer.kind === 'salvage' && offer.reason === 'unlisted') {
     const list = listOrCount(unlistedSegments(inputs), 'segment');
     return `Do not start any node: the Raft state does not list ${list}, which the nodes would delete. If a newer backup of ra/ exists, restore it.`;
+  }
+  if (offer.kind === 'salvage' && offer.reason === 'doubted_seal') {
+    const doubted = [...inputs.staleness].flatMap(([name, doubt]) =>
+      doubtsSeal(doubt) ? name : [],
+    );
+    return `Do not start any node: the Raft state may have a wrong seal for ${listOrCount(doubted, 'segment')}, which the nodes would enforce. If a newer backup of ra/ exists, restore it.`;
   }
   const isUncertain =
     offer.kind === 'rebuild' && [...inputs.staleness.values()].includes('uncertain');

@@ -13,7 +13,13 @@ import { nodesIn, type StartDecision } from './decide-start.js';
 
 /** Why a plain rebuild would be refused, or would not help. */
 export type SalvageReason =
-  'no_state' | 'no_metadata_group' | 'no_ring' | 'lost_entries' | 'unknown_end' | 'unlisted';
+  | 'no_state'
+  | 'no_metadata_group'
+  | 'no_ring'
+  | 'lost_entries'
+  | 'unknown_end'
+  | 'unlisted'
+  | 'doubted_seal';
 
 export type RebuildOffer =
   | { readonly kind: 'none' }
@@ -36,6 +42,8 @@ export interface OfferFacts extends RaftRemains {
   readonly hasMetadata: boolean;
   /** The Raft state does not list some segments on disk, and their deletion is not evident. */
   readonly hasUnlisted: boolean;
+  /** The files question a seal that the Raft state has. */
+  readonly hasDoubtedSeals?: boolean;
   /** The metadata of some segment depends on entries that are not known to be committed. */
   readonly hasUncertainSeals: boolean;
   /** Decide even if the nodes could start as they are. */
@@ -60,7 +68,8 @@ export function decideRebuild(facts: OfferFacts): RebuildOffer {
     start.order.kind !== 'together' ||
     facts.hasUncertainSeals ||
     volumes.some(({ log }) => log === 'absent');
-  if (!needsRebuild && !facts.hasUnlisted) return NONE;
+  const mismatch = facts.hasUnlisted ? 'unlisted' : facts.hasDoubtedSeals ? 'doubted_seal' : null;
+  if (!needsRebuild && !mismatch) return NONE;
 
   const groups = groupsOf(directories);
   const missing = missingGroup(groups, facts);
@@ -72,10 +81,10 @@ export function decideRebuild(facts: OfferFacts): RebuildOffer {
     !isSharded && groups.filter(({ name }) => storesTopics(name)).every(isRewritable);
   // The metadata came from one side of a conflict, and a rebuild may choose the other.
   const hasConflict = start.order.kind === 'forbidden' && start.order.conflicts.length > 0;
-  if (facts.hasUnlisted && !hasConflict) {
-    if (canInfer) return salvage('unlisted');
+  if (mismatch && !hasConflict) {
+    if (canInfer) return salvage(mismatch);
     // A minority that does not list a segment is refused.
-    if (!needsRebuild || groups.some(isMinority)) return NONE;
+    if (!needsRebuild || (facts.hasUnlisted && groups.some(isMinority))) return NONE;
   }
   // Such a log is kept as it is, which also works for a sharded cluster.
   if (groups.some(({ outlook }) => outlook === 'open'))

@@ -458,3 +458,33 @@ test.each([
   const evidence = evidenceOf({ snapshot, own: { kind: 'absent' } }, probedFiles(SEALED_PEERS));
   expect(authorize(evidence, { segment: S1 }).kind).toBe(kind);
 });
+
+describe('a seal below every replica', () => {
+  const longer = (node: string, facts: Copy = {}): Copy => ({
+    node,
+    end: 4n,
+    bytes: 150n,
+    ...facts,
+  });
+  const [two, all] = [[longer(N1), longer(N2)], NODES.map((node) => longer(node))];
+  const own = majority(sealed());
+
+  test.each<[string, Situation, boolean]>([
+    ['all three are longer', {}, true],
+    ['a batch claims it', batch(), true],
+    ['both of two are longer', { own: majority(sealed({ replica_set: [N1, N2] })) }, true],
+    ['there is only one', { own: majority(sealed({ replica_set: [N1] })) }, false],
+    ['there is no Raft state', { own: { kind: 'absent' } }, false],
+    ['one is not given', { copies: [...two, longer('x@n4')] }, false],
+    ['one has the sealed size', { copies: [...two, longer(N3, { bytes: 100n })] }, false],
+    ['one has only a blank tail', { copies: [...two, longer(N3, { end: 3n })] }, false],
+    ['a successor starts there', { copies: [...all, { segment: S1, base: 3n }] }, false],
+  ])('whether it is refused if %s', (_, situation, expected) => {
+    expect(reasonOf({ own, copies: all, ...situation })).toBe(expected ? 'exceeded' : null);
+  });
+
+  test('the refusal offers a salvage only for the seal of a Raft majority', () => {
+    expect(messageOf({ own, copies: all })).toContain('--salvage-raft');
+    expect(messageOf({ own: minority(sealed()), copies: all })).toContain('Refresh');
+  });
+});
