@@ -223,7 +223,7 @@ function retentionSentences(groups: readonly Salvaged[]): string[] {
       ? ['A topic can lose its retention policy, and then expires by the global limits.']
       : []),
     ...(mayLoseHolds(groups)
-      ? ['If a hold is lost, the deletions and purges that it had refused take effect.']
+      ? ['If a hold is lost, the purges that it had refused take effect.']
       : []),
   ];
 }

@@ -4,7 +4,9 @@ import { findingsOf, salvaged, type Circumstances } from '../../helpers/raft/sal
 const ONE = 's0 0-5';
 const SEALED = 'create, register s0 0, seal s0 5';
 const LOST_TAIL = { isTailLost: true };
-const REUSED = ['reused orders-r0-s0'];
+const REUSED = ['reused orders-r0'];
+const SPARED = ['reused orders-r0-s0'];
+const OMITTED = 'create, -register s0 0, -seal s0 5';
 const REWOUND = ['rewound billing'];
 
 /** A title, a log with the expected marks, the copies and the expected findings. */
@@ -49,49 +51,48 @@ describe('a consumer', () => {
 });
 
 describe('the seal of a segment', () => {
-  const AGAIN = '+delete s0, +register s0 0';
+  const AGAIN = '+register s0 0';
   testCases([
     [
       'does not cut a later segment of its name',
-      `${SEALED}, ${AGAIN}`,
+      `${OMITTED}, ${AGAIN}`,
       's0 0-8',
       REUSED,
       LOST_TAIL,
     ],
     [
       'does not cut one that a registration shows',
-      `${SEALED}, gap, +delete s0, register s0 0`,
+      `${OMITTED}, gap, -register s0 0, ${AGAIN}`,
       's0 0-3',
       REUSED,
     ],
     [
       'does not cut one if the log is an old backup',
-      `${SEALED}, ${AGAIN}`,
+      `${OMITTED}, ${AGAIN}`,
       's0 0-8 time=9',
       REUSED,
     ],
     [
       'does not cut one whose records seem older',
-      `${SEALED}, ${AGAIN}`,
+      `${OMITTED}, ${AGAIN}`,
       's0 0-8 time=1',
       REUSED,
       LOST_TAIL,
     ],
     [
       'does not apply to one of another start',
-      `${SEALED}, register s1 5, +delete s0, +seal s1 0, +delete s1, +register s0 0, +seal s0 3, +register s1 3`,
+      `${OMITTED}, -register s1 5, ${AGAIN}, +seal s0 3, +register s1 3`,
       's0 0-3, s1 3-4',
-      ['reused orders-r0-s1'],
-      LOST_TAIL,
+      REUSED,
     ],
     [
       'takes the consumers of the earlier segment back',
-      `${SEALED}, commit r0 0 5, ${AGAIN}, +commit r0 0 0`,
+      `${OMITTED}, commit r0 0 5, ${AGAIN}, +commit r0 0 0`,
       's0 0-8',
       [...REUSED, ...REWOUND],
       LOST_TAIL,
     ],
-    ['cuts an overrun if nothing is lost', SEALED, 's0 0-8', []],
+    ['stays above copies that have lost their end', SEALED, 's0 0-3', []],
     ['cuts the overrun of a minority', SEALED, 's0 0-8 n1, s0 0-5 n2+n3', [], LOST_TAIL],
     [
       'cuts an overrun that its successor confirms',
@@ -107,22 +108,27 @@ describe('the seal of a segment', () => {
       [],
       LOST_TAIL,
     ],
-    ['cuts an overrun under a legal hold', `${SEALED}, hold`, 's0 0-8', [], LOST_TAIL],
-    ['cuts an overrun in a retired range', `${SEALED}, split r0`, 's0 0-8', [], LOST_TAIL],
+    ['does not cut every copy under a legal hold', `${OMITTED}, hold, ${AGAIN}`, 's0 0-8', REUSED],
+    [
+      'does not cut every copy in a retired range',
+      `${OMITTED}, ${AGAIN}, +seal s0 8, split r0`,
+      's0 0-8',
+      REUSED,
+    ],
+    [
+      'does not cut more copies than its successor has',
+      `${OMITTED}, -register s1 5, ${AGAIN}`,
+      's0 0-8, s1 5-6 n1+n2',
+      [...REUSED, 'unlisted orders-r0-s1'],
+    ],
   ]);
-
-  test('is refused if a legal hold forbids the deletion of the earlier segment', () => {
-    expect(() => salvaged(`${SEALED}, hold`, 's0 0-8 time=9', LOST_TAIL)).toThrow(
-      'under legal hold',
-    );
-  });
 });
 
 describe('a directory', () => {
   testCases([
     [
       'is listed if it is registered again after its successor has expired',
-      `${SEALED}, register s1 5, seal s1 1, gap, delete s1, +delete s0, register s0 0`,
+      `${OMITTED}, -register s1 5, -seal s1 1, gap, -delete s1, register s0 0`,
       's0 0-2',
       [],
     ],
@@ -136,22 +142,26 @@ describe('a directory', () => {
       'stays unlisted if it is the short orphan of a range that goes on',
       `${SEALED}, register s1 5, delete s0`,
       's0 0-2 n1, s1 5-6',
-      ['unlisted orders-r0-s0'],
+      [],
       LOST_TAIL,
     ],
-    ['stays unlisted if a survivor deletes it', `${SEALED}, delete s0`, ONE, [], LOST_TAIL],
+    [
+      'stays listed if every replica has survived its deletion',
+      `${SEALED}, -delete s0`,
+      ONE,
+      SPARED,
+    ],
     [
       'is listed if it differs from the deleted one',
-      `${SEALED}, delete s0, +register s0 0`,
+      `${OMITTED}, -delete s0, +register s0 0`,
       's0 0-2',
       REUSED,
-      LOST_TAIL,
     ],
     [
-      'is listed if it is newer than the deletion',
-      `${SEALED}, delete s0, +register s0 0`,
-      `${ONE} time=5`,
-      REUSED,
+      'is saved if only a later deletion confirms its own',
+      `${SEALED}, register s1 5, seal s1 1, register s2 6, delete s0, delete s1`,
+      's0 0-5, s2 6-7',
+      ['unlisted orders-r0-s0'],
     ],
     [
       'is listed if it was copied back',
@@ -174,7 +184,7 @@ describe('a surviving setting', () => {
     ['is named if its topic is gone', 'gap, bind, hold', '', ['binding orders', 'hold orders']],
     ['is named if the result refuses it', `${SEALED}, gap, purge r0 9`, ONE, ['purge orders']],
     [
-      'is named if it purges newer records',
+      'is named if it purges stored records after a gap',
       'create, gap, +register s0 0, purge r0 2',
       `${ONE} time=9`,
       ['early_purge orders-r0-s0'],
@@ -240,28 +250,20 @@ describe('a donor', () => {
 });
 
 describe('a range', () => {
-  const ANEW = ['reused orders-r0'];
   testCases([
     [
-      'began again in the gap that explains two different seals',
-      `${SEALED}, gap, +delete s0, +register s0 0, seal s0 3, register s1 3, +delete s0`,
+      'forgets a segment with two different seals and no copy',
+      `${OMITTED}, gap, -seal s0 3, -register s1 3, +register s1 3`,
       's1 3-4',
-      ANEW,
-      LOST_TAIL,
+      [...REUSED, 'forgotten orders-r0-s0'],
     ],
     [
       'began again if its only directory is far older than its log',
-      'create, register s4 9, seal s4 1, +delete s4, +register s0 0',
+      'create, -register s4 9, -seal s4 1, +register s0 0',
       ONE,
-      ANEW,
+      [...REUSED, 'forgotten orders-r0-s4'],
     ],
-    [
-      'did not begin again after its split, whatever the record times',
-      `${SEALED}, split r0`,
-      's0 0-8 time=9',
-      [],
-      LOST_TAIL,
-    ],
+
     [
       'did not begin again after a deletion under a hold',
       `${SEALED}, hold, !delete s0`,
@@ -277,10 +279,9 @@ describe('a range', () => {
     ],
     [
       'is not cut by an inferred seal that no file confirms',
-      'create, register s0 0, gap, register s1 2, seal s1 0, +seal s0 0, +delete s0, +register s0 0',
+      'create, -register s0 0, gap, -register s1 2, -seal s1 0, +register s0 0',
       ONE,
-      ANEW,
-      LOST_TAIL,
+      [...REUSED, 'forgotten orders-r0-s1'],
     ],
     [
       'is purged only up to the offset at which it resumes',
@@ -288,7 +289,12 @@ describe('a range', () => {
       '',
       ['shortened_purge orders-r0'],
     ],
-    ['keeps a purge that ends with its records', `${SEALED}, gap, purge r0 5`, ONE, []],
+    [
+      'keeps a purge that ends with its records',
+      `${SEALED}, gap, purge r0 5`,
+      ONE,
+      ['early_purge orders-r0-s0'],
+    ],
   ]);
 });
 

@@ -9,11 +9,11 @@ function examine(text: string, evidence = evidenceOf(text)) {
   return [new Copies(evidence), segmentIn(new Traces([], evidence), 's0')] as const;
 }
 
-test('a segment without a directory has no end, time or keys', () => {
+test('a segment without a directory has no end, records or keys', () => {
   const [copies, s0] = examine('s1 5-8 time=1 keys=1-2 batch');
-  expect([copies.longestEnd(s0), copies.earliestOf(s0), copies.isBatch(s0)]).toEqual([
+  expect([copies.longestEnd(s0), copies.hasRecords(s0), copies.isBatch(s0)]).toEqual([
     null,
-    null,
+    false,
     false,
   ]);
   expect(examine('')[0].keysOf(s0.range)).toBeNull();
@@ -21,13 +21,12 @@ test('a segment without a directory has no end, time or keys', () => {
 
 test('combines the copies of all nodes', () => {
   const [copies, s0] = examine('s0 0-4 n1 time=7, s0 0-6 n2 time=3, s0 0-5 n3 batch');
-  expect([copies.longestEnd(s0), copies.earliestOf(s0), copies.isBatch(s0)]).toEqual([
+  expect([copies.longestEnd(s0), copies.hasRecords(s0), copies.isBatch(s0)]).toEqual([
     6n,
-    3n,
+    true,
     true,
   ]);
   expect([3n, 4n, 6n].map((end) => copies.countLonger(s0, end))).toEqual([3, 2, 0]);
-  expect([6n, 7n].map((time) => copies.isNewerThan(s0, time))).toEqual([true, false]);
 });
 
 test('the keys of a range span those of all its copies', () => {

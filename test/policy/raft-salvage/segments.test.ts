@@ -139,12 +139,12 @@ describe('lost segments between two others', () => {
     [
       'start at a surviving seal',
       `${OPEN}, gap, seal s0 4, +register s1 4, +seal s1 5 195, +register s2 9`,
-      's0 0-5, s2 9-12',
+      's0 0-5 n1, s0 0-4 n2+n3, s2 9-12',
     ],
     [
       'are not presumed for unused numbers',
       `${OPEN}, +seal s0 5, +register s3 5`,
-      's0 0-7, s3 5-8',
+      's0 0-7 n1, s0 0-5 n2+n3, s3 5-8',
     ],
     [
       'join a previous segment that has no seal and no copy',
@@ -178,8 +178,18 @@ describe('a doubtful seal', () => {
       `${OPEN}, gap, seal s0 5, +register s1 5, seal s1 3`,
       ONE,
     ],
-    ['is kept below an overrun if it was applied', `${OPEN}, seal s0 4`, ONE, { lastSure: 3 }],
-    ['is kept likewise after a gap', `${OPEN}, gap, seal s0 4`, ONE, { lastSure: 4 }],
+    [
+      'is omitted with its range if every copy is longer',
+      'create, -register s0 0, -seal s0 4, +register s0 0',
+      ONE,
+      { lastSure: 3 },
+    ],
+    [
+      'is kept below the overrun of one replica',
+      `${OPEN}, gap, seal s0 4`,
+      's0 0-5 n1, s0 0-4 n2+n3',
+      { lastSure: 4 },
+    ],
     [
       'is omitted if it is unapplied, and most replicas have more records',
       `${OPEN}, -seal s0 4`,
@@ -206,26 +216,22 @@ describe('a surviving deletion of a segment without a seal', () => {
     ],
     ['proves the registration too', 'create, gap, +register s0 0, +seal s0 0, delete s0'],
     [
-      'proves the seal if the successor had a record',
+      'proves the seal if one replica has a leftover',
       `${OPEN}, gap, +seal s0 5, delete s0, +register s1 5`,
-      `${TWO} time=4`,
+      's0 0-5 n1, s1 5-8',
     ],
     [
-      'was refused if the first record of the successor is newer',
-      `${OPEN}, gap, !delete s0, +seal s0 5, +register s1 5`,
-      `${TWO} time=5`,
+      'is omitted if most replicas have the segment',
+      `${OPEN}, gap, -delete s0, +seal s0 5, +register s1 5`,
+      's0 0-5 n1+n2, s1 5-8',
     ],
     [
-      'was refused if the successor is registered later',
-      `${OPEN}, gap, !delete s0, +seal s0 5, register s1 5`,
-      TWO,
+      'is omitted if a lost volume may have had the segment',
+      `${OPEN}, gap, -delete s0, +seal s0 5, register s1 5`,
+      's0 0-5 n1, s1 5-8 n1+n2',
     ],
-    [
-      'was refused if the last registration of the successor follows',
-      `${OPEN}, !register s1 5, gap, !delete s0, +seal s0 5, register s1 5`,
-      TWO,
-    ],
-    ['was refused if the segment is the last on disk', `${OPEN}, gap, !delete s0`, ONE],
+
+    ['is omitted if the segment is the last on disk', `${OPEN}, gap, -delete s0`, ONE],
     ['was refused if no gap follows the registration', 'create, gap, register s0 0, !delete s0'],
     ['was refused if it is only unapplied', `${OPEN}, !delete s0`, '', { lastSure: 2 }],
     [
@@ -241,17 +247,17 @@ describe('a surviving deletion of a segment without a seal', () => {
     [
       'is kept after an inferred split if a seal precedes it',
       `${OPEN}, gap, +seal s0 5, +split r0, register r1s0 0, !seal s0 5, delete s0`,
-      `${ONE}, ${CHILD}`,
+      `${ONE} n1, ${CHILD}`,
     ],
     [
       'is kept after a surviving split',
       `${OPEN}, gap, +seal s0 5, split r0, register r1s0 0, delete s0`,
-      `${ONE}, ${CHILD}`,
+      `${ONE} n1, ${CHILD}`,
     ],
     [
       'stays refused if release 0.7.8 split the range before it sealed the segment',
       `${OPEN}, +seal s0 5, split r0, register r1s0 0, !delete s0, !seal s0 5`,
-      `${ONE}, ${CHILD}`,
+      `${ONE} n1, ${CHILD}`,
       { versions: [] },
     ],
   ]);
@@ -311,7 +317,11 @@ describe('a lost deletion', () => {
       's2 8-9',
     ],
     ['spares a directory that a later hold protects', `${BOTH_SEALED}, gap, delete s1, hold`, ONE],
-    ['otherwise unlists that directory', `${BOTH_SEALED}, gap, delete s1, +delete s0`, ONE],
+    [
+      'does not unlist the last directory of a range',
+      'create, -register s0 0, -seal s0 5, -register s1 5, -seal s1 3, gap, -delete s1, +register s0 0',
+      ONE,
+    ],
     [
       'precedes a registration that cannot continue the range without it',
       `${BOTH_SEALED}, gap, delete s1, +delete s0, register s2 8`,
@@ -322,7 +332,11 @@ describe('a lost deletion', () => {
       `${BOTH_SEALED}, register s2 8, seal s2 1, gap, delete s1, register s3 9, +delete s0`,
       's0 0-5, s2 8-9, s3 9-10',
     ],
-    ['is not needed for the orphan of a deletion', `${SEALED}, delete s0`, `${ONE} time=4`],
+    [
+      'is not needed for the orphan of a deletion',
+      `${SEALED}, register s1 5, delete s0`,
+      `${ONE} n1, ${SECOND}`,
+    ],
   ]);
 });
 
@@ -372,16 +386,49 @@ describe('a lost replica change', () => {
 test.each([
   ['the registration of orders-r0-s0 is lost. It is not inferred', 'create', `${ONE} batch`],
   ['the seal of orders-r0-s0 is lost', `${OPEN} n1 batch`, 's0 0-5 batch, s1 5-8'],
-  ['orders-r0-s1 does not continue its range', SEALED, 's0 0-5, s1 6-8'],
-  ['orders-r0-s3 does not continue its range', `${BOTH_SEALED}, delete s1`, 's0 0-5, s3 8-9'],
+
   ['orders-r0-s0 starts after its successor', 'create', 's0 5-8, s1 4-5'],
-  ['orders-r0-s1 needs a register_segment command that contradicts', SEALED, 's0 0-5, s1 4-8'],
+  ['orders-r0-s0 has records beyond its seal', OPEN, 's0 0-7, s3 5-8'],
+  ['orders-r0-s0 has records beyond its seal', OPEN, 's0 0-7, s1 0-3'],
 ])('refuses: %s', (reason, log, copies) => {
   expect(() => salvaged(log, copies)).toThrow(reason);
   expect(() => salvaged(log, copies)).toThrow(RefusedError);
 });
 
-test('does not doubt an applied seal if no gap follows the registration', () => {
-  const log = 'create, gap, register s0 0, seal s0 5 77';
-  expect(() => salvaged(log, ONE, { lastSure: 4 })).toThrow('has another size than its seal');
+describe('a range is registered from its directories', () => {
+  const OMITTED = 'create, -register s0 0, -seal s0 5';
+  testCases([
+    [
+      'if a segment starts after the seal',
+      `${OMITTED}, +register s0 0, +seal s0 6 89, +register s1 6`,
+      's0 0-5, s1 6-8',
+    ],
+    [
+      'if a segment starts before the seal',
+      `${OMITTED}, +register s0 0, +seal s0 4, +register s1 4`,
+      's0 0-5, s1 4-8',
+    ],
+    [
+      'if only a deleted segment continues it',
+      `${OMITTED}, -register s1 5, -seal s1 3, -delete s1, +register s0 0, +seal s0 5, +register s1 5, +seal s1 3 117, +register s3 8`,
+      's0 0-5, s3 8-9',
+    ],
+    [
+      'if an applied seal has another size',
+      'create, gap, -register s0 0, -seal s0 5 77, +register s0 0',
+      ONE,
+      { lastSure: 4 },
+    ],
+    [
+      'if a later segment has another size',
+      'create, -register s1 5, -seal s1 3 7, +register s1 5',
+      's1 5-8',
+    ],
+    ['if a registration has another start', 'create, -register s0 2, +register s0 0', ONE],
+    [
+      'without a purge that the server refused',
+      `${OMITTED}, !purge r0 6, purge r0 2, +register s0 0`,
+      's0 0-8',
+    ],
+  ]);
 });

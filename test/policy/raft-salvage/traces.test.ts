@@ -7,7 +7,6 @@ import {
   keyBitsOf,
   mayHaveUnprovenHead,
   startOf,
-  startsElsewhere,
   provenSuccessorOf,
 } from '../../../src/policy/raft-salvage/traces.js';
 import {
@@ -102,14 +101,6 @@ test.each<[string, string, string, bigint | null]>([
 ])('the start of a segment is %s', (_, log, copies, start) => {
   expect(startOf(segmentIn(tracesOf(log, copies), 's1'))).toBe(start);
 });
-
-test.each(['register s1 4', 'register s0 0, register s1 6'])(
-  'a directory that starts at 5 contradicts %s',
-  (log) => {
-    const segment = segmentIn(tracesOf(log, 's1 5-8'), 's1');
-    expect(startsElsewhere(segment)).toBe(true);
-  },
-);
 
 test.each<[string, number, boolean]>([
   ['register s0 0', 2, true],
