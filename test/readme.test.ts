@@ -6,6 +6,9 @@ import { withCurrentOutput } from './helpers/cli/readme.js';
 import { tempDirectory } from './helpers/disk/temp.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
+const { files: packaged } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+  files: string[];
+};
 const directories = [root, join(root, 'docs'), join(root, 'docs', 'internals')];
 const pages = directories
   .flatMap((directory) => readdirSync(directory).map((name) => join(directory, name)))
@@ -54,7 +57,7 @@ test.each(
       .filter((name) => name.endsWith('.md'))
       .map((name) => [relative(root, join(directory, name)), join(directory, name)] as const),
   ),
-)('%s has no broken links', (_, path) => {
+)('%s has no broken links, in a checkout or in the npm package', (_, path) => {
   const text = readFileSync(path, 'utf8');
   const links = [...text.matchAll(/\]\(([^)\s]+)\)|^\[\w+\]: (\S+)$/gm)]
     .map(([, inline, reference]) => inline ?? reference ?? '')
@@ -63,6 +66,7 @@ test.each(
     const [file = '', heading] = link.split('#');
     const target = file === '' ? path : join(path, '..', file);
     expect(existsSync(target), link).toBe(true);
+    expect(packaged, link).toContain(relative(root, target).split('/')[0]);
     if (heading !== undefined) expect(headingsOf(target), link).toContain(heading);
   }
 });

@@ -9,9 +9,9 @@ import { manifest, root } from '../source.mjs';
 import { checkGitInstall } from './check-git-install.mjs';
 import { TRIED_NODES, nodeBinary } from './node-binary.mjs';
 
-/** The paths allowed in the package. */
+/** The paths allowed in the package. The manual links to the rules in `src`. */
 const WANTED =
-  /^(bin|deploy|docs|schemas|dist)\/|^(README\.md|CHANGELOG\.md|CONTRIBUTING\.md|LICENSE|package\.json)$/;
+  /^(bin|deploy|docs|schemas|dist|src)\/|^(README\.md|CHANGELOG\.md|CONTRIBUTING\.md|LICENSE|package\.json)$/;
 
 const CONSUMER = `
 import * as kit from '${manifest.name}';
