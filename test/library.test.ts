@@ -24,7 +24,7 @@ function threeNodes() {
 test("the manual's examples compile against the package and print the documented output", () => {
   const manual = readFileSync(join(fixtures, '../docs/library.md'), 'utf8');
   const examples = [...manual.matchAll(/```ts\n(.*?)```/gs)].map(([, code = '']) => code);
-  expect(examples).toHaveLength(5);
+  expect(examples).toHaveLength(6);
   const { problems, emitted } = compile(
     Object.fromEntries(examples.map((code, at) => [`${at}.ts`, code])),
   );

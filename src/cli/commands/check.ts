@@ -41,7 +41,8 @@ export const checkCommand: CommandSpec<typeof OPTIONS> = {
       'command that can write runs on a temporary copy of the directory and of the paths listed ' +
       'in "copy". Any change outside that copy is refused, as is --apply on other hosts.',
     '--update changes "exit" and the values of the keys that a case already has, and prints the ' +
-      'differences. It never adopts exit code 2 or 3. Cases do not inherit MALACHI_* variables.',
+      'differences. An empty array receives complete objects, so remove any temporary paths. ' +
+      '--update never adopts exit code 2 or 3. Cases do not inherit MALACHI_* variables.',
   ],
   examples: [
     '$ malachi check ci/cases',

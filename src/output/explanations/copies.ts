@@ -84,7 +84,7 @@ export const copies: ExplanationGroup = {
         'The copy has exactly the sealed records, followed by rot. Settle fenced the copy and ' +
         'wrote a SETTLED marker so that later plans skip it. Nodes write an empty SETTLED ' +
         'marker, which nodes and plans trust even if the copy changes later.',
-      next: 'Nothing. To remove the corrupt bytes too, run "malachi settle --drop-rot".',
+      next: 'Run "malachi settle --drop-rot". Until then, diagnose reports the rot as an overrun.',
     },
     {
       term: 'finished',
@@ -104,9 +104,9 @@ export const copies: ExplanationGroup = {
       term: 'refused',
       summary: 'outcome of settle and recover: the change is unsafe or invalid',
       what:
-        'For settle, a file is open, the log directory is locked, or the sealed end is before ' +
-        'the start of the segment. For recover, the tail contains intact records. Nothing was ' +
-        'changed.',
+        'For settle, a file is open, the log directory is locked, the volumes contradict the ' +
+        'seal, or the sealed end is before the start of the segment. For recover, the tail ' +
+        'contains intact records. Nothing was changed.',
       next:
         'Depending on the reported reason, stop the node, refresh the metadata, or salvage the ' +
         'records first.',

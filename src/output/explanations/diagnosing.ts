@@ -115,11 +115,12 @@ export const needs: ExplanationGroup = {
     {
       term: 'cluster file',
       aliases: ['--cluster', 'cluster', 'MALACHI_CLUSTER'],
-      summary: 'a file that lists log directories, inventories, metadata and quarantine',
+      summary: 'a file that lists the nodes and how to reach their hosts',
       what:
         'JSON such as {"nodes": {"malachi@n1": "/mnt/n1"}, "metadata": ["topics.json"]}, ' +
-        'optionally with "inventories" and "quarantine". Paths are relative to the file. ' +
-        'Command-line options take precedence.',
+        'optionally with "inventories" and "quarantine". For remote nodes, add "hosts", such as ' +
+        '{"malachi@n1": {"ssh": "root@n1"}}, or an "exec" prefix for a container. Local paths ' +
+        'are relative to the file. Command-line options take precedence.',
       next: 'Pass the file with --cluster FILE, or set MALACHI_CLUSTER.',
     },
   ],

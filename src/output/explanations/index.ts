@@ -61,11 +61,12 @@ function jsonWords(): Explanation[] {
 
 const terms = explanations.flatMap((group) => group.terms);
 
-/** Looks up a term or alias, ignoring case and treating spaces, `-` and `_` as equal. */
+/** Looks up a term or alias. Without an exact match, ignores case and equates spaces, `-` and `_`. */
 export function findExplanation(word: string): Explanation | null {
   const normalized = normalize(word);
   const matches = (other: string): boolean => normalize(other) === normalized;
   return (
+    terms.find(({ term, aliases }) => term === word || aliases?.includes(word)) ??
     terms.find(({ term }) => matches(term)) ??
     terms.find(({ aliases }) => aliases?.some(matches)) ??
     jsonWords().find(({ term }) => matches(term)) ??

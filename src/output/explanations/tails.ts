@@ -128,11 +128,12 @@ export const halts: ExplanationGroup = {
     {
       term: 'batch',
       aliases: ['batches', 'logical_bytes'],
-      summary: 'one frame for many records, compressed or not',
+      summary: 'the copies that one run settles; on disk, one frame for many records',
       what:
-        'Nodes since 0.26 can store records in batches. Healthy copies can differ in batch ' +
-        'boundaries and file sizes, so malachi compares records and logical bytes (the size ' +
-        'with one frame per record).',
+        'plan-overrun and settle handle up to --batch-size copies per run. Unrelated to that, ' +
+        'nodes since 0.26 can store records in batches, compressed or not. Healthy copies can ' +
+        'differ in batch boundaries and file sizes, so malachi compares records and logical ' +
+        'bytes (the size with one frame per record).',
     },
     {
       term: 'other_rules',

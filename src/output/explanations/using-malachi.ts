@@ -79,7 +79,7 @@ export const usingMalachi: ExplanationGroup = {
       summary: 'export every intact record of a corrupt file to a new file',
       what:
         'The output has the intact records before, between and after the corrupt ranges. The ' +
-        'source is not changed.',
+        'source is not changed. A Raft salvage instead infers lost metadata (see salvage-raft).',
       node:
         'Nodes count records by position. If the output has gaps, a node would serve later ' +
         'records at the wrong offsets.',

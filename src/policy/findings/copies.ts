@@ -22,7 +22,7 @@ export const damagedCopy: CopyFinding = {
   summary: 'a copy with corrupt or unexpected records',
   what:
     'The copy has corrupt, missing or incomplete records, or does not match the sealed size. ' +
-    'settle does not change such a copy. compare uses "damaged" more broadly: ' +
+    'settle may fence such a copy, but never truncates it. compare uses "damaged" more broadly: ' +
     `${damagedVerdict.summary}, which includes a torn tail or a bad index.`,
   next: 'Run "malachi repair" with the other replicas. If there are none, export the intact records with "malachi salvage".',
   tone: 'bad',

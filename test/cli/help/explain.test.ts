@@ -136,6 +136,11 @@ describe('coverage of the terms in the output', () => {
     for (const word of words) expect(findExplanation(word)).not.toBeNull();
   });
 
+  test('distinguishes the SEALED marker from the sealed state', () => {
+    const found = ['SEALED', 'sealed', 'Sealed'].map((word) => findExplanation(word)?.term);
+    expect(found).toEqual(['fenced', 'sealed', 'sealed']);
+  });
+
   /** `SEALED` (the fence marker) and `sealed` (the state) differ only in case. */
   const sharedCase = 1;
 
