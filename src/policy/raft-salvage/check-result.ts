@@ -99,7 +99,7 @@ function checkUnlisted(result: SalvageResult, segment: SegmentTrace): SalvageFin
     laterStored(result, segment).some((later) => later.holders.length >= holders.length);
   if (!isStray && !(deleted.has(segment) && (isGone || isContinued())))
     throw refuseSegment(name, 'cannot be listed');
-  const isConfirmed = isGone && deletionsOf(segment).length > 0;
+  const isConfirmed = copies.isMostlyGone(segment) && deletionsOf(segment).length > 0;
   return isConfirmed ? [] : [{ kind: 'unlisted', topic: range.topic.name, subject: name }];
 }
 
