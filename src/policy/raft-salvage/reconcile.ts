@@ -74,7 +74,7 @@ function unconfirmedDeletions({ proven }: RangeTrace, copies: Copies): SegmentTr
 function dropLeftovers(range: RangeTrace, copies: Copies): void {
   const stored = range.proven.filter(({ diskStart }) => diskStart !== null);
   const lastUndeleted = stored.findLastIndex(
-    ({ diskStart, earlierStart }) => diskStart !== earlierStart,
+    ({ diskStart, earlierStart }) => earlierStart !== diskStart && earlierStart !== 'unknown',
   );
   let previous: SegmentTrace | undefined;
   for (const [at, segment] of stored.entries()) {

@@ -66,8 +66,8 @@ export interface SegmentTrace {
   readonly holders: string[];
   /** The entry in the saved metadata. */
   saved: ListedSegment | null;
-  /** The first offset of an earlier, deleted segment of this name. If that is lost, the directory's. */
-  earlierStart: bigint | null;
+  /** The first offset of an earlier, deleted segment of this name. */
+  earlierStart: bigint | 'unknown' | null;
   /** The directory is left over from expired segments, and cannot be joined to its range. */
   isStray: boolean;
   /** Its deletion is omitted, because the files do not confirm it. */
@@ -214,8 +214,7 @@ export class Traces {
     for (const segment of range.segments.values()) {
       const isEarlier = (command: { readonly index: number }): boolean => command.index < index;
       if (deletionsOf(segment).some(isEarlier))
-        segment.earlierStart =
-          registrationsOf(segment).findLast(isEarlier)?.start ?? segment.diskStart;
+        segment.earlierStart = registrationsOf(segment).findLast(isEarlier)?.start ?? 'unknown';
       this.omit(segment, isEarlier);
     }
     range.restartedAt = index;
