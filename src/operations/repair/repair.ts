@@ -86,6 +86,7 @@ import { evidenceOf, type SealEvidence } from '../../policy/metadata/authorize.j
 import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
 import type { SpaceNeed } from '../../engine/commit/space.js';
 import type { ClusterFiles } from '../../policy/metadata/cluster-files.js';
+import { forecastObstacles } from '../../engine/commit/forecast.js';
 
 export interface RepairRequest extends StateSources, Previewed {
   readonly nodes: readonly NodeRoot[];
@@ -150,8 +151,7 @@ export async function* repairStream(
   const { nodes, apply, out, yes, ignoreFormat, preview } = request;
   checkRequest(disk, request);
   const roots = nodes.map(({ root }) => root);
-  const quarantine =
-    request.quarantine === null ? null : resolveNewQuarantine(disk, request.quarantine, roots);
+  const quarantine = quarantineOf(disk, request, roots);
   const changes = apply && out === null;
   const session = new WriteSession(disk, { assumeUnused: yes, ignoreFormat }, listener);
   const archives = listener.archives ?? new DonorArchives(disk, listener.onInterrupt);
@@ -198,6 +198,7 @@ export async function* repairStream(
     // A dry run with changes already has a finding.
     if (changes || summary.mended === 0)
       errors.push(...(await hiddenRepairs(disk, state, inputs, list)));
+    if (!isWritten) errors.push(...forecastObstacles(disk, roots, forecast));
     return {
       foreign: snapshot?.foreign.map(({ label }) => label) ?? [],
       overLimit: out === null ? nodesPastLimit(needs.nodes, request.maxMend) : [],
@@ -211,6 +212,10 @@ export async function* repairStream(
     if (!listener.archives) archives.close();
     session.close();
   }
+}
+
+function quarantineOf(disk: Disk, { quarantine }: RepairRequest, roots: string[]): string | null {
+  return quarantine === null ? null : resolveNewQuarantine(disk, quarantine, roots);
 }
 
 async function listNodes(
