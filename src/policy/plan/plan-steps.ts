@@ -120,7 +120,7 @@ export function stepsWithPlan(
   const replaced = [...CHANGES, ...TRANSFERS, ...CLOSING, ...(isPending ? ['keep'] : [])];
   const list = new StepList();
   for (const step of steps.filter((one) => concernsRaft(one) || !replaced.includes(one.kind)))
-    list.add(withPlanChoices(step, commands));
+    if (!awaitsDonation(step, commands, outcome)) list.add(withPlanChoices(step, commands));
   const closing = steps.filter(({ kind }) => CLOSING.includes(kind));
   const again = closing.find(does('diagnose'));
   for (const step of decisions) list.add(step, []);
@@ -135,6 +135,19 @@ export function stepsWithPlan(
   } else if (again && list.has('retake', 'metadata', 'look'))
     list.add(withPlanOut(again, commands));
   return list.all;
+}
+
+/** Replaying the records that a plan restores would duplicate them. The diagnosis after `apply` shows any that remain. */
+function awaitsDonation(
+  step: Step,
+  { planOptions }: PlanCommands,
+  outcome: PlanOutcome | null,
+): boolean {
+  return (
+    does('export_backups')(step) &&
+    planOptions.some(({ flag }) => flag === '--donor') &&
+    step.segments.some((segment) => outcome?.changedSegments.includes(segment))
+  );
 }
 
 /** Whether the plan replaces the Raft state. Its steps assume the new state, so a start must wait for `apply`. */

@@ -82,6 +82,8 @@ function follow(
     const [next] = parseResult<Result>(stdout).next;
     expect(next?.command).toContain(expected);
     expect(next?.data_loss).toBe(false);
+    // Replaying an export would duplicate the records that the plan restores.
+    if (expected === '--apply') expect(stdout).not.toContain('malachi salvage');
     ({ stdout } = site.shell(`${next?.command} --json${expected === '--apply' ? ' --yes' : ''}`));
   }
   expect(site.isIntact()).toBe(true);
