@@ -1,10 +1,13 @@
 /*
- * Members encode one entry differently: map keys can be in any order, and atoms have four encodings.
+ * Members encode one entry differently: map keys can be in any order, and atoms, integers and the
+ * empty list have several encodings.
  * This hash depends only on the term. It allocates nothing, because it runs for every entry.
  */
 import { RaftFormatError, TAG, TermReader } from './term.js';
 
 const MAX_DEPTH = 64;
+/** The seed for negative integers. */
+const NEGATIVE = 0x5bd1e995;
 
 /** The entry that is being hashed, and the position in it. */
 let bytes: Buffer = Buffer.alloc(0);
@@ -71,8 +74,18 @@ function hashTerm(depth: number): number {
       return hashItems(TAG.tuple, byte(), depth);
     case TAG.tuple:
       return hashItems(tag, uint(4), depth);
-    case TAG.list:
-      return hashItems(tag, uint(4) + 1, depth);
+    case TAG.list: {
+      const length = uint(4);
+      return length === 0 ? hashTerm(depth + 1) : hashItems(tag, length + 1, depth);
+    }
+    case TAG.byte:
+      return mix(TAG.integer, byte());
+    case TAG.integer: {
+      const value = uint(4) | 0;
+      return mix(value < 0 ? NEGATIVE : TAG.integer, Math.abs(value));
+    }
+    case TAG.bigInteger:
+      return hashBigInteger(byte());
     case TAG.map: {
       let sum = 0;
       for (let pairs = uint(4); pairs > 0; pairs--) sum = (sum + hashItems(tag, 2, depth)) | 0;
@@ -89,14 +102,20 @@ function hashTerm(depth: number): number {
   }
 }
 
+/** Skips zero digits beyond the first 32 bits, so that the width does not matter. */
+function hashBigInteger(digits: number): number {
+  let hash: number = byte() === 0 ? TAG.integer : NEGATIVE;
+  let low = 0;
+  for (let n = 0; n < digits; n++) {
+    const digit = byte();
+    if (n < 4) low |= digit << (8 * n);
+    else if (digit !== 0) hash = mix(hash, (n << 8) | digit);
+  }
+  return mix(hash, low);
+}
+
 function scalarBytes(tag: number): number {
   switch (tag) {
-    case TAG.byte:
-      return 1;
-    case TAG.integer:
-      return 4;
-    case TAG.bigInteger:
-      return uint(1) + 1;
     case TAG.binary:
       return uint(4);
     case TAG.nil:
