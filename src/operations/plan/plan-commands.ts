@@ -45,15 +45,15 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
   const cluster = [...inputs, ...optionsOf('--without', without)];
   if (backfill === true) cluster.push({ flag: '--backfill' });
   // Of the inputs, `apply` needs only those that say how to reach the hosts.
-  const clusterFile = inputs.filter(
-    ({ flag, cluster, target }) =>
-      flag === '--node' &&
-      (cluster !== undefined || (target !== undefined && request.hosts.size > 0)),
+  const targets = nodeOptions(
+    inputs,
+    ({ cluster, target }) =>
+      cluster !== undefined || (target !== undefined && request.hosts.size > 0),
   );
   const apply = (options: readonly GivenOption[]): CommandCall => ({
     name: 'apply',
     operands: [out],
-    options: [...clusterFile, ...options],
+    options: [...targets, ...options],
   });
   return {
     planOptions,
@@ -71,12 +71,21 @@ export function planCommands(request: PlanInvocation, plan?: ClusterPlan): PlanC
 
 /** The command that applies a plan. It repeats the targets, even those that the plan records. */
 export function applyCall(request: PlanInvocation, plan: ClusterPlan): CommandCall {
-  const inputs = request.inputs ?? [];
-  const nodes = inputs.filter(
-    ({ flag, cluster, target }) => flag === '--node' && (cluster ?? target),
+  const nodes = nodeOptions(
+    request.inputs ?? [],
+    ({ cluster, target }) => (cluster ?? target) !== undefined,
   );
   const options = [...nodes, ...confirmations(plan), { flag: '--apply' }];
   return { name: 'apply', operands: [request.out], options };
+}
+
+/** `apply` takes either all nodes or none. */
+function nodeOptions(
+  inputs: readonly GivenOption[],
+  isNeeded: (option: GivenOption) => boolean,
+): GivenOption[] {
+  const nodes = inputs.filter(({ flag }) => flag === '--node');
+  return nodes.some(isNeeded) ? nodes : [];
 }
 
 /** The options that confirm the volumes that the plan doubts. */
