@@ -1,7 +1,7 @@
 import { itemAt, sumOf } from '../../basics/lists.js';
 import type { Span, VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
-import { endOf, filesOf, sourceOf } from '../model/outline.js';
+import { endOf, filesOf, sourceOf, type FileOutline } from '../model/outline.js';
 import type {
   CopyToAssess,
   AssessmentRequest,
@@ -33,7 +33,7 @@ export function findLeftovers(
     const [start, time] = [files[0]?.baseOffset, evidence.firstTimestamp(source)];
     if (start === undefined || time === null || files[0]?.records === 0) return [];
     const bytes = BigInt(sumOf(files, ({ validBytes }) => validBytes));
-    return { source, name, role, start, time, bytes };
+    return { source, name, role, start, time, bytes, isWhole: isWhole(files, seal) };
   });
   const replicas = holders.filter(({ role }) => role === 'replica');
   const isMajority = (count: number): boolean => 2 * count > copies.length + absent.length;
@@ -42,7 +42,11 @@ export function findLeftovers(
     const allies = replicas.filter((other) => other.start === start && other.time === time);
     const rivals = replicas.filter((other) => other.start === liveStart && !allies.includes(other));
     // Without a Raft log, only a copy that the nodes would ignore and delete is judged.
-    if (!earlier) return role === 'stray' && allies.length === 0 && isMajority(rivals.length);
+    if (!earlier) {
+      // A copy that starts later may have lost its first file, and have what the replicas lack.
+      const witnesses = rivals.filter((rival) => start <= liveStart || rival.isWhole);
+      return role === 'stray' && allies.length === 0 && isMajority(witnesses.length);
+    }
     if (entries.length === 0 || isMajority(allies.length + absent.length)) return false;
     // A restart serves the primary's records, and a roll seals at their end.
     if (allies.some((ally) => ally.name === primary) && (seal?.byteSize ?? bytes) === bytes)
@@ -60,6 +64,15 @@ export function findLeftovers(
     );
   };
   return new Set(holders.filter(isLeftover).map(({ source }) => source));
+}
+
+/** Whether each file reaches the next one, and the last one reaches the seal or is not corrupt. */
+function isWhole(files: readonly FileOutline[], seal: SegmentTarget['seal']): boolean {
+  return files.every(({ baseOffset, records, verdict }, at) => {
+    const end = files[at + 1]?.baseOffset ?? seal?.endOffset;
+    if (end === undefined) return verdict !== 'rot';
+    return baseOffset !== null && baseOffset + BigInt(records) >= end;
+  });
 }
 
 /**

@@ -29,6 +29,8 @@ export class UnlistedSegments {
   readonly #mayHaveAdvanced = new Map<string, boolean>();
   /** The nodes that have no segment, and should have none. */
   readonly #idleNodes: readonly string[];
+  /** No node has any listed segment, so the empty volumes may be lost ones. */
+  readonly #mayLackVolumes: boolean;
   #fewestReplicas = Infinity;
 
   constructor(snapshot: Snapshot, files = NO_FILES) {
@@ -47,6 +49,9 @@ export class UnlistedSegments {
     this.#idleNodes = files.emptyNodes.filter(
       (node) => !segments.some((entry) => entry.replicaSet.includes(node) && isWritten(entry)),
     );
+    this.#mayLackVolumes =
+      files.emptyNodes.length > 0 &&
+      segments.every(({ name }) => files.copiesOf(name).length === 0);
     for (const name of new Set(files.segments.filter((segment) => !byName.has(segment)))) {
       const id = parseSegmentName(name);
       if (id && !this.#isOlder(id)) addTo(this.#later, rangeKey(id), name);
@@ -89,6 +94,7 @@ export class UnlistedSegments {
     // Raft state would have recorded the deletion.
     if (isCurrent) return false;
     if (!this.#isOlder(id)) return !this.#hasAdvanced(rangeKey(id));
+    if (oldest && this.#mayLackVolumes) return false;
     // Retention can delete a segment before its predecessor. One that every replica has was not deleted.
     const isInGap = oldest && oldest.segment < id.segment;
     return isInGap

@@ -57,16 +57,17 @@ test('recovers the lost tail of an active segment from a stray copy', () => {
 });
 
 test.each([
-  ['is the start of the replicas', 180n, undefined],
-  ['has another record', 181n, 'keep'],
-])('backs up a stray copy of an active segment only if needed: it %s', (_, timestamp, need) => {
+  ['is the start of the replicas', [180n], undefined],
+  ['has another record', [180n, 182n], 'keep'],
+  ['is a leftover, whose first record a majority contradicts', [181n], undefined],
+])('backs up a stray copy of an active segment only if needed: it %s', (_, times, need) => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const frame = (offset: bigint, time = offset) =>
     encodeFrame({ offset, timestamp: time, key: null, value: Buffer.from('v'), headers: [] });
   const write = (node: string, ...frames: Uint8Array[]) =>
     writeFileSync(join(cwd, node, 'orders-r0-s7/00000000000000000180.log'), Buffer.concat(frames));
   for (const node of ['n1', 'n2']) write(node, frame(180n), frame(181n));
-  write('n3', frame(180n, timestamp));
+  write('n3', ...times.map((time, at) => frame(180n + BigInt(at), time)));
   removeThirdReplica(cwd, 7);
   const copies = diagnose(cwd).segments.find((one) => one.segment === 'orders-r0-s7')?.copies;
   expect(copies?.find(({ state }) => state === 'stray')?.need).toBe(need);
