@@ -1,4 +1,5 @@
-import { createHash } from 'node:crypto';
+import type * as Crypto from 'node:crypto';
+import { createRequire } from 'node:module';
 import { hostname } from 'node:os';
 import { hasCode, orNull } from '../errors.js';
 import type { Disk } from './disk.js';
@@ -31,6 +32,8 @@ export function currentProcess(disk: Disk): ProcessIdentity {
 /** Replaces the long fields, which are only compared for equality, with digests of 36 bits or more. */
 export function abbreviate(identity: ProcessIdentity): ProcessIdentity {
   const { bootId, pidNamespace, host } = identity;
+  // Loaded on demand, because reading commands import this module and rarely meet a lock.
+  const { createHash } = createRequire(import.meta.url)('node:crypto') as typeof Crypto;
   const digest = (text: string, length: number): string =>
     createHash('sha256').update(text).digest('base64url').slice(0, length);
   return {
