@@ -172,9 +172,11 @@ test.each(['settle', 'repair'])('%s warns once about a legal hold, even with --q
   setLog(register(0, 0), seal(0, 15, 1099), register(1, 15), seal(1, 15, 1135), HOLD);
   flip(at(FIRST_LOG), 100);
   run(`metadata ${RA_DIRS} --out saved.json`);
+  // Every replica exceeds the second seal.
+  const flags = '--trust-metadata orders-r0-s1 --quiet';
   for (const source of [RA_DIRS, '--metadata saved.json'])
     expect(
-      run(`${name} ${NODES} ${source} --quiet`).stderr.match(/orders is under legal hold/g),
+      run(`${name} ${NODES} ${source} ${flags}`).stderr.match(/orders is under legal hold/g),
     ).toHaveLength(1);
 });
 

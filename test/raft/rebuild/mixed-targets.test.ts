@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { applyCall, type PlanInvocation } from '../../../src/operations/plan/plan-commands.js';
 import type { ClusterPlan } from '../../../src/policy/plan/plan.js';
 
-const target = { flag: '--node', value: 'malachi@n1=v/n1/log', target: 'v/n1' };
+const target = { flag: '--node', value: 'malachi@n1=v/n1/log', target: { text: 'v/n1', nodes: 1 } };
 const named = { flag: '--node', value: 'malachi@n2=new/log' };
 
 test.each([
