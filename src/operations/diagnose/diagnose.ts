@@ -96,6 +96,8 @@ export interface Diagnosis extends ClusterNotices {
   readonly kept: readonly BackupRecords[];
   /** Expired or purged segments that are still on disk. They count as healthy. */
   readonly leftovers?: readonly string[];
+  /** The leftovers whose deletion the Raft state does not record. */
+  readonly presumedLeftovers?: readonly string[];
   /** Backup directories that probably belong to a deleted segment of the same name. */
   readonly earlierBackups?: readonly string[];
   /** Files beside the log files that no node reads; absent if there are none. */
@@ -203,7 +205,7 @@ export function conclude(
     filled: cluster.filled,
     kept: backupRecords,
     ...(comparison.strayFiles && { strayFiles: comparison.strayFiles }),
-    ...(leftovers.size > 0 && { leftovers: [...leftovers] }),
+    ...leftoverFields([...leftovers], snapshot),
     ...(earlierBackups.length > 0 && { earlierBackups }),
     ...clusterNotices(segments, snapshot, cluster.rangeGaps, start, request.segments),
     ...(consumerGroups.length > 0 && { consumerGroups }),
@@ -219,6 +221,19 @@ export function conclude(
     },
     errors,
   });
+}
+
+function leftoverFields(
+  leftovers: readonly string[],
+  snapshot: Examination['snapshot'],
+): Pick<Diagnosis, 'leftovers' | 'presumedLeftovers'> {
+  const presumedLeftovers = leftovers.filter(
+    (name) => snapshot?.isCurrent === true && !snapshot.deleted?.has(name),
+  );
+  return {
+    ...(leftovers.length > 0 && { leftovers }),
+    ...(presumedLeftovers.length > 0 && { presumedLeftovers }),
+  };
 }
 
 function inventoryRoots({ nodes }: Survey): NodeRoot[] {

@@ -47,11 +47,22 @@ function sizeOnlyRemarks({ summary: { sizeOnly } }: Diagnosis): string[] {
   return [`${count(sizeOnly, 'segment was', 'segments were')} checked by size only.${advice}`];
 }
 
-function leftoverRemarks({ leftovers, earlierBackups }: Diagnosis): string[] {
+function leftoverRemarks({
+  leftovers = [],
+  presumedLeftovers,
+  earlierBackups,
+}: Diagnosis): string[] {
   const list = (names: readonly string[]): string =>
     sentenceList(firstOf(names, MAX_LISTED_BACKUPS, (rest) => `${number(rest)} more`));
   const remarks: string[] = [];
-  if (leftovers) remarks.push(leftoversText(leftovers));
+  const presumed = new Set(presumedLeftovers);
+  const expired = leftovers.filter((segment) => !presumed.has(segment));
+  if (expired.length > 0) remarks.push(leftoversText(expired));
+  if (presumedLeftovers)
+    remarks.push(
+      `Presumably expired or purged, but still on disk: ${list(presumedLeftovers)}. Running nodes delete such copies. ` +
+        'If you copied a segment back after a salvage, plan with --salvage-raft to list it again.',
+    );
   if (earlierBackups)
     remarks.push(
       `Ignored backups whose timestamps suggest a deleted segment of the same name: ${list(earlierBackups)}.`,
