@@ -12,7 +12,8 @@ export function segmentsToRemove(
     .flatMap(({ kind, subject }) =>
       kind === 'unlisted' && !snapshot?.byName.has(subject) ? subject : [],
     );
-  return new Set([...named, ...review.unlisted.keys()]);
+  const stored = named.filter((segment) => review.files.copiesOf(segment).length > 0);
+  return new Set([...stored, ...review.unlisted.keys()]);
 }
 
 /** The findings that remain once no unlisted segment does. */

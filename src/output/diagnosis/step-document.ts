@@ -3,7 +3,20 @@ import { renderCommand, type Command } from '../../policy/common/command-call.js
 import type { Choice, Step, StepAction, StepBase } from '../../policy/runbook/step.js';
 import { choiceText, stepText } from './step-text.js';
 
+/** The published values are a closed set, so a finer reason is reported as the one that it refines. */
+const DOUBTS = {
+  rolled: 'rolled',
+  fenced: 'rolled',
+  expired: 'expired',
+  reused: 'reused',
+  unowned: 'unowned',
+  exceeded: 'unowned',
+  uncertain: 'uncertain',
+} as const;
+
 interface StepFlags {
+  /** Why the metadata of these segments may be stale. */
+  readonly doubt?: (typeof DOUBTS)[keyof typeof DOUBTS];
   /**
    * The step's role in the workflow with a plan: it will `create` or `apply` the plan, or the
    * operator must make a choice (`prefer`, `fill`, `trust`) or `add_nodes` to the cluster file.
@@ -88,7 +101,7 @@ export interface FlatStep<Line>
 }
 
 export function flatStep<Line>(step: Step, lineOf: (command: Command) => Line): FlatStep<Line> {
-  const { action, commands, choices, ...rest } = step;
+  const { action, commands, choices, doubt, ...rest } = { doubt: undefined, ...step };
   const flatChoice = (choice: Choice): FlatChoice<Line> => {
     const { host, history, rebuildsRaft, finding } = choice;
     return {
@@ -102,6 +115,7 @@ export function flatStep<Line>(step: Step, lineOf: (command: Command) => Line): 
   };
   return {
     ...rest,
+    ...(doubt && { doubt: DOUBTS[doubt] }),
     ...FLAGS[action],
     what: stepText(step),
     commands: commands.map(lineOf),

@@ -11,7 +11,6 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
   created: 'The file is recreated.',
   damaged_end: 'The records were in a corrupt tail. Repair restores them from another replica.',
   early_purge: 'A salvage keeps a purge that may hide records, which the review names.',
-  forgotten: 'A salvage no longer lists a segment, because no copy of it exists.',
   shortened_purge:
     'A salvage ends a purge at the end of its range, so that it hides no new record.',
   forbidden:

@@ -7,9 +7,8 @@ const TEXT: Readonly<Record<SalvageFinding['kind'], (names: string) => string>> 
   reused: (names) =>
     `The files contradict the surviving commands for ${names}, so the stored records are kept. ` +
     'They can include expired and unacknowledged records.',
-  forgotten: (names) =>
-    `No longer listed, because no copy exists: ${names}. Their records have expired or are lost.`,
-  unlisted: (names) => `Left unlisted, because they seem to have expired: ${names}.`,
+  unlisted: (names) =>
+    `Left unlisted, because they seem to have expired or every copy is lost: ${names}.`,
   saved: (names) =>
     `The files contradict the saved metadata of ${names}, so it is ignored for the whole range.`,
   donor: (names) =>

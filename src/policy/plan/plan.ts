@@ -150,8 +150,7 @@ export interface GroupSalvage {
 
 /**
  * - `reused`: the files contradict the commands of the range, or the deletion of the segment, so these are omitted
- * - `forgotten`: the commands of the segment are omitted, and it has no copy
- * - `unlisted`: the segment seems to have expired. The plan saves its records, and removes its copies
+ * - `unlisted`: the segment seems to have expired, or has no copy. The plan saves any records, and removes the copies
  * - `saved`, `donor`: the saved metadata or a donor's copy of the segment was not used
  * - `rewound`: the consumer group was moved back
  * - `hold`, `purge`, `binding`: such a surviving command of the topic is not in effect
@@ -160,7 +159,6 @@ export interface GroupSalvage {
  */
 export const SALVAGE_FINDINGS = [
   'reused',
-  'forgotten',
   'unlisted',
   'saved',
   'donor',

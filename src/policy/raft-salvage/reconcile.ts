@@ -40,7 +40,7 @@ export function reconcile(
     if (contradicted.has(range.key)) {
       findings.push({ kind: 'reused', topic, subject: `${topic}-r${range.seq}` });
       for (const { name } of range.proven.filter(isOnlyInLog))
-        findings.push({ kind: 'forgotten', topic, subject: name });
+        findings.push({ kind: 'unlisted', topic, subject: name });
       traces.restart(range, NEVER);
     }
     for (const segment of unconfirmedDeletions(range, copies)) {

@@ -255,13 +255,13 @@ describe('a range', () => {
       'forgets a segment with two different seals and no copy',
       `${OMITTED}, gap, -seal s0 3, -register s1 3, +register s1 3`,
       's1 3-4',
-      [...REUSED, 'forgotten orders-r0-s0'],
+      [...REUSED, 'unlisted orders-r0-s0'],
     ],
     [
       'began again if its only directory is far older than its log',
       'create, -register s4 9, -seal s4 1, +register s0 0',
       ONE,
-      [...REUSED, 'forgotten orders-r0-s4'],
+      [...REUSED, 'unlisted orders-r0-s4'],
     ],
 
     [
@@ -281,7 +281,7 @@ describe('a range', () => {
       'is not cut by an inferred seal that no file confirms',
       'create, -register s0 0, gap, -register s1 2, -seal s1 0, +register s0 0',
       ONE,
-      [...REUSED, 'forgotten orders-r0-s1'],
+      [...REUSED, 'unlisted orders-r0-s1'],
     ],
     [
       'is purged only up to the offset at which it resumes',
