@@ -92,14 +92,17 @@ function checkDirectory(result: SalvageResult, segment: SegmentTrace): SalvageFi
 
 /** The plan saves the records of every directory that this names. */
 function checkUnlisted(result: SalvageResult, segment: SegmentTrace): SalvageFinding[] {
-  const { copies, deleted } = result;
+  const { copies, deleted, lastCertain } = result;
   const { name, range, holders, isStray } = segment;
   const isGone = copies.isMostlyGone(segment) || !copies.hasRecords(segment);
   const isContinued = () =>
     laterStored(result, segment).some((later) => later.holders.length >= holders.length);
   if (!isStray && !(deleted.has(segment) && (isGone || isContinued())))
     throw refuseSegment(name, 'cannot be listed');
-  const isConfirmed = copies.isMostlyGone(segment) && deletionsOf(segment).length > 0;
+  // After a gap, the server may have refused the deletion under a hold whose entry is lost.
+  const isConfirmed =
+    copies.isMostlyGone(segment) &&
+    deletionsOf(segment).some(({ index }) => index <= lastCertain || holders.length === 0);
   return isConfirmed ? [] : [{ kind: 'unlisted', topic: range.topic.name, subject: name }];
 }
 
@@ -134,10 +137,15 @@ function rewind(
     );
     if (!state && isInherited) return [[range.id, { tuple: [0n, 0n] }] as const];
     if (!state?.isActive) return [];
-    const source = state.parents.length;
-    const own = bySource.get(source);
-    const offset = own && !isAmbiguous(range, source) ? safeOffset(own, state, range) : null;
-    return offset === null ? [] : [[range.id, { tuple: [BigInt(source), offset] }] as const];
+    const cursors = [...bySource].flatMap(([source, position]) => {
+      const offset =
+        source === state.parents.length
+          ? safeOffset(position, state, range)
+          : parentOffset(position, bySource, draft.state.ranges.get(state.parents[source] ?? ''));
+      return offset === null || isAmbiguous(range, source) ? [] : { source, offset };
+    });
+    const [first] = cursors.sort((a, b) => a.source - b.source);
+    return first ? [[range.id, { tuple: [BigInt(first.source), first.offset] }] as const] : [];
   });
   if (positions.length === 0) return [];
   draft.insert(topic, group, 'commit_offset', [
@@ -161,6 +169,17 @@ function safeOffset(
   if (state.activeSegments > 0) return null;
   const resumesAt = state.sealedEnd ?? FIRST_OFFSET;
   return (restartedAt > 0 ? last : furthest) > resumesAt ? resumesAt : null;
+}
+
+/** A retired range cannot grow, so a consumer that is still reading it moves back to its end. */
+function parentOffset(
+  { last, index }: ConsumerProgress,
+  bySource: ReadonlyMap<number, ConsumerProgress>,
+  parent: RangeState | undefined,
+): bigint | null {
+  const end = parent?.sealedEnd ?? null;
+  const isCurrent = [...bySource.values()].every((other) => other.index <= index);
+  return isCurrent && end !== null && last > end ? end : null;
 }
 
 /** A commit fences all lower generations, so a group whose openings are lost could never commit again. */
