@@ -196,6 +196,7 @@ const planMarker: v.GenericSchema<unknown, PlanMarker> = v.object({
   nodes: v.array(nodeName),
   renames: v.array(v.object({ from: nodeName, to: nodeName })),
   before: v.nullable(sha256),
+  after: v.optional(sha256),
   uids: names,
 });
 

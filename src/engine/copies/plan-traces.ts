@@ -54,6 +54,7 @@ export function readPlanMarker(disk: Disk, root: string): PlanMarker | null {
         to: rename.field('to').text('a node'),
       })),
       before: textOrNull('before'),
+      ...(document.field('after').value !== undefined && { after: textOf('after') }),
       uids: listOf('uids'),
     };
   };

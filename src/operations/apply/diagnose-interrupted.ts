@@ -7,6 +7,7 @@ import { namesIn } from '../../engine/copies/find-volumes.js';
 import { stampOf } from '../../engine/quarantine/quarantine-name.js';
 import { treeDigest } from '../../engine/raft/raft-tree.js';
 import { swapMark } from '../../engine/raft/sibling-directories.js';
+import type { Problem } from '../../engine/runtime/problem.js';
 import { MultipleErrors, isExpected, isInvalidInput, orNull } from '../../errors.js';
 import { optionsOf, type CommandCall } from '../../policy/common/command-call.js';
 import { DEFAULT_PLAN, DEFAULT_QUARANTINE } from '../../policy/common/plan-defaults.js';
@@ -43,8 +44,10 @@ import { does } from '../../policy/runbook/step.js';
 import { unlessLocked } from '../diagnose/locked-cluster.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
 
-/** The errors that no rerun gets past. */
-const DEAD_ENDS = ['EOUTDATED', 'ENOCOPY'];
+/** A rerun can get past a system error or a running node. It gets past no other refusal, and no invalid input. */
+function isTemporary({ code, exitCode }: Problem): boolean {
+  return exitCode === 3 || code === 'EINUSE';
+}
 
 interface PlanFile {
   readonly path: string;
@@ -52,7 +55,10 @@ interface PlanFile {
 }
 
 /** A command is `null` if the volumes no longer allow it. */
-type Ways = PlanFile & Readonly<Record<'apply' | 'undo', CommandCall | null>>;
+interface Ways extends PlanFile, Readonly<Record<'apply' | 'undo', CommandCall | null>> {
+  /** Neither dry run has passed. */
+  readonly isBlocked: boolean;
+}
 
 interface Interruption {
   readonly volumes: readonly TracedVolume[];
@@ -143,6 +149,7 @@ function diagnosisOf(
     undo: ways?.undo ?? null,
     losesData: ways !== null && losesData(ways.plan),
     hasFile: ways !== null,
+    isBlocked: ways?.isBlocked ?? true,
     running,
     absent,
     targets: guessTargets(controller.disk, request, absent, []),
@@ -248,11 +255,14 @@ async function waysToFinish(
   const ways = [];
   for (const file of files) {
     const quarantine = quarantineOf(controller, cluster, volumes, file);
-    const callFor = async (goal: 'apply' | 'undo'): Promise<CommandCall | null> =>
-      (await isPossible(controller, cluster, { ...file, goal, quarantine }))
-        ? finishingCall(cluster, file, goal, quarantine)
-        : null;
-    ways.push({ ...file, apply: await callFor('apply'), undo: await callFor('undo') });
+    const apply = await dryRun(controller, cluster, { ...file, goal: 'apply', quarantine });
+    const undo = await dryRun(controller, cluster, { ...file, goal: 'undo', quarantine });
+    ways.push({
+      ...file,
+      apply: apply === 'impossible' ? null : finishingCall(cluster, file, 'apply', quarantine),
+      undo: undo === 'impossible' ? null : finishingCall(cluster, file, 'undo', quarantine),
+      isBlocked: apply !== 'passed' && undo !== 'passed',
+    });
   }
   return ways.find(({ apply }) => apply) ?? ways.find(({ undo }) => undo) ?? ways[0] ?? null;
 }
@@ -279,12 +289,12 @@ function quarantineOf(
   return { local: resolve(of(false)), remote: of(true) };
 }
 
-async function isPossible(
+async function dryRun(
   controller: Controller,
   { nodes, hosts, without = [] }: ClusterRequest,
   run: PlanFile & { readonly goal: 'apply' | 'undo'; readonly quarantine: Quarantine },
-): Promise<boolean> {
-  if (run.plan.nodes.some(({ node }) => without.includes(node))) return false;
+): Promise<'passed' | 'unknown' | 'impossible'> {
+  if (run.plan.nodes.some(({ node }) => without.includes(node))) return 'impossible';
   const options = {
     apply: false,
     assumeUnused: true,
@@ -293,13 +303,14 @@ async function isPossible(
   };
   const request = { ...run, ...options, nodes, hosts, metadata: [] };
   // The real run names the volumes with the help of the plan.
-  if (orNull(() => plannedClusterOf(request), isInvalidInput) === null) return true;
+  if (orNull(() => plannedClusterOf(request), isInvalidInput) === null) return 'unknown';
   try {
     const { errors } = await runPlan({ ...controller, note: () => undefined }, request);
-    return errors.every(({ code }) => !DEAD_ENDS.includes(code));
+    if (errors.length === 0) return 'passed';
+    return errors.every(isTemporary) ? 'unknown' : 'impossible';
   } catch (error) {
     // The plan's blocks are missing or corrupt.
-    if (isInvalidInput(error)) return false;
+    if (isInvalidInput(error)) return 'impossible';
     throw error;
   }
 }

@@ -1,6 +1,7 @@
 /* Marks the volumes while a plan changes the Raft state, so that every command recognizes an interruption. */
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
+import { treeDigest } from '../../engine/raft/raft-tree.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { countChanges } from '../../policy/plan/copy-files.js';
 import { markerOf } from '../../policy/plan/interrupted-plan.js';
@@ -29,7 +30,9 @@ export async function markVolumes(
     command: request.run?.command ?? null,
   };
   const outcomes = await onEachHost(controller, { label: 'Marking' }, pending, ({ host, body }) => {
-    const marker = markerOf(plan, body.plan, { ...run, quarantine: body.quarantine });
+    const tree = body.plan.raft?.after;
+    const after = tree ? treeDigest(tree) : undefined;
+    const marker = markerOf(plan, body.plan, { ...run, quarantine: body.quarantine, after });
     return host.call(markProcedure, { marker, assumeUnused });
   });
   const problems = problemsAmong(outcomes);

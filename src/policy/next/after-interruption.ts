@@ -17,6 +17,8 @@ export interface InterruptionFacts {
   readonly undo: CommandCall | null;
   readonly losesData: boolean;
   readonly hasFile: boolean;
+  /** No dry run of these commands has passed, so neither is certain to succeed. */
+  readonly isBlocked: boolean;
   readonly running: readonly string[];
   /** The plan's nodes that were neither given nor declared lost. */
   readonly absent: readonly string[];
@@ -53,7 +55,10 @@ export function adviseAfterInterruption(facts: InterruptionFacts): {
     commands,
     ...(dataLoss && { loss: 'certain' as const }),
   }));
-  return advice([{ action: 'finish_plan', commands: first.commands, choices }], [first, ...others]);
+  return advice(
+    [{ action: 'finish_plan', commands: first.commands, choices }],
+    [first, ...others, ...(facts.isBlocked ? [abandoning(facts)] : [])],
+  );
 }
 
 /** The direction of the interrupted run comes first. */
@@ -82,18 +87,23 @@ function abandonSteps({ abandonment, isRemote, replan }: InterruptionFacts): Dra
   return [...moves, { action: 'create_plan', commands: [replan] }];
 }
 
+function whyAbandon({ hasFile, apply, undo }: InterruptionFacts): string {
+  if (!hasFile)
+    return "The plan's file was not found. If you have it, put it back with its .blocks file and diagnose again. Otherwise, abandon the plan.";
+  return apply || undo
+    ? 'If you cannot correct the error that stops the other commands, abandon the plan.'
+    : 'With these targets, the plan can be neither resumed nor undone. If a volume is not mounted, mount it and diagnose again. Otherwise, abandon the plan.';
+}
+
 function abandoning(facts: InterruptionFacts): Candidate {
-  const { hasFile, abandonment, renames, onHost, replan } = facts;
+  const { abandonment, renames, onHost, replan } = facts;
   const moves = abandonment.steps.flatMap(({ node, commands }) =>
     commands.map((command) => onHost(node, command)),
   );
-  const cause = hasFile
-    ? 'With these targets, the plan can be neither resumed nor undone.'
-    : "The plan's file was not found. If you have it, put it back with its .blocks file and diagnose again. Otherwise, abandon the plan.";
-  const state = abandonment.keepsResult ? 'that the plan has installed' : 'from before the plan';
+  const state = abandonment.keepsResult ? 'that the plan has written' : 'from before the plan';
   const names = renames.map(({ from, to }) => (abandonment.keepsResult ? to : from));
   const sentences = [
-    cause,
+    whyAbandon(facts),
     `With the nodes stopped, keep the Raft state ${state}, move the other directories aside, remove the plan's markers, and plan again.`,
     abandonment.keepsResult
       ? 'Data that the plan has discarded does not return. The diagnosis offers a Raft rebuild for any node that the plan had not reached.'

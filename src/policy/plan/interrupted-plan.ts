@@ -24,6 +24,8 @@ export interface PlanMarker {
   readonly renames: readonly NodeRename[];
   /** The digest of the node's Raft directory before the plan; `null` if it had none. */
   readonly before: string | null;
+  /** The digest of the new Raft directory. Absent if the plan installs none, and in a marker of 0.4.0. */
+  readonly after?: string | undefined;
   /** The members in the new Raft directory. Empty if the plan installs none. */
   readonly uids: readonly string[];
 }
@@ -31,7 +33,7 @@ export interface PlanMarker {
 export function markerOf(
   { id, nodes, renamedNodes = [] }: ClusterPlan,
   { node, raft }: NodePlan,
-  run: Pick<PlanMarker, 'goal' | 'file' | 'host' | 'command' | 'quarantine'>,
+  run: Pick<PlanMarker, 'goal' | 'file' | 'host' | 'command' | 'quarantine' | 'after'>,
 ): PlanMarker {
   return {
     plan: id,
@@ -117,9 +119,40 @@ function versionsOn({ marker, entries, hasBackup }: PlanTraces): Versions {
   const placed = named(newNameOf(marker.renames, marker.node));
   const isOldGone = superseded !== undefined || hasBackup || marker.before === null;
   const hasMembers = placed?.uids.some((uid) => marker.uids.includes(uid)) === true;
-  const result = hasMembers && (isOldGone || isRenamed(marker)) ? placed : undefined;
+  const isResult = isComplete(placed, marker) || (hasMembers && (isOldGone || isRenamed(marker)));
+  const result = isResult ? placed : undefined;
   const old = superseded ?? named(marker.node);
   return { old: old === result ? undefined : old, result };
+}
+
+function isComplete(entry: RaftEntry | undefined, marker: PlanMarker | null): boolean {
+  return entry !== undefined && entry.digest === marker?.after;
+}
+
+interface VolumeState extends Versions {
+  readonly volume: TracedVolume;
+  /** The old directory has changed since the plan was made. */
+  readonly hasRun: boolean;
+}
+
+/**
+ * A staged directory is disposable only while the directories that it was made from exist. If one may be lost, a
+ * complete staged directory counts as a result. If no metadata is left at all, an incomplete one does too.
+ */
+function withStagedResults(states: readonly VolumeState[], members: number): VolumeState[] {
+  const isSourceLost =
+    states.length < members ||
+    states.some(({ volume, old, result }) => !old && !result && volume.marker?.before !== null);
+  const hasMetadata = states.some(({ volume }) =>
+    volume.entries.some(({ role, owner }) => owner && (role === 'node' || role === 'superseded')),
+  );
+  return states.map((state) => {
+    const { entries, marker } = state.volume;
+    const staged = entries.find((entry) =>
+      hasMetadata ? isSourceLost && !state.hasRun && isComplete(entry, marker) : entry.owner,
+    );
+    return { ...state, result: state.result ?? staged };
+  });
 }
 
 function isRenamed(marker: PlanMarker | null): boolean {
@@ -143,17 +176,18 @@ export interface Abandonment {
  * @param run makes the names of the moved directories unique.
  */
 export function abandonPlan(volumes: readonly TracedVolume[], run: string): Abandonment {
-  const states = volumes.map((volume) => {
+  const members = Math.max(
+    volumes.length,
+    ...volumes.map(({ marker }) => marker?.nodes.length ?? 1),
+  );
+  const found = volumes.map((volume) => {
     const versions = versionsOn(volume);
     const hasRun = versions.old !== undefined && versions.old.digest !== volume.marker?.before;
     return { volume, ...versions, hasRun };
   });
+  const states = withStagedResults(found, members);
   const rivals = states.filter(
     ({ volume, hasRun, result }) => hasRun && !result && isRenamed(volume.marker),
-  );
-  const members = Math.max(
-    volumes.length,
-    ...volumes.map(({ marker }) => marker?.nodes.length ?? 1),
   );
   const keepsResult = states.some(({ result }) => result) && 2 * rivals.length <= members;
   const moves = states.map(({ volume, old, result, hasRun }) => {
@@ -179,8 +213,9 @@ function movesOn(
   obsolete: readonly RaftEntry[],
   run: string,
 ): Command[] {
-  const name = marker?.node ?? kept?.owner ?? node;
-  const home = kept?.role === 'superseded' ? join(dirname(kept.path), name) : null;
+  // A staged directory already has the name that the plan gives its node.
+  const name = (kept?.role === 'superseded' ? marker?.node : null) ?? kept?.owner ?? node;
+  const home = kept && kept.role !== 'node' ? join(dirname(kept.path), name) : null;
   // A node that was started during the swap has created a directory in the place of its own.
   const moved = entries.filter(
     (entry) =>

@@ -14,6 +14,7 @@ const FACTS: InterruptionFacts = {
   undo: { name: 'restore' },
   losesData: false,
   hasFile: true,
+  isBlocked: false,
   running: [],
   absent: [],
   targets: { local: null, remote: null },
@@ -118,12 +119,15 @@ test.each<[string, Facts, object[]]>([
 const renames = [{ from: 'old', to: 'new' }];
 
 test.each<[Facts, RegExp]>([
-  [{}, /neither resumed nor undone\. With .+ from before the plan.+ plan again\. Delete/],
+  [
+    {},
+    /neither resumed nor undone\..+ mount it.+ With .+ from before the plan.+ plan again\. Delete/,
+  ],
   [{ hasFile: false }, /put it back/],
   [{ renames }, /must then start as old/],
   [
     { renames, abandonment: { keepsResult: true, steps } },
-    /has installed.+does not return.+start as new/,
+    /has written.+does not return.+start as new/,
   ],
 ])('says what abandoning a plan leaves: %j', (facts, words) => {
   expect(advise({ ...STUCK, ...facts }).next[0]?.reason).toMatch(words);

@@ -17,8 +17,8 @@ import {
 const NODES = ['m@1', 'm@2', 'm@3'];
 const RENAMES = NODES.map((from) => ({ from, to: `new-${from}` }));
 
-/** `old` is unchanged, `ran` has changed since the plan, `new` is the result, and `fresh` is from a start without state. */
-type Contents = 'old' | 'ran' | 'new' | 'fresh';
+/** `old` is unchanged, `ran` has changed since the plan, `new` is the result, `part` is an incomplete one, and `fresh` is from a start without state. */
+type Contents = 'old' | 'ran' | 'new' | 'part' | 'fresh';
 type Layout = Readonly<Record<string, Contents>>;
 
 const ROLES: Readonly<Record<string, RaftEntry['role']>> = {
@@ -125,6 +125,49 @@ test.each<[string, Layout[], Partial<PlanMarker> | null, boolean, string[]]>([
     false,
     ['new-m@1 aside'],
   ],
+  [
+    'a complete staged directory beside all of its sources',
+    [{ 'm@1': 'old', NEW: 'new' }, { 'm@2': 'old' }, { 'm@3': 'old' }],
+    { after: 'new' },
+    false,
+    ['NEW aside'],
+  ],
+  [
+    'a complete staged directory after the loss of a source',
+    [{ 'm@1': 'old', NEW: 'new' }, { 'm@2': 'old', NEW: 'part' }, {}],
+    { after: 'new' },
+    true,
+    ['m@1 aside', 'NEW to m@1', 'm@2 aside', 'NEW aside'],
+  ],
+  [
+    'the same once the first moves are made',
+    [DONE, { 'm@2': 'old', NEW: 'part' }, {}],
+    { after: 'new' },
+    true,
+    ['m@2 aside', 'NEW aside'],
+  ],
+  [
+    'an incomplete staged directory after the loss of a source',
+    [{ 'm@1': 'old', NEW: 'part' }, { 'm@2': 'old' }, {}],
+    { after: 'new' },
+    false,
+    ['NEW aside'],
+  ],
+  [
+    'a staged directory on a node that has run',
+    [{ 'm@1': 'ran', NEW: 'new' }, {}],
+    { after: 'new' },
+    false,
+    ['NEW aside'],
+  ],
+  ['an incomplete directory as the only state', [{ NEW: 'part' }, {}], {}, true, ['NEW to m@1']],
+  [
+    'the only state without a marker, beside a failed start',
+    [{ NEW: 'new', 'm@1': 'fresh' }, {}],
+    null,
+    true,
+    ['m@1 aside', 'NEW to m@1'],
+  ],
 ])('abandons a plan: %s', (_, layouts, fields, keepsResult, moves) => {
   const abandonment = abandonPlan(volumesOf(layouts, fields), 'run');
   const lines = abandonment.steps
@@ -164,6 +207,7 @@ const FACTS: InterruptionFacts = {
   undo: { name: 'restore' },
   losesData: false,
   hasFile: true,
+  isBlocked: false,
   running: [],
   absent: [],
   targets: { local: ['v/n2'], remote: null },
@@ -192,6 +236,12 @@ test.each<[string, Partial<InterruptionFacts>, string[], string[]]>([
     { apply: null, undo: null },
     ['ssh n1 rm marker && malachi diagnose renamed'],
     ['abandon_plan', 'create_plan'],
+  ],
+  [
+    'an apply whose dry runs fail',
+    { isBlocked: true },
+    ['malachi apply', UNDO, 'ssh n1 rm marker && malachi diagnose renamed'],
+    ['finish_plan'],
   ],
   [
     'a part of the cluster',

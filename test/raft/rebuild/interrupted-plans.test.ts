@@ -1,4 +1,5 @@
 /* What the commands do while a plan is half applied. */
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -10,7 +11,7 @@ import { runInProcess } from '../../helpers/cli/in-process.js';
 import { CrashError } from '../../helpers/disk/faulty-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
-import { pathsBelow, remove, unpackVolumes } from '../../helpers/raft/real-volumes.js';
+import { pathsBelow, realVolumes, remove, unpackVolumes } from '../../helpers/raft/real-volumes.js';
 import { intactVolumes } from '../../helpers/raft/rebuild.js';
 
 /** Applies a salvage that fails on n3, at its first rename to a path that contains `obstacle`. */
@@ -179,3 +180,39 @@ test('suggests another file system for a plan that does not fit', async () => {
   );
   expect([exitCode, stderr]).toEqual([3, expect.stringContaining('--plan-out a path on another')]);
 });
+
+test.each([
+  ['raft-all-corrupt', 'n3', 'n2'],
+  ['two-raft-lost', 'n1', 'n2'],
+])(
+  '%s is rebuilt without a loss if the disk of %s is replaced meanwhile',
+  async (name, lost, last) => {
+    const { cwd, root, run } = realVolumes(name);
+    run('diagnose v --plan-out plan.json --rebuild-raft');
+    const killed = overlay(nodeDisk, {
+      rename: (from, to) => {
+        if (from.includes(`/${last}/ra/.malachi-new`)) throw new CrashError();
+        nodeDisk.rename(from, to);
+      },
+    });
+    const apply = ['apply', join(cwd, 'plan.json'), root, '--quarantine', join(cwd, 'q')];
+    await runInProcess([...apply, '--apply', '--yes'], killed).catch(() => undefined);
+    remove(join(root, lost));
+    mkdirSync(join(root, lost));
+    const followed: string[] = [];
+    let result = run('diagnose v --json');
+    while (result.status === 1 && followed.length < 5) {
+      const { next } = JSON.parse(result.stdout) as {
+        next: { command: string; data_loss: boolean }[];
+      };
+      expect(next[0]?.data_loss).toBe(false);
+      const commands = String(next[0]?.command).split(' && ');
+      followed.push(String(commands[0]));
+      for (const line of commands)
+        if (line.startsWith('malachi ')) result = run(`${line.replace(' --json', '')} --json`);
+        else execFileSync('sh', ['-c', line], { cwd });
+    }
+    expect(followed[0]).toMatch(/^mv /);
+    expect([result.status, run('diagnose v').status]).toEqual([0, 0]);
+  },
+);
