@@ -3,6 +3,7 @@ import type { CopyDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { displayName } from '../../policy/findings/finding.js';
 import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
+import { does } from '../../policy/runbook/step.js';
 import type { Style } from '../style.js';
 import { renderTable, type Column, type Row } from '../table.js';
 import { number, recordsOfSeal } from '../words.js';
@@ -80,6 +81,9 @@ function rowOf(group: readonly AffectedCopy[], showAll: boolean, style: Style): 
 export function affectedCopies({ segments, uncertainSegments, steps }: Diagnosis): AffectedCopy[] {
   const uncertain = new Set(uncertainSegments);
   const hasPlan = usesPlan(steps);
+  const isOwnStateWrong = steps
+    .filter(does('refresh_metadata'))
+    .some(({ commands }) => commands.length === 0);
   return segments.flatMap(({ segment, control, copies, lost }) =>
     copies
       .filter(({ need }) => need !== 'nothing')
@@ -91,7 +95,10 @@ export function affectedCopies({ segments, uncertainSegments, steps }: Diagnosis
           control?.length,
         ),
         state: stateLabel(shownState(copy), !control || uncertain.has(segment)),
-        action: actionOf(copy, hasPlan && lost.length > 0),
+        action:
+          isOwnStateWrong && copy.need === 'retake'
+            ? 'correct Raft state'
+            : actionOf(copy, hasPlan && lost.length > 0),
       })),
   );
 }

@@ -16,7 +16,8 @@ const NO_NODE =
   'If the Raft directories are stored elsewhere, pass them with --ra-dir instead. If the snapshot was written by hand, correct it.';
 
 export const METADATA_TEXT = {
-  refresh_metadata: (step, { segments }) => refreshText(segments, step),
+  refresh_metadata: (step, { segments }) =>
+    step.commands.length === 0 ? ownStateText(segments) : refreshText(segments, step),
   omit_metadata: ({ clusterFile }) =>
     'The supplied metadata may be stale, and the nodes boot from their own Raft state. ' +
     (clusterFile
@@ -29,6 +30,14 @@ export const METADATA_TEXT = {
     'password hashes. If all volumes are mounted on this host, diagnose their parent directory instead.',
 } satisfies Partial<StepTexts>;
 
+/** No node may start, so no node can supply other metadata. */
+function ownStateText(segments: string): string {
+  return (
+    `Correct the Raft state: it does not match the files of ${segments}, and a refresh cannot help. ` +
+    'Restore a newer backup of ra/, or use the plan that is offered below.'
+  );
+}
+
 function fetchMetadataText(segments: string, step: Step<'fetch_metadata'>): string {
   if (step.mayLackVnode)
     return (
@@ -37,6 +46,7 @@ function fetchMetadataText(segments: string, step: Step<'fetch_metadata'>): stri
       'restore ra/ from a backup, or export the records with malachi dump. ' +
       'A salvage cannot recreate a vnode. To confirm, fetch the metadata from a running node.'
     );
+  if (step.commands.length === 0) return ownStateText(segments);
   if (segments !== '')
     return `${REFRESH}: it does not list ${segments}. Nodes delete copies that the control plane does not list.`;
   return (

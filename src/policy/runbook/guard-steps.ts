@@ -12,7 +12,7 @@ import {
 import type { Step } from './step.js';
 import { TRUST_FLAG, dependsOnUnknownRules, type StalenessReason } from '../metadata/staleness.js';
 
-export const TRUST_CONDITION = 'Only if refreshed metadata gives the same result';
+export const TRUST_CONDITION = 'Only if you have confirmed that the metadata is correct';
 
 /** Turns the commands that change a segment with doubtful metadata into a choice for the operator. */
 export function guardStep(step: Step, staleness: ReadonlyMap<string, StalenessReason>): Step {

@@ -36,8 +36,10 @@ function metadataFile({ metadata, outside, usesRaftState }: StepInputs): string 
     : file;
 }
 
-/** The command that fetches the metadata. Any running node can serve it. */
+/** The command that fetches the metadata from a running node. There is none if the nodes are stopped and must not start. */
 export function fetchMetadataCommands(inputs: StepInputs): Command[] {
+  // Volumes without Raft state may be copies of a running cluster.
+  if (inputs.isBanned && inputs.usesRaftState && inputs.running.length === 0) return [];
   return [metadataCall([...inputs.running, ...inputs.nodes.keys()], [metadataFile(inputs)])];
 }
 
@@ -244,10 +246,10 @@ export function diagnoseStep(
   const file = metadataFile(inputs);
   // Old and new metadata together would contradict each other.
   const inputsWith = (inventories: readonly string[]): readonly GivenOption[] => {
-    const isFetched = steps.all.some(({ kind, action }) =>
+    const isFetched = steps.all.some(({ kind, action, commands }) =>
       action === 'save_metadata'
         ? inventories.length > 0
-        : kind === 'metadata' || kind === 'retake',
+        : (kind === 'metadata' || kind === 'retake') && commands.length > 0,
     );
     const others = inputs.inputOptions.filter(({ flag }) => flag !== '--metadata');
     if (steps.all.some(does('omit_metadata'))) return others;

@@ -47,6 +47,8 @@ export interface StepInputs extends BackupLocation {
   readonly prefersOwnState: boolean;
   readonly boot: BootFindings;
   readonly start: StartDecision;
+  /** No node may start before a rebuild or salvage, although `start` allows it. */
+  readonly isBanned?: true;
   readonly raftRemains: RaftRemains;
   /** How the plan that is being made replaces the Raft state; `null` if it does not. */
   readonly plannedRaft: 'rebuild' | 'salvage' | null;

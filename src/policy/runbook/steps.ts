@@ -37,7 +37,7 @@ import {
 import { addReplaySteps, backupCommands } from './backup-steps.js';
 import { isRaftHealthy } from '../start/decide-start.js';
 import { addRaftSteps, addStartSteps, firstStart } from './start-steps.js';
-import { offerRebuild } from './rebuild-offer.js';
+import { offerRebuild, offeredBan } from './rebuild-offer.js';
 import { addMountCheck, addVolumeFixes } from './volume-steps.js';
 import { join } from 'node:path';
 import { smaller } from '../../basics/bigints.js';
@@ -56,7 +56,9 @@ export function recoverySteps(diagnoses: readonly SegmentDiagnosis[], inputs: St
     inputs.usesRaftState && does('refresh_metadata', 'omit_metadata', 'fetch_metadata')(step)
       ? { ...step, raftState: 'used' }
       : step;
-  return offerRebuild(listSteps(diagnoses, inputs), inputs)
+  const stepsFor = (given: StepInputs): Step[] => offerRebuild(listSteps(diagnoses, given), given);
+  const steps = stepsFor(inputs);
+  return (offeredBan(steps) ? stepsFor({ ...inputs, isBanned: true }) : steps)
     .map((step) => markUnknownRules(step, inputs.snapshot))
     .map((step) => guardStep(usedRaftState(step), inputs.staleness));
 }
@@ -179,6 +181,7 @@ function addRecovery(
 
   // Starting is only known to be safe once every segment and copy has been checked.
   const isAllSeen =
+    mayStart(inputs) &&
     !inputs.isPartial &&
     inputs.metadata.length > 0 &&
     !savesRaftState &&
@@ -243,18 +246,23 @@ function addDiagnosis(
     !inputs.isPartial &&
     inputs.running.length === 0;
   if (isLastResort) addRaftSteps(steps, inputs);
-  const choices = isLastResort && startForMetadataChoices(unverified, inputs);
+  const choices = isLastResort && mayStart(inputs) && startForMetadataChoices(unverified, inputs);
   steps.add({
     action,
     ...step,
     ...(choices && { ...firstStart(inputs), choices }),
-    ...(isForbidden(inputs) && { keepStopped: [...inputs.nodes.keys()] }),
+    ...(!mayStart(inputs) && { keepStopped: [...inputs.nodes.keys()] }),
   });
   return steps.all;
 }
 
 function isForbidden({ start }: StepInputs): boolean {
   return start.order.kind === 'forbidden';
+}
+
+/** Otherwise no step and no choice may start a node. */
+function mayStart(inputs: StepInputs): boolean {
+  return !isForbidden(inputs) && !inputs.isBanned;
 }
 
 function runningFlags({ running, nodes, absent }: StepInputs): string[] {

@@ -47,6 +47,35 @@ test('a seal below every replica is refused, and the offered salvage keeps the r
   expect([run('diagnose v').status, missingRecords()]).toEqual([0, []]);
 });
 
+test.each([
+  'sealed-below-every-replica',
+  'no-raft-split-merged',
+  'single-ra',
+  'single-wal',
+  'lagging-survivor',
+  'hot-backup-uncertain',
+  'hot-backup-unlisted',
+  'two-raft-lost',
+])('no step, choice or report starts a node of %s', (name) => {
+  const { cwd, run, diagnose } = cluster(name);
+  const { start_order: order, steps } = diagnose();
+  expect([order, steps.filter(({ kind }) => kind === 'start')]).toEqual(['forbidden', []]);
+  run('report v --out report.md');
+  const pages = ['--json', '--steps', '--steps --plan-out plan.json'].map(
+    (flags) => run(`diagnose v ${flags}`).stdout,
+  );
+  for (const page of [...pages, readFileSync(join(cwd, 'report.md'), 'utf8')])
+    expect(page).not.toMatch(/(?<!not\s)\bstart\s+(all|only|the\s+node)|--running/i);
+});
+
+test('a salvaged cluster is rebuilt from a member that Erlang has written', async () => {
+  const { root, run, hosts, missingRecords } = cluster('salvaged-then-rejoined');
+  remove(join(root, 'n1/ra'));
+  await hosts.plan({ rebuildRaft: true });
+  await hosts.run('apply');
+  expect([run('diagnose v').status, missingRecords()]).toEqual([0, []]);
+});
+
 test('a plan that overrides that refusal counts the loss', () => {
   const { run, page } = cluster('sealed-below-every-replica');
   const [option] = /--trust-metadata \S+/.exec(run('plan-overrun v').stderr) ?? [];
