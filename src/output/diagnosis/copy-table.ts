@@ -91,7 +91,9 @@ export function affectedCopies({ segments, uncertainSegments, steps }: Diagnosis
         segment,
         copy,
         records: recordsOfSeal(
-          copy.records && copy.overrunRecords ? copy.records + copy.overrunRecords : copy.records,
+          copy.records !== null && copy.overrunRecords
+            ? copy.records + copy.overrunRecords
+            : copy.records,
           control?.length,
         ),
         state: stateLabel(shownState(copy), !control || uncertain.has(segment)),

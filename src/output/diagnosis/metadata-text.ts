@@ -50,8 +50,8 @@ function fetchMetadataText(segments: string, step: Step<'fetch_metadata'>): stri
   if (segments !== '')
     return `${REFRESH}: it does not list ${segments}. Nodes delete copies that the control plane does not list.`;
   return (
-    'Fetch the metadata from a running node. It is required to check that the copies are complete. ' +
-    `If you have a snapshot, pass it with --metadata FILE. ${NO_NODE}`
+    'Supply the metadata, which is required to check that the copies are complete. ' +
+    `If you have a snapshot, pass it with --metadata FILE. ${NO_NODE} If a node is already running, fetch the metadata from it.`
   );
 }
 

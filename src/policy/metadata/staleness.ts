@@ -96,7 +96,7 @@ export function refusalText(
   if (standing === 'same' && doubtsSeal(reason))
     return (
       `${finding}. The nodes' Raft state has this seal, and may be an old backup. To keep the records, run ` +
-      `"malachi diagnose" with --plan-out plan.json --salvage-raft. DATA LOSS: to enforce the seal, add ${override}`
+      `"malachi diagnose" on the same volumes with --plan-out plan.json --salvage-raft. DATA LOSS: to enforce the seal, add ${override}`
     );
   if (reason !== 'contradicted')
     return `${finding}. Refresh the metadata with ${FETCH_COMMAND}. If the metadata is current, add ${override}`;

@@ -92,7 +92,7 @@ test('exits 1 and requests metadata for an intact segment that has none', () => 
   const args = ['explain', 'orders-r0-s0', '--node', 'malachi@n1=n1'];
   const { status, stdout } = malachi(args, { cwd });
   expect(status).toBe(1);
-  expect(stdout).toContain('1. Fetch the metadata from a running node');
+  expect(stdout).toContain('1. Supply the metadata');
   expect(stdout).not.toContain('Nothing to do');
   const json = malachi([...args, '--json'], { cwd }).stdout;
   expect(parseResult<unknown>(json)).toMatchObject({

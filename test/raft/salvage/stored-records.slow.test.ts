@@ -79,6 +79,7 @@ test('a salvaged cluster is rebuilt from a member that Erlang has written', asyn
 test('a plan that overrides that refusal counts the loss', () => {
   const { run, page } = cluster('sealed-below-every-replica');
   const [option] = /--trust-metadata \S+/.exec(run('plan-overrun v').stderr) ?? [];
+  expect(page()).toContain('quiet-r0-s5 malachi@n3 17/0 overrun correct Raft state');
   expect(page(`v --plan-out plan.json ${option}`)).toMatch(
     /DATA LOSS: [^.]* 17 records.*DATA LOSS: apply/,
   );
