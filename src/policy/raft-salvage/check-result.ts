@@ -19,6 +19,7 @@ import {
 } from './survivors.js';
 import {
   deletionsOf,
+  hasSealBefore,
   rangeTraceOf,
   segmentTraceOf,
   mayBeReused,
@@ -108,10 +109,19 @@ function checkUnlisted(result: SalvageResult, segment: SegmentTrace): SalvageFin
 
 /** Whether the next stored segment starts at `end`, on as many nodes as have more records. */
 function isOverrun(result: SalvageResult, segment: SegmentTrace, end: bigint): boolean {
-  const [next] = laterStored(result, segment);
+  const { copies } = result;
+  const later = laterStored(result, segment);
+  const [next] = later;
   if (next?.diskStart !== end || segment.diskStart === end) return false;
   const skipsNoName = next.seq - segment.seq === Number(next.rank) - Number(segment.rank);
-  return skipsNoName && next.holders.length >= result.copies.countLonger(segment, end);
+  const longer = copies.countLonger(segment, end);
+  // If every replica goes beyond all later directories, those may be orphans. Only a record of the seal then decides a tie.
+  const rangeEnd = copies.longestEnd(later.at(-1) ?? next) ?? end;
+  const mayBeOrphan =
+    copies.lostVolumes === 0 &&
+    copies.countLonger(segment, rangeEnd) === segment.holders.length &&
+    !(hasSealBefore(segment, Infinity) || next.commands.length > 0 || next.saved);
+  return skipsNoName && next.holders.length >= longer + (mayBeOrphan ? 1 : 0);
 }
 
 function laterStored(

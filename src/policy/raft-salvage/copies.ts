@@ -17,6 +17,7 @@ const replicaOf = (node: string): Term => ({ tuple: [REPLICA_SERVER, node] });
 type NodeCopy = CopyEvidence & { readonly node: string };
 
 export class Copies {
+  readonly lostVolumes: number;
   readonly #bySegment = new Map<string, NodeCopy[]>();
   readonly #nodes: readonly string[];
   readonly #stocked: readonly string[];
@@ -26,6 +27,7 @@ export class Copies {
   constructor(evidence: ByNode<CopyEvidence>) {
     this.#nodes = [...evidence.keys()].filter((node) => node !== DONOR).sort();
     this.#stocked = this.#nodes.filter((node) => evidence.get(node)?.length);
+    this.lostVolumes = this.#nodes.length - this.#stocked.length;
     for (const node of [...this.#nodes, DONOR])
       for (const copy of evidence.get(node) ?? [])
         addTo(this.#bySegment, copy.segment, { ...copy, node });
@@ -94,9 +96,9 @@ export class Copies {
    */
   isMostlyGone(segment: SegmentTrace): boolean {
     const { length } = segment.holders;
-    const lostVolumes = this.#nodes.length - this.#stocked.length;
     return (
-      length === 0 || (this.hasRecords(segment) && 2 * (length + lostVolumes) < this.#usualReplicas)
+      length === 0 ||
+      (this.hasRecords(segment) && 2 * (length + this.lostVolumes) < this.#usualReplicas)
     );
   }
 
