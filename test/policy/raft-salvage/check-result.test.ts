@@ -316,3 +316,108 @@ test('gives up the commands of a refused topic only once it has no files', () =>
   expect(() => salvaged(log, 'r2s0 0-5')).toThrow('no history');
   expect(salvaged(log)).toBe(log);
 });
+
+describe('a consumer of a range that began again', () => {
+  const READ = `${SEALED}, commit r0 0 5, delete s0, register s0 0`;
+  testCases([
+    ['moves back if it has not committed since', `${READ}, +commit r0 0 0`, 's0 0-8', REWOUND],
+    ['stays if it is at the start', `${SEALED}, commit r0 0 0, delete s0, register s0 0`, ONE, []],
+    ['stays if its last commit fits', `${READ}, seal s0 2, commit r0 0 2`, 's0 0-2', []],
+    [
+      'moves back if its last commit passes the end',
+      `${READ}, seal s0 2, commit r0 0 3, +commit r0 0 2`,
+      's0 0-2',
+      REWOUND,
+    ],
+  ]);
+});
+
+describe('a consumer after a gap', () => {
+  testCases([
+    [
+      'moves back if any commit passes the end',
+      `${SEALED}, gap, commit r0 0 6, commit r0 0 2, +commit r0 0 5`,
+      ONE,
+      REWOUND,
+    ],
+    [
+      'moves back in a lost topic if it has read from any source',
+      'gap, commit r0 0 0, commit r0 1 5, +commit r0 0 0',
+      '',
+      REWOUND,
+    ],
+    ['stays in a retired range', `${SEALED}, split r0, gap, commit r0 0 6`, ONE, []],
+    [
+      'gets an opening from the first version that has generations',
+      'create, gap, fenced 1, +open',
+      '',
+      [],
+      { versions: [{ index: 0, version: 8 }] },
+    ],
+    [
+      'gets no opening before that version',
+      'create, gap, fenced 1',
+      '',
+      [],
+      { versions: [{ index: 0, version: 7 }] },
+    ],
+  ]);
+});
+
+describe('a purge', () => {
+  const OPEN = 'create, register s0 0';
+  const SHORTENED = ['shortened_purge orders-r0'];
+  testCases([
+    ['is not named before the first gap', `${SEALED}, purge r0 2`, ONE, []],
+    ['is not named if it was refused before the first gap', `${SEALED}, purge r0 9`, ONE, []],
+    [
+      'is named only for the segments that it reaches',
+      `${SEALED}, register s1 5, gap, purge r0 5`,
+      's0 0-5, s1 5-8',
+      ['early_purge orders-r0-s0'],
+    ],
+    [
+      'is named if it may never have been committed',
+      `${SEALED}, purge r0 1, purge r0 2`,
+      ONE,
+      ['early_purge orders-r0-s0'],
+      { lastSure: 4 },
+    ],
+    ['is not named if it was committed', `${SEALED}, purge r0 2`, ONE, [], { lastSure: 4 }],
+    [
+      'is not named for an empty segment',
+      `${OPEN}, seal s0 0, register s1 0, gap, purge r0 2`,
+      's0 0-0, s1 0-5',
+      ['early_purge orders-r0-s1'],
+    ],
+    ['ends with the longest copy', `${OPEN}, +purge r0 5, -purge r0 9`, ONE, SHORTENED],
+    [
+      'ends at the start of an active segment without a copy',
+      `${SEALED}, register s1 5, +purge r0 5, -purge r0 9`,
+      ONE,
+      SHORTENED,
+    ],
+    [
+      'is shortened only in the range that it passes',
+      'create, split r0, register r1s0 0, register r2s0 0, +purge r1 2 r2 5, -purge r1 2 r2 9',
+      'r1s0 0-5, r2s0 0-5',
+      ['shortened_purge orders-r2'],
+    ],
+    [
+      'is not shortened if it was refused, although an earlier one was accepted',
+      `${SEALED}, purge r0 2, purge r0 9`,
+      ONE,
+      [],
+    ],
+    ['is not shortened in a retired range', `${SEALED}, purge r0 5, split r0, delete s0`, '', []],
+  ]);
+});
+
+describe('a hold', () => {
+  testCases([
+    ['is not named if it is in effect', 'create, gap, hold', '', []],
+    ['is not named if it was refused before the first gap', 'hold', '', []],
+    ['is not named if it was refused and committed', 'hold', '', [], { lastSure: 1 }],
+    ['is not named if its topic was deleted later', 'gap, hold, drop', '', []],
+  ]);
+});

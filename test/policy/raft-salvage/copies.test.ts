@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { nodeOf } from '../../../src/format/raft/term-access.js';
 import { Copies } from '../../../src/policy/raft-salvage/copies.js';
 import { Traces } from '../../../src/policy/raft-salvage/traces.js';
-import { evidenceOf, segmentIn } from '../../helpers/raft/salvage-notation.js';
+import { evidenceOf, inputsOf, segmentIn } from '../../helpers/raft/salvage-notation.js';
 
 /** The copies, and their segment s0. */
 function examine(text: string, evidence = evidenceOf(text)) {
@@ -99,4 +99,47 @@ test.each([
 ])('with %s, replaces n1 and n2 only if they lack a record below %i', (text, end, nodes) => {
   const [copies, s0] = examine(text);
   expect(copies.betterReplicas(s0, ['n1', 'n2'], end)?.map(nodeOf)).toEqual(nodes);
+});
+
+test.each([
+  ['no node has it', 's1 5-8 n1', true],
+  ['one of three has it', 's0 0-5 n1, s1 5-8', true],
+  ['two of three have it', 's0 0-5 n1+n2, s1 5-8', false],
+  ['one of two has it', 's0 0-5 n1, s1 5-8 n2+n3', false],
+  ['a lost volume may have had it', 's0 0-5 n1, s1 5-8 n1+n2+n4', false],
+  ['it is empty, so that only its primary ever had it', 's0 0-0 n1, s1 0-3', false],
+])('whether the files confirm the deletion of a segment if %s', (_, text, expected) => {
+  const [copies, s0] = examine(text);
+  expect(copies.isMostlyGone(s0)).toBe(expected);
+});
+
+test.each([
+  ['s0 0-8 n1+n2, s0 0-5 n3', true],
+  ['s0 0-8 n1, s0 0-5 n2', false],
+])('with %s, most copies pass offset 5: %s', (text, expected) => {
+  const [copies, s0] = examine(text);
+  expect(copies.mostlyExceed(s0, 5n)).toBe(expected);
+});
+
+test('only the copies on nodes are compared with saved metadata', () => {
+  const files = examine('s0 0-5 n1, s0 0-9 donor, s1 5-8 n1+n2, s2 8-9 donor')[0].asFiles();
+  const extentsOf = (name: string) =>
+    files.copiesOf(name).map((copy) => [copy.node, copy.baseOffset(), copy.endOffset()]);
+  expect(files.segments).toEqual(['orders-r0-s0', 'orders-r0-s1']);
+  expect(['orders-r0-s0', 'orders-r0-s7'].map(extentsOf)).toEqual([[['n1', 0n, 5n]], []]);
+  expect(files.segments.map(files.missingOn)).toEqual([['n2'], []]);
+  expect(files.emptyNodes).toEqual(['n3']);
+});
+
+test('a donor gives its first timestamp, but never joins a replica set', () => {
+  const [copies, s0] = examine('s0 0-3 n1 time=7, s0 0-5 donor time=4');
+  expect(copies.earliestDonatedOf(s0)).toBe(4n);
+  expect(copies.betterReplicas(s0, ['n1', 'n2'], 5n)).toBeNull();
+  expect(copies.replicasOf(s0, 4).map(nodeOf)).toEqual(['n1', 'n2', 'n3']);
+});
+
+test('a saved replica set is replaced if one of its nodes is unknown', () => {
+  const { evidence, traces } = inputsOf('', 's0 0-5 n2', { saved: 's0 0-5 n1+n9' });
+  const replicas = new Copies(evidence).replicasOf(segmentIn(traces, 's0'), 2);
+  expect(replicas.map(nodeOf)).toEqual(['n2', 'n1']);
 });

@@ -116,3 +116,52 @@ test('the shape of a commit has its positions in valid ranges', () => {
     },
   ]);
 });
+
+test('tracks the furthest and the last position of a consumer, by range and source', () => {
+  const { consumers } = survivorsOf(
+    'commit r0 0 2, commit r0 0 7, commit r0 1 4 r1 0 1, commit r0 0 3, commit nil 0 9 r2 nil 9',
+  );
+  const rows = [...(consumers[0]?.progress ?? [])].flatMap(([range, bySource]) =>
+    [...bySource].map(
+      ([source, { furthest, last, index }]) =>
+        `r${range} source ${source}: furthest ${furthest}, last ${last} in entry ${index}`,
+    ),
+  );
+  expect(rows).toEqual([
+    'r0 source 0: furthest 7, last 3 in entry 4',
+    'r0 source 1: furthest 4, last 4 in entry 3',
+    'r1 source 0: furthest 1, last 1 in entry 3',
+  ]);
+});
+
+test.each<[string, string, number, number, number | undefined]>([
+  ['an opening alone', 'open', 1, 0, undefined],
+  ['a commit of the current epoch', 'open, fenced 1', 1, 1, 2],
+  ['a commit that an opening fences', 'open, open, fenced 1', 2, 0, undefined],
+  ['a commit without an epoch, which is never fenced', 'open, open, commit r0 0 1', 2, 0, 3],
+  ['a falling epoch', 'gap, gap, fenced 2, fenced 1', 0, 2, 4],
+  ['more openings than the log has entries', 'gap, fenced 9', 0, 2, 2],
+])('counts the openings of a group after %s', (...[, log, opened, epoch, lastCommit]) => {
+  const { consumers } = survivorsOf(log);
+  expect(consumers).toMatchObject([{ topic: 'orders', group: 'billing', opened, epoch }]);
+  expect(consumers[0]?.progress.get(0)?.get(0)?.index).toBe(lastCommit);
+});
+
+test('keeps one consumer for each group and topic, and none for a malformed opening', () => {
+  const open = (group: string | number, topic: string | number) =>
+    command('open_group', group, topic);
+  const { consumers } = afterGap(
+    CREATE,
+    open('billing', 'orders'),
+    open('audit', 'orders'),
+    open('billing', 'payments'),
+    open('billing', 'orders'),
+    open(7, 'orders'),
+    open('billing', 7),
+  );
+  expect(consumers.map(({ group, topic, opened }) => [group, topic, opened])).toEqual([
+    ['billing', 'orders', 2],
+    ['audit', 'orders', 1],
+    ['billing', 'payments', 1],
+  ]);
+});

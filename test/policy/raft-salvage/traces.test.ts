@@ -1,16 +1,19 @@
 import { expect, test } from 'vitest';
-import type { CopyQuery } from '../../../src/policy/raft-salvage/evidence.js';
+import { DONOR, type CopyQuery } from '../../../src/policy/raft-salvage/evidence.js';
 import {
   Traces,
   copyQueries,
   firstUseOf,
+  isHeldAt,
   keyBitsOf,
+  mayBeReused,
   mayHaveUnprovenHead,
   startOf,
   provenSuccessorOf,
 } from '../../../src/policy/raft-salvage/traces.js';
 import {
   evidenceOf,
+  inputsOf,
   segmentIn,
   survivorsOf,
   tracesOf,
@@ -165,4 +168,74 @@ test.each([
   ].sort((a, b) => a.segment.localeCompare(b.segment));
   expect(queries.map(({ keyBits }) => keyBits)).toEqual(bits);
   expect(queries.map(({ seal }) => seal !== null)).toEqual(bits.map((one) => one === null));
+});
+
+test('probes the end of a saved seal, but not of a saved active segment', () => {
+  const { traces } = inputsOf('', 's1 5-8, s3 9-9', {
+    saved: 's0 0-5, s1 5-8, s2 8-8, s3 9-9 open',
+  });
+  expect([...copyQueries(traces, 9).values()]).toEqual([
+    { segment: 'orders-r0-s1', probes: [8n], keyBits: null, seal: SEAL },
+    { segment: 'orders-r0-s3', probes: [], keyBits: null, seal: null },
+  ]);
+});
+
+test('a hold protects the segments until it is released', () => {
+  const hold = (index: number, value: string) => {
+    const args = [{ text: 'orders' }, value];
+    return { index, time: null, name: 'set_topic_hold', args, topic: 'orders' };
+  };
+  const { range } = segmentIn(new Traces([hold(2, 'audit'), hold(4, 'nil')], evidenceOf('')), 's0');
+  expect([1, 3, 5].map((index) => isHeldAt(range, index))).toEqual([false, true, false]);
+});
+
+test.each([
+  ['register s0 0, seal s0 5', false],
+  ['register s0 0, seal s0 5, register s0 0', true],
+])('after %s, the name may be in use again: %s', (log, expected) => {
+  expect(mayBeReused(segmentIn(tracesOf(log), 's0'))).toBe(expected);
+});
+
+test.each<[string, string, string, number[]]>([
+  ['precede a stored one', '', 's0 0-5 donor, s1 5-8 donor, s2 8-9', []],
+  ['precede a hole', '', 's0 0-5 donor, s2 8-9, s3 9-9', [0]],
+  ['precede the oldest of several', '', 's0 0-5 donor, s1 5-8, s2 8-9', []],
+  ['are all that remains of a range', '', 's0 0-5 donor', [0]],
+  ['are named by a surviving seal', 'seal s0 5', 's0 0-5 donor', []],
+  ['start where the log says', 'register s0 0', 's0 0-5 donor, s1 5-8', []],
+  ['contradict a registration', 'register s0 0, register s0 1', 's0 0-5 donor, s1 5-8', [0]],
+])('decides whether to use donated segments that %s', (_, log, copies, unused) => {
+  const { unusedDonations, stored } = tracesOf(log, copies);
+  expect(unusedDonations.map(({ segment }) => segment)).toEqual(
+    unused.map((seq) => `orders-r0-s${seq}`),
+  );
+  expect(stored.has('orders-r0-s0')).toBe(false);
+});
+
+test('a donor neither moves the start of a stored segment nor refuses the salvage', () => {
+  const listings = evidenceOf('s0 2-5, s0 0-5 donor');
+  const foreign = [...(listings.get(DONOR) ?? []), { segment: 'foreign', start: 0n }];
+  const traces = new Traces([], new Map([...listings, [DONOR, foreign]]));
+  expect(segmentIn(traces, 's0').diskStart).toBe(2n);
+});
+
+test('a directory without a log file proves an empty segment', () => {
+  const empty = [{ segment: 'orders-r0-s0', start: null }];
+  const listings = (copies: string) => new Map([...evidenceOf(copies), ['n4', empty]]);
+  expect(startOf(segmentIn(new Traces([], listings('s1 5-8')), 's0'))).toBe(5n);
+  expect(startOf(segmentIn(new Traces([], listings('s0 2-5')), 's0'))).toBe(2n);
+});
+
+test('ignores the saved metadata of a deleted topic', () => {
+  expect(inputsOf('create, drop, create', '', { saved: 's0 0-5' }).traces.ranges()).toEqual([]);
+});
+
+test.each<[string, string[], string[], number[]]>([
+  ['nothing', [], [], [0, 1, 2, 3]],
+  ['a leftover, and the donated segment that continued it', [], ['orders-r0-s2'], [0, 1]],
+  ['an emptied topic', ['orders'], [], []],
+])('collects the evidence again without %s', (_, emptied, leftovers, proven) => {
+  const { traces } = inputsOf('seal s0 5', 's2 8-9, s3 9-10 donor', { saved: 's1 5-8' });
+  const again = traces.uncorrected(new Set(emptied), new Set(leftovers));
+  expect(segmentIn(again, 's0').range.proven.map(({ seq }) => seq)).toEqual(proven);
 });
