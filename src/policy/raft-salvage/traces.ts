@@ -368,18 +368,10 @@ export function mayHaveUnprovenHead({ segments }: RangeTrace, before: number): b
   );
 }
 
-/** The previous segment can grow after it has caused a registration to be refused. */
-function plausibleRegistrations(segment: SegmentTrace): ReturnType<typeof registrationsOf> {
-  const { diskStart } = segment;
-  return registrationsOf(segment).filter(
-    ({ start, isEarly }) => !isEarly || diskStart === null || start >= diskStart,
-  );
-}
-
 /** A proven segment's first offset; `null` if nothing shows it. */
 export function startOf(segment: SegmentTrace): bigint | null {
   if (segment.diskStart !== null) return segment.diskStart;
-  const registrations = plausibleRegistrations(segment);
+  const registrations = registrationsOf(segment);
   const last = registrations.at(-1);
   if (last && !last.isEarly) return last.start;
   if (segment.saved) return segment.saved.startOffset;
