@@ -421,3 +421,18 @@ describe('a hold', () => {
     ['is not named if its topic was deleted later', 'gap, hold, drop', '', []],
   ]);
 });
+
+testCases([
+  [
+    'a successor confirms the overrun of a later segment too',
+    `${SEALED}, register s1 5, seal s1 3, register s2 8`,
+    's0 0-5, s1 5-9, s2 8-9',
+    [],
+  ],
+]);
+
+test('a deleted directory stays listed if fewer nodes have its successor', () => {
+  const log = `${SEALED}, register s1 5, seal s1 1, register s2 6, delete s0, delete s1`;
+  expect(findingsOf(log, 's0 0-5, s2 6-7 n1')).toContain('reused orders-r0');
+  expect(salvaged(log, 's0 0-5, s2 6-7 n1')).toContain('+register s0 0');
+});

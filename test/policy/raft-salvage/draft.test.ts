@@ -27,3 +27,27 @@ test('refuses the salvage for a malformed command', () => {
     /refused to salvage .* entry 2 cannot be decoded: expected an unsigned integer/,
   );
 });
+
+test('a replacement has the place and the time of its survivor, after the insertions that it needs', () => {
+  const draft = new DraftLog(0n);
+  for (const index of [1, 2, 3, 4]) {
+    draft.index = index;
+    draft.insert('orders', `before ${index}`, 'open_group', []);
+  }
+  const purge = { index: 3, time: 7n, name: 'set_range_starts', args: [], topic: 'orders' };
+  draft.replace(purge, 'orders', []);
+  expect(draft.insertions.map(({ subject, time }) => [subject, time])).toEqual([
+    ['before 1', 0n],
+    ['before 2', 0n],
+    ['before 3', 0n],
+    ['orders', 7n],
+    ['before 4', 0n],
+  ]);
+});
+
+test('a refused purge is recognized although an earlier one was accepted', () => {
+  const log = 'create, register s0 0, seal s0 5, purge r0 2, purge r0 9';
+  const draft = replay(log, 12);
+  const refused = survivorsOf(log).commands.filter((command) => draft.hasRefusedPurge(command));
+  expect(refused.map(({ index }) => index)).toEqual([5]);
+});

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import {
   findRangeHistory,
   type TopicFacts,
@@ -211,4 +211,44 @@ test('of equally short histories, takes the one that splits the lowest range', (
   const changes = [surviving(1, 0), surviving(5, 2, 1)];
   const ranges = new Map([[4, usedAt(4)]]);
   expect(parentsOf({ keyBits: 8, gaps: [3, 9], changes, ranges })).toEqual(['0', '+1']);
+});
+
+describe('a search that runs out of steps', () => {
+  const keptBy = (facts: TopicFacts, steps: number) =>
+    findRangeHistory(facts, steps)?.changes.flatMap(({ index, isLost }) => (isLost ? [] : index));
+
+  test('keeps the certain changes, and constructs only the rest', () => {
+    const more = { gaps: [5], changes: [surviving(3, 0)] };
+    const facts = factsOf({ 1: [0, 255], 3: [128, 191], 4: [192, 255] }, more);
+    expect(findRangeHistory(facts, 0)?.changes).toEqual([
+      { index: 3, parents: [0], isLost: false },
+      { index: 5, parents: [2], isLost: true },
+    ]);
+  });
+
+  test('finds no history if none can be constructed', () => {
+    expect(findRangeHistory(factsOf({ 1: [0, 128] }), 0)).toBeNull();
+  });
+
+  test('keeps its own history if that has more survivors', () => {
+    const changes = [surviving(3, 0), surviving(4, 1), surviving(5, 2)];
+    expect(keptBy(factsOf({ 1: null }, { gaps: [2, 20], changes }), 4)).toEqual([3, 4, 5]);
+  });
+
+  test('takes the constructed history if that has more survivors', () => {
+    const changes = [doubtful(3, 0), doubtful(4, 1)];
+    const facts = factsOf({ 2: [128, 255] }, { gaps: [20], changes });
+    expect(keptBy(facts, 100)).toEqual([3]);
+    expect(keptBy(facts, 4)).toEqual([3, 4]);
+  });
+
+  test('trusts no position, although it has found a history', () => {
+    const facts = factsOf({ 1: [0, 127] }, { gaps: [2, 20], changes: [surviving(3, 0)] });
+    expect(findRangeHistory(facts)?.isUnambiguous(1, 0)).toBe(true);
+    expect(findRangeHistory(facts, 2)?.isUnambiguous(1, 0)).toBe(false);
+  });
+});
+
+test('a valid surviving change is kept, although no segment needs it', () => {
+  expect(parentsOf(factsOf({}, { gaps: [2, 9], changes: [surviving(3, 0)] }))).toEqual(['0']);
 });

@@ -355,3 +355,65 @@ test('takes unidentified members for the metadata group only if nothing suggests
   const ring = everywhere({ log: 'Bb', group: RING });
   expect(() => salvage(['Aa', 'Aa', 'Aa'], ring)).toThrow('gives its group');
 });
+
+describe('the findings of the check', () => {
+  const findings = [{ kind: 'unlisted', topic: 'orders', subject: 'orders-r0-s0' }] as const;
+  const keptWith = (group: Remains, edits: Pick<InferredMetadata, 'findings'> | null) =>
+    group.merged && keptGroup(group, group.merged, edits).summary.salvage;
+
+  test('are reported for a kept group, so that the plan saves the unlisted records', () => {
+    expect(keptWith(remains(intact()), { findings })?.findings).toEqual(findings);
+    const torn = remains(members({ log: 'Aa', isTorn: true }));
+    expect(keptWith(torn, { findings })?.findings).toEqual(findings);
+    expect(keptWith(torn, null)).not.toHaveProperty('findings');
+  });
+
+  test('are reported for a rewritten group', () => {
+    const salvageWith = (edits: InferredMetadata) =>
+      rewrittenGroup(remains(intact()), edits, NOW).summary.salvage;
+    expect(salvageWith({ ...inferred('create'), findings })?.findings).toEqual(findings);
+    expect(salvageWith(inferred('create'))).not.toHaveProperty('findings');
+  });
+});
+
+test('an omitted commit alone makes the log be rewritten', () => {
+  expect(hasEdits(inferred('create, gap, split r0, commit r1 0 1'))).toBe(true);
+});
+
+describe('members without a group', () => {
+  const unidentified = (...logs: string[]) =>
+    members(...logs).map((one) => ({ ...one, group: undefined, uid: 'LOG1', config: null }));
+  const groupsOf = (all: RaftSalvageRequest['members']) =>
+    cluster([], { markers: ['log'], members: all }).groups;
+
+  test('are taken for the metadata group without displacing another group', () => {
+    const users = intact(USERS).map((one) => ({ ...one, uid: `LOG_${one.uid}` }));
+    const groups = groupsOf([...unidentified('Aa', 'Aa', 'Aa'), ...users]);
+    const sizes = groups.flatMap(({ group, chosen }) =>
+      chosen.length > 0 ? [[group, chosen.length]] : [],
+    );
+    expect(sizes).toEqual([
+      [USERS, 3],
+      ['log', 3],
+    ]);
+  });
+
+  test('are not taken for it if their uids have another prefix', () => {
+    const others = unidentified('Aa', 'Aa', 'Aa').map((one) => ({ ...one, uid: 'OTHER1' }));
+    expect(() => groupsOf(others)).toThrow('gives its group');
+  });
+
+  test('are not taken for it if it has identified members', () => {
+    expect(() => groupsOf([...unidentified('Bb', 'Bb', 'Bb'), ...intact()])).toThrow(
+      'gives its group',
+    );
+  });
+});
+
+test('a kept group is reported as salvaged if its name is assumed', () => {
+  const group = remains(intact());
+  const assumed = { ...group, report: { ...group.report, assumed: ['name' as const] } };
+  expect(group.merged && keptGroup(assumed, group.merged).summary.salvage?.assumed).toEqual([
+    'name',
+  ]);
+});

@@ -1,7 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { salvageMetadata } from '../../../src/policy/raft-salvage/salvage-metadata.js';
 import { Traces } from '../../../src/policy/raft-salvage/traces.js';
-import { NOW, inputsOf, salvaged, type SalvageCase } from '../../helpers/raft/salvage-notation.js';
+import {
+  NOW,
+  inputsOf,
+  salvaged,
+  segmentIn,
+  type SalvageCase,
+} from '../../helpers/raft/salvage-notation.js';
 
 const ONE = 's0 0-5';
 const OPEN = 'create, register s0 0';
@@ -245,4 +251,46 @@ test('an insertion has the time of the next survivor, or the current time at the
 
 test('refuses a topic whose keys fit no history', () => {
   expect(() => salvaged('', 'r1s0 0-5 keys=0-200')).toThrow('fits the keys of topic orders');
+});
+
+test.each([
+  [true, ['orders-r0-s1'], [{ kind: 'unlisted', topic: 'orders', subject: 'orders-r0-s0' }]],
+  [false, ['orders-r0-s0', 'orders-r0-s1'], []],
+])(
+  'leaves an expired directory unlisted only if the metadata is current: %s',
+  (isCurrent, registered, findings) => {
+    const inputs = inputsOf('create', 's0 0-5 n1, s1 5-8', { saved: 's1 5-5 open' });
+    const segments = [segmentIn(inputs.traces, 's1').saved].filter((one) => one !== null);
+    const byName = new Map(segments.map((one) => [one.name, one]));
+    const snapshot = { segments, byName, foreign: [], nodes: new Set<string>(), isCurrent };
+    const edits = salvageMetadata({ ...inputs, snapshot });
+    const registrations = edits.insertions.filter(({ name }) => name === 'register_segment');
+    expect(registrations.map(({ subject }) => subject)).toEqual(registered);
+    expect(edits.findings).toEqual(findings);
+  },
+);
+
+test('the files of another topic do not keep a refused topic from being given up', () => {
+  const inputs = inputsOf('create, register r2s0 0, seal r2s0 5, purge r2 1, gap');
+  const other = inputsOf('', ONE)
+    .evidence.get('n1')
+    ?.map((copy) => ({ ...copy, segment: 'other-r0-s0' }));
+  const evidence = new Map([['n1', other ?? []]]);
+  const traces = new Traces(inputs.commands, evidence);
+  const { omitted, insertions } = salvageMetadata({ ...inputs, evidence, traces });
+  expect(omitted.map(({ name }) => name)).toEqual([
+    'register_segment',
+    'seal_segment',
+    'set_range_starts',
+  ]);
+  expect(insertions.map(({ subject }) => subject)).toEqual(['other', 'other-r0-s0']);
+});
+
+test('the corrections of a consumer name its group and its topic', () => {
+  const { insertions } = salvageMetadata(inputsOf('create, gap, fenced 1, commit r0 0 5'));
+  const names = [{ text: 'billing' }, { text: 'orders' }];
+  expect(insertions.map(({ name, args }) => [name, args.slice(0, 2)])).toEqual([
+    ['commit_offset', names],
+    ['open_group', names],
+  ]);
 });

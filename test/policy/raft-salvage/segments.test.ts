@@ -1,7 +1,13 @@
 /* The inference needs a draft with topics and ranges, so these tests run it through `salvageMetadata`. */
 import { describe, expect, test } from 'vitest';
 import { RefusedError } from '../../../src/errors.js';
-import { salvaged, type SalvageCase } from '../../helpers/raft/salvage-notation.js';
+import { salvageMetadata } from '../../../src/policy/raft-salvage/salvage-metadata.js';
+import {
+  inputsOf,
+  salvaged,
+  segmentIn,
+  type SalvageCase,
+} from '../../helpers/raft/salvage-notation.js';
 
 const ONE = 's0 0-5';
 const TWO = 's0 0-5, s1 5-8';
@@ -431,4 +437,63 @@ describe('a range is registered from its directories', () => {
       's0 0-8',
     ],
   ]);
+});
+
+describe('a purge after a gap registers a stored segment', () => {
+  const UNCOMMITTED = { lastSure: 0 };
+  testCases([
+    [
+      'if entries are lost since the previous seal',
+      `${SEALED}, gap, +register s1 5, purge r0 6`,
+      TWO,
+    ],
+    [
+      'not if the only gap precedes that seal',
+      `${OPEN}, gap, seal s0 5, purge r0 6, +register s1 5`,
+      TWO,
+    ],
+    [
+      'not if the only gap follows the purge',
+      `${SEALED}, purge r0 6, gap, +register s1 5`,
+      TWO,
+      UNCOMMITTED,
+    ],
+    [
+      'after a surviving one that follows its seal directly',
+      `${BOTH_SEALED}, gap, +register s2 8, purge r0 9`,
+      `${TWO}, s2 8-9`,
+    ],
+    ['not if the log registers it later', `${SEALED}, gap, purge r0 6, register s1 5`, TWO],
+    [
+      'not if the log registers it later, after an attempt that was refused',
+      `${OPEN}, !register s1 5, seal s0 5, gap, purge r0 6, register s1 5`,
+      TWO,
+    ],
+  ]);
+});
+
+test('keeps a committed seal, although most replicas have more records', () => {
+  const log = `${OPEN}, gap, seal s0 5`;
+  const copies = 's0 0-8 n1+n2, s0 0-5 n3+n4+n5';
+  expect(salvaged(log, copies, { lastSure: 4 })).toBe(log);
+  expect(salvaged(log, copies, { lastSure: 3 })).toBe(`${OPEN}, gap, -seal s0 5`);
+});
+
+describe('a saved segment', () => {
+  function salvage(more: object) {
+    const inputs = inputsOf('create', '', { saved: ONE });
+    Object.assign(segmentIn(inputs.traces, 's0').saved ?? {}, more);
+    return salvageMetadata(inputs);
+  }
+
+  test('keeps the time of its seal, on which retention depends', () => {
+    const seal = salvage({ sealedAt: 7n }).insertions.find(({ name }) => name === 'seal_segment');
+    expect(seal?.args.slice(1)).toEqual([5n, 50n, 7n]);
+  });
+
+  test('is refused if it has batches', () => {
+    expect(() => salvage({ format: 'batch' })).toThrow(
+      /registration of orders-r0-s0 is lost.* cannot be checked on a real node/,
+    );
+  });
 });

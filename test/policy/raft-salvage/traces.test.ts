@@ -239,3 +239,8 @@ test.each<[string, string[], string[], number[]]>([
   const again = traces.uncorrected(new Set(emptied), new Set(leftovers));
   expect(segmentIn(again, 's0').range.proven.map(({ seq }) => seq)).toEqual(proven);
 });
+
+test('a donor does not bring back a segment that a survivor deletes', () => {
+  const traces = tracesOf('seal s0 5, delete s0', 's0 0-5 donor, s1 5-8');
+  expect(segmentIn(traces, 's0').diskStart).toBeNull();
+});
