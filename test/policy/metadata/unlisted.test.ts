@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import type { DeletedSegment } from '../../../src/control-plane/listed-segment.js';
+import { rangeKey } from '../../../src/format/layout/names.js';
 import type { Snapshot } from '../../../src/control-plane/snapshot.js';
 import {
   NODES,
@@ -124,4 +126,108 @@ test.each([
   expect(new UnlistedSegments(listing(sealedJson(0, { length })), files).classify(S1)).toBe(
     expected,
   );
+});
+
+describe('a recorded deletion', () => {
+  const entry = { name: S1, replicaSet: NODES, startOffset: 5n, byteSize: 100n };
+  const deleting = (...entries: DeletedSegment[]): Snapshot => ({
+    ...listing(),
+    isCurrent: true,
+    deleted: new Map([[S1, entries]]),
+  });
+  const uncommitted = { ...entry, isUncommitted: true } as const;
+
+  test.each<Case>([
+    ['that an election could undo', 'older', deleting(uncommitted), on(3)],
+    [
+      'that is the last of three and uncommitted',
+      'older',
+      deleting(entry, entry, uncommitted),
+      on(3),
+    ],
+    [
+      'that has the size of the copies, unlike an earlier one',
+      'leftover',
+      deleting({ ...entry, byteSize: 99n }, entry),
+      on(3),
+    ],
+    [
+      'that gives the start of only one copy',
+      'newer',
+      deleting(entry),
+      [...on(1), { node: N2, segment: S1, base: 6n, bytes: 0n }],
+    ],
+  ])('%s makes the segment %s', check);
+});
+
+describe('with a snapshot, a segment', () => {
+  const next = { segment: 't-r0-s2' };
+  const ofTwo = (more = {}) => ({ replica_set: [N1, N2], ...more });
+
+  test.each<Case>([
+    [
+      'before a segment that one of its two replicas has',
+      'leftover',
+      listing(sealedJson(2, ofTwo())),
+      [...on(3), ...on(1, next)],
+    ],
+    ['on one of two replicas', 'leftover', listing(sealedJson(0, ofTwo())), on(1)],
+    [
+      'whose only copy continues a copy of a segment whose primary has none',
+      'newer',
+      listing(activeJson(0)),
+      [{ node: N2, end: 5n, time: 2 }, ...on(1)],
+    ],
+    [
+      'whose only copy continues only a history other than that of the primary',
+      'leftover',
+      listing(activeJson(0)),
+      [{ node: N2, end: 5n, time: 2 }, { node: N1, end: 2n, time: 1 }, ...on(1)],
+    ],
+  ])('%s is %s', check);
+});
+
+test.each<[Unlisted, string, number[]]>([
+  ['older', 't-r1-s0', [2, 0]],
+  ['newer', 't-r3-s0', [2, 0]],
+])('a segment of an omitted range is %s if it is %s', (expected, name, ranges) => {
+  const snapshot = snapshotOf(...ranges.map((seq) => topicJson('t', [], { seq })));
+  expect(new UnlistedSegments(snapshot).classify(name)).toBe(expected);
+});
+
+test('lists the segments of a range, and none for an empty one', () => {
+  const unlisted = new UnlistedSegments(listing());
+  const namesIn = (range: string) => unlisted.listedIn(range)?.map(({ name }) => name);
+  const keys = [
+    { topic: 'other', range: 0n },
+    { topic: 't', range: 0n },
+    { topic: 't', range: 1n },
+  ].map(rangeKey);
+  expect(keys.map(namesIn)).toEqual([['other-r0-s0'], [], undefined]);
+});
+
+describe('beside empty volumes, a segment on one node', () => {
+  const stored = (segment: string): ProbedCopy => ({ node: N1, segment });
+
+  test.each<[string, Unlisted, Snapshot, ProbedCopy[]]>([
+    ['if no listed segment is stored', 'older', listing(activeJson(2)), []],
+    ['if they should have a stored active segment', 'newer', listing(), [stored('other-r0-s0')]],
+    [
+      'if they are no replicas of the only stored segment',
+      'leftover',
+      snapshotOf(
+        topicJson('t', [activeJson(2)]),
+        topicJson('other', [activeJson(0, { replica_set: [N1, 'n4@h'] })]),
+      ),
+      [stored('other-r0-s0'), { node: 'n4@h', segment: 'other-r0-s0' }],
+    ],
+  ])('%s is %s', (...[, expected, snapshot, copies]) => {
+    const nodes = [...new Set([N1, ...copies.map(({ node }) => String(node))])];
+    const files = { ...probedFiles([...on(1), ...copies], nodes), emptyNodes: NODES.slice(1) };
+    expect(new UnlistedSegments(snapshot, files).classify(S1)).toBe(expected);
+  });
+});
+
+test('a segment before an unwritten one is a leftover on one node if no volume is empty', () => {
+  check('', 'leftover', listing(activeJson(2)), on(1));
 });
