@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
-import { DONOR, type CopyQuery } from '../../../src/policy/raft-salvage/evidence.js';
+import {
+  DONOR,
+  type CopyQuery,
+  type SegmentDirectory,
+} from '../../../src/policy/raft-salvage/evidence.js';
 import {
   Traces,
   copyQueries,
@@ -221,7 +225,8 @@ test('a donor neither moves the start of a stored segment nor refuses the salvag
 
 test('a directory without a log file proves an empty segment', () => {
   const empty = [{ segment: 'orders-r0-s0', start: null }];
-  const listings = (copies: string) => new Map([...evidenceOf(copies), ['n4', empty]]);
+  const listings = (copies: string) =>
+    new Map<string, SegmentDirectory[]>([...evidenceOf(copies), ['n4', empty]]);
   expect(startOf(segmentIn(new Traces([], listings('s1 5-8')), 's0'))).toBe(5n);
   expect(startOf(segmentIn(new Traces([], listings('s0 2-5')), 's0'))).toBe(2n);
 });
