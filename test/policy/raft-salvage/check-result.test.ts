@@ -436,3 +436,16 @@ test('a deleted directory stays listed if fewer nodes have its successor', () =>
   expect(findingsOf(log, 's0 0-5, s2 6-7 n1')).toContain('reused orders-r0');
   expect(salvaged(log, 's0 0-5, s2 6-7 n1')).toContain('+register s0 0');
 });
+
+test.each<[string, string, string, boolean]>([
+  ['nothing records the seal', 'create, gap', 's0 0-8, s1 3-5', true],
+  ['a lost volume may end at the seal', 'create, gap', 's0 0-8 n1+n2, s1 3-5 n1+n2', false],
+  ['the range goes on', 'create, gap', 's0 0-8, s1 3-5, s2 5-8', false],
+  ['a replica ends at the seal', 'create, gap', 's0 0-8 n1+n2, s0 0-3 n3, s1 3-5 n1+n2', false],
+  ['the successor is registered', 'create, gap, register s1 3', 's0 0-8, s1 3-5', false],
+  ['the seal survives', 'create, register s0 0, seal s0 3, gap', 's0 0-8, s1 3-5', false],
+])('a directory inside its predecessor: %s', (_, log, copies, isRefused) => {
+  const salvage = () => salvaged(log, copies);
+  if (isRefused) expect(salvage).toThrow('orders-r0-s0 has records beyond its seal');
+  else expect(salvage()).toContain('seal s0 3');
+});
