@@ -423,12 +423,15 @@ export function copyQueries(traces: Traces, firstGap: number): Map<string, CopyQ
   const readable = traces
     .ranges()
     .flatMap(({ proven }) => proven.filter(({ diskStart }) => diskStart !== null));
-  const queries = readable.map((segment): CopyQuery => {
+  const queries = readable.map((segment, at): CopyQuery => {
     const { name, range } = segment;
     const next = provenSuccessorOf(segment);
     const seals = claimedSeals(segment);
+    // The fallback ignores the commands, and seals where the next stored segment starts.
+    const stored = readable[at + 1];
+    const starts = [next && startOf(next), stored?.range === range ? stored.diskStart : null];
     const probes = [
-      ...new Set([...seals.map(({ end }) => end), (next && startOf(next)) ?? []].flat()),
+      ...new Set([...seals.map(({ end }) => end), ...starts.flatMap((start) => start ?? [])]),
     ];
     const needsKeys = isNewer(range);
     const isPlain =
