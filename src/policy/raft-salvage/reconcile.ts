@@ -79,7 +79,11 @@ function dropLeftovers(range: RangeTrace, copies: Copies): void {
   let previous: SegmentTrace | undefined;
   for (const [at, segment] of stored.entries()) {
     const { commands, diskStart, holders } = segment;
-    if (previous && diskStart !== null && commands.length === 0 && holders.length > 0) {
+    // A registration at another offset says nothing about this directory.
+    const isNamed = commands.some(
+      ({ name, args }) => name !== 'register_segment' || args[3] === diskStart,
+    );
+    if (previous && diskStart !== null && !isNamed && holders.length > 0) {
       const lead = copies.countLonger(previous, diskStart) - holders.length;
       segment.isStray = lead > 0 || (lead === 0 && at > lastUndeleted);
     }

@@ -174,9 +174,14 @@ test.each([
   expect(queries.map(({ seal }) => seal !== null)).toEqual(bits.map((one) => one === null));
 });
 
+test('probes the start of the next stored segment, which the fallback needs', () => {
+  const { traces } = inputsOf('register s0 0, register s1 3, seal s1 0', 's0 0-8, s2 7-9');
+  expect(copyQueries(traces, 9).get('orders-r0-s0')?.probes).toEqual([3n, 7n]);
+});
+
 test('probes the end of a saved seal, but not of a saved active segment', () => {
-  const { traces } = inputsOf('', 's1 5-8, s3 9-9', {
-    saved: 's0 0-5, s1 5-8, s2 8-8, s3 9-9 open',
+  const { traces } = inputsOf('', 's1 5-8, s3 8-8', {
+    saved: 's0 0-5, s1 5-8, s2 8-8, s3 8-8 open',
   });
   expect([...copyQueries(traces, 9).values()]).toEqual([
     { segment: 'orders-r0-s1', probes: [8n], keyBits: null, seal: SEAL },
