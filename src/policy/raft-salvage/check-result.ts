@@ -23,6 +23,7 @@ import {
   rangeTraceOf,
   segmentTraceOf,
   mayBeReused,
+  NEVER,
   type RangeTrace,
   type SegmentTrace,
   type Traces,
@@ -103,7 +104,10 @@ function checkUnlisted(result: SalvageResult, segment: SegmentTrace): SalvageFin
   // After a gap, the server may have refused the deletion under a hold whose entry is lost.
   const isConfirmed =
     copies.isMostlyGone(segment) &&
-    deletionsOf(segment).some(({ index }) => index <= lastCertain || holders.length === 0);
+    deletionsOf(segment).some(
+      ({ index }) =>
+        (index <= lastCertain && hasSealBefore(segment, index)) || holders.length === 0,
+    );
   return isConfirmed ? [] : [{ kind: 'unlisted', topic: range.topic.name, subject: name }];
 }
 
@@ -231,7 +235,12 @@ function checkSetting(
   command: RaftCommand,
 ): SalvageFinding[] {
   const { name, index, topic, args } = command;
-  if (topic === null || index <= lastCertain || !traces.isCurrent(command)) return [];
+  if (topic === null || !traces.isCurrent(command)) return [];
+  // The fallback can shorten a range, so that a purge from before the first gap passes its end.
+  const isRebuilt = ([id]: readonly [Term, Term]): boolean =>
+    traces.topics.get(topic)?.ranges.get(Number(seqOf(id)))?.restartedAt === NEVER;
+  const purged = name === 'set_range_starts' ? (pairsOf(args[1]) ?? []) : [];
+  if (index <= lastCertain && !purged.some(isRebuilt)) return [];
   const finding = (kind: SalvageFinding['kind']) => [{ kind, topic, subject: topic }];
   const listed = draft.state.topics.get(topic);
   if (name === 'set_topic_hold' && !listed && args[1] !== 'nil') return finding('hold');

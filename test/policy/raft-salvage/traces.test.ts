@@ -175,7 +175,7 @@ test.each([
 });
 
 test('probes the start of the next stored segment, which the fallback needs', () => {
-  const { traces } = inputsOf('register s0 0, register s1 3, seal s1 0', 's0 0-8, s2 7-9');
+  const { traces } = inputsOf('seal s0 3, register s1 3, seal s1 0', 's0 0-8, s2 7-9');
   expect(copyQueries(traces, 9).get('orders-r0-s0')?.probes).toEqual([3n, 7n]);
 });
 
