@@ -12,7 +12,12 @@ import {
   REPAIRING_MARKER,
   manifestPath,
 } from '../../format/layout/names.js';
-import { readLogFile, type ReadLogFileOptions } from '../../format/scan/read-log-file.js';
+import { isDamage } from '../../format/scan/tail.js';
+import {
+  readLogFile,
+  summarizeAfterCorruption,
+  type ReadLogFileOptions,
+} from '../../format/scan/read-log-file.js';
 import { FileContent } from '../../format/sidecar/file-manifest.js';
 import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
@@ -61,6 +66,8 @@ export interface PendingSeal {
   readonly presentFiles: readonly PresentFile[];
   readonly storedBytes: number;
   readonly decision: SealDecision;
+  /** The intact records after corruption that the changes remove. The decision does not count them. */
+  readonly unreachableRecords: number;
   readonly changes: readonly FileChange[];
   /** Replaces a truncation in `changes` if the sealed end is inside a batch. */
   readonly rewrite: Rewrite | null;
@@ -136,12 +143,17 @@ export function* planSealSteps(
     presentFiles,
     storedBytes: storedBytesOf(presentFiles),
     decision,
+    unreachableRecords: ['trimmed', 'fenced'].includes(decision.outcome)
+      ? sumOf(files, (file) => file.unreachableRecords)
+      : 0,
     changes,
     noted: hasIntentMarker,
   };
 }
 
 interface FileToSeal extends ScannedLogFile {
+  /** The intact records after the first corrupt byte. */
+  readonly unreachableRecords: number;
   /** Expected sidecars for all records. `sidecarsBelowEnd` stops at the sealed end. */
   readonly sidecars: ExpectedSidecars;
   readonly sidecarsBelowEnd: ExpectedSidecars;
@@ -165,6 +177,9 @@ function* readToSeal(
     onUnreadable: ({ position }) => void unreadable.push(position),
   });
   const file = yield* scannedOf(tolerant, kernel, name, reading);
+  const beyond = isDamage(file.classification)
+    ? yield* summarizeAfterCorruption(tolerant, kernel, reading)
+    : null;
   // A bad sector after the sealed end can be truncated. An earlier one needs a repair.
   if (tolerant.firstError && reading.state.nextOffset < options.endOffset)
     throw tolerant.firstError;
@@ -173,6 +188,7 @@ function* readToSeal(
   if (!index) throw new RangeError('internal error: no index was built while reading a log file');
   return {
     ...file,
+    unreachableRecords: beyond ? beyond.records : 0,
     ...(unreadable[0] !== undefined && { firstUnreadablePosition: unreadable[0] }),
     sidecars: {
       index: sidecar.bytes(),

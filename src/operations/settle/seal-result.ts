@@ -48,13 +48,13 @@ export function resultOf(
   pending: PendingSeal,
   quarantine: string | null,
 ): SealResult {
-  const { decision, presentFiles } = pending;
+  const { decision, presentFiles, unreachableRecords } = pending;
   const keptBytes = sumOf(decision.keep, ({ sizeBytes }) => sizeBytes);
   return {
     ...headOf(copy),
     outcome: decision.outcome,
     heldRecords: decision.heldRecords,
-    droppedRecords: decision.droppedRecords,
+    droppedRecords: decision.droppedRecords + unreachableRecords,
     droppedBytes: Math.max(0, pending.storedBytes - keptBytes),
     byteSize: decision.keptBytes,
     changedFiles: pending.changes.length,

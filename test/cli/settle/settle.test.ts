@@ -6,7 +6,12 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { lockLogRoot } from '../../../src/disk/lock.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { malachi, parseResult } from '../../helpers/cli/cli.js';
-import { clusterRoot, expectedCluster, metadataPath } from '../../helpers/clusters/cluster.js';
+import {
+  clusterRoot,
+  droppedRecordsOf,
+  expectedCluster,
+  metadataPath,
+} from '../../helpers/clusters/cluster.js';
 import { nodesOf } from '../../helpers/cli/plan.js';
 import { processName } from '../../helpers/disk/process-name.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
@@ -68,7 +73,7 @@ describe('the golden cluster', () => {
       expect(result).toMatchObject({
         outcome: want?.outcome,
         held_records: Number(want?.held),
-        dropped_records: Number(want?.dropped),
+        dropped_records: droppedRecordsOf(`${result.segment}/${result.replica}`),
         error: null,
       });
       const directory = join(cluster, want?.dir ?? '');

@@ -4,6 +4,7 @@ import { parse } from 'lossless-json';
 import type { MeasuredCopy, NodeCopies } from '../../../src/control-plane/inventory.js';
 import type { OverrunInputs } from '../../../src/engine/assess/plan-overrun.js';
 import { fixtures } from './golden.js';
+import { naiveFrames } from '../records/naive-resync.js';
 
 export const clusterRoot = join(fixtures, 'golden-cluster');
 export const metadataPath = join(clusterRoot, 'metadata.json');
@@ -78,4 +79,14 @@ export function clusterInputs(root: string): OverrunInputs {
     partial: false,
     failed: [],
   };
+}
+
+/** The server's `dropped` counts only the records that it can read. A truncation also removes the intact ones after rot. */
+export function droppedRecordsOf(key: string): number {
+  const { dir, outcome, held, dropped } = expectedCluster.copies[key] as ExpectedCopy;
+  if (outcome !== 'trimmed' && outcome !== 'fenced') return Number(dropped);
+  const intact = readdirSync(join(clusterRoot, dir))
+    .filter((name) => name.endsWith('.log'))
+    .flatMap((name) => naiveFrames(readFileSync(join(clusterRoot, dir, name)), 0));
+  return Number(dropped) + intact.length - Number(held);
 }

@@ -8,6 +8,7 @@ import { runToEnd } from '../../../src/format/scan/walk.js';
 import type { CopyToSeal } from '../../../src/operations/settle/plan-copy.js';
 import { inspect } from '../../../src/operations/inspect/inspect.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
+import { droppedRecordsOf } from '../../helpers/clusters/cluster.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -61,7 +62,7 @@ describe('seal_at on each copy of the golden cluster', () => {
     expect(result).toMatchObject({
       outcome: want.outcome,
       heldRecords: want.held,
-      droppedRecords: want.dropped,
+      droppedRecords: droppedRecordsOf(key),
       error: null,
     });
     expect({ ...dry, quarantine: null }).toEqual({ ...result, quarantine: null });

@@ -77,7 +77,7 @@ describe('settling a copy', () => {
     );
     expect(dropped).toMatchObject({
       outcome: 'fenced',
-      droppedRecords: 0,
+      droppedRecords: 1,
       droppedBytes: rotAt(2).length,
     });
     expect(readdirSync(copy.directory)).not.toContain('SETTLED');

@@ -15,6 +15,7 @@ import {
 } from '../../helpers/clusters/copies.js';
 import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { restoreAll, settle } from '../../helpers/operations/settling.js';
+import { naiveFrames } from '../../helpers/records/naive-resync.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
@@ -24,6 +25,8 @@ const tails = fc.oneof(
   fc.constant(tornAt(50)),
   fc.constant(Buffer.concat([tornAt(50), Buffer.alloc(40)])),
   fc.constant(rotAt(50)),
+  fc.constant(Buffer.concat([rotAt(50), frames(51, 54)])),
+  fc.constant(Buffer.concat([tornAt(50), frames(51, 53)])),
   fc.uint8Array({ minLength: 1, maxLength: 60 }).map((bytes) => Buffer.from(bytes)),
 );
 
@@ -87,6 +90,56 @@ function intactPrefix(copy: MadeCopy): Buffer {
   }
   return bytes;
 }
+
+/** Counts the bytes of the log files, and the intact records anywhere in them. */
+function contentsOf({ directory }: MadeCopy): { bytes: number; records: number } {
+  const logs = readdirSync(directory)
+    .filter((name) => name.endsWith('.log'))
+    .map((name) => readFileSync(join(directory, name)));
+  return {
+    bytes: Buffer.concat(logs).length,
+    records: logs.flatMap((log) => naiveFrames(log, 0)).length,
+  };
+}
+
+function filesOf({ directory }: MadeCopy): Map<string, string> {
+  return new Map(
+    readdirSync(directory).map((name) => [name, readFileSync(join(directory, name), 'hex')]),
+  );
+}
+
+test('the dry run, the real run and the files agree on every count and change', () => {
+  const root = tempDirectory();
+  fc.assert(
+    fc.property(spec, fc.boolean(), (made, dropRot) => {
+      rmSync(root, { recursive: true, force: true });
+      const copy = makeCopy(root, made);
+      const [before, oldFiles] = [contentsOf(copy), filesOf(copy)];
+      const run = (apply: boolean) =>
+        runToEnd(
+          sealAtSteps(withoutProcesses(nodeDisk), copy, {
+            apply,
+            dropRot,
+            quarantine: null,
+            assumeUnused: true,
+          }),
+        );
+      const [dry, result] = [run(false), run(true)];
+      const [after, newFiles] = [contentsOf(copy), filesOf(copy)];
+      const names = new Set([...oldFiles.keys(), ...newFiles.keys()]);
+      const changed = [...names].filter((name) => oldFiles.get(name) !== newFiles.get(name));
+      expect(result).toEqual(dry);
+      expect(result).toMatchObject({
+        droppedRecords: before.records - after.records,
+        droppedBytes: before.bytes - after.bytes,
+        changedFiles: changed.length,
+        fenced: newFiles.has('SEALED'),
+      });
+      expect(result.cut !== null).toBe(changed.some((name) => name.endsWith('.log')));
+    }),
+    { numRuns: 500 },
+  );
+});
 
 test('preserves records below the seal and is idempotent and reversible for any copy', () => {
   const root = tempDirectory();
