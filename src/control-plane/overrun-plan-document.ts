@@ -19,6 +19,21 @@ export interface PlannedAction {
   readonly surplusBytes: bigint;
 }
 
+/** A copy that was above its sealed size when a batch was saved. */
+export type SavedOverrun = Pick<
+  PlannedAction,
+  'replica' | 'segment' | 'startOffset' | 'endOffset' | 'recordedBytes'
+>;
+
+/** A copy that was refused instead of planned. */
+export interface SavedRefusal {
+  readonly replica: string;
+  readonly segment: string;
+  readonly message: string;
+  /** `null` in a batch of 0.4.0. */
+  readonly action: PlannedAction | null;
+}
+
 /** What `settle` needs from the metadata to detect a stale seal. */
 export interface SealContext {
   readonly segment: string;
@@ -46,8 +61,9 @@ export interface SavedOverrunPlan {
   readonly isLast: boolean;
   /** The nodes of the metadata. Empty in plans from earlier releases. */
   readonly nodes: readonly string[];
-  /** The node of each copy that was refused instead of planned. */
-  readonly refusedOn: readonly string[];
+  readonly refused: readonly SavedRefusal[];
+  /** Every unsettled copy, including this batch. Absent in plans from earlier releases. */
+  readonly overruns?: readonly SavedOverrun[];
   /** Total number of unsettled copies, including this batch. */
   readonly unsettled: bigint;
   /** Number of unsettled copies outside this batch. */
@@ -82,9 +98,16 @@ export function parseOverrunPlan({ name, text }: SourceText): SavedOverrunPlan {
     // Earlier releases omit is_last if nothing remains.
     isLast: root.field('is_last').value === true || remaining === 0n,
     nodes: list('nodes').map((node) => node.text('the name of a node')),
-    refusedOn: list('refused').map((copy) =>
-      copy.object('an object').field('replica').text('the name of a node'),
-    ),
+    refused: list('refused').map(readRefusal),
+    ...(root.has('overruns') && { overruns: list('overruns').map(readOverrun) }),
+  };
+}
+
+function readRefusal(node: JsonNode): SavedRefusal {
+  return {
+    ...readCopy(node.object('a refused copy, an object')),
+    message: node.field('message').text('the reason for the refusal'),
+    action: node.has('stored_bytes') ? readAction(node) : null,
   };
 }
 
@@ -122,29 +145,33 @@ function readActions(list: JsonNode): PlannedAction[] {
   return actions;
 }
 
+function readCopy(element: JsonNode): Pick<PlannedAction, 'replica' | 'segment'> {
+  const replica = element.field('replica').text('the name of a node');
+  const segment = element.field('segment').text("a segment's name");
+  if (!isNodeName(replica)) throw element.field('replica').error('a name without a slash');
+  if (!parseSegmentName(segment))
+    throw element.field('segment').error('a segment such as events-r0-s3');
+  return { replica, segment };
+}
+
+function readOverrun(element: JsonNode): SavedOverrun {
+  return {
+    ...readCopy(element.object('a copy, an object')),
+    startOffset: element.field('start_offset').u64(),
+    endOffset: element.field('end_offset').u64(),
+    recordedBytes: element.field('recorded_bytes').u64(),
+  };
+}
+
 function readAction(element: JsonNode): PlannedAction {
-  const replica = element.object('an action, an object').field('replica');
-  const segment = element.field('segment');
+  const overrun = readOverrun(element.object('an action, an object'));
+  const { recordedBytes } = overrun;
   const storedNode = element.field('stored_bytes');
   const surplusNode = element.field('surplus_bytes');
-  if (!isNodeName(replica.text('the name of a node')))
-    throw replica.error('a name without a slash');
-  if (!parseSegmentName(segment.text("a segment's name"))) {
-    throw segment.error('a segment such as events-r0-s3');
-  }
-  const recordedBytes = element.field('recorded_bytes').u64();
   const storedBytes = storedNode.u64();
   // The sizes are equal if `settle` was interrupted after truncating.
   if (storedBytes < recordedBytes) throw storedNode.error(`${recordedBytes} or more`);
   const surplusBytes = storedBytes - recordedBytes;
   if (surplusNode.u64() !== surplusBytes) throw surplusNode.error(String(surplusBytes));
-  return {
-    replica: replica.text('the name of a node'),
-    segment: segment.text("a segment's name"),
-    startOffset: element.field('start_offset').u64(),
-    endOffset: element.field('end_offset').u64(),
-    recordedBytes,
-    storedBytes,
-    surplusBytes,
-  };
+  return { ...overrun, storedBytes, surplusBytes };
 }

@@ -47,7 +47,7 @@ test('parses a saved plan without losing integer precision', () => {
     nextAfter: 'events-r0-s1/malachi@n3',
     isLast: false,
     nodes: [],
-    refusedOn: [],
+    refused: [],
     unsettled: 2n,
     remaining: 1n,
   });

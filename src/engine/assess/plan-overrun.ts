@@ -4,7 +4,11 @@ import {
   type NodeCopies,
   type MeasuredCopy,
 } from '../../control-plane/inventory.js';
-import type { SealContext } from '../../control-plane/overrun-plan-document.js';
+import type {
+  PlannedAction,
+  SavedOverrun,
+  SealContext,
+} from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
@@ -47,6 +51,7 @@ import {
   type SealEvidence,
   type Refusal,
 } from '../../policy/metadata/authorize.js';
+import type { SettlingCopy } from '../../policy/seal/select-copies.js';
 import type { CopyName } from '../../policy/seal/orphaned-fence.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { hiddenBySnapshot } from '../../policy/metadata/hidden-findings.js';
@@ -75,17 +80,18 @@ export interface OverrunInputs extends RootOptions, StateSources {
 }
 
 export interface MeasuredNode extends NodeCopies {
-  /** The copies with an interrupted settle, and the end in each marker; `null` if it is unreadable. */
-  readonly settling: readonly { readonly segment: string; readonly endOffset: bigint | null }[];
+  readonly settling: readonly SettlingCopy[];
   readonly errors: readonly Problem[];
 }
 
-export interface RefusedCopy extends CopyName {
+export interface RefusedCopy extends CopyName, Partial<Omit<PlannedAction, keyof CopyName>> {
   readonly reason: Refusal['reason'];
   readonly message: string;
 }
 
 export interface OverrunPlanResult extends OverrunPlan {
+  /** Every unsettled copy, so that `settle --plan` can check which of them remain. */
+  readonly overruns?: readonly SavedOverrun[];
   /** One entry per segment with an action. */
   readonly seals?: readonly SealContext[];
   /** The nodes of the metadata, by which `settle` names the same targets. */
@@ -125,7 +131,8 @@ export async function overrunPlanFromInputs(
   progress?: Progress,
 ): Promise<PlannedFrom> {
   const measures = await measureInputs(disk, inputs, progress);
-  const batch = planMeasured(measures, inputs);
+  const overruns: SavedOverrun[] = [];
+  const batch = planMeasured(measures, { ...inputs, onUnsettled: (copy) => overruns.push(copy) });
   const { metadata } = measures;
   const segments = [...new Set(batch.actions.map(({ segment }) => segment))];
   const { refusals, seals, doubts, leftovers } = await judge(disk, inputs, measures, (evidence) => {
@@ -140,15 +147,16 @@ export async function overrunPlanFromInputs(
     });
     return { refusals, seals, ...reviewSkipped(evidence, batch.skipped, ['rolled']) };
   });
-  const refused = batch.actions.flatMap(({ replica, segment }) => {
-    const refusal = refusals.get(segment);
-    return refusal ? { replica, segment, reason: refusal.reason, message: refusal.message } : [];
+  const refused = batch.actions.flatMap((action) => {
+    const refusal = refusals.get(action.segment);
+    return refusal ? { ...action, reason: refusal.reason, message: refusal.message } : [];
   });
   const answer = {
     ...batch,
     actions: batch.actions.filter(({ segment }) => !refusals.has(segment)),
     errors: [...batch.errors, ...refusalProblems(refusals), ...doubts],
     seals,
+    overruns,
     nodes: [...metadata.nodes].sort(compareUtf8),
     ...(refused.length > 0 && { refused }),
     ...(leftovers.length > 0 && { leftovers }),
@@ -205,7 +213,7 @@ export function judge<T>(
 
 export function planMeasured(
   { state, snapshot, supplied, errors }: Measured,
-  inputs: OverrunInputs & Pick<OverrunPlanOptions, 'selects' | 'dropRot'>,
+  inputs: OverrunInputs & Pick<OverrunPlanOptions, 'selects' | 'dropRot' | 'onUnsettled'>,
 ): OverrunPlanResult {
   const failedCopies = new Set(inputs.failed.map(renderCopyKey));
   const batch = planOverrun(snapshot, supplied, { ...inputs, failed: failedCopies });
@@ -283,7 +291,7 @@ export async function measureNode(
   metadata?: Snapshot,
 ): Promise<[MeasuredNode, RootListing]> {
   const copies = new Map<string, MeasuredCopy | null>();
-  const settling: MeasuredNode['settling'][number][] = [];
+  const settling: SettlingCopy[] = [];
   const { listing, errors } = await measureRoot(
     disk,
     root,

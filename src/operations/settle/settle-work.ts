@@ -13,12 +13,21 @@ import {
 } from '../../policy/seal/seal-standing.js';
 import { sealOf } from '../../policy/seal/seal-decision.js';
 import { findUnreached } from '../../policy/seal/unreached-segments.js';
-import type { CopyToSeal } from './plan-copy.js';
+import {
+  interruptedCopies,
+  plannedCopy,
+  selectSaved,
+  type PendingCopy,
+} from '../../policy/seal/select-copies.js';
+import type { NodeCopies } from '../../control-plane/inventory.js';
+import type { RootListing } from '../../engine/copies/root-listing.js';
+import { isTrusted } from '../../policy/metadata/staleness.js';
 import type { SealResult } from './seal-result.js';
 import { readText } from '../../engine/cluster/metadata.js';
 import { readClusterState } from '../../engine/cluster/cluster-state.js';
 import {
   measureInputs,
+  measureNode,
   planMeasured,
   type OverrunPlanResult,
   type OverrunInputs,
@@ -33,9 +42,6 @@ import type { SkipCounts, SkippedCopy } from '../../policy/seal/skipped-copies.j
 /** A reason to reject a copy without reading it. */
 export type Blocker = Omit<Problem, 'path'>;
 
-/** A copy to settle whose directory has not been located yet. */
-export type PendingCopy = Omit<CopyToSeal, 'logRoot' | 'directory'>;
-
 /** One copy of a batch with its verdict, as plain data. */
 export type WorkItem = { readonly copy: PendingCopy } & (
   { readonly permit: Permit } | { readonly refusal: Blocker }
@@ -46,6 +52,8 @@ export interface OverrunFindings {
   /** Counts of short copies and of fences without a recorded seal; `null` with a saved plan. */
   readonly shortCopies: number | null;
   readonly orphanedFences: number | null;
+  /** Copies that were confirmed before this run, and keep bytes after their seal. Absent if there are none. */
+  readonly confirmedCopies?: number;
   /** The copies and segments that were not compared with a seal. Empty with a saved plan. */
   readonly skipped: readonly SkippedCopy[];
   readonly skippedByReason: SkipCounts;
@@ -73,8 +81,15 @@ export interface BatchCounts {
   readonly waiting: number;
 }
 
+interface SelectedCopy {
+  readonly copy: PendingCopy;
+  readonly saved?: SavedSeal;
+  /** The refusal that the batch has recorded. The evidence for it may be on other hosts. */
+  readonly refusal?: Blocker;
+}
+
 export interface SettleWork extends Pick<Measured, 'state' | 'listings'> {
-  readonly copies: readonly { readonly copy: PendingCopy; readonly saved?: SavedSeal }[];
+  readonly copies: readonly SelectedCopy[];
   readonly counts: BatchCounts;
   readonly findings: OverrunFindings;
   /** Lists the segments in which no copy reaches the sealed length; `null` with a saved plan. */
@@ -92,16 +107,17 @@ export type AccessByNode = ReadonlyMap<string, boolean>;
  * @param limit an explicit `--batch-size`.
  * @throws InvalidInputError if the plan is invalid, only covers other nodes, or exceeds `limit`.
  */
-export function workFromOverrunPlan(
+export async function workFromOverrunPlan(
   disk: Disk,
   planPath: string,
   inputs: OverrunInputs,
   accessByNode: AccessByNode,
   limit = Infinity,
-): SettleWork {
+): Promise<SettleWork> {
   const batch = parseOverrunPlan({ name: planPath, text: readText(disk, planPath) });
   const elsewhere = copiesElsewhere(batch.actions, accessByNode);
-  if (batch.actions.length > 0 && !batch.actions.some(({ replica }) => accessByNode.has(replica))) {
+  const isGiven = ({ replica }: CopyName): boolean => accessByNode.has(replica);
+  if (batch.actions.length > 0 && ![...batch.actions, ...batch.refused].some(isGiven)) {
     const planNodes = elsewhere.map(({ replica }) => replica).join(', ');
     const ownNodes = [...accessByNode.keys()].map((node) => JSON.stringify(node)).join(', ');
     throw new InvalidInputError(
@@ -109,31 +125,39 @@ export function workFromOverrunPlan(
     );
   }
   const state = readClusterState(disk, inputs, inputs.nodes);
-  const contexts = new Map(batch.seals?.map((context) => [context.segment, context]));
-  const copies = batch.actions
-    .filter(({ replica }) => accessByNode.has(replica))
-    .map(plannedCopy)
-    .map((copy) => ({
-      copy,
-      saved: {
-        replica: copy.replica,
-        seal: copy.seal,
-        context: contexts.get(copy.segment) ?? null,
-      },
-    }));
-  if (copies.length > limit)
+  const nodes: NodeCopies[] = [...(inputs.measured?.nodes ?? [])];
+  const listings = new Map<string, RootListing>();
+  for (const root of inputs.nodes) {
+    const [node, listing] = await measureNode(disk, root, inputs);
+    nodes.push(node);
+    listings.set(root.node, listing);
+  }
+  const { snapshot } = state;
+  const trusts = (segment: string) => isTrusted(segment, inputs.trustMetadata ?? [], snapshot);
+  const { copies, withoutSeal, remaining } = selectSaved(batch, nodes, snapshot, trusts);
+  const changes = copies.filter(({ refusal }) => !refusal).length;
+  if (changes > limit)
     throw new InvalidInputError(
-      `--batch-size ${limit}: ${planPath} has ${copies.length} copies for these nodes. Plan again with that batch size, or omit the option`,
+      `--batch-size ${limit}: ${planPath} has ${changes} copies for these nodes. Plan again with that batch size, or omit the option`,
     );
-  const { nextAfter, isLast, remaining, refusedOn } = batch;
+  const { nextAfter, isLast } = batch;
+  const contexts = new Map(batch.seals?.map((context) => [context.segment, context]));
+  const refusals = withoutSeal.map(({ segment, message }) => ({
+    path: segment,
+    ...savedRefusal(`${message}. This batch lacks the seal, so run plan-overrun again for that`),
+  }));
   return {
-    copies,
+    copies: copies.map(({ copy, refusal }) => ({
+      copy,
+      saved: { ...copy, context: contexts.get(copy.segment) ?? null },
+      ...(refusal !== undefined && { refusal: savedRefusal(refusal) }),
+    })),
     state,
-    listings: new Map(),
+    listings,
     counts: {
       nextAfter,
       ...(isLast && { isLast }),
-      remaining: Number(remaining),
+      remaining,
       measured: null,
       waiting: 0,
     },
@@ -142,12 +166,16 @@ export function workFromOverrunPlan(
       orphanedFences: null,
       skipped: [],
       skippedByReason: {},
-      skippedOverruns: refusedOn.filter((node) => accessByNode.has(node)).length,
+      skippedOverruns: refusals.length,
       elsewhere,
     },
     unreached: null,
-    errors: inputs.measured?.errors ?? [],
+    errors: [...(inputs.measured?.errors ?? []), ...refusals],
   };
+}
+
+function savedRefusal(message: string): Blocker {
+  return { code: 'EMETADATA', message, exitCode: 4 };
 }
 
 function copiesElsewhere(
@@ -187,9 +215,11 @@ export async function workFromInputs(
     if (isUnsafe) throw new InvalidInputError(message);
     note?.(message);
   }
-  const failedKeys = new Set(inputs.failed.map(renderCopyKey));
-  const unfinished = interruptedCopies(snapshot, supplied, accessByNode).filter(
-    (copy) => !failedKeys.has(copyName(copy)),
+  const accessible = supplied.filter(({ node }) => accessByNode.get(node) === true);
+  const unfinished = interruptedCopies(
+    snapshot,
+    accessible,
+    new Set(inputs.failed.map(renderCopyKey)),
   );
   const unfinishedKeys = new Set(unfinished.map(copyName));
   const result = planMeasured(measurement, {
@@ -198,6 +228,9 @@ export async function workFromInputs(
     dropRot,
     selects: (copy) => accessByNode.has(copy.replica) && !unfinishedKeys.has(copyName(copy)),
   });
+  const confirmed = dropRot
+    ? []
+    : result.confirmed.filter(({ replica }) => accessByNode.has(replica));
   const { actions, nextAfter, isLast, skipped, skippedByReason, skippedOverruns } = result;
   return {
     copies: [...unfinished, ...actions.map(plannedCopy)].map((copy) => ({ copy })),
@@ -213,6 +246,7 @@ export async function workFromInputs(
     findings: {
       shortCopies: result.short.length,
       orphanedFences: result.orphanedFences.length,
+      ...(confirmed.length > 0 && { confirmedCopies: confirmed.length }),
       skipped,
       skippedByReason,
       skippedOverruns,
@@ -245,32 +279,4 @@ function settledStates(
 function waitingSegments({ skipped }: OverrunPlanResult): number {
   const waitingCopies = skipped.filter(({ reason }) => reason === 'replica_not_supplied');
   return new Set(waitingCopies.map(({ segment }) => segment)).size;
-}
-
-function plannedCopy(action: PlannedAction): PendingCopy {
-  const { replica, segment, startOffset, endOffset, recordedBytes, storedBytes } = action;
-  const seal = { startOffset, endOffset, byteSize: recordedBytes };
-  return { replica, segment, seal, plannedBytes: storedBytes };
-}
-
-/** Selects the copy regardless of its size, if the metadata lists the segment as sealed. */
-function sealedCopy(snapshot: Snapshot, { replica, segment }: CopyName): PendingCopy[] {
-  const listing = snapshot.byName.get(segment);
-  if (listing?.state !== 'sealed') return [];
-  return [{ replica, segment, seal: sealOf(listing), plannedBytes: null }];
-}
-
-/** Lists the copies with an interrupted settle. An invalid intent marker is handled when the copy is read. */
-function interruptedCopies(
-  snapshot: Snapshot,
-  nodes: Measured['supplied'],
-  accessByNode: AccessByNode,
-): PendingCopy[] {
-  return nodes.flatMap(({ node: replica, settling = [] }) =>
-    (accessByNode.get(replica) === true ? settling : []).flatMap(({ segment, endOffset }) =>
-      sealedCopy(snapshot, { replica, segment }).filter(
-        ({ seal }) => endOffset === null || endOffset === seal.endOffset,
-      ),
-    ),
-  );
 }

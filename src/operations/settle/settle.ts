@@ -131,18 +131,20 @@ export async function settleCluster(
   const work =
     plan === null
       ? await workFromInputs(disk, inputs, cluster.nodes, { all, dropRot, progress, note })
-      : workFromOverrunPlan(disk, plan, inputs, cluster.nodes, request.planLimit);
+      : await workFromOverrunPlan(disk, plan, inputs, cluster.nodes, request.planLimit);
   const { verdicts, unowned, doubts, leftovers } = await judge(disk, inputs, work, (evidence) => ({
-    verdicts: work.copies.map(({ copy, saved }) => ({
+    verdicts: work.copies.map(({ copy, saved, refusal }) => ({
       copy,
+      refusal,
       verdict: authorize(evidence, { segment: copy.segment, saved }),
     })),
     unowned: unownedIn(evidence),
     ...reviewSkipped(evidence, work.findings.skipped),
   }));
-  const items = verdicts.map(({ copy, verdict }): WorkItem => {
+  const items = verdicts.map(({ copy, verdict, refusal }): WorkItem => {
     if (verdict.kind === 'refused')
       return { copy, refusal: toProblem(copy.segment, refusalOf(verdict)) };
+    if (refusal) return { copy, refusal };
     const unconfirmed = request.preview?.review(apply, copyName(copy), copy);
     if (unconfirmed) return { copy, refusal: toProblem(copy.segment, unconfirmed) };
     if (verdict.legalHold !== null) legalHold?.(verdict.legalHold);

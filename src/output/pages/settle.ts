@@ -82,10 +82,16 @@ function rowOf(copy: SealResult, { applied, style }: ChangeView): Row {
   ];
 }
 
+const DROP_ROT = 'diagnose reports rot as an overrun. To truncate it, add --drop-rot.';
+
 function detailsText(copy: SealResult, { applied, style }: ChangeView): string {
   const { outcome, reason } = copy;
   const lines = truncationLines(copy, applied && SETTLED_OUTCOMES.includes(outcome));
   if (reason !== null) lines.push(`${outcomeLabel(outcome, applied)}: ${reason}.`);
+  if (outcome === 'confirmed')
+    lines.push(`Rot after the seal ${applied ? 'was' : 'would be'} kept. ${DROP_ROT}`);
+  if (!SETTLED_OUTCOMES.includes(outcome) && copy.fenced && copy.changedFiles > 0)
+    lines.push(`The copy ${applied ? 'was' : 'would be'} fenced against appends.`);
   if (lines.length === 0) return '';
   return `${painter(outcome, style)(safeText(copyName(copy)))}\n${paragraphs(lines, style, 2)}`;
 }
@@ -121,10 +127,10 @@ const SETTLED_OUTCOMES: readonly SealOutcome[] = ['trimmed', 'fenced', 'confirme
 function emptyBatchLine(result: SettleResult, { call }: RunView): string {
   const { measured, remaining, skippedOverruns } = result;
   if (remaining > 0)
-    return `Nothing to settle in this batch. Before --after, ${count(remaining, 'copy is', 'copies are')} not settled.`;
+    return `Nothing to settle in this batch. ${measured === null ? 'Outside it' : 'Before --after'}, ${count(remaining, 'copy is', 'copies are')} not settled.`;
   if (skippedOverruns > 0 || measuredNothing(result)) return 'Nothing can be settled yet.';
   if (doubtsMetadata(result)) return 'Nothing can be settled with this metadata.';
-  if (!measured) return 'Nothing to settle.';
+  if (!measured || result.confirmedCopies) return 'Nothing to settle.';
   // Copies in inventories are measured, but their overruns are not part of the result.
   if (hasOption(call, '--inventory')) return 'Nothing to settle on the given nodes.';
   return `Nothing to settle: ${count(measured, 'copy', 'copies')} compared with the sealed size, none overrun.`;
@@ -136,10 +142,7 @@ function summaryLine(result: SettleResult, view: ChangeView): string {
   const outcomes = outcomesText(SHOWN_OUTCOMES, SETTLED_OUTCOMES, shown, view);
   const head = `${count(results.length, 'copy', 'copies')}${outcomes}`;
   if (remaining === 0) return `${head}.${hasOption(view.call, '--after') ? ` ${LAST_BATCH}` : ''}`;
-  const earlier =
-    result.measured === null
-      ? `When it was saved, earlier batches still had ${count(remaining, 'copy', 'copies')}. Run plan-overrun to see what is left.`
-      : `Before --after, ${count(remaining, 'copy is', 'copies are')} not settled.`;
+  const earlier = `${result.measured === null ? 'Outside it' : 'Before --after'}, ${count(remaining, 'copy is', 'copies are')} not settled.`;
   return isLast
     ? `${head}. ${LAST_BATCH} ${earlier}`
     : `${head}. ${count(remaining, 'other copy is', 'other copies are')} not settled yet.`;
@@ -149,7 +152,7 @@ const LAST_BATCH = 'This is the last batch.';
 
 function unownedText({ unowned, results, applied }: SettleResult, style: Style): string {
   const truncatedSegments = new Set(
-    results.flatMap(({ outcome, segment }) => (outcome === 'trimmed' ? segment : [])),
+    results.flatMap(({ droppedRecords, segment }) => (droppedRecords ? segment : [])),
   );
   const places = unowned
     .filter(({ segment }) => truncatedSegments.has(segment))
@@ -193,6 +196,11 @@ function unresolvedText(result: SettleResult, style: Style): string {
   if (orphanedFences) findings.push(count(orphanedFences, 'orphaned fence'));
   if (findings.length > 0)
     text += paragraph(`Found ${sentenceList(findings)}, which settle cannot fix.`, style);
+  if (result.confirmedCopies)
+    text += paragraph(
+      `${count(result.confirmedCopies, 'confirmed copy keeps', 'confirmed copies keep')} bytes after the seal. ${DROP_ROT}`,
+      style,
+    );
   text += skippedText(result, style);
   if (elsewhere.length > 0) {
     const total = sumOf(elsewhere, ({ copies }) => copies);

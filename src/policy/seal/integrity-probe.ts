@@ -3,7 +3,7 @@ import type { MeasuredCopy, NodeCopies } from '../../control-plane/inventory.js'
 import type { SealedSegment, ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
-import { sealOf } from './seal-decision.js';
+import { sealOf, type Seal } from './seal-decision.js';
 import { standingOfSize } from './seal-standing.js';
 
 /** A copy of a sealed segment and its measured size. */
@@ -77,6 +77,11 @@ export function probeIntegrity(
   return probe;
 }
 
+export function isUnsettled(copy: MeasuredCopy, seal: Seal): boolean {
+  const { standing } = standingOfSize(copy.storedBytes, seal, copy);
+  return standing === 'good_after_settle' || copy.unfinished === 'settle';
+}
+
 class Probe implements ProbeAnswer {
   measured = 0;
   readonly unsettled: MeasuredAgainstSeal[] = [];
@@ -125,10 +130,8 @@ class Probe implements ProbeAnswer {
     this.measured += 1;
     const storedBytes = copy === 'absent' ? 0n : copy.storedBytes;
     const measurement = { segment, replica, storedBytes };
-    const claim = copy === 'absent' ? null : copy;
-    const { standing } = standingOfSize(storedBytes, sealOf(segment), claim);
-    if (standing === 'short' || standing === 'missing') this.short.push(measurement);
-    else if (standing === 'good_after_settle' || claim?.unfinished === 'settle')
+    if (storedBytes < segment.byteSize) this.short.push(measurement);
+    else if (copy !== 'absent' && isUnsettled(copy, sealOf(segment)))
       this.unsettled.push(measurement);
     else if (storedBytes > segment.byteSize) this.confirmed.push(measurement);
   }

@@ -1,6 +1,7 @@
 import { renderCopyKey, compareCopyKeys, type CopyKey } from '../../control-plane/copy-key.js';
 import type { NodeCopies } from '../../control-plane/inventory.js';
-import type { PlannedAction } from '../../control-plane/overrun-plan-document.js';
+import { endOffset as endOf } from '../../control-plane/listed-segment.js';
+import type { PlannedAction, SavedOverrun } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { InvalidInputError } from '../../errors.js';
@@ -52,6 +53,8 @@ export interface OverrunPlanOptions extends ProbeOptions {
   readonly selects?: (copy: CopyName) => boolean;
   /** Also plan the copies that were confirmed with rot after their sealed records. */
   readonly dropRot?: boolean;
+  /** Receives every unsettled copy, in this batch or not. */
+  readonly onUnsettled?: (copy: SavedOverrun) => void;
 }
 
 /**
@@ -76,6 +79,16 @@ export function planOverrun(
   const candidates = [...probe.unsettled, ...(options.dropRot ? probe.confirmed : [])].filter(
     isSelected,
   );
+  for (const { replica, segment } of probe.unsettled) {
+    const { name, startOffset, byteSize: recordedBytes } = segment;
+    options.onUnsettled?.({
+      replica,
+      segment: name,
+      startOffset,
+      endOffset: endOf(segment),
+      recordedBytes,
+    });
+  }
   const later = candidates.filter((copy) => !after || compareCopyKeys(copy, after) > 0);
   const batch = plan(snapshot, wraps ? candidates : later, batchSize, after);
   const last = batch.at(-1);

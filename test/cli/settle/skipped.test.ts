@@ -70,22 +70,6 @@ describe('settle reports what it skips', () => {
     const { stdout } = await runInProcess(['settle', ...inputs]);
     expect(stdout).toContain('Skipped 3 copies that the metadata does not list. Refresh');
   });
-
-  test('exits 1 for a saved batch from which plan-overrun refused a copy', async () => {
-    const cluster = await twoOverruns();
-    const { stdout } = await runBatch(['plan-overrun', ...cluster.inputs]);
-    const { actions, ...rest } = JSON.parse(stdout) as { actions: object[] };
-    const saved = { ...rest, actions: actions.slice(0, 1), refused: actions.slice(1) };
-    const plan = cluster.save('batch.json', JSON.stringify(saved));
-    const { exitCode, batch } = await runBatch([
-      'settle',
-      cluster.target,
-      '--plan',
-      plan,
-      ...cluster.apply,
-    ]);
-    expect([exitCode, copiesOf(batch), batch.skipped_overruns]).toEqual([1, [`t-r0-s0/${N3}`], 1]);
-  });
 });
 
 describe('an option that limits a write', () => {

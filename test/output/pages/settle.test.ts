@@ -174,12 +174,12 @@ describe('settle output', () => {
     );
   });
 
-  test('dates the count of a last saved batch, and says that diagnose may need metadata', () => {
+  test('counts what remains after a last saved batch, and says that diagnose may need metadata', () => {
     const last = { applied: true, remaining: 1, measured: null, isLast: true } as const;
     const followed = { name: 'settle', options: [{ flag: '--plan', value: 'plan.json' }] };
     const text = renderSettling(resultWith([trimmed], last), { call: followed, style });
     expect(text.replaceAll('\n', ' ')).toMatch(
-      /When it was saved, earlier batches still had 1 copy\..*add the --metadata of the batch:/,
+      /Outside it, 1 copy is not settled\..*add the --metadata of the batch:/,
     );
   });
 

@@ -1,0 +1,119 @@
+/* Selects the copies that `settle` reads. A saved batch says what to change, and the volumes say what remains. */
+import { copyName } from '../../control-plane/copy-key.js';
+import type { NodeCopies } from '../../control-plane/inventory.js';
+import type {
+  PlannedAction,
+  SavedOverrun,
+  SavedOverrunPlan,
+  SavedRefusal,
+} from '../../control-plane/overrun-plan-document.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import { isUnsettled } from './integrity-probe.js';
+import type { CopyName } from './orphaned-fence.js';
+import { sealOf, type Seal } from './seal-decision.js';
+
+/** A copy to settle whose directory has not been located yet. */
+export interface PendingCopy extends CopyName {
+  readonly seal: Seal;
+  /** Size of the log files at planning time; `null` if the copy was not selected by size. */
+  readonly plannedBytes: bigint | null;
+}
+
+/** A copy with an interrupted settle, and the end in its marker; `null` if that is unreadable. */
+export interface SettlingCopy {
+  readonly segment: string;
+  readonly endOffset: bigint | null;
+}
+
+function savedSeal({ startOffset, endOffset, recordedBytes }: SavedOverrun): Seal {
+  return { startOffset, endOffset, byteSize: recordedBytes };
+}
+
+export function plannedCopy(action: PlannedAction): PendingCopy {
+  const { replica, segment, storedBytes } = action;
+  return { replica, segment, seal: savedSeal(action), plannedBytes: storedBytes };
+}
+
+/** Selects the copy regardless of its size. Returns `null` unless the metadata lists the segment as sealed. */
+function sealedCopy(snapshot: Snapshot | null, { replica, segment }: CopyName): PendingCopy | null {
+  const entry = snapshot?.byName.get(segment);
+  if (entry?.state !== 'sealed') return null;
+  return { replica, segment, seal: sealOf(entry), plannedBytes: null };
+}
+
+/**
+ * Selects the interrupted settles to resume. An invalid intent marker is handled when the copy is read.
+ *
+ * @param failed the `SEGMENT/NODE` keys of copies to ignore.
+ */
+export function interruptedCopies(
+  snapshot: Snapshot,
+  nodes: readonly { readonly node: string; readonly settling?: readonly SettlingCopy[] }[],
+  failed: ReadonlySet<string>,
+): PendingCopy[] {
+  return nodes.flatMap(({ node: replica, settling = [] }) =>
+    settling.flatMap(({ segment, endOffset }) => {
+      const copy = sealedCopy(snapshot, { replica, segment });
+      if (!copy || failed.has(copyName(copy))) return [];
+      return endOffset === null || endOffset === copy.seal.endOffset ? copy : [];
+    }),
+  );
+}
+
+/** A copy that cannot be measured, or whose node was not given, is presumed to be unchanged. */
+function isStillOverrun(
+  { replica, segment }: CopyName,
+  seal: Seal,
+  nodes: readonly NodeCopies[],
+): boolean {
+  const node = nodes.find((one) => one.node === replica);
+  const copy = node?.copies.get(segment);
+  if (copy === undefined) return node?.complete !== true;
+  return copy === null || isUnsettled(copy, seal);
+}
+
+type Batch = Pick<SavedOverrunPlan, 'actions' | 'refused' | 'overruns' | 'unsettled' | 'remaining'>;
+
+export interface SavedSelection {
+  /** A recorded refusal stands unless the segment is trusted, because its evidence may be on other hosts. */
+  readonly copies: readonly { readonly copy: PendingCopy; readonly refusal?: string }[];
+  /** The refusals whose seal neither the batch nor the metadata has. */
+  readonly withoutSeal: readonly SavedRefusal[];
+  /** The overruns that neither an action nor a refusal covers. A reviewer may have removed either. */
+  readonly remaining: number;
+}
+
+/** @param nodes the given nodes, as they are now. */
+export function selectSaved(
+  batch: Batch,
+  nodes: readonly NodeCopies[],
+  snapshot: Snapshot | null,
+  isTrusted: (segment: string) => boolean,
+): SavedSelection {
+  const isGiven = ({ replica }: CopyName): boolean => nodes.some(({ node }) => node === replica);
+  const refusals = batch.refused.filter(isGiven).map((saved) => ({
+    saved,
+    copy: saved.action ? plannedCopy(saved.action) : sealedCopy(snapshot, saved),
+  }));
+  const refused = refusals.flatMap(({ saved, copy }) => {
+    if (!copy) return [];
+    if (isTrusted(copy.segment)) return { copy };
+    return isStillOverrun(copy, copy.seal, nodes) ? { copy, refusal: saved.message } : [];
+  });
+  const planned = batch.actions.filter(isGiven).map((action) => ({ copy: plannedCopy(action) }));
+  return {
+    copies: [...planned, ...refused],
+    withoutSeal: refusals.flatMap(({ saved, copy }) => (copy ? [] : saved)),
+    remaining: countRemaining(batch, nodes),
+  };
+}
+
+function countRemaining(batch: Batch, nodes: readonly NodeCopies[]): number {
+  const { actions, refused, overruns, unsettled, remaining } = batch;
+  const covered = new Set([...actions, ...refused].map(copyName));
+  // Earlier releases saved only the counts.
+  if (!overruns) return Math.max(Number(remaining), Number(unsettled) - covered.size);
+  return overruns.filter(
+    (copy) => !covered.has(copyName(copy)) && isStillOverrun(copy, savedSeal(copy), nodes),
+  ).length;
+}
