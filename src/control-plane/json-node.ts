@@ -3,7 +3,7 @@ import { itemAt } from '../basics/lists.js';
 import { MAX_U64 } from '../basics/bigints.js';
 import { similarNames } from '../basics/nearest.js';
 import { InvalidInputError } from '../errors.js';
-import { parseJsonText } from './json-text.js';
+import { DuplicateKey, parseJsonText } from './json-text.js';
 
 const SHOWN_CHARACTERS = 60;
 
@@ -116,9 +116,19 @@ export class JsonNode {
     return isObject(this.value) && Object.hasOwn(this.value, name);
   }
 
-  /** Returns a child node. Its value is `undefined` if the key is missing. */
+  /** Validates an optional comment. A comment may repeat, because its text is never used. */
+  comment(name: string): void {
+    const isRepeated = isObject(this.value) && this.value[name] instanceof DuplicateKey;
+    if (this.has(name) && !isRepeated) this.field(name).text('a string');
+  }
+
+  /**
+   * Returns a child node. Its value is `undefined` if the key is missing.
+   * @throws {InvalidInputError} if the key repeats with different values.
+   */
   field(name: string): JsonNode {
     const value = isObject(this.value) && this.has(name) ? this.value[name] : undefined;
+    if (value instanceof DuplicateKey) throw value.error();
     return new JsonNode(value, this.#source, this, name);
   }
 
@@ -169,13 +179,13 @@ export function nodeAt(
   return new JsonNode(value, source, parent, itemAt(keys, keys.length - 1));
 }
 
-/** Whether a parsed value is a JSON object, as opposed to an array or a `LosslessNumber`. */
+/** Whether a parsed value is a JSON object, as opposed to an array, a number or a `DuplicateKey`. */
 export function isObject(value: unknown): value is Record<string, unknown> {
   return (
     typeof value === 'object' &&
     value !== null &&
     !Array.isArray(value) &&
-    !(value instanceof LosslessNumber)
+    !(value instanceof LosslessNumber || value instanceof DuplicateKey)
   );
 }
 

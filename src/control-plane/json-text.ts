@@ -10,15 +10,24 @@ const WHOLE_NUMBER = /^(0|-?[1-9]\d{0,19})$/;
  */
 const NEEDS_LOSSLESS = /(?:^|[:,[])\s*(?:-?\d{16}|-?\d+[.eE]|-0)/;
 
+/** Replaces the values of a key that repeats with different values. Only reading it is an error. */
+export class DuplicateKey {
+  readonly error: () => InvalidInputError;
+
+  constructor(error: () => InvalidInputError) {
+    this.error = error;
+  }
+}
+
 /**
  * Parses JSON. Integers of up to 20 digits become an exact `number` or `bigint`; other numbers
- * become `LosslessNumber`. A key may repeat only with the same value. Uses `JSON.parse` whenever
- * that is lossless, because it is ten times as fast and needs less memory.
+ * become `LosslessNumber`. Conflicting values of a key become a `DuplicateKey`. Uses `JSON.parse`
+ * whenever that is lossless, because it is ten times as fast and needs less memory.
  * @param source the document's name, for error messages.
- * @param linesBefore number of lines that precede `text` in the document.
- * @throws {InvalidInputError} with the line number of a syntax error or a conflicting key.
+ * @param linesBefore counts the lines that precede `text` in the document. Called only for an error.
+ * @throws {InvalidInputError} with the line number of a syntax error.
  */
-export function parseJsonText(source: string, text: string, linesBefore = 0): unknown {
+export function parseJsonText(source: string, text: string, linesBefore = () => 0): unknown {
   // Invalid JSON is parsed a second time to locate the error.
   return parsePlainJson(text) ?? parseExactly(source, text, linesBefore);
 }
@@ -58,19 +67,20 @@ function countKeys(root: unknown): number {
   return keys;
 }
 
-function parseExactly(source: string, text: string, linesBefore: number): unknown {
+function parseExactly(source: string, text: string, linesBefore: () => number): unknown {
   // The parser calls this only if the values differ.
-  const onDuplicateKey = ({ key, position }: DuplicateKeyInfo): never => {
-    const line = linesBefore + text.slice(0, position).split('\n').length;
-    throw new InvalidInputError(
-      `${source}: expected unique keys, found a duplicate ${JSON.stringify(key)} on line ${line} with a different value: keep only one`,
-    );
-  };
+  const onDuplicateKey = ({ key, position }: DuplicateKeyInfo): DuplicateKey =>
+    new DuplicateKey(() => {
+      const line = linesBefore() + text.slice(0, position).split('\n').length;
+      return new InvalidInputError(
+        `${source}: expected unique keys, found a duplicate ${JSON.stringify(key)} on line ${line} with a different value: keep only one`,
+      );
+    });
   try {
     return parse(text, undefined, { parseNumber, onDuplicateKey });
   } catch (error) {
     if (error instanceof SyntaxError) {
-      const fault = describeFault(text, error.message, linesBefore);
+      const fault = describeFault(text, error.message, linesBefore());
       throw new InvalidInputError(`${source}: expected JSON, ${fault}`);
     }
     if (error instanceof RangeError) {

@@ -1,3 +1,4 @@
+import { isInvalidInput, orNull } from '../errors.js';
 import { decodeUtf8, textBytes } from './document-text.js';
 import {
   CLOSE_BRACE,
@@ -49,7 +50,7 @@ function* topicsIn(part: Part): Generator<JsonNode, void> {
       for (const one of values) yield* topicsIn(one);
       return;
     }
-    value = parseJsonText(source, wholeText, part.linesBefore);
+    value = parseJsonText(source, wholeText, () => part.linesBefore);
   }
   const root = new JsonNode(value, source, null, '');
   // Recognize the document's form despite a misspelled key, so that the error names that key.
@@ -68,13 +69,11 @@ function* topicsIn(part: Part): Generator<JsonNode, void> {
 
 function parsePart({ source, text, linesBefore }: Part, start: number, end: number): unknown {
   const part = text.subarray(start, end);
-  try {
-    return parseJsonText(source, decodeUtf8(source, part));
-  } catch {
-    // Counting lines is slow, so do it only after a failure and reparse for an accurate error.
-    const lines = linesBefore + countLines(text, 0, start);
-    return parseJsonText(source, decodeUtf8(source, part, lines), lines);
-  }
+  // Counting lines is slow, so do it only for an error.
+  const lines = (): number => linesBefore + countLines(text, 0, start);
+  const decoded =
+    orNull(() => decodeUtf8(source, part), isInvalidInput) ?? decodeUtf8(source, part, lines());
+  return parseJsonText(source, decoded, lines);
 }
 
 /**

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { LosslessNumber } from 'lossless-json';
 import { expect, test } from 'vitest';
+import { JsonNode, parseJson } from '../../src/control-plane/json-node.js';
 import { parseJsonText, parsePlainJson } from '../../src/control-plane/json-text.js';
 import { InvalidInputError } from '../../src/errors.js';
 
@@ -23,14 +24,24 @@ test.each(['1.0', '1e3', '1E3', '-0', '123456789012345678901', '-1.5e-7'])(
   },
 );
 
+function readAll(node: JsonNode): void {
+  if (node.isArray()) for (const element of node.elements('an array')) readAll(element);
+  for (const key of node.keys()) readAll(node.field(key));
+}
+
 test.each([
   '{"a":1,"a":2}',
   '{"a":1,"a":9007199254740993}',
   '{"a" :1,"\\u0061"\t:2}',
   '[null,{"b":[{"a":{"x":1},"a":{"x":2}}]}]',
   '{"a":"\\":","a":null}',
-])('rejects the conflicting keys of %s', (text) => {
-  expect(() => parseJsonText('x.json', text)).toThrow('found a duplicate "a" on line 1');
+  '{"a":1,"a":2,"a":{}}',
+])('rejects the conflicting keys of %s when they are read', (text) => {
+  expect(() => readAll(parseJson('x.json', text))).toThrow('found a duplicate "a" on line 1');
+});
+
+test('ignores conflicting keys that are never read', () => {
+  expect(parseJson('x.json', '{"//":"one","//":"two","a":1}').field('a').u64()).toBe(1n);
 });
 
 test('accepts a duplicate key with the same value', () => {
@@ -74,7 +85,8 @@ test.each([
 });
 
 test('reports the line of a duplicate key', () => {
-  expect(() => parseJsonText('x.json', '{"a":1,\n"a":2}', 10)).toThrow(
+  const value = parseJsonText('x.json', '{"a":1,\n"a":2}', () => 10);
+  expect(() => readAll(new JsonNode(value, 'x.json', null, ''))).toThrow(
     'x.json: expected unique keys, found a duplicate "a" on line 12 with a different value',
   );
 });
