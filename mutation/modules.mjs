@@ -21,4 +21,8 @@ export const MODULES = {
     tests: 'test/policy/plan/unread-segments.test.ts',
   },
   next: { source: 'src/policy/next/*.ts', tests: 'test/policy/next/' },
+  update: {
+    source: 'src/policy/common/update-case.ts',
+    tests: 'test/policy/common/update-case.test.ts',
+  },
 };

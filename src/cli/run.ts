@@ -56,6 +56,11 @@ export async function run(argv: readonly string[]): Promise<number> {
     await output.result(renderNext(failure.next, style));
   }
   const outputFailure = await runAndReport(output, () => output.finish());
+  const fatal = failure ?? outputFailure;
+  if (fatal && argv.includes('check')) {
+    const { failJunitReport } = await import('./commands/check.js');
+    await failJunitReport(context, argv, fatal.message);
+  }
   // Yield once so that a signal received during synchronous work is handled before returning.
   await nextEventLoopTurn();
   for (const error of [failure, outputFailure]) if (error) context.raise(error.exitCode);

@@ -30,7 +30,7 @@ const entry = isExecutable ? [] : [fileURLToPath(new URL('../../bin/malachi.js',
  */
 export async function spawnMalachi(
   context: Context,
-  { args, directory, temporary }: ConfinedRun,
+  { args, directory, temporary, clusterFile }: ConfinedRun,
   timeoutSeconds: number,
 ): Promise<FinishedRun> {
   const depth = Number(process.env[DEPTH_VARIABLE] ?? OUTERMOST) + 1;
@@ -57,6 +57,7 @@ export async function spawnMalachi(
           ...Object.fromEntries(
             Object.entries(process.env).filter(([name]) => !SETTING.test(name)),
           ),
+          ...(clusterFile !== null && { MALACHI_CLUSTER: clusterFile }),
           FORCE_COLOR: '0',
           [DEPTH_VARIABLE]: String(depth),
           ...(temporary === null

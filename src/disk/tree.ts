@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { StorageError, hasCode, orNull } from '../errors.js';
 import { readInChunks } from '../format/scan/byte-source.js';
 import { DEFAULT_DIRECTORY_MODE, type Disk } from './disk.js';
@@ -8,6 +8,7 @@ import { applyAccess, type FileAccess } from './access.js';
 import { TolerantSource } from '../format/scan/tolerant-source.js';
 import { writeAndClose, writeChunks } from './durable.js';
 import { withFile } from './file-source.js';
+import { isLockName } from './lock.js';
 
 /** Creates a private, uniquely named directory in the system's temporary directory, or `parent`. */
 export function makeTemporaryDirectory(disk: Disk, parent = tmpdir()): string {
@@ -33,15 +34,16 @@ export function makeDirectories(disk: Disk, path: string): void {
 }
 
 /**
- * Copies a file or directory tree to a new path, following symlinks to files. Does not fsync.
+ * Copies a file or directory tree to a new path, following symlinks to files. A lock stays a link,
+ * because its target is not a path. Does not fsync.
  *
  * @throws StorageError for a device or a symlink to a directory.
  */
 export function copyTree(disk: Disk, from: string, to: string): void {
-  if (disk.lstat(from).kind !== 'directory') {
-    copyFile(disk, from, to);
-    return;
-  }
+  const { kind } = disk.lstat(from);
+  if (kind === 'link' && isLockName(basename(from)))
+    return disk.symbolicLink(disk.readLink(from), to);
+  if (kind !== 'directory') return copyFile(disk, from, to);
   disk.makeDirectory(to);
   for (const { name, utf8 } of disk.readDirectory(from)) {
     const source = join(from, name);

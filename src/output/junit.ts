@@ -2,11 +2,31 @@ import { itemAt, sumOf } from '../basics/lists.js';
 import type { CaseReport, CheckResult } from '../operations/check/check.js';
 import { failureLines } from './pages/check.js';
 
-/** Renders the result of `check` as JUnit XML. */
-export function renderJunit(result: CheckResult, suite: string): string {
-  const { cases, summary } = result;
+type TestCase = Omit<CaseReport, 'error'> & { readonly error?: { readonly message: string } };
+
+/** Renders the result of `check` as JUnit XML. An error outside any case becomes a test of its own. */
+export function renderJunit({ cases, errors }: CheckResult, suite: string): string {
+  const ofCases = new Set(cases.map(({ error }) => error));
+  const others = errors.filter((error) => !ofCases.has(error));
+  return renderSuite(
+    [...cases, ...others.map(({ path, message }) => errorCase(path, message))],
+    suite,
+  );
+}
+
+/** Renders the report of a run that has no result. */
+export function renderJunitError(message: string): string {
+  return renderSuite([errorCase('check', message)], 'check');
+}
+
+function errorCase(name: string, message: string): TestCase {
+  return { name, status: 'invalid', elapsedMs: 0, error: { message } };
+}
+
+function renderSuite(cases: readonly TestCase[], suite: string): string {
   const elapsedMs = sumOf(cases, (report) => report.elapsedMs);
-  const counts = `tests="${summary.cases}" failures="${summary.failed}" errors="${summary.invalid}"`;
+  const having = (status: string): number => cases.filter((one) => one.status === status).length;
+  const counts = `tests="${cases.length}" failures="${having('failed')}" errors="${having('invalid')}"`;
   const attributes = `${counts} time="${seconds(elapsedMs)}"`;
   const body = cases.map(caseElement).join('');
   return (
@@ -15,7 +35,7 @@ export function renderJunit(result: CheckResult, suite: string): string {
   );
 }
 
-function caseElement(report: CaseReport): string {
+function caseElement(report: TestCase): string {
   const start = `    <testcase classname="malachi" name="${escapeXml(report.name)}" time="${seconds(report.elapsedMs)}"`;
   if (report.status === 'passed' || report.status === 'updated') return `${start}/>\n`;
   const lines = report.error ? [report.error.message] : failureLines(report);

@@ -60,6 +60,27 @@ test.each(['local.json', 'remote.json'])('does not inherit MALACHI_CLUSTER=%s', 
   expect(report).toContain('1 passed');
 });
 
+test.each(['local.json', 'remote.json', '../local.json'])(
+  'does not inherit MALACHI_CLUSTER=%s, which leads out of the case',
+  (file) => {
+    expect(workspace().check(['diagnose'], 2, { MALACHI_CLUSTER: file })).toContain('1 passed');
+  },
+);
+
+test.each([[['plan-overrun']], [['settle', ...APPLY]]])(
+  '%j inherits a relative MALACHI_CLUSTER that names a file of the case',
+  (args) => {
+    const { live } = workspace();
+    const nodes = Object.fromEntries(NODES.map((node) => [`malachi@${node}`, node]));
+    writeFileSync(join(live, 'own.json'), JSON.stringify({ nodes, metadata: ['metadata.json'] }));
+    writeFileSync(join(live, 'case.json'), JSON.stringify({ args, exit: 1 }));
+    const before = treeState(live);
+    const { stdout } = malachi(['check', live], { environment: { MALACHI_CLUSTER: 'own.json' } });
+    expect(stdout).toContain('1 passed');
+    expect(treeState(live)).toEqual(before);
+  },
+);
+
 test('refuses to restore a quarantine entry to the copy that it came from', () => {
   const { top, check } = workspace();
   malachi(['settle', '--cluster', 'local.json', '--quarantine', 'kept', ...APPLY], { cwd: top });

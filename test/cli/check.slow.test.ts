@@ -1,4 +1,5 @@
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import {
   existsSync,
   mkdirSync,
@@ -214,6 +215,41 @@ test('--update rewrites only the values that differ, and adopts no error or miss
   expect(stdout).toContain('"corrupt" in text output is "damaged" in JSON');
 });
 
+test('--update saves no temporary path or time', () => {
+  const directory = tempCopy(join(fixtures, 'incident'));
+  const args = ['settle', '.', '--metadata', 'metadata.json', '--json', '--apply', '--yes'];
+  const text = JSON.stringify({ args, exit: 0, json: { results: [] } });
+  writeFileSync(join(directory, 'case.json'), text);
+  const { status, stdout } = malachi(['check', directory, '--update']);
+  expect(status).toBe(1);
+  expect(stdout).toMatch(/not updated: \/results\/\S+ changes between runs/);
+  expect(readFileSync(join(directory, 'case.json'), 'utf8')).toBe(text);
+});
+
+test('warns of a case without log files, and does not update it', () => {
+  const args = ['inspect', '--json', 'data'];
+  const directory = casesOf({ a: { ...right, args }, b: { args: ['explain', 'torn'], exit: 0 } });
+  mkdirSync(join(directory, 'a/data/t-r0-s0'), { recursive: true });
+  writeFileSync(join(directory, 'a/data/t-r0-s0/SEALED'), '');
+  const before = treeState(directory);
+  const { status, stderr } = checkJson(directory, '--update');
+  expect(status).toBe(1);
+  expect(stderr).toMatch(/^malachi: warning: a: the case has no log file: .*\.gitignore.*\n$/);
+  expect(treeState(directory)).toEqual(before);
+});
+
+test.each(['inspect', 'recover'])(
+  '%s passes with a stale lock in the data of a case',
+  (command) => {
+    const directory = tempCopy(join(fixtures, 'incident'));
+    symlinkSync('{"pid":1,"host":"elsewhere"}', join(directory, 'n3/malachi-toolkit.lock.1'));
+    const args = [command, 'n3'];
+    const exit = malachi(args, { cwd: directory }).status;
+    writeFileSync(join(directory, 'case.json'), JSON.stringify({ args, exit }));
+    expect(malachi(['check', directory])).toMatchObject({ status: 0, stderr: '' });
+  },
+);
+
 test('writes a JUnit report to a new directory or an empty file', () => {
   const directory = casesOf({ right });
   writeFileSync(join(directory, 'empty'), '');
@@ -269,6 +305,39 @@ test('rejects cases with NUL bytes or excessive nesting and runs the remaining c
 
 describe('the JUnit report', () => {
   const wrong = { ...right, json: { files: [{ path: '<\u0001"&\ud800>' }] } };
+
+  test.each([
+    ['a filter without a match', ['.', '--filter=right', '--filter=none'], '&quot;none&quot;'],
+    ['a missing directory', ['missing'], 'no such directory'],
+    ['an invalid value', ['.', '--timeout', 'soon'], '--timeout'],
+    ['an unknown option', ['.', '--unknown'], 'unknown option'],
+    ['no directory', [], 'missing required argument'],
+  ])('replaces a passing report after %s', (_, args, message) => {
+    const cwd = casesOf({ right });
+    expect(malachi(['check', '.', '--junit', 'report.xml'], { cwd }).status).toBe(0);
+    expect(malachi(['check', ...args, '--junit', 'report.xml'], { cwd }).status).toBe(2);
+    const xml = readFileSync(join(cwd, 'report.xml'), 'utf8');
+    expect(xml).toContain('errors="1"');
+    expect(xml).toMatch(new RegExp(`<error message="[^"]*${message}`));
+    expect(tagsBalance(xml)).toBe(true);
+  });
+
+  test('shows an error if the run is killed', async () => {
+    const report = join(tempDirectory(), 'report.xml');
+    const args = [
+      bin,
+      'check',
+      casesOf({ a: { ...right, exit: 0 } }),
+      '--update',
+      '--junit',
+      report,
+    ];
+    const child = spawn(process.execPath, args, { env: bareEnvironment, stdio: 'ignore' });
+    await expect.poll(() => existsSync(report), { interval: 10, timeout: 20_000 }).toBe(true);
+    child.kill('SIGTERM');
+    await once(child, 'close');
+    expect(readFileSync(report, 'utf8')).toContain('<error message="malachi check did not finish"');
+  });
 
   test('is well-formed, matches the results and is replaced by the next run', () => {
     const directory = casesOf({ right, wrong, broken: '{' });

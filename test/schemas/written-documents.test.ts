@@ -27,10 +27,21 @@ describe.each<[string, string, (path: string) => unknown]>([
     expect(validateDocument(schema, JSON.parse(text))).toEqual([]);
   });
 
-  test('rejects a duplicate key with a different value', () => {
-    const path = fileOf(`{"$schema":"a.json",${members},\n"$schema":"b.json"}`);
-    expect(() => read(path)).toThrow('found a duplicate "$schema" on line 2');
+  test('rejects conflicting values of a key that is read', () => {
+    const [key] = members.split(':');
+    const path = fileOf(`{${members},\n${key}:null}`);
+    expect(() => read(path)).toThrow(`found a duplicate ${key} on line 2`);
   });
+
+  test('accepts conflicting values of a key that is never read', () => {
+    const comment = { snapshot: '//', cluster: '$schema' }[schema] ?? 'description';
+    expect(() => read(fileOf(`{"${comment}":"a",${members},"${comment}":"b"}`))).not.toThrow();
+  });
+});
+
+test('rejects conflicting keys in the expected output of a case', () => {
+  const path = fileOf('{"args":["inspect"],"exit":0,"json":{"a":1,"a":2}}');
+  expect(() => readCase(nodeDisk, path, () => [])).toThrow('found a duplicate "a"');
 });
 
 test('rejects $schema below the root of a document', () => {

@@ -1,6 +1,10 @@
 import { availableParallelism } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
 import { Argument, type Command } from 'commander';
 import { printResult, reportProblems, completeResult } from '../print-result.js';
+import { pathExists } from '../../disk/durable.js';
+import { isExpected, orNull } from '../../errors.js';
 import type { CommandWrites } from '../../operations/check/case-file.js';
 import { MalachiCommand, type CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
@@ -41,8 +45,10 @@ export const checkCommand: CommandSpec<typeof OPTIONS> = {
       'command that can write runs on a temporary copy of the directory and of the paths listed ' +
       'in "copy". Any change outside that copy is refused, as is --apply on other hosts.',
     '--update changes "exit" and the values of the keys that a case already has, and prints the ' +
-      'differences. An empty array receives complete objects, so remove any temporary paths. ' +
-      '--update never adopts exit code 2 or 3. Cases do not inherit MALACHI_* variables.',
+      'differences. An empty array receives complete objects. A case stays unchanged if it would ' +
+      'lose a key, adopt exit code 2 or 3, or fail a second run, or if it has no log file.',
+    'Cases inherit no MALACHI_* variable, except a relative MALACHI_CLUSTER that names a file in ' +
+      'the case. If check fails, so does the --junit report.',
   ],
   examples: [
     '$ malachi check ci/cases',
@@ -84,12 +90,16 @@ async function runCheck(
   const { spawnMalachi } = await import('../spawn-malachi.js');
   const { disk, onInterrupt } = context;
   const { filters, update, junit, timeoutSeconds } = options;
-  const { prepareJunit, writeJunit } = await import('../../operations/check/write-junit.js');
-  if (junit !== null) prepareJunit(disk, junit);
+  const { writeJunit } = await import('../../operations/check/write-junit.js');
+  const { renderJunit, renderJunitError } = await import('../../output/junit.js');
+  // This report remains if the run is killed.
+  if (junit !== null) writeJunit(disk, junit, renderJunitError('malachi check did not finish'));
   const result = await check(
     {
       disk,
       onInterrupt,
+      sleep,
+      clusterFile: process.env['MALACHI_CLUSTER'],
       writesOf: (name) => writesOf(program, name),
       run: (run) => spawnMalachi(context, run, timeoutSeconds),
     },
@@ -103,8 +113,28 @@ async function runCheck(
   );
   if (result.summary.failed > 0) context.raise(1);
   await printResult(context, options, completeResult(result, renderCheck, checkDocument));
+  for (const { name, warning } of result.cases)
+    if (warning !== undefined) context.output.error(`warning: ${name}: ${warning}`);
   reportProblems(context, result.errors);
-  if (junit === null) return;
-  const { renderJunit } = await import('../../output/junit.js');
-  writeJunit(disk, junit, renderJunit(result, directories.join(', ')));
+  if (junit !== null) writeJunit(disk, junit, renderJunit(result, directories.join(', ')));
+}
+
+/**
+ * Replaces an existing `--junit` report with the error that ended a run of `check`. Reads the
+ * arguments leniently, because the error may be a usage error.
+ */
+export async function failJunitReport(
+  { disk }: Context,
+  args: readonly string[],
+  message: string,
+): Promise<void> {
+  const options = { junit: { type: 'string' } } as const;
+  const { values, positionals } = parseArgs({ args: [...args], options, strict: false });
+  const { junit } = values;
+  if (positionals[0] !== 'check' || typeof junit !== 'string') return;
+  const { writeJunit } = await import('../../operations/check/write-junit.js');
+  const { renderJunitError } = await import('../../output/junit.js');
+  orNull(() => {
+    if (pathExists(disk, junit)) writeJunit(disk, junit, renderJunitError(message));
+  }, isExpected);
 }

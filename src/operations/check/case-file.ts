@@ -1,6 +1,7 @@
 import { isAbsolute, normalize, sep } from 'node:path';
 import { documentText } from '../../control-plane/document-text.js';
 import { parseJson, type JsonNode } from '../../control-plane/json-node.js';
+import { DuplicateKey } from '../../control-plane/json-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { numberIn, optional } from '../../engine/runtime/json-fields.js';
@@ -45,10 +46,19 @@ export function readCase(
   writesOf: (command: string) => CommandWrites,
 ): CheckCase {
   const text = documentText(path, readSmallFile(disk, path, CASE_FILE_LIMIT_BYTES));
+  return parseCase(path, text, writesOf);
+}
+
+/** @throws InvalidInputError with the JSON pointer of the invalid value. */
+export function parseCase(
+  path: string,
+  text: string,
+  writesOf: (command: string) => CommandWrites,
+): CheckCase {
   const node = parseJson(path, text);
-  if (isDeep(node.value)) throw node.error(`JSON nested at most ${MAX_DEPTH} levels deep`);
+  requireComparable(node);
   node.onlyKeys(KEYS);
-  optional(node, 'description', (field) => field.text('a string'), null);
+  node.comment('description');
   const args = readStrings(node.field('args'), 'an array of arguments, the command first');
   const [command] = args;
   if (command === undefined) throw node.field('args').error('a command');
@@ -102,15 +112,16 @@ function rejectEscapingPath(argument: JsonNode): void {
 /** Deeper than any command's output, but shallow enough for safe recursion. */
 const MAX_DEPTH = 500;
 
-function isDeep(value: unknown): boolean {
-  let level: unknown[] = [value];
-  for (let levels = 0; level.length > 0; levels++) {
-    if (levels > MAX_DEPTH) return true;
-    level = level.flatMap((member) =>
-      typeof member === 'object' && member !== null
+/** Rejects deep nesting, and conflicting keys below the root: every expected key is compared. */
+function requireComparable(root: JsonNode): void {
+  let level: unknown[] = [root.value];
+  for (let depth = 0; level.length > 0; depth++) {
+    if (depth > MAX_DEPTH) throw root.error(`JSON nested at most ${MAX_DEPTH} levels deep`);
+    level = level.flatMap((member) => {
+      if (member instanceof DuplicateKey && depth > 1) throw member.error();
+      return typeof member === 'object' && member !== null
         ? Object.values(member as Record<string, unknown>)
-        : [],
-    );
+        : [];
+    });
   }
-  return false;
 }

@@ -7,11 +7,17 @@ import { join } from 'node:path';
 import { countsOf } from '../../basics/lists.js';
 import { replaceFile } from '../../disk/durable.js';
 import { InvalidInputError } from '../../errors.js';
-import { updatedCaseText, updateObstacle } from '../../policy/common/update-case.js';
+import {
+  instability,
+  isMatch,
+  updatedCaseText,
+  updateObstacle,
+} from '../../policy/common/update-case.js';
 import { monotonicMs } from '../../engine/runtime/monotonic.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { withProgress, type Progress } from '../../engine/runtime/progress.js';
-import { readCase } from './case-file.js';
+import { parseCase, readCase, type CheckCase } from './case-file.js';
+import { lacksLogFiles } from './case-inputs.js';
 import { CASE_FILE, findCases, type FoundCase } from './find-cases.js';
 import { runCase, type CaseRun, type CheckTools } from './run-case.js';
 
@@ -21,6 +27,8 @@ export interface CaseReport extends Partial<CaseRun> {
   readonly status: 'passed' | 'updated' | 'failed' | 'invalid';
   /** Why `update` left a failed case unchanged. */
   readonly notUpdated?: string;
+  /** Set if the case has data directories but no log file. */
+  readonly warning?: string;
   readonly elapsedMs: number;
   /** Set if the status is `invalid`. */
   readonly error?: Problem;
@@ -94,25 +102,55 @@ export async function check(
   return { cases, errors, summary: { cases: cases.length, ...counts, skipped } };
 }
 
+const NO_LOG_FILE = 'the case has no log file: check whether .gitignore excludes *.log';
+
 async function runOne(tools: CheckTools, place: FoundCase, update: boolean): Promise<CaseReport> {
   const { name, directory } = place;
   const startMs = monotonicMs();
   const elapsedMs = (): number => Math.round(monotonicMs() - startMs);
   try {
-    const path = join(directory, CASE_FILE);
-    const read = () => readCase(tools.disk, path, tools.writesOf);
-    const run = await runCase(tools, place, read());
-    const report = { name, elapsedMs: elapsedMs(), ...run };
-    if (run.exit.expected === run.exit.found && run.differences.length === 0)
-      return { ...report, status: 'passed' };
+    const checkCase = readCase(tools.disk, join(directory, CASE_FILE), tools.writesOf);
+    const lacksLogs = lacksLogFiles(tools.disk, directory, checkCase);
+    const run = await runCase(tools, place, checkCase);
+    const report = {
+      name,
+      elapsedMs: elapsedMs(),
+      ...run,
+      ...(lacksLogs && { warning: NO_LOG_FILE }),
+    };
+    if (isMatch(run)) return { ...report, status: 'passed' };
     if (!update) return { ...report, status: 'failed' };
-    const notUpdated = updateObstacle(run);
+    const notUpdated = lacksLogs ? NO_LOG_FILE : await updateCase(tools, place, checkCase, run);
     if (notUpdated !== null) return { ...report, status: 'failed', notUpdated };
-    // Read the file again, to preserve edits made during the run.
-    const text = updatedCaseText(read().text, run);
-    replaceFile(tools.disk, tools.disk.realPath(path), Buffer.from(text));
     return { ...report, status: 'updated' };
   } catch (error) {
     return { name, status: 'invalid', elapsedMs: elapsedMs(), error: toProblem(directory, error) };
   }
+}
+
+/** Some times in the output have whole seconds, and must differ between the two runs. */
+const RERUN_DELAY_MS = 1000;
+
+/**
+ * Saves a run as the expectation of its case, if the updated case passes a second run.
+ *
+ * @returns why the case was left unchanged; `null` if it was updated.
+ */
+async function updateCase(
+  tools: CheckTools,
+  place: FoundCase,
+  { text }: CheckCase,
+  run: CaseRun,
+): Promise<string | null> {
+  const { disk, writesOf } = tools;
+  const path = join(place.directory, CASE_FILE);
+  const obstacle = updateObstacle(run);
+  if (obstacle !== null) return obstacle;
+  const updated = parseCase(path, updatedCaseText(text, run), writesOf);
+  await tools.sleep(RERUN_DELAY_MS);
+  const rerun = await runCase(tools, place, updated);
+  if (!isMatch(rerun)) return instability(rerun);
+  if (readCase(disk, path, writesOf).text !== text) return `${CASE_FILE} was edited during the run`;
+  replaceFile(disk, disk.realPath(path), Buffer.from(updated.text));
+  return null;
 }

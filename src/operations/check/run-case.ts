@@ -7,6 +7,7 @@ import { InvalidInputError, isStorageError, orNull } from '../../errors.js';
 import { missingFrom, type Difference } from '../../policy/common/json-containment.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { CheckCase, CommandWrites } from './case-file.js';
+import { isFileOfCase } from './case-inputs.js';
 import { CASE_FILE, type FoundCase } from './find-cases.js';
 
 /** The output of one `malachi` invocation. */
@@ -23,6 +24,8 @@ export interface ConfinedRun {
   readonly directory: string;
   /** The only directory in which the command may change files, with links resolved. */
   readonly temporary: string | null;
+  /** The value of `MALACHI_CLUSTER` for the command. */
+  readonly clusterFile: string | null;
 }
 
 export interface CheckTools {
@@ -31,6 +34,9 @@ export interface CheckTools {
   /** Runs `malachi` and waits for it to exit. */
   readonly run: (run: ConfinedRun) => Promise<FinishedRun>;
   readonly onInterrupt: OnInterrupt;
+  /** The caller's `MALACHI_CLUSTER`. A case inherits it only if it names a file of that case. */
+  readonly clusterFile: string | undefined;
+  readonly sleep: (milliseconds: number) => Promise<void>;
 }
 
 /** The differences between a case's expected and actual results. */
@@ -48,12 +54,14 @@ export async function runCase(
 ): Promise<CaseRun> {
   const { disk } = tools;
   const { args, inCopy, outputs } = checkCase;
+  const { clusterFile: inherited = '' } = tools;
+  const clusterFile = isFileOfCase(disk, place.directory, inherited) ? inherited : null;
   const needsCopy = inCopy || outputs.length > 0;
   const makeTemporary = (): string => disk.realPath(makeTemporaryDirectory(disk));
   // A reading command rarely needs scratch space, so it also runs where nothing is writable.
   const temporary = needsCopy ? makeTemporary() : orNull(makeTemporary, isStorageError);
   const run = async (words: readonly string[], directory: string): Promise<CaseRun> =>
-    evaluateRun(checkCase, await tools.run({ args: words, directory, temporary }));
+    evaluateRun(checkCase, await tools.run({ args: words, directory, temporary, clusterFile }));
   if (temporary === null) return run(args, place.directory);
   const remove = (): void => removeTree(disk, temporary);
   const release = tools.onInterrupt(() => bestEffort(remove));

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { pathExists, replaceFile } from '../../disk/durable.js';
+import { pathExists, removeIfExists, replaceFile } from '../../disk/durable.js';
 import { makeDirectories } from '../../disk/tree.js';
 import { withFile } from '../../disk/file-source.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
@@ -8,13 +8,13 @@ import { RefusedError, unlessMissing } from '../../errors.js';
 const XML_START = '<?xml';
 
 /**
- * Checks that a JUnit report can be written, and creates its directory. The report may replace an
- * empty file or an earlier XML report, as CI jobs expect, but no other file.
+ * Writes a JUnit report, and creates its directory. The report may replace an empty file or an
+ * earlier XML report, as CI jobs expect, but no other file.
  *
  * @throws RefusedError `EEXIST` if the path exists and is not an XML file.
  * @throws StorageError
  */
-export function prepareJunit(disk: Disk, path: string): void {
+export function writeJunit(disk: Disk, path: string, xml: string): void {
   if (!isReplaceable(disk, path)) {
     throw new RefusedError(
       'EEXIST',
@@ -24,11 +24,8 @@ export function prepareJunit(disk: Disk, path: string): void {
   const directory = dirname(path);
   if (!pathExists(disk, directory)) makeDirectories(disk, directory);
   disk.checkWritable?.(`${directory}/`);
-}
-
-/** Writes the report atomically. Throws like `prepareJunit`. */
-export function writeJunit(disk: Disk, path: string, xml: string): void {
-  prepareJunit(disk, path);
+  // Remove the earlier report first, so that it does not survive a failed write.
+  removeIfExists(disk, path);
   replaceFile(disk, path, Buffer.from(xml, 'utf8'));
 }
 

@@ -25,7 +25,7 @@ export function renderCheck({ cases, summary }: CheckResult, { style }: RunView)
 }
 
 /** Returns one line per mismatch in a test case, followed by the command's stderr. */
-export function failureLines(report: CaseReport): string[] {
+export function failureLines(report: Omit<CaseReport, 'error'>): string[] {
   const { exit, differences = [], stderr = '', notUpdated } = report;
   const lines: string[] = [];
   if (exit && exit.expected !== exit.found) {

@@ -28,13 +28,17 @@ export function missingFrom(pattern: unknown, document: unknown, pointer = ''): 
       missingFrom(
         value,
         Object.hasOwn(document, key) ? document[key] : undefined,
-        `${pointer}/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`,
+        childPointer(pointer, key),
       ),
     );
   }
   return scalarText(pattern) === scalarText(document)
     ? []
     : [{ pointer, expected: pattern, found: document }];
+}
+
+export function childPointer(pointer: string, key: string): string {
+  return `${pointer}/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
 }
 
 /** A comparison key for a scalar. All numeric representations count as one type. */

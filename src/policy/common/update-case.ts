@@ -1,9 +1,9 @@
 import { stringify } from 'lossless-json';
 import { itemAt } from '../../basics/lists.js';
 import { isObject } from '../../control-plane/json-node.js';
-import type { Difference } from './json-containment.js';
+import { childPointer, missingFrom, type Difference } from './json-containment.js';
 
-interface FailedRun {
+interface Run {
   readonly exit: { readonly expected: number; readonly found: number | null };
   readonly differences: readonly Difference[];
 }
@@ -11,20 +11,32 @@ interface FailedRun {
 /** Success, findings and a refusal. Other codes mean that the command did not do its work. */
 const ADOPTED_EXIT_CODES: readonly (number | null)[] = [0, 1, 4];
 
+export function isMatch({ exit, differences }: Run): boolean {
+  return exit.found === exit.expected && differences.length === 0;
+}
+
 /** Why a run cannot become the expectation of its case; `null` if it can. */
-export function updateObstacle({ exit, differences }: FailedRun): string | null {
+export function updateObstacle({ exit, differences }: Run): string | null {
   if (exit.found !== exit.expected && !ADOPTED_EXIT_CODES.includes(exit.found))
     return 'only the exit codes 0, 1 and 4 are adopted';
   if (differences.some(({ pointer, found }) => pointer === '' && !isObject(found)))
     return 'the output is not a JSON object';
-  const missing = differences.find(({ found }) => found === undefined);
+  const [missing] = differences.flatMap(({ pointer, expected, found }) =>
+    missingFrom(withKeysOf(expected, found), found, pointer),
+  );
   return missing ? `the output has no ${missing.pointer}` : null;
+}
+
+/** Explains why an updated case failed its second run. */
+export function instability({ differences: [first] }: Run): string {
+  if (!first) return 'the exit code changes between runs';
+  return `${first.pointer} changes between runs: list only stable keys in "json"`;
 }
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]]|[^\s"{}[\],:]+/g;
 
 /** Replaces the values that differ in the text of a valid case file. All other text is preserved. */
-export function updatedCaseText(text: string, { exit, differences }: FailedRun): string {
+export function updatedCaseText(text: string, { exit, differences }: Run): string {
   const values = new Map<string, unknown>([['/exit', exit.found]]);
   for (const { pointer, expected, found } of differences)
     values.set(`/json${pointer}`, withKeysOf(expected, found));
@@ -37,7 +49,7 @@ export function updatedCaseText(text: string, { exit, differences }: FailedRun):
     if (first === '{' || first === '[') {
       for (let at = 0; !/^[}\]]/.test(itemAt(tokens, next)[0]); at++) {
         const key = String(first === '{' ? JSON.parse(itemAt(tokens, next++)[0]) : at);
-        visit(`${pointer}/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`);
+        visit(childPointer(pointer, key));
       }
       next++;
     }
@@ -50,11 +62,21 @@ export function updatedCaseText(text: string, { exit, differences }: FailedRun):
   return result + text.slice(copied);
 }
 
-/** Reduces a value to the keys of a pattern. Additional elements follow the pattern's last one. */
+/**
+ * Reduces a value to the keys of a pattern. A key that the value lacks keeps its expectation, so
+ * that no assertion disappears. Additional elements follow the pattern's last one.
+ */
 function withKeysOf(pattern: unknown, value: unknown): unknown {
   if (Array.isArray(pattern) && Array.isArray(value))
-    return value.map((element, at) => withKeysOf(pattern[at] ?? pattern.at(-1), element));
+    return value.map((element, at) =>
+      withKeysOf(pattern[Math.min(at, pattern.length - 1)], element),
+    );
+  if (value === undefined) return pattern;
   if (!isObject(pattern) || !isObject(value)) return value;
-  const keys = Object.keys(pattern).filter((key) => Object.hasOwn(value, key));
-  return Object.fromEntries(keys.map((key) => [key, withKeysOf(pattern[key], value[key])]));
+  return Object.fromEntries(
+    Object.entries(pattern).map(([key, part]) => [
+      key,
+      withKeysOf(part, Object.hasOwn(value, key) ? value[key] : undefined),
+    ]),
+  );
 }

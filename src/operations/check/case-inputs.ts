@@ -1,0 +1,55 @@
+/* Examines the files that a case reads. */
+import { basename, isAbsolute, join, resolve, sep } from 'node:path';
+import type { Disk } from '../../disk/disk.js';
+import { pathExists, realDirectory } from '../../disk/durable.js';
+import { isLockName } from '../../disk/lock.js';
+import { isStorageError, orNull } from '../../errors.js';
+import { matchesLogGlob } from '../../format/layout/names.js';
+import type { CheckCase } from './case-file.js';
+
+const COMMANDS_WITHOUT_LOGS = ['check', 'explain', 'fixture', 'metadata', 'quarantine'];
+const ARCHIVE = /\.(tar(\.\w+)?|tgz|tzst)$/;
+
+/** Whether a relative path leads to a file inside the case, even after links are resolved. */
+export function isFileOfCase(disk: Disk, directory: string, path: string): boolean {
+  if (isAbsolute(path) || path.split(sep).includes('..')) return false;
+  const real = orNull(() => disk.realPath(join(directory, path)), isStorageError);
+  if (real === null || !real.startsWith(join(disk.realPath(directory), sep))) return false;
+  return disk.stat(real).kind === 'file';
+}
+
+/**
+ * Whether a case has data directories, but no log file in its own directory or in any path that it
+ * names. A case without data directories may read inventories or other hosts.
+ */
+export function lacksLogFiles(disk: Disk, directory: string, { args, copy }: CheckCase): boolean {
+  if (COMMANDS_WITHOUT_LOGS.some((command) => command === args[0])) return false;
+  const words = [...args.slice(1).flatMap((word) => word.split('=')), ...copy];
+  const named = words.filter((word) => word !== '').map((word) => resolve(directory, word));
+  const isDirectory = (path: string): boolean =>
+    orNull(() => realDirectory(disk, path), isStorageError) !== null;
+  const data = [
+    ...named,
+    ...disk.readDirectory(directory).map(({ name }) => join(directory, name)),
+  ];
+  const directories = data.filter(isDirectory);
+  return (
+    directories.length > 0 &&
+    !data.some((path) => isLogData(path) && pathExists(disk, path)) &&
+    !directories.some((path) => mayContainLogs(disk, path))
+  );
+}
+
+function isLogData(path: string): boolean {
+  return matchesLogGlob(basename(path)) || ARCHIVE.test(path);
+}
+
+/** An unreadable directory or a link counts as a match, to avoid a false warning. */
+function mayContainLogs(disk: Disk, directory: string): boolean {
+  const entries = orNull(() => disk.readDirectory(directory), isStorageError);
+  if (entries === null) return true;
+  return entries.some(({ name, kind }) => {
+    if (kind === 'directory') return mayContainLogs(disk, join(directory, name));
+    return isLogData(name) || (kind === 'link' && !isLockName(name));
+  });
+}
