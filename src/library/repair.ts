@@ -9,7 +9,7 @@ import {
   countRepaired,
   type RepairResult,
 } from '../operations/repair/repair-result.js';
-import type { RepairRequest } from '../operations/repair/repair.js';
+import type { RepairRequest } from '../operations/repair/repair-request.js';
 import {
   atExit,
   parseClusterOptions,

@@ -5,24 +5,16 @@
  */
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import { InvalidInputError, RefusedError } from '../../errors.js';
+import { RefusedError } from '../../errors.js';
 import {
   nodesPastLimit,
   countsAgainstLimit,
   RepairCounter,
 } from '../../policy/repair/repair-limit.js';
-import {
-  NO_RECONSTRUCTION,
-  type ReconstructionOptions,
-} from '../../policy/model/reconstructed-record.js';
 import type { ChangeOptions } from '../../engine/commit/change-copy.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { emptyRoots } from '../../engine/cluster/empty-roots.js';
-import { readClusterState, type StateSources } from '../../engine/cluster/cluster-state.js';
-import { checkNodeRoots, type NodeRoot } from '../../engine/cluster/nodes.js';
-import { refuseMisnamed, isUnlisted } from '../../engine/cluster/segment-targets.js';
-import { clusterInputAt, requireOneCluster } from '../../engine/cluster/one-cluster.js';
-import type { CurrentRun } from '../../engine/quarantine/current-run.js';
+import { readClusterState } from '../../engine/cluster/cluster-state.js';
 import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { runEach, type JobRunner } from '../../engine/runtime/jobs.js';
@@ -30,23 +22,15 @@ import { uniqueProblems, toProblem, type Problem } from '../../engine/runtime/pr
 import type { Progress } from '../../engine/runtime/progress.js';
 import { collectStream, type AnswerStream } from '../../engine/runtime/stream.js';
 import { DonorArchives } from '../../engine/donors/donor-archives.js';
-import { checkDonorFormat, isPartOfDonor, loadDonors } from '../../engine/donors/load-donors.js';
 import {
   resumeInterruptedRepairs,
   applyRepairs,
   spaceToRepair,
-  type ApplyListener,
   lockedVolumesOf,
   type LockedVolumes,
 } from './apply-repairs.js';
 import { guardRepair, additiveRepair, withoutMetadata, hiddenRepairs } from './metadata-guard.js';
-import {
-  planTasks,
-  chooseNames,
-  type DonorsBySegment,
-  type NodeToRepair,
-  type TaskInputs,
-} from './plan-tasks.js';
+import { planTasks, type NodeToRepair } from './plan-tasks.js';
 import {
   emptyRepairSummary,
   type RepairResult,
@@ -69,58 +53,17 @@ import {
   isWithinPaddingLimit,
   type ConsumerGap,
 } from '../../policy/model/consumer-gap.js';
-import { join } from 'node:path';
-import { createFile, pathExists } from '../../disk/durable.js';
-import { readSmallFile } from '../../disk/file-source.js';
-import { CLUSTER_MARKER, FORMAT_MARKER } from '../../format/layout/names.js';
-import { hasBatches, type CopyRebuild } from '../../policy/model/rebuild.js';
-import { makeNewDirectory } from '../../engine/commit/new-directory.js';
-import { allowBatches } from '../../engine/copies/root-release.js';
-import { writeFreshCopySteps } from '../../engine/rebuild/fresh-copy.js';
-import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
+import type { CopyRebuild } from '../../policy/model/rebuild.js';
 import { unprovenOf, withoutSample, type SegmentUnproven } from '../../policy/model/unproven.js';
 import { withRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { clusterFiles } from '../../engine/cluster/cluster-files.js';
-import type { Previewed } from '../../engine/commit/preview.js';
 import { evidenceOf, type SealEvidence } from '../../policy/metadata/authorize.js';
-import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
 import type { SpaceNeed } from '../../engine/commit/space.js';
 import type { ClusterFiles } from '../../policy/metadata/cluster-files.js';
 import { forecastObstacles } from '../../engine/commit/forecast.js';
-
-export interface RepairRequest extends StateSources, Previewed {
-  readonly nodes: readonly NodeRoot[];
-  /** The operator did not ask for this metadata, so it must not prevent adding records. */
-  readonly isMetadataImplicit?: boolean;
-  /** Segment names; empty selects all segments. */
-  readonly segments: readonly string[];
-  /** Segments to change even if their metadata looks stale. */
-  readonly trustMetadata?: readonly string[] | undefined;
-  readonly donors: readonly string[];
-  /** Donors that the caller has already loaded, in addition to `donors`. */
-  readonly donorsBySegment?: DonorsBySegment | undefined;
-  readonly prefer: string | null;
-  /** Unavailable nodes. The repair proceeds without their replicas. */
-  readonly without: readonly string[];
-  /** Shard in which to create a missing copy if the node has no other segment of the topic. */
-  readonly shard?: bigint | null;
-  /** Reconstruction methods allowed for records that are corrupt on every replica. */
-  readonly reconstruction: ReconstructionOptions;
-  /** Segments whose unproven records are dropped. */
-  readonly discardUnproven?: readonly string[] | undefined;
-  /** Maximum number of copies to repair per node; `null` for the default. */
-  readonly maxMend: number | null;
-  readonly apply: boolean;
-  /** Unresolved path of the quarantine for replaced data; `null` disables the backup. */
-  readonly quarantine: string | null;
-  /** The run to record in the quarantine. */
-  readonly run?: CurrentRun | undefined;
-  /** Write the repaired copies to this new log directory instead of repairing in place. */
-  readonly out: string | null;
-  /** Skip confirmation, and proceed even if the open-file check is unavailable. */
-  readonly yes: boolean;
-  readonly ignoreFormat: boolean;
-}
+import { checkAgainstMetadata, checkRequest, type RepairRequest } from './repair-request.js';
+import { taskDonors } from './task-donors.js';
+import { writeOut } from './write-out.js';
 
 /** Callbacks and services supplied by the caller. */
 export interface RepairListener extends SessionListener {
@@ -162,7 +105,7 @@ export async function* repairStream(
     });
     const state = readClusterState(disk, request, nodes);
     const { snapshot } = state;
-    checkAgainstMetadata(request, snapshot, listener);
+    checkAgainstMetadata(request, snapshot, listener.note);
     const volumes = lockedVolumesOf(accessByNode.values());
     const list = () => listNodes(disk, accessByNode.values(), request, listener.progress);
     const listedNodes = await list();
@@ -278,35 +221,6 @@ export async function repair(
   return { segments, ...end };
 }
 
-/** @throws InvalidInputError */
-function checkRequest(disk: Disk, request: RepairRequest): void {
-  const { nodes, ignoreFormat } = request;
-  checkNodeRoots(disk, nodes, { ignoreFormat: true });
-  const donors = request.donors.map((donor) => clusterInputAt(disk, donor));
-  requireOneCluster(disk, nodes, donors);
-  if (!ignoreFormat) for (const donor of request.donors) checkDonorFormat(disk, donor);
-  checkPreferred(request);
-}
-
-/** @throws InvalidInputError */
-function checkAgainstMetadata(
-  request: RepairRequest,
-  snapshot: Snapshot | null,
-  { note }: RepairListener,
-): void {
-  checkExcludedNodes(request, snapshot);
-  if (request.reconstruction.fillLost === true && !snapshot)
-    throw new InvalidInputError(
-      '--fill-lost: expected --metadata, which is needed to verify that every replica was checked',
-    );
-  refuseMisnamed(
-    request.nodes.map(({ node }) => node),
-    snapshot,
-  );
-  const unmatched = snapshot ? unmatchedOptions(snapshot, [], request.trustMetadata) : [];
-  for (const { message } of unmatched) note?.(message);
-}
-
 /** Replaces a plan that the metadata does not justify. */
 type Review = (task: RepairTask, pending: PendingSegment) => Promise<PendingSegment>;
 
@@ -356,22 +270,6 @@ async function* executeRepairs(
   yield* pendingSegments;
 }
 
-function checkPreferred({ nodes, donors, without, prefer }: RepairRequest): void {
-  const sources = [...nodes.map(({ node }) => node), ...without];
-  if (prefer === null || sources.includes(prefer)) return;
-  if (donors.some((donor) => isPartOfDonor(prefer, donor))) return;
-  throw new InvalidInputError(`--prefer ${prefer}: expected one of the given nodes or donors`);
-}
-
-function checkExcludedNodes({ without }: RepairRequest, snapshot: Snapshot | null): void {
-  const unknownNode = without.find((node) => snapshot?.nodes.has(node) !== true);
-  if (unknownNode === undefined) return;
-  const expectation = snapshot
-    ? 'a node of a replica set'
-    : '--metadata, which lists the replica sets';
-  throw new InvalidInputError(`--without ${unknownNode}: expected ${expectation}`);
-}
-
 function refuseTooMany(nodes: ReturnType<typeof nodesPastLimit>): void {
   const [first] = nodes;
   if (!first) return;
@@ -409,131 +307,4 @@ function paddingRefusal(gap: ConsumerGap): RefusedError {
     `${segment}: refused to pad up to offset ${committed} for ${groupName(gap)}: the limit is ${number(MAX_PADDING_RECORDS)} placeholders. ` +
       `Stop the group's consumers, and commit offset ${end} for the group once the nodes are running`,
   );
-}
-
-interface DonorInputs extends TaskInputs {
-  readonly donors: readonly string[];
-  readonly donorsBySegment?: DonorsBySegment | undefined;
-  readonly ignoreFormat: boolean;
-  readonly isMetadataImplicit?: boolean;
-}
-
-interface DonorServices {
-  readonly archives: DonorArchives;
-  readonly runner: JobRunner;
-  readonly progress?: Progress | undefined;
-  readonly note?: (text: string) => void;
-}
-
-/** Finds the donors of each segment. Archives supply only the segments that could need them. */
-async function taskDonors(
-  disk: Disk,
-  inputs: DonorInputs,
-  { archives, runner, progress, note }: DonorServices,
-): Promise<DonorsBySegment> {
-  const {
-    donors: names,
-    donorsBySegment: loaded = new Map<string, never>(),
-    prefer,
-    ignoreFormat,
-  } = inputs;
-  if (names.length === 0) return loaded;
-  const segments = new Set(chooseNames(inputs));
-  const isPreferred = prefer !== null && names.some((name) => isPartOfDonor(prefer, name));
-  const needsAll = inputs.segments.length > 0 || isPreferred;
-  const donors = await loadDonors(disk, {
-    names,
-    segments,
-    clusterSegments: [
-      ...chooseNames({ ...inputs, segments: [] }),
-      ...(inputs.snapshot?.byName.keys() ?? []),
-    ],
-    note,
-    needed: async () => (needsAll ? segments : await segmentsInNeed(disk, inputs, runner)),
-    roots: inputs.nodes.map(({ access }) => ({ root: access.realRoot })),
-    prefer,
-    ignoreFormat,
-    archives,
-    progress,
-  });
-  for (const [segment, more] of loaded)
-    donors.set(segment, [...more, ...(donors.get(segment) ?? [])]);
-  return donors;
-}
-
-/** Assesses the segments without donors. A donor can always extend an active segment. */
-async function segmentsInNeed(
-  disk: Disk,
-  inputs: DonorInputs,
-  runner: JobRunner,
-): Promise<Set<string>> {
-  const needed = new Set<string>();
-  function* tasks(): Generator<RepairTask, void> {
-    for (const task of planTasks(
-      disk,
-      { ...inputs, reconstruction: NO_RECONSTRUCTION },
-      new Map(),
-    )) {
-      const isWithheld = inputs.isMetadataImplicit && isUnlisted(task.segment, inputs.snapshot);
-      if (task.activeFrom === null && !isWithheld) yield task;
-      else needed.add(task.segment);
-    }
-  }
-  const jobOf = (task: RepairTask) => jobFor(disk, task);
-  for await (const [task, outcome] of runEach(runner, repairJob, tasks(), jobOf)) {
-    const entry = inputs.snapshot?.byName.get(task.segment) ?? null;
-    if (!hasEveryRecord(pendingSegmentOf(task, entry, outcome).segment)) needed.add(task.segment);
-  }
-  return needed;
-}
-
-/** Without a sealed length, a corrupt tail may hide more records. */
-function hasEveryRecord({ control, filled, copies }: RepairedSegment): boolean {
-  const outcomes = ['whole', 'skipped', ...(control ? ['mended', 'unsettled'] : [])];
-  return filled.length === 0 && copies.every(({ outcome }) => outcomes.includes(outcome));
-}
-
-/** Markers to copy. The incarnation marker identifies one node and is never copied. */
-const ROOT_MARKERS = [FORMAT_MARKER, CLUSTER_MARKER];
-const MARKER_LIMIT_BYTES = 65536;
-
-/**
- * Atomically creates a new log directory that contains every planned copy. Permissions are copied
- * from the first source log directory.
- *
- * @param roots source log directories. Each marker is copied from the first root that has it.
- * @throws RefusedError `EEXIST` if `out` exists, `EINSIDE` if it is inside a log directory.
- * @throws StorageError
- */
-async function writeOut(
-  disk: Disk,
-  out: string,
-  roots: readonly string[],
-  pendingSegments: readonly PendingSegment[],
-  { onInterrupt, progress }: ApplyListener,
-): Promise<void> {
-  const rebuilds = pendingSegments.flatMap((pending) =>
-    pending.rebuilds.flatMap((rebuild) => rebuild ?? []),
-  );
-  if (rebuilds.length === 0) return;
-  const [root = out] = roots;
-  const build = async (directory: string): Promise<void> => {
-    for (const name of ROOT_MARKERS) {
-      const from = roots.find((root) => pathExists(disk, join(root, name)));
-      if (from === undefined) continue;
-      const marker = join(from, name);
-      const bytes = readSmallFile(disk, marker, MARKER_LIMIT_BYTES);
-      createFile(disk, join(directory, name), bytes, marker);
-    }
-    if (rebuilds.some(hasBatches)) allowBatches(disk, directory);
-    for (const rebuild of rebuilds) {
-      const copy = { ...rebuild, directory: join(directory, rebuild.segment) };
-      for (const bytes of writeFreshCopySteps(disk, copy, join(root, rebuild.segment))) {
-        progress?.advance(bytes);
-        await yieldToEventLoop();
-      }
-    }
-    disk.syncDirectory(directory);
-  };
-  await makeNewDirectory(disk, out, onInterrupt, build, root);
 }
