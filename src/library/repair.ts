@@ -10,6 +10,7 @@ import {
   type RepairResult,
 } from '../operations/repair/repair-result.js';
 import type { RepairRequest } from '../operations/repair/repair-request.js';
+import { legalHoldText } from '../policy/metadata/staleness.js';
 import {
   atExit,
   parseClusterOptions,
@@ -90,12 +91,19 @@ export async function repair(options: Options): Promise<Repair> {
   const request = { ...explicit, nodes, metadata, isMetadataImplicit };
   const operation = await import('../operations/repair/repair.js');
   const unseenProcesses: NamedProcess[] = [];
+  const { onNote: note = () => undefined } = options;
+  const heldTopics = new Set<string>();
   const restoreOptions = request.ignoreFormat ? [{ flag: '--ignore-format' }] : [];
   const run = new CurrentRun(libraryRunRecord('repair', request), restoreOptions);
   const result = await operation.repair(
     nodeDisk,
     { ...request, run },
     {
+      note,
+      legalHold: (topic) => {
+        if (!heldTopics.has(topic)) note(`Warning: ${legalHoldText(topic)}.`);
+        heldTopics.add(topic);
+      },
       onInterrupt: atExit,
       unseen: (processes) => unseenProcesses.push(...processes),
       progress: options.progress,

@@ -53,7 +53,8 @@ const replays = new RaftReplays();
 
 /**
  * Like the server's `seal_at`: truncates one copy to its sealed length and fences it, or returns
- * the reason why it cannot. Locks the log directory while it writes.
+ * the reason why it cannot. Locks the log directory while it writes. Paths may be relative, and
+ * `logRoot` may be a symbolic link.
  */
 export function sealAtSteps(
   disk: OwnDisk,

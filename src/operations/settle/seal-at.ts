@@ -1,5 +1,5 @@
 /* Settles one copy for a library call, with the checks of `malachi settle --plan` on that node alone. */
-import { dirname, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
@@ -10,7 +10,7 @@ import type { ChangeOptions, WriteOptions } from '../../engine/commit/change-cop
 import { WriteSession } from '../../engine/commit/write-session.js';
 import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
 import type { RaftReplays } from '../../engine/raft/raft-replays.js';
-import { MalachiError } from '../../errors.js';
+import { MalachiError, unlessMissing } from '../../errors.js';
 import { authorize, evidenceOf, type Verdict } from '../../policy/metadata/authorize.js';
 import { planSealSteps, type CopyToSeal } from './plan-copy.js';
 import { sealAsPlanned } from './seal-as-planned.js';
@@ -42,23 +42,39 @@ export function* sealAtSteps(
 ): Interruptible<SealResult> {
   const session = new WriteSession(disk, options);
   try {
-    const pending = yield* planSealSteps(disk, copy, options.dropRot);
+    const resolved = withRealPaths(disk, copy);
+    const pending = yield* planSealSteps(disk, resolved, options.dropRot);
     // A cancelled generator does not reach `finally`, so the lock is taken after the last yield.
     const node = isFullNodeName(copy.replica) ? copy.replica : null;
+    // The Raft state is found beside the given path, which may be a symbolic link.
     const volume = options.apply ? session.open({ node, root: copy.logRoot }) : null;
     if (!volume) requireUnlocked(disk, copy.logRoot);
     const verdict = verdictOn(disk, copy, options, replays);
     if (verdict.kind === 'refused') throw refusalOf(verdict);
     if (verdict.legalHold !== null) options.onLegalHold?.(verdict.legalHold);
-    if (volume && options.quarantine) resolveNewQuarantine(disk, options.quarantine, [volume.root]);
+    const quarantine =
+      volume && options.quarantine
+        ? resolveNewQuarantine(disk, options.quarantine, [volume.root])
+        : options.quarantine;
     const clearance = volume && { volume, permit: verdict.permit };
-    return sealAsPlanned(disk, clearance, copy, pending, options);
+    return sealAsPlanned(disk, clearance, resolved, pending, { ...options, quarantine });
   } catch (error) {
     if (!(error instanceof MalachiError)) throw error;
     return failedResult(disk, copy, error);
   } finally {
     session.close();
   }
+}
+
+/** Leaves the last component of `directory` unresolved, because a linked copy must be refused. */
+function withRealPaths(disk: Disk, copy: CopyToSeal): CopyToSeal {
+  const real = (path: string) => unlessMissing(() => disk.realPath(path)) ?? path;
+  const directory = resolve(copy.directory);
+  return {
+    ...copy,
+    logRoot: real(copy.logRoot),
+    directory: join(real(dirname(directory)), basename(directory)),
+  };
 }
 
 function verdictOn(
@@ -71,7 +87,7 @@ function verdictOn(
   const state = readClusterState(disk, { metadata: [], replays }, [{ node, root }]);
   // The segments of a topic are in one shard.
   const copiesOf = (name: string) => {
-    const path = name === segment ? directory : join(dirname(directory), name);
+    const path = name === segment ? directory : join(directory, '..', name);
     return pathExists(disk, path) ? [probeCopy(disk, node, path)] : [];
   };
   const evidence = evidenceOf(state, { ...NO_FILES, copiesOf }, trustMetadata ? [segment] : []);

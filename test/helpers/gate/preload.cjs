@@ -68,7 +68,9 @@ require('node:module').syncBuiltinESMExports();
 async function callLibrary(name, encodedArguments) {
   const library = await import('../../../dist/index.js');
   const args = deserialize(Buffer.from(encodedArguments, 'base64'));
-  if (name.endsWith('Plan')) args.at(-1).onNote = (text) => process.stderr.write(`${text}\n`);
+  const warn = (text) => process.stderr.write(`${text}\n`);
+  if (name !== 'sealAtSteps') args.at(-1).onNote = warn;
+  else args.at(-1).onLegalHold = (topic) => warn(`${topic} is under legal hold`);
   try {
     const result =
       name === 'sealAtSteps'

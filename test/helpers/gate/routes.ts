@@ -50,7 +50,6 @@ const RAFT_ON_VOLUMES = {
   ),
   ...because('it names each node after its Raft directory', "another node's volume"),
 };
-const NO_WARNINGS = because('it has no callback for warnings', 'legal hold');
 const UNDO = {
   ...because('it restores the backed up bytes, and takes no seal', ...SEAL_COLUMNS, 'legal hold'),
   ...because(
@@ -176,12 +175,12 @@ function sealAt(site: Site): CliResult {
   const copy = {
     replica: nodeOf('n1'),
     segment: nameOf(SEALED),
-    logRoot: site.at('v/n1/log'),
-    directory: site.at(copyPath('n1', SEALED)),
+    logRoot: 'v/n1/log',
+    directory: copyPath('n1', SEALED),
     seal: { startOffset: 0n, endOffset: 5n, byteSize: BigInt(5 * FRAME_BYTES) },
     plannedBytes: null,
   };
-  const quarantine = site.at('malachi-quarantine');
+  const quarantine = 'malachi-quarantine';
   const options = { apply: true, assumeUnused: false, dropRot: false, quarantine };
   return site.call('sealAtSteps', copy, options);
 }
@@ -227,16 +226,13 @@ export const LIBRARY_ROUTES: Readonly<Record<string, Route>> = {
   'repair, library': {
     damage: 'corrupt overrun',
     write: (site) => site.call('repair', { ...local(site), apply: true }),
-    exempt: NO_WARNINGS,
   },
   sealAtSteps: {
     damage: 'overrun',
     write: sealAt,
     exempt: {
       ...NO_RA_DIR,
-      ...because('it takes the real path of the log directory', 'running node, linked log'),
       ...because('it takes one copy, and no name of a cluster', 'another cluster'),
-      ...NO_WARNINGS,
     },
   },
 };

@@ -7,7 +7,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
@@ -55,6 +55,26 @@ describe('settling a copy', () => {
       log.close();
     },
   );
+
+  test.each<[string, (copy: MadeCopy) => string]>([
+    ['a relative path', ({ logRoot }) => relative('.', logRoot)],
+    ['a symbolic link', ({ root }) => join(root, 'link')],
+  ])('accepts %s to the log directory', (_, pathOf) => {
+    const copy = makeCopy(tempDirectory(), overrun);
+    symlinkSync(copy.logRoot, join(copy.root, 'link'));
+    const logRoot = pathOf(copy);
+    const given = { ...copy, logRoot, directory: join(logRoot, copy.segment) };
+    const quarantine = join(copy.root, 'quarantine');
+    const options = { assumeUnused: true, dropRot: true, quarantine: relative('.', quarantine) };
+    const run = (apply: boolean) => runToEnd(sealAtSteps(nodeDisk, given, { ...options, apply }));
+    expect(run(false)).toMatchObject({ outcome: 'trimmed', error: null });
+    expect(run(true)).toMatchObject({
+      outcome: 'trimmed',
+      quarantine: join(quarantine, ...readdirSync(quarantine)),
+    });
+    rmSync(copy.logRoot, { recursive: true });
+    expect(run(true)).toMatchObject({ outcome: 'stale', error: { code: 'EOUTDATED' } });
+  });
 
   test('leaves other files of the directory alone', () => {
     const copy = makeCopy(tempDirectory(), { ...overrun, others: { notes: 'mine' } });
