@@ -8,3 +8,8 @@ export function childPath(directory: string, name: string): string {
   const path = `${directory}/${name}`;
   return directory === '' || name === '' || REDUNDANT.test(path) ? join(directory, name) : path;
 }
+
+/** Whether `path` is `directory` or is below it. Compares whole components, so `n1` does not contain `n10`. */
+export function containsPath(directory: string, path: string): boolean {
+  return join(path, '/').startsWith(join(directory, '/'));
+}

@@ -1,5 +1,6 @@
 /* Predicts from the mount table, without writing, that a directory cannot be renamed. */
 import { join } from 'node:path';
+import { containsPath } from '../basics/paths.js';
 import { isStorageError, orNull } from '../errors.js';
 import type { Disk } from './disk.js';
 import { readProcFile } from './process-identity.js';
@@ -42,19 +43,15 @@ function readMounts(disk: Disk): Mount[] {
   });
 }
 
-function contains(directory: string, path: string): boolean {
-  return join(path, '/').startsWith(join(directory, '/'));
-}
-
 /** The last mount on an ancestor is the visible one, whatever its depth. */
 function mountOf(mounts: readonly Mount[], realPath: string): Mount | undefined {
-  return mounts.findLast(({ path }) => contains(path, realPath));
+  return mounts.findLast(({ path }) => containsPath(path, realPath));
 }
 
 /** Returns a mount point at or below a directory, or `null`. */
 export function mountPointIn(disk: Disk, directory: string): string | null {
   const realPath = disk.realPath(directory);
-  return readMounts(disk).find(({ path }) => contains(realPath, path))?.path ?? null;
+  return readMounts(disk).find(({ path }) => containsPath(realPath, path))?.path ?? null;
 }
 
 /**

@@ -150,7 +150,9 @@ export const target = v.object({
 });
 
 /** Only the controller sees every volume, so a host receives its verdicts. */
-export const permit = v.custom<Permit>((input) => v.is(v.object({ segment: v.string() }), input));
+export const permit = v.custom<Permit>((input) =>
+  v.is(v.object({ segment: v.string(), endOffset: v.nullable(v.bigint()) }), input),
+);
 
 const planned = {
   id: planId,

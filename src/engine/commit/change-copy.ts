@@ -52,6 +52,8 @@ export type CopyChange = CopyToBackUp &
 interface Permitted {
   readonly segment: string;
   readonly permit: Permit;
+  /** Set for a settle. */
+  readonly seal?: { readonly endOffset: bigint };
 }
 
 /** A recovery discards only a torn tail, as a restart would. Every other change relies on a seal. */
@@ -159,9 +161,11 @@ export function undoChange(
   finish(disk, copy.directory, undoSteps(undoing));
 }
 
-function requirePermit({ segment, permit }: Permitted): void {
+function requirePermit({ segment, permit, seal }: Permitted): void {
   if (permit.segment !== segment)
     throw new RangeError(`${segment} has the permit of ${permit.segment}`);
+  if (seal && seal.endOffset !== permit.endOffset)
+    throw new RangeError(`${segment} has no permit to end at offset ${seal.endOffset}`);
 }
 
 function finish(

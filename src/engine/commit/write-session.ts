@@ -1,5 +1,6 @@
 /* The locks and access checks of a writing command. Every writer needs a `LockedVolume` from here. */
 import { basename, dirname, resolve } from 'node:path';
+import { containsPath } from '../../basics/paths.js';
 import type { Disk } from '../../disk/disk.js';
 import type { FileHolder, NamedProcess } from '../../disk/file-holders.js';
 import { requireUnused, type Bystanders } from '../../disk/in-use.js';
@@ -102,7 +103,7 @@ class LockedVolume {
    */
   requireUnused(disk: Disk, directory?: string): Bystanders {
     const { root } = this;
-    if (!this.#isHeld || directory?.startsWith(root) === false)
+    if (!this.#isHeld || !containsPath(root, directory ?? root))
       throw new RangeError(`${directory ?? root} is not locked`);
     const watched = { root, ...this.walPaths, ...(directory !== undefined && { directory }) };
     const bystanders = requireUnused(disk, watched, this.#assumeUnused);

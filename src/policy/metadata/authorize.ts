@@ -79,6 +79,8 @@ declare const authorized: unique symbol;
 /** Proof that `authorize` has accepted a change to the segment. Plain data, so that a host can receive it. */
 export interface Permit {
   readonly segment: string;
+  /** The end of the seal that was checked; `null` if the change claimed no seal. */
+  readonly endOffset: bigint | null;
   readonly [authorized]: true;
 }
 
@@ -114,7 +116,8 @@ export function authorize(evidence: SealEvidence, change: Change): Verdict {
         message: refusalText(segment, doubt, snapshot, raftStanding(segment, entry, own)),
       };
   const legalHold = [entry, ownEntryOf(segment, own)].find((one) => one?.legalHold)?.topic ?? null;
-  return { kind: 'authorized', permit: { segment } as Permit, legalHold };
+  const endOffset = claimOf(entry, saved)?.seal?.endOffset ?? null;
+  return { kind: 'authorized', permit: { segment, endOffset } as Permit, legalHold };
 }
 
 /** Yields the result of each check, most decisive first. Later checks may read files. */

@@ -13,6 +13,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { runToEnd } from '../../../src/format/scan/walk.js';
+import type { Clearance } from '../../../src/engine/commit/change-copy.js';
 import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
 import { applyRepair } from '../../../src/engine/rebuild/rebuild-copies.js';
 import { prepareRepairSteps } from '../../../src/engine/rebuild/prepare.js';
@@ -20,6 +21,8 @@ import {
   planRecoverySteps,
   recoverAsPlanned,
 } from '../../../src/operations/recover/recover-file.js';
+import { planSealSteps } from '../../../src/operations/settle/plan-copy.js';
+import { sealAsPlanned } from '../../../src/operations/settle/seal-as-planned.js';
 import { sealAtSteps } from '../../../src/operations/settle/seal-at.js';
 import { frameOf, makeCopy, type MadeCopy } from '../../helpers/clusters/copies.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
@@ -29,7 +32,7 @@ import {
   planNow,
 } from '../../helpers/operations/repair-scenarios.js';
 import { SCENARIOS } from '../../helpers/operations/settling.js';
-import { clearanceOf, lockedVolume } from '../../helpers/operations/locking.js';
+import { clearanceOf, lockedVolume, permitFor } from '../../helpers/operations/locking.js';
 import { OPEN_FILES, requireLinux } from '../../helpers/machine/linux.js';
 
 /** A disk that calls `meanwhile` once the removed data is durable in the quarantine. */
@@ -127,6 +130,44 @@ describe.each(Object.keys(WRITERS))('%s when a node starts during the backup', (
     expect(filesOf(copy)).toEqual(before);
     expect(readdirSync(quarantineOf(copy))).toEqual([]);
   });
+});
+
+test.each<[string, (copy: MadeCopy) => Partial<Clearance>, string]>([
+  [
+    'the permit of another segment',
+    ({ seal }) => ({ permit: permitFor('other-r0-s0', seal) }),
+    'has the permit of other-r0-s0',
+  ],
+  [
+    'a permit for another seal',
+    ({ segment, seal }) => ({
+      permit: permitFor(segment, { ...seal, endOffset: seal.endOffset + 1n }),
+    }),
+    'has no permit to end at offset',
+  ],
+  [
+    'a permit for no seal',
+    ({ segment }) => ({ permit: permitFor(segment) }),
+    'has no permit to end at offset',
+  ],
+  [
+    'the lock of a directory whose name is a prefix',
+    (copy) => {
+      const logRoot = copy.logRoot.slice(0, -1);
+      mkdirSync(logRoot);
+      return { volume: lockedVolume({ logRoot }) };
+    },
+    'is not locked',
+  ],
+])('refuses to truncate with %s', (_, mistake, message) => {
+  const copy = makeCopy(tempDirectory(), trimmed.spec);
+  const before = filesOf(copy);
+  const pending = runToEnd(planSealSteps(nodeDisk, copy, false));
+  const clearance = { ...clearanceOf(copy), ...mistake(copy) };
+  expect(() => sealAsPlanned(nodeDisk, clearance, copy, pending, { quarantine: null })).toThrow(
+    message,
+  );
+  expect(filesOf(copy)).toEqual(before);
 });
 
 /** Starts a process that holds the file open for writing until the test ends. */

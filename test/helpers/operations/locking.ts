@@ -7,6 +7,7 @@ import { NO_STATE } from '../../../src/engine/cluster/cluster-state.js';
 import type { Clearance } from '../../../src/engine/commit/change-copy.js';
 import { authorize, evidenceOf, type Permit } from '../../../src/policy/metadata/authorize.js';
 import { NO_FILES } from '../../../src/policy/metadata/cluster-files.js';
+import type { Seal } from '../../../src/policy/seal/seal-decision.js';
 
 /** Its locks leave no file, so that a simulated crash need not be followed by a new process. */
 const unmarkedDisk: Disk = { ...nodeDisk, symbolicLink: () => undefined };
@@ -20,8 +21,9 @@ export function lockedVolume({ logRoot }: { readonly logRoot: string }): LockedV
 }
 
 /** The verdict for a copy about which nothing else is known. */
-export function permitFor(segment: string): Permit {
-  const verdict = authorize(evidenceOf(NO_STATE, NO_FILES), { segment });
+export function permitFor(segment: string, seal?: Seal): Permit {
+  const saved = seal && { replica: 'malachi@n1', seal, context: null };
+  const verdict = authorize(evidenceOf(NO_STATE, NO_FILES), { segment, saved });
   if (verdict.kind === 'refused') throw new Error(verdict.message);
   return verdict.permit;
 }
@@ -29,8 +31,9 @@ export function permitFor(segment: string): Permit {
 export function clearanceOf(copy: {
   readonly logRoot: string;
   readonly segment: string;
+  readonly seal?: Seal;
 }): Clearance {
-  return { volume: lockedVolume(copy), permit: permitFor(copy.segment) };
+  return { volume: lockedVolume(copy), permit: permitFor(copy.segment, copy.seal) };
 }
 
 export function restoreLocked(disk: Disk, entry: string, manifest: Manifest): Restoration {

@@ -85,7 +85,20 @@ function batch(context: Partial<SealContext> | null = null): Situation {
 }
 
 test('the snapshot decides if nothing contradicts it', () => {
-  expect(verdictOf({})).toEqual({ kind: 'authorized', permit: { segment: S0 }, legalHold: null });
+  expect(verdictOf({})).toEqual({
+    kind: 'authorized',
+    permit: { segment: S0, endOffset: 3n },
+    legalHold: null,
+  });
+});
+
+test.each<[string, Situation, bigint | null]>([
+  ['a batch', batch(), 3n],
+  ['a trusted seal', { trusted: [S0], own: majority(sealed({ length: 9 })) }, 3n],
+  ['an active segment', { snapshot: listing(activeJson(0)) }, null],
+  ['a change without metadata', { snapshot: null }, null],
+])('the permit for %s has the claimed end offset', (_, situation, endOffset) => {
+  expect(verdictOf(situation)).toMatchObject({ permit: { endOffset } });
 });
 
 test('a change that relies on no seal is authorized', () => {
