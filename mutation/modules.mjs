@@ -6,6 +6,14 @@ export const MODULES = {
     source: 'src/policy/metadata/{authorize,check-seal,contradictions}.ts',
     tests: 'test/policy/metadata/authorize.test.ts',
   },
+  snapshot: {
+    source: 'src/control-plane/snapshot.ts',
+    tests: 'test/control-plane/snapshot.test.ts',
+  },
+  'authorize-plan': {
+    source: 'src/policy/plan/authorize-plan.ts',
+    tests: 'test/policy/plan/authorize-plan.test.ts',
+  },
   unlisted: {
     source: 'src/policy/metadata/unlisted.ts',
     tests: 'test/policy/metadata/unlisted.test.ts',

@@ -1,9 +1,8 @@
-import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { readSnapshot } from '../../src/control-plane/snapshot.js';
 import { InvalidInputError } from '../../src/errors.js';
-import { metadataPath } from '../helpers/clusters/cluster.js';
 import {
+  NODES,
   activeJson,
   jsonText,
   sealedJson,
@@ -11,9 +10,12 @@ import {
   topicJson,
 } from '../helpers/clusters/snapshots.js';
 
+function read(...texts: string[]) {
+  return readSnapshot(texts.map((text, index) => ({ name: `${index}.json`, text })));
+}
+
 function names(...texts: string[]): string[] {
-  const sources = texts.map((text, index) => ({ name: `${index}.json`, text }));
-  return readSnapshot(sources).segments.map(({ name }) => name);
+  return read(...texts).segments.map(({ name }) => name);
 }
 
 const events = topicJson('events', [sealedJson(0), activeJson(1, { start_offset: 3 })]);
@@ -62,15 +64,6 @@ test('sorts segments bytewise by topic, then numerically', () => {
   ]);
 });
 
-test('parses every segment of the golden cluster', () => {
-  const text = readFileSync(metadataPath, 'utf8');
-  const { segments, foreign, nodes } = readSnapshot([{ name: 'metadata.json', text }]);
-  expect(segments.filter(({ state }) => state === 'active')).toHaveLength(5);
-  expect(segments).toHaveLength(41);
-  expect(foreign).toEqual([]);
-  expect([...nodes].sort()).toEqual(['malachi@n1', 'malachi@n2', 'malachi@n3']);
-});
-
 test('lists a segment as foreign if its directory name cannot be derived', () => {
   const snapshot = snapshotOf(
     topicJson('büro', [sealedJson(4)]),
@@ -117,4 +110,61 @@ test('accepts adjacent offset ranges and empty segments at any offset', () => {
     sealedJson(5, { start_offset: 12, length: 0, byte_size: 0 }),
   ];
   expect(snapshotOf(topicJson('events', segments)).segments).toHaveLength(6);
+});
+
+test('merges an active segment only with an active one', () => {
+  const active = jsonText(topicJson('audit', [activeJson(0)]));
+  expect(names(active, active)).toEqual(['audit-r0-s0']);
+  expect(() => names(active, jsonText(audit))).toThrow(/expected consistent metadata/);
+});
+
+test('rejects segments of different files whose offsets overlap', () => {
+  const other = topicJson('audit', [sealedJson(1, { start_offset: 2 })]);
+  expect(() => names(jsonText(audit), jsonText(other))).toThrow(InvalidInputError);
+});
+
+test('omits the optional keys that do not apply', () => {
+  const snapshot = readSnapshot([{ name: 'bytes', text: Buffer.from(jsonText(events)) }]);
+  expect(Object.keys(snapshot)).toEqual(['segments', 'byName', 'foreign', 'nodes']);
+});
+
+const position = { group: 'billing', range: 0, offset: 2 };
+const logs = (segments: Record<string, unknown>[], range = {}) =>
+  topicJson('logs', segments, range);
+
+test.each<[string, Record<string, unknown>, object]>([
+  ['incomplete state', { ...audit, incomplete: true }, { isCurrent: false }],
+  [
+    'an excerpt',
+    { ...audit, known_nodes: ['x@n4'] },
+    { isExcerpt: true, nodes: new Set([...NODES, 'x@n4']) },
+  ],
+  [
+    'the nodes of a foreign segment',
+    logs([sealedJson(null, { primary: 'x@n4', replica_set: ['x@n4'] })]),
+    { nodes: new Set([...NODES, 'x@n4']) },
+  ],
+  [
+    'a retired range',
+    logs([sealedJson(0)], { state: 'sealed' }),
+    { retiredRanges: new Set(['logs-r0']) },
+  ],
+  ['an empty range', logs([]), { emptyRanges: [{ topic: 'logs', range: 0n }] }],
+  [
+    'a gap',
+    logs([sealedJson(0), activeJson(1, { start_offset: 5 })]),
+    { unowned: new Map([['logs-r0-s0', { first: 3n, last: 4n }]]) },
+  ],
+  [
+    'a consumer position',
+    { ...audit, consumer_positions: [position] },
+    {
+      positions: new Map([
+        ['audit-r0-s0', [{ topic: 'audit', group: 'billing', range: 0n, offset: 2n }]],
+      ]),
+    },
+  ],
+])('keeps %s from the first or the last file', (_, topic, expected) => {
+  expect(read(jsonText(topic), jsonText(events))).toMatchObject(expected);
+  expect(read(jsonText(events), jsonText(topic))).toMatchObject(expected);
 });

@@ -34,7 +34,8 @@ import type { Permit } from '../../policy/metadata/authorize.js';
 import { legalHoldText } from '../../policy/metadata/staleness.js';
 import { stalePlan } from '../../remote/agent/planned-root.js';
 import { localNodes } from '../cluster/cluster.js';
-import { authorizePlan } from './authorize-plan.js';
+import { authorizePlan } from '../../policy/plan/authorize-plan.js';
+import { withHostFiles } from '../hosts/host-files.js';
 import { checkSpace } from './check-space.js';
 
 export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
@@ -272,7 +273,9 @@ async function collectPermits(
     complete: true,
   }));
   const pending = hosts.flatMap((host) => host.pending);
-  const verdicts = await authorizePlan(controller, request.plan, state, listed, pending);
+  const verdicts = await withHostFiles(controller, listed, (files) =>
+    authorizePlan(request.plan, state, files, pending),
+  );
   for (const verdict of verdicts)
     if (verdict.kind === 'refused')
       errors.push(

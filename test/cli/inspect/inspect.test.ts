@@ -29,7 +29,10 @@ describe('JSON output', () => {
         integrity: recover.integrity,
       });
       expect(BigInt(file?.['next_offset'] as number)).toBe(recover.next_offset);
-      expect(file?.['beyond'] ?? expected.beyond).toMatchObject({ frames: expected.beyond.frames });
+      const { frames } = expected.beyond;
+      if (['clean', 'blank'].includes(recover.classification))
+        expect([file?.['beyond'], frames], name).toEqual([null, 0]);
+      else expect(file?.['beyond'], name).toMatchObject({ frames });
     }
   });
 

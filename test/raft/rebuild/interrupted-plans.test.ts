@@ -14,6 +14,15 @@ import { readTree } from '../../helpers/disk/tree.js';
 import { pathsBelow, realVolumes, remove, unpackVolumes } from '../../helpers/raft/real-volumes.js';
 import { intactVolumes } from '../../helpers/raft/rebuild.js';
 
+function failingAt(obstacle: string) {
+  return overlay(nodeDisk, {
+    rename: (from, to) => {
+      if (to.includes(obstacle)) throw new StorageError('ENOSPC', to, `${to}: no space left`);
+      nodeDisk.rename(from, to);
+    },
+  });
+}
+
 /** Applies a salvage that fails on n3, at its first rename to a path that contains `obstacle`. */
 async function interrupted(obstacle = '/n3/ra/.malachi-old') {
   const work = tempDirectory();
@@ -21,14 +30,8 @@ async function interrupted(obstacle = '/n3/ra/.malachi-old') {
   const [plan, quarantine] = [join(work, 'plan.json'), join(work, 'quarantine')];
   await runInProcess(['diagnose', volumes, '--plan-out', plan, '--salvage-raft']);
   const apply = ['apply', plan, volumes, '--quarantine', quarantine, '--apply', '--yes'];
-  const failing = overlay(nodeDisk, {
-    rename: (from, to) => {
-      if (to.includes(obstacle)) throw new StorageError('ENOSPC', to, `${to}: no space left`);
-      nodeDisk.rename(from, to);
-    },
-  });
   const before = readTree(volumes);
-  expect((await runInProcess(apply, failing)).exitCode).toBe(3);
+  expect((await runInProcess(apply, failingAt(obstacle))).exitCode).toBe(3);
   return { work, volumes, plan, quarantine, apply, before };
 }
 
@@ -119,6 +122,17 @@ test('another plan is refused until the interrupted one is finished', async () =
 test('changes no volume if one of them cannot be marked', async () => {
   const { volumes, before } = await interrupted('/n3/log/.malachi-plan');
   expect(readTree(volumes)).toEqual(before);
+});
+
+test('keeps the markers if a resume cannot mark a volume and another host has finished', async () => {
+  const { volumes, apply } = await interrupted();
+  // Without its staged directory, n3 is in its state from before the plan.
+  pathsBelow(volumes, /n3\/ra\/\.malachi-new[^/]*$/).forEach(remove);
+  const markers = () => pathsBelow(volumes, /\.malachi-plan$/);
+  const before = markers();
+  expect(before).toHaveLength(3);
+  expect((await runInProcess(apply, failingAt('/n3/log/.malachi-plan'))).exitCode).toBe(3);
+  expect(markers()).toEqual(before);
 });
 
 test('a plan that is killed during its checks does not count as interrupted', async () => {

@@ -1,43 +1,32 @@
 /* A plan only claims to know the seals. It may have been made before `ra/` was mounted, or on other volumes. */
 import { groupBy, sumOf } from '../../basics/lists.js';
-import type { ClusterState } from '../../engine/cluster/cluster-state.js';
 import { parseLogName } from '../../format/layout/names.js';
-import {
-  authorize,
-  evidenceOf,
-  type Change,
-  type Verdict,
-} from '../../policy/metadata/authorize.js';
-import { segmentOf } from '../../policy/plan/copy-files.js';
-import type { ClusterPlan, CopyPlan } from '../../policy/plan/plan.js';
-import type { Controller } from '../../remote/transport/host.js';
-import { withHostFiles, type HostCopies } from '../hosts/host-files.js';
+import { authorize, evidenceOf, type KnownState, type Verdict } from '../metadata/authorize.js';
+import type { ClusterFiles } from '../metadata/cluster-files.js';
+import { segmentOf } from './copy-files.js';
+import type { ClusterPlan, CopyPlan } from './plan.js';
 
 /** Returns a verdict for each segment of which one of the `pending` copies is still to change. */
 export function authorizePlan(
-  controller: Controller,
   { nodes, options }: ClusterPlan,
-  state: ClusterState,
-  hosts: readonly HostCopies[],
+  state: KnownState,
+  files: ClusterFiles,
   pending: readonly CopyPlan[],
-): Promise<Verdict[]> {
+): Verdict[] {
   const planned = groupBy(
     nodes.flatMap(({ copies }) => copies),
     segmentOf,
   );
-  const changes = [...groupBy(pending, segmentOf)].map(([segment, copies]): Change => {
+  const evidence = evidenceOf(state, files, options.trustMetadata);
+  return [...groupBy(pending, segmentOf)].map(([segment, copies]) => {
     const agree = options.prefer.every((choice) => choice.segment !== segment);
-    return {
+    return authorize(evidence, {
       segment,
       copiesRecords: copies.some(({ copiedRecords }) => copiedRecords > 0n),
       agreeingSizes: agree ? (planned.get(segment) ?? []).flatMap(sizeBefore) : [],
       // These depend on which copies exist. The plan has checked that, and a partly applied plan changes it.
       ignores: ['rolled', 'fenced', 'expired'],
-    };
-  });
-  return withHostFiles(controller, hosts, (files) => {
-    const evidence = evidenceOf(state, files, options.trustMetadata);
-    return changes.map((change) => authorize(evidence, change));
+    });
   });
 }
 
