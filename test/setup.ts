@@ -1,5 +1,6 @@
 // Runs before every test file. Its imports are evaluated once per process.
 import fc from 'fast-check';
 import './helpers/records/equal-bytes.js';
+import { FIRST_SEED } from './helpers/seeds.js';
 
-fc.configureGlobal({ seed: Number(process.env['PROPERTY_SEED'] ?? 1) });
+fc.configureGlobal({ seed: FIRST_SEED });

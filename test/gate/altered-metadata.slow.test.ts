@@ -15,9 +15,9 @@ import {
   type Scenario,
 } from '../helpers/gate/scenarios.js';
 import { LOCAL, logPath, METADATA, REMOTE, type Site } from '../helpers/gate/site.js';
+import { FIRST_SEED, seedCount } from '../helpers/seeds.js';
 
-const SEEDS = Number(process.env['GATE_SEEDS'] ?? 16);
-const FIRST = Number(process.env['GATE_FIRST'] ?? 1);
+const SEEDS = seedCount(16);
 
 interface Route {
   readonly name: string;
@@ -117,10 +117,10 @@ function disagreements(scenario: Scenario, results: ReadonlyMap<Route, Map<Copy,
 }
 
 const cases = Array.from({ length: SEEDS }, (_, at) => {
-  const scenario = scenarioOf(FIRST + at);
+  const scenario = scenarioOf(FIRST_SEED + at);
   const { hosts, raft, alteration } = scenario;
   const title = `${alteration}, Raft state on ${Object.keys(raft).length} of ${hosts.length}`;
-  return [FIRST + at, title, scenario] as const;
+  return [FIRST_SEED + at, title, scenario] as const;
 });
 
 test.each(cases)('every route judges the seals alike, seed %i: %s', (_, __, scenario) => {

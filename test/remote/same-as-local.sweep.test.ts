@@ -18,9 +18,9 @@ import { hostsOf } from '../helpers/remote/memory-hosts.js';
 import { commandArgv } from '../../src/policy/common/command-call.js';
 import { casesOfTier } from '../helpers/tier.js';
 import { usesPlan } from '../../src/output/diagnosis/plan-steps.js';
+import { FIRST_SEED, seedCount } from '../helpers/seeds.js';
 
-const CLUSTERS = Number(process.env['PLAN_CLUSTERS'] ?? 10);
-const FIRST = Number(process.env['PLAN_FIRST'] ?? 1);
+const CLUSTERS = seedCount(10);
 const MAX_ROUNDS = 4;
 
 /** Runs the printed commands that change copies. Accepts the first choice of each step. */
@@ -106,7 +106,7 @@ test.each(casesOfTier(SCENARIOS).map((scenario) => [scenario.join('; '), scenari
   (_, scenario) => expectSameAsLocal(() => clusterAfter(scenario)),
 );
 
-test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST + index)))(
+test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED + index)))(
   'apply equals a local repair, and undo equals the original: random cluster %i',
   (seed) =>
     expectSameAsLocal(
@@ -122,7 +122,7 @@ test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST + ind
     ),
 );
 
-test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST + index)))(
+test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED + index)))(
   'undoes successive plans newest first: random cluster %i',
   async (seed) => {
     const random = randomFrom(seed);

@@ -17,9 +17,9 @@ import { tempDirectory } from '../helpers/disk/temp.js';
 import { randomFrom } from '../helpers/records/random.js';
 import { NO_CHOICES, hostsOf, type MemoryHosts } from '../helpers/remote/memory-hosts.js';
 import { casesOfTier } from '../helpers/tier.js';
+import { FIRST_SEED, seedCount } from '../helpers/seeds.js';
 
-const CLUSTERS = Number(process.env['PLAN_CLUSTERS'] ?? 10);
-const FIRST = Number(process.env['PLAN_FIRST'] ?? 1);
+const CLUSTERS = seedCount(10);
 
 function clusterOf(seed: number): FaultyCluster {
   const random = randomFrom(seed);
@@ -115,7 +115,7 @@ function discardedAt(
   });
 }
 
-const SEEDS = Array.from({ length: CLUSTERS }, (_, index) => FIRST + index);
+const SEEDS = Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED + index);
 /** In this cluster, the preferred copy also has a foreign frame, which no choice keeps. */
 const FOREIGN_FRAME = 148;
 

@@ -24,6 +24,7 @@ import { intactVolumes } from '../helpers/raft/rebuild.js';
 import { MemoryHosts } from '../helpers/remote/memory-hosts.js';
 import { casesOfTier } from '../helpers/tier.js';
 import { flatStep } from '../../src/output/diagnosis/step-document.js';
+import { FIRST_SEED, seedCount } from '../helpers/seeds.js';
 
 const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
 
@@ -116,9 +117,9 @@ const layouts = fc.record({
     { minLength: 3, maxLength: 3 },
   ),
 });
-const numRuns = Number(process.env['TARGET_LAYOUTS'] ?? 80);
+const numRuns = seedCount(80);
 
-test.each(casesOfTier(fc.sample(layouts, { seed: 1, numRuns })))(
+test.each(casesOfTier(fc.sample(layouts, { seed: FIRST_SEED, numRuns })))(
   '%j',
   async ({ cluster, form, changes }) => {
     const root = CLUSTERS[cluster]();

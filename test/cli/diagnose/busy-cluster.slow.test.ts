@@ -2,8 +2,9 @@ import { expect, test } from 'vitest';
 import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import type { Diagnosis } from '../../helpers/cli/diagnosing.js';
 import { besideWriter } from '../../helpers/operations/busy-cluster.js';
+import { seedCount } from '../../helpers/seeds.js';
 
-const RUNS = Number(process.env['RUNNING_RUNS'] ?? 1);
+const RUNS = seedCount(1);
 
 test.each([
   ['local directories and the Raft state', '--cluster local.json'],

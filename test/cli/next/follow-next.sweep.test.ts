@@ -1,6 +1,6 @@
 /*
  * Damages real and generated volumes, and runs the first `next` command until none is left.
- * NEXT_SEEDS and NEXT_FIRST select the seeds. NEXT_OUT names a directory for a line about each seed, and for
+ * TEST_SEEDS and TEST_FIRST_SEED select the seeds. NEXT_OUT names a directory for a line about each seed, and for
  * the damaged volumes of each seed that fails.
  */
 import { appendFileSync, mkdirSync } from 'node:fs';
@@ -17,14 +17,12 @@ import { tempDirectory } from '../../helpers/disk/temp.js';
 import { scrambled } from '../../helpers/raft-oracle/simulation.js';
 import { pathsBelow } from '../../helpers/raft/real-volumes.js';
 import { casesOfTier } from '../../helpers/tier.js';
+import { IS_BATCH, seeds } from '../../helpers/seeds.js';
 
-const { NEXT_SEEDS, NEXT_FIRST, NEXT_OUT } = process.env;
-const SEEDS = Array.from(
-  { length: Number(NEXT_SEEDS ?? 30) },
-  (_, n) => Number(NEXT_FIRST ?? 1) + n,
-);
+const { NEXT_OUT } = process.env;
+const SEEDS = seeds(30);
 /** Seeds that once failed. */
-const REGRESSIONS = NEXT_SEEDS ? [] : [371, 472, 752, 1906, 2309, 2802, 2830, 3039, 3050, 3159];
+const REGRESSIONS = IS_BATCH ? [] : [371, 472, 752, 1906, 2309, 2802, 2830, 3039, 3050, 3159];
 const MAX_COMMANDS = 6;
 
 /** The cases that no command can resolve. docs/internals/next-command.md lists them. */
@@ -42,7 +40,7 @@ const shell = new Console();
 const counts = new Map<string, number>();
 afterAll(() => {
   shell.close();
-  if (NEXT_SEEDS) console.log(Object.fromEntries([...counts].sort()));
+  if (IS_BATCH) console.log(Object.fromEntries([...counts].sort()));
 });
 
 function damagedCluster(seed: number, cwd: string) {

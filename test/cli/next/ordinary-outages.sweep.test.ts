@@ -1,5 +1,5 @@
 /*
- * The advice is never worse than a plain restart. NEXT_SEEDS and NEXT_FIRST select the generated outages.
+ * The advice is never worse than a plain restart. TEST_SEEDS and TEST_FIRST_SEED select the generated outages.
  * NEXT_OUT names a directory for a line about each failure, and for the files of its outage.
  */
 import { appendFileSync, mkdirSync } from 'node:fs';
@@ -11,12 +11,10 @@ import { OrdinaryLife } from '../../helpers/advice/ordinary-life.js';
 import { VIEWS, checkOutage } from '../../helpers/advice/outage-checks.js';
 import { REAL_OUTAGES, unpackOutage } from '../../helpers/advice/real-outages.js';
 import { casesOfTier } from '../../helpers/tier.js';
+import { seeds } from '../../helpers/seeds.js';
 
-const { NEXT_SEEDS, NEXT_FIRST, NEXT_OUT } = process.env;
-const SEEDS = Array.from(
-  { length: Number(NEXT_SEEDS ?? 24) },
-  (_, n) => Number(NEXT_FIRST ?? 1) + n,
-);
+const { NEXT_OUT } = process.env;
+const SEEDS = seeds(24);
 
 const shell = new Console();
 afterAll(() => shell.close());

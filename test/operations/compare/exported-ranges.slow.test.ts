@@ -11,13 +11,14 @@ import { randomFrom } from '../../helpers/records/random.js';
 import { assessCluster } from '../../helpers/operations/repairing.js';
 import { sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
+import { seedCount, seeds } from '../../helpers/seeds.js';
 
-const CLUSTERS = Number(process.env['COMPARE_CLUSTERS'] ?? 60);
+const CLUSTERS = seedCount(60);
 const COMPLETE_OUTCOMES = ['whole', 'mended', 'unsettled'];
 
 test('exported ranges let a single host repair as much as access to all log directories would', async () => {
   let repaired = 0;
-  for (let seed = 1; seed <= CLUSTERS; seed++) {
+  for (const seed of seeds(CLUSTERS)) {
     const directory = tempDirectory();
     const cluster = { ...makeDamagedCluster(randomFrom(seed), directory), donors: [] };
     const { start, truth, roots } = cluster;

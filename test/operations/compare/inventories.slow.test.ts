@@ -13,8 +13,9 @@ import { writeRecordInventory } from '../../helpers/clusters/inventories.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { activeJson, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
+import { seedCount, seeds } from '../../helpers/seeds.js';
 
-const CLUSTERS = Number(process.env['COMPARE_CLUSTERS'] ?? 60);
+const CLUSTERS = seedCount(60);
 
 /** Builds the segment's metadata. Depending on the seed, it is active or sealed early. */
 function metadataOf({ start, truth, roots }: DamagedCluster, seed: number) {
@@ -39,7 +40,7 @@ function comparable({ segments, ...rest }: Comparison) {
 
 test('assesses random corruption identically from inventories, log directories and a mix', async () => {
   let different = 0;
-  for (let seed = 1; seed <= CLUSTERS; seed++) {
+  for (const seed of seeds(CLUSTERS)) {
     const directory = tempDirectory();
     const cluster = makeDamagedCluster(randomFrom(seed), directory);
     const snapshot = seed % 4 === 0 ? null : metadataOf(cluster, seed);

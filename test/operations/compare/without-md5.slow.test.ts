@@ -37,9 +37,9 @@ import { compare } from '../../helpers/operations/comparing.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { hostsOf } from '../../helpers/remote/memory-hosts.js';
 import { outage } from '../../helpers/remote/outage.js';
+import { seeds } from '../../helpers/seeds.js';
 
 const KEY = '000102030405060708090a0b0c0d0e0f';
-const SEEDS = Number(process.env['WITHOUT_MD5_SEEDS'] ?? 15);
 const disk = withoutProcesses(nodeDisk);
 const runner = inProcessRunner(nodeDisk);
 
@@ -120,15 +120,12 @@ test.each(Object.keys(MISHAPS) as MishapName[])(
   },
 );
 
-test.each(Array.from({ length: SEEDS }, (_, n) => n + 1))(
-  'gives the same results without MD5 for random cluster %i',
-  async (seed) => {
-    const random = randomFrom(seed);
-    const cluster = makeFaultyCluster(random, tempDirectory());
-    divergeReplicas(random, cluster);
-    expect(await expectSameResults(cluster)).not.toEqual([]);
-  },
-);
+test.each(seeds(15))('gives the same results without MD5 for random cluster %i', async (seed) => {
+  const random = randomFrom(seed);
+  const cluster = makeFaultyCluster(random, tempDirectory());
+  divergeReplicas(random, cluster);
+  expect(await expectSameResults(cluster)).not.toEqual([]);
+});
 
 test('finds a different record in files of the same size', async () => {
   const cluster = clusterAfter(['active', ['another, shorter history', 'n1 n2 n3']]);

@@ -5,9 +5,9 @@ import { parseLossless, runInProcess } from '../../helpers/cli/in-process.js';
 import { makeFaultyCluster } from '../../helpers/clusters/faulty-cluster.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
+import { FIRST_SEED, seedCount } from '../../helpers/seeds.js';
 
-const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 12);
-const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
+const CLUSTERS = seedCount(12);
 
 interface Copy {
   readonly state: string;
@@ -41,7 +41,7 @@ const NEEDS: Readonly<Record<string, readonly string[]>> = {
 
 test('agrees with compare, plan-overrun, settle and repair about every copy', async () => {
   const directory = tempDirectory();
-  for (let seed = FIRST; seed < FIRST + CLUSTERS; seed++) {
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + CLUSTERS; seed++) {
     const own = join(directory, `${seed}`);
     mkdirSync(own);
     makeFaultyCluster(randomFrom(seed), own);

@@ -27,9 +27,9 @@ import { isQuarantined } from '../../helpers/ledger/ledger.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { commandArgv } from '../../../src/policy/common/command-call.js';
 import { casesOfTier } from '../../helpers/tier.js';
+import { FIRST_SEED, seedCount } from '../../helpers/seeds.js';
 
-const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 10);
-const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
+const CLUSTERS = seedCount(10);
 
 const NAMES = Object.keys(MISHAPS) as MishapName[];
 const ALL = 'n1 n2 n3';
@@ -123,7 +123,7 @@ const STORIES: FaultScenario[] = [
     ...NAMES.flatMap((name) =>
       STATES.flatMap((state) => ['n1', ALL].map((nodes): FaultScenario => [state, [name, nodes]])),
     ),
-    ...Array.from({ length: CLUSTERS }, (_, n) => randomStory(FIRST + n)),
+    ...Array.from({ length: CLUSTERS }, (_, n) => randomStory(FIRST_SEED + n)),
   ]),
 ];
 

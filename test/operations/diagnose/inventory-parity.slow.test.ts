@@ -24,9 +24,9 @@ import { withoutProcesses } from '../../helpers/disk/quiet-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { randomFrom, type Random } from '../../helpers/records/random.js';
 import { commandArgv } from '../../../src/policy/common/command-call.js';
+import { FIRST_SEED, seedCount } from '../../helpers/seeds.js';
 
-const CLUSTERS = Number(process.env['DIAGNOSE_CLUSTERS'] ?? 60);
-const FIRST = Number(process.env['DIAGNOSE_FIRST'] ?? 1);
+const CLUSTERS = seedCount(60);
 
 /**
  * The fixed seeds cover stray copies, and embedded frames whose offsets belong to another file or
@@ -37,7 +37,7 @@ const SEEDS = [
   501678,
   504693,
   502249,
-  ...Array.from({ length: CLUSTERS }, (_, n) => FIRST + n),
+  ...Array.from({ length: CLUSTERS }, (_, n) => FIRST_SEED + n),
 ];
 
 function rewriteAsBatches(random: Random, cluster: FaultyCluster): void {

@@ -10,14 +10,14 @@ import { allFiles, storedBytes } from '../../helpers/operations/repairing.js';
 import { activeJson, jsonText, sealedJson, topicJson } from '../../helpers/clusters/snapshots.js';
 import { contentState } from '../../helpers/disk/tree-state.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
+import { FIRST_SEED, seedCount } from '../../helpers/seeds.js';
 
 /*
  * Repairs randomly corrupted clusters with the CLI and compares the result with an independent
- * reading of the input. REPAIR_CLUSTERS sets the count and REPAIR_FIRST the first seed.
+ * reading of the input. TEST_SEEDS sets the count and TEST_FIRST_SEED the first seed.
  */
 
-const CLUSTERS = Number(process.env['REPAIR_CLUSTERS'] ?? 60);
-const FIRST = Number(process.env['REPAIR_FIRST'] ?? 1);
+const CLUSTERS = seedCount(60);
 /** Number of clusters that share log directories and one run of the command. */
 const BATCH = 500;
 
@@ -156,9 +156,9 @@ it(
   { timeout: 60_000 + CLUSTERS * 1000 },
   () => {
     const seen = new Map<string, number>();
-    for (let from = FIRST; from < FIRST + CLUSTERS; from += BATCH) {
+    for (let from = FIRST_SEED; from < FIRST_SEED + CLUSTERS; from += BATCH) {
       const place = tempDirectory();
-      const count = Math.min(BATCH, FIRST + CLUSTERS - from);
+      const count = Math.min(BATCH, FIRST_SEED + CLUSTERS - from);
       const clusters = Array.from({ length: count }, (_, n) => make(place, from + n));
       const metadata = join(place, 'topics.json');
       writeFileSync(metadata, metadataOf(clusters));

@@ -16,11 +16,11 @@ import {
 } from '../../helpers/operations/repairing.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { containsOffset } from '../../../src/policy/common/offset-ranges.js';
+import { FIRST_SEED, seedCount } from '../../helpers/seeds.js';
 
-const CLUSTERS = Number(process.env['REPAIR_CLUSTERS'] ?? 200);
-const FIRST = Number(process.env['REPAIR_FIRST'] ?? 1);
+const CLUSTERS = seedCount(200);
 
-const SEEDS = Array.from({ length: CLUSTERS }, (_, n) => FIRST + n);
+const SEEDS = Array.from({ length: CLUSTERS }, (_, n) => FIRST_SEED + n);
 const VARIANTS = [
   { title: 'corruption', seeds: [802407, 802144, 42001099, 42001841, ...SEEDS], hasFaults: false },
   { title: 'added faults', seeds: [42002650, ...SEEDS], hasFaults: true },

@@ -1,4 +1,4 @@
-/* TWIN_SEGMENTS and TWIN_FIRST select the seeds. TWIN_REPORT=FILE saves the counts of the outcomes. */
+/* TEST_SEEDS and TEST_FIRST_SEED select the seeds. TWIN_REPORT=FILE saves the counts of the outcomes. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -14,9 +14,9 @@ import {
 import { randomFrom, type Random } from '../../helpers/records/random.js';
 import { casesOfTier } from '../../helpers/tier.js';
 import { readableFrames } from '../../helpers/operations/repairing.js';
+import { FIRST_SEED, seedCount } from '../../helpers/seeds.js';
 
-const SEGMENTS = Number(process.env['TWIN_SEGMENTS'] ?? 300);
-const FIRST = Number(process.env['TWIN_FIRST'] ?? 1);
+const SEGMENTS = seedCount(300);
 const SEGMENT = 't-r0-s0';
 const REGRESSIONS = [1032, 1488, 1526, 1564, 1987, 100274];
 
@@ -117,15 +117,14 @@ async function checkSegment(segment: TwinCase, random: Random): Promise<void> {
   for (const outcome of outcomes) note(`${damage}: ${outcome}`);
 }
 
-test.each(casesOfTier([...Array.from({ length: SEGMENTS }, (_, n) => FIRST + n), ...REGRESSIONS]))(
-  'never confuses a segment with its twin in silence: seed %i',
-  async (seed) => {
-    const random = randomFrom(seed);
-    const segment = twinCase(random);
-    const { format, isSealed, copies, faults } = segment;
-    await checkSegment(segment, random).catch((error: Error) => {
-      error.message = `${format}, ${isSealed ? 'sealed' : 'active'}, ${copies.length} replicas [${faults.join('; ')}]: ${error.message}`;
-      throw error;
-    });
-  },
-);
+test.each(
+  casesOfTier([...Array.from({ length: SEGMENTS }, (_, n) => FIRST_SEED + n), ...REGRESSIONS]),
+)('never confuses a segment with its twin in silence: seed %i', async (seed) => {
+  const random = randomFrom(seed);
+  const segment = twinCase(random);
+  const { format, isSealed, copies, faults } = segment;
+  await checkSegment(segment, random).catch((error: Error) => {
+    error.message = `${format}, ${isSealed ? 'sealed' : 'active'}, ${copies.length} replicas [${faults.join('; ')}]: ${error.message}`;
+    throw error;
+  });
+});

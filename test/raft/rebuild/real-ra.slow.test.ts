@@ -1,6 +1,6 @@
 /*
  * Boots rebuilt directories with the real `ra`. Skipped unless RABBITMQ_PREFIX names an installation.
- * RAFT_SEEDS and RAFT_FIRST select the seeds.
+ * TEST_SEEDS and TEST_FIRST_SEED select the seeds.
  */
 import { existsSync, mkdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -14,9 +14,9 @@ import { intactVolumes } from '../../helpers/raft/rebuild.js';
 import { damageRaftFile } from '../../helpers/real-ra/raft-damage.js';
 import { RABBITMQ_PREFIX, RealRa, type BootReport } from '../../helpers/real-ra/real-ra.js';
 import { randomFrom } from '../../helpers/records/random.js';
+import { FIRST_SEED, IS_BATCH, seedCount } from '../../helpers/seeds.js';
 
-const SEEDS = Number(process.env['RAFT_SEEDS'] ?? 6);
-const FIRST = Number(process.env['RAFT_FIRST'] ?? 1);
+const SEEDS = seedCount(6);
 /** A block of names.dets that Erlang skips, two groups without a name, and three logs without a known end. */
 const REGRESSIONS = [1261, 1535, 1781, 1708, 2212, 2669];
 const CLUSTERS = ['short', 'sharded', 'snapshot', 'short', 'restarted', 'boot/reflushed'];
@@ -75,7 +75,7 @@ describe.runIf(RABBITMQ_PREFIX)('the real ra applies the same commands after a r
   beforeAll(() => void (ra = new RealRa(String(RABBITMQ_PREFIX))));
   afterAll(() => {
     ra.close();
-    if (process.env['RAFT_SEEDS']) console.log(Object.fromEntries(outcomes));
+    if (IS_BATCH) console.log(Object.fromEntries(outcomes));
   });
 
   async function baseline(name: string) {
@@ -130,7 +130,7 @@ describe.runIf(RABBITMQ_PREFIX)('the real ra applies the same commands after a r
     expect(await commandsOf(nodeDirectories(root))).toEqual(expected);
   });
 
-  const seeds = Array.from({ length: SEEDS }, (_, n) => FIRST + n);
+  const seeds = Array.from({ length: SEEDS }, (_, n) => FIRST_SEED + n);
   test.each([...new Set([...REGRESSIONS, ...seeds])])('seed %i', async (seed) => {
     const random = randomFrom(Math.imul(seed, 0x9e3779b1) >>> 1);
     const name = itemAt(CLUSTERS, seed % CLUSTERS.length);

@@ -1,14 +1,15 @@
 /*
  * Boots the real `ra` on salvaged logs that the oracle accepts. Skipped unless RABBITMQ_PREFIX names an
- * installation. SALVAGE_SEEDS sets the number of simulations.
+ * installation. TEST_SEEDS sets the number of simulations.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
 import { applyCase, casesOf, clusterOf } from '../../helpers/raft-oracle/cases.js';
 import { commandOf } from '../../helpers/raft-oracle/machine.js';
 import { RABBITMQ_PREFIX, RealRa, hasFailed } from '../../helpers/real-ra/real-ra.js';
+import { seeds } from '../../helpers/seeds.js';
 
-const SEEDS = Array.from({ length: Number(process.env['SALVAGE_SEEDS'] ?? 2) }, (_, n) => 9 + n);
+const SEEDS = seeds(2, 9);
 
 describe.runIf(RABBITMQ_PREFIX)('the real ra applies every command of a salvaged log', () => {
   let ra: RealRa;

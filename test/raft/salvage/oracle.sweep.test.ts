@@ -1,6 +1,6 @@
 /*
  * Salvages real and simulated logs after a loss, and has an independent oracle judge the result.
- * SALVAGE_SEEDS and SALVAGE_FIRST select the simulations, which have ten cases each. SALVAGE_REAL=1 adds every real log.
+ * TEST_SEEDS and TEST_FIRST_SEED select the simulations, which have ten cases each. SALVAGE_REAL=1 adds every real log.
  */
 import { readFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -18,13 +18,11 @@ import { Simulation } from '../../helpers/raft-oracle/simulation.js';
 import { Cluster, type Outcome } from '../../helpers/raft-oracle/trials.js';
 import { fixturePath } from '../../helpers/raft/real-volumes.js';
 import { casesOfTier } from '../../helpers/tier.js';
+import { IS_BATCH, seeds } from '../../helpers/seeds.js';
 
-const { SALVAGE_SEEDS, SALVAGE_FIRST, SALVAGE_REAL } = process.env;
-const SEEDS = Array.from(
-  { length: Number(SALVAGE_SEEDS ?? 20) },
-  (_, n) => Number(SALVAGE_FIRST ?? 1) + n,
-);
-const USUAL_LOGS = SALVAGE_SEEDS ? [] : ['golden-control/split-active', 'golden-control/retention'];
+const { SALVAGE_REAL } = process.env;
+const SEEDS = seeds(20);
+const USUAL_LOGS = IS_BATCH ? [] : ['golden-control/split-active', 'golden-control/retention'];
 const SOURCES = [...SEEDS, ...(SALVAGE_REAL ? REAL_LOGS : USUAL_LOGS)];
 
 const REGRESSIONS: readonly [title: string, seed: number, number: number][] = [
@@ -58,7 +56,7 @@ const REGRESSIONS: readonly [title: string, seed: number, number: number][] = [
 
 const counts = new Map<string, number>();
 afterAll(() => {
-  if (SALVAGE_SEEDS) console.log(Object.fromEntries([...counts].sort()));
+  if (IS_BATCH) console.log(Object.fromEntries([...counts].sort()));
 });
 
 /** A refusal is right only if the key bits of a topic are lost, and are not the default. */

@@ -1,6 +1,6 @@
 /*
  * Compares the start decision with what the real `ra` does. Skipped unless RABBITMQ_PREFIX names an
- * installation. RAFT_SEEDS and RAFT_FIRST select the seeds.
+ * installation. TEST_SEEDS and TEST_FIRST_SEED select the seeds.
  */
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -24,9 +24,9 @@ import {
   type BootReport,
 } from '../../helpers/real-ra/real-ra.js';
 import { randomFrom } from '../../helpers/records/random.js';
+import { FIRST_SEED, IS_BATCH, seedCount } from '../../helpers/seeds.js';
 
-const SEEDS = Number(process.env['RAFT_SEEDS'] ?? 12);
-const FIRST = Number(process.env['RAFT_FIRST'] ?? 1);
+const SEEDS = seedCount(12);
 /** A misspelled machine module, corrupt DETS atoms, and the loss of a node's only group without topics. */
 const RARE_SEEDS = [51, 5074, 5246, 11231, 10209];
 const CLUSTERS = ['short', 'boot/three', 'short', 'boot/reflushed', 'restarted', 'snapshot'];
@@ -52,7 +52,7 @@ describe.runIf(RABBITMQ_PREFIX)('the real ra', () => {
   beforeAll(() => void (ra = new RealRa(String(RABBITMQ_PREFIX))));
   afterAll(() => {
     ra.close();
-    if (process.env['RAFT_SEEDS']) console.log(Object.fromEntries(outcomes));
+    if (IS_BATCH) console.log(Object.fromEntries(outcomes));
   });
 
   async function baseline(name: string): Promise<BootReport> {
@@ -75,8 +75,8 @@ describe.runIf(RABBITMQ_PREFIX)('the real ra', () => {
   }
 
   const seeds = [
-    ...Array.from({ length: SEEDS }, (_, n) => FIRST + n),
-    ...(process.env['RAFT_SEEDS'] ? [] : RARE_SEEDS),
+    ...Array.from({ length: SEEDS }, (_, n) => FIRST_SEED + n),
+    ...(IS_BATCH ? [] : RARE_SEEDS),
   ];
   test.each(seeds)('boots the nodes that may start with all commands: seed %i', async (seed) => {
     const random = randomFrom(Math.imul(seed, 0x9e3779b1) >>> 1);

@@ -1,0 +1,15 @@
+/* TEST_SEEDS and TEST_FIRST_SEED select the cases of the randomized tests. */
+const { TEST_SEEDS, TEST_FIRST_SEED } = process.env;
+
+/** Whether the caller chose the number of seeds. Some tests then skip their fixed cases and print counts. */
+export const IS_BATCH = TEST_SEEDS !== undefined;
+export const FIRST_SEED = Number(TEST_FIRST_SEED ?? 1);
+
+export function seedCount(usual: number): number {
+  return Number(TEST_SEEDS ?? usual);
+}
+
+export function seeds(usualCount: number, usualFirst = 1): number[] {
+  const first = Number(TEST_FIRST_SEED ?? usualFirst);
+  return Array.from({ length: seedCount(usualCount) }, (_, n) => first + n);
+}
