@@ -21,6 +21,7 @@ const SEALED_SKIPS: readonly SkipReason[] = [
   'unreadable',
   'failed',
   'uncertain',
+  'foreign_id',
 ];
 
 /** Remaining work, including the changes planned by a dry run, yields exit code 1. */

@@ -34,7 +34,8 @@ const SKIP_TEXTS: Readonly<Record<SkipReason, (amount: number) => string>> = {
   under_replicated: (amount) =>
     `${count(amount, 'segment')} with fewer replicas than --replication-factor`,
   uncertain: (amount) => `${count(amount, 'segment')} whose seal the Raft state does not prove`,
-  foreign_id: (amount) => `${count(amount, 'segment ID')} without a matching directory name`,
+  foreign_id: (amount) =>
+    `${count(amount, 'segment ID')} without a matching directory name: a "seq" is null, or the topic name is not path-safe`,
   not_in_metadata: (amount) =>
     `${copies(amount)} that the metadata does not list. Refresh the metadata of all topics`,
   not_a_replica: (amount) => `${copies(amount)} on a node outside the replica set`,

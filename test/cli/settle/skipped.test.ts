@@ -62,6 +62,25 @@ describe('settle reports what it skips', () => {
     );
   });
 
+  test('exits 1 if foreign IDs leave nothing to compare, and 0 if other segments were compared', async () => {
+    const cluster = await OverrunCluster.create([['intact'], ['intact']]);
+    const snapshot = JSON.parse(readFileSync(cluster.snapshot, 'utf8')) as Snapshot;
+    Object.assign(snapshot.topics[0]?.ranges[0] ?? {}, { seq: null });
+    const metadata = cluster.save('foreign.json', JSON.stringify(snapshot));
+    const { exitCode, stdout } = await runInProcess([
+      'settle',
+      cluster.target,
+      '--metadata',
+      metadata,
+    ]);
+    expect(exitCode).toBe(1);
+    expect(stdout.replaceAll('\n', ' ')).toMatch(/Nothing can be settled yet.*"seq" is null/);
+    const inputs = withSegments(cluster, ([, second]) =>
+      Object.assign(second ?? {}, { seq: null }),
+    );
+    expect((await runInProcess(['settle', ...inputs])).exitCode).toBe(0);
+  });
+
   test('counts unlisted copies without changing the exit code', async () => {
     const cluster = await OverrunCluster.create([['intact'], ['intact', 'intact', 'overrun']]);
     const inputs = withSegments(cluster, (segments) => segments.pop());
