@@ -147,7 +147,7 @@ test.each<[string, Record<string, unknown>, object]>([
   [
     'a retired range',
     logs([sealedJson(0)], { state: 'sealed' }),
-    { retiredRanges: new Set(['logs-r0']) },
+    { retiredRanges: new Set(['logs/0']) },
   ],
   ['an empty range', logs([]), { emptyRanges: [{ topic: 'logs', range: 0n }] }],
   [

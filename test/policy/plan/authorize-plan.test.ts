@@ -4,7 +4,13 @@ import { authorizePlan } from '../../../src/policy/plan/authorize-plan.js';
 import type { ClusterPlan, CopyPlan, PlanOptions } from '../../../src/policy/plan/plan.js';
 import { logName } from '../../helpers/clusters/log-files.js';
 import { probedFiles, type ProbedCopy } from '../../helpers/clusters/probes.js';
-import { activeJson, sealedJson, snapshotOf, topicJson } from '../../helpers/clusters/snapshots.js';
+import {
+  NODES,
+  activeJson,
+  sealedJson,
+  snapshotOf,
+  topicJson,
+} from '../../helpers/clusters/snapshots.js';
 
 const [S0, S1] = ['t-r0-s0', 't-r0-s1'];
 const listing = (...segments: Record<string, unknown>[]) => snapshotOf(topicJson('t', segments));
@@ -76,7 +82,10 @@ test.each<[string, Situation, string]>([
 const fenced = ['malachi@n2', 'malachi@n3'].map((node) => ({ node, end: 3n, fenced: true }));
 
 test.each<[string, Situation]>([
-  ['rolled', { snapshot: ACTIVE, stored: [{ segment: S1 }] }],
+  [
+    'rolled',
+    { snapshot: ACTIVE, stored: NODES.flatMap((node) => [{ node }, { node, segment: S1 }]) },
+  ],
   ['been fenced', { snapshot: ACTIVE, stored: [{ end: 4n }, ...fenced] }],
   ['expired', { stored: [{ bytes: 100n }] }],
 ])('accepts a segment that seems to have %s, as after a partly applied plan', (_, situation) => {

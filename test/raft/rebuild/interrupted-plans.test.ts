@@ -14,17 +14,17 @@ import { readTree } from '../../helpers/disk/tree.js';
 import { pathsBelow, realVolumes, remove, unpackVolumes } from '../../helpers/raft/real-volumes.js';
 import { intactVolumes } from '../../helpers/raft/rebuild.js';
 
-function failingAt(obstacle: string) {
+function failingAt(obstacle: RegExp) {
   return overlay(nodeDisk, {
     rename: (from, to) => {
-      if (to.includes(obstacle)) throw new StorageError('ENOSPC', to, `${to}: no space left`);
+      if (obstacle.test(to)) throw new StorageError('ENOSPC', to, `${to}: no space left`);
       nodeDisk.rename(from, to);
     },
   });
 }
 
-/** Applies a salvage that fails on n3, at its first rename to a path that contains `obstacle`. */
-async function interrupted(obstacle = '/n3/ra/.malachi-old') {
+/** Applies a salvage that fails at each rename to a path that matches `obstacle`, by default on n3. */
+async function interrupted(obstacle = /\/n3\/ra\/\.malachi-old/) {
   const work = tempDirectory();
   const volumes = unpackVolumes('lagging-survivor', work);
   const [plan, quarantine] = [join(work, 'plan.json'), join(work, 'quarantine')];
@@ -120,18 +120,18 @@ test('another plan is refused until the interrupted one is finished', async () =
 });
 
 test('changes no volume if one of them cannot be marked', async () => {
-  const { volumes, before } = await interrupted('/n3/log/.malachi-plan');
+  const { volumes, before } = await interrupted(/\/n3\/log\/\.malachi-plan/);
   expect(readTree(volumes)).toEqual(before);
 });
 
 test('keeps the markers if a resume cannot mark a volume and another host has finished', async () => {
-  const { volumes, apply } = await interrupted();
-  // Without its staged directory, n3 is in its state from before the plan.
-  pathsBelow(volumes, /n3\/ra\/\.malachi-new[^/]*$/).forEach(remove);
+  const { volumes, apply } = await interrupted(/\/n[23]\/ra\/(\.malachi-old|malachi@)/);
+  // n1 has finished. n2 and n3 are as before the plan, and n3 needs a new marker.
+  pathsBelow(volumes, /(\/ra\/\.malachi-new[^/]*|n3\/log\/\.malachi-plan)$/).forEach(remove);
   const markers = () => pathsBelow(volumes, /\.malachi-plan$/);
   const before = markers();
-  expect(before).toHaveLength(3);
-  expect((await runInProcess(apply, failingAt('/n3/log/.malachi-plan'))).exitCode).toBe(3);
+  expect(before).toHaveLength(2);
+  expect((await runInProcess(apply, failingAt(/\/n3\/log\/\.malachi-plan/))).exitCode).toBe(3);
   expect(markers()).toEqual(before);
 });
 
