@@ -3,7 +3,7 @@ import { NO_RECONSTRUCTION } from '../../policy/model/reconstructed-record.js';
 import { isUnlisted } from '../../engine/cluster/segment-targets.js';
 import { runEach, type JobRunner } from '../../engine/runtime/jobs.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import { DonorArchives } from '../../engine/donors/donor-archives.js';
+import type { DonorArchives } from '../../engine/donors/donor-archives.js';
 import { isPartOfDonor, loadDonors } from '../../engine/donors/load-donors.js';
 import { planTasks, chooseNames, type DonorsBySegment, type TaskInputs } from './plan-tasks.js';
 import type { RepairedSegment } from './repair-result.js';
