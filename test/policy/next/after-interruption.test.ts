@@ -132,3 +132,11 @@ test.each<[Facts, RegExp]>([
 ])('says what abandoning a plan leaves: %j', (facts, words) => {
   expect(advise({ ...STUCK, ...facts }).next[0]?.reason).toMatch(words);
 });
+
+test.each<Partial<InterruptionFacts>>([{}, { apply: null }, { undo: null }])(
+  'offers to abandon a plan whose dry runs fail: %j',
+  (facts) => {
+    const { reason } = advise({ ...facts, isBlocked: true }).next.at(-1) ?? {};
+    expect(reason).toMatch(/^If you cannot correct the error .* abandon the plan\./);
+  },
+);
