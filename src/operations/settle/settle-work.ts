@@ -1,6 +1,6 @@
 import { groupBy } from '../../basics/lists.js';
 import { renderCopyKey, copyName } from '../../control-plane/copy-key.js';
-import { parseOverrunPlan, type PlannedAction } from '../../control-plane/overrun-plan-document.js';
+import { parseOverrunPlan } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
@@ -115,7 +115,7 @@ export async function workFromOverrunPlan(
   limit = Infinity,
 ): Promise<SettleWork> {
   const batch = parseOverrunPlan({ name: planPath, text: readText(disk, planPath) });
-  const elsewhere = copiesElsewhere(batch.actions, accessByNode);
+  const elsewhere = copiesElsewhere([...batch.actions, ...batch.refused], accessByNode);
   const isGiven = ({ replica }: CopyName): boolean => accessByNode.has(replica);
   if (batch.actions.length > 0 && ![...batch.actions, ...batch.refused].some(isGiven)) {
     const planNodes = elsewhere.map(({ replica }) => replica).join(', ');
@@ -178,10 +178,7 @@ function savedRefusal(message: string): Blocker {
   return { code: 'EMETADATA', message, exitCode: 4 };
 }
 
-function copiesElsewhere(
-  actions: readonly PlannedAction[],
-  accessByNode: AccessByNode,
-): CopiesOfNode[] {
+function copiesElsewhere(actions: readonly CopyName[], accessByNode: AccessByNode): CopiesOfNode[] {
   return [...groupBy(actions, ({ replica }) => replica)]
     .filter(([replica]) => !accessByNode.has(replica))
     .map(([replica, { length }]) => ({ replica, copies: length }))

@@ -59,6 +59,7 @@ test('a refused copy stays refused until its segment is trusted', async () => {
     exitCode: 4,
     batch: { results: [{ segment: 't-r0-s0', outcome: 'refused' }] },
   });
+  expect(refused.batch).toMatchObject({ elsewhere: [{ copies: 1 }, { copies: 1 }] });
   expect(refused.stderr).toContain(TRUST.join(' '));
   expect(await settle(cluster, batch, ...TRUST)).toMatchObject({
     exitCode: 0,
