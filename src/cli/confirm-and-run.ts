@@ -68,8 +68,9 @@ export async function confirmAndRun<End extends WithProblems>(
   // Hosts check their own quarantines.
   if (options.apply && typeof quarantine === 'string' && !isRemote(options.cluster))
     warnOfVolatileQuarantine(context, quarantine, logPaths);
-  const preview =
-    options.apply && !options.yes ? await confirm(context, options, command) : undefined;
+  const { preview, wasShown = false } =
+    options.apply && !options.yes ? await confirm(context, options, command) : {};
+  const shown = { ...options, wasPreviewed: wasShown && process.stdout.isTTY };
 
   // Buffer the output so that a slow or closed pipe cannot stall the changes.
   const result = writes ? new BufferedResult() : undefined;
@@ -80,7 +81,7 @@ export async function confirmAndRun<End extends WithProblems>(
   const release = writes ? warnOnInterrupt(context, options, noteUndo) : undefined;
   let end: End | null;
   try {
-    end = await printResult(context, options, await command.run(options.apply, preview), result);
+    end = await printResult(context, shown, await command.run(options.apply, preview), result);
   } catch (error) {
     noteUndo();
     throw error;
@@ -104,9 +105,9 @@ async function confirm<End>(
   context: Context,
   options: ConfirmOptions,
   command: PreviewableRun<End>,
-): Promise<Preview | undefined> {
+): Promise<{ readonly preview?: Preview; readonly wasShown?: boolean }> {
   if (!canPrompt()) {
-    if (options.hasQuarantine !== false) return undefined;
+    if (options.hasQuarantine !== false) return {};
     throw new RefusedError(
       'EWANTSYES',
       'refused: --no-quarantine discards removed data permanently; add --yes to confirm',
@@ -117,12 +118,11 @@ async function confirm<End>(
   const preview = new (await import('../engine/commit/preview.js')).Preview();
   const print = await command.run(false, preview);
   const end = await print({ sink, form, raise: () => undefined });
-  if (end === null || command.changes(end) === 0) return preview;
+  if (end === null || command.changes(end) === 0) return { preview };
   await sink.writeTo({ result: (text) => Promise.resolve(void process.stderr.write(text)) });
-  process.stderr.write('\n');
   if (!(await ask(command.question(command.changes(end), end))))
     throw new RefusedError('EDECLINED', 'nothing was changed');
-  return preview;
+  return { preview, wasShown: true };
 }
 
 /** On interrupt, warns that files may have changed. Returns a function that cancels the warning. */

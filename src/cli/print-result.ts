@@ -81,10 +81,12 @@ export function streamedResult<Item extends object, End extends object>(
   };
 }
 
+type ViewOptions = OutputOptions & Partial<QuarantineOptions> & Pick<RunView, 'wasPreviewed'>;
+
 /** Prints a result as JSON (`--json`) or as text. */
 export async function printResult<End>(
   context: Context,
-  options: OutputOptions & Partial<QuarantineOptions>,
+  options: ViewOptions,
   result: Printable<End>,
   sink: ResultSink = context.output,
 ): Promise<End | null> {
@@ -94,11 +96,12 @@ export async function printResult<End>(
 
 export async function viewOf(
   context: Context,
-  options: OutputOptions & Partial<QuarantineOptions>,
+  options: ViewOptions,
   stream: NodeJS.WriteStream,
 ): Promise<RunView> {
   const style = await context.style(options, stream);
-  return { call: context.call, style, quarantineDisabled: options.hasQuarantine === false };
+  const { hasQuarantine, wasPreviewed = false } = options;
+  return { call: context.call, style, wasPreviewed, quarantineDisabled: hasQuarantine === false };
 }
 
 /**
