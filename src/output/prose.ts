@@ -24,6 +24,22 @@ export function listEntry(
   return label + paragraph(text, style, indent).slice(indent);
 }
 
+export interface Instruction {
+  readonly text: string;
+  /** Commands or settings, which are never wrapped. */
+  readonly lines?: readonly string[];
+}
+
+/** Renders instructions in order. A single one has no number. */
+export function instructions(items: readonly Instruction[], style: Style): string {
+  return items
+    .map(({ text, lines = [] }, at) => {
+      const label = items.length > 1 ? `${at + 1}. ` : '';
+      return listEntry(label, safeText(text), style) + indented(lines, label.length + 2);
+    })
+    .join('');
+}
+
 /** Indents lines without wrapping them, so that commands can be pasted. */
 export function indented(lines: readonly string[], indent = 2): string {
   return lines.map((line) => `${' '.repeat(indent)}${line}\n`).join('');

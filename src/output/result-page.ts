@@ -36,7 +36,7 @@ export function renderStreamEnd(parts: Omit<ResultParts, 'rows'>, view: ResultVi
 
 function verdictText({ verdict }: ResultParts, { applied, willPrompt, style }: ResultView): string {
   const isDryRun = applied === false && !willPrompt;
-  return paragraph(isDryRun ? `${verdict} Dry run: nothing was changed.` : verdict, style);
+  return paragraph(verdict, style) + (isDryRun ? 'Dry run: nothing was changed.\n' : '');
 }
 
 function closingText({ exceptions = '', undo, next = '' }: ResultParts, view: ResultView): string {

@@ -90,3 +90,7 @@ export function ignoredFilesRemarks(paths: readonly string[] = []): string[] {
     ? [`Ignored files that no node reads: ${shortList(paths, MAX_IGNORED_FILES)}.`]
     : [];
 }
+
+export function upperFirst(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}

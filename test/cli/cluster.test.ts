@@ -58,10 +58,8 @@ test('command-line options override the cluster file', () => {
   const { nodes: found } = JSON.parse(stdout) as { nodes: { node: string }[] };
   expect(found.map(({ node }) => node)).toEqual(['malachi@n9']);
   const diagnosed = malachi(['diagnose', '.', '--cluster', 'etc/cluster.json'], { cwd });
-  expect([diagnosed.status, diagnosed.stderr]).toEqual([
-    1,
-    expect.stringMatching(/^Assuming node names malachi@n1, /),
-  ]);
+  expect([diagnosed.status, diagnosed.stderr]).toEqual([1, '']);
+  expect(diagnosed.stdout).toMatch(/^ +malachi diagnose .*(?<= )\. /m);
 });
 
 test('explains a term even if MALACHI_CLUSTER points to a missing file', () => {

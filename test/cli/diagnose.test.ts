@@ -126,7 +126,9 @@ test('backs up unrecoverable segments outside log directories and tries healing 
   const alone = malachi(['diagnose', '--node', 'malachi@n1=n1', '--metadata', 'metadata.json'], {
     cwd,
   });
-  expect(alone.stdout).toContain('21 records are not intact on any replica checked.');
+  expect(alone.stdout.replaceAll('\n', ' ')).toContain(
+    '21 records are not intact on any replica checked.',
+  );
 });
 
 test('prevents loss on restart with a placeholder and offers earlier backups as donors', () => {
@@ -228,7 +230,9 @@ test('suggests neither a placeholder nor a start while a copy is unreadable', ()
   const kinds = steps.map(({ kind }) => kind);
   expect(kinds).toEqual(['look', 'keep', 'repair', 'diagnose']);
   const { stdout } = malachi(args, { cwd });
-  expect(stdout).toContain('1 record is not intact on any replica that could be read.');
+  expect(stdout.replaceAll('\n', ' ')).toContain(
+    '1 record is not intact on any replica that could be read.',
+  );
   expect(stdout).toContain(
     'bills-r0-s2: offset 53 is not intact on any replica that could be read',
   );

@@ -1,7 +1,8 @@
 import { Chalk } from 'chalk';
 import { expect, test } from 'vitest';
 import { ACLS_GROUP, POLICIES_GROUP, USERS_GROUP } from '../../src/format/raft/groups.js';
-import { renderSalvage, salvageStartAdvice } from '../../src/output/plan/salvage-review.js';
+import { instructions } from '../../src/output/prose.js';
+import { renderSalvage, salvageInstructions } from '../../src/output/plan/salvage-review.js';
 import type { Style } from '../../src/output/style.js';
 import type { GroupSalvage, PlannedGroup } from '../../src/policy/plan/plan.js';
 
@@ -29,12 +30,15 @@ function group(name: string, salvage: Partial<GroupSalvage> = {}, entries = 20):
   };
 }
 
+const adviceFor = (...raftGroups: PlannedGroup[]): string =>
+  instructions(salvageInstructions({ raftGroups }), style).replace(/\s+/g, ' ');
+
 const review = (...raftGroups: PlannedGroup[]): string =>
   renderSalvage({ raftGroups }, style).replace(/\s+/g, ' ').trim();
 
 test('says nothing about a plain rebuild', () => {
   const raftGroups = [{ ...group('log'), salvage: undefined }];
-  expect([review(...raftGroups), salvageStartAdvice({ raftGroups })]).toEqual(['', []]);
+  expect([review(...raftGroups), adviceFor(...raftGroups)]).toEqual(['', '']);
 });
 
 test('lists what was lost, inferred and left out', () => {
@@ -78,10 +82,10 @@ test.each<[string, PlannedGroup, string[]]>([
 test('prints the assumptions, and advises against sharding, only if nothing survives', () => {
   const nothing = group('log', { assumed: ['name', 'members'] }, 0);
   expect(review(nothing)).toMatch(/no Raft entry survives.*group is log.*only node is m@a/);
-  expect(salvageStartAdvice({ raftGroups: [nothing] }).join()).toContain('MALACHI_LOG_VNODES');
+  expect(adviceFor(nothing)).toContain('MALACHI_LOG_VNODES');
   expect(review(group('log'))).not.toContain('assumptions');
-  expect(salvageStartAdvice({ raftGroups: [group('log')] }).join()).toMatch(
-    /^Until .*ORPHAN_SWEEP=report on every node\. These settings come from Malachi's source code[^.]*\.,Once .* old Raft directory back\. A later diagnosis does not repeat this advice\.$/,
+  expect(adviceFor(group('log'))).toMatch(
+    /^1\. Until .* every node\. .* Malachi's source code[^.]*\. \w+ORPHAN_SWEEP=report 2\. Once .* old Raft directory back\. $/,
   );
 });
 
@@ -100,7 +104,7 @@ test.each<[string, PlannedGroup, string[]]>([
   ['some users', group(USERS_GROUP), []],
   ['the users group', group(USERS_GROUP, {}, 0), ['ADMIN_PASS']],
 ])('names only the settings that apply after a loss of %s', (_, lost, settings) => {
-  const advice = salvageStartAdvice({ raftGroups: [lost] }).join();
+  const advice = adviceFor(lost);
   expect(SETTINGS.filter((setting) => advice.includes(setting))).toEqual(settings);
   expect(review(lost).includes('lose its retention policy')).toBe(advice.includes('policy get'));
 });

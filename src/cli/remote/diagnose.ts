@@ -130,18 +130,17 @@ function renderPlan(
   out: string,
   style: Style,
 ): string {
-  const end = diagnosis.steps.length > 0 ? '\n' : '';
   if (!plan) {
     const reason =
       diagnosis.running.length > 0 && diagnosis.start?.order.kind !== 'forbidden'
         ? 'stop all nodes first'
         : 'the findings below must be resolved first';
-    return paragraphs([`No plan was written: ${reason}.`], style) + end;
+    return paragraphs([`No plan was written: ${reason}.`], style);
   }
   const lines = [
-    diagnosis.next?.length && plan.nodes.every((node) => countChanges(node) === 0)
-      ? `Wrote ${out}, which changes nothing. Continue as described below.`
-      : `Wrote ${out}. The plan ${planSummary(plan)}.`,
+    ...(plan.nodes.some((node) => countChanges(node) > 0)
+      ? [`Wrote ${out}. The plan ${planSummary(plan)}.`]
+      : []),
     ...(previousPlan
       ? [
           `The previous plan is now ${previousPlan}. Unless it was undone, keep it and any .discarded file for an undo.`,
@@ -169,7 +168,6 @@ function renderPlan(
     renderLosses(plan, view) +
     renderRaftReview(plan, style) +
     doubts +
-    paragraphs(ineffectiveSentences(plan), style) +
-    end
+    paragraphs(ineffectiveSentences(plan), style)
   );
 }

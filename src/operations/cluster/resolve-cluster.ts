@@ -186,7 +186,10 @@ function noteNames(
       note(
         `Assuming that ${isNested ? `${host}:${path}` : target} belongs to ${node}. It has no Raft state.`,
       );
-  const names = assumed.flatMap(({ host, node }) => (host === null ? node : []));
+  // A directory that is named after a listed node needs no assumption.
+  const names = assumed.flatMap(({ host, node, directoryNames }) =>
+    host === null && namesakeOf(directoryNames[0], members) !== node ? node : [],
+  );
   if (names.length > 0)
     note(
       `Assuming node ${names.length === 1 ? 'name' : 'names'} ${sentenceList(names)}. Override with --node NAME=LOG_DIR.`,

@@ -49,7 +49,7 @@ export function renderCopies(diagnosis: Diagnosis, showAll: boolean, style: Styl
   const rows = [...(isListed ? bySegment : byNode.values())].map((group) =>
     rowOf(group, showAll, style),
   );
-  return `${renderTable(COLUMNS, rows, style)}\n`;
+  return renderTable(COLUMNS, rows, style);
 }
 
 function groupedBySegment(copies: readonly AffectedCopy[], { segments }: Diagnosis) {
@@ -96,7 +96,10 @@ export function affectedCopies({ segments, uncertainSegments, steps }: Diagnosis
             : copy.records,
           control?.length,
         ),
-        state: stateLabel(shownState(copy), !control || uncertain.has(segment)),
+        state:
+          copy.keepsRot && copy.need === 'settle'
+            ? 'rot after seal'
+            : stateLabel(shownState(copy), !control || uncertain.has(segment)),
         action:
           isOwnStateWrong && copy.need === 'retake'
             ? 'correct Raft state'

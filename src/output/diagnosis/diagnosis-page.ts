@@ -3,10 +3,11 @@ import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import { does, takesInventory, type Choice, type Step } from '../../policy/runbook/step.js';
 import { offeredBan } from '../../policy/runbook/rebuild-offer.js';
 import { schemaOf } from '../../basics/json-output.js';
-import { indented, listEntry, paragraph, paragraphs } from '../prose.js';
+import { indented, joinSections, listEntry, paragraph, paragraphs } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
-import { endingWithNext } from './next-text.js';
+import { renderResult, type ResultParts } from '../result-page.js';
+import { renderNext } from './next-text.js';
 import { renderCopies } from './copy-table.js';
 import { headlineOf } from './headline.js';
 import { remarksOf, ageSentence, lossSentences } from './remarks.js';
@@ -26,8 +27,6 @@ export interface DiagnosisView {
   readonly isFollowUp?: boolean;
   /** List every recovery step instead of the next commands. */
   readonly showsSteps?: boolean;
-  /** Warnings to print before the instruction to start the nodes. */
-  readonly precautions?: readonly string[];
 }
 
 /** The part of the output that describes a plan. */
@@ -37,59 +36,57 @@ export interface PlanText {
   readonly resolves: (segment: string) => boolean;
 }
 
-/** Renders the text output of `diagnose`: headline, affected copies, losses and recovery steps. */
+/** Text output of `diagnose`. */
 export function renderDiagnosis(
-  complete: Diagnosis,
+  diagnosis: Diagnosis,
   view: DiagnosisView,
   style: Style,
   plan?: PlanText,
 ): string {
-  if (complete.steps.some(does('wait'))) return renderLocked(complete, view, style);
-  const { copies, isFresh, isFollowUp, showsSteps, precautions = [] } = view;
+  return renderResult(diagnosisParts(diagnosis, view, style, plan), { style });
+}
+
+/** The headline, the affected copies, the losses and remarks, and the recovery steps or next commands. */
+export function diagnosisParts(
+  complete: Diagnosis,
+  { copies, isFresh, isFollowUp, showsSteps }: DiagnosisView,
+  style: Style,
+  plan?: PlanText,
+): Required<Omit<ResultParts, 'undo'>> {
   const diagnosis = withoutUnreachable(complete);
+  const { steps, next, takenAt } = diagnosis;
+  // The findings may be the unfinished work of a lock's holder, so the copies are listed only on request.
+  const isLocked = steps.some(does('wait'));
+  const age = isFresh || takenAt === null ? '' : paragraph(ageSentence(takenAt), style);
+  const start = healthyStartSentences(diagnosis).join(' ');
+  return {
+    verdict: headline(diagnosis, style),
+    rows: (isLocked || isFollowUp) && !copies ? '' : renderCopies(diagnosis, copies, style),
+    exceptions: age + (isLocked ? '' : renderFindings(diagnosis, style, plan)),
+    next:
+      (start && paragraphs([start], style)) +
+      (isLocked || showsSteps === true || !next
+        ? renderSteps(steps, style)
+        : joinSections([
+            renderOperatorSteps(diagnosis, style) + paragraphs(stagedStartHints(diagnosis), style),
+            renderNext(next, style),
+          ])),
+  };
+}
+
+function renderFindings(diagnosis: Diagnosis, style: Style, plan?: PlanText): string {
   const segments = diagnosis.segments.filter(
     (one) => plan?.resolves(one.segment) !== true || lacksPrimary(one),
   );
-  const { steps, next } = diagnosis;
-  const ban = offeredBan(steps);
-  const findings = [
-    `${headline(diagnosis, style)}\n`,
-    isFresh ? '' : ageText(diagnosis, style),
-    isFollowUp && !copies ? '' : renderCopies(diagnosis, copies, style),
+  const ban = offeredBan(diagnosis.steps);
+  const text = [
     renderLosses({ ...diagnosis, segments }, style, plan !== undefined),
     // A plan lists them itself.
     plan ? '' : renderOwnUnproven(diagnosis, style),
-    paragraphs(
-      [
-        ...remarksOf(diagnosis),
-        ...(ban === null ? [] : [ban]),
-        ...precautions,
-        ...healthyStartSentences(diagnosis),
-      ],
-      style,
-    ),
+    paragraphs([...remarksOf(diagnosis), ...(ban === null ? [] : [ban])], style),
     plan?.text,
   ].join('');
-  if (showsSteps === true || !next) return findings + renderSteps(steps, style);
-  const page =
-    findings +
-    renderOperatorSteps(diagnosis, style) +
-    paragraphs(stagedStartHints(diagnosis), style);
-  return endingWithNext(page, next, style);
-}
-
-/** The findings may be the holder's unfinished work, so the copies are listed only on request. */
-function renderLocked(
-  diagnosis: Diagnosis,
-  { copies, isFresh }: DiagnosisView,
-  style: Style,
-): string {
-  return [
-    `${headline(diagnosis, style)}\n`,
-    isFresh ? '' : ageText(diagnosis, style),
-    copies ? renderCopies(diagnosis, copies, style) : '',
-    renderSteps(diagnosis.steps, style),
-  ].join('');
+  return text.replace(/\n+$/, diagnosis.steps.length > 0 ? '\n\n' : '\n');
 }
 
 /** Omits the copies on hosts that did not answer. They would bury the findings on the others. */
@@ -104,15 +101,9 @@ function withoutUnreachable(diagnosis: Diagnosis): Diagnosis {
 function headline(diagnosis: Diagnosis, { chalk }: Style): string {
   const { tone, verdict, loss } = headlineOf(diagnosis);
   if (diagnosis.segments.length > 0)
-    return `${chalk.bold(`${verdict}.`)}${loss === undefined ? '' : ` ${chalk.red(`${loss}.`)}`}\n`;
+    return `${chalk.bold(`${verdict}.`)}${loss === undefined ? '' : ` ${chalk.red(`${loss}.`)}`}`;
   const paint = tone === 'good' ? chalk.green : tone === 'bad' ? chalk.red : chalk.yellow;
   return paint(`${verdict}.`);
-}
-
-/** Reports the age of the inventories. Empty if none were used. */
-function ageText({ takenAt, segments }: Diagnosis, style: Style): string {
-  if (takenAt === null) return '';
-  return paragraph(ageSentence(takenAt), style) + (segments.length > 0 ? '\n' : '');
 }
 
 /** Lists the records that are lost or at risk. Empty if there are none. */

@@ -4,7 +4,7 @@ import { count, number } from '../../basics/counting.js';
 import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 import { scopeOfLoss } from '../../policy/findings/segments.js';
 import { raftVerdict, startWarning } from './start-text.js';
-import { shortList } from '../words.js';
+import { shortList, upperFirst } from '../words.js';
 import { does, correctsLayout } from '../../policy/runbook/step.js';
 
 /** The summary line of a diagnosis or report. The sentences have no final period. */
@@ -54,7 +54,8 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
   const failed = failedHostsText(diagnosis);
   if (failed !== null) return inconclusive(`No corruption was found in ${total}${failed}`);
   const raft = raftVerdict(diagnosis);
-  if (raft !== null) return { tone: 'bad', verdict: `No corruption in ${total}, but ${raft}` };
+  if (raft !== null)
+    return { tone: 'bad', verdict: `${upperFirst(raft)}. No log file of ${total} is corrupt` };
   if (rangeGaps)
     return {
       tone: 'bad',
@@ -86,7 +87,7 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
   if (summary.isHealthy)
     return {
       tone: 'good',
-      verdict: `Healthy${summary.sizeOnly ? ' as far as checked' : ''}: ${total}, nothing to do`,
+      verdict: `Healthy${summary.sizeOnly ? ' as far as checked' : ''}: ${total}, nothing to repair`,
     };
   if (summary.segments === 0)
     return { tone: 'bad', verdict: 'No segment copies were found, so nothing was checked' };

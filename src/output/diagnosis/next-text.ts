@@ -21,10 +21,3 @@ export function renderNext(next: readonly NextCommand[], style: Style): string {
     ),
   );
 }
-
-/** Appends the next commands to a page, after one blank line. */
-export function endingWithNext(page: string, next: readonly NextCommand[], style: Style): string {
-  return next.length === 0
-    ? page
-    : joinSections([page.replace(/\n+$/, '\n'), renderNext(next, style)]);
-}

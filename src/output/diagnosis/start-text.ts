@@ -212,18 +212,17 @@ export function healthyStartSentences({
 }: Diagnosis): string[] {
   if (!summary.isHealthy || !start) return [];
   const unchecked = nodesIn(start, 'unchecked');
-  if (running.length > 0)
-    return unchecked.length > 0 ? [`The Raft state of ${namesOf(unchecked)} was not checked.`] : [];
-  const condition =
-    unchecked.length > 0
-      ? nodes.length === 1
-        ? ' and has its Raft state'
-        : ' and have their Raft state'
-      : '';
+  const whose = unchecked.length === nodes.length ? '' : ` of ${namesOf(unchecked)}`;
+  const doubt = unchecked.length > 0 ? [`The Raft state${whose} was not checked.`] : [];
+  if (running.length > 0) return doubt;
+  const only = without.length > 0 ? `only ${sentenceList(nodes)}` : null;
+  const [isSingle, isSure] = [nodes.length === 1, unchecked.length === 0];
+  const action = isSingle
+    ? `If the node is stopped${isSure ? '' : ' and has that state'}, start ${only ?? 'it'}.`
+    : `If the nodes are stopped${isSure ? '' : ' and have that state'}, start ${only ?? 'them'} ${TOGETHER}`;
   return [
-    nodes.length === 1
-      ? `If the node is stopped${condition}, start ${without.length > 0 ? `only ${sentenceList(nodes)}` : 'it'}.`
-      : `If the nodes are stopped${condition}, start ${without.length > 0 ? `only ${sentenceList(nodes)}` : 'them'} ${TOGETHER}`,
-    ...(unchecked.length > 0 ? [assumption(unchecked, nodes)] : []),
+    ...doubt,
+    action,
+    ...(isSure ? [] : ['If a node has lost its Raft state, see "malachi explain start".']),
   ];
 }

@@ -24,8 +24,7 @@ export function unreachedText(segments: readonly UnreachedSegment[], style: Styl
   return style.chalk.red.bold(paragraphs(heads, style)) + paragraph(advice, style);
 }
 
-const SKIP_TEXTS: Readonly<Record<SkipReason, (amount: number) => string>> = {
-  active: (amount) => `${count(amount, 'active segment')}, which cannot be overrun`,
+const SKIP_TEXTS: Readonly<Record<Exclude<SkipReason, 'active'>, (amount: number) => string>> = {
   replica_not_supplied: (amount) =>
     `${copies(amount)} on a node that was not checked. Their segments wait: add or reach that node, or use --partial`,
   unreadable: (amount) =>
@@ -45,26 +44,31 @@ function copies(amount: number): string {
   return count(amount, 'copy', 'copies');
 }
 
-/** Counts what was not compared with a seal, by reason. Empty if nothing was skipped. */
-export function skippedText(
-  {
-    skipped,
-    leftovers = [],
-    skippedOverruns,
-  }: Pick<OverrunPlanResult, 'skipped' | 'leftovers' | 'skippedOverruns'>,
-  style: Style,
-): string {
+export const LAST_BATCH = 'This is the last batch.';
+
+export function confirmedSentences(amount: number): string[] {
+  if (amount === 0) return [];
+  return [
+    `${count(amount, 'fenced copy keeps', 'fenced copies keep')} bytes after the seal, such as rot. To truncate them, settle with --drop-rot.`,
+  ];
+}
+
+/** Counts what was not compared with a seal, by reason. An active segment has no seal, so it is no exception. */
+export function skippedSentences({
+  skipped,
+  leftovers = [],
+  skippedOverruns,
+}: Pick<OverrunPlanResult, 'skipped' | 'leftovers' | 'skippedOverruns'>): string[] {
   const expired = new Set(leftovers);
   const counts = countSkips(skipped.filter(({ segment }) => !expired.has(segment)));
-  const lines = (Object.entries(counts) as [SkipReason, number][]).map(
-    ([reason, amount]) => `Skipped ${SKIP_TEXTS[reason](amount)} (${reason}).`,
-  );
-  if (leftovers.length > 0) lines.push(leftoversText(leftovers));
   const overruns = `${count(skippedOverruns, 'skipped copy is', 'skipped copies are')} overrun.`;
-  return (
-    paragraphs(lines, style) +
-    (skippedOverruns > 0 ? style.chalk.yellow(paragraph(overruns, style)) : '')
-  );
+  return [
+    ...(Object.entries(counts) as [SkipReason, number][]).flatMap(([reason, amount]) =>
+      reason === 'active' ? [] : `Skipped ${SKIP_TEXTS[reason](amount)} (${reason}).`,
+    ),
+    ...(skippedOverruns > 0 ? [overruns] : []),
+    ...(leftovers.length > 0 ? [leftoversText(leftovers)] : []),
+  ];
 }
 
 function headOf({ segment, length, byteSize, best, unknown }: UnreachedSegment): string {

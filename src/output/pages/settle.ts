@@ -1,154 +1,157 @@
+import { offsetsText } from '../../basics/counting.js';
+import { groupBy, sumOf } from '../../basics/lists.js';
+import { safeText, shellWord } from '../../basics/safe-text.js';
 import { copyName } from '../../control-plane/copy-key.js';
 import type { SealResult } from '../../operations/settle/seal-result.js';
+import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import type { SettleResult } from '../../operations/settle/settle.js';
-import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/seal/seal-decision.js';
-import type { ChangeView, RunView } from '../page.js';
-import { joinSections, paragraphs, paragraph, suggestCommand } from '../prose.js';
-import { safeText, shellWord } from '../../basics/safe-text.js';
-import type { Style } from '../style.js';
-import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
-import { count, number, numberOr, sentenceList } from '../words.js';
-import {
-  waitText,
-  dryRunBanner,
-  applyText,
-  beforeStartText,
-  noBackupWarning,
-  outcomesText,
-  undoText,
-} from './change-lines.js';
-import { outcomeLabel } from '../labels.js';
-import { countsOf, sumOf } from '../../basics/lists.js';
-import { offsetsText } from '../../basics/counting.js';
-import { nextBatchLine, METADATA_LINE } from '../command-line.js';
-import { skippedText, unreachedText } from './seal-lines.js';
 import { hasOption } from '../../policy/common/command-call.js';
-import { measuredNothing, doubtsMetadata } from '../../engine/assess/plan-overrun.js';
+import type { SealOutcome } from '../../policy/seal/seal-decision.js';
+import { METADATA_LINE, nextBatchLine } from '../command-line.js';
+import { outcomeLabel } from '../labels.js';
+import type { ChangeView, RunView } from '../page.js';
+import { paragraphs, suggestCommand } from '../prose.js';
+import { renderResult } from '../result-page.js';
+import type { Style } from '../style.js';
+import { COPY_COLUMN, renderTable, type Column, type Row } from '../table.js';
+import { count, number, numberOr, sentenceList, upperFirst } from '../words.js';
+import { applyText, beforeStartText, noBackupWarning, waitText } from './change-lines.js';
+import { LAST_BATCH, confirmedSentences, skippedSentences, unreachedText } from './seal-lines.js';
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
   { head: 'OUTCOME' },
-  { head: 'RECORDS', align: 'right' },
-  { head: 'EXTRA RECORDS', align: 'right' },
-  { head: 'EXTRA BYTES', align: 'right' },
+  { head: 'RECORDS REMOVED', align: 'right' },
+  { head: 'BYTES REMOVED', align: 'right' },
 ];
 
-function painter(outcome: SealOutcome, style: Style): (text: string) => string {
-  const { green, yellow, red } = style.chalk;
-  if (SETTLED_OUTCOMES.includes(outcome)) return green;
-  return outcome === 'short' || outcome === 'stale' ? yellow : red;
-}
+/** The other outcomes are findings. */
+const SETTLED_OUTCOMES: readonly SealOutcome[] = ['trimmed', 'fenced', 'confirmed'];
 
-/** Text output of `settle`: the totals, each copy, unresolved problems and one next command. */
-export function renderSettling(result: SettleResult, view: RunView): string {
-  const { results, applied } = result;
-  const run = { ...view, applied };
-  const rows = results.map((copy) => rowOf(copy, run));
-  const summary = results.length === 0 ? emptyBatchLine(result, view) : summaryLine(result, run);
-  return (
-    dryRunBanner(run) +
-    joinSections([
-      unreachedText(result.unreached ?? [], view.style) + paragraph(summary, view.style),
-      rows.length === 0 ? '' : renderTable(COLUMNS, rows, view.style),
-      results.map((copy) => detailsText(copy, run)).join(''),
-      caveatsText(result, run) +
-        sizesText(result, view.style) +
-        (result.run ? undoText(result.run) : '') +
-        nextText(result, run),
-    ])
+const isSettled = ({ outcome }: SealResult): boolean => SETTLED_OUTCOMES.includes(outcome);
+const copies = (amount: number): string => count(amount, 'copy', 'copies');
+
+/** Text output of `settle`. */
+export function renderSettling(result: SettleResult, runView: RunView): string {
+  const view = { ...runView, applied: result.applied };
+  const rows = result.results.map((copy) => rowOf(copy, view));
+  return renderResult(
+    {
+      verdict: [changesSentence(result, view), ...remainderSentences(result, view)].join(' '),
+      rows: rows.length === 0 ? '' : renderTable(COLUMNS, rows, view.style),
+      exceptions: exceptionsText(result, view),
+      undo: result.run,
+      next: nextText(result, view),
+    },
+    view,
   );
 }
 
-const SHOWN_OUTCOMES = [...SEAL_OUTCOMES, 'unknown'] as const;
+/** The text names the effect on the files: every cut is a truncation, and a confirmation is a fence. */
+function shownOutcome(copy: SealResult): string {
+  if (copy.outcomeUnknown) return 'unknown';
+  if (isSettled(copy))
+    return copy.changedFiles === 0 ? 'unchanged' : copy.cut ? 'trimmed' : 'fenced';
+  return copy.outcome === 'damaged' && isSizeMismatch(copy) ? 'size mismatch' : copy.outcome;
+}
 
-/** A copy that loses only a torn or blank tail is `fenced` in JSON. The text calls every cut a truncation. */
-function shownOutcome({
-  outcome,
-  cut,
-  outcomeUnknown,
-}: SealResult): (typeof SHOWN_OUTCOMES)[number] {
-  if (outcomeUnknown) return 'unknown';
-  return outcome === 'fenced' && cut ? 'trimmed' : outcome;
+/** The records may be intact, and the sealed size wrong. */
+function isSizeMismatch({
+  heldRecords,
+  startOffset,
+  endOffset,
+  changedFiles,
+}: SealResult): boolean {
+  return changedFiles === 0 && heldRecords !== null && heldRecords >= endOffset - startOffset;
 }
 
 function rowOf(copy: SealResult, { applied, style }: ChangeView): Row {
-  const { outcome, heldRecords, droppedRecords, droppedBytes } = copy;
+  const { outcome, droppedRecords, droppedBytes } = copy;
+  const { green, yellow, red } = style.chalk;
+  const paint = isSettled(copy) ? green : outcome === 'short' || outcome === 'stale' ? yellow : red;
   return [
     copyName(copy),
-    { text: outcomeLabel(shownOutcome(copy), applied), paint: painter(outcome, style) },
-    numberOr('?', heldRecords),
+    { text: outcomeLabel(shownOutcome(copy), applied), paint },
     numberOr('?', droppedRecords),
     numberOr('?', droppedBytes),
   ];
 }
 
-const DROP_ROT = 'diagnose reports rot as an overrun. To truncate it, add --drop-rot.';
-
-function detailsText(copy: SealResult, { applied, style }: ChangeView): string {
-  const { outcome, reason } = copy;
-  const lines = truncationLines(copy, applied && SETTLED_OUTCOMES.includes(outcome));
-  if (reason !== null) lines.push(`${outcomeLabel(outcome, applied)}: ${reason}.`);
-  if (outcome === 'confirmed')
-    lines.push(`Rot after the seal ${applied ? 'was' : 'would be'} kept. ${DROP_ROT}`);
-  if (!SETTLED_OUTCOMES.includes(outcome) && copy.fenced && copy.changedFiles > 0)
-    lines.push(`The copy ${applied ? 'was' : 'would be'} fenced against appends.`);
-  if (lines.length === 0) return '';
-  return `${painter(outcome, style)(safeText(copyName(copy)))}\n${paragraphs(lines, style, 2)}`;
+function changesSentence(result: SettleResult, { applied, call }: ChangeView): string {
+  const { trimmed = [], fenced = [] } = Object.fromEntries(groupBy(result.results, shownOutcome));
+  const records = sumOf(trimmed, ({ droppedRecords }) => Number(droppedRecords));
+  const [truncate, fence] = applied ? ['truncated', 'fenced'] : ['truncate', 'fence'];
+  const changes = [
+    ...(trimmed.length > 0
+      ? [`${truncate} ${copies(trimmed.length)} (${count(records, 'intact record')})`]
+      : []),
+    ...(fenced.length > 0 ? [`${fence} ${copies(fenced.length)}`] : []),
+  ].join(' and ');
+  if (changes !== '') return applied ? `${upperFirst(changes)}.` : `Would ${changes}.`;
+  if (result.results.some(({ outcomeUnknown }) => outcomeUnknown))
+    return 'No copy is known to be settled.';
+  if (settleExitCodes(result).some((code) => code !== 0))
+    return `No copy ${applied ? 'was' : 'would be'} settled.`;
+  // Copies in inventories are measured, but their overruns are not part of the result.
+  if (hasOption(call, '--inventory')) return 'Nothing to settle on the given nodes.';
+  if (!result.measured || result.confirmedCopies) return 'Nothing to settle.';
+  return `Nothing to settle: ${copies(result.measured)} compared with the sealed size, none overrun.`;
 }
 
-function truncationLines(
-  { cut, droppedRecords, droppedBytes }: SealResult,
-  isDone: boolean,
-): string[] {
-  if (!cut) return [];
-  const [truncate, remove] = isDone ? ['Truncated', 'removed'] : ['Would truncate', 'remove'];
-  const laterFiles =
-    cut.lastFile === cut.firstFile ? '' : ` and ${remove} the later files through ${cut.lastFile}`;
-  const amounts = [
-    ...(droppedRecords === null ? [] : [count(droppedRecords, 'record')]),
-    ...(droppedBytes === null ? [] : [count(droppedBytes, 'byte')]),
-  ].join(', ');
-  const total = amounts && ` (${amounts}${isDone ? ' removed' : ''})`;
-  return [`${truncate} ${cut.firstFile} at byte ${number(cut.position)}${laterFiles}${total}.`];
+/** Everything that makes the exit code non-zero, besides the changes of a dry run. */
+function remainderSentences(result: SettleResult, { call }: ChangeView): string[] {
+  const { results, remaining, isLast, measured, errors } = result;
+  const open =
+    results.filter((copy) => !isSettled(copy)).length +
+    Number(result.shortCopies) +
+    Number(result.orphanedFences) +
+    result.skippedOverruns;
+  const endsLoop = isLast && (remaining > 0 || hasOption(call, '--after')) && results.length > 0;
+  const place = !isLast ? '' : measured === null ? ' outside it' : ' before --after';
+  return [
+    ...(open > 0 ? [`${count(open, 'copy needs', 'copies need')} attention.`] : []),
+    ...(endsLoop ? [LAST_BATCH] : []),
+    ...(remaining > 0
+      ? [
+          `${count(remaining, 'other copy', 'other copies')}${results.length > 0 ? place : ''} ${remaining === 1 ? 'is' : 'are'} not settled yet.`,
+        ]
+      : []),
+    ...(errors.length > 0 ? [`See the ${errors.length === 1 ? 'error' : 'errors'} below.`] : []),
+  ];
 }
 
-function caveatsText(result: SettleResult, { style, quarantineDisabled }: ChangeView): string {
-  const isUnprotected = quarantineDisabled && result.results.some(({ cut }) => cut);
+function exceptionsText(result: SettleResult, view: ChangeView): string {
+  const { results, confirmedCopies = 0 } = result;
+  const { style, quarantineDisabled } = view;
+  const isUnprotected = quarantineDisabled && results.some(({ cut }) => cut);
   return (
+    unreachedText(result.unreached ?? [], style) +
     unownedText(result, style) +
-    (isUnprotected ? paragraph(noBackupWarning('the truncated data'), style) : '') +
-    unresolvedText(result, style)
+    paragraphs(
+      [
+        ...(isUnprotected ? [noBackupWarning('the truncated data')] : []),
+        ...results.flatMap((copy) => copySentences(copy, view)),
+        ...confirmedSentences(confirmedCopies),
+        ...unfixableSentences(result),
+        ...skippedSentences(result),
+        ...elsewhereSentences(result),
+        ...sizesSentences(result),
+      ],
+      style,
+    )
   );
 }
 
-/** Outcomes that need --apply to take effect. The other outcomes are findings. */
-const SETTLED_OUTCOMES: readonly SealOutcome[] = ['trimmed', 'fenced', 'confirmed'];
-
-function emptyBatchLine(result: SettleResult, { call }: RunView): string {
-  const { measured, remaining, skippedOverruns } = result;
-  if (remaining > 0)
-    return `Nothing to settle in this batch. ${measured === null ? 'Outside it' : 'Before --after'}, ${count(remaining, 'copy is', 'copies are')} not settled.`;
-  if (skippedOverruns > 0 || measuredNothing(result)) return 'Nothing can be settled yet.';
-  if (doubtsMetadata(result)) return 'Nothing can be settled with this metadata.';
-  if (!measured || result.confirmedCopies) return 'Nothing to settle.';
-  // Copies in inventories are measured, but their overruns are not part of the result.
-  if (hasOption(call, '--inventory')) return 'Nothing to settle on the given nodes.';
-  return `Nothing to settle: ${count(measured, 'copy', 'copies')} compared with the sealed size, none overrun.`;
+function copySentences(copy: SealResult, { applied }: ChangeView): string[] {
+  const { outcome, reason, fenced, changedFiles, cut } = copy;
+  if (outcome === 'confirmed')
+    return [
+      `${copyName(copy)} keeps rot after the seal, which diagnose reports as an overrun. To truncate it, add --drop-rot.`,
+    ];
+  if (reason === null) return [];
+  const effect = `The copy ${applied ? 'was' : 'would be'} fenced, ${cut ? 'and its tail truncated' : 'but not truncated'}.`;
+  return [`${copyName(copy)}: ${reason}.${fenced && changedFiles > 0 ? ` ${effect}` : ''}`];
 }
-
-function summaryLine(result: SettleResult, view: ChangeView): string {
-  const { results, remaining, isLast } = result;
-  const shown = countsOf(SHOWN_OUTCOMES, results.map(shownOutcome));
-  const outcomes = outcomesText(SHOWN_OUTCOMES, SETTLED_OUTCOMES, shown, view);
-  const head = `${count(results.length, 'copy', 'copies')}${outcomes}`;
-  if (remaining === 0) return `${head}.${hasOption(view.call, '--after') ? ` ${LAST_BATCH}` : ''}`;
-  const earlier = `${result.measured === null ? 'Outside it' : 'Before --after'}, ${count(remaining, 'copy is', 'copies are')} not settled.`;
-  return isLast
-    ? `${head}. ${LAST_BATCH} ${earlier}`
-    : `${head}. ${count(remaining, 'other copy is', 'other copies are')} not settled yet.`;
-}
-
-const LAST_BATCH = 'This is the last batch.';
 
 function unownedText({ unowned, results, applied }: SettleResult, style: Style): string {
   const truncatedSegments = new Set(
@@ -164,51 +167,40 @@ function unownedText({ unowned, results, applied }: SettleResult, style: Style):
   return suggestCommand(text, METADATA_LINE, style);
 }
 
+function unfixableSentences({ shortCopies, orphanedFences }: SettleResult): string[] {
+  const findings = [
+    ...(shortCopies ? [count(shortCopies, 'short copy', 'short copies')] : []),
+    ...(orphanedFences ? [count(orphanedFences, 'orphaned fence')] : []),
+  ];
+  return findings.length > 0 ? [`Found ${sentenceList(findings)}, which settle cannot fix.`] : [];
+}
+
+function elsewhereSentences({ elsewhere }: SettleResult): string[] {
+  if (elsewhere.length === 0) return [];
+  const total = sumOf(elsewhere, (node) => node.copies);
+  const nodes = elsewhere.map((node) => `${number(node.copies)} on ${node.replica}`);
+  return [
+    `${count(total, 'planned copy is on a node that was', 'planned copies are on nodes that were')} not given: ` +
+      `${sentenceList(nodes)}. Settle them on their hosts.`,
+  ];
+}
+
+function sizesSentences({ measured, results }: SettleResult): string[] {
+  if (measured === null || measured <= results.length) return [];
+  return [
+    `The ${results.length === 0 ? '' : 'other '}copies were checked by size only, so they can still be corrupt.`,
+  ];
+}
+
 function nextText(result: SettleResult, view: ChangeView): string {
   const { applied, results, measured, remaining, nextAfter, isLast } = result;
-  const { call, style, willPrompt } = view;
-  if (willPrompt) return '';
+  const { call, style } = view;
   const wait = waitText(result.errors, view);
   if (wait !== null) return wait;
-  const hasNextBatch = remaining > 0 && !isLast && nextAfter !== null;
   if (!applied && results.some(({ changedFiles }) => changedFiles > 0))
     return applyText(view, true, result.errors);
-  if (!hasNextBatch) return beforeStartText(view);
+  if (remaining === 0 || isLast || nextAfter === null) return beforeStartText(view);
   return measured === null
     ? `For the next batch, plan again with --no-wrap --after ${shellWord(nextAfter)}.\n`
     : suggestCommand('Next batch', nextBatchLine(call, nextAfter), style);
-}
-
-/** Warns that copies matching the sealed size were not read. */
-function sizesText({ measured, results }: SettleResult, style: Style): string {
-  if (measured === null || measured <= results.length) return '';
-  const which = results.length === 0 ? '' : ' for the other copies';
-  const text = `Only sizes were checked${which}: a copy of the correct size can still be corrupt.`;
-  return paragraph(text, style);
-}
-
-/** Lists the problems that this run could not address and that still need attention. */
-function unresolvedText(result: SettleResult, style: Style): string {
-  const { shortCopies, orphanedFences, elsewhere } = result;
-  let text = '';
-  const findings: string[] = [];
-  if (shortCopies) findings.push(count(shortCopies, 'short copy', 'short copies'));
-  if (orphanedFences) findings.push(count(orphanedFences, 'orphaned fence'));
-  if (findings.length > 0)
-    text += paragraph(`Found ${sentenceList(findings)}, which settle cannot fix.`, style);
-  if (result.confirmedCopies)
-    text += paragraph(
-      `${count(result.confirmedCopies, 'confirmed copy keeps', 'confirmed copies keep')} bytes after the seal. ${DROP_ROT}`,
-      style,
-    );
-  text += skippedText(result, style);
-  if (elsewhere.length > 0) {
-    const total = sumOf(elsewhere, ({ copies }) => copies);
-    const nodes = elsewhere.map(({ replica, copies }) => `${number(copies)} on ${replica}`);
-    const line =
-      `${count(total, 'planned copy is on a node that was', 'planned copies are on nodes that were')} not given: ` +
-      `${safeText(sentenceList(nodes))}. Settle them on their hosts.`;
-    text += paragraph(line, style);
-  }
-  return text;
 }

@@ -56,7 +56,11 @@ export function planSummary(plan: ClusterPlan): string {
   const nodes = plan.nodes.filter((node) => changedCopies(node).length > 0);
   const rebuilt = rebuiltNodes(plan);
   const raft = [
-    ...(rebuilt.length > 0 ? [`rebuilds the Raft state of ${listOf(rebuilt)}`] : []),
+    ...(rebuilt.length > 0
+      ? [
+          `${plan.raftGroups?.some(({ salvage }) => salvage) ? 'salvages' : 'rebuilds'} the Raft state of ${listOf(rebuilt)}`,
+        ]
+      : []),
     ...leftoverClauses(plan),
   ];
   if (nodes.length === 0) return raft.join(', and ') || 'changes nothing';
@@ -74,8 +78,7 @@ export function renderReview(plan: ClusterPlan, view: ReviewView): string {
   const isShort = copies || countChangedCopies(plan) <= MAX_ROWS;
   const rows = Math.max(MIN_ROWS_PER_NODE, Math.floor(MAX_ROWS / changed.length));
   return joinSections([
-    paragraph(style.chalk.bold(`Plan ${plan.id} ${planSummary(plan)}.`), style) +
-      renderLosses(plan, view) +
+    renderLosses(plan, view) +
       renderPlanUnproven(plan, view) +
       renderAdvice(plan, style) +
       paragraphs([...consumerSentences(plan.consumerGroups), ...sourceSentences(plan)], style),
@@ -90,7 +93,7 @@ export function renderLosses(plan: ClusterPlan, view: ReviewView): string {
   return renderSalvage(plan, view.style) + renderRecordLosses(plan, view);
 }
 
-function renderRecordLosses(plan: ClusterPlan, view: ReviewView): string {
+export function renderRecordLosses(plan: ClusterPlan, view: ReviewView): string {
   const { style, copies } = view;
   if (plan.losses.length === 0) return paragraphs(discardSentences(plan, view), style);
   const order = ['discarded', 'placeholders', 'removed'];

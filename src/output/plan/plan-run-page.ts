@@ -1,9 +1,9 @@
 /* The output of `apply`, and of `restore` with a plan. */
 import { count, number } from '../../basics/counting.js';
-import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { isUnanswered } from '../../engine/runtime/problem.js';
-import { commandArgv, renderCommand } from '../../policy/common/command-call.js';
+import { commandArgv, renderCommand, withoutOptions } from '../../policy/common/command-call.js';
 import {
   changedCopies,
   segmentOf,
@@ -11,21 +11,24 @@ import {
   rebuiltNodes,
 } from '../../policy/plan/copy-files.js';
 import { discardedFileOf, type ClusterPlan, type NodeRun } from '../../policy/plan/plan.js';
-import { endingWithNext } from '../diagnosis/next-text.js';
+import { renderNext } from '../diagnosis/next-text.js';
 import type { PlanRun } from '../../operations/apply/run-plan.js';
 import { nodesIn } from '../../policy/start/decide-start.js';
 import { raftWarnings } from './raft-review.js';
-import { salvageStartAdvice } from './salvage-review.js';
+import { salvageInstructions } from './salvage-review.js';
 import { applyCommandLine, inputsOf } from '../command-line.js';
-import { diagnosisDocument, renderDiagnosis } from '../diagnosis/diagnosis-page.js';
+import { diagnosisDocument, diagnosisParts } from '../diagnosis/diagnosis-page.js';
 import { schemaOf } from '../../basics/json-output.js';
 import type { ChangeView } from '../page.js';
-import { dryRunBanner, undoText } from '../pages/change-lines.js';
-import { joinSections, paragraph, paragraphs, suggestCommand } from '../prose.js';
+import { DATA_LOSS } from '../../basics/next-command.js';
+import { safeText } from '../../basics/safe-text.js';
+import { healthyStartSentences } from '../diagnosis/start-text.js';
+import { renderResult, type ResultParts } from '../result-page.js';
+import { instructions, paragraphs, suggestCommand } from '../prose.js';
 import { renderTable, type Column } from '../table.js';
 import { numberOr } from '../words.js';
 import {
-  renderLosses,
+  renderRecordLosses,
   renderReview,
   planSummary,
   unresolvedSentences,
@@ -46,8 +49,6 @@ export interface PlanRunView extends ChangeView {
 
 const RESUME =
   'Keep the nodes stopped. Fix the errors below, then run the same command again to resume.';
-const MAX_BACKUP_PATHS = 3;
-const BACKUPS = 'Each node has its backups in its quarantine. --json lists the paths.';
 const NOT_VERIFIED = 'The cluster could not be verified.';
 
 export function countPending({ nodes }: PlanRun): number {
@@ -64,18 +65,22 @@ export function changesText({ raftGroups }: ClusterPlan, changes: number): strin
 
 export function renderPlanRun(run: PlanRun, view: PlanRunView): string {
   if (view.goal === 'undo' && sumOf(run.plan.nodes, countChanges) === 0)
-    return nothingUndone('This plan changes nothing, so nothing was undone.', view);
-  // A diagnosis ends with the next commands itself, and a prompt takes their place.
-  const next = run.diagnosis || view.willPrompt ? [] : run.next;
-  return endingWithNext(renderOutcome(run, view), next, view.style);
-}
-
-function renderOutcome(run: PlanRun, view: PlanRunView): string {
+    return renderResult(
+      nothingUndone('This plan changes nothing, so nothing was undone.', view),
+      view,
+    );
+  // The rows after a run are not those of its preview.
+  const after = { style: view.style };
   if (run.applied)
-    return view.goal === 'apply' ? renderApplied(run, view) : renderUndone(run, view);
-  if (view.applied)
-    return paragraphs([['Nothing was changed.', ...undoAdvice(run, view)].join(' ')], view.style);
-  return dryRunBanner(view) + renderDryRun(run, view);
+    return renderResult(
+      view.goal === 'apply' ? appliedParts(run, view) : undoneParts(run, view),
+      after,
+    );
+  const advice = paragraphs(run.errors.length > 0 ? undoAdvice(run, view) : [], view.style);
+  const next = advice + renderNext(run.next, view.style);
+  return view.applied
+    ? renderResult({ verdict: 'Nothing was changed.', next }, after)
+    : renderResult(dryRunParts(run, view, next), view);
 }
 
 /** After `apply`, the next command has the advice. */
@@ -89,24 +94,32 @@ function undoAdvice({ errors }: PlanRun, { goal }: PlanRunView): string[] {
     : ['Fix the errors below, then run the same command again.'];
 }
 
-function renderDryRun(run: PlanRun, view: PlanRunView): string {
+function dryRunParts(run: PlanRun, view: PlanRunView, next: string): ResultParts {
   const { plan, errors } = run;
   const { goal, call, style, willPrompt } = view;
   const [pending, total] = [countPending(run), sumOf(plan.nodes, countChanges)];
-  const body = goal === 'apply' ? renderReview(plan, view) : nodeTable(run, 'TO RESTORE', view);
-  if (errors.length > 0) return joinSections([body, paragraphs(undoAdvice(run, view), style)]);
-  const progress =
-    goal === 'undo'
-      ? `Undoing plan ${plan.id} restores ${changesText(plan, pending)}.`
-      : `Already applied to ${number(total - pending)} of ${changesText(plan, total)}.`;
-  // The review describes the changes as pending.
-  if (goal === 'apply' && pending < total) return paragraph(progress, style) + body;
-  const line = goal === 'undo' && pending > 0 && !willPrompt ? applyCommandLine(call) : null;
-  return (
-    body +
-    (goal === 'undo' ? paragraph(progress, style) : '') +
-    suggestCommand('To apply', line, style)
-  );
+  const obstacle = errors.length > 0 ? ' It is blocked by the errors below.' : '';
+  if (goal === 'undo') {
+    const line = pending > 0 && errors.length === 0 ? applyCommandLine(call) : null;
+    return {
+      verdict: `Undoing plan ${plan.id} restores ${changesText(plan, errors.length > 0 ? total : pending)}.${obstacle}`,
+      rows: nodeTable(run, 'TO RESTORE', view),
+      next: next + suggestCommand('To apply', line, style),
+    };
+  }
+  const isBegun = errors.length === 0 && pending < total;
+  const progress = isBegun
+    ? ` Already applied to ${number(total - pending)} of ${changesText(plan, total)}.`
+    : '';
+  // A plan is stale once its nodes have run, which is when the operator may need these steps again.
+  const steps = !willPrompt && (isBegun || errors.length > 0) ? salvageInstructions(plan) : [];
+  return {
+    verdict:
+      style.chalk.bold(`Plan ${plan.id} ${safeText(planSummary(plan))}.`) + progress + obstacle,
+    rows: renderReview(plan, view),
+    exceptions: steps.length > 0 ? `After the salvage:\n${instructions(steps, style)}` : '',
+    next,
+  };
 }
 
 /** The nodes that the plan changes, with their number of planned copies. */
@@ -138,47 +151,61 @@ function incompleteText({ plan, errors }: PlanRun, verb: 'applied' | 'undone'): 
     : `Plan ${plan.id} is only partly ${verb}.`;
 }
 
-function renderApplied(run: PlanRun, view: PlanRunView): string {
+function appliedVerdict(run: PlanRun): string {
+  const { plan, nodes } = run;
+  if (nodes.some(hasFailed)) return incompleteText(run, 'applied');
+  const isRepeat =
+    changedNodes(run).length > 0 && nodes.every(({ changedCopies }) => changedCopies === 0);
+  const outcome = isRepeat
+    ? `Plan ${plan.id} was already applied. Nothing was changed now.`
+    : `Applied plan ${plan.id}, which ${safeText(planSummary(plan))}.`;
+  return run.diagnosis ? outcome : `${outcome} ${NOT_VERIFIED}`;
+}
+
+function appliedParts(run: PlanRun, view: PlanRunView): ResultParts {
   const { plan, nodes, diagnosis } = run;
   const { style } = view;
-  const changed = changedNodes(run);
-  const isRepeat = changed.length > 0 && nodes.every(({ changedCopies }) => changedCopies === 0);
-  const outcome = nodes.some(hasFailed)
-    ? incompleteText(run, 'applied')
-    : isRepeat
-      ? `Plan ${plan.id} was already applied. Nothing was changed now.`
-      : `Applied plan ${plan.id}, which ${planSummary(plan)}.`;
-  const backups = [...groupBy(changed, ({ quarantine }) => quarantine)].map(([path, group]) => {
-    const owners =
-      group.length > 1 && group.length === changed.length
-        ? `${changed.length === nodes.length ? 'all' : 'the changed'} nodes`
-        : group.map(({ node }) => node).join(', ');
-    return `Backups of ${owners}: ${path}`;
-  });
-  const undoable = undoableRun(run, view);
-  const isComplete = !nodes.some(hasFailed);
-  const precautions = [...refilledWarnings(run), ...salvageStartAdvice(plan)];
+  const found = diagnosis && diagnosisParts(diagnosis, { ...view, isFresh: true }, style);
+  const start = diagnosis?.summary.isHealthy
+    ? healthyStartSentences(diagnosis).join(' ')
+    : undefined;
+  const steps = nodes.some(hasFailed) ? [] : salvageInstructions(plan, start);
+  const review = renderCommand(withoutOptions(view.call, ['--apply', '--yes']));
+  const salvage =
+    steps.length === 0
+      ? ''
+      : suggestCommand(
+          `${DATA_LOSS}this was a salvage. To show its losses and these steps again`,
+          review,
+          style,
+        ) + instructions(steps, style);
+  const remarks = [
+    ...renameSentences(plan),
+    ...(diagnosis ? [] : unresolvedSentences(plan)),
+    ...refilledWarnings(run),
+  ];
+  // The salvage's steps include the start.
+  const next = steps.length > 0 && start ? '' : (found?.next ?? renderNext(run.next, style));
+  return {
+    verdict: [appliedVerdict(run), ...(found ? [found.verdict] : [])].join(' '),
+    rows: nodes.some(hasFailed) ? nodeTable(run, 'CHANGED NOW', view) : (found?.rows ?? ''),
+    exceptions:
+      (view.wasPreviewed ? '' : recalledReview(plan, view)) +
+      paragraphs(remarks, style) +
+      (found?.exceptions ?? '') +
+      salvage,
+    undo: undoableRun(run, view),
+    next,
+  };
+}
+
+/** The losses and risks that the review has listed. */
+function recalledReview(plan: ClusterPlan, view: PlanRunView): string {
   const sources = sourceSentences({ ...plan, notReconstructed: [] });
-  return joinSections([
-    paragraphs([outcome], style) +
-      (isComplete ? '' : nodeTable(run, 'CHANGED NOW', view)) +
-      renderLosses({ ...plan, overruns: [] }, view) +
-      paragraphs(
-        [
-          ...sources,
-          ...raftWarnings(plan),
-          ...renameSentences(plan),
-          ...unprovenSentences(plan),
-          ...(diagnosis ? [] : unresolvedSentences(plan)),
-          ...(backups.length > MAX_BACKUP_PATHS ? [BACKUPS] : backups),
-        ],
-        style,
-      ) +
-      (undoable ? undoText(undoable, isRepeat ? 'the plan' : undefined) : ''),
-    diagnosis
-      ? renderDiagnosis(diagnosis, { ...view, isFresh: true, precautions }, style)
-      : paragraphs(isComplete ? [NOT_VERIFIED] : [], style),
-  ]);
+  return (
+    renderRecordLosses({ ...plan, overruns: [] }, view) +
+    paragraphs([...sources, ...raftWarnings(plan), ...unprovenSentences(plan)], view.style)
+  );
 }
 
 /** The diagnosis can no longer see that a volume was empty, and assumes that it has its Raft state. */
@@ -201,7 +228,7 @@ function undoableRun(run: PlanRun, { goal, call, runId }: RunIdentity): Undoable
 }
 
 /** Offers to undo the plans that this one replaced, newest first. */
-function nothingUndone(reason: string, { replacedPlans, call, style }: PlanRunView): string {
+function nothingUndone(reason: string, { replacedPlans, call, style }: PlanRunView): ResultParts {
   const offers = replacedPlans()
     .toSorted((a, b) => Date.parse(b.plan.createdAt) - Date.parse(a.plan.createdAt))
     .map(({ path, plan }) =>
@@ -211,20 +238,27 @@ function nothingUndone(reason: string, { replacedPlans, call, style }: PlanRunVi
         style,
       ),
     );
-  return paragraphs([reason], style) + offers.join('');
+  return { verdict: reason, next: offers.join('') };
 }
 
-function renderUndone(run: PlanRun, view: PlanRunView): string {
+function undoneParts(run: PlanRun, view: PlanRunView): ResultParts {
   const { plan, nodes } = run;
   if (nodes.every(({ changedCopies }) => changedCopies === 0))
     return nothingUndone(
       `Nothing was undone: plan ${plan.id} was not applied, or is already undone.`,
       view,
     );
-  const outcome = nodes.some(hasFailed)
-    ? `${incompleteText(run, 'undone')} ${RESUME}`
-    : `Undid plan ${plan.id}. The copies${rebuiltNodes(plan).length > 0 ? ' and the Raft state' : ''} are as they were before this plan, and their backups were removed. Run malachi diagnose before starting any node.`;
-  return joinSections([nodeTable(run, 'RESTORED', view), paragraphs([outcome], view.style)]);
+  const isComplete = !nodes.some(hasFailed);
+  return {
+    verdict: isComplete
+      ? `Undid plan ${plan.id}. The copies${rebuiltNodes(plan).length > 0 ? ' and the Raft state' : ''} are as they were before this plan, and their backups were removed.`
+      : incompleteText(run, 'undone'),
+    rows: isComplete && view.wasPreviewed ? '' : nodeTable(run, 'RESTORED', view),
+    next: paragraphs(
+      [isComplete ? 'Run malachi diagnose before starting any node.' : RESUME],
+      view.style,
+    ),
+  };
 }
 
 /** A plan without its file digests. */

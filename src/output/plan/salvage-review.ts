@@ -11,7 +11,7 @@ import {
 import { lacksMajority } from '../../policy/plan/copy-files.js';
 import type { GroupSalvage, PlanContents, PlannedGroup } from '../../policy/plan/plan.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
-import { paragraph, paragraphs } from '../prose.js';
+import { paragraph, paragraphs, type Instruction } from '../prose.js';
 import type { Style } from '../style.js';
 import { firstOf } from '../words.js';
 import { MAX_NAMES, listOf } from './name-list.js';
@@ -24,11 +24,6 @@ type RaftPart = Partial<Pick<PlanContents, 'raftGroups' | 'unresolved'>>;
 const BINDINGS_SINCE = 4;
 const PURGES_SINCE = 9;
 const HOLDS_SINCE = 11;
-
-/** Unsetting the limits is not enough, because a topic's policy expires segments without them. */
-const PAUSE_EXPIRY =
-  'Also set MALACHI_RETENTION_INTERVAL_MS=2000000000, which suspends expiry for 23 days. ' +
-  'Never set a retention limit to 0: that expires every sealed segment.';
 
 const INFERRED: Readonly<Record<string, string>> = {
   create_topic: 'topic',
@@ -60,29 +55,46 @@ export function renderSalvage(plan: RaftPart, style: Style): string {
   );
 }
 
-/** What to do once a salvage is applied. */
-export function salvageStartAdvice(plan: RaftPart): string[] {
+/**
+ * What to do once a salvage is applied. Empty for any other plan.
+ *
+ * @param start says how to start the nodes.
+ */
+export function salvageInstructions(
+  plan: RaftPart,
+  start = 'Once a diagnosis allows it, start the nodes.',
+): Instruction[] {
   const groups = salvagedGroups(plan);
   if (groups.length === 0) return [];
   const mayUnbind = mayLoseSince(groups, BINDINGS_SINCE);
-  const settings = [
-    'Until the cluster is verified, set MALACHI_RETENTION_ORPHAN_SWEEP=report on every node.',
-    ...(mayUnbind || lostGroup(groups, POLICIES_GROUP) ? [PAUSE_EXPIRY] : []),
-    ...(mayUnbind ? ['Check each topic with mix malachi.policy get TOPIC.'] : []),
-    ...(survivesNowhere(plan) ? ['Unset MALACHI_LOG_VNODES: the new state is not sharded.'] : []),
-    ...(lostGroup(groups, USERS_GROUP)?.sources.length === 0
-      ? ['Set MALACHI_ADMIN_PASS, or one node logs a random admin password, once.']
-      : []),
-    "These settings come from Malachi's source code: check them against your release.",
+  // Unsetting the limits is not enough, because a topic's policy expires segments without them.
+  const pausesExpiry = mayUnbind || lostGroup(groups, POLICIES_GROUP) !== undefined;
+  const when = <T>(condition: boolean, item: T): T[] => (condition ? [item] : []);
+  const checks = [
+    ...when(accessSentences(groups).length > 0, 'audit the users and their rights'),
+    ...when(mayUnbind, 'check each topic with mix malachi.policy get TOPIC'),
   ];
-  const rules = [
-    ...(accessSentences(groups).length > 0
-      ? ['Audit the users and their rights before you admit clients.']
-      : []),
-    'Once a node has started, never put an old Raft directory back.',
-    'A later diagnosis does not repeat this advice.',
+  return [
+    {
+      text:
+        "Until the cluster is verified, use these settings on every node. They come from Malachi's source code: check them against your release." +
+        (pausesExpiry
+          ? ' Expiry is suspended for 23 days. Never set a retention limit to 0: that expires every sealed segment.'
+          : ''),
+      lines: [
+        'MALACHI_RETENTION_ORPHAN_SWEEP=report',
+        ...when(pausesExpiry, 'MALACHI_RETENTION_INTERVAL_MS=2000000000'),
+      ],
+    },
+    ...when(survivesNowhere(plan), {
+      text: 'Unset MALACHI_LOG_VNODES: the new state is not sharded.',
+    }),
+    ...when(lostGroup(groups, USERS_GROUP)?.sources.length === 0, {
+      text: 'Set MALACHI_ADMIN_PASS, or one node logs a random admin password, once.',
+    }),
+    { text: `${start} Afterwards, never put an old Raft directory back.` },
+    ...when(checks.length > 0, { text: `Before you admit clients, ${checks.join(', and ')}.` }),
   ];
-  return [settings.join(' '), rules.join(' ')];
 }
 
 /** In a salvage, a group that only a minority has kept may have lost its end too. */

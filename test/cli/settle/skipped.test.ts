@@ -40,9 +40,7 @@ describe('settle reports what it skips', () => {
       skipped_overruns: 1,
     });
     const { stdout } = await runInProcess(['settle', ...inputs]);
-    expect(stdout).toMatch(
-      /Nothing can be settled yet\.[^]*--partial[^]*1 skipped copy is overrun/,
-    );
+    expect(stdout).toMatch(/No copy would be settled\.[^]*--partial[^]*1 skipped copy is overrun/);
     const partial = await runBatch(['settle', ...inputs, ...cluster.apply, '--partial']);
     expect([partial.exitCode, copiesOf(partial.batch)]).toEqual([0, [`t-r0-s1/${N3}`]]);
   });
@@ -74,7 +72,7 @@ describe('settle reports what it skips', () => {
       metadata,
     ]);
     expect(exitCode).toBe(1);
-    expect(stdout.replaceAll('\n', ' ')).toMatch(/Nothing can be settled yet.*"seq" is null/);
+    expect(stdout.replaceAll('\n', ' ')).toMatch(/No copy would be settled.*"seq" is null/);
     const inputs = withSegments(cluster, ([, second]) =>
       Object.assign(second ?? {}, { seq: null }),
     );

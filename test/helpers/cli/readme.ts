@@ -18,7 +18,7 @@ const MACHINE_NOTE = /^Process \d+ .*\n/gm;
 
 /**
  * Runs the commands of all console blocks in order and returns the text with their current output.
- * The commands share a directory that contains the `SAMPLES`.
+ * The commands share a directory that contains the `SAMPLES`. `$VOLUMES` has the real volumes.
  *
  * @param directory an empty scratch directory.
  */
@@ -41,7 +41,7 @@ export function withCurrentOutput(text: string, directory: string): string {
     for (const line of block.split('\n').filter((text) => text.startsWith('$ '))) {
       const { stdout, status } = spawnSync('bash', ['--norc', '-c', `${line.slice(2)} 2>&1`], {
         cwd: workplace,
-        env: { PATH },
+        env: { PATH, VOLUMES: join(fixtures, 'golden-raft') },
         encoding: 'utf8',
       });
       const output = stdout

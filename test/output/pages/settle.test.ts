@@ -80,8 +80,8 @@ describe('settle output', () => {
     };
     const text = renderSettling(resultWith([], { unreached: [lost, bySize] }), { call, style });
     expect(text.split('\n').slice(0, 11)).toEqual([
+      'No copy would be settled.',
       'Dry run: nothing was changed.',
-      '',
       'NO COMPLETE COPY of events-r0-s3: the best copy, on malachi@n1, has 7 of 8',
       'records.',
       'NO COMPLETE COPY of a-r0-s0: the best copy, on malachi@n1, has at most 70 of 80',
@@ -94,20 +94,15 @@ describe('settle output', () => {
     ]);
   });
 
-  test('shows the size and location of each truncation within 80 columns', () => {
+  test('shows the size of each truncation within 80 columns', () => {
     const text = renderSettling(resultWith([trimmed]), { call, style });
     const row = text.split('\n').find((line) => line.startsWith('events-r0-s1'));
     expect(row?.split(/ {2,}/)).toEqual([
       'events-r0-s1/malachi@n3',
       'would truncate',
-      '4',
       '1',
       '1,041',
     ]);
-    expect(text).toContain(
-      'Would truncate 00000000000000000003.log at byte 123 and remove the later files\n' +
-        '  through 00000000000000000006.log',
-    );
     const pasted = '  malachi settle';
     for (const line of text.split('\n')) {
       if (!line.startsWith(pasted)) expect(line.length).toBeLessThanOrEqual(80);
@@ -118,7 +113,7 @@ describe('settle output', () => {
     const tail: SealResult = { ...trimmed, outcome: 'fenced', droppedRecords: 0 };
     const exact = { ...tail, segment: 'events-r0-s2', droppedBytes: 0, cut: null };
     const text = renderSettling(resultWith([tail, exact], { applied: true }), { call, style });
-    expect(text).toMatch(/^2 copies: 1 truncated and 1 fenced\./);
+    expect(text).toMatch(/^Truncated 1 copy \(0 intact records\) and fenced 1 copy\./);
     expect(text).toMatch(/^events-r0-s1\S+ +truncated .*\nevents-r0-s2\S+ +fenced /m);
   });
 
@@ -129,8 +124,8 @@ describe('settle output', () => {
     const idle = resultWith([{ ...trimmed, changedFiles: 0 }]);
     expect(renderSettling(idle, { call, style })).not.toContain('To apply');
     expect(renderSettling(resultWith([]), { call, style })).toBe(
-      'Dry run: nothing was changed.\n\nNothing to settle: 3 copies compared with the sealed size, none overrun.\n\n' +
-        'Only sizes were checked: a copy of the correct size can still be corrupt.\n' +
+      'Nothing to settle: 3 copies compared with the sealed size, none overrun.\nDry run: nothing was changed.\n' +
+        'The copies were checked by size only, so they can still be corrupt.\n' +
         'Before starting any node, check for remaining problems:\n' +
         "  malachi diagnose --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --plan-out plan.json\n",
     );
@@ -151,13 +146,14 @@ describe('settle output', () => {
     const options = [...inputs, { flag: '--after', value: 'a-r0-s0/n' }, { flag: '--apply' }];
     const appliedCall = { ...call, options };
     const text = renderSettling(applied, { call: appliedCall, style });
-    expect(text).toMatch(/^1 copy: 1 truncated\. 7 other copies are not settled yet\.\n/);
+    expect(text).toMatch(
+      /^Truncated 1 copy \(1 intact record\)\. 1 copy needs attention\. 7 other copies are\snot settled yet\.\n/,
+    );
     const wanted = [
       'Skipped 2 copies on a node that was not checked. Their segments wait: add or',
       'reach that node, or use --partial (replica_not_supplied).',
       '1 skipped copy is overrun.',
-      'Only sizes were checked for the other copies: a copy of the correct size can',
-      'still be corrupt.',
+      'The other copies were checked by size only, so they can still be corrupt.',
       'Next batch:',
       "  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply --no-wrap --after events-r0-s1/malachi@n3",
     ];
@@ -179,7 +175,7 @@ describe('settle output', () => {
     const followed = { name: 'settle', options: [{ flag: '--plan', value: 'plan.json' }] };
     const text = renderSettling(resultWith([trimmed], last), { call: followed, style });
     expect(text.replaceAll('\n', ' ')).toMatch(
-      /Outside it, 1 copy is not settled\..*add the --metadata of the batch:/,
+      /1 other copy outside it is not settled yet\..*add the --metadata of the batch:/,
     );
   });
 
@@ -203,14 +199,12 @@ describe('settle output', () => {
       { call, style },
     );
     expect(text.split('\n')).toEqual([
+      'No copy would be settled. 1,201 copies need attention.',
       'Dry run: nothing was changed.',
-      '',
-      'Nothing to settle: 3 copies compared with the sealed size, none overrun.',
-      '',
       'Found 1,200 short copies and 1 orphaned fence, which settle cannot fix.',
       '5 planned copies are on nodes that were not given: 4 on malachi@n1 and 1 on',
       'malachi@n3. Settle them on their hosts.',
-      'Only sizes were checked: a copy of the correct size can still be corrupt.',
+      'The copies were checked by size only, so they can still be corrupt.',
       'Before starting any node, check for remaining problems:',
       "  malachi diagnose --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --plan-out plan.json",
       '',
@@ -224,9 +218,33 @@ describe('settle output', () => {
     );
     const asking = renderSettling(resultWith([trimmed]), { call, style, willPrompt: true });
     expect(asking).not.toContain('To apply');
-    expect(asking).toContain('1 copy: 1 would be truncated.\n');
+    expect(asking).toMatch(/^(Would truncate 1 copy .*\n)[^]*\n\1$/);
     expect(asking).not.toContain('Dry run');
     expect(asking).not.toContain('DATA LOSS');
+  });
+
+  test('omits the rows after a prompt, but no exception', () => {
+    const kept: SealResult = { ...trimmed, outcome: 'confirmed', droppedRecords: 0, cut: null };
+    const text = renderSettling(resultWith([kept], { applied: true }), {
+      call,
+      style,
+      wasPreviewed: true,
+    });
+    expect(text).toMatch(/^Fenced 1 copy\.\nevents-r0-s1\S+ keeps rot after the seal/);
+  });
+
+  test('blames no intact copy for a sealed size that does not match', () => {
+    const untouched = {
+      outcome: 'damaged',
+      changedFiles: 0,
+      cut: null,
+      reason: 'other size',
+    } as const;
+    const outcomeOf = (heldRecords: number) =>
+      /@n3 +(\S+(?: \S+)?) /.exec(
+        renderSettling(resultWith([{ ...trimmed, ...untouched, heldRecords }]), { call, style }),
+      )?.[1];
+    expect([2, 3].map(outcomeOf)).toEqual(['corrupt', 'size mismatch']);
   });
 
   test('explains unsettled copies and escapes control characters', () => {
@@ -239,12 +257,12 @@ describe('settle output', () => {
         style,
       },
     );
-    expect(text).toContain('events-r0-s1/malachi@\\u001b[2Jn\n  corrupt: x.log is rot below');
+    expect(text).toContain('events-r0-s1/malachi@\\u001b[2Jn: x.log is rot below');
     expect(text).not.toContain('\u001b');
   });
 });
 
-test('restore lists the change to each file', () => {
+test('restore starts with the verdict, and has one row for each copy', () => {
   const copy = {
     entry: '/q/e',
     node: null,
@@ -260,15 +278,12 @@ test('restore lists the change to each file', () => {
   expect(
     renderRestoration(dry, { call: { name: 'restore', operands: ['/q/e'] }, style }).split('\n'),
   ).toEqual([
+    'Would restore 1 copy, 41 bytes of log data.',
     'Dry run: nothing was changed.',
     '',
-    '/q/e',
-    'backup of /mnt/n1/events-r0-s1',
-    'FILE                      CHANGE        BYTES AFTER',
-    'SEALED                    would remove',
-    '00000000000000000003.log  would extend        1,164',
+    'COPY                  OUTCOME        FILES  LOG BYTES',
+    '/mnt/n1/events-r0-s1  would restore      2         41',
     '',
-    'Would restore 1 copy, 41 bytes of log data.',
     'To apply:',
     '  malachi restore /q/e --apply',
     '',
