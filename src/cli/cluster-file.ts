@@ -9,6 +9,7 @@ import type { GivenOption } from '../policy/common/command-call.js';
 import type { Context } from './context.js';
 import { requireLocalEntries } from './local-options.js';
 import type { PlanContents } from '../policy/plan/plan.js';
+import { GROUPS } from './options/kinds.js';
 
 /** A parsed command, as far as its cluster is concerned. */
 export interface ClusterCommand extends Command {
@@ -45,11 +46,10 @@ export function addClusterOption(command: Command): void {
   if (!takesSome) return;
   const option = new Option(
     '--cluster <file>',
-    'read log directories, hosts, inventories, metadata, quarantine and release from this file; ' +
+    'read log directories, hosts, inventories, snapshots, quarantine and release from this file; ' +
       'explicit options take precedence',
   ).env('MALACHI_CLUSTER');
-  const group = command.options.find(({ long }) => long === '--node')?.helpGroupHeading;
-  command.addOption(group === undefined ? option : option.helpGroup(group));
+  command.addOption(option.helpGroup(GROUPS.input));
 }
 
 /**

@@ -1,9 +1,15 @@
-import { Argument, Command, Help, type Option } from 'commander';
+import { Argument, Command, Help, Option } from 'commander';
 import { addClusterOption, type ClusterCommand } from './cluster-file.js';
 import type { Cluster } from '../operations/cluster/cluster.js';
 import type { Context } from './context.js';
 import { guideText, type Guide } from './guide.js';
-import { readOptions, type OptionTable, type ValuesOf } from './options/kinds.js';
+import {
+  GROUPS,
+  inHelpOrder,
+  readOptions,
+  type OptionTable,
+  type ValuesOf,
+} from './options/kinds.js';
 import { resolveInputs } from './resolve-inputs.js';
 import type { PlanContents } from '../policy/plan/plan.js';
 
@@ -99,8 +105,9 @@ export class MalachiCommand extends Command implements ClusterCommand {
       const { readPlanFile } = await import('../operations/plan/plan-file.js');
       return readPlanFile(context.disk, String(this.args[0]));
     };
-    for (const option of Object.values(spec.options)) this.addOption(option);
+    for (const option of inHelpOrder(spec.options)) this.addOption(option);
     addClusterOption(this);
+    this.addHelpOption(new Option('-h, --help', 'print help').helpGroup(GROUPS.output));
     this.addHelpText('after', () => guideText(spec, this.createHelp()));
     this.action(async (operand: unknown) => {
       const { cluster, values } = await resolveInputs(context, this);

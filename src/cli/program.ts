@@ -11,8 +11,9 @@ import { packageVersion } from '../disk/package-files.js';
 
 /** Shown first, for an on-call engineer who has never used the tool. */
 const HELP_INTRO = `Start here to find problems and get recovery steps (changes nothing):
-  malachi diagnose DIR    # DIR contains the volumes of the stopped nodes
-  malachi diagnose n{1,2,3}:/var/lib/malachi    # the same over SSH
+  malachi diagnose DIR                        # stopped nodes' volumes, with ra/
+  malachi diagnose n{1,2,3}:/var/lib/malachi  # the same over SSH
+  malachi diagnose DIR --metadata FILE        # without ra/, add a snapshot
 `;
 
 const HELP_END = `

@@ -17,7 +17,12 @@ import {
   textOption,
 } from '../options/kinds.js';
 import { parseBytes, parseHistoryChoice } from '../options/parsers.js';
-import { CLUSTER_OPTIONS, DIAGNOSIS_OPTIONS, requireCluster } from '../options/nodes.js';
+import {
+  CLUSTER_OPTIONS,
+  DIAGNOSIS_OPTIONS,
+  requireCluster,
+  TRUST_METADATA,
+} from '../options/nodes.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
 import { DEFAULT_METADATA_GROUP } from '../../format/raft/groups.js';
 import { parseGroupName } from '../../policy/raft-salvage/group-name.js';
@@ -26,24 +31,15 @@ import { unlessInterrupted } from '../../operations/apply/unless-interrupted.js'
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import type { GivenOption } from '../../policy/common/command-call.js';
 
-const { running, without, backfill, wholeCopies } = DIAGNOSIS_OPTIONS;
-const { inventories, ...NODE_OPTIONS } = CLUSTER_OPTIONS;
-
 const OPTIONS = {
   planOut: textOption('--plan-out <file>', 'write a repair plan for malachi apply'),
   quick: flagOption(
     '--quick',
     'check only the size of sealed segments that are complete and were last written at least 10 minutes before the outage',
   ),
-  running,
-  ...optionGroup('Remote hosts', HOST_OPTIONS),
-  ...optionGroup('Nodes and metadata', {
-    ...NODE_OPTIONS,
-    without,
-    backfill,
-    ignoreFormat: IGNORE_FORMAT,
-  }),
-  ...optionGroup('Repairing records (with --plan-out)', {
+  copies: flagOption('--copies', 'list every copy instead of grouping similar ones'),
+  showsSteps: flagOption('--steps', 'print every recovery step instead of the next command'),
+  ...optionGroup('Repairing records (with --plan-out):', {
     donors: listOption(
       '--donor <path>',
       'take lost records from this backup on the local host (directory, .tar, ' +
@@ -62,11 +58,7 @@ const OPTIONS = {
       '--splice',
       'with --no-reconstruct: still reconstruct records and batches from several corrupt copies',
     ),
-    trustMetadata: listOption(
-      '--trust-metadata <segment>',
-      'change this segment even if its metadata looks stale',
-      String,
-    ),
+    trustMetadata: TRUST_METADATA,
     stagingBytes: defaultOption(
       '--staging-size <size>',
       'temporary space to use beside the plan',
@@ -74,7 +66,7 @@ const OPTIONS = {
       `${DEFAULT_STAGING_GIB}GiB`,
     ),
   }),
-  ...optionGroup('Accepting the loss of records (with --plan-out)', {
+  ...optionGroup('Accepting the loss of records (with --plan-out):', {
     prefer: listOption(
       '--prefer <segment=node>',
       "DATA LOSS: keep this node's records of a segment whose replicas diverge",
@@ -91,7 +83,7 @@ const OPTIONS = {
       String,
     ),
   }),
-  ...optionGroup('Repairing the Raft state (with --plan-out)', {
+  ...optionGroup('Repairing the Raft state (with --plan-out):', {
     rebuildRaft: flagOption(
       '--rebuild-raft',
       'merge the surviving Raft entries, and write a new Raft directory for each node that needs one',
@@ -116,15 +108,11 @@ const OPTIONS = {
       parseGroupName,
     ).implies({ rebuildRaft: true }),
   }),
-  ...optionGroup('Hosts that cannot be reached from one machine', {
-    inventories,
-    wholeCopies,
-  }),
-  ...optionGroup('Output and threads', {
-    copies: flagOption('--copies', 'list every copy instead of grouping similar ones'),
-    showsSteps: flagOption('--steps', 'print every recovery step instead of the next command'),
-    ...RUNNER_OPTIONS,
-  }),
+  ...CLUSTER_OPTIONS,
+  ...DIAGNOSIS_OPTIONS,
+  ignoreFormat: IGNORE_FORMAT,
+  ...HOST_OPTIONS,
+  ...RUNNER_OPTIONS,
 };
 type Options = CommandOptions<typeof OPTIONS>;
 

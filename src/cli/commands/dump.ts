@@ -47,8 +47,8 @@ const OPTIONS = {
   reverse: flagOption('--reverse', 'show the last record first'),
   format: choiceOption('--format <format>', 'how to show records', ['table', 'ndjson']),
   value: choiceOption('--value <form>', 'how to show values', VALUE_FORMS),
-  ignoreFormat: IGNORE_FORMAT,
   nodes: NODES,
+  ignoreFormat: IGNORE_FORMAT,
   ...HOST_OPTIONS,
 };
 type Options = CommandOptions<typeof OPTIONS>;

@@ -12,7 +12,7 @@ import { isRemote } from '../../operations/cluster/cluster.js';
 import type { DiagnoseRequest } from '../../operations/diagnose/survey.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 
-const OPTIONS = { ...RUNNER_OPTIONS, ...CLUSTER_OPTIONS, ...HOST_OPTIONS };
+const OPTIONS = { ...CLUSTER_OPTIONS, ...HOST_OPTIONS, ...RUNNER_OPTIONS };
 type Options = CommandOptions<typeof OPTIONS>;
 
 export const explainCommand: CommandSpec<typeof OPTIONS> = {

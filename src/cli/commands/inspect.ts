@@ -14,7 +14,6 @@ import { hasRemotePath, openPlaces, requirePaths } from '../places.js';
 import { flagOption } from '../options/kinds.js';
 
 const OPTIONS = {
-  ...RESTART_OPTIONS,
   map: flagOption(
     '--map',
     "draw a one-line map of each file's intact, corrupt, recoverable and blank regions",
@@ -22,8 +21,9 @@ const OPTIONS = {
   hex: flagOption('--hex', 'show a hex dump around each corrupt region'),
   byTopic: flagOption('--by-topic', 'total the records and bytes of each topic'),
   onlyFindings: onlyFindingsOption('files'),
-  ignoreFormat: IGNORE_FORMAT,
   nodes: NODES,
+  ...RESTART_OPTIONS,
+  ignoreFormat: IGNORE_FORMAT,
   ...HOST_OPTIONS,
   ...RUNNER_OPTIONS,
 };

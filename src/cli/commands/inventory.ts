@@ -23,7 +23,6 @@ import { packageVersion } from '../../disk/package-files.js';
 import { foreignVolumeWarnings } from '../../engine/cluster/volumes.js';
 
 const OPTIONS = {
-  ...RUNNER_OPTIONS,
   nodes: NODES,
   records: flagOption('--records', 'read the segment files and include record digests for compare'),
   rangeRecords: parsedOption(
@@ -40,6 +39,7 @@ const OPTIONS = {
   maxRate: maxRateOption('with --records: '),
   out: textOption('--out <file>', 'write to this file atomically, replacing an earlier inventory'),
   ignoreFormat: IGNORE_FORMAT,
+  ...RUNNER_OPTIONS,
 };
 type Options = CommandOptions<typeof OPTIONS>;
 

@@ -56,7 +56,7 @@ type Options = ValuesOf<typeof OPTIONS>;
 export const metadataCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'save cluster metadata from stopped or running nodes',
   description:
-    'Saves the control plane metadata of all topics for use with --metadata. Reads it from the ' +
+    'Saves a snapshot of the metadata of all topics, for --metadata. Reads it from the ' +
     'Raft directories of stopped nodes (--ra-dir) or from one running node (--url). No node is changed.',
   options: OPTIONS,
   notes: [

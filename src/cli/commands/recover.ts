@@ -18,7 +18,6 @@ import { startRun } from '../quarantine/start-run.js';
 const OPTIONS = {
   ...applyOptions('change the files'),
   ...QUARANTINE_OPTIONS,
-  ...RUNNER_OPTIONS,
   ...RESTART_OPTIONS,
   discardRecoverable: flagOption(
     '--discard-recoverable',
@@ -27,6 +26,7 @@ const OPTIONS = {
   onlyFindings: onlyFindingsOption('files'),
   maxRate: maxRateOption(),
   ignoreFormat: IGNORE_FORMAT,
+  ...RUNNER_OPTIONS,
 };
 type Options = CommandOptions<typeof OPTIONS>;
 

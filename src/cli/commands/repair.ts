@@ -19,7 +19,6 @@ import type { Preview } from '../../engine/commit/preview.js';
 const OPTIONS = {
   ...applyOptions('change the copies'),
   ...QUARANTINE_OPTIONS,
-  ...RUNNER_OPTIONS,
   nodes: NODES,
   metadata: METADATA,
   raDirs: RA_DIRS,
@@ -77,6 +76,7 @@ const OPTIONS = {
     String,
   ),
   ignoreFormat: IGNORE_FORMAT,
+  ...RUNNER_OPTIONS,
 };
 type Options = CommandOptions<typeof OPTIONS>;
 

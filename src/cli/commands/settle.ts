@@ -19,7 +19,7 @@ import { startRun } from '../quarantine/start-run.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
 import { hasOption } from '../../policy/common/command-call.js';
 
-/** Planning options, which conflict with a saved plan (`--plan`). */
+/** Planning options, which conflict with a saved batch (`--plan`). */
 const PLANNING = [
   '--inventory',
   '--segment',
@@ -39,18 +39,19 @@ const OPTIONS = {
   ...RUNNER_OPTIONS,
   plan: textOption(
     '--plan <file>',
-    'use a plan saved by malachi plan-overrun --json, on the given nodes only',
+    'settle a batch saved by malachi plan-overrun --json, on the given nodes only',
   ),
   all: flagOption('--all', 'settle all copies, ignoring --batch-size'),
-  dropRot: flagOption('--drop-rot', 'also truncate corrupt bytes after the sealed length'),
+  dropRot: flagOption('--drop-rot', 'also truncate rot after the seal'),
 };
 type Options = CommandOptions<typeof OPTIONS>;
 
 export const settleCommand: CommandSpec<typeof OPTIONS> = {
   summary: 'truncate overrun copies to their sealed length',
   description:
-    'Truncates copies that are longer than the sealed length in the metadata, and fences them ' +
-    'against further writes (seal_at). This is a dry run unless --apply is given.',
+    'Truncates copies that are longer than their sealed length, and fences them against further ' +
+    'writes (seal_at). The lengths come from the Raft state in the volumes, or from a snapshot ' +
+    '(--metadata). This is a dry run unless --apply is given.',
   takesTargets: true,
   reachesHosts: true,
   options: OPTIONS,
@@ -70,7 +71,7 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
     1: 'short or corrupt copies, orphaned fences, copies still to settle, or skipped overruns',
     2: 'invalid input',
     3: 'I/O or system error, or a host could not be reached',
-    4: 'refused: a file is open, the log directory is locked, or the plan or metadata is stale',
+    4: 'refused: a file is open, the log directory is locked, or the batch or metadata is stale',
   },
   run: runSettle,
 };

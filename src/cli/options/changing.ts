@@ -1,12 +1,20 @@
 import { safeText } from '../../basics/safe-text.js';
-import { defaultOption, flagOption, textOption, type TypedOption, type ValuesOf } from './kinds.js';
+import {
+  defaultOption,
+  flagOption,
+  GROUPS,
+  optionGroup,
+  textOption,
+  type TypedOption,
+  type ValuesOf,
+} from './kinds.js';
 import { DEFAULT_QUARANTINE } from '../../policy/common/plan-defaults.js';
 
 /** Options for commands that default to a dry run. */
 export function applyOptions(
   change: string,
 ): Record<'apply' | 'dryRun' | 'yes', TypedOption<boolean>> {
-  return {
+  return optionGroup(GROUPS.changes, {
     apply: flagOption('--apply', change),
     dryRun: flagOption(
       '-n, --dry-run',
@@ -16,17 +24,17 @@ export function applyOptions(
       '-y, --yes',
       'do not prompt, and proceed even if the check for open files is unavailable',
     ),
-  };
+  });
 }
 export type ApplyOptions = ValuesOf<ReturnType<typeof applyOptions>>;
 
 /** Options for commands that remove or replace data. */
-export const QUARANTINE_OPTIONS = {
+export const QUARANTINE_OPTIONS = optionGroup(GROUPS.changes, {
   quarantine: textOption('--quarantine <dir>', 'directory for backups of removed data').default(
     DEFAULT_QUARANTINE,
   ),
   hasQuarantine: flagOption('--no-quarantine', 'make no backup: removed data is lost permanently'),
-};
+});
 export type QuarantineOptions = ValuesOf<typeof QUARANTINE_OPTIONS>;
 
 /** Describes the backup, or its absence, for a confirmation prompt. */
@@ -41,4 +49,4 @@ export const PLAN_QUARANTINE = defaultOption(
   'directory of the backups; on a remote host, a relative path starts beside the log directory',
   String,
   DEFAULT_QUARANTINE,
-);
+).helpGroup(GROUPS.changes);

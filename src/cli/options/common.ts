@@ -1,6 +1,8 @@
 import {
   defaultOption,
   flagOption,
+  GROUPS,
+  optionGroup,
   parsedOption,
   type TypedOption,
   type ValuesOf,
@@ -8,18 +10,20 @@ import {
 import { parseRelease, integerParser } from './parsers.js';
 
 /** Options for commands without JSON output. */
-export const TEXT_OPTIONS = {
+export const TEXT_OPTIONS = optionGroup(GROUPS.output, {
   color: flagOption('--no-color', 'disable color (same as NO_COLOR)'),
   quiet: flagOption('-q, --quiet', 'suppress progress and notes on stderr'),
-};
+});
 
 export const OUTPUT_OPTIONS = {
-  json: flagOption('--json', 'print one JSON document'),
+  json: flagOption('--json', 'print one JSON document').helpGroup(GROUPS.output),
   ...TEXT_OPTIONS,
 };
 export type OutputOptions = ValuesOf<typeof OUTPUT_OPTIONS>;
 
-const showsProgress = flagOption('--no-progress', 'hide the progress line');
+const showsProgress = flagOption('--no-progress', 'hide the progress line').helpGroup(
+  GROUPS.output,
+);
 
 /** Options for long-running commands. */
 export const PROGRESS_OPTIONS = { ...OUTPUT_OPTIONS, showsProgress };
@@ -27,18 +31,17 @@ export type ProgressOptions = ValuesOf<typeof PROGRESS_OPTIONS>;
 
 /** Options for commands that read files in parallel. */
 export const RUNNER_OPTIONS = {
-  ...OUTPUT_OPTIONS,
+  ...PROGRESS_OPTIONS,
   jobs: parsedOption(
     '-j, --jobs <n>',
-    'worker threads (default: the number of cores)',
+    'threads for reading files (default: the number of cores)',
     integerParser(1),
-  ),
-  showsProgress,
+  ).helpGroup(GROUPS.input),
 };
 export type RunnerOptions = ValuesOf<typeof RUNNER_OPTIONS>;
 
 /** Node settings needed to predict what a restart does to a file. */
-export const RESTART_OPTIONS = {
+export const RESTART_OPTIONS = optionGroup(GROUPS.input, {
   preallocBytes: defaultOption(
     '--prealloc-bytes <n>',
     "the node's configured preallocation size",
@@ -51,12 +54,12 @@ export const RESTART_OPTIONS = {
       'directory)',
     parseRelease,
   ),
-};
+});
 
 export const IGNORE_FORMAT = flagOption(
   '--ignore-format',
   'proceed even if malachi.format is not recognized',
-);
+).helpGroup(GROUPS.input);
 
 export function onlyFindingsOption(items: 'files' | 'segments'): TypedOption<boolean> {
   return flagOption(

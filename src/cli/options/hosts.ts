@@ -2,11 +2,18 @@ import {
   DEFAULT_HOST_TIMEOUT_SECONDS,
   DEFAULT_PARALLEL_HOSTS,
 } from '../../policy/common/plan-defaults.js';
-import { defaultOption, flagOption, textOption, type ValuesOf } from './kinds.js';
+import {
+  defaultOption,
+  flagOption,
+  GROUPS,
+  optionGroup,
+  textOption,
+  type ValuesOf,
+} from './kinds.js';
 import { integerParser, parseSeconds } from './parsers.js';
 
 /** Options for commands that reach remote targets or the `hosts` of a cluster file. */
-export const HOST_OPTIONS = {
+export const HOST_OPTIONS = optionGroup(GROUPS.hosts, {
   sudo: flagOption('--sudo', 'run malachi through "sudo -n" on SSH hosts'),
   remoteProgram: textOption('--remote-program <path>', 'the path of malachi on remote hosts'),
   parallel: defaultOption(
@@ -21,5 +28,5 @@ export const HOST_OPTIONS = {
     parseSeconds,
     `${DEFAULT_HOST_TIMEOUT_SECONDS}s`,
   ),
-};
+});
 export type HostOptions = ValuesOf<typeof HOST_OPTIONS>;

@@ -3,7 +3,7 @@ import { Option } from 'commander';
 /** An option that carries its value type, so that a command's option types can be inferred. */
 export type TypedOption<Value> = Option & { readonly valueType?: Value };
 
-/** Options in help order, keyed by the property name under which the command receives them. */
+/** Options, keyed by the property name under which the command receives them. */
 export type OptionTable = Readonly<Record<string, Option>>;
 
 export type ValuesOf<Table> = {
@@ -61,11 +61,26 @@ export function listOption<Value>(
     .default([]);
 }
 
+/** Headings of the options that commands share, in help order. A command's own options come first. */
+export const GROUPS = {
+  input: 'Input:',
+  batch: 'Batch:',
+  changes: 'Changes:',
+  hosts: 'Remote hosts:',
+  output: 'Output:',
+};
+
+export function inHelpOrder(table: OptionTable): Option[] {
+  const rank = ({ helpGroupHeading }: Option): number =>
+    Object.values(GROUPS).findIndex((heading) => heading === helpGroupHeading);
+  return Object.values(table).sort((one, other) => rank(one) - rank(other));
+}
+
 /** Lists options under a heading in the help. Returns copies, because commands share options. */
-export function optionGroup<Table extends OptionTable>(title: string, table: Table): Table {
+export function optionGroup<Table extends OptionTable>(heading: string, table: Table): Table {
   const entries = Object.entries(table).map(([name, option]) => [
     name,
-    Object.assign(new Option(option.flags), option).helpGroup(`${title}:`),
+    Object.assign(new Option(option.flags), option).helpGroup(heading),
   ]);
   return Object.fromEntries(entries) as Table;
 }

@@ -2,32 +2,32 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError } from '../../errors.js';
 import { parseNodeRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
-import { flagOption, listOption, type ValuesOf } from './kinds.js';
+import { flagOption, GROUPS, listOption, optionGroup, type ValuesOf } from './kinds.js';
 import type { StateSources } from '../../engine/cluster/cluster-state.js';
 
 export const NODES = listOption(
   '--node <name=root>',
   "a node's name and its log directory",
   parseNodeRoot,
-);
+).helpGroup(GROUPS.input);
 
 export const METADATA = listOption(
   '--metadata <file>',
-  "output of malachi metadata, or saved responses of a node's /topic endpoint",
+  "a snapshot of the metadata: the output of malachi metadata, or saved responses of a node's /topic endpoint",
   String,
-);
+).helpGroup(GROUPS.input);
 
 export const RA_DIRS = listOption(
   '--ra-dir <dir>',
   "read the metadata from a stopped node's Raft directory",
   String,
-);
+).helpGroup(GROUPS.input);
 
 export const TRUST_METADATA = listOption(
   '--trust-metadata <segment>',
   'change this segment even if its metadata looks stale',
   String,
-);
+).helpGroup(GROUPS.input);
 
 /** Options that locate a cluster's copies and metadata. */
 export const CLUSTER_OPTIONS = {
@@ -36,14 +36,14 @@ export const CLUSTER_OPTIONS = {
     '--inventory <file>',
     'output of malachi inventory from another host',
     String,
-  ),
+  ).helpGroup(GROUPS.input),
   metadata: METADATA,
   raDirs: RA_DIRS,
 };
 export type ClusterOptions = ValuesOf<typeof CLUSTER_OPTIONS>;
 
 /** Operator input that cannot be derived from the files. */
-export const DIAGNOSIS_OPTIONS = {
+export const DIAGNOSIS_OPTIONS = optionGroup(GROUPS.input, {
   running: flagOption(
     '--running',
     'assume that all nodes are running, so copies of active segments may lag',
@@ -61,7 +61,7 @@ export const DIAGNOSIS_OPTIONS = {
     '--backfill',
     'let nodes fetch their missing sealed segments after they start',
   ),
-};
+});
 
 /** @throws InvalidInputError if no node is given. */
 export function requireNodes(nodes: readonly NodeRoot[]): void {

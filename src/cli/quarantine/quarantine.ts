@@ -7,7 +7,7 @@ import { confirmAndRun } from '../confirm-and-run.js';
 import type { Context } from '../context.js';
 import { PLAN_QUARANTINE, applyOptions } from '../options/changing.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
-import { flagOption, listOption, parsedOption } from '../options/kinds.js';
+import { flagOption, GROUPS, listOption, parsedOption } from '../options/kinds.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { NODES } from '../options/nodes.js';
 import { hostQuarantines, namesNodes } from './host-quarantines.js';
@@ -24,7 +24,7 @@ const OPTIONS = {
   runs: listOption('--run <id>', 'select the entries of this run', String),
   topics: listOption('--topic <name>', 'select the entries of exactly this topic', String),
   ...applyOptions('prune: delete the selected entries'),
-  yes: flagOption('-y, --yes', 'do not prompt'),
+  yes: flagOption('-y, --yes', 'do not prompt').helpGroup(GROUPS.changes),
   nodes: NODES,
   planQuarantine: PLAN_QUARANTINE,
   ...HOST_OPTIONS,

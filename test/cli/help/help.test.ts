@@ -17,6 +17,17 @@ describe.each(names)('help %s', (name) => {
     expect(wideLines(stdout)).toEqual([]);
     expect(stdout.replace(/\s+/g, ' ')).not.toMatch(/default: (none|\[\])\)/);
   });
+
+  test('lists its own options first, and the shared groups in one order', () => {
+    const shared = ['Input:', 'Batch:', 'Changes:', 'Remote hosts:', 'Output:'];
+    const headings: string[] = stdout.match(/^\S.*:(?=\n {2}-)/gm) ?? [];
+    expect(headings).toEqual([
+      ...headings.filter((heading) => !shared.includes(heading)),
+      ...shared.filter((heading) => headings.includes(heading)),
+    ]);
+    expect(headings.indexOf('Options:')).toBeLessThanOrEqual(0);
+    expect(headings.at(-1)).toBe('Output:');
+  });
 });
 
 test('help lists the everyday commands first, the advanced ones last, and no agent', () => {
@@ -31,7 +42,7 @@ test('help lists the everyday commands first, the advanced ones last, and no age
   expect([...everyday, ...(advanced ?? []), 'agent'].sort()).toEqual([...names, 'help'].sort());
 });
 
-test('groups the options of diagnose, but not those that other commands share with it', () => {
+test('lists a shared option under the same heading in every command', () => {
   const groupOf = (command: string, flag: string) =>
     malachi(['help', command])
       .stdout.split('\n\n')
@@ -39,9 +50,19 @@ test('groups the options of diagnose, but not those that other commands share wi
       ?.split(':')[0];
   expect(groupOf('diagnose', '--plan-out')).toBe('Options');
   expect(groupOf('diagnose', '--sudo')).toBe('Remote hosts');
-  expect(groupOf('diagnose', '--cluster')).toBe('Nodes and metadata');
+  expect(groupOf('diagnose', '--cluster')).toBe('Input');
   expect(groupOf('diagnose', '--fill-lost')).toMatch(/^Accepting the loss/);
-  expect(groupOf('check', '--json')).toBe('Options');
+  expect(groupOf('check', '--json')).toBe('Output');
+  expect(groupOf('settle', '--plan')).toBe('Options');
+  expect(groupOf('settle', '--metadata')).toBe('Input');
+  expect(groupOf('settle', '--after')).toBe('Batch');
+  expect(groupOf('settle', '--quarantine')).toBe('Changes');
+});
+
+test('suggests diagnose both for volumes and for log directories with a snapshot', () => {
+  const [intro] = malachi(['help']).stdout.split('\n\n');
+  expect(intro).toMatch(/diagnose DIR +# .*volumes/);
+  expect(intro).toMatch(/diagnose DIR --metadata FILE +# .*snapshot/);
 });
 
 test.each([
