@@ -8,6 +8,13 @@ const LABELS: Readonly<Record<string, string>> = {
   good_after_settle: 'overrun',
 };
 
+/** Words that `settle` or `diagnose` prints for only some of the copies that have a JSON value. */
+const SPECIAL_LABELS: Readonly<Record<string, readonly string[]>> = {
+  fenced: ['truncated', 'would truncate'],
+  damaged: ['size mismatch'],
+  confirmed: ['rot after seal'],
+};
+
 /** The verb for each outcome that changes files. */
 const VERBS: Readonly<Record<string, string>> = {
   mended: 'repair',
@@ -31,11 +38,13 @@ export function labelOf(value: string): string {
 
 /** Returns the JSON values for which text output uses this different word. */
 export function jsonValuesOf(label: string): string[] {
-  const values = Object.keys({ ...LABELS, ...VERBS }).filter(
-    (value) => value !== label && [labelOf(value), outcomeLabel(value, false)].includes(label),
+  return Object.keys({ ...LABELS, ...VERBS }).filter(
+    (value) => value !== label && labelsOf(value).includes(label),
   );
-  // `settle` also shows a fenced copy as truncated if it lost a corrupt tail.
-  return values.includes('trimmed') ? [...values, 'fenced'] : values;
+}
+
+function labelsOf(value: string): string[] {
+  return [labelOf(value), outcomeLabel(value, false), ...(SPECIAL_LABELS[value] ?? [])];
 }
 
 export function changesFiles(outcome: string): boolean {

@@ -5,10 +5,10 @@ import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 export const staleCopy: Explanation = {
   term: 'stale',
   summary: 'the copy changed since it was planned',
-  what: 'Settle or repair skipped the copy because its files no longer match the plan.',
+  what: 'Settle or repair skipped the copy because its files changed after they were checked.',
   next:
     'Make sure that the nodes are stopped and run the command again. Regenerate any saved ' +
-    'plan.',
+    'batch.',
 };
 
 export const copies: ExplanationGroup = {
@@ -30,7 +30,8 @@ export const copies: ExplanationGroup = {
       what:
         'The directory has a SEALED marker. Copies of a sealed segment should be fenced at the ' +
         'sealed length. As an outcome of settle: the copy had exactly the sealed records and was ' +
-        'fenced. If a blank or torn tail was removed too, the text says "truncated".',
+        'fenced. If it keeps rot after the seal, the JSON outcome is "confirmed". ' +
+        'If a blank or torn tail was removed too, the text says "truncated".',
       node: 'The node refuses appends. A backfill can still write to the copy.',
     },
     {
@@ -38,7 +39,7 @@ export const copies: ExplanationGroup = {
       summary: 'a segment that accepts writes',
       what:
         'The control plane has not sealed the segment, so its copies can differ in length. ' +
-        'settle and plan-overrun skip it.',
+        'It cannot be overrun, so settle and plan-overrun skip it. Their JSON lists it as skipped.',
     },
     {
       term: 'backfill',
@@ -56,35 +57,46 @@ export const copies: ExplanationGroup = {
       aliases: ['seal at', 'sealed at', 'settle'],
       summary: 'truncate a copy to the sealed length and fence it',
       what:
-        'seal_at is the server operation that removes an overrun. A plan lists these ' +
+        'seal_at is the server operation that removes an overrun. A batch lists these ' +
         'operations, each with a copy, a start offset and an end offset.',
       next: '"malachi settle" does the same offline and quarantines the removed bytes.',
     },
     {
       term: 'held',
       aliases: ['measured'],
-      summary: 'in a plan: copies compared with their seal; in settle: records of a copy',
+      summary: 'in a batch: copies compared with their seal; in settle: records of a copy',
       what:
-        "A plan compares each copy's size with the sealed size; skipped copies are not " +
+        "plan-overrun compares each copy's size with the sealed size; skipped copies are not " +
         'counted. In settle, held is the number of intact records found in the copy.',
     },
     {
       term: 'trimmed',
+      label: 'truncated',
       summary: 'outcome of settle: the overrun was truncated',
       what:
         'The data after the sealed length was moved to the quarantine, and the copy was ' +
-        'fenced.',
+        'fenced. With --json, "cut" says where the files were truncated.',
       next: 'Nothing. "malachi restore" can undo the truncation until the copy changes again.',
     },
     {
       term: 'confirmed',
-      aliases: ['SETTLED'],
-      summary: 'outcome of settle: the records are intact, and later rot was preserved',
+      label: 'rot after seal',
+      aliases: ['rot after seal', 'rot after the seal', 'SETTLED'],
+      summary: 'the sealed records, followed by rot',
       what:
-        'The copy has exactly the sealed records, followed by rot. Settle fenced the copy and ' +
-        'wrote a SETTLED marker so that later plans skip it. Nodes write an empty SETTLED ' +
-        'marker, which nodes and plans trust even if the copy changes later.',
-      next: 'Run "malachi settle --drop-rot". Until then, diagnose reports the rot as an overrun.',
+        'The copy has exactly the sealed records. settle shows it as "fenced", keeps the rot after ' +
+        'the seal, and writes a SETTLED marker so that later batches skip it. Nodes write an empty ' +
+        'SETTLED marker, which nodes and batches trust even if the copy changes later. The JSON of ' +
+        'diagnose sets "keeps_rot".',
+      next: 'Run "malachi settle --drop-rot". Until then, diagnose reports the copy and exits 1.',
+    },
+    {
+      term: 'size mismatch',
+      summary: 'outcome of settle: the records do not add up to the sealed size',
+      what:
+        'The byte_size in the snapshot may be mistyped, especially if every replica is reported. ' +
+        'Otherwise the copy has different records. The copy was not changed.',
+      next: 'Correct byte_size or refresh the snapshot. If it is right, run "malachi diagnose".',
     },
     {
       term: 'finished',
@@ -105,26 +117,26 @@ export const copies: ExplanationGroup = {
       summary: 'outcome of settle and recover: the change is unsafe or invalid',
       what:
         'For settle, a file is open, the log directory is locked, the volumes contradict the ' +
-        'seal, or the sealed end is before the start of the segment. For recover, the tail ' +
-        'contains intact records. Nothing was changed.',
+        'seal, the sealed end is before the start of the segment, or the saved batch lists the ' +
+        'copy as refused. For recover, the tail contains intact records. The copy was not changed.',
       next:
         'Depending on the reported reason, stop the node, refresh the metadata, or salvage the ' +
-        'records first.',
+        'records first. If a contradicted seal is right, add --trust-metadata SEGMENT.',
     },
     {
       term: 'failed',
       aliases: ['latched', 'latch'],
-      summary: 'outcome of settle: an I/O error; in a plan: excluded by --failed',
+      summary: 'outcome of settle: an I/O error; in a batch: excluded by --failed',
       what:
         'A read or write failed. The copy is still readable and has every sealed record. In a ' +
-        'plan, --failed excludes (latches) a copy so that it does not block the others.',
+        'batch, --failed excludes (latches) a copy so that it does not block the others.',
       next: 'Fix the reported error and run the command again to resume.',
     },
     staleCopy,
   ],
 };
 
-/** Skip reasons specific to overrun plans. */
+/** Skip reasons specific to batches. */
 export const SKIP_TERMS = {
   replica_not_supplied: {
     term: 'replica_not_supplied',
@@ -172,6 +184,6 @@ export const SKIP_TERMS = {
 } satisfies Record<string, Explanation>;
 
 export const skips: ExplanationGroup = {
-  title: 'Why a plan skips a copy (see also active, failed)',
+  title: 'Why a batch skips a copy (see also active, failed)',
   terms: [...Object.values(SKIP_TERMS)],
 };

@@ -38,7 +38,7 @@ export const glossary: ExplanationGroup = {
       summary: 'complete, with a valid checksum',
       what:
         'Repair can restore any record that is intact in at least one copy, even after ' +
-        'corruption in the same file. A copy is intact ("whole" in JSON) if it needs no repair.',
+        'corruption in the same file. A copy is intact if it needs no repair.',
     },
     {
       term: 'truncate',
@@ -47,8 +47,8 @@ export const glossary: ExplanationGroup = {
       what:
         '"malachi settle" truncates an overrun, and "malachi recover" truncates a torn tail. ' +
         'Both save the removed bytes in the quarantine (see undo). A restarting node truncates ' +
-        'a torn tail without saving it. Where the text of settle says "truncated", its JSON has ' +
-        '"trimmed" for an overrun, or "fenced" for a torn or blank tail.',
+        'a torn tail without saving it. The JSON of settle has "trimmed" for an overrun and ' +
+        '"fenced" for a torn or blank tail. Its "cut" says where the files were truncated.',
     },
     {
       term: 'snapshot',

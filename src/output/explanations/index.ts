@@ -20,6 +20,7 @@ import { repairing } from './repairing.js';
 import { steps } from './steps.js';
 import { halts, tails } from './tails.js';
 import { usingMalachi } from './using-malachi.js';
+import { jsonValuesOf } from '../labels.js';
 import { groupBy } from '../../basics/lists.js';
 
 const inFiles = Object.values<Explanation>({ ...FILE_FINDINGS, ...LOG_FINDINGS });
@@ -70,6 +71,8 @@ export function findExplanation(word: string): Explanation | null {
     terms.find(({ term }) => matches(term)) ??
     terms.find(({ aliases }) => aliases?.some(matches)) ??
     jsonWords().find(({ term }) => matches(term)) ??
+    // A dry run's "would repair" is explained as its outcome.
+    jsonValuesOf(normalized).map(findExplanation)[0] ??
     null
   );
 }

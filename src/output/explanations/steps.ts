@@ -119,15 +119,22 @@ export const steps: ExplanationGroup = {
       summary: 'start the nodes, in the order that diagnose gives',
       what:
         'The assigned primary leads a segment regardless of start order or copy length, so the ' +
-        'copies must be in sync. Nodes with intact Raft state start together. A node without it ' +
-        'starts after a majority is ready. Without an intact majority, no node may start.',
+        'copies must be in sync. Given only log directories and a snapshot, diagnose cannot ' +
+        'check the Raft state (ra/), and assumes that every node still has it. Unless a majority ' +
+        'has intact Raft state, no node may start.',
       node:
         'A node waits 60 s for a control plane quorum (MALACHI_LOG_RING_BOOT_TIMEOUT_MS), then ' +
         'refuses to boot. A node without Raft state can replace the metadata of peers that are ' +
         'still booting. The orphan sweep then deletes every segment.',
       next:
-        'Run "malachi diagnose" on the volumes. Start the nodes of one step together, without ' +
-        'waiting for one to become ready before starting the next.',
+        'To check the Raft state, run "malachi diagnose" on the volumes. If every node has its ' +
+        'state, start all nodes together. Do not wait for one node to become ready before ' +
+        'starting the next.\n' +
+        'If a minority has lost it, set MALACHI_RETENTION_ORPHAN_SWEEP=report on every node until ' +
+        'the cluster is verified. Start the other nodes together and wait until they are ready. ' +
+        'Then start each remaining node once with MALACHI_ADOPT_ORPHANED_LOG_DIR=true.\n' +
+        'If all nodes have lost it, or the only node has, start none. To get a salvage, diagnose ' +
+        'without --metadata. Each log directory must be named log, as on a volume.',
     },
     {
       term: 'seal',

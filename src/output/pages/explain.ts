@@ -1,5 +1,6 @@
 import type { Explanation } from '../../policy/findings/finding.js';
 import type { ExplanationGroup } from '../explanations/explanation.js';
+import { jsonValuesOf } from '../labels.js';
 import type { RunView } from '../page.js';
 import { listEntry, paragraph } from '../prose.js';
 import { proseColumns } from '../style.js';
@@ -12,18 +13,34 @@ function titleOf({ term, label }: Explanation): string {
   return label === undefined ? term : `${label} (${term})`;
 }
 
+/** Gives the JSON values of the term's names in text output, if they differ. */
+function jsonSpelling({ term, label, aliases = [] }: Explanation): string | undefined {
+  const sentences = [...new Set([label ?? term, ...aliases])].flatMap((name) => {
+    const shared = jsonValuesOf(name);
+    const values = shared.length === 0 && name === label ? [term] : shared;
+    return values.length > 0 ? `"${name}" is "${values.join('" or "')}".` : [];
+  });
+  return sentences.length > 0 ? sentences.join(' ') : undefined;
+}
+
 /** Renders the full explanation of a term, wrapped to the terminal width. */
 export function renderExplanation(explanation: Explanation, { style }: RunView): string {
   const { summary, ...texts } = explanation;
   const title = titleOf(explanation);
   const { bold, dim } = style.chalk;
+  const body = (text: string): string =>
+    text
+      .split('\n')
+      .map((line) => paragraph(line, style, INDENT.length))
+      .join('\n');
   const part = (head: string, text: string | undefined): string =>
-    text === undefined ? '' : `\n${dim(head)}\n${paragraph(text, style, INDENT.length)}`;
+    text === undefined ? '' : `\n${dim(head)}\n${body(text)}`;
   return (
     `${bold(title)}: ${wrap(summary, proseColumns(style) - title.length - 2).join(`\n${INDENT}`)}\n\n` +
-    paragraph(texts.what, style, INDENT.length) +
+    body(texts.what) +
     part('What a node does', texts.node) +
-    part('What to do', texts.next)
+    part('What to do', texts.next) +
+    part('In JSON', jsonSpelling(explanation))
   );
 }
 

@@ -146,7 +146,9 @@ export const orphanedFenceCopy: CopyFinding = {
 export const unknownCopy: CopyFinding = {
   term: 'unknown',
   summary: 'a copy that was not supplied or could not be read',
-  what: 'The copy was not checked. It may have records that no other replica has.',
+  what:
+    'The copy was not checked. It may have records that no other replica has. As an outcome of ' +
+    'settle, the host did not respond, and the JSON sets "outcome_unknown".',
   next:
     'Pass its log directory with --node, or the output of "malachi inventory --records" with --inventory. ' +
     'Fix any read errors. If the disk is permanently lost, run diagnose with --without NODE.',
@@ -233,9 +235,9 @@ export const goodCopy: CopyFinding = {
 
 /** An overrun as detected by `plan-overrun`, which only compares sizes. */
 export const surplus: Explanation = {
-  term: 'surplus',
-  label: 'overrun',
-  aliases: ['overrun', 'sealed overrun', 'unsettled', 'past its seal'],
+  term: 'overrun',
+  jsonTerm: 'surplus',
+  aliases: ['surplus', 'sealed overrun', 'unsettled', 'past its seal'],
   summary: 'a copy that is larger than its sealed segment',
   what: 'The log files exceed the sealed size because of uncommitted records, a torn tail or a blank tail.',
   node: 'The server reports the copy as unsettled, and its own repair may replicate the uncommitted records.',

@@ -12,6 +12,8 @@ import {
   explanations,
   findExplanation,
 } from '../../../src/output/explanations/index.js';
+import { NEED_TEXT } from '../../../src/output/diagnosis/needs.js';
+import { labelOf, outcomeLabel } from '../../../src/output/labels.js';
 import { malachi, parseResult } from '../../helpers/cli/cli.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
 
@@ -28,7 +30,8 @@ test('lists and explains terms within 80 columns', () => {
     const { status, stdout } = malachi(['explain', term]);
     expect(status).toBe(0);
     const words = stdout.replace(/\s+/g, ' ');
-    for (const text of [what, node ?? '', next ?? '']) expect(words).toContain(text);
+    for (const text of [what, node ?? '', next ?? ''])
+      expect(words).toContain(text.replaceAll('\n', ' '));
     expect(Math.max(...stdout.split('\n').map((line) => line.length))).toBeLessThanOrEqual(80);
   }
   expect(Math.max(...listed.stdout.split('\n').map((line) => line.length))).toBeLessThanOrEqual(80);
@@ -48,6 +51,51 @@ test.each([
   ['undo', 'undo: '],
 ])('heads the entry for %s with the standard term', (word, title) => {
   expect(malachi(['explain', word]).stdout.slice(0, title.length)).toBe(title);
+});
+
+describe('names that differ between text and JSON', () => {
+  const schemas = readdirSync(join(root, 'schemas')).map((name) =>
+    readFileSync(join(root, 'schemas', name), 'utf8'),
+  );
+  const values = new Set(schemas.join().match(/(?<=")[a-z_]+(?=")/g));
+  const pairs = [
+    ...[...values].flatMap((value) => [
+      [labelOf(value), value],
+      [outcomeLabel(value, false), value],
+    ]),
+    ...NEEDS.map((need) => [NEED_TEXT[need].label, need]),
+    ['truncated', 'fenced'],
+    ['fenced', 'confirmed'],
+    ['size mismatch', 'damaged'],
+    ['rot after seal', 'confirmed'],
+    ['rot after seal', 'keeps_rot'],
+    ['rot after the seal', 'confirmed'],
+    ['decide on loss', 'keep'],
+    ['data at risk', 'keep'],
+    ['unknown', 'outcome_unknown'],
+  ].filter(([name, value]) => name !== value);
+
+  test('include the states and the outcomes of a dry run', () => {
+    expect(pairs).toContainEqual(['overrun', 'good_after_settle']);
+    expect(pairs).toContainEqual(['would truncate', 'trimmed']);
+  });
+
+  test.each([...new Map(pairs.map((pair) => [pair.join(), pair])).values()])(
+    'explain %s gives the JSON value %s',
+    (name, value) => {
+      const { status, stdout } = malachi(['explain', name]);
+      expect(status).toBe(0);
+      // The value is quoted, or is the title of the entry.
+      expect(stdout).toMatch(new RegExp(`"${value}"|^${value}: |^.* \\(${value}\\): `));
+    },
+  );
+});
+
+test('explains how to start nodes whose Raft state was not checked', () => {
+  const text = malachi(['explain', 'start']).stdout.replace(/\s+/g, ' ');
+  expect(text).toContain('start all nodes together');
+  expect(text).toMatch(/SWEEP=report .* wait until they are ready.*_ORPHANED_LOG_DIR=true/);
+  expect(text).toMatch(/start none.* without --metadata.* must be named log/);
 });
 
 test('exits 2 for an unknown term and suggests a close match', () => {
