@@ -42,8 +42,7 @@ export const tails: ExplanationGroup = {
       summary: 'a restart discards the torn tail of an unsealed file',
       what:
         'The file is truncated after the last intact record. With preallocation, the tail is ' +
-        'zeroed and the file keeps its size. ' +
-        'The outcome of recover is "discarded".',
+        'zeroed and the file keeps its size. The outcome of recover is "discarded".',
       next:
         'Check for later records first (see beyond). A node discards the tail permanently; ' +
         '"malachi recover" quarantines it.',
