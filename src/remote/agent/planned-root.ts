@@ -150,8 +150,12 @@ export async function comparePlan(
     goal === 'undo' && plan.layout !== undefined
       ? state.layout(plan.copies) === plan.layout
       : state.fingerprint(plan.copies) === plan.fingerprint;
-  if (!isUnchanged)
-    throw stalePlan(root, 'files have changed since it was made, or this is another volume');
+  if (!isUnchanged) {
+    // The plan has only one digest for the copies that it does not change.
+    const last = state.lastChanged(plan.copies);
+    const hint = last === null ? '' : `. The latest change is in ${last}`;
+    throw stalePlan(root, `files have changed since it was made, or this is another volume${hint}`);
+  }
   // A plan for the Raft state identifies its directories by their digests, also during a rename.
   if (!plan.raft) requireOwnTarget(agent);
   const format = readMarker(disk, root, FORMAT_MARKER);

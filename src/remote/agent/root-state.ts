@@ -66,6 +66,16 @@ export class RootState {
     return latest;
   }
 
+  /** The copy that changed last, apart from `except`; `null` if the disk records no such times. */
+  lastChanged(except: readonly { readonly path: string }[]): string | null {
+    const omitted = new Set(except.map(({ path }) => path));
+    let [last, latest]: [string | null, bigint] = [null, 0n];
+    for (const [path, { changedAt }] of this.#stamps)
+      if (!omitted.has(path) && changedAt !== null && changedAt > latest)
+        [last, latest] = [path, changedAt];
+    return last;
+  }
+
   get paths(): string[] {
     return [...this.#stamps.keys()];
   }
