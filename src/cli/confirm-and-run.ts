@@ -1,6 +1,6 @@
 import type { CurrentRun } from '../engine/quarantine/current-run.js';
 import { RefusedError, type ExitCode } from '../errors.js';
-import { undoText } from '../output/pages/change-lines.js';
+import { LOCK_FAILED } from '../disk/lock.js';
 import { BufferedResult } from '../output/result-writer.js';
 import {
   printResult,
@@ -33,10 +33,8 @@ interface PreviewableRun<End> {
   readonly writes?: boolean;
   /** The logs to change, if the command does not take them from `--node`. */
   readonly logPaths?: readonly string[];
-  /** Collects the backups of the run. The output ends with its undo command. */
+  /** Collects the backups of the run. Supplies the undo command if the run ends without a result. */
   readonly currentRun?: CurrentRun;
-  /** The result itself includes the undo command. */
-  readonly printsUndo?: true;
   /** The result itself says how to resume after a failure. */
   readonly printsResume?: true;
   /** With `preview`, a confirmed run must make only the changes that the dry run has recorded there. */
@@ -87,17 +85,28 @@ export async function confirmAndRun<End extends WithProblems>(
     throw error;
   }
   release?.();
-  const run = command.currentRun?.result().run;
-  if (run && !options.json && !command.printsUndo) await result?.result(undoText(run));
   if (end && command.exitCodes) context.raise(...command.exitCodes(end));
   const hasFailed = context.exitCode === 3 || end?.errors.some(({ exitCode }) => exitCode === 3);
-  if (hasFailed && options.apply && !options.json && !command.printsResume)
-    await result?.result(RESUME);
+  const needsResume = hasFailed && options.apply && !options.json && !command.printsResume;
+  if (needsResume && end && mayHaveWritten(end, options, command)) await result?.result(RESUME);
   await result?.writeTo(context.output);
   if (!end) return null;
   if (!writes && command.changes(end) > 0) context.raise(1);
   reportProblems(context, end.errors, options.json ? undefined : command.errorsBesideText?.(end));
   return end;
+}
+
+/** A change starts with its backup. Without backups, only a failed lock rules out a partial change. */
+function mayHaveWritten<End extends WithProblems>(
+  end: End,
+  { hasQuarantine }: ConfirmOptions,
+  { currentRun, changes }: PreviewableRun<End>,
+): boolean {
+  if (changes(end) > 0) return true;
+  if (currentRun && hasQuarantine !== false) return currentRun.ids.length > 0;
+  return (
+    end.errors.length === 0 || end.errors.some(({ message }) => !message.includes(LOCK_FAILED))
+  );
 }
 
 /** Shows the plan and the prompt on stderr, keeping stdout clean. Skipped if nothing changes. */

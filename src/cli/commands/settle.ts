@@ -104,7 +104,6 @@ async function runSettle(context: Context, options: Options): Promise<void> {
   };
   const end = await confirmAndRun(context, options, {
     currentRun,
-    printsUndo: true,
     run: async (apply, preview) => {
       const result = await settleAnywhere(context, options, { ...request, apply, preview });
       return completeResult(result, renderSettling);

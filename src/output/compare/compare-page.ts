@@ -27,11 +27,12 @@ import {
 import { VERDICT_TERMS } from '../explanations/comparing.js';
 import type { Page } from '../page.js';
 import { unreachedText } from '../pages/seal-lines.js';
-import { listEntry, suggestCommand, indented, paragraph } from '../prose.js';
+import { listEntry, suggestCommand, indented } from '../prose.js';
+import { renderStreamEnd } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
 import { BufferedTable, Table, type Column } from '../table.js';
 import { NeedsTable } from './needs-table.js';
-import { renderCompareSummary, compareRemarks, SegmentNotes } from './compare-summary.js';
+import { compareRemarks, compareVerdict, SegmentNotes } from './compare-summary.js';
 import type { Style } from '../style.js';
 import { number, numberOr, count } from '../words.js';
 import { labelOf } from '../labels.js';
@@ -118,26 +119,24 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
   end(result: ComparisonEnd): string {
     const style = this.#style;
     const notes = this.#notes;
-    let text = this.#segments ? `${this.#segments.end()}\n` : '';
-    text += this.#copies.end('\n') + this.#needs.end();
+    const segments = this.#segments ? `${this.#segments.end()}\n` : '';
     const lines = [
       ...advice(result),
       ...compareRemarks(result, notes),
       ...placeholderLines(this.#placeholders).map(safeText),
     ];
-    for (const line of lines) text += listEntry('', line, style, 2);
     const { hasAgents = false, run } = this.#options;
-    text += nextText(result, notes, this.#call, style, hasAgents);
-    if (!hasAgents) text += renderExportSteps({ pieces: result.pieces, run }, this.#call, style);
-    const alarm = unreachedText(result.unreached, style);
-    if (alarm !== '') text += `\n${alarm}`;
-    const closing = renderCompareSummary(
-      result,
-      notes,
-      (verdict) => paintVerdict(verdict, style),
-      style,
-    );
-    return `${text}${lines.length > 0 ? '\n' : ''}${closing}`;
+    const parts = {
+      verdict: compareVerdict(result, notes, (verdict) => paintVerdict(verdict, style), style),
+      exceptions:
+        lines.map((line) => listEntry('', line, style, 2)).join('') +
+        unreachedText(result.unreached, style),
+      next:
+        nextText(result, notes, this.#call, style, hasAgents) +
+        (hasAgents ? '' : renderExportSteps({ pieces: result.pieces, run }, this.#call, style)),
+    };
+    const tables = segments + this.#copies.end('\n') + this.#needs.end();
+    return tables + renderStreamEnd(parts, { style });
   }
 }
 
@@ -228,6 +227,9 @@ interface ExportsToShow extends ExportSet {
   readonly pieces: readonly PlacedPiece[];
 }
 
+/** An instruction, and the commands or files that it introduces. */
+type Instruction = readonly [text: string, lines: readonly string[]];
+
 /** Renders the steps of a cross-host repair: export ranges, copy them, and repair each target. */
 function renderExportSteps(
   { pieces, run }: ExportsToShow,
@@ -236,23 +238,26 @@ function renderExportSteps(
 ): string {
   const byNode = [...groupBy(pieces, (piece) => piece.for)];
   const shownExports = byNode.flatMap(([, group]) => group.slice(0, SHOWN_EXPORTS));
-  let text = '';
-  for (const [from, group] of groupBy(shownExports, (piece) => piece.from)) {
-    text += prose(`On ${from}, export the records that other replicas need:`, style);
-    text += `${indented(salvageCommands({ pieces: group, run }).map(renderCommand))}\n`;
-  }
-  return (
-    text +
-    byNode.map(([node, group]) => renderNode(node, { pieces: group, run }, call, style)).join('')
-  );
+  const steps = [
+    ...[...groupBy(shownExports, (piece) => piece.from)].map(([from, group]): Instruction => [
+      `On ${from}, export the records that other replicas need:`,
+      salvageCommands({ pieces: group, run }).map(renderCommand),
+    ]),
+    ...byNode.flatMap(([node, group]) => repairSteps(node, { pieces: group, run }, call)),
+  ];
+  return steps
+    .map(([text, lines], at) => {
+      const label = `${at + 1}. `;
+      return listEntry(label, safeText(text), style) + indented(lines, label.length + 2);
+    })
+    .join('');
 }
 
-function renderNode(
+function repairSteps(
   node: string,
   { pieces, run }: ExportsToShow,
   call: CommandCall,
-  style: Style,
-): string {
+): Instruction[] {
   const shownExports = pieces.slice(0, SHOWN_EXPORTS);
   const records = sumOf(pieces, (piece) => piece.records);
   const bytes = sumOf(pieces, (piece) => piece.bytes);
@@ -262,28 +267,22 @@ function renderNode(
   const root = itemAt(pieces, 0).logRoot;
   // Pass --metadata explicitly, because the target host does not have this cluster file.
   const metadata = optionsOf('--metadata', valuesOf(call, '--metadata'));
-  let text = prose(
-    `To repair ${node}, copy ${count(records, 'record')} (${count(bytes, 'byte')}) from other hosts.${more} On its host:`,
-    style,
+  const conflicts = shownExports.some(({ reason }) => reason === 'differs')
+    ? `${node} has conflicting versions of some records. repair lists the conflicts. ` +
+      'Use --prefer to choose the node or donor whose version to keep. '
+    : '';
+  const repairs = [...groupBy(shownExports, (piece) => piece.segment)].map(([segment, group]) =>
+    renderCommand(remoteRepairCall({ node, root, segment, pieces: group, run }, metadata)),
   );
-  text += indented([renderCommand(['mkdir', '-p', stagingDirectoryOf(root)])]);
-  text += prose('Copy these files into that directory:', style);
-  for (const file of filesToCopy({ pieces: shownExports, run }, metadata))
-    text += `  ${safeText(file)}\n`;
-  text += prose('Stop the node, then preview the repair on its host:', style);
-  for (const [segment, group] of groupBy(shownExports, (piece) => piece.segment)) {
-    text += `  ${renderCommand(remoteRepairCall({ node, root, segment, pieces: group, run }, metadata))}\n`;
-  }
-  if (shownExports.some(({ reason }) => reason === 'differs')) {
-    text += prose(
-      `${node} has conflicting versions of some records. repair lists the conflicts. ` +
-        'Use --prefer to choose the node or donor whose version to keep.',
-      style,
-    );
-  }
-  return `${text}\n`;
-}
-
-function prose(text: string, style: Style): string {
-  return paragraph(safeText(text), style);
+  return [
+    [
+      `To repair ${node}, copy ${count(records, 'record')} (${count(bytes, 'byte')}) from other hosts.${more} On its host:`,
+      [renderCommand(['mkdir', '-p', stagingDirectoryOf(root)])],
+    ],
+    [
+      'Copy these files into that directory:',
+      filesToCopy({ pieces: shownExports, run }, metadata).map(safeText),
+    ],
+    [`${conflicts}Stop the node, then preview the repair on its host:`, repairs],
+  ];
 }

@@ -1,4 +1,4 @@
-import { sumOf, addTo } from '../../basics/lists.js';
+import { addTo } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
 import { notKnownSentences } from '../../policy/findings/segments.js';
 import {
@@ -8,7 +8,7 @@ import {
   type ComparedSegment,
 } from '../../policy/model/compare-verdict.js';
 import { gapText } from '../../policy/findings/logs.js';
-import { breakdown, paragraph } from '../prose.js';
+import { breakdown } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import {
@@ -125,8 +125,8 @@ function names(list: readonly string[]): string {
   return `${safeText(list.slice(0, SHOWN_NAMES).join(', '))}${more}`;
 }
 
-/** Renders the totals and the overall result, with the reasons for a failure. */
-export function renderCompareSummary(
+/** The overall result, with the reasons for a failure, and the totals. */
+export function compareVerdict(
   comparisonEnd: ComparisonEnd,
   notes: SegmentNotes,
   paint: (verdict: CompareVerdict) => (text: string) => string,
@@ -136,30 +136,24 @@ export function renderCompareSummary(
   const states = breakdown(COMPARE_VERDICTS, verdicts, (amount, verdict) =>
     paint(verdict)(`${amount} ${labelOf(verdict)}`),
   );
-  const result = passed
-    ? style.chalk.green('Passed.')
-    : `${style.chalk.red('Not passed')}: ${reasons(comparisonEnd, notes).join('; ') || ALL_EMPTY}.`;
-  return [`${count(segments, 'segment')}${states}.`, `Metadata check: ${control}. ${result}`]
-    .map((line) => paragraph(line, style))
-    .join('');
+  const why = passed ? '' : reasons(comparisonEnd, notes).join('; ');
+  const result = passed ? style.chalk.green('Passed') : style.chalk.red('Not passed');
+  const check = control === 'unavailable' ? '' : ` Metadata check: ${control}.`;
+  return `${result}${why === '' ? '' : `: ${why}`}. ${count(segments, 'segment')}${states}.${check}`;
 }
 
 const ALL_EMPTY = 'every log directory is empty; check that the volumes are mounted';
 
-/** Lists the reasons why a comparison failed, other than `ALL_EMPTY`. */
+/** Lists the reasons why a comparison failed, other than the verdicts that the totals show. */
 function reasons(
   { skipped, errors, summary }: ComparisonEnd,
   { offSeal, unsettled, missing }: SegmentNotes,
 ): string[] {
-  const badVerdicts = COMPARE_VERDICTS.filter((verdict) => !passes(verdict));
-  const disagreements = sumOf(badVerdicts, (verdict) => summary.verdicts[verdict]);
+  const hasBadVerdict = COMPARE_VERDICTS.some((one) => !passes(one) && summary.verdicts[one] > 0);
   const total = count(summary.segments, 'segment');
-  return [
+  const found = [
     ...(summary.control === 'unavailable' ? ['no metadata'] : []),
     ...(summary.content === null ? ['nothing to compare, no segment has two copies'] : []),
-    ...(disagreements > 0
-      ? [`${number(disagreements)} of ${total} neither identical nor benign`]
-      : []),
     ...(offSeal > 0
       ? [`${number(offSeal)} of ${total} with copies that match each other but not the seal`]
       : []),
@@ -169,4 +163,5 @@ function reasons(
     ...(skipped.length > 0 ? [`${count(skipped.length, 'segment')} not compared`] : []),
     ...(errors.length > 0 ? [`${count(errors.length, 'path')} not read`] : []),
   ];
+  return found.length > 0 || hasBadVerdict ? found : [ALL_EMPTY];
 }

@@ -4,6 +4,8 @@ import { commandWithOptions } from '../command-line.js';
 import type { RunView } from '../page.js';
 import { rfc3339 } from '../../basics/timestamp.js';
 import { paragraphs, suggestCommand } from '../prose.js';
+import { renderResult } from '../result-page.js';
+import { safeText } from '../../basics/safe-text.js';
 import { count, firstOf, sentenceList } from '../words.js';
 import { raftWarnings } from '../../engine/raft/raft-sources.js';
 import type { RaftMetadataResult } from '../../operations/metadata/save-raft-metadata.js';
@@ -17,49 +19,48 @@ const SHARDS_NOTE =
 const DIAGNOSE_FIRST = 'Run malachi diagnose on the volumes before you start any node.';
 
 /** Text output of `metadata`. */
-export function renderMetadata(result: MetadataResult, { call, style }: RunView): string {
-  const { url, out, written, topics, errors } = result;
-  const segments = sumOf(topics, (topic) => topic.segments);
-  const total = `${count(topics.length, 'topic')} with ${count(segments, 'segment')}`;
-  const lines = written
-    ? [
-        `Written: ${out}, ${total}.`,
-        `Fetched from ${url}${timeOf(result)}.`,
-        ...remarks(result),
-        SHARDS_NOTE,
-      ]
-    : [
-        `Not written: ${out}. ${topics.length === 0 ? 'No topic' : `Only ${total}`} could be fetched.`,
-      ];
-  const text = paragraphs(lines, style);
-  if (errors.length === 0 || topics.length === 0 || topics.length > SHOWN_NAMES) return text;
+export function renderMetadata(result: MetadataResult, view: RunView): string {
+  const { url, written, topics, errors } = result;
+  const { call, style } = view;
+  const out = safeText(result.out);
+  const verdict = written
+    ? `Written: ${out}, ${totalOf(result)}.`
+    : `Not written: ${out}. ${topics.length === 0 ? 'No topic' : `Only ${totalOf(result)}`} could be fetched.`;
+  const lines = [`Fetched from ${url}${timeOf(result)}.`, ...remarks(result), SHARDS_NOTE];
+  const isPartial = errors.length > 0 && topics.length > 0 && topics.length <= SHOWN_NAMES;
   const others = topics.map(({ name }) => ({ flag: '--topic', value: name }));
-  return (
-    text +
-    suggestCommand('To fetch only the available topics', commandWithOptions(call, others), style)
-  );
+  const line = isPartial ? commandWithOptions(call, others) : null;
+  const next = suggestCommand('To fetch only the available topics', line, style);
+  return renderResult({ verdict, exceptions: written ? paragraphs(lines, style) : '', next }, view);
 }
 
 /** Text output of `metadata --ra-dir`. */
-export function renderRaftMetadata(result: RaftMetadataResult, { style }: RunView): string {
-  const { out, written, topics, groups, uncertainSegments, bootFaults } = result;
+export function renderRaftMetadata(result: RaftMetadataResult, view: RunView): string {
+  const { written, groups, uncertainSegments, uncertainties, bootFaults, errors } = result;
+  const out = safeText(result.out);
+  const needsDiagnosis = !written || bootFaults.length + errors.length > 0;
+  const next = paragraphs(needsDiagnosis ? [DIAGNOSE_FIRST] : [], view.style);
   if (!written)
-    return paragraphs([`Not written: ${out}. No Raft member is intact.`, DIAGNOSE_FIRST], style);
-  const segments = sumOf(topics, (topic) => topic.segments);
+    return renderResult({ verdict: `Not written: ${out}. No Raft member is intact.`, next }, view);
   const names = firstOf(uncertainSegments, SHOWN_NAMES, (rest) => `${rest} more`);
   const lines = [
-    `Written: ${out}, ${count(topics.length, 'topic')} with ${count(segments, 'segment')}.`,
     ...groups.map(
       ({ name, replayed, lastIndex, committedIndex }) =>
         `Group ${name}: replayed from ${replayed}, ${committedIndex} of ${lastIndex} entries known to be committed.`,
     ),
     ...raftWarnings(result),
     ...bootFaults.map(({ message }) => `Warning: ${message}.`),
-    ...(bootFaults.length + result.errors.length > 0 ? [DIAGNOSE_FIRST] : []),
     ...(names.length > 0 ? [`No command will change these segments: ${sentenceList(names)}.`] : []),
     ...remarks(result),
   ];
-  return paragraphs(lines, style);
+  const isUncertain = uncertainties.length > 0 || groups.some(({ hasMajority }) => !hasMajority);
+  const verdict = `Written: ${out}, ${totalOf(result)}.${isUncertain ? ' The metadata is uncertain.' : ''}`;
+  return renderResult({ verdict, exceptions: paragraphs(lines, view.style), next }, view);
+}
+
+function totalOf({ topics }: Pick<MetadataResult, 'topics'>): string {
+  const segments = sumOf(topics, (topic) => topic.segments);
+  return `${count(topics.length, 'topic')} with ${count(segments, 'segment')}`;
 }
 
 function remarks({ keptAside: oldFile, processNames }: Omit<MetadataResult, 'url'>): string[] {

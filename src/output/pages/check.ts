@@ -3,25 +3,26 @@ import type { CaseReport, CheckResult } from '../../operations/check/check.js';
 import type { Difference } from '../../policy/common/json-containment.js';
 import { jsonValuesOf } from '../labels.js';
 import type { RunView } from '../page.js';
-import { breakdown } from '../prose.js';
+import { breakdown, indented, joinSections } from '../prose.js';
+import { renderResult } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
 import { count, number } from '../words.js';
 
-/** Text output of `check`: the failed and updated cases, then totals. */
-export function renderCheck({ cases, summary }: CheckResult, { style }: RunView): string {
-  const { green, red, yellow } = style.chalk;
+/** Text output of `check`: the totals, then the failed and updated cases. */
+export function renderCheck({ cases, summary }: CheckResult, view: RunView): string {
+  const { green, red, yellow, bold } = view.style.chalk;
   const colors = { passed: green, updated: yellow, failed: red, invalid: red };
-  let text = '';
-  for (const report of cases) {
-    if (report.status !== 'failed' && report.status !== 'updated') continue;
-    const lines = failureLines(report).map((line) => `  ${safeText(line)}\n`);
-    text += `${colors[report.status](report.status)} ${style.chalk.bold(safeText(report.name))}\n${lines.join('')}\n`;
-  }
+  const blocks = cases.map((report) => {
+    if (report.status !== 'failed' && report.status !== 'updated') return '';
+    const title = `${colors[report.status](report.status)} ${bold(safeText(report.name))}`;
+    return `${title}\n${indented(failureLines(report).map(safeText))}`;
+  });
   const outcome = breakdown(['passed', 'updated', 'failed', 'invalid'], summary, (amount, status) =>
     colors[status](`${amount} ${status}`),
   );
   const skipped = summary.skipped > 0 ? `; ${number(summary.skipped)} skipped by --filter` : '';
-  return `${text}${count(summary.cases, 'case')}${outcome}${skipped}.\n`;
+  const verdict = `${count(summary.cases, 'case')}${outcome}${skipped}.`;
+  return renderResult({ verdict, rows: joinSections(blocks) }, view);
 }
 
 /** Returns one line per mismatch in a test case, followed by the command's stderr. */

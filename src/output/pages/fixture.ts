@@ -1,6 +1,7 @@
 import { sumOf } from '../../basics/lists.js';
 import type { MadeFile } from '../../operations/fixture/fixture.js';
 import type { RunView } from '../page.js';
+import { renderResult } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
 import { renderTable } from '../table.js';
 import { count, number } from '../words.js';
@@ -8,7 +9,7 @@ import { count, number } from '../words.js';
 /** Text output of `fixture`: the generated files and their sizes. */
 export function renderFixture(
   { out, files }: { readonly out: string; readonly files: readonly MadeFile[] },
-  { style }: RunView,
+  view: RunView,
 ): string {
   const rows = files.map(({ path, bytes }) => [path, number(bytes)]);
   const columns = [
@@ -16,6 +17,6 @@ export function renderFixture(
     { head: 'BYTES', align: 'right' },
   ] as const;
   const bytes = sumOf(files, (file) => file.bytes);
-  const closing = `${count(files.length, 'file')}, ${count(bytes, 'byte')}.`;
-  return `${style.chalk.bold(safeText(out))}\n${renderTable(columns, rows, style)}\n${closing}\n`;
+  const verdict = `Wrote ${count(files.length, 'file')} (${count(bytes, 'byte')}) to ${safeText(out)}.`;
+  return renderResult({ verdict, rows: renderTable(columns, rows, view.style) }, view);
 }

@@ -1,26 +1,22 @@
-import { dirname, relative, resolve } from 'node:path';
+import { basename, dirname, relative, resolve } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { parseSegmentName } from '../../format/layout/names.js';
-import type { CommandCall } from '../../policy/common/command-call.js';
+import { renderCommand, type CommandCall } from '../../policy/common/command-call.js';
 import { planTargetsCommandLine } from '../command-line.js';
 import type { RunView } from '../page.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
 import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
 import type { TopicTotal } from '../../operations/inspect/topic-totals.js';
 import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findings/kinds.js';
+import { hasRecordsAfterCorruption } from '../../policy/findings/files.js';
 import { displayName } from '../../policy/findings/finding.js';
 import { placeholderLines, type PlaceholderRange } from '../../policy/findings/placeholders.js';
 import { renderHexView } from '../hex-view.js';
-import { paragraph, breakdown } from '../prose.js';
+import { breakdown, paragraphs, suggestCommands } from '../prose.js';
+import { renderStreamEnd } from '../result-page.js';
 import { FILE_COLUMNS, renderTable, type Cell, type Column } from '../table.js';
-import {
-  paintState,
-  renderFinding,
-  renderGap,
-  renderAdvice,
-  needsIntactCopy,
-} from './inspect-finding.js';
-import type { RenderCall } from '../salvage-line.js';
+import { paintState, renderFinding, renderGap, renderAdvice } from './inspect-finding.js';
+import { salvageLine, type RenderCall } from '../salvage-line.js';
 import { RootTables } from './root-tables.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
@@ -29,7 +25,6 @@ import { count, number, sentenceList, abbreviateDistinct, ignoredFilesRemarks } 
 const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
   { head: 'STATE' },
-  { head: 'NOTE' },
   { head: 'RECORDS', align: 'right' },
   { head: 'VALID BYTES', align: 'right' },
   { head: 'TAIL BYTES', align: 'right' },
@@ -50,12 +45,15 @@ export class InspectionPage {
   readonly #lacksMetadata: boolean;
   readonly #operands: ReadonlySet<string>;
   readonly #salvageDirectory: () => string;
-  readonly #render: RenderCall | undefined;
+  readonly #render: RenderCall;
   readonly #tables: RootTables<FileReport> | null;
   readonly #mapped: FileReport[] = [];
   readonly #placeholders: PlaceholderRange[] = [];
   #findings = '';
-  #needsIntactCopy = false;
+  /** The segments with missing or corrupt records that must come from another copy. */
+  readonly #toRepair = new Set<string>();
+  readonly #salvageLines: string[] = [];
+  readonly #reindexLines: string[] = [];
   #hasSegments = false;
   readonly #roots = new Set<string>();
   /** Whether an operand is a file or a copy, which `diagnose` does not accept. */
@@ -70,7 +68,7 @@ export class InspectionPage {
     { call, style, lacksMetadata = false }: RunView & { readonly lacksMetadata?: boolean },
     salvageDirectory: () => string,
     listsFiles = true,
-    render?: RenderCall,
+    render: RenderCall = renderCommand,
   ) {
     this.#render = render;
     this.#style = style;
@@ -90,34 +88,53 @@ export class InspectionPage {
     if (file.map) this.#mapped.push(file);
     for (const range of file.filled ?? [])
       this.#placeholders.push({ segment: file.segment, ...range });
-    if (hasFinding(file) || file.otherRules) {
-      this.#findings += `${renderFinding(file, this.#style, this.#salvageDirectory, this.#render)}${hexView(file, this.#style)}\n`;
-      this.#needsIntactCopy ||= needsIntactCopy(file);
-    }
+    if (hasFinding(file) || file.otherRules) this.#addFinding(file);
     return this.#tables ? this.#tables.add(file) : '';
   }
 
+  #addFinding(file: FileReport): void {
+    this.#findings += `${renderFinding(file, this.#style)}${hexView(file, this.#style)}\n`;
+    const remedies = findingsIn(file).map((kind) => kind.remedy(file));
+    if (remedies.includes('repair')) this.#toRepair.add(file.segment);
+    if (remedies.includes('reindex'))
+      this.#reindexLines.push(this.#render({ name: 'reindex', operands: [file.path] }));
+    if (hasRecordsAfterCorruption(file))
+      this.#salvageLines.push(salvageLine(file.path, this.#salvageDirectory, this.#render));
+  }
+
   end(end: InspectionEnd): string {
-    const closing = [
-      ...placeholderLines(this.#placeholders).map(safeText),
-      ...ignoredFilesRemarks(end.ignoredFiles).map(safeText),
-      closingLine(end, this.#style),
-    ]
-      .map((line) => paragraph(line, this.#style))
-      .join('');
+    const style = this.#style;
     const planLine =
       this.#hasSegments && !this.#hasPartialOperand
         ? planTargetsCommandLine(this.#call, planDirectory([...this.#roots]))
         : null;
-    const needsRepair = this.#needsIntactCopy || end.gaps.length > 0;
-    const advice = renderAdvice(needsRepair, planLine, this.#lacksMetadata, this.#style);
-    const maps = renderMaps(this.#mapped, this.#style);
-    const gaps = end.gaps.map((gap) => renderGap(gap, this.#style)).join('');
-    const files = this.#tables ? this.#tables.end() : '';
-    const topics = renderTopics(end.topics ?? [], this.#style);
-    return `${files}${topics}${maps}${this.#findings}${gaps}${advice}${closing}`;
+    const remarks = [
+      ...placeholderLines(this.#placeholders),
+      ...ignoredFilesRemarks(end.ignoredFiles),
+      ...(planLine === null ? [] : [this.#lacksMetadata ? `${UNCHECKED} ${NO_RAFT}` : UNCHECKED]),
+    ];
+    for (const { before } of end.gaps) this.#toRepair.add(basename(dirname(before)));
+    const gaps = end.gaps.map((gap) => renderGap(gap, style)).join('');
+    const next =
+      renderAdvice([...this.#toRepair], planLine, this.#lacksMetadata, style) +
+      suggestCommands(
+        'Without another copy, extract the intact records',
+        this.#salvageLines,
+        style,
+      ) +
+      suggestCommands('To rebuild the indexes', this.#reindexLines, style);
+    const exceptions = this.#findings + gaps + paragraphs(remarks, style);
+    return (
+      (this.#tables ? this.#tables.end() : '') +
+      renderTopics(end.topics ?? [], style) +
+      renderMaps(this.#mapped, style) +
+      renderStreamEnd({ verdict: verdictOf(end, style), exceptions, next }, { style })
+    );
   }
 }
+
+const UNCHECKED = 'Sealed sizes were not checked: a clean copy can still be overrun or short.';
+const NO_RAFT = 'No Raft state was found.';
 
 /** Where a plan can be written: a log directory cannot hold one. */
 function planDirectory(roots: readonly string[]): string {
@@ -141,22 +158,21 @@ function rowOf(file: FileReport, style: Style): (Cell | string)[] {
   return [
     file.segment,
     file.baseOffset.toString(),
-    { text: file.classification, paint: paintState(file.classification, style) },
-    noteOf(file, style),
+    stateOf(file, style),
     number(file.records),
     number(file.validBytes),
     number(file.tail.trailingBytes),
   ];
 }
 
-function noteOf(file: FileReport, style: Style): Cell {
-  const { fenced, sealed } = file;
+function stateOf(file: FileReport, style: Style): Cell {
+  const { classification, fenced, sealed } = file;
   const findings = findingsIn(file)
     .filter(({ counted }) => counted)
     .map(displayName);
   const marker = fenced ? ['fenced'] : sealed ? ['sealed'] : [];
-  const text = [...marker, ...findings].join(', ');
-  return findings.length > 0 ? { text, paint: style.chalk.red } : { text };
+  const text = [classification, ...marker, ...findings].join(', ');
+  return { text, paint: findings.length > 0 ? style.chalk.red : paintState(classification, style) };
 }
 
 const PICTURE: Readonly<Record<string, 'green' | 'red' | 'yellow' | 'dim'>> = {
@@ -199,7 +215,7 @@ function mapNames(files: readonly FileReport[]): string[] {
 
 const MAP_WIDTH = 48;
 
-function closingLine({ summary, errors, gaps }: InspectionEnd, style: Style): string {
+function verdictOf({ summary, errors, gaps }: InspectionEnd, style: Style): string {
   const stateList = breakdown(['clean', 'blank', 'torn', 'rot'], summary, (amount, state) =>
     paintState(state, style)(`${amount} ${state}`),
   );

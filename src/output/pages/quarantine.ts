@@ -3,10 +3,11 @@ import type { ListedRun, RunList } from '../../operations/quarantine/list-runs.j
 import type { PruneResult } from '../../operations/quarantine/prune.js';
 import type { RunView } from '../page.js';
 import { indented, joinSections, paragraphs } from '../prose.js';
+import { renderResult } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
 import { renderTable, type Column } from '../table.js';
 import { bytesInUnits, count, firstOf, number } from '../words.js';
-import { applyText, dryRunBanner } from './change-lines.js';
+import { applyText, failedPathsText } from './change-lines.js';
 import { valuesOf } from '../../policy/common/command-call.js';
 
 const MAX_LISTED_SEGMENTS = 3;
@@ -14,16 +15,19 @@ const MAX_LISTED_SEGMENTS = 3;
 const entriesText = (entries: number): string => count(entries, 'entry', 'entries');
 
 /** Text output of `quarantine list`: one block for each run. */
-export function renderRunList({ runs, unfinished, partlyPruned }: RunList, view: RunView): string {
-  const summary = [runs.length === 0 ? 'No runs found.' : `${count(runs.length, 'run')}.`];
-  if (partlyPruned.length > 0)
-    summary.push('A prune was interrupted. Run it again to finish deleting its entries.');
-  return joinSections([
-    ...runs.map((run) => renderRun(run, view)),
-    unfinishedText(unfinished, view),
-    paragraphs(summary, view.style),
-  ]);
+export function renderRunList(list: RunList, view: RunView): string {
+  const { runs, unfinished, partlyPruned, errors } = list;
+  const total = runs.length === 0 ? 'No runs found' : count(runs.length, 'run');
+  const remarks = partlyPruned.length > 0 ? [INTERRUPTED_PRUNE] : [];
+  const parts = {
+    verdict: `${total}${failedPathsText(errors)}.`,
+    rows: joinSections(runs.map((run) => renderRun(run, view))),
+    exceptions: unfinishedText(unfinished, view) + paragraphs(remarks, view.style),
+  };
+  return renderResult(parts, view);
 }
+
+const INTERRUPTED_PRUNE = 'A prune was interrupted. Run it again to finish deleting its entries.';
 
 function renderRun(run: ListedRun, { style }: RunView): string {
   const { id, startedAt, user, host, command, sources, plan } = run;
@@ -85,23 +89,25 @@ export function renderPruning(result: PruneResult, runView: RunView): string {
         ? `Deleted ${amount}.`
         : `DATA LOSS: would delete ${amount}. Their changes could no longer be undone.`,
     );
-  // Other tools read 6m as six months.
-  const minutes = /^(\d+)m$/.exec(valuesOf(view.call, '--older-than').slice(-1).join())?.[1];
-  if (pruned.length > 0 && minutes !== undefined)
-    lines.push(
-      `--older-than ${minutes}m means ${count(Number(minutes), 'minute')}. For months, give days, such as ${30 * Number(minutes)}d.`,
-    );
   if (partlyPruned.length > 0)
     lines.push(
       `${applied ? 'Finished' : 'Would finish'} deleting ${entriesText(partlyPruned.length)} from an interrupted prune.`,
     );
-  return (
-    dryRunBanner(view) +
-    joinSections([
-      rows.length > 0 ? renderTable(COLUMNS, rows, view.style) : '',
-      unfinishedText(unfinished, view),
-      paragraphs(lines.length > 0 ? lines : ['Nothing to delete: no entry matches.'], view.style) +
-        applyText(view, lines.length > 0, errors),
-    ])
-  );
+  const next = applyText(view, lines.length > 0, errors);
+  if (errors.length > 0) lines.push(`${count(errors.length, 'path')} could not be pruned.`);
+  const parts = {
+    verdict: lines.length > 0 ? lines.join(' ') : 'Nothing to delete: no entry matches.',
+    rows: rows.length > 0 ? renderTable(COLUMNS, rows, view.style) : '',
+    exceptions: (pruned.length > 0 ? minutesText(view) : '') + unfinishedText(unfinished, view),
+    next,
+  };
+  return renderResult(parts, view);
+}
+
+/** Other tools read 6m as six months. */
+function minutesText({ call, style }: RunView): string {
+  const minutes = /^(\d+)m$/.exec(valuesOf(call, '--older-than').slice(-1).join())?.[1];
+  if (minutes === undefined) return '';
+  const text = `--older-than ${minutes}m means ${count(Number(minutes), 'minute')}. For months, give days, such as ${30 * Number(minutes)}d.`;
+  return paragraphs([text], style);
 }

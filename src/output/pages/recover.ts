@@ -5,23 +5,24 @@ import type {
 } from '../../operations/recover/recover-file.js';
 import { describeOtherRules, mayBeRecordText } from '../../policy/findings/files.js';
 import type { ChangeView } from '../page.js';
-import { breakdown, paragraph } from '../prose.js';
+import { breakdown, paragraph, paragraphs, suggestCommands } from '../prose.js';
+import { renderStreamEnd } from '../result-page.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
-import { applyText, dryRunBanner, noBackupWarning, failedPathsText } from './change-lines.js';
+import { applyText, noBackupWarning, failedPathsText } from './change-lines.js';
 import { paintState, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
 import { salvageLine } from '../salvage-line.js';
 import { safeText } from '../../basics/safe-text.js';
 import { count, number, offsetsNote } from '../words.js';
-import { outcomeLabel } from '../labels.js';
+import { changesFiles, outcomeLabel } from '../labels.js';
 
 const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
   { head: 'STATE' },
   { head: 'OUTCOME' },
   { head: 'RECORDS', align: 'right' },
-  { head: 'BYTES', align: 'right' },
-  { head: 'AFTER', align: 'right' },
+  { head: 'TAIL BYTES', align: 'right' },
+  { head: 'NEW SIZE', align: 'right' },
 ];
 
 /** Text output of `recover`: the outcome for each file, reasons for refusals, and next steps. */
@@ -29,28 +30,36 @@ export class RecoveryPage {
   readonly #run: ChangeView;
   readonly #salvageDirectory: () => string;
   readonly #tables: RootTables<RecoveredFileReport>;
-  #paragraphs = '';
-  /** Cleared once printed. */
-  #banner: string;
+  readonly #salvageLines: string[] = [];
+  #exceptions = '';
 
   /** @param salvageDirectory returns the directory for salvaged files. */
   constructor(run: ChangeView, salvageDirectory: () => string) {
     this.#run = run;
     this.#salvageDirectory = salvageDirectory;
-    this.#banner = dryRunBanner(run);
     this.#tables = new RootTables(COLUMNS, (file) => rowOf(file, run), run.style);
   }
 
   item(file: RecoveredFileReport): string {
-    this.#paragraphs += paragraphOf(file, this.#run, this.#salvageDirectory);
-    const text = this.#banner + this.#tables.add(file);
-    this.#banner = '';
-    return text;
+    this.#exceptions += exceptionText(file, this.#run);
+    if (isRefusedForRecords(file))
+      this.#salvageLines.push(salvageLine(file.path, this.#salvageDirectory));
+    return this.#run.wasPreviewed ? '' : this.#tables.add(file);
   }
 
   end(end: RecoveryEnd): string {
-    const gaps = end.gaps.map((gap) => renderGap(gap, this.#run.style));
-    return `${this.#banner}${this.#tables.end()}${this.#paragraphs}${gaps.join('')}${renderSummary(end, this.#run)}`;
+    const view = this.#run;
+    const { style } = view;
+    const gaps = end.gaps.map((gap) => renderGap(gap, style)).join('');
+    const parts = {
+      verdict: verdictOf(end, view),
+      exceptions: this.#exceptions + gaps + paragraphs(remarks(end, view), style),
+      undo: end.run,
+      next:
+        suggestCommands('To extract the intact records', this.#salvageLines, style) +
+        applyText(view, end.summary.due > 0, end.errors),
+    };
+    return this.#tables.end() + renderStreamEnd(parts, view);
   }
 }
 
@@ -63,45 +72,42 @@ function rowOf(file: RecoveredFileReport, { applied, style }: ChangeView): Row {
     { text: file.classification, paint: paintState(file.classification, style) },
     { text: outcomeLabel(file.outcome, applied), paint: paint[file.outcome] },
     number(file.records),
-    number(file.fileBytes),
-    number(file.afterBytes),
+    number(file.fileBytes - file.validBytes),
+    changesFiles(file.outcome) ? number(file.afterBytes) : '',
   ];
 }
 
-function paragraphOf(
-  file: RecoveredFileReport,
-  { applied, style, quarantineDisabled }: ChangeView,
-  salvageDirectory: () => string,
-): string {
-  const { outcome, reason, quarantine, validBytes, fileBytes, beyond } = file;
-  const text = (words: string): string => paragraph(words, style, 2);
-  const notes = [
+/** A refusal without a reason is reported as an error instead. */
+function isRefusedForRecords({ outcome, reason }: RecoveredFileReport): boolean {
+  return outcome === 'refused' && reason !== null;
+}
+
+/** Describes what the file's row does not show. Empty for a routine file. */
+function exceptionText(file: RecoveredFileReport, { applied, style }: ChangeView): string {
+  const isDiscarded = file.outcome === 'discarded';
+  const sentences = [
     ...(file.begun ? [interruptedText(file.begun, applied)] : []),
     ...describeOtherRules(file),
-  ]
-    .map(text)
-    .join('');
-  const title = `${style.chalk.bold(safeText(file.path))}\n${notes}`;
-  switch (outcome) {
-    case 'refused':
-      // A refusal without a reason is reported as an error instead.
-      if (reason === null) return '';
-      return `${title}${text(`refused: ${reason}.`)}  Next: ${salvageLine(file.path, salvageDirectory)}\n\n`;
-    case 'preserved':
-      return `${title}${text('After a restart, the node keeps the corrupt data and rejects appends. Repair this copy from another replica.')}\n`;
-    case 'discarded': {
-      const tail = `${count(fileBytes - validBytes, 'byte')} starting at byte ${number(validBytes)}`;
-      const start = applied ? `Discarded ${tail}.` : `Would discard ${tail}.`;
-      const loss = lostRecords(beyond, applied);
-      if (quarantineDisabled) loss.push(noBackupWarning('the discarded data'));
-      const backup = quarantine === null ? '' : `  Backed up in ${safeText(quarantine)}\n`;
-      const warning = file.mayBeRecord ? text(mayBeRecordText(file)) : '';
-      return `${title}${[start, ...loss].map(text).join('')}${warning}${backup}\n`;
-    }
-    case 'none':
-    case 'extended':
-      return notes === '' ? '' : `${title}\n`;
-  }
+    ...(isRefusedForRecords(file) ? [`refused: ${file.reason}.`] : []),
+    ...(isDiscarded ? lostRecords(file.beyond, applied) : []),
+    ...(isDiscarded && file.mayBeRecord ? [mayBeRecordText(file)] : []),
+  ];
+  if (sentences.length === 0) return '';
+  const text = sentences.map((sentence) => paragraph(sentence, style, 2)).join('');
+  return `${style.chalk.bold(safeText(file.path))}\n${text}\n`;
+}
+
+/** The sentences that apply to every file with the same outcome. */
+function remarks({ summary }: RecoveryEnd, { quarantineDisabled }: ChangeView): string[] {
+  const lines: string[] = [];
+  if (quarantineDisabled && summary.discarded > 0)
+    lines.push(noBackupWarning('the discarded data'));
+  if (summary.preserved > 0)
+    lines.push(
+      'After a restart, the node keeps the corrupt data of a preserved file and rejects appends. Repair such a copy from another replica.',
+    );
+  if (summary.gaps > 0) lines.push('Repair a copy with a gap or an overlap from another replica.');
+  return lines;
 }
 
 /** Describes how an interrupted recovery is handled. */
@@ -127,14 +133,14 @@ function lostRecords(beyond: RecoveredFileReport['beyond'], isApplied: boolean):
   return [`DATA LOSS: the ${tailHas} ${count(newFrames, 'intact record')}${offsets}.`, ...oldText];
 }
 
-function renderSummary({ summary, errors }: RecoveryEnd, view: ChangeView): string {
+function verdictOf({ summary, errors }: RecoveryEnd, view: ChangeView): string {
   const outcomes = breakdown(
     ['none', 'discarded', 'extended', 'preserved', 'refused'],
     summary,
     (amount, outcome) => `${amount} ${wordsFor(outcome, summary[outcome], view.applied)}`,
   );
-  const line = `${count(summary.files, 'file')}${outcomes}${failedPathsText(errors)}.`;
-  return paragraph(line, view.style) + applyText(view, summary.due > 0, errors);
+  const gaps = summary.gaps > 0 ? `; ${count(summary.gaps, 'gap')} between files` : '';
+  return `${count(summary.files, 'file')}${outcomes}${gaps}${failedPathsText(errors)}.`;
 }
 
 /** Words an outcome for the summary line, using "would" in a dry run. */

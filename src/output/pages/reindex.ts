@@ -1,9 +1,10 @@
 import type { ReindexedFile } from '../../operations/reindex/reindex-file.js';
 import type { ReindexResult } from '../../operations/reindex/reindex.js';
-import type { RunView, ChangeView } from '../page.js';
+import type { RunView } from '../page.js';
 import { breakdown, paragraph } from '../prose.js';
+import { renderResult } from '../result-page.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
-import { applyText, dryRunBanner, failedPathsText } from './change-lines.js';
+import { applyText, failedPathsText } from './change-lines.js';
 import { RootTables } from './root-tables.js';
 import { type Style } from '../style.js';
 import { count, number, numberOr } from '../words.js';
@@ -24,10 +25,20 @@ export function renderReindex(result: ReindexResult, view: RunView): string {
     (file: ReindexedFile) => rowOf(file, style),
     style,
   );
-  const tables = result.files.map((file) => table.add(file)).join('') + table.end();
-  const run = { ...view, applied: result.applied };
-  return dryRunBanner(run) + tables + renderSummary(result, run);
+  const rows = result.files.map((file) => table.add(file)).join('') + table.end();
+  const { applied, summary, errors } = result;
+  const run = { ...view, applied };
+  const parts = {
+    verdict: verdictOf(result),
+    rows: rows.replace(/\n$/, ''),
+    exceptions: summary.lost_end > 0 ? paragraph(PRESERVED, style) : '',
+    next: applyText(run, summary.rebuilt > 0, errors),
+  };
+  return renderResult(parts, run);
 }
+
+const PRESERVED =
+  'Indexes that refer to lost records are preserved as evidence. See malachi explain lost_end.';
 
 /** The key order is also the order of states in the summary line. */
 const COLOURS = {
@@ -56,7 +67,7 @@ function rowOf(file: ReindexedFile, style: Style): Row {
   ];
 }
 
-function renderSummary({ applied, summary, errors }: ReindexResult, view: ChangeView): string {
+function verdictOf({ applied, summary, errors }: ReindexResult): string {
   const outcome = breakdown(Object.keys(COLOURS) as ReindexedFile['state'][], summary);
   const remark =
     summary.unsealed > 0
@@ -66,10 +77,5 @@ function renderSummary({ applied, summary, errors }: ReindexResult, view: Change
   const forecast = summary.rebuilt > 0 ? ` ${amount} would be rebuilt.` : '';
   const end = applied ? ` Rebuilt ${amount}.` : forecast;
   const indexes = count(summary.files, 'index', 'indexes');
-  const proof =
-    summary.lost_end > 0
-      ? ' Indexes that refer to lost records are preserved as evidence. See malachi explain lost_end.'
-      : '';
-  const line = `${indexes}${outcome}${remark}${failedPathsText(errors)}.${end}${proof}`;
-  return paragraph(line, view.style) + applyText(view, summary.rebuilt > 0, errors);
+  return `${indexes}${outcome}${remark}${failedPathsText(errors)}.${end}`;
 }

@@ -4,10 +4,11 @@ import { readStoredRecord } from '../../format/frame/stored-record.js';
 import { framesOf, type FrameSpan } from '../../operations/salvage/frame-span.js';
 import type { Salvage } from '../../operations/salvage/salvage.js';
 import type { OutOfSequenceReason } from '../../policy/sequence/split-run.js';
-import { paragraph } from '../prose.js';
+import { paragraphs } from '../prose.js';
+import { renderResult } from '../result-page.js';
 import { safeText, shellWord } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
-import { count, number, offsetsText, offsetsNote } from '../words.js';
+import { count, number, offsetsText, offsetsNote, sentenceList } from '../words.js';
 import { recordJson } from '../../format/frame/record-json.js';
 
 /** Maximum number of findings of each kind in text output. JSON output has a higher limit. */
@@ -29,11 +30,11 @@ export function* framesJson(source: ByteSource, span: FrameSpan): Generator<Uint
   }
 }
 
-/** Text output of `salvage`: corrupt regions, skipped and missing records, and totals. */
+/** Text output of `salvage`: the totals, then corrupt regions and skipped and missing records. */
 export function renderSalvage(result: Salvage, output: string | null, style: Style): string {
   const { damaged, healed, outOfSequence, missing } = result;
   const { red, yellow, bold } = style.chalk;
-  const lines: string[] = [bold(safeText(result.path))];
+  const lines: string[] = [];
   for (const { position, bytes, path } of damaged.list.slice(0, SHOWN)) {
     lines.push(
       `  ${red('corrupt')}  ${count(bytes, 'byte')} at byte ${number(position)}${ofFile(path)}`,
@@ -55,8 +56,9 @@ export function renderSalvage(result: Salvage, output: string | null, style: Sty
     lines.push(`  ${yellow('missing')}  ${offsetsText(range)}`);
   }
   if (missing.list.length > SHOWN) lines.push(`  … ${count(missing.offsets, 'offset')} missing`);
-  const closing = closingLines(result, output).map((line) => paragraph(line, style));
-  return `${lines.join('\n')}${lines.length > 1 ? '\n\n' : '\n'}${closing.join('')}`;
+  const rows = lines.length === 0 ? '' : `${bold(safeText(result.path))}\n${lines.join('\n')}\n`;
+  const exceptions = paragraphs(remarks(result), style);
+  return renderResult({ verdict: verdictOf(result, output), rows, exceptions }, { style });
 }
 
 function ofFile(path: string | undefined): string {
@@ -67,22 +69,28 @@ function more(total: number, noun: string, plural?: string): string[] {
   return total > SHOWN ? [`  … ${count(total, noun, plural)}`] : [];
 }
 
-function closingLines(result: Salvage, output: string | null): string[] {
-  const { records, bytes, damaged, outOfSequence } = result;
-
+function verdictOf(result: Salvage, output: string | null): string {
+  const { records, bytes, damaged, missing, outOfSequence, gaps } = result;
   const place = output === null ? '' : ` to ${safeText(output)}`;
-  const leftOut = outOfSequence.kept ? 0 : outOfSequence.count;
+  const losses = [
+    ...(damaged.bytes > 0 ? [count(damaged.bytes, 'corrupt byte')] : []),
+    ...(outOfSequence.count > 0 ? [`${count(outOfSequence.count, 'record')} out of sequence`] : []),
+    ...(missing.offsets > 0n ? [count(missing.offsets, 'missing offset')] : []),
+    ...(gaps.length > 0 ? [`${count(gaps.length, 'gap')} between files`] : []),
+  ];
+  const written = `${count(records, 'record')}${offsetsNote(result)}, ${count(bytes, 'byte')} written${place}.`;
+  return losses.length === 0 ? written : `${written} The source has ${sentenceList(losses)}.`;
+}
+
+function remarks(result: Salvage): string[] {
   return [
-    `${count(records, 'record')}${offsetsNote(result)}, ${count(bytes, 'byte')} written${place}.`,
-    `${count(damaged.bytes, 'byte')} corrupt, ${count(leftOut, 'record')} left out, ` +
-      `${count(result.missing.offsets, 'offset')} missing.`,
     ...(result.healed.count > 0
       ? [
           `${count(result.healed.count, 'record')} healed: the checksum located a single flipped bit. In rare cases ` +
             'the correction is wrong. See malachi explain healed.',
         ]
       : []),
-    ...(leftOut > 0
+    ...(result.outOfSequence.count > 0 && !result.outOfSequence.kept
       ? ['Add --include-out-of-sequence to write the records that were left out.']
       : []),
   ];
@@ -98,15 +106,15 @@ export function placementWarnings(result: Salvage, output: string): string[] {
     const why = missing.offsets > 0n ? 'missing offsets' : 'records out of sequence';
     return [
       `Do not put the new file in a log directory. A node counts records by position,`,
-      `so it would serve wrong offsets after the ${why}.`,
-      `  Next: malachi explain salvage`,
+      `so it would serve wrong offsets after the ${why}. For details:`,
+      `  malachi explain salvage`,
     ];
   }
   const isRangeExport = fromOffset !== null || toOffset !== null;
   if (isRangeExport || logName === null || basename(output) === logName) return [];
   const [from, to] = [output, join(dirname(output), logName)].map(shellWord);
   return [
-    `Rename the file to ${logName} (its first offset) before use.`,
-    `  Next: mv -n -- ${from} ${to}`,
+    `Rename the file to ${logName} (its first offset) before use:`,
+    `  mv -n -- ${from} ${to}`,
   ];
 }

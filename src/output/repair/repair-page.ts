@@ -1,11 +1,12 @@
 import { sentenceList } from '../../basics/counting.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { copyName } from '../../control-plane/copy-key.js';
-import type {
-  RepairedCopy,
-  RepairedSegment,
-  RepairEnd,
-  RepairOutcome,
+import {
+  exitCodesOf,
+  type RepairedCopy,
+  type RepairedSegment,
+  type RepairEnd,
+  type RepairOutcome,
 } from '../../operations/repair/repair-result.js';
 import type { InterruptedRepair } from '../../engine/assess/repair-task.js';
 import { placeholderLines } from '../../policy/findings/placeholders.js';
@@ -17,7 +18,7 @@ import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
 import { number, numberOr } from '../words.js';
-import { renderRepairSummary, type RepairTally } from './repair-summary.js';
+import { nextText, remarksText, verdictOf, type RepairTally } from './repair-summary.js';
 import {
   conflictText,
   consumerText,
@@ -30,7 +31,7 @@ import {
   versionLines,
 } from './repair-findings.js';
 import { changesFiles, outcomeLabel } from '../labels.js';
-import { dryRunBanner } from '../pages/change-lines.js';
+import { renderResult } from '../result-page.js';
 import { renderUnproven, type RecordsPlace } from '../unproven-text.js';
 import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
 
@@ -53,6 +54,7 @@ export class RepairPage {
   readonly #copies = new Map<string, readonly RepairedCopy[]>();
   readonly #tally: RepairTally = {
     segments: 0,
+    unresolvedSegments: 0,
     copies: 0,
     areNew: false,
     conflicts: new Set(),
@@ -68,6 +70,7 @@ export class RepairPage {
   item(segment: RepairedSegment): string {
     const { applied, style } = this.#run;
     this.#tally.segments++;
+    if (exitCodesOf(segment).some((code) => code > 0)) this.#tally.unresolvedSegments++;
     const node = nodeToPrefer(segment);
     if (node !== null) this.#tally.preferences.push({ segment: segment.segment, node });
     for (const conflict of segment.conflicts)
@@ -94,20 +97,21 @@ export class RepairPage {
   }
 
   end(end: RepairEnd): string {
-    const table = this.#rows.length === 0 ? '' : renderTable(COLUMNS, this.#rows, this.#run.style);
+    const view = this.#run;
     const placeOf = ({ segment }: SegmentUnproven, node: string): RecordsPlace => {
       const copy = this.#copies.get(segment)?.find(({ replica }) => replica === node);
       // The backup has the original files. A donor's name is its path.
       return { path: copy?.quarantine ?? copy?.directory ?? node, isRemote: false };
     };
-    const unproven = renderUnproven(this.#unproven, { style: this.#run.style, placeOf });
-    const sections = [
-      table,
-      ...this.#findings,
-      unproven,
-      renderRepairSummary(end, this.#tally, this.#run),
-    ];
-    return dryRunBanner(this.#run) + joinSections(sections);
+    const unproven = renderUnproven(this.#unproven, { style: view.style, placeOf });
+    const parts = {
+      verdict: verdictOf(end, this.#tally, view),
+      rows: this.#rows.length === 0 ? '' : renderTable(COLUMNS, this.#rows, view.style),
+      exceptions: joinSections([...this.#findings, unproven, remarksText(end, this.#tally, view)]),
+      undo: end.run,
+      next: nextText(end, this.#tally, view),
+    };
+    return renderResult(parts, view);
   }
 }
 
@@ -174,9 +178,11 @@ function nameOf({ replica, directory }: RepairedCopy): string {
   return replica ?? directory;
 }
 
-/** Copies with the same outcome and reason share a line. */
+/** Copies with the same outcome and reason share a line. One legend explains all overruns. */
 function reasonLines(copies: readonly RepairedCopy[], isApplied: boolean): string[] {
-  const explained = copies.filter(({ reason }) => reason !== null);
+  const explained = copies.filter(
+    ({ outcome, reason }) => reason !== null && outcome !== 'unsettled',
+  );
   const groups = groupBy(explained, ({ outcome, reason }) => `${outcome} ${reason}`);
   return [...groups.values()].map((group) => {
     const { outcome, reason } = itemAt(group, 0);

@@ -11,6 +11,7 @@ import {
   type CommandCall,
   type GivenOption,
 } from '../../policy/common/command-call.js';
+import { countBlockingProblems } from '../../engine/runtime/problem.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { surplus } from '../../policy/findings/copies.js';
 import { legendOf, type Legend } from '../../policy/findings/finding.js';
@@ -22,7 +23,7 @@ import { applyCommandLine } from '../command-line.js';
 import { staleCopy } from '../explanations/copies.js';
 import { OUTCOME_TERMS } from '../explanations/repairing.js';
 import type { ChangeView, RunView } from '../page.js';
-import { indented, paragraphs } from '../prose.js';
+import { paragraphs, suggestCommands } from '../prose.js';
 import { count, number, sentenceList } from '../words.js';
 import {
   applyLabel,
@@ -45,6 +46,8 @@ const LEGENDS: Partial<Record<RepairOutcome, Legend>> = {
 /** Totals accumulated over the segments for the summary. */
 export interface RepairTally {
   segments: number;
+  /** Segments that cause a nonzero exit code even after the repair. */
+  unresolvedSegments: number;
   copies: number;
   /** Whether the repaired copies are written to a separate log directory. */
   areNew: boolean;
@@ -57,10 +60,11 @@ export interface RepairTally {
   readonly preferences: { readonly segment: string; readonly node: string }[];
 }
 
-export function renderRepairSummary(end: RepairEnd, tally: RepairTally, run: ChangeView): string {
-  const { summary, overLimit, foreign, errors } = end;
-  const { applied, call, style, willPrompt, quarantineDisabled } = run;
-  const remarks = [summaryLine(end, tally, run)];
+/** The sentences that apply to the whole run. */
+export function remarksText(end: RepairEnd, tally: RepairTally, run: ChangeView): string {
+  const { summary, overLimit, foreign } = end;
+  const { call, style, quarantineDisabled } = run;
+  const remarks: string[] = [];
   if (quarantineDisabled && !tally.areNew && countRepaired(summary) > 0) {
     remarks.push(noBackupWarning('the replaced data'));
   }
@@ -97,15 +101,17 @@ export function renderRepairSummary(end: RepairEnd, tally: RepairTally, run: Cha
       'The repaired copies go to a separate log directory. The source copies are unchanged.',
     );
   }
-  const text = paragraphs(remarks, style);
-  const wait = willPrompt ? null : waitText(errors, run);
-  if (wait !== null) return text + wait;
-  const next = tally.areNew ? '' : nextText(run);
-  if (applied || countRepaired(summary) === 0) return text + next;
-  if (willPrompt) return text;
+  return paragraphs(remarks, style);
+}
+
+export function nextText(end: RepairEnd, tally: RepairTally, run: ChangeView): string {
+  const { summary, overLimit, errors } = end;
+  const wait = waitText(errors, run);
+  if (wait !== null) return wait;
+  if (run.applied || countRepaired(summary) === 0) return tally.areNew ? '' : afterRepairText(run);
   const condition = overLimit.length > 0 ? ', once you have checked the volume' : '';
-  const lines = applyingLines(call, limitThatPasses(overLimit), tally);
-  return `${text}${applyLabel(errors)}${condition}:\n${indented(lines)}`;
+  const lines = applyingLines(run.call, limitThatPasses(overLimit), tally);
+  return suggestCommands(applyLabel(errors) + condition, lines, run.style);
 }
 
 /**
@@ -145,7 +151,7 @@ function absentText({ absent, absentSegments }: RepairTally): string {
 }
 
 /** Suggests `diagnose`, except for transferred copies, which do not reflect their hosts' state. */
-function nextText(view: RunView): string {
+function afterRepairText(view: RunView): string {
   if (valuesOf(view.call, '--node').some(isStagedPath))
     return 'The copies on the other hosts are unchanged. Do not start any node yet.\nContinue with the recovery steps from diagnose.\n';
   return beforeStartText(view);
@@ -153,12 +159,19 @@ function nextText(view: RunView): string {
 
 const REPAIRED_OUTCOMES: readonly RepairOutcome[] = ['mended', 'healed', 'spliced', 'filled'];
 
-function summaryLine(
-  { summary }: RepairEnd,
-  { segments, copies }: RepairTally,
+export function verdictOf(
+  { summary, errors }: RepairEnd,
+  { segments, unresolvedSegments, copies }: RepairTally,
   view: ChangeView,
 ): string {
   if (copies === 0) return 'No copy to repair was found.';
   const head = `${count(copies, 'copy', 'copies')} of ${count(segments, 'segment')}`;
-  return `${head}${outcomesText(REPAIR_OUTCOMES, REPAIRED_OUTCOMES, summary, view)}.`;
+  const failures = countBlockingProblems(errors);
+  return [
+    `${head}${outcomesText(REPAIR_OUTCOMES, REPAIRED_OUTCOMES, summary, view)}.`,
+    ...(unresolvedSegments > 0
+      ? [`${count(unresolvedSegments, 'segment needs', 'segments need')} attention.`]
+      : []),
+    ...(failures > 0 ? [`${count(failures, 'error')} occurred.`] : []),
+  ].join(' ');
 }

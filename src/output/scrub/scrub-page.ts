@@ -1,6 +1,7 @@
 import { sumOf } from '../../basics/lists.js';
 import type { ScrubResult, ScrubFindingResult } from '../../operations/scrub/scrub-result.js';
-import { paragraph, paragraphs } from '../prose.js';
+import { paragraph, paragraphs, suggestCommands } from '../prose.js';
+import { renderResult } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
 import { type Style } from '../style.js';
 import { bytesInUnits, count, number, sentenceList, wrap } from '../words.js';
@@ -13,15 +14,30 @@ export function renderScrub(result: ScrubResult, style: Style): string {
   const findings = result.findings.map((finding) => findingText(finding, style));
   const lines = [
     ...uncheckedLines(result, style),
-    summaryLine(result),
     ...absentLines(result),
     ...ageLines(result),
     ...goalLines(result),
   ];
   const prose = lines.map((line) => paragraph(line, style));
   const kinds = new Set(result.findings.map(({ kind }) => kind));
-  const next = [...kinds].map((kind) => `What to do: malachi explain ${kind}\n`);
-  return [...findings, ...skips, ...prose, ...next].join('');
+  const commands = [...kinds].map((kind) => `malachi explain ${kind}`);
+  const parts = {
+    verdict: [summaryLine(result), ...failures(result)].join(' '),
+    rows: findings.join(''),
+    exceptions: [...skips, ...prose].join(''),
+    next: suggestCommands('To see what to do', commands, style),
+  };
+  return renderResult(parts, { style });
+}
+
+/** The reasons for a nonzero exit code other than findings. The details go to stderr. */
+function failures({ errors, nodes, state }: ScrubResult): string[] {
+  const empty = nodes.filter(({ filesKnown }) => filesKnown === 0).length;
+  return [
+    ...(errors.length > 0 ? [`${count(errors.length, 'error')} occurred.`] : []),
+    ...(empty > 0 ? [`No sealed file was found on ${count(empty, 'node')}.`] : []),
+    ...(state.keptAside ? ['The saved state was not fully usable.'] : []),
+  ];
 }
 
 function findingText(finding: ScrubFindingResult, style: Style): string {
@@ -48,7 +64,7 @@ function summaryLine(result: ScrubResult): string {
   const kinds = Object.entries(summary)
     .filter(([kind, cases]) => kind !== 'open' && cases > 0)
     .map(([kind, cases]) => `${number(cases)} ${kind}`);
-  const others = nodesTotal(result, 'filesUnsealed') > 0 ? ' in the other files' : '';
+  const others = nodesTotal(result, 'filesUnsealed') > 0 ? ' in the checked files' : '';
   const openText =
     kinds.length === 0 ? `No open findings${others}` : `Open: ${sentenceList(kinds)}`;
   const ending = complete ? '' : '; stopped at the time limit';
@@ -60,7 +76,6 @@ function summaryLine(result: ScrubResult): string {
   );
 }
 
-/** Reports unchecked files. Printed first, so that "No open findings" is not read as all clear. */
 function uncheckedLines(result: ScrubResult, { chalk }: Style): string[] {
   const files = nodesTotal(result, 'filesUnsealed');
   if (files === 0) return [];
