@@ -95,11 +95,11 @@ describe('exit codes', () => {
     });
     const { stdout } = malachi(['check', directory]);
     expect(stdout).toBe(
-      'failed wrong\n' +
+      '2 cases: 1 passed and 1 failed.\n\n' +
+        'failed wrong\n' +
         '  exit code: expected 0, found 1\n' +
         '  /summary/torn: expected 2, found 1\n' +
-        '  /none: expected 1, found nothing\n\n' +
-        '2 cases: 1 passed and 1 failed.\n',
+        '  /none: expected 1, found nothing\n',
     );
   });
 

@@ -37,7 +37,7 @@ test('accepts an empty output directory and lists the created files', () => {
   const { status, stdout } = malachi(['fixture', spec, '--out', out]);
   expect(status).toBe(0);
   expect(stdout).toMatch(/^00000000000000000000\.log +1,980$/m);
-  expect(stdout.endsWith('3 files, 2,300 bytes.\n')).toBe(true);
+  expect(stdout).toMatch(/^Wrote 3 files \(2,300 bytes\) to\s/);
 });
 
 const damage = (step: unknown, copy: object = five): unknown => ({

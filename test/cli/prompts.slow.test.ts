@@ -71,6 +71,18 @@ describe.runIf(process.platform === 'linux').each(commands)('%s --apply', (name,
   });
 });
 
+test.runIf(process.platform === 'linux').each(commands.filter(([name]) => name !== 'settle'))(
+  '%s does not repeat the rows after the prompt',
+  (_, args) => {
+    const { terminal } = onTerminal(args, 'y\n', incident(), true);
+    const [plan, result] = terminal.split('? [y/N]');
+    const heading = /^(SEGMENT|COPY)\b/m;
+    expect(plan).toMatch(heading);
+    expect(result).not.toMatch(heading);
+    expect(result).toMatch(/\d (repaired|lost its tail)|Rebuilt \d/);
+  },
+);
+
 test.runIf(process.platform === 'linux')(
   '--no-quarantine warns of permanent loss in both the plan and the prompt',
   () => {

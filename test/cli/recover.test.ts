@@ -188,12 +188,14 @@ test('reports discarded bytes, refusals and the next command', () => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const { status, stdout } = malachi(['recover', 'n1', 'n3'], { cwd });
   expect(status).toBe(4);
-  expect(stdout).toContain('Would discard 31 bytes starting at byte 1,520.');
+  expect(stdout).toMatch(/^orders-r0-s3 +100 +torn +would discard +20 +31 +1,520$/m);
   expect(stdout).toContain('refused: 6 intact records follow the corruption');
   expect(stdout).toContain(
-    'Next: malachi salvage n3/orders-r0-s5/00000000000000000145.log --out rescued/n3.orders-r0-s5.00000000000000000145.log',
+    'To extract the intact records:\n  malachi salvage n3/orders-r0-s5/00000000000000000145.log --out rescued/n3.orders-r0-s5.00000000000000000145.log',
   );
-  expect(stdout.endsWith('To apply:\n  malachi recover n1 n3 --apply\n')).toBe(true);
+  expect(stdout).toMatch(
+    /To apply:\n {2}malachi recover n1 n3 --apply\n\d+ files: [^.]*1\srefused\.\sDry\srun:\snothing\swas\schanged\.\n$/,
+  );
   // Commands are not wrapped, so that they can be pasted.
   const prose = stdout.split('\n').filter((line) => !line.includes('malachi '));
   expect(Math.max(...prose.map((line) => line.length))).toBeLessThanOrEqual(80);

@@ -88,7 +88,8 @@ describe.each(NAMES)('in a directory named %j', (name) => {
     // Without Raft state, inspect suggests no plan.
     mkdirSync(join(place, 'ra/malachi@n1'), { recursive: true });
     const before = readTree(join(place, name));
-    const [salvage = '', ...plans] = run(cwd, ['inspect', '.']);
+    const plans = run(cwd, ['inspect', '.']);
+    const salvage = plans.pop() ?? '';
     expect(plans).toEqual(at === '.' ? ['malachi diagnose . --plan-out ../plan.json'] : []);
     for (const line of [salvage, ...plans]) expect(runCommandLine(line, cwd).status).toBe(1);
     expect(readdirSync(join(place, 'rescued'))).toHaveLength(1);

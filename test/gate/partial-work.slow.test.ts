@@ -41,6 +41,20 @@ test.each(
   expect(readTree(site.at('v/n1/log/'))).toEqual(readTree(reference.at('v/n1/log/')));
 });
 
+test.each(
+  routes.filter(([name]) =>
+    /^((settle|restore --run), (local|remote)|repair|recover|reindex|restore QUARANTINE)$/.test(
+      name,
+    ),
+  ),
+)('%s reports no partial work on a volume that was read-only from the start', (_, route) => {
+  const site = prepared(route);
+  site.write('failing-disk/read-only', '');
+  const { status, stdout, stderr } = route.write(site);
+  expect([status, stdout + stderr]).toEqual([3, expect.stringContaining('EROFS')]);
+  expect(stdout).not.toContain('partly');
+});
+
 test.each(routes.filter(([name]) => name === 'reindex'))(
   '%s prints its report if only the lock cannot be removed',
   (_, route) => {

@@ -58,7 +58,8 @@ describe.each<[string, string, Damage[], number]>([
     const { status, stdout } = cluster.run('repair --fill-lost --apply');
     expect(status).toBe(0);
     expectPadded(cluster);
-    expect(cluster.shell(String(suggestedCommands(stdout).at(-1))).status).toBe(0);
+    const undo = suggestedCommands(stdout).find((line) => line.startsWith('malachi restore'));
+    expect(cluster.shell(String(undo)).status).toBe(0);
     expect(cluster.logs()).toEqual(before);
   });
 });

@@ -151,7 +151,7 @@ function reasons(
 ): string[] {
   const hasBadVerdict = COMPARE_VERDICTS.some((one) => !passes(one) && summary.verdicts[one] > 0);
   const total = count(summary.segments, 'segment');
-  const found = [
+  const causes = [
     ...(summary.control === 'unavailable' ? ['no metadata'] : []),
     ...(summary.content === null ? ['nothing to compare, no segment has two copies'] : []),
     ...(offSeal > 0
@@ -163,5 +163,5 @@ function reasons(
     ...(skipped.length > 0 ? [`${count(skipped.length, 'segment')} not compared`] : []),
     ...(errors.length > 0 ? [`${count(errors.length, 'path')} not read`] : []),
   ];
-  return found.length > 0 || hasBadVerdict ? found : [ALL_EMPTY];
+  return causes.length > 0 || hasBadVerdict ? causes : [ALL_EMPTY];
 }

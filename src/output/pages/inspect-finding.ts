@@ -53,7 +53,7 @@ const INDENT = '  ';
 const SHOWN_SEGMENTS = 10;
 
 /**
- * Says how to repair the segments, or else how to check the sealed sizes. A repair plan checks them too.
+ * Says once how to check the sealed sizes and how to repair the segments.
  *
  * @param planLine the command that plans a repair; `null` if only single files or copies were inspected.
  * @param lacksMetadata that command would find no metadata, and only the operator knows where a snapshot is.
@@ -72,14 +72,13 @@ export function renderAdvice(
         : 'To check the sizes against the Raft state and plan any repair';
     return suggestCommand(`${purpose}, with the nodes stopped`, planLine, style);
   }
-  if (segments.length === 0) return planLine === null ? '' : paragraph(CHECK_WITH_SNAPSHOT, style);
+  const check = planLine === null ? '' : paragraph(CHECK_WITH_SNAPSHOT, style);
+  if (segments.length === 0) return check;
   const inputs = lacksMetadata
     ? 'log directories of all nodes, --metadata FILE'
     : 'volumes of all nodes';
-  return paragraph(
-    `${repair}, stop the nodes and run malachi diagnose with the ${inputs} and --plan-out plan.json.`,
-    style,
-  );
+  const how = `stop the nodes and run malachi diagnose with the ${inputs} and --plan-out plan.json`;
+  return check + paragraph(`${repair}, ${how}.`, style);
 }
 
 const CHECK_WITH_SNAPSHOT =

@@ -35,7 +35,9 @@ test('omits healthy segments with --only-findings, but counts them in the summar
   expect([status, result.segments.length, result.summary.segments]).toEqual([1, 6, 8]);
   const text = malachi([...args, '--only-findings']).stdout;
   expect(text).not.toContain('orders-r0-s0');
-  expect(text).toContain('6 of 8 segments neither identical nor\nbenign');
+  expect(text.replace(/\s+/g, ' ')).toContain(
+    'Not passed. 8 segments: 3 corrupt, 1 missing, 2 lagging and 2 benign.',
+  );
 });
 
 test('produces JSON that repair accepts as metadata, even for a single node', () => {

@@ -235,9 +235,7 @@ test('prints the disagreeing nodes, the required action and, with --copies, ever
   expect(stdout).toMatch(/events-r0-s0 +sealed at 3 +3\/2\/3 +lagging +b\n/);
   expect(stdout).toMatch(/events-r0-s0 +b +ok +differs +1 +2 /);
   expect(stdout).toMatch(/events-r0-s0 +b +2\/3 +short +repair from a\n/);
-  expect(stdout).toContain(
-    '\n1 segment: 1 lagging.\nMetadata check: mismatch. Not passed: 1 of 1 segment neither identical nor\nbenign.\n',
-  );
+  expect(stdout).toContain('\nNot passed. 1 segment: 1 lagging. Metadata check: mismatch.\n');
 });
 
 test('reports the majority as short when only the minority matches the seal', () => {
@@ -280,13 +278,15 @@ test('prints every reason for not passing exactly once', () => {
   const partly = shown(nodes.slice(0, 2), '--metadata', metadata);
   expect(partly.match(/c: not given/g)).toHaveLength(1);
   expect(partly).toContain('not compared: events-r0-s0, events-r0-s1.');
-  expect(partly).toContain('Metadata check: ok. Not passed: replicas not given (c).');
+  expect(partly).toMatch(
+    /Not passed: replicas not given \(c\)\. 2 segments: [^.]+\. Metadata check: ok\. $/,
+  );
   expect(shown(nodes.slice(0, 1))).toContain(
-    'Metadata check: unavailable. Not passed: no metadata; nothing to compare, no segment has two copies.',
+    'Not passed: no metadata; nothing to compare, no segment has two copies.',
   );
   const moved = metadataFile(root, ['a', 'b', 'c'], { byte_size: RECORDS.length - 1 });
   expect(shown(nodes, '--metadata', moved)).toContain(
-    'Metadata check: mismatch. Not passed: 1 of 1 segment with copies that match each other but not the seal.',
+    'Not passed: 1 of 1 segment with copies that match each other but not the seal. 1 segment: 1 identical. Metadata check: mismatch.',
   );
 });
 

@@ -132,7 +132,7 @@ describe('exit codes', () => {
     const copy = join(tempDirectory(), 'events-r0-s1');
     const bytes = framesOf(0, 3);
     const path = writeLog(copy, 0, Buffer.concat([bytes, Buffer.from('garbage, no record')]));
-    expect(malachi(['inspect', path]).stdout).toContain('Repair:');
+    expect(malachi(['inspect', path]).stdout).toContain('To repair');
     const marker = (end: number): string =>
       `end_offset=${end}\nrecords=${end}\nbyte_size=${bytes.length}\n`;
     writeFileSync(join(copy, 'SETTLED'), marker(3));
@@ -141,10 +141,10 @@ describe('exit codes', () => {
     expect(settled.stdout).toContain(
       'Settled: the SETTLED marker confirms that the preceding records match',
     );
-    expect(settled.stdout).not.toContain('Repair:');
+    expect(settled.stdout).not.toContain('To repair');
     expect(inspectJson(copy).answer.files[0]).toMatchObject({ settled: true });
     writeFileSync(join(copy, 'SETTLED'), marker(4));
-    expect(malachi(['inspect', copy]).stdout).toContain('Repair:');
+    expect(malachi(['inspect', copy]).stdout).toContain('To repair');
   });
 
   test('labels a file in the working directory by its file name', () => {

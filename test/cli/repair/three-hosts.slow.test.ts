@@ -65,9 +65,9 @@ test('repairs corruption on three separate hosts by transferring exported ranges
   let at = '';
   let place = '';
   for (const line of before.result.split('\n')) {
-    const [, node] = /^(?:On|To repair) ([^\s:,]+)/.exec(line) ?? [];
+    const [, node] = /^\d+\. (?:On|To repair) ([^\s:,]+)/.exec(line) ?? [];
     if (node !== undefined) at = hostOf(node);
-    if (!line.startsWith('  ') || at === '') continue;
+    if (!line.startsWith('     ') || at === '') continue;
     const command = line.trim();
     if (!/^(?:malachi|mkdir) /.test(command)) {
       const [, from, path = ''] = /^(malachi@n\d):(.*)$/.exec(command) ?? [];

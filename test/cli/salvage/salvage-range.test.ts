@@ -15,7 +15,7 @@ describe('advice about the output file', () => {
     const named = join(directory, 'all.log');
     const { stderr } = malachi(['salvage', golden('five-records'), '--out', named]);
     expect(stderr).toContain(`Rename the file to ${LOG} (its first offset)`);
-    expect(stderr).toContain(`\n  Next: mv -n -- ${named} ${join(directory, LOG)}\n`);
+    expect(stderr).toContain(`\n  mv -n -- ${named} ${join(directory, LOG)}\n`);
   });
 
   test.each([

@@ -13,14 +13,17 @@ function quote(word: string): string {
  * Runs the CLI with a pseudo-terminal for prompts and captures stdout separately.
  *
  * @param typed the keyboard input.
+ * @param showsStdout send stdout to the terminal too.
  */
 export function onTerminal(
   args: readonly string[],
   typed: string,
   cwd: string,
+  showsStdout = false,
 ): { status: number | null; terminal: string; stdout: string } {
   const out = join(tempDirectory(), 'stdout');
-  const line = `stty cols 80; ${[process.execPath, bin, ...args].map(quote).join(' ')} > ${quote(out)}`;
+  const redirection = showsStdout ? '' : ` > ${quote(out)}`;
+  const line = `stty cols 80; ${[process.execPath, bin, ...args].map(quote).join(' ')}${redirection}`;
   const run = spawnSync('script', ['-qec', line, '/dev/null'], {
     encoding: 'utf8',
     input: typed,
@@ -31,6 +34,6 @@ export function onTerminal(
   return {
     status: run.status,
     terminal: run.stdout.replaceAll('\r', ''),
-    stdout: readFileSync(out, 'utf8'),
+    stdout: showsStdout ? '' : readFileSync(out, 'utf8'),
   };
 }

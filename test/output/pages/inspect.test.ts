@@ -29,7 +29,7 @@ function rootsOf(...cases: string[][]): string[] {
   });
 }
 
-const REPAIR = /Repair: stop the nodes, then rebuild the corrupt copies from intact records/g;
+const REPAIR = /^To repair [^.]+\sfrom\sintact\srecords\son\sother\sreplicas,\sstop\sthe\snodes/gm;
 
 describe('every finding has a next step', () => {
   test('suggests repair or salvage for records after the corruption', async () => {
@@ -37,7 +37,7 @@ describe('every finding has a next step', () => {
     const path = join(root, 'rot-middle-frame', '00000000000000000000.log');
     const text = await render([root]);
     expect(text).toContain(
-      `  Without another copy, extract the intact records:\n    malachi salvage ${path} --out rescued/n1.rot-middle-frame.00000000000000000000.log\n`,
+      `\nWithout another copy, extract the intact records:\n  malachi salvage ${path} --out rescued/n1.rot-middle-frame.00000000000000000000.log\n`,
     );
     expect(text.match(REPAIR)).toHaveLength(1);
   });
@@ -48,7 +48,7 @@ describe('every finding has a next step', () => {
     ['out of sequence', 'offsets-jump'],
   ])('suggests repair from an intact copy: %s', async (_, name) => {
     const text = await render(rootsOf([name]));
-    expect(text).toContain('\n  Repair: use an intact copy, as described below.\n');
+    expect(text).toContain(`\nTo repair ${name} from intact records`);
     expect(text.match(REPAIR)).toHaveLength(1);
     expect(text).not.toContain('--out');
   });
@@ -64,12 +64,12 @@ describe('every finding has a next step', () => {
     const text = await render([root]);
     expect(text).toContain(`${state} index ${join(root, name)}`);
     expect(text).toContain(`among them 1 with a ${state} index.`);
-    expect(text).toContain(`  Next: malachi reindex ${join(root, name)}`);
-    expect(text).not.toContain('Repair');
+    expect(text).toContain(`To rebuild the indexes:\n  malachi reindex ${join(root, name)}`);
+    expect(text).not.toMatch(/repair/i);
   });
 
   test('prints repair advice once, and omits it if the node recovers by itself', async () => {
-    expect(await render(rootsOf(['torn-payload', 'five-records']))).not.toContain('Repair');
+    expect(await render(rootsOf(['torn-payload', 'five-records']))).not.toMatch(/repair/i);
     const many = await render(rootsOf(['rot-magic', 'torn-sealed', 'rot-middle-frame']));
     expect(many.match(REPAIR)).toHaveLength(1);
   });
@@ -78,9 +78,9 @@ describe('every finding has a next step', () => {
 test('notes index and sequence findings in the row and counts the file as clean', async () => {
   const roots = rootsOf(['index-entry-past-end', 'offsets-jump', 'five-records']);
   const text = await render(roots, {}, 100);
-  expect(text).toMatch(/^SEGMENT +BASE OFFSET +STATE +NOTE /m);
-  expect(text).toMatch(/^index-entry-past-end +0 +clean +sealed, bad index +5 /m);
-  expect(text).toMatch(/^offsets-jump +0 +clean +out of sequence +6 /m);
+  expect(text).toMatch(/^SEGMENT +BASE OFFSET +STATE +RECORDS /m);
+  expect(text).toMatch(/^index-entry-past-end +0 +clean, sealed, bad index +5 /m);
+  expect(text).toMatch(/^offsets-jump +0 +clean, out of sequence +6 /m);
   expect(text.replace(/\s+/g, ' ')).toContain(
     '3 files, 16 records: 3 clean; among them 1 with a bad index and 1 out of sequence.',
   );
@@ -89,9 +89,9 @@ test('notes index and sequence findings in the row and counts the file as clean'
 test('wraps prose at 80 columns without a terminal, but never commands or rows', async () => {
   const text = await render([goldenRoot], { hex: true }, Infinity);
   const long = text.split('\n').filter((line) => line.length > 80);
-  expect(
-    long.filter((line) => !/^ {2}(Next:| ) malachi |^\S+ {2,}\d+ |^SEGMENT|\.log$/.test(line)),
-  ).toEqual([]);
+  expect(long.filter((line) => !/^ {2}malachi |^\S+ {2,}\d+ |^SEGMENT|\.log$/.test(line))).toEqual(
+    [],
+  );
   expect(text).not.toMatch(/malachi salvage \S+$/m);
 });
 

@@ -113,7 +113,7 @@ test.each(FILE_FINDING_KEYS)('reports only %s, and the suggested fix clears it',
   });
 
   run('reindex c/a --apply');
-  if (!stdout.includes('Next: malachi reindex')) {
+  if (!stdout.includes('\n  malachi reindex')) {
     expect(await findings()).toEqual([kind]);
     run(`repair ${given} --apply`);
   }
