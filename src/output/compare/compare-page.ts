@@ -4,7 +4,6 @@ import { damagedVerdict, missingCopy } from '../../policy/findings/copies.js';
 import { legendOf, type Legend } from '../../policy/findings/finding.js';
 import {
   COMPARE_VERDICTS,
-  passes,
   type CompareVerdict,
   type ComparedSegment,
 } from '../../policy/model/compare-verdict.js';
@@ -32,7 +31,7 @@ import { renderStreamEnd } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
 import { BufferedTable, Table, type Column } from '../table.js';
 import { NeedsTable } from './needs-table.js';
-import { compareRemarks, compareVerdict, SegmentNotes } from './compare-summary.js';
+import { compareRemarks, compareVerdict, paintVerdict, SegmentNotes } from './compare-summary.js';
 import type { Style } from '../style.js';
 import { number, numberOr, count } from '../words.js';
 import { labelOf } from '../labels.js';
@@ -127,7 +126,7 @@ export class ComparisonPage implements Page<ComparedSegment, ComparisonEnd> {
     ];
     const { hasAgents = false, run } = this.#options;
     const parts = {
-      verdict: compareVerdict(result, notes, (verdict) => paintVerdict(verdict, style), style),
+      verdict: compareVerdict(result, notes, style),
       exceptions:
         lines.map((line) => listEntry('', line, style, 2)).join('') +
         unreachedText(result.unreached, style),
@@ -156,12 +155,6 @@ function segmentRow(segment: ComparedSegment, hasMetadata: boolean, style: Style
 function controlText({ control, unlisted }: ComparedSegment): string {
   if (control === null) return unlisted ? 'not listed' : 'unknown';
   return control.state === 'sealed' ? `sealed at ${control.length}` : 'active';
-}
-
-function paintVerdict(verdict: CompareVerdict, style: Style): (text: string) => string {
-  const { green, yellow, red } = style.chalk;
-  if (passes(verdict)) return green;
-  return verdict === 'lagging' || verdict === 'extra' ? yellow : red;
 }
 
 function copyRows({ segment, copies, control, offSeal }: ComparedSegment): string[][] {
@@ -227,9 +220,6 @@ interface ExportsToShow extends ExportSet {
   readonly pieces: readonly PlacedPiece[];
 }
 
-/** An instruction, and the commands or files that it introduces. */
-type Instruction = readonly [text: string, lines: readonly string[]];
-
 /** Renders the steps of a cross-host repair: export ranges, copy them, and repair each target. */
 function renderExportSteps(
   { pieces, run }: ExportsToShow,
@@ -238,26 +228,29 @@ function renderExportSteps(
 ): string {
   const byNode = [...groupBy(pieces, (piece) => piece.for)];
   const shownExports = byNode.flatMap(([, group]) => group.slice(0, SHOWN_EXPORTS));
-  const steps = [
-    ...[...groupBy(shownExports, (piece) => piece.from)].map(([from, group]): Instruction => [
-      `On ${from}, export the records that other replicas need:`,
-      salvageCommands({ pieces: group, run }).map(renderCommand),
-    ]),
-    ...byNode.flatMap(([node, group]) => repairSteps(node, { pieces: group, run }, call)),
-  ];
-  return steps
-    .map(([text, lines], at) => {
-      const label = `${at + 1}. `;
-      return listEntry(label, safeText(text), style) + indented(lines, label.length + 2);
-    })
-    .join('');
+  let steps = 0;
+  const step: RenderStep = (text, lines) => {
+    const label = `${++steps}. `;
+    return listEntry(label, safeText(text), style) + indented(lines, label.length + 2);
+  };
+  let text = '';
+  for (const [from, group] of groupBy(shownExports, (piece) => piece.from)) {
+    const commands = salvageCommands({ pieces: group, run }).map(renderCommand);
+    text += step(`On ${from}, export the records that other replicas need:`, commands);
+  }
+  for (const [node, group] of byNode) text += repairSteps(node, { pieces: group, run }, call, step);
+  return text;
 }
+
+/** Renders the next numbered instruction, followed by its commands or files. */
+type RenderStep = (text: string, lines: readonly string[]) => string;
 
 function repairSteps(
   node: string,
   { pieces, run }: ExportsToShow,
   call: CommandCall,
-): Instruction[] {
+  step: RenderStep,
+): string {
   const shownExports = pieces.slice(0, SHOWN_EXPORTS);
   const records = sumOf(pieces, (piece) => piece.records);
   const bytes = sumOf(pieces, (piece) => piece.bytes);
@@ -274,15 +267,11 @@ function repairSteps(
   const repairs = [...groupBy(shownExports, (piece) => piece.segment)].map(([segment, group]) =>
     renderCommand(remoteRepairCall({ node, root, segment, pieces: group, run }, metadata)),
   );
-  return [
-    [
-      `To repair ${node}, copy ${count(records, 'record')} (${count(bytes, 'byte')}) from other hosts.${more} On its host:`,
-      [renderCommand(['mkdir', '-p', stagingDirectoryOf(root)])],
-    ],
-    [
-      'Copy these files into that directory:',
-      filesToCopy({ pieces: shownExports, run }, metadata).map(safeText),
-    ],
-    [`${conflicts}Stop the node, then preview the repair on its host:`, repairs],
-  ];
+  const purpose = `To repair ${node}, copy ${count(records, 'record')} (${count(bytes, 'byte')}) from other hosts.${more}`;
+  const files = filesToCopy({ pieces: shownExports, run }, metadata).map(safeText);
+  return (
+    step(`${purpose} On its host:`, [renderCommand(['mkdir', '-p', stagingDirectoryOf(root)])]) +
+    step('Copy these files into that directory:', files) +
+    step(`${conflicts}Stop the node, then preview the repair on its host:`, repairs)
+  );
 }

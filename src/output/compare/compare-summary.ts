@@ -125,16 +125,21 @@ function names(list: readonly string[]): string {
   return `${safeText(list.slice(0, SHOWN_NAMES).join(', '))}${more}`;
 }
 
+export function paintVerdict(verdict: CompareVerdict, style: Style): (text: string) => string {
+  const { green, yellow, red } = style.chalk;
+  if (passes(verdict)) return green;
+  return verdict === 'lagging' || verdict === 'extra' ? yellow : red;
+}
+
 /** The overall result, with the reasons for a failure, and the totals. */
 export function compareVerdict(
   comparisonEnd: ComparisonEnd,
   notes: SegmentNotes,
-  paint: (verdict: CompareVerdict) => (text: string) => string,
   style: Style,
 ): string {
   const { verdicts, control, passed, segments } = comparisonEnd.summary;
   const states = breakdown(COMPARE_VERDICTS, verdicts, (amount, verdict) =>
-    paint(verdict)(`${amount} ${labelOf(verdict)}`),
+    paintVerdict(verdict, style)(`${amount} ${labelOf(verdict)}`),
   );
   const why = passed ? '' : reasons(comparisonEnd, notes).join('; ');
   const result = passed ? style.chalk.green('Passed') : style.chalk.red('Not passed');
@@ -151,7 +156,7 @@ function reasons(
 ): string[] {
   const hasBadVerdict = COMPARE_VERDICTS.some((one) => !passes(one) && summary.verdicts[one] > 0);
   const total = count(summary.segments, 'segment');
-  const causes = [
+  const failures = [
     ...(summary.control === 'unavailable' ? ['no metadata'] : []),
     ...(summary.content === null ? ['nothing to compare, no segment has two copies'] : []),
     ...(offSeal > 0
@@ -163,5 +168,5 @@ function reasons(
     ...(skipped.length > 0 ? [`${count(skipped.length, 'segment')} not compared`] : []),
     ...(errors.length > 0 ? [`${count(errors.length, 'path')} not read`] : []),
   ];
-  return causes.length > 0 || hasBadVerdict ? causes : [ALL_EMPTY];
+  return failures.length > 0 || hasBadVerdict ? failures : [ALL_EMPTY];
 }

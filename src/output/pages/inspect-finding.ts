@@ -5,6 +5,7 @@ import { findingsIn } from '../../policy/findings/kinds.js';
 import { WARNING, displayName } from '../../policy/findings/finding.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { gapText } from '../../policy/findings/logs.js';
+import { renderHexView } from '../hex-view.js';
 import { paragraph, indented, suggestCommand } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
 import { proseColumns, type Style } from '../style.js';
@@ -37,7 +38,8 @@ export function renderFinding(file: FileReport, style: Style): string {
       text.startsWith(WARNING) ? style.chalk.red.bold(line) : line,
     ),
   );
-  return `${paint(heading)} ${style.chalk.bold(safeText(file.path))}\n${indented(lines)}`;
+  const hex = file.hex ? `\n${renderHexView(file.hex, style)}` : '';
+  return `${paint(heading)} ${style.chalk.bold(safeText(file.path))}\n${indented(lines)}${hex}\n`;
 }
 
 /** Describes a gap or overlap between consecutive log files of a segment. */

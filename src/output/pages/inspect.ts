@@ -1,7 +1,7 @@
 import { basename, dirname, relative, resolve } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
 import { parseSegmentName } from '../../format/layout/names.js';
-import { renderCommand, type CommandCall } from '../../policy/common/command-call.js';
+import { renderCommand } from '../../policy/common/command-call.js';
 import { planTargetsCommandLine } from '../command-line.js';
 import type { RunView } from '../page.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
@@ -11,7 +11,6 @@ import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findi
 import { hasRecordsAfterCorruption } from '../../policy/findings/files.js';
 import { displayName } from '../../policy/findings/finding.js';
 import { placeholderLines, type PlaceholderRange } from '../../policy/findings/placeholders.js';
-import { renderHexView } from '../hex-view.js';
 import { breakdown, paragraphs, suggestCommands } from '../prose.js';
 import { renderStreamEnd } from '../result-page.js';
 import { FILE_COLUMNS, renderTable, type Cell, type Column } from '../table.js';
@@ -38,11 +37,12 @@ const TOPIC_COLUMNS: readonly Column[] = [
   { head: 'FILE BYTES', align: 'right' },
 ];
 
+/** `lacksMetadata` is set if `diagnose` would find no metadata for the same operands. */
+type InspectionView = RunView & { readonly lacksMetadata?: boolean };
+
 /** Text output of `inspect`: a table per log directory, a paragraph per finding, then totals. */
 export class InspectionPage {
-  readonly #style: Style;
-  readonly #call: CommandCall;
-  readonly #lacksMetadata: boolean;
+  readonly #view: InspectionView;
   readonly #operands: ReadonlySet<string>;
   readonly #salvageDirectory: () => string;
   readonly #render: RenderCall;
@@ -60,20 +60,18 @@ export class InspectionPage {
   #hasPartialOperand = false;
 
   /**
-   * @param view `lacksMetadata` is set if `diagnose` would find no metadata for the same operands.
    * @param salvageDirectory returns the directory for salvaged files.
    * @param listsFiles whether to print a row for each file.
    */
   constructor(
-    { call, style, lacksMetadata = false }: RunView & { readonly lacksMetadata?: boolean },
+    view: InspectionView,
     salvageDirectory: () => string,
     listsFiles = true,
     render: RenderCall = renderCommand,
   ) {
+    const { call, style } = view;
+    this.#view = view;
     this.#render = render;
-    this.#style = style;
-    this.#call = call;
-    this.#lacksMetadata = lacksMetadata;
     this.#operands = new Set(call.operands?.map((path) => resolve(path)));
     this.#salvageDirectory = salvageDirectory;
     this.#tables = listsFiles ? new RootTables(COLUMNS, (file) => rowOf(file, style), style) : null;
@@ -93,7 +91,7 @@ export class InspectionPage {
   }
 
   #addFinding(file: FileReport): void {
-    this.#findings += `${renderFinding(file, this.#style)}${hexView(file, this.#style)}\n`;
+    this.#findings += renderFinding(file, this.#view.style);
     const remedies = findingsIn(file).map((kind) => kind.remedy(file));
     if (remedies.includes('repair')) this.#toRepair.add(file.segment);
     if (remedies.includes('reindex'))
@@ -103,20 +101,20 @@ export class InspectionPage {
   }
 
   end(end: InspectionEnd): string {
-    const style = this.#style;
+    const { call, style, lacksMetadata = false } = this.#view;
     const planLine =
       this.#hasSegments && !this.#hasPartialOperand
-        ? planTargetsCommandLine(this.#call, planDirectory([...this.#roots]))
+        ? planTargetsCommandLine(call, planDirectory([...this.#roots]))
         : null;
     const remarks = [
       ...placeholderLines(this.#placeholders),
       ...ignoredFilesRemarks(end.ignoredFiles),
-      ...(planLine === null ? [] : [this.#lacksMetadata ? `${UNCHECKED} ${NO_RAFT}` : UNCHECKED]),
+      ...(planLine === null ? [] : [lacksMetadata ? `${UNCHECKED} ${NO_RAFT}` : UNCHECKED]),
     ];
     for (const { before } of end.gaps) this.#toRepair.add(basename(dirname(before)));
     const gaps = end.gaps.map((gap) => renderGap(gap, style)).join('');
     const next =
-      renderAdvice([...this.#toRepair], planLine, this.#lacksMetadata, style) +
+      renderAdvice([...this.#toRepair], planLine, lacksMetadata, style) +
       suggestCommands(
         'Without another copy, extract the intact records',
         this.#salvageLines,
@@ -148,10 +146,6 @@ function renderTopics(totals: readonly TopicTotal[], style: Style): string {
     ...[segments, records, validBytes, fileBytes].map((amount) => number(amount)),
   ]);
   return rows.length === 0 ? '' : `${renderTable(TOPIC_COLUMNS, rows, style)}\n`;
-}
-
-function hexView({ hex }: FileReport, style: Style): string {
-  return hex ? `\n${renderHexView(hex, style)}` : '';
 }
 
 function rowOf(file: FileReport, style: Style): (Cell | string)[] {

@@ -55,7 +55,6 @@ export class RepairPage {
   readonly #tally: RepairTally = {
     segments: 0,
     unresolvedSegments: 0,
-    copies: 0,
     areNew: false,
     conflicts: new Set(),
     absent: new Set(),
@@ -84,7 +83,6 @@ export class RepairPage {
     }
     for (const copy of segment.copies) {
       const { outcome, replica } = copy;
-      this.#tally.copies++;
       this.#tally.areNew ||= replica === null;
       if (outcome !== 'whole' || replica === null) {
         this.#rows.push(rowOf(segment.segment, copy, this.#run));

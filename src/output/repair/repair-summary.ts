@@ -1,5 +1,6 @@
 import {
   REPAIR_OUTCOMES,
+  countCopies,
   countRepaired,
   type RepairEnd,
   type RepairOutcome,
@@ -48,7 +49,6 @@ export interface RepairTally {
   segments: number;
   /** Segments that cause a nonzero exit code even after the repair. */
   unresolvedSegments: number;
-  copies: number;
   /** Whether the repaired copies are written to a separate log directory. */
   areNew: boolean;
   /** The kinds of conflict between records. Conflicts with the metadata are reported per copy. */
@@ -161,9 +161,10 @@ const REPAIRED_OUTCOMES: readonly RepairOutcome[] = ['mended', 'healed', 'splice
 
 export function verdictOf(
   { summary, errors }: RepairEnd,
-  { segments, unresolvedSegments, copies }: RepairTally,
+  { segments, unresolvedSegments }: RepairTally,
   view: ChangeView,
 ): string {
+  const copies = countCopies(summary);
   if (copies === 0) return 'No copy to repair was found.';
   const head = `${count(copies, 'copy', 'copies')} of ${count(segments, 'segment')}`;
   const failures = countBlockingProblems(errors);
