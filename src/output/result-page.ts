@@ -23,9 +23,9 @@ export type ResultView = Pick<ChangeView, 'style' | 'willPrompt' | 'wasPreviewed
 /** A prompt repeats the verdict in place of the next command. The result after it omits the rows. */
 export function renderResult(parts: ResultParts, view: ResultView): string {
   const verdict = verdictText(parts, view);
-  const rows = view.wasPreviewed ? '' : (parts.rows ?? '');
+  const { rows } = parts;
   const closing = closingText(parts, view);
-  if (rows === '') return verdict + closing;
+  if (!rows || view.wasPreviewed) return verdict + closing;
   return joinSections([verdict, rows, closing, view.willPrompt ? verdict : '']);
 }
 
@@ -43,7 +43,7 @@ function closingText({ exceptions = '', undo, next = '' }: ResultParts, view: Re
   return exceptions + undoText(undo, view) + (view.willPrompt ? '' : next);
 }
 
-export function undoText(run: UndoableRun | undefined, { style }: ResultView): string {
+function undoText(run: UndoableRun | undefined, { style }: ResultView): string {
   if (!run) return '';
   return suggestCommand('To undo, before any node starts', renderCommand(run.undo), style);
 }

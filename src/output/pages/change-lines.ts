@@ -1,20 +1,14 @@
-import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { countBlockingProblems, type Problem } from '../../engine/runtime/problem.js';
 import { count } from '../../basics/counting.js';
 import { applyCommandLine, diagnoseCommandLine, planCommandLine } from '../command-line.js';
 import type { ChangeView, RunView } from '../page.js';
-import { paragraph, breakdown, indented, suggestCommand } from '../prose.js';
+import { paragraph, breakdown, suggestCommand } from '../prose.js';
 import { labelOf } from '../labels.js';
-import { hasOption, renderCommand } from '../../policy/common/command-call.js';
+import { hasOption } from '../../policy/common/command-call.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
 import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
 
 /* Text shared by all commands that modify files. */
-
-/** The first line of a dry run. Omitted when the plan is followed by a confirmation prompt. */
-export function dryRunBanner({ applied, willPrompt, style }: ChangeView): string {
-  return applied || willPrompt ? '' : `${style.chalk.bold('Dry run: nothing was changed.')}\n\n`;
-}
 
 /** Replaces all other advice while another command holds a lock. Otherwise `null`. */
 export function waitText(errors: readonly Problem[], { style }: RunView): string | null {
@@ -29,8 +23,8 @@ export function applyText(
   hasChanges: boolean,
   errors: readonly Problem[],
 ): string {
-  const { applied, willPrompt, call, style } = view;
-  if (applied || willPrompt) return '';
+  const { applied, call, style } = view;
+  if (applied) return '';
   const line = hasChanges ? applyCommandLine(call) : null;
   return waitText(errors, view) ?? suggestCommand(applyLabel(errors), line, style);
 }
@@ -60,11 +54,6 @@ export function failedPathsText(errors: readonly Problem[]): string {
 
 export function noBackupWarning(loss: string): string {
   return `DATA LOSS: quarantine is disabled, so ${loss} cannot be restored.`;
-}
-
-/** The last lines of a run that has backups. */
-export function undoText({ id, undo }: UndoableRun, subject = `run ${id}`): string {
-  return `To undo ${subject}, before any node starts:\n${indented([renderCommand(undo)])}`;
 }
 
 /**

@@ -153,19 +153,19 @@ function incompleteText({ plan, errors }: PlanRun, verb: 'applied' | 'undone'): 
 
 function appliedVerdict(run: PlanRun): string {
   const { plan, nodes } = run;
-  if (nodes.some(hasFailed)) return incompleteText(run, 'applied');
   const isRepeat =
     changedNodes(run).length > 0 && nodes.every(({ changedCopies }) => changedCopies === 0);
-  const outcome = isRepeat
+  return isRepeat
     ? `Plan ${plan.id} was already applied. Nothing was changed now.`
     : `Applied plan ${plan.id}, which ${safeText(planSummary(plan))}.`;
-  return run.diagnosis ? outcome : `${outcome} ${NOT_VERIFIED}`;
 }
 
 function appliedParts(run: PlanRun, view: PlanRunView): ResultParts {
   const { plan, nodes, diagnosis } = run;
   const { style } = view;
-  const found = diagnosis && diagnosisParts(diagnosis, { ...view, isFresh: true }, style);
+  const check = diagnosis
+    ? diagnosisParts(diagnosis, { ...view, isFresh: true }, style)
+    : { verdict: NOT_VERIFIED, rows: '', exceptions: '', next: renderNext(run.next, style) };
   const start = diagnosis?.summary.isHealthy
     ? healthyStartSentences(diagnosis).join(' ')
     : undefined;
@@ -185,14 +185,16 @@ function appliedParts(run: PlanRun, view: PlanRunView): ResultParts {
     ...refilledWarnings(run),
   ];
   // The salvage's steps include the start.
-  const next = steps.length > 0 && start ? '' : (found?.next ?? renderNext(run.next, style));
+  const next = steps.length > 0 && start ? '' : check.next;
   return {
-    verdict: [appliedVerdict(run), ...(found ? [found.verdict] : [])].join(' '),
-    rows: nodes.some(hasFailed) ? nodeTable(run, 'CHANGED NOW', view) : (found?.rows ?? ''),
+    verdict: nodes.some(hasFailed)
+      ? incompleteText(run, 'applied')
+      : `${appliedVerdict(run)} ${check.verdict}`,
+    rows: nodes.some(hasFailed) ? nodeTable(run, 'CHANGED NOW', view) : check.rows,
     exceptions:
       (view.wasPreviewed ? '' : recalledReview(plan, view)) +
       paragraphs(remarks, style) +
-      (found?.exceptions ?? '') +
+      check.exceptions +
       salvage,
     undo: undoableRun(run, view),
     next,

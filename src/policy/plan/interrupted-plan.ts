@@ -180,12 +180,12 @@ export function abandonPlan(volumes: readonly TracedVolume[], run: string): Aban
     volumes.length,
     ...volumes.map(({ marker }) => marker?.nodes.length ?? 1),
   );
-  const found = volumes.map((volume) => {
+  const installed = volumes.map((volume) => {
     const versions = versionsOn(volume);
     const hasRun = versions.old !== undefined && versions.old.digest !== volume.marker?.before;
     return { volume, ...versions, hasRun };
   });
-  const states = withStagedResults(found, members);
+  const states = withStagedResults(installed, members);
   const rivals = states.filter(
     ({ volume, hasRun, result }) => hasRun && !result && isRenamed(volume.marker),
   );

@@ -152,10 +152,13 @@ function rewind(
     if (!state && isInherited) return [[range.id, { tuple: [0n, 0n] }] as const];
     if (!state?.isActive) return [];
     const cursors = [...bySource].flatMap(([source, position]) => {
+      const parent = state.parents[source];
       const offset =
         source === state.parents.length
           ? safeOffset(position, state, range)
-          : parentOffset(position, bySource, draft.state.ranges.get(state.parents[source] ?? ''));
+          : parent === undefined
+            ? null
+            : parentOffset(position, bySource, draft.state.ranges.get(parent));
       return offset === null || isAmbiguous(range, source) ? [] : { source, offset };
     });
     const [first] = cursors.sort((a, b) => a.source - b.source);

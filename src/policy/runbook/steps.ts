@@ -56,7 +56,7 @@ export function recoverySteps(diagnoses: readonly SegmentDiagnosis[], inputs: St
     inputs.usesRaftState && does('refresh_metadata', 'omit_metadata', 'fetch_metadata')(step)
       ? { ...step, raftState: 'used' }
       : step;
-  const stepsFor = (given: StepInputs): Step[] => offerRebuild(listSteps(diagnoses, given), given);
+  const stepsFor = (facts: StepInputs): Step[] => offerRebuild(listSteps(diagnoses, facts), facts);
   const steps = stepsFor(inputs);
   return (offeredBan(steps) ? stepsFor({ ...inputs, isBanned: true }) : steps)
     .map((step) => markUnknownRules(step, inputs.snapshot))
