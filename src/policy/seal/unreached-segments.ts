@@ -26,12 +26,12 @@ export function findUnreached(
   return snapshot.segments.flatMap((segment) => {
     if (segment.state === 'active') return [];
     const seal = sealOf(segment);
-    const copies = segment.replicaSet.map((replica): [string, CopyAtSeal] => {
-      const standing =
-        standings.size > 0 ? standings.get(renderCopyKey({ segment, replica })) : undefined;
-      return [replica, standing ?? bySize(segment, seal, nodes.get(replica))];
-    });
-    return unreachedSegment(segment.name, seal, standingOfSegment(new Map(copies))) ?? [];
+    const copyOn = (replica: string): CopyAtSeal =>
+      (standings.size > 0 ? standings.get(renderCopyKey({ segment, replica })) : undefined) ??
+      bySize(segment, seal, nodes.get(replica));
+    if (segment.replicaSet.some((replica) => copyOn(replica).standing === 'good')) return [];
+    const copies = new Map(segment.replicaSet.map((replica) => [replica, copyOn(replica)]));
+    return unreachedSegment(segment.name, seal, standingOfSegment(copies)) ?? [];
   });
 }
 
