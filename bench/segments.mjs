@@ -1,4 +1,4 @@
-// Measures each command's CPU time and peak memory on many small segments with three replicas.
+// Measures each command's CPU time and peak memory on one thread, on many small segments with three replicas.
 // 300,000 segments take 7 GiB of disk and 2.7 million inodes.
 //
 // npm run bench -- segments [SEGMENTS…]   (10000 30000 100000 300000)
@@ -7,6 +7,7 @@ import { recordFrames, withDirectory } from './files.mjs';
 import { MACHINE, usageOf } from './processes.mjs';
 
 const RECORDS = 4;
+const WITHOUT_JOBS = new Set(['plan-overrun', 'scrub']);
 const given = process.argv.slice(2).map(Number);
 const sizes = given.length > 0 ? given.sort((a, b) => a - b) : [10_000, 30_000, 100_000, 300_000];
 const framesFrom = (offset) => recordFrames(offset, RECORDS, 64);
@@ -17,7 +18,7 @@ withDirectory((directory) => {
     writeCluster(directory, { from: sizes[at - 1], to, records: RECORDS, framesFrom });
     withDirectory((out) => {
       for (const [name, args] of Object.entries(commandsOn(directory, out))) {
-        const usage = usageOf(...args);
+        const usage = usageOf(...args, ...(WITHOUT_JOBS.has(name) ? [] : ['--jobs', '1']));
         (usages[name] ??= []).push(usage);
         console.error(`${to} segments, ${name}: ${cell(usage)}`);
       }

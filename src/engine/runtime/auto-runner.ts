@@ -5,6 +5,8 @@ import type { Progress } from './progress.js';
 
 /** Below this total size, starting a worker costs more time than it saves. */
 const MIN_PARALLEL_BYTES = 32 * 1024 * 1024;
+/** The fixed cost of a job, as bytes. With a cold cache, even a tiny file waits for the disk. */
+const JOB_COST_BYTES = 16 * 1024;
 
 /**
  * Runs small workloads in the calling thread and larger ones in a pool.
@@ -20,7 +22,8 @@ export function autoRunner(
   return {
     run: (kind, jobs) =>
       JobQueue.use(jobs, progress, async function* (queue) {
-        if (workers === 1 || queue.size < 2 || queue.bytes < minParallelBytes) {
+        const cost = queue.bytes + queue.size * JOB_COST_BYTES;
+        if (workers === 1 || queue.size < 2 || cost < minParallelBytes) {
           yield* runInProcess(disk, kind, queue);
           return;
         }

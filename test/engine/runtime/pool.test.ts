@@ -48,6 +48,15 @@ describe('worker threads', () => {
     });
   });
 
+  test('are started for thousands of small files, but not for a few', () => {
+    const root = tempDirectory();
+    const files = Array.from({ length: 2048 }, (_, n) =>
+      blankFile(join(root, `events-r0-s${n}`, LOG), 1),
+    );
+    expect(inspectAfter(LOG_WORKER_STARTS, [root, '--jobs=2']).stderr).toBe('started\n');
+    expect(inspectAfter(LOG_WORKER_STARTS, [...files.slice(0, 9), '--jobs=2']).stderr).toBe('');
+  });
+
   test('are not started for a single file or --jobs=1', () => {
     expect(inspectAfter(LOG_WORKER_STARTS, blankFiles(1)).stderr).toBe('');
     expect(inspectAfter(LOG_WORKER_STARTS, [...blankFiles(4), '--jobs=1']).stderr).toBe('');
