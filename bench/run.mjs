@@ -23,7 +23,7 @@ const BENCHMARKS = {
   report: ['The HTML report in Chromium', ''],
   scrub: ['False positives of scrub beside a writer', '0'],
   segments: ['Time and memory of each command on many segments', '10'],
-  speed: ['The throughput of diagnose and inspect, beside cat', '0.1 1'],
+  speed: ['diagnose and inspect with a warm and a cold cache, beside cat', '0.1 1'],
 };
 
 function run(name, args, options) {

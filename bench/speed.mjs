@@ -1,8 +1,10 @@
-// Compares a diagnosis with a scan, and a scan with `cat`, on 3 x 8 healthy segments. Linux only.
+// Compares a diagnosis with a scan, and a scan with `cat`, on healthy segments. Linux only.
 //
-// Usage: npm run bench -- speed [MIB_PER_COPY [RUNS]]. Defaults: 64 and 5.
+// Usage: npm run bench -- speed [MIB_PER_COPY [RUNS [CASE...]]]. Defaults: 64, 5 and all cases.
+// `warm` and `cold` read 3 x 8 copies of that size. `cold-small` reads 30,000 copies of 4 records.
 import { execFileSync } from 'node:child_process';
 import { statSync, truncateSync, writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { NODES, commandsOn, logName, logOf, writeCluster } from './cluster.mjs';
 import { MIB, median, recordFrames, withDirectory } from './files.mjs';
@@ -11,8 +13,8 @@ import { sized } from './size.mjs';
 
 const SEGMENTS = 8;
 const VALUE_BYTES = 1024;
-const COLD_RUNS = sized(3, 1);
-const [copyMib = 64, runs = 5] = process.argv.slice(2).map(Number);
+const CORES = availableParallelism();
+const [copyMib = 64, runs = 5] = process.argv.slice(2, 4).map(Number);
 
 /** Each row is a command, its baseline and the highest acceptable ratio. */
 const WARM_ROWS = [
@@ -24,18 +26,23 @@ const WARM_ROWS = [
   ['compare --json', 'inspect'],
   ['unequal diagnose', 'inspect'],
 ];
-const COLD_ROWS = [['cat'], ['diagnose', 'cat']];
 
-/** Writes a cluster, and returns its log files and the command lines by name. */
-function createCluster(directory, records) {
-  const framesFrom = (offset) => recordFrames(offset, records, VALUE_BYTES);
-  const layout = { to: SEGMENTS, records, framesFrom };
+/** Writes a cluster, and returns its layout and log files. */
+function writeCopies(directory, segments, records, valueBytes) {
+  const framesFrom = (offset) => recordFrames(offset, records, valueBytes);
+  const layout = { to: segments, records, framesFrom };
   writeCluster(directory, layout);
-  const files = NODES.flatMap((node) =>
-    Array.from({ length: SEGMENTS }, (_, seq) => logOf(directory, node, seq, records)),
-  );
   // Dirty pages cannot be dropped, and writeback would disturb the measurement.
-  execFileSync('sync', files);
+  execFileSync('sync', ['--file-system', directory]);
+  const files = NODES.flatMap((node) =>
+    Array.from({ length: segments }, (_, seq) => logOf(directory, node, seq, records)),
+  );
+  return { layout, files };
+}
+
+/** Writes a cluster, and returns its log files and the warm command lines by name. */
+function createCluster(directory, records) {
+  const { layout, files } = writeCopies(directory, SEGMENTS, records, VALUE_BYTES);
   const { inspect, diagnose, compare } = commandsOn(directory, directory);
   const malachi = (...args) => [process.execPath, bin, ...args, '--jobs', '1'];
   const clusterFile = writeClusterFile(directory);
@@ -88,32 +95,16 @@ function writeClusterFile(directory) {
   return path;
 }
 
-/** Evicts only these files from the page cache. Has no effect on tmpfs. */
-function dropFromCache(files) {
-  for (const file of files)
-    execFileSync('dd', [`if=${file}`, 'iflag=nocache', 'count=0', 'status=none']);
-}
-
-/** Runs the rows in turn, and prints each median minus the median on the tiny cluster. */
-function printRows(rows, { full, tiny }, { clock, count, prepare = () => undefined }) {
-  const samples = rows.map(() => ({ full: [], tiny: [] }));
-  for (let run = 0; run < count; run++) {
-    for (const [at, [name]] of rows.entries()) {
-      samples[at].tiny.push(timed(tiny.commands[name], 0)[clock]);
-      prepare();
-      samples[at].full.push(timed(full.commands[name], 0)[clock]);
-    }
-  }
-  const seconds = Object.fromEntries(
-    rows.map(([name], at) => [name, median(samples[at].full) - median(samples[at].tiny)]),
-  );
-  const bytes = full.files.length * statSync(full.files[0]).size;
+/** Prints each row's time, throughput and ratio to its baseline. */
+function printRows(rows, files, secondsOf) {
+  const bytes = files.length * statSync(files[0]).size;
   for (const [name, baseline, atMost] of rows) {
-    const ratio = seconds[name] / seconds[baseline];
+    const seconds = secondsOf(name);
+    const ratio = baseline && seconds / secondsOf(baseline);
     const cells = [
       name.padEnd(16),
-      `${seconds[name].toFixed(2).padStart(5)} s`,
-      `${(bytes / seconds[name] / 1e9).toFixed(2).padStart(5)} GB/s`,
+      `${seconds.toFixed(2).padStart(5)} s`,
+      `${(bytes / seconds / 1e9).toFixed(2).padStart(5)} GB/s`,
       baseline && `${ratio.toFixed(2).padStart(5)} x ${baseline.padEnd(7)}`,
       atMost && `target <= ${atMost}${ratio > atMost ? '  MISSED' : ''}`,
     ];
@@ -121,17 +112,59 @@ function printRows(rows, { full, tiny }, { clock, count, prepare = () => undefin
   }
 }
 
-withDirectory((directory) => {
-  const records = Math.ceil((copyMib * MIB) / (VALUE_BYTES + 39));
-  const clusters = {
-    full: createCluster(join(directory, 'full'), records),
-    tiny: createCluster(join(directory, 'tiny'), 1),
+/** Measures the rows in turn, and returns each row's samples by name. */
+function sample(rows, measure) {
+  const samples = Object.fromEntries(rows.map(([name]) => [name, []]));
+  for (let run = 0; run < runs; run++) for (const [name] of rows) samples[name].push(measure(name));
+  return samples;
+}
+
+function measureWarm(directory, records) {
+  const full = createCluster(join(directory, 'full'), records);
+  const tiny = createCluster(join(directory, 'tiny'), 1);
+  console.log(`Warm cache, ${full.files.length} copies, CPU time of one job without start-up:`);
+  const samples = sample(WARM_ROWS, (name) =>
+    [tiny, full].map(({ commands }) => timed(commands[name], 0).cpu),
+  );
+  const medianOf = (name, at) => median(samples[name].map((pair) => pair[at]));
+  printRows(WARM_ROWS, full.files, (name) => medianOf(name, 1) - medianOf(name, 0));
+}
+
+/** Runs the commands with their default options, and one `cat` per core as the baseline. */
+function measureCold(directory, { files }, atMost) {
+  const list = join(directory, 'files');
+  writeFileSync(list, files.join('\0'));
+  const inParallel = ['-0', '-a', list, '-P', String(CORES)];
+  const { inspect, diagnose } = commandsOn(directory, directory);
+  const commands = {
+    cat: ['xargs', ...inParallel, '-n', String(Math.ceil(files.length / CORES)), 'cat'],
+    inspect: [process.execPath, bin, ...inspect],
+    diagnose: [process.execPath, bin, ...diagnose],
   };
-  console.log(MACHINE);
-  console.log(`3 x ${SEGMENTS} copies of ${copyMib} MiB, one job, start-up subtracted`);
-  console.log(`Warm cache, CPU time, median of ${runs}:`);
-  printRows(WARM_ROWS, clusters, { clock: 'cpu', count: runs });
-  console.log(`Cold cache, elapsed time, median of ${COLD_RUNS}:`);
-  const prepare = () => dropFromCache(clusters.full.files);
-  printRows(COLD_ROWS, clusters, { clock: 'elapsed', count: COLD_RUNS, prepare });
-});
+  // Evicts only these files from the page cache. Has no effect on tmpfs.
+  const evict = [...inParallel, '-I{}', 'dd', 'if={}', 'iflag=nocache', 'count=0', 'status=none'];
+  const rows = [['cat'], ['inspect', 'cat', atMost], ['diagnose', 'cat', atMost]];
+  // The first read of a file also updates its access time.
+  timed(commands.cat, 0);
+  console.log(`Cold cache, ${files.length} copies, elapsed time of ${CORES} jobs with start-up:`);
+  const samples = sample(rows, (name) => {
+    execFileSync('xargs', evict, { env: { PATH: process.env.PATH } });
+    return timed(commands[name], 0).elapsed;
+  });
+  printRows(rows, files, (name) => median(samples[name]));
+  for (const [name] of rows) console.log(`  all runs of ${name}: ${samples[name].join(' ')}`);
+}
+
+const records = Math.ceil((copyMib * MIB) / (VALUE_BYTES + 39));
+const CASES = {
+  warm: (directory) => measureWarm(directory, records),
+  cold: (directory) =>
+    measureCold(directory, writeCopies(directory, SEGMENTS, records, VALUE_BYTES), 1.25),
+  'cold-small': (directory) =>
+    measureCold(directory, writeCopies(directory, sized(10_000, 2), 4, 64), 3),
+};
+const names = process.argv.length > 4 ? process.argv.slice(4) : Object.keys(CASES);
+if (!names.every((name) => Object.hasOwn(CASES, name)))
+  throw new Error(`expected cases among: ${Object.keys(CASES).join(', ')}`);
+console.log(`${MACHINE}; large copies of ${copyMib} MiB, medians of ${runs}`);
+for (const name of names) withDirectory(CASES[name]);
