@@ -36,7 +36,8 @@ export function renderStreamEnd(parts: Omit<ResultParts, 'rows'>, view: ResultVi
 
 function verdictText({ verdict }: ResultParts, { applied, willPrompt, style }: ResultView): string {
   const isDryRun = applied === false && !willPrompt;
-  return paragraph(verdict, style) + (isDryRun ? 'Dry run: nothing was changed.\n' : '');
+  const lines = [...verdict.split('\n'), ...(isDryRun ? ['Dry run: nothing was changed.'] : [])];
+  return lines.map((line) => paragraph(line, style)).join('');
 }
 
 function closingText({ exceptions = '', undo, next = '' }: ResultParts, view: ResultView): string {

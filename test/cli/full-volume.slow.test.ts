@@ -118,7 +118,9 @@ describe.each(Object.entries(MOUNTS))('%s', (_, mount) => {
     expect(malachi(`${SETTLE} ${QUARANTINE}`).stderr).not.toContain('--quarantine DIR');
     free(65536);
     expect(malachi(`${SETTLE} ${QUARANTINE}`).stderr).toContain('--quarantine DIR');
-    expect(malachi(`${SETTLE} --quarantine elsewhere ${APPLY}`).stdout).toContain('1 truncated');
+    expect(malachi(`${SETTLE} --quarantine elsewhere ${APPLY}`).stdout).toContain(
+      'Truncated 1 copy',
+    );
   });
 });
 
@@ -191,7 +193,7 @@ test('lets root use the reserve of an ext4 volume that is full for the node', as
   const { sh, malachi, freeBytes } = await mounted(context, ext4('128M', 20), large());
   sh(`fallocate -l ${freeBytes()} v/filler`);
   expect(freeBytes()).toBe(0);
-  expect(malachi(`${SETTLE} ${QUARANTINE} ${APPLY}`).stdout).toContain('1 truncated');
+  expect(malachi(`${SETTLE} ${QUARANTINE} ${APPLY}`).stdout).toContain('Truncated 1 copy');
 });
 
 test('needs write access only to the volumes that a plan changes', async (context) => {

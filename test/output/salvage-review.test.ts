@@ -85,7 +85,7 @@ test('prints the assumptions, and advises against sharding, only if nothing surv
   expect(adviceFor(nothing)).toContain('MALACHI_LOG_VNODES');
   expect(review(group('log'))).not.toContain('assumptions');
   expect(adviceFor(group('log'))).toMatch(
-    /^1\. Until .* every node\. .* Malachi's source code[^.]*\. \w+ORPHAN_SWEEP=report 2\. Once .* old Raft directory back\. $/,
+    /^1\. Until .* every node, .* Malachi's source code[^.]*\. \w+ORPHAN_SWEEP=report 2\. Once .* old Raft directory back\. $/,
   );
 });
 

@@ -92,7 +92,7 @@ describe('volumes', () => {
     follow(diagnose().steps);
     expect(text(firstLog('n3'))).toBe(text(firstLog('n1')));
     expect(page()).toMatch(
-      /^No corruption.*no usable Raft state.*start n1\S+ and n2\S+ together.*Then start n3\S+ once with MALACHI_ADOPT/,
+      /^1 node has no usable Raft state.*No corruption.*start n1\S+ and n2\S+ together.*Then start n3\S+ once with MALACHI_ADOPT/,
     );
   });
 
@@ -137,20 +137,21 @@ describe('volumes', () => {
 });
 
 describe('without current metadata', () => {
-  test.each(['stale', 'none'])('repairs corruption and ends with a safe start: %s', (metadata) => {
-    const { at, text, diagnose, follow, remove } = volumes('killed');
-    remove('ra');
-    flip(at(firstLog('n1')), 100);
-    const result = diagnose(metadata === 'stale' ? '. --metadata metadata-old.json' : '.');
-    expect(kinds(result)).not.toContain('start');
-    expect(
-      lastChoices(result)
-        .map(({ when }) => when)
-        .join(),
-    ).toMatch(/back up.*block all producers/);
-    follow(result.steps);
-    expect(text(firstLog('n1'))).toBe(text(firstLog('n2')));
-  });
+  test.each(['stale', 'none'])(
+    'repairs corruption, and offers a start only if none is forbidden: %s',
+    (metadata) => {
+      const { at, text, diagnose, follow, remove } = volumes('killed');
+      remove('ra');
+      flip(at(firstLog('n1')), 100);
+      const result = diagnose(metadata === 'stale' ? '. --metadata metadata-old.json' : '.');
+      expect(kinds(result)).not.toContain('start');
+      const choices = lastChoices(result).map(({ when }) => when);
+      if (metadata === 'stale') expect(choices.join()).toMatch(/back up.*block all producers/);
+      else expect([result, choices]).toMatchObject([{ start_order: 'forbidden' }, []]);
+      follow(result.steps);
+      expect(text(firstLog('n1'))).toBe(text(firstLog('n2')));
+    },
+  );
 
   test('reports a gap between segments', () => {
     const { diagnose, page, remove } = volumes('killed');
@@ -186,7 +187,7 @@ describe('without current metadata', () => {
     );
     const result = diagnose();
     expect(result.steps).toMatchObject([{ doubt: 'uncertain' }, { kind: 'diagnose' }]);
-    expect(lastChoices(result)[1]?.when).toContain('block all producers');
+    expect([result, lastChoices(result)]).toMatchObject([{ start_order: 'forbidden' }, []]);
   });
 
   test('diagnose and settle agree that copies which fit an uncertain seal need no change', () => {

@@ -55,7 +55,7 @@ test('plans, reviews, applies and undoes through a prefix that prints a banner',
   expect(review).toMatchObject({
     status: 1,
     stdout: expect.stringMatching(
-      /^Dry run.*orders-r2-s0 +malachi@n1 +truncate +- +2\n/s,
+      /^Plan .*\nDry run.*orders-r2-s0 +malachi@n1 +truncate +- +2\n/s,
     ) as string,
   });
   expect(readTree(join(directory, 'n1'))).toEqual(original);

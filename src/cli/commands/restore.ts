@@ -1,7 +1,6 @@
 import { basename, extname } from 'node:path';
 import { Argument } from 'commander';
 import { InvalidInputError } from '../../errors.js';
-import { count } from '../../output/words.js';
 import { completeResult } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import { remoteNodesError } from '../cluster-file.js';
@@ -120,8 +119,7 @@ async function runRestore(context: Context, options: Options): Promise<void> {
   const result = await confirmAndRun(context, options, {
     run: async (apply, preview) => completeResult(await restore(apply, preview), renderRestoration),
     changes: ({ results }) => results.filter(({ files }) => files.length > 0).length,
-    question: (changes) =>
-      `The node must be stopped. Restore ${count(changes, 'entry', 'entries')}?`,
+    question: () => 'The node must be stopped. Restore these backups?',
   });
   if (!result) return;
   for (const entry of result.unfinished) {

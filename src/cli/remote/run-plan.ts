@@ -9,6 +9,7 @@ import {
 } from '../../output/plan/plan-run-page.js';
 import { errorsBesidePage } from '../../output/diagnosis/remarks.js';
 import { losesData } from '../../policy/plan/copy-files.js';
+import { isFinished, readAppliedPlaces } from '../../operations/plan/applied-file.js';
 import { keptPlans, readPlanFile } from '../../operations/plan/plan-file.js';
 import { planRunInputs, runPlan, type PlanRun } from '../../operations/apply/run-plan.js';
 import { confirmAndRun } from '../confirm-and-run.js';
@@ -78,6 +79,7 @@ export async function runPlanCommand(
             copies,
             path,
             runId: record.id,
+            wasFinished: () => isFinished(readAppliedPlaces(context.disk, path, plan.id)),
             replacedPlans: () => keptPlans(context.disk, path),
           }),
         (result) => planRunDocument(result, { goal, call: context.call, runId: record.id }, path),

@@ -186,10 +186,11 @@ function noteNames(
       note(
         `Assuming that ${isNested ? `${host}:${path}` : target} belongs to ${node}. It has no Raft state.`,
       );
-  // A directory that is named after a listed node needs no assumption.
-  const names = assumed.flatMap(({ host, node, directoryNames }) =>
-    host === null && namesakeOf(directoryNames[0], members) !== node ? node : [],
-  );
+  // The metadata confirms the names if it lists exactly the nodes that the directories are named after.
+  const isConfirmed =
+    assumed.length === members.length &&
+    assumed.every(({ node, directoryNames }) => namesakeOf(directoryNames[0], members) === node);
+  const names = assumed.flatMap(({ host, node }) => (host === null && !isConfirmed ? node : []));
   if (names.length > 0)
     note(
       `Assuming node ${names.length === 1 ? 'name' : 'names'} ${sentenceList(names)}. Override with --node NAME=LOG_DIR.`,

@@ -69,7 +69,7 @@ export function diagnosisParts(
         ? renderSteps(steps, style)
         : joinSections([
             renderOperatorSteps(diagnosis, style) + paragraphs(stagedStartHints(diagnosis), style),
-            renderNext(next, style),
+            renderNext(next, style, diagnosis.operatorSteps?.some(does('rejoin'))),
           ])),
   };
 }

@@ -55,7 +55,10 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
   if (failed !== null) return inconclusive(`No corruption was found in ${total}${failed}`);
   const raft = raftVerdict(diagnosis);
   if (raft !== null)
-    return { tone: 'bad', verdict: `${upperFirst(raft)}. No log file of ${total} is corrupt` };
+    return {
+      tone: 'bad',
+      verdict: `${upperFirst(raft)}. No corruption was found in the records of ${total}`,
+    };
   if (rangeGaps)
     return {
       tone: 'bad',

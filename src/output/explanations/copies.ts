@@ -150,7 +150,7 @@ export const SKIP_TERMS = {
     term: 'uncertain',
     aliases: ['uncommitted', 'unknown_rules', 'ambiguous'],
     summary: 'the Raft state does not prove the metadata of this segment',
-    what: 'Its entry is not known to be committed, or the server may have applied the log differently. No command changes such a segment.',
+    what: 'Its entry is not known to be committed, or the server may have applied the log differently. No command changes such a segment. A rebuild commits such entries, and counts them under UNCOMMITTED.',
     next: 'Supply the Raft directories of all nodes. For unknown_rules, upgrade malachi instead. If it is still uncertain, follow the steps of "malachi diagnose".',
   },
   under_replicated: {

@@ -68,14 +68,14 @@ export const needs: ExplanationGroup = {
         '(unowned), or has a seal that no copy matches (exceeded). It is probably stale or was ' +
         'edited. A listed segment may also have been sealed (rolled, fenced), removed by retention ' +
         "(expired) or recreated (reused), or the nodes' own Raft state may differ (contradicted). " +
-        'repair and settle change such a segment only with ' +
-        '--trust-metadata.',
+        'repair and settle change such a segment only with --trust-metadata. An expired segment ' +
+        'that is no longer listed needs no action: see "malachi explain leftovers".',
       next:
         `Run "${METADATA_LINE}" against a running node, and diagnose with the new file only. ` +
         'If no node is running, run "malachi metadata --ra-dir DIR --out FILE" with the Raft ' +
         'directory of every node, or pass the volumes to diagnose. If the Raft state is not ' +
-        'available either, follow the last step of diagnose: it backs up the unverified copies ' +
-        'and starts the nodes with all producers blocked.',
+        'available either, follow the steps of diagnose. Unless a start is forbidden, they back ' +
+        'up the unverified copies and start the nodes with all producers blocked.',
     },
     {
       term: 'finish',

@@ -12,10 +12,11 @@ import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
 import { LAST_BATCH, confirmedSentences, skippedSentences, unreachedText } from './seal-lines.js';
-import { count, number, sentenceList } from '../words.js';
+import { count, number, sentenceList, shortList } from '../words.js';
 
 /** Row limit for text output. JSON output lists every row. */
 const SHOWN_ROWS = 1000;
+const SHOWN_SKIPS = 5;
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
@@ -95,6 +96,12 @@ const ORPHANED =
 function exceptionsOf(batch: OverrunPlanResult): string[] {
   const { actions, short, unreached, orphanedFences, measured } = batch;
   const lostSegments = new Set(unreached.map(({ segment }) => segment));
+  const leftovers = new Set(batch.leftovers);
+  const skipped = new Set(
+    batch.skipped.flatMap(({ segment, reason }) =>
+      reason === 'active' || leftovers.has(segment) ? [] : segment,
+    ),
+  );
   const interrupted = actions.filter(({ surplusBytes }) => surplusBytes === 0n).map(copyName);
   return [
     ...(measuredNothing(batch) ? [NOTHING_MEASURED] : []),
@@ -106,6 +113,7 @@ function exceptionsOf(batch: OverrunPlanResult): string[] {
     ...(orphanedFences.length > 0 ? [ORPHANED] : []),
     ...confirmedSentences(batch.confirmed.length),
     ...skippedSentences(batch),
+    ...(skipped.size > 0 ? [`The skips concern ${shortList([...skipped], SHOWN_SKIPS)}.`] : []),
     ...(measured > 0
       ? ['The copies were checked by size only, so they can still be corrupt.']
       : []),

@@ -121,7 +121,7 @@ function discardSentences(
       `${offsetRangesText(offsets)} of ${segment} on ${sentenceList(nodes)}`,
   );
   return [
-    ...(places.length > 0 ? [`Discarded overruns: ${listOf(places, copies)}.`] : []),
+    ...(places.length > 0 ? [`Overruns to discard: ${listOf(places, copies)}.`] : []),
     ...(discardedRecords
       ? [
           `${discardedFileOf(path)} has the ${count(discardedRecords, 'intact record')} that the plan discards.`,

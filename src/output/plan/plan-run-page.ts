@@ -44,6 +44,8 @@ export interface PlanRunView extends ChangeView {
   readonly copies: boolean;
   readonly path: string;
   readonly runId: string;
+  /** Whether the record beside the plan shows that an earlier run has applied it completely. */
+  readonly wasFinished: () => boolean;
   readonly replacedPlans: () => readonly { readonly path: string; readonly plan: ClusterPlan }[];
 }
 
@@ -107,18 +109,21 @@ function dryRunParts(run: PlanRun, view: PlanRunView, next: string): ResultParts
       next: next + suggestCommand('To apply', line, style),
     };
   }
+  // A plan is stale once its nodes have run. That calls for no new plan, and the operator may need its steps again.
+  const isHistory = errors.length > 0 && view.wasFinished();
   const isBegun = errors.length === 0 && pending < total;
   const progress = isBegun
     ? ` Already applied to ${number(total - pending)} of ${changesText(plan, total)}.`
     : '';
-  // A plan is stale once its nodes have run, which is when the operator may need these steps again.
-  const steps = !willPrompt && (isBegun || errors.length > 0) ? salvageInstructions(plan) : [];
+  const steps = !willPrompt && (isBegun || isHistory) ? salvageInstructions(plan) : [];
   return {
     verdict:
-      style.chalk.bold(`Plan ${plan.id} ${safeText(planSummary(plan))}.`) + progress + obstacle,
+      style.chalk.bold(`Plan ${plan.id} ${safeText(planSummary(plan))}.`) +
+      progress +
+      (isHistory ? ' It was applied earlier, and the errors below prevent a new check.' : obstacle),
     rows: renderReview(plan, view),
     exceptions: steps.length > 0 ? `After the salvage:\n${instructions(steps, style)}` : '',
-    next,
+    next: isHistory ? '' : next,
   };
 }
 
@@ -189,7 +194,7 @@ function appliedParts(run: PlanRun, view: PlanRunView): ResultParts {
   return {
     verdict: nodes.some(hasFailed)
       ? incompleteText(run, 'applied')
-      : `${appliedVerdict(run)} ${check.verdict}`,
+      : `${appliedVerdict(run)}\n${check.verdict}`,
     rows: nodes.some(hasFailed) ? nodeTable(run, 'CHANGED NOW', view) : check.rows,
     exceptions:
       (view.wasPreviewed ? '' : recalledReview(plan, view)) +

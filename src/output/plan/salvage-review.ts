@@ -77,7 +77,7 @@ export function salvageInstructions(
   return [
     {
       text:
-        "Until the cluster is verified, use these settings on every node. They come from Malachi's source code: check them against your release." +
+        "Until the cluster is verified, set the following on every node, so that none deletes a segment. The names come from Malachi's source code: check them against your release." +
         (pausesExpiry
           ? ' Expiry is suspended for 23 days. Never set a retention limit to 0: that expires every sealed segment.'
           : ''),

@@ -156,7 +156,8 @@ test.each(Object.keys(PLANS) as (keyof typeof PLANS)[])(
         const first = JSON.parse(stdout) as Result;
         expect(first, where).toMatchObject({ start_order: 'forbidden', interrupted_plan: {} });
         const isIntact = ['nothing', 'an earlier release ran the plan'].includes(event);
-        if (isIntact) expect(first.next, where).toHaveLength(2);
+        const ways = first.next?.filter(({ command }) => command.startsWith('malachi '));
+        if (isIntact) expect(ways, where).toHaveLength(2);
         const taken = await outage.followAdvice(first).catch((error: Error) => {
           throw new Error(`${where}: ${error.message}`);
         });
@@ -165,7 +166,7 @@ test.each(Object.keys(PLANS) as (keyof typeof PLANS)[])(
             taken.filter((one) => one.data_loss),
             where,
           ).toEqual([]);
-        if (applying.includes(state) && first.next?.length === 2 && !name.includes('salvage'))
+        if (applying.includes(state) && ways?.length === 2 && !name.includes('salvage'))
           expect(taken, where).toHaveLength(1);
         expect(
           [MARKER, SWAP].flatMap((one) => pathsBelow(outage.volumes, one)),

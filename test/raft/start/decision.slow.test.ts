@@ -128,7 +128,7 @@ test('a start from log directories alone states its assumption', () => {
   expect(steps[1]).toMatchObject({ kind: 'start', assumes_raft_state: [N1, N2, N3] });
   expect(steps[1]?.what).toContain('assumes that every node has its Raft state');
   follow(steps);
-  expect(page('v --metadata saved.json')).toMatch(/^Healthy.*assumes that every node has its Raft/);
+  expect(page('v --metadata saved.json')).toMatch(/^Healthy.*The Raft state was not checked/);
 });
 
 test.each([
@@ -154,7 +154,7 @@ test('a backup that is passed as --ra-dir does not prove that its node has Raft 
   const { root, cwd, page } = realVolumes('boot/three');
   renameSync(join(root, 'n3/ra'), join(cwd, 'backup'));
   expect(page('v --ra-dir v/n1 --ra-dir v/n2 --ra-dir backup')).toContain(
-    'assumes that n3@127.0.0.1 has its Raft state',
+    'The Raft state of n3@127.0.0.1 was not checked',
   );
 });
 
