@@ -32,7 +32,8 @@ export function renderOverrunPlan(batch: OverrunPlanResult, view: RunView): stri
     {
       verdict: verdictOf(batch, style),
       rows: renderCopies(batch, style),
-      exceptions: unreachedText(batch.unreached, style) + paragraphs(exceptionsOf(batch), style),
+      exceptions:
+        unreachedText(batch.unreached, style) + paragraphs(exceptionsOf(batch, view), style),
       next: nextText(batch, view),
     },
     view,
@@ -93,7 +94,7 @@ const SHORT =
 const ORPHANED =
   'A fenced primary rejects every append until the control plane seals its segment. Only then can its copies be settled.';
 
-function exceptionsOf(batch: OverrunPlanResult): string[] {
+function exceptionsOf(batch: OverrunPlanResult, { call }: RunView): string[] {
   const { actions, short, unreached, orphanedFences, measured } = batch;
   const lostSegments = new Set(unreached.map(({ segment }) => segment));
   const leftovers = new Set(batch.leftovers);
@@ -112,7 +113,7 @@ function exceptionsOf(batch: OverrunPlanResult): string[] {
     ...(short.some(({ segment }) => !lostSegments.has(segment)) ? [SHORT] : []),
     ...(orphanedFences.length > 0 ? [ORPHANED] : []),
     ...confirmedSentences(batch.confirmed.length),
-    ...skippedSentences(batch),
+    ...skippedSentences(batch, call),
     ...(skipped.size > 0 ? [`The skips concern ${shortList([...skipped], SHOWN_SKIPS)}.`] : []),
     ...(measured > 0
       ? ['The copies were checked by size only, so they can still be corrupt.']

@@ -1,4 +1,5 @@
 import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
+import { hasOption, type CommandCall } from '../../policy/common/command-call.js';
 import { paragraph, paragraphs } from '../prose.js';
 import { type Style } from '../style.js';
 import { count, number, firstOf, numberOr, leftoversText } from '../words.js';
@@ -24,11 +25,13 @@ export function unreachedText(segments: readonly UnreachedSegment[], style: Styl
   return style.chalk.red.bold(paragraphs(heads, style)) + paragraph(advice, style);
 }
 
-const SKIP_TEXTS: Readonly<Record<Exclude<SkipReason, 'active'>, (amount: number) => string>> = {
-  replica_not_supplied: (amount) =>
-    `${copies(amount)} on a node that was not checked. Their segments wait: add or reach that node, or use --partial`,
-  unreadable: (amount) =>
-    `${copies(amount)} that could not be measured. Their segments wait: use --partial for the other copies`,
+const SKIP_TEXTS: Readonly<
+  Record<Exclude<SkipReason, 'active'>, (amount: number, isPartial: boolean) => string>
+> = {
+  replica_not_supplied: (amount, isPartial) =>
+    `${copies(amount)} on a node that was not checked${isPartial ? '' : '. Their segments wait: add or reach that node, or use --partial'}`,
+  unreadable: (amount, isPartial) =>
+    `${copies(amount)} that could not be measured${isPartial ? '' : '. Their segments wait: use --partial for the other copies'}`,
   failed: (amount) => `${copies(amount)} that --failed excludes`,
   under_replicated: (amount) =>
     `${count(amount, 'segment')} with fewer replicas than --replication-factor`,
@@ -54,17 +57,22 @@ export function confirmedSentences(amount: number): string[] {
 }
 
 /** Counts what was not compared with a seal, by reason. An active segment has no seal, so it is no exception. */
-export function skippedSentences({
-  skipped,
-  leftovers = [],
-  skippedOverruns,
-}: Pick<OverrunPlanResult, 'skipped' | 'leftovers' | 'skippedOverruns'>): string[] {
+export function skippedSentences(
+  {
+    skipped,
+    leftovers = [],
+    skippedOverruns,
+  }: Pick<OverrunPlanResult, 'skipped' | 'leftovers' | 'skippedOverruns'>,
+  call: CommandCall,
+): string[] {
   const expired = new Set(leftovers);
   const counts = countSkips(skipped.filter(({ segment }) => !expired.has(segment)));
   const overruns = `${count(skippedOverruns, 'skipped copy is', 'skipped copies are')} overrun.`;
   return [
     ...(Object.entries(counts) as [SkipReason, number][]).flatMap(([reason, amount]) =>
-      reason === 'active' ? [] : `Skipped ${SKIP_TEXTS[reason](amount)} (${reason}).`,
+      reason === 'active'
+        ? []
+        : `Skipped ${SKIP_TEXTS[reason](amount, hasOption(call, '--partial'))} (${reason}).`,
     ),
     ...(skippedOverruns > 0 ? [overruns] : []),
     ...(leftovers.length > 0 ? [leftoversText(leftovers)] : []),

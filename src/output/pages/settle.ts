@@ -133,7 +133,7 @@ function exceptionsText(result: SettleResult, view: ChangeView): string {
         ...results.flatMap((copy) => copySentences(copy, view)),
         ...confirmedSentences(confirmedCopies),
         ...unfixableSentences(result),
-        ...skippedSentences(result),
+        ...skippedSentences(result, view.call),
         ...elsewhereSentences(result),
         ...sizesSentences(result),
       ],

@@ -41,6 +41,9 @@ describe('settle reports what it skips', () => {
     });
     const { stdout } = await runInProcess(['settle', ...inputs]);
     expect(stdout).toMatch(/No copy would be settled\.[^]*--partial[^]*1 skipped copy is overrun/);
+    expect((await runInProcess(['settle', ...inputs, '--partial'])).stdout).toContain(
+      'Skipped 1 copy on a node that was not checked (replica_not_supplied).',
+    );
     const partial = await runBatch(['settle', ...inputs, ...cluster.apply, '--partial']);
     expect([partial.exitCode, copiesOf(partial.batch)]).toEqual([0, [`t-r0-s1/${N3}`]]);
   });
