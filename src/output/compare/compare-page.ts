@@ -26,7 +26,7 @@ import {
 import { VERDICT_TERMS } from '../explanations/comparing.js';
 import type { Page } from '../page.js';
 import { unreachedText } from '../pages/seal-lines.js';
-import { listEntry, suggestCommand, indented } from '../prose.js';
+import { instructions, listEntry, suggestCommand, type Instruction } from '../prose.js';
 import { renderStreamEnd } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
 import { BufferedTable, Table, type Column } from '../table.js';
@@ -228,29 +228,21 @@ function renderExportSteps(
 ): string {
   const byNode = [...groupBy(pieces, (piece) => piece.for)];
   const shownExports = byNode.flatMap(([, group]) => group.slice(0, SHOWN_EXPORTS));
-  let steps = 0;
-  const step: RenderStep = (text, lines) => {
-    const label = `${++steps}. `;
-    return listEntry(label, safeText(text), style) + indented(lines, label.length + 2);
-  };
-  let text = '';
-  for (const [from, group] of groupBy(shownExports, (piece) => piece.from)) {
-    const commands = salvageCommands({ pieces: group, run }).map(renderCommand);
-    text += step(`On ${from}, export the records that other replicas need:`, commands);
-  }
-  for (const [node, group] of byNode) text += repairSteps(node, { pieces: group, run }, call, step);
-  return text;
+  const exports = [...groupBy(shownExports, (piece) => piece.from)].map(([from, group]) => ({
+    text: `On ${from}, export the records that other replicas need:`,
+    lines: salvageCommands({ pieces: group, run }).map(renderCommand),
+  }));
+  const repairs = byNode.flatMap(([node, group]) =>
+    repairSteps(node, { pieces: group, run }, call),
+  );
+  return instructions([...exports, ...repairs], style);
 }
-
-/** Renders the next numbered instruction, followed by its commands or files. */
-type RenderStep = (text: string, lines: readonly string[]) => string;
 
 function repairSteps(
   node: string,
   { pieces, run }: ExportsToShow,
   call: CommandCall,
-  step: RenderStep,
-): string {
+): Instruction[] {
   const shownExports = pieces.slice(0, SHOWN_EXPORTS);
   const records = sumOf(pieces, (piece) => piece.records);
   const bytes = sumOf(pieces, (piece) => piece.bytes);
@@ -269,9 +261,12 @@ function repairSteps(
   );
   const purpose = `To repair ${node}, copy ${count(records, 'record')} (${count(bytes, 'byte')}) from other hosts.${more}`;
   const files = filesToCopy({ pieces: shownExports, run }, metadata).map(safeText);
-  return (
-    step(`${purpose} On its host:`, [renderCommand(['mkdir', '-p', stagingDirectoryOf(root)])]) +
-    step('Copy these files into that directory:', files) +
-    step(`${conflicts}Stop the node, then preview the repair on its host:`, repairs)
-  );
+  return [
+    {
+      text: `${purpose} On its host:`,
+      lines: [renderCommand(['mkdir', '-p', stagingDirectoryOf(root)])],
+    },
+    { text: 'Copy these files into that directory:', lines: files },
+    { text: `${conflicts}Stop the node, then preview the repair on its host:`, lines: repairs },
+  ];
 }
