@@ -27,7 +27,16 @@ const CORRECTED: Readonly<Record<string, { readonly exit: number; readonly why: 
   'restore kept': { exit: 0, why: 'a quarantine stands for its entries' },
 };
 
-const COMMITS = ['a24dc02', '00fbef0', '0b24f10', '0ad1c2e', '82c7f2fc', '07433049', '2dad2622'];
+const COMMITS = [
+  'a24dc02',
+  '00fbef0',
+  '0b24f10',
+  '0ad1c2e',
+  '82c7f2fc',
+  '07433049',
+  '2dad2622',
+  '4bbea59b',
+];
 
 test.each(COMMITS)('supports every command and flag of %s', (commit) => {
   const today = optionsOf(run);

@@ -15,8 +15,18 @@ const SIZES = [
   '82c7f2fc',
   '07433049',
   '2dad2622',
+  '4bbea59b',
 ];
-const RECORDS = ['964bf3d', '00fbef0', '0b24f10', '0ad1c2e', '82c7f2fc', '07433049', '2dad2622'];
+const RECORDS = [
+  '964bf3d',
+  '00fbef0',
+  '0b24f10',
+  '0ad1c2e',
+  '82c7f2fc',
+  '07433049',
+  '2dad2622',
+  '4bbea59b',
+];
 const STATES = [
   ['f1a6d56', '2026-12-19T00:34'],
   ['00fbef0', '2026-12-19T00:34'],
@@ -25,6 +35,7 @@ const STATES = [
   ['82c7f2fc', '2026-12-26T20'],
   ['07433049', '2026-12-27T20'],
   ['2dad2622', '2026-12-29T05'],
+  ['4bbea59b', '2026-12-29T18'],
 ];
 
 const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
@@ -87,7 +98,7 @@ test.each(STATES)('resumes a scrub from a state file of %s', (commit, writtenAt)
   expect(rot?.first_seen).toContain(writtenAt);
 });
 
-const SINCE_METADATA = ['0b24f10', '0ad1c2e', '82c7f2fc', '07433049', '2dad2622'];
+const SINCE_METADATA = ['0b24f10', '0ad1c2e', '82c7f2fc', '07433049', '2dad2622', '4bbea59b'];
 
 test.each(SINCE_METADATA)('reads a metadata file saved by %s', (commit) => {
   const cwd = prepareCluster();

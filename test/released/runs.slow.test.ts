@@ -27,6 +27,7 @@ const RECORDED = [
   ['raft-salvage', '07433049'],
   ['raft-rename', '07433049'],
   ['raft-salvage', '2dad2622'],
+  ['raft-salvage', '4bbea59b'],
 ] as const;
 
 const LOCK = 'n1/log/malachi-toolkit.lock.1';
