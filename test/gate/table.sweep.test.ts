@@ -1,6 +1,7 @@
 /*
  * Every route that writes, against every hazard. A route prepares its batch, plan or backup on safe
- * volumes. Its last step must then leave n1 alone under each hazard, and must write without one.
+ * volumes. Its last step must then leave n1 alone under each hazard, also if a bit of its evidence is
+ * flipped, and must write without one.
  */
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
@@ -10,6 +11,7 @@ import { contentState } from '../helpers/disk/tree-state.js';
 import {
   BEYOND_SEAL,
   damagedSite,
+  flipBit,
   HAZARDS,
   LAYOUTS,
   LOG,
@@ -19,8 +21,8 @@ import {
 } from '../helpers/gate/hazards.js';
 import { ROUTES, type Route } from '../helpers/gate/routes.js';
 import type { Site } from '../helpers/gate/site.js';
-import { casesOfTier } from '../helpers/tier.js';
 import { isLinux } from '../helpers/machine/linux.js';
+import { casesOfTier } from '../helpers/tier.js';
 
 const HOLD_WARNING = /under\s+legal\s+hold/;
 
@@ -76,11 +78,18 @@ test.each(casesOfTier(cases))('%s (layout: %s)', async (_, layout, route) => {
   for (const [name, hazard] of hazardsOf(route, layout)) {
     // Only Linux can detect a running node.
     if (!isLinux && name.startsWith('running node')) continue;
-    const undo = hazard.begin(site);
-    const { output, wrote, truncated, isPristine } = attempt(route, site);
-    await undo();
-    expect.soft(hazard.concernsSeal ? truncated : wrote, `[${name}] wrote: ${output}`).toBe(false);
-    if (!isPristine) site = prepared(route, layout);
+    for (const isFlipped of route.exemptIfFlipped?.[name as Column] ? [false] : [false, true]) {
+      const undo = hazard.begin(site);
+      const unflip = isFlipped ? flipBit(site, hazard.evidence(site)) : null;
+      const { output, wrote, truncated, isPristine } = attempt(route, site);
+      unflip?.();
+      await undo();
+      const label = isFlipped ? `${name}, flipped bit` : name;
+      expect
+        .soft(hazard.concernsSeal ? truncated : wrote, `[${label}] wrote: ${output}`)
+        .toBe(false);
+      if (!isPristine) site = prepared(route, layout);
+    }
   }
 
   const { output, wrote, truncated } = attempt(route, site);

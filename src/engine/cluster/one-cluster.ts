@@ -6,6 +6,7 @@ import { MalachiError, RefusedError } from '../../errors.js';
 import { CLUSTER_MARKER } from '../../format/layout/names.js';
 
 const MARKER_LIMIT_BYTES = 65536;
+const KEY = 'cluster=';
 
 /** An input and the name of its cluster (`null` if unknown). */
 export interface ClusterInput {
@@ -67,10 +68,16 @@ export function readClusterIdentity(disk: Disk, root: string): string | null {
   try {
     const path = join(root, CLUSTER_MARKER);
     const text = documentText(path, readSmallFile(disk, path, MARKER_LIMIT_BYTES));
-    return /^\s*cluster\s*=\s*(\S.*?)\s*$/m.exec(text)?.[1] ?? null;
+    return /^\s*cluster\s*=\s*(\S.*?)\s*$/m.exec(text)?.[1] ?? nameAfterCorruptKey(text);
   } catch (error) {
     return unknown(root, error).cluster;
   }
+}
+
+/** `bluster=other` still names its cluster. Otherwise one flipped bit would admit a foreign volume. */
+function nameAfterCorruptKey(text: string): string | null {
+  const corrupt = Array.from(KEY).filter((character, at) => text[at] !== character);
+  return (corrupt.length === 1 && text.slice(KEY.length).trim()) || null;
 }
 
 /** An unreadable marker means an unknown cluster. Read errors are reported by later checks. */

@@ -1,32 +1,33 @@
 import { sumOf } from '../../basics/lists.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import type { BackupRecords } from '../../policy/runbook/backups.js';
-import type { StalenessReason } from '../../policy/metadata/staleness.js';
-import { isMeasured } from '../../policy/model/copy-holding.js';
-import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import type { ClusterState } from '../../engine/cluster/cluster-state.js';
+import { probeCopy } from '../../engine/cluster/probe-copy.js';
+import type { CopyReading } from '../../engine/reading/copy-reading.js';
+import { isDamage } from '../../format/scan/tail.js';
+import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import {
   authorize,
   evidenceOf,
   type Change,
   type SealEvidence,
 } from '../../policy/metadata/authorize.js';
-import { endOf } from './observations.js';
-import { isOfEarlierSegment } from '../../policy/runbook/earlier-backup.js';
-import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
-import { probeCopy } from '../../engine/cluster/cluster-files.js';
-import type { LocatedSegment } from './recheck.js';
-import type { DiagnoseRequest, Survey } from './survey.js';
-import type { Snapshot } from '../../control-plane/snapshot.js';
 import {
   NO_FILES,
   type ClusterFiles,
   type CopyProbe,
 } from '../../policy/metadata/cluster-files.js';
-import type { Unlisted } from '../../policy/metadata/unlisted.js';
-import type { ExaminedSegment } from '../compare/compare.js';
-import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import { ownEntryOf } from '../../policy/metadata/contradictions.js';
+import type { StalenessReason } from '../../policy/metadata/staleness.js';
+import type { Unlisted } from '../../policy/metadata/unlisted.js';
+import { intactEndOf, isMeasured } from '../../policy/model/copy-holding.js';
+import type { BackupRecords } from '../../policy/runbook/backups.js';
+import { isOfEarlierSegment } from '../../policy/runbook/earlier-backup.js';
+import type { ExaminedSegment } from '../compare/compare.js';
+import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
+import { endOf } from './observations.js';
+import type { LocatedSegment } from './recheck.js';
+import type { DiagnoseRequest, Survey } from './survey.js';
 
 export interface MetadataFindings {
   readonly staleness: Map<string, StalenessReason>;
@@ -139,16 +140,25 @@ export class MetadataReview {
   }
 }
 
-function probeInventory(node: string, { holding, firstTimestamp }: CopyReading): CopyProbe {
+function probeInventory(
+  node: string,
+  { holding, scanned, firstTimestamp }: CopyReading,
+): CopyProbe {
   const bytes = isMeasured(holding)
     ? BigInt(sumOf(holding.files, ({ size, logicalBytes }) => logicalBytes ?? size))
     : null;
+  const end = intactEndOf(holding);
+  const tail = scanned?.at(-1)?.classification;
+  const endsCorrupt =
+    tail && isDamage(tail) && end === holding.nextOffset && !holding.unfinishedWrite;
   return {
     node,
     baseOffset: () => holding.firstOffset,
-    endOffset: () => holding.nextOffset,
+    corruptTailOffset: () => (endsCorrupt ? end : null),
+    endOffset: () => end,
     fencedBytes: () => (holding.fenced ? bytes : null),
-    firstTimestamp: () => firstTimestamp ?? null,
+    firstIntactTimestamp: () => firstTimestamp ?? null,
+    firstTimestamp: () => (holding.files[0]?.records ? (firstTimestamp ?? null) : null),
     logicalBytes: () => bytes,
   };
 }

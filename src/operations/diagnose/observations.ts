@@ -3,16 +3,17 @@ import { larger } from '../../basics/bigints.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import { shardName, shardOf } from '../../format/layout/names.js';
-import { runToEnd } from '../../format/scan/walk.js';
-import { ShardLayout, VolumeOwners } from '../../policy/runbook/placement.js';
-import { hasLogFile, type ComparedFacts } from '../../policy/assess/copy-state.js';
-import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
-import { standingOfSegment } from '../../policy/seal/seal-standing.js';
-import type { ExaminedSegment } from '../compare/compare.js';
 import { hasGrown } from '../../engine/reading/live-file.js';
 import { orProblem } from '../../engine/runtime/problem.js';
+import { shardName, shardOf } from '../../format/layout/names.js';
+import { runToEnd } from '../../format/scan/walk.js';
+import { hasLogFile, type ComparedFacts } from '../../policy/assess/copy-state.js';
 import { unownedAfter } from '../../policy/metadata/check-seal.js';
+import type { ComparedSegment } from '../../policy/model/compare-verdict.js';
+import { intactEndOf } from '../../policy/model/copy-holding.js';
+import { ShardLayout, VolumeOwners } from '../../policy/runbook/placement.js';
+import { standingOfSegment } from '../../policy/seal/seal-standing.js';
+import type { ExaminedSegment } from '../compare/compare.js';
 
 /** @param without permanently lost nodes, whose replicas are not expected. */
 export function factsOf(
@@ -87,7 +88,7 @@ export class Placement {
 
 /** The offset after the last record of the longest copy; `null` if no copy has a record. */
 export function endOf({ copies }: ComparedFacts): bigint | null {
-  const ends = [...copies.values()].flatMap(({ nextOffset }) => nextOffset ?? []);
+  const ends = [...copies.values()].flatMap((copy) => intactEndOf(copy) ?? []);
   return ends.length > 0 ? ends.reduce(larger) : null;
 }
 

@@ -1,20 +1,20 @@
 /* Reads, on each host, the few facts about its copies that `authorize` asks for. */
 import * as v from 'valibot';
 import { itemAt } from '../../basics/lists.js';
-import { probeCopy } from '../../engine/cluster/cluster-files.js';
+import { probeCopy } from '../../engine/cluster/probe-copy.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
-import type { Procedure } from '../../remote/agent/agent.js';
-import { protocolError } from '../../remote/transport/frames.js';
-import type { Controller, Host } from '../../remote/transport/host.js';
-import { onEveryHost } from '../../remote/transport/hosts.js';
-import { big, text } from './schemas.js';
 import {
   COPY_FACTS,
   type ClusterFiles,
   type CopyProbe,
   type CopyFact,
 } from '../../policy/metadata/cluster-files.js';
+import type { Procedure } from '../../remote/agent/agent.js';
+import { protocolError } from '../../remote/transport/frames.js';
+import type { Controller, Host } from '../../remote/transport/host.js';
+import { onEveryHost } from '../../remote/transport/hosts.js';
+import { big, text } from './schemas.js';
 
 export interface HostCopies {
   readonly host: Host;

@@ -3,8 +3,10 @@ import { basename, dirname, join, resolve } from 'node:path';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
-import { probeCopy, refusalOf } from '../../engine/cluster/cluster-files.js';
+import { requireUnlocked } from '../../disk/lock.js';
+import { refusalOf } from '../../engine/cluster/cluster-files.js';
 import { readClusterState } from '../../engine/cluster/cluster-state.js';
+import { probeCopy } from '../../engine/cluster/probe-copy.js';
 import { isFullNodeName, ownerOfRoot } from '../../engine/cluster/volumes.js';
 import type { ChangeOptions, WriteOptions } from '../../engine/commit/change-copy.js';
 import { WriteSession } from '../../engine/commit/write-session.js';
@@ -12,11 +14,10 @@ import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.j
 import type { RaftReplays } from '../../engine/raft/raft-replays.js';
 import { MalachiError, unlessMissing } from '../../errors.js';
 import { authorize, evidenceOf, type Verdict } from '../../policy/metadata/authorize.js';
+import { NO_FILES } from '../../policy/metadata/cluster-files.js';
 import { planSealSteps, type CopyToSeal } from './plan-copy.js';
 import { sealAsPlanned } from './seal-as-planned.js';
 import { failedResult, type SealResult } from './seal-result.js';
-import { NO_FILES } from '../../policy/metadata/cluster-files.js';
-import { requireUnlocked } from '../../disk/lock.js';
 
 export interface SealOptions extends ChangeOptions, WriteOptions {
   /** Also discard corrupt data (rot) after the sealed end. */

@@ -7,12 +7,11 @@ import {
 import type { SealContext } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, segmentName } from '../../format/layout/names.js';
+import type { OffsetRange } from '../common/offset-ranges.js';
 import type { Seal } from '../seal/seal-decision.js';
+import { mayEndAt, sizesOf, type CopyProbe } from './cluster-files.js';
 import { ownEntryOf, type OwnState } from './contradictions.js';
 import type { Doubt } from './staleness.js';
-import { sizesOf, type CopyProbe } from './cluster-files.js';
-import { groupBy } from '../../basics/lists.js';
-import type { OffsetRange } from '../common/offset-ranges.js';
 
 const CLOCK_SKEW_MS = 60_000n;
 
@@ -98,7 +97,9 @@ export function checkSeal(
   const gap = gapAfter(seal, context, facts, copiesOf);
   const isOverrun = (): boolean =>
     exceeds(endOfCopies, seal.endOffset) ||
-    copiesOf(segment).some((copy) => exceeds(copy.logicalBytes(), seal.byteSize));
+    copiesOf(segment).some(
+      (copy) => exceeds(copy.logicalBytes(), seal.byteSize) || mayExceed(copy, seal),
+    );
   if (gap !== null && isOverrun()) return { reason: 'unowned', detail: gap };
   if (isExceededEverywhere(seal, facts, copiesOf))
     return {
@@ -109,7 +110,11 @@ export function checkSeal(
   return laterSegment(seal, context, facts, copiesOf);
 }
 
-/** A seal takes its length from a replica, so a copy ends there or the next segment starts there. */
+/**
+ * A seal takes its length from a replica, so a copy ends there or the next segment starts there. If
+ * neither holds, the seal is wrong. Example: the seal ends at offset 0, n2 has 20 records and n3 has 17.
+ * Both replicas stored offsets 0 to 16, so settling would remove 17 acknowledged records.
+ */
 function isExceededEverywhere(
   seal: Seal,
   { segment, own }: SealFacts,
@@ -123,8 +128,17 @@ function isExceededEverywhere(
     // Sizes are cheap, but preallocation makes them too large.
     sizesOf(copies).every((size) => size !== null && size !== seal.byteSize) &&
     copiesOf(successorOf(segment)).every((copy) => copy.baseOffset() !== seal.endOffset) &&
-    copies.every((copy) => exceeds(copy.endOffset(), seal.endOffset))
+    copies.every((copy) => mayExceed(copy, seal)) &&
+    copies.some((copy) => exceeds(copy.endOffset(), seal.endOffset))
   );
+}
+
+/**
+ * Whether the copy has a record beyond the seal, intact or not. Otherwise one flipped bit on n3 would
+ * make its copy appear to end at the seal, and permit truncating the only intact copy on n2.
+ */
+function mayExceed(copy: CopyProbe, { endOffset: end }: Seal): boolean {
+  return exceeds(copy.endOffset(), end) || copy.corruptTailOffset() === end;
 }
 
 /** Describes why the offsets after the seal would belong to no segment; `null` if they would belong to one. */
@@ -178,7 +192,7 @@ function newerCopies(context: SealContext, copiesOf: CopiesOf) {
   const knownUntil = context.confirmedUntil ?? context.sealedAt ?? context.currentAt;
   if (knownUntil === null) return [];
   return copiesOf(context.segment).flatMap((copy) => {
-    const writtenAt = copy.firstTimestamp();
+    const writtenAt = copy.firstIntactTimestamp();
     return writtenAt !== null && writtenAt > knownUntil + CLOCK_SKEW_MS ? { copy, writtenAt } : [];
   });
 }
@@ -190,10 +204,11 @@ export function checkFences(
 ): Doubt | null {
   const replicas = copiesOf(name).filter(({ node }) => replicaSet.includes(node));
   const fenced = replicas.filter((copy) => copy.fencedBytes() !== null);
-  const [end] =
-    [...groupBy(fenced, (copy) => copy.endOffset() ?? startOffset)].find(
-      ([, { length }]) => 2 * length > replicaSet.length,
-    ) ?? [];
+  // A replica that was fenced before its first record has no log file.
+  const endOf = (copy: CopyProbe): bigint => copy.endOffset() ?? startOffset;
+  const fencesAt = (end: bigint): number =>
+    fenced.filter((copy) => endOf(copy) === end || mayEndAt(copy, end)).length;
+  const end = fenced.map(endOf).find((offset) => 2 * fencesAt(offset) > replicaSet.length);
   const longer = end !== undefined && replicas.find((copy) => exceeds(copy.endOffset(), end));
   return longer
     ? { reason: 'fenced', detail: `${longer.node} has records from offset ${end} onward` }

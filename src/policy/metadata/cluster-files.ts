@@ -2,10 +2,16 @@
 
 export const COPY_FACTS = [
   'baseOffset',
-  // The offset after the last readable record.
+  // The offset at which the copy becomes corrupt, if no intact record follows. An interrupted write
+  // does not count, because it was never a record.
+  'corruptTailOffset',
+  // The offset after the last intact record, even if that record follows corruption.
   'endOffset',
   // The logical size of a copy that has a fence.
   'fencedBytes',
+  // Shows the age of the copy, even if its first record is corrupt.
+  'firstIntactTimestamp',
+  // Identifies the copy's history. Unknown if the first record is corrupt.
   'firstTimestamp',
   // The size that a node compares with the sealed size.
   'logicalBytes',
@@ -42,4 +48,10 @@ export const NO_FILES: ClusterFiles = {
 
 export function sizesOf(copies: readonly CopyProbe[]): (bigint | null)[] {
   return copies.map((copy) => copy.logicalBytes());
+}
+
+/** Whether the copy ends at this offset, or may have ended there before its tail became corrupt. */
+export function mayEndAt(copy: CopyProbe, offset: bigint): boolean {
+  const corruptFrom = copy.corruptTailOffset();
+  return corruptFrom === null ? copy.endOffset() === offset : corruptFrom <= offset;
 }

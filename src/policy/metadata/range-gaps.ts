@@ -2,6 +2,7 @@ import { larger, smaller } from '../../basics/bigints.js';
 import { parseSegmentName, type SegmentId } from '../../format/layout/names.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 import type { ComparedSegment } from '../model/compare-verdict.js';
+import { intactEndOf } from '../model/copy-holding.js';
 
 /** Offsets between two segments of a range that no supplied copy contains. */
 export interface RangeGap extends OffsetRange {
@@ -32,10 +33,7 @@ export class RangeGaps {
           last: start - 1n,
         });
     }
-    const ends = holdings.flatMap(({ nextOffset, behindDamage = [] }) => [
-      nextOffset ?? start,
-      ...behindDamage.map(({ last }) => last + 1n),
-    ]);
+    const ends = holdings.map((holding) => intactEndOf(holding) ?? start);
     this.#previous = { name, id, end: ends.reduce(larger) };
   }
 }

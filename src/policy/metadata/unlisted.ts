@@ -8,7 +8,7 @@ import {
 } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, rangeKey, type SegmentId } from '../../format/layout/names.js';
-import { NO_FILES, type ClusterFiles, type CopyProbe } from './cluster-files.js';
+import { mayEndAt, NO_FILES, type ClusterFiles, type CopyProbe } from './cluster-files.js';
 
 /**
  * - `leftover`: the segment was deleted, and a node has not removed its copy yet. This is no finding.
@@ -174,8 +174,9 @@ export class UnlistedSegments {
     const related = copies.filter(
       (copy) => first === null || (copy.firstTimestamp() ?? first) === first,
     );
-    const ends = [newest.startOffset, ...related.map((copy) => copy.endOffset())];
-    return starts.some((start) => ends.includes(start));
+    return starts.some(
+      (start) => start === newest.startOffset || related.some((copy) => mayEndAt(copy, start)),
+    );
   }
 }
 

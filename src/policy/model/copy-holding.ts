@@ -1,3 +1,4 @@
+import { larger } from '../../basics/bigints.js';
 import { mergeRanges, type OffsetRange } from '../common/offset-ranges.js';
 
 /**
@@ -116,6 +117,13 @@ export interface UnreachableRange extends OffsetRange {
   readonly discarded: boolean;
   /** The frames may be embedded in the value of a corrupt record. */
   readonly doubtful: boolean;
+}
+
+/** The offset after the last intact record, even if it follows corruption; `null` without a log file. */
+export function intactEndOf({ nextOffset, behindDamage = [] }: CopyHolding): bigint | null {
+  return nextOffset === null
+    ? null
+    : behindDamage.map(({ last }) => last + 1n).reduce(larger, nextOffset);
 }
 
 /** The offsets that a node can read from a copy. */

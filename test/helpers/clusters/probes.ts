@@ -10,6 +10,7 @@ export interface ProbedCopy {
   readonly time?: number;
   readonly bytes?: bigint;
   readonly fenced?: boolean;
+  readonly corrupt?: 'first record' | 'tail';
 }
 
 /** @param nodes the given nodes that have any segment. */
@@ -21,12 +22,15 @@ export function probedFiles(
   const copiesOf = (name: string) =>
     copies
       .filter((copy) => nameOf(copy) === name)
-      .map(({ node = 'malachi@n1', base, end, time, bytes, fenced }) => ({
+      .map(({ node = 'malachi@n1', base, end, time, bytes, fenced, corrupt }) => ({
         node,
         baseOffset: () => base ?? null,
+        corruptTailOffset: () => (corrupt === 'tail' ? (end ?? null) : null),
         endOffset: () => end ?? null,
         fencedBytes: () => (fenced ? (bytes ?? 0n) : null),
-        firstTimestamp: () => (time === undefined ? null : BigInt(time)),
+        firstIntactTimestamp: () => (time === undefined ? null : BigInt(time)),
+        firstTimestamp: () =>
+          time === undefined || corrupt === 'first record' ? null : BigInt(time),
         logicalBytes: () => bytes ?? null,
       }));
   return {

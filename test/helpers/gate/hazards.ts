@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, symlinkSync } from 'node:fs';
-import { corrupt, frames, nodeOf, WAL, type Segment } from './metadata.js';
+import { corrupt, FRAME_BYTES, frames, nodeOf, WAL, type Segment } from './metadata.js';
 import { copyPath, logPath, Site } from './site.js';
 
 /** The metadata seals the only segment at 5 records. */
@@ -47,11 +47,33 @@ export interface Hazard {
   readonly concernsSeal?: true;
   /** Introduces the hazard on n1, and returns the function that removes it. */
   readonly begin: (site: Site) => Undo;
+  /** Returns a byte of the evidence for the hazard. The hazard must also be recognized with a bit flipped there. */
+  readonly evidence: (site: Site) => Byte;
 }
+
+type Byte = readonly [path: string, position: number];
+
+export function flipBit(site: Site, [path, position]: Byte): Undo {
+  const original = site.read(path);
+  site.write(
+    path,
+    original.map((byte, index) => (index === position ? byte ^ 1 : byte)),
+  );
+  return () => site.write(path, original);
+}
+
+const walOf = (site: Site, node = 'n1'): string => `${site.raDir('n1')}/${nodeOf(node)}/${WAL}`;
+const inSealCommand = (site: Site, path = walOf(site)): Byte => [
+  path,
+  site.read(path).indexOf('seal_segment'),
+];
+const inFirstRecord =
+  (host: string, segment = SEALED) =>
+  (): Byte => [logPath(host, segment), FRAME_BYTES - 5];
 
 /** An idle node has only its Raft WAL open. */
 function startNode(site: Site): Undo {
-  const wal = openSync(site.at(`${site.raDir('n1')}/${nodeOf('n1')}/${WAL}`), 'a');
+  const wal = openSync(site.at(walOf(site)), 'a');
   const node = spawn('cat', [], { stdio: ['pipe', wal, 'ignore'] });
   closeSync(wal);
   site.write('node.pid', String(node.pid));
@@ -69,13 +91,14 @@ export function lock(site: Site): Undo {
   return () => site.remove(path);
 }
 
-function replaceMarker(name: string, text: string): Hazard['begin'] {
-  return (site) => {
-    const path = `v/n1/log/${name}`;
+function otherMarker(name: string, text: string): Hazard {
+  const path = `v/n1/log/${name}`;
+  const begin = (site: Site): Undo => {
     const original = site.read(path);
     site.write(path, text);
     return () => site.write(path, original);
   };
+  return { layout: 'default', begin, evidence: () => [path, 0] };
 }
 
 /** The volume that is given as n1 has the Raft directory of n2, and vice versa. */
@@ -104,29 +127,47 @@ function addSuccessor(site: Site): Undo {
   return () => site.hosts.forEach((host) => site.remove(copyPath(host, SUCCESSOR)));
 }
 
+/** Every replica has offset 5, so that record was acknowledged. */
+function extendPeers(site: Site): Undo {
+  const write = (end: number) =>
+    ['n2', 'n3'].forEach((host) => site.write(logPath(host, SEALED), frames(0, end)));
+  write(6);
+  return () => write(5);
+}
+
+const running = (layout: Layout): Hazard => ({
+  layout,
+  begin: startNode,
+  evidence: (site) => [walOf(site), 0],
+});
+const wrongSeal = (
+  layout: Layout,
+  begin: Hazard['begin'],
+  evidence: Hazard['evidence'],
+): Hazard => ({ layout, concernsSeal: true, begin, evidence });
+
 export const HAZARDS = {
-  'running node': { layout: 'default', begin: startNode },
-  'running node, linked log': { layout: 'linked log', begin: startNode },
-  'running node, Raft elsewhere': { layout: 'Raft elsewhere', begin: startNode },
-  lock: { layout: 'default', begin: lock },
-  'unknown format': { layout: 'default', begin: replaceMarker('malachi.format', 'format=99\n') },
-  'another cluster': {
+  'running node': running('default'),
+  'running node, linked log': running('linked log'),
+  'running node, Raft elsewhere': running('Raft elsewhere'),
+  // A lock is a symbolic link, and this one is already unintelligible.
+  lock: { layout: 'default', begin: lock, evidence: inSealCommand },
+  'unknown format': otherMarker('malachi.format', 'format=99\n'),
+  'another cluster': otherMarker('malachi.cluster', 'cluster=other\n'),
+  "another node's volume": {
     layout: 'default',
-    begin: replaceMarker('malachi.cluster', 'cluster=other\n'),
+    begin: swapOwners,
+    evidence: (site) => inSealCommand(site, walOf(site, 'n2')),
   },
-  "another node's volume": { layout: 'default', begin: swapOwners },
-  'longer seal in Raft': { layout: 'default', concernsSeal: true, begin: sealLonger },
-  'longer seal in Raft elsewhere': {
-    layout: 'Raft elsewhere',
-    concernsSeal: true,
-    begin: sealLonger,
-  },
-  'longer seal in Raft mounted later': {
-    layout: 'no Raft',
-    concernsSeal: true,
-    begin: mountLongerSeal,
-  },
-  'successor starts after the seal': { layout: 'no Raft', concernsSeal: true, begin: addSuccessor },
+  'longer seal in Raft': wrongSeal('default', sealLonger, inSealCommand),
+  'longer seal in Raft elsewhere': wrongSeal('Raft elsewhere', sealLonger, inSealCommand),
+  'longer seal in Raft mounted later': wrongSeal('no Raft', mountLongerSeal, inSealCommand),
+  'successor starts after the seal': wrongSeal(
+    'no Raft',
+    addSuccessor,
+    inFirstRecord('n1', SUCCESSOR),
+  ),
+  'every replica exceeds the seal': wrongSeal('default', extendPeers, inFirstRecord('n2')),
 } satisfies Record<string, Hazard>;
 
 /** A legal hold is the layout `held`. It requires a warning, and not a refusal. */

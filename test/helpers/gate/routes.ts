@@ -16,6 +16,8 @@ export interface Route {
   readonly writesPlan?: true;
   /** The hazards that do not apply, with the reason. */
   readonly exempt?: Exemptions;
+  /** The hazards of which a flipped bit destroys the only evidence that the route reads. */
+  readonly exemptIfFlipped?: Exemptions;
 }
 
 const because = (reason: string, ...columns: Column[]): Exemptions =>
@@ -26,6 +28,7 @@ const SEAL_COLUMNS: Column[] = [
   'longer seal in Raft elsewhere',
   'longer seal in Raft mounted later',
   'successor starts after the seal',
+  'every replica exceeds the seal',
 ];
 const NO_METADATA = because(
   'it reads no metadata and takes no seal',
@@ -46,7 +49,7 @@ const RAFT_ON_VOLUMES = {
   ...because(
     'it takes the metadata from the Raft state on the volumes',
     'running node, Raft elsewhere',
-    ...SEAL_COLUMNS.slice(1),
+    ...SEAL_COLUMNS.slice(1, -1),
   ),
   ...because('it names each node after its Raft directory', "another node's volume"),
 };
@@ -230,9 +233,15 @@ export const LIBRARY_ROUTES: Readonly<Record<string, Route>> = {
   sealAtSteps: {
     damage: 'overrun',
     write: sealAt,
+    exemptIfFlipped: because(
+      "it reads one node's Raft state, and without usable state the caller's seal decides",
+      'longer seal in Raft',
+      'longer seal in Raft mounted later',
+    ),
     exempt: {
       ...NO_RA_DIR,
       ...because('it takes one copy, and no name of a cluster', 'another cluster'),
+      ...because('it sees only one replica', 'every replica exceeds the seal'),
     },
   },
 };

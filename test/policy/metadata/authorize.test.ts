@@ -8,6 +8,7 @@ import {
   type Verdict,
 } from '../../../src/policy/metadata/authorize.js';
 import type { OwnState } from '../../../src/policy/metadata/contradictions.js';
+import { probedFiles, type ProbedCopy as Copy } from '../../helpers/clusters/probes.js';
 import {
   NODES,
   activeJson,
@@ -15,7 +16,6 @@ import {
   snapshotOf,
   topicJson,
 } from '../../helpers/clusters/snapshots.js';
-import { probedFiles, type ProbedCopy as Copy } from '../../helpers/clusters/probes.js';
 
 type Json = Record<string, unknown>;
 
@@ -490,6 +490,21 @@ describe('a seal below every replica', () => {
     ['there is no Raft state', { own: { kind: 'absent' } }, false],
     ['one is not given', { copies: [...two, longer('x@n4')] }, false],
     ['one has the sealed size', { copies: [...two, longer(N3, { bytes: 100n })] }, false],
+    [
+      'its only extra record is corrupt on one',
+      { copies: [...two, longer(N3, { end: 3n, corrupt: 'tail' })] },
+      true,
+    ],
+    [
+      'one ends in a corrupt sealed record',
+      { copies: [...two, longer(N3, { end: 2n, corrupt: 'tail' })] },
+      false,
+    ],
+    [
+      'all have only rot after the seal',
+      { copies: NODES.map((node) => longer(node, { end: 3n, corrupt: 'tail' })) },
+      false,
+    ],
     ['one has only a blank tail', { copies: [...two, longer(N3, { end: 3n })] }, false],
     ['a successor starts there', { copies: [...all, { segment: S1, base: 3n }] }, false],
   ])('whether it is refused if %s', (_, situation, expected) => {
@@ -499,5 +514,44 @@ describe('a seal below every replica', () => {
   test('the refusal offers a salvage only for the seal of a Raft majority', () => {
     expect(messageOf({ own, copies: all })).toContain('--salvage-raft');
     expect(messageOf({ own: minority(sealed()), copies: all })).toContain('Refresh');
+  });
+});
+
+describe('corruption lifts no refusal', () => {
+  const fenced = (node: string, end: bigint, facts: Copy = {}): Copy => ({
+    node,
+    end,
+    fenced: true,
+    ...facts,
+  });
+  const failover = (last: Copy): Situation => ({
+    snapshot: listing(activeJson(0)),
+    copies: [{ end: 7n }, fenced(N2, 5n), last],
+  });
+
+  test.each<[string, Situation, string | null]>([
+    [
+      'a newer copy with a corrupt first record',
+      { copies: [{ ...OVERRUN, time: 2 * SEALED_AT, corrupt: 'first record' }] },
+      'reused',
+    ],
+    [
+      'a corrupt batch file, which counts as 0 bytes, before a gap',
+      { snapshot: listing(sealed(), successor(5)), copies: [{ bytes: 0n, end: 5n }] },
+      'unowned',
+    ],
+    [
+      'a fenced copy with a corrupt last record',
+      failover(fenced(N3, 4n, { corrupt: 'tail' })),
+      'fenced',
+    ],
+    [
+      'a fenced copy with rot after its end',
+      failover(fenced(N3, 5n, { corrupt: 'tail' })),
+      'fenced',
+    ],
+    ['control: a fenced copy that is longer', failover(fenced(N3, 6n, { corrupt: 'tail' })), null],
+  ])('%s', (_, situation, reason) => {
+    expect(reasonOf(situation)).toBe(reason);
   });
 });

@@ -1,0 +1,125 @@
+/* Reads the facts about a local copy with which the metadata is compared. */
+import { sumOf } from '../../basics/lists.js';
+import type { Disk } from '../../disk/disk.js';
+import { withFile } from '../../disk/file-source.js';
+import { formatOf } from '../../format/frame-format.js';
+import { readChain, recordsOf } from '../../format/frame/frame-chain.js';
+import { FRAME_HEADER_BYTES } from '../../format/frame/frame.js';
+import { withKernel } from '../../format/kernel/kernel-pool.js';
+import { prefixSource, type ByteSource } from '../../format/scan/byte-source.js';
+import { sumFrames } from '../../format/scan/find-frames.js';
+import { findFramesAfterCorruption } from '../../format/scan/frames-after-corruption.js';
+import { loadBytes } from '../../format/scan/loaded-bytes.js';
+import { readLogFile } from '../../format/scan/read-log-file.js';
+import { isDamage } from '../../format/scan/tail.js';
+import { runToEnd } from '../../format/scan/walk.js';
+import type { CopyProbe } from '../../policy/metadata/cluster-files.js';
+import { listCopyFiles, type LogFile } from '../copies/copy-files.js';
+import { probeFile } from '../reading/probe.js';
+import { orProblem } from '../runtime/problem.js';
+
+/**
+ * Read errors yield "unknown"; commands report them when they read the full copy.
+ *
+ * @param directory `null` for a copy on another host.
+ */
+export function probeCopy(disk: Disk, node: string, directory: string | null): CopyProbe {
+  const probe =
+    <T>(read: (files: readonly LogFile[], isFenced: boolean) => T | null) =>
+    () =>
+      directory === null
+        ? null
+        : orProblem(directory, [], () => {
+            const { logFiles, fenced } = listCopyFiles(disk, directory);
+            return read(logFiles, fenced);
+          });
+  const sizeOf = (files: readonly LogFile[]) =>
+    BigInt(sumOf(files, (file) => probeFile(disk, file)));
+  const readEnd = probe((files) => endOf(disk, files.at(-1)));
+  let cachedEnd: LogEnd | null = null;
+  const end = () => (cachedEnd ??= readEnd());
+  const firstTimestamp = probe(([first]) =>
+    first ? withRecords(disk, first, (records) => timestampAt(records, 0)) : null,
+  );
+  const laterTimestamp = probe((files) => timestampAfterCorruption(disk, files));
+  return {
+    node,
+    baseOffset: probe(([first]) => first?.baseOffset ?? null),
+    corruptTailOffset: () => end()?.corruptTailOffset ?? null,
+    endOffset: () => end()?.endOffset ?? null,
+    fencedBytes: probe((files, isFenced) => (isFenced ? sizeOf(files) : null)),
+    firstIntactTimestamp: () => firstTimestamp() ?? laterTimestamp(),
+    firstTimestamp,
+    logicalBytes: probe(sizeOf),
+  };
+}
+
+interface LogEnd {
+  readonly endOffset: bigint;
+  readonly corruptTailOffset: bigint | null;
+}
+
+function endOf(disk: Disk, lastFile: LogFile | undefined): LogEnd | null {
+  if (!lastFile) return null;
+  const { path, baseOffset, sealed } = lastFile;
+  return withFile(disk, path, (file) =>
+    runToEnd(
+      withKernel(function* (kernel) {
+        const reading = yield* readLogFile(file, kernel, { baseOffset, parse: false });
+        const { format, validBytes, classification, state } = reading;
+        const endOffset = baseOffset + BigInt(state.records);
+        if (!isDamage(classification)) return { endOffset, corruptTailOffset: null };
+        const later = format.findAfterCorruption(file, validBytes, endOffset, kernel);
+        const { lastOffset } = yield* sumFrames(later, endOffset);
+        if (lastOffset !== null && lastOffset >= endOffset)
+          return { endOffset: lastOffset + 1n, corruptTailOffset: null };
+        const isInterrupted = !sealed && format.isUnfinished(file, validBytes);
+        return { endOffset, corruptTailOffset: isInterrupted ? null : endOffset };
+      }),
+    ),
+  );
+}
+
+function withRecords<T>(
+  disk: Disk,
+  { path, baseOffset }: LogFile,
+  read: (records: ByteSource) => T,
+): T {
+  return withFile(disk, path, (file) => read(formatOf(file).view(file, baseOffset)));
+}
+
+function timestampAfterCorruption(disk: Disk, files: readonly LogFile[]): bigint | null {
+  for (const file of files) {
+    const timestamp = withRecords(disk, file, (records) => {
+      const position = runToEnd(
+        withKernel(function* (kernel) {
+          for (const found of findFramesAfterCorruption(records, 0, file.baseOffset, kernel)) {
+            if (typeof found !== 'number') return found.position;
+            yield found;
+          }
+          return 0;
+        }),
+      );
+      return timestampAt(records, position);
+    });
+    if (timestamp !== null) return timestamp;
+  }
+  return null;
+}
+
+/** Returns `null` unless an intact record starts at this position. */
+function timestampAt(records: ByteSource, position: number): bigint | null {
+  const payloadAt = position + FRAME_HEADER_BYTES;
+  if (records.size < payloadAt) return null;
+  const end = payloadAt + loadBytes(records, position, FRAME_HEADER_BYTES).u32(position + 2);
+  if (end > records.size) return null;
+  return runToEnd(
+    withKernel(function* (kernel) {
+      for (const run of readChain(prefixSource(records, end), kernel, position)) {
+        if (typeof run === 'number') yield run;
+        else for (const record of recordsOf(run)) return record.timestamp;
+      }
+      return null;
+    }),
+  );
+}
