@@ -1,0 +1,43 @@
+/* Cases in which two conditions meet, and either one alone would give another result. */
+import { expect, test } from 'vitest';
+import { damagedSite, LOG, SEALED } from '../helpers/gate/hazards.js';
+import { frames } from '../helpers/gate/metadata.js';
+import { copyPath, LOCAL, logPath, METADATA, Site } from '../helpers/gate/site.js';
+
+test('plan-overrun waits for an omitted node that precedes a --failed copy', () => {
+  const site = damagedSite('no Raft', 'overrun');
+  site.write(logPath('n2', SEALED), frames(0, 8));
+  const nodes = '--node malachi@n2=v/n2/log --node malachi@n3=v/n3/log';
+  const { stdout } = site.run(
+    `plan-overrun ${nodes} ${METADATA} --failed orders-r0-s0/malachi@n3 --json`,
+  );
+  expect(JSON.parse(stdout)).toMatchObject({ actions: [], skipped_overruns: 1 });
+});
+
+test('settle refuses a copy that has grown since its batch, despite an invalid intent marker', () => {
+  const site = damagedSite('no Raft', 'overrun');
+  site.saveBatch(`${LOCAL} ${METADATA}`);
+  site.write(LOG, frames(0, 9));
+  site.write(`${copyPath('n1', SEALED)}/SETTLING`, 'garbage');
+  expect(site.run(`settle ${LOCAL} --plan batch.json --apply`).status).toBe(4);
+  expect(site.read(LOG)).toEqual(frames(0, 9));
+});
+
+test('check fails a case that has the expected exit code, but no output for its JSON', () => {
+  const site = new Site();
+  const silent = { args: ['inspect', '--no-such-option'], exit: 2 };
+  const statuses = [silent, { ...silent, json: { summary: {} } }].map((expectation) => {
+    site.write('case/case.json', JSON.stringify(expectation));
+    return site.run('check case').status;
+  });
+  expect(statuses).toEqual([0, 1]);
+});
+
+test('inspect reports a rotated file beside the empty log of a fenced copy', () => {
+  const site = new Site(['n1']);
+  site.write(LOG, '');
+  site.write(`${LOG}.1`, frames(0, 5));
+  site.write(`${copyPath('n1', SEALED)}/SEALED`, '');
+  const { status, stdout } = site.run('inspect v --json');
+  expect([status, JSON.parse(stdout)]).toMatchObject([1, { errors: [{ code: 'EROTATED' }] }]);
+});
