@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { schemaViolations } from '../helpers/cli/schema.js';
 import {
@@ -71,6 +72,14 @@ describe.each([
     await hosts.run('apply', access);
     expect((await hosts.plan({}, access)).diagnosis.summary.isHealthy).toBe(true);
   });
+});
+
+test('a stray file does not block the replacement of a leftover, which loses nothing', () => {
+  const { root, run, reused } = cluster('expired-and-reused');
+  const [, live] = reused();
+  writeFileSync(join(root, 'n1/log/idle-r0-s0/00000000000000000000.log.gz'), gzipSync('records'));
+  expect(run('repair v --segment idle-r0-s0 --apply --yes').status).toBe(1);
+  expect(reused()).toEqual([live, live, live]);
 });
 
 test('repair does not prefer a leftover', () => {

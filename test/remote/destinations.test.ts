@@ -97,7 +97,14 @@ describe('the command for a host', () => {
     ['sudo: a password is required', false],
     ['sh: 1: malachi: not found', false],
   ])('after %j, is tried without the overrides: %s', (stderr, expected) => {
-    const end = { status: 255, signal: null, timedOut: false, startError: null, stderr };
+    const end = {
+      status: 255,
+      signal: null,
+      timedOut: false,
+      wasAnswered: false,
+      startError: null,
+      stderr,
+    };
     expect(mayRejectOverrides({ ...end, argv: [], noise: '' })).toBe(expected);
     expect(mayRejectOverrides({ ...end, argv: [], noise: null })).toBe(false);
   });

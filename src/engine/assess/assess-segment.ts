@@ -3,29 +3,28 @@
  * into a catalogue of intact records, the catalogue is assessed, and each copy gets a repair plan.
  * Nothing here writes; rebuild/ carries out the plans.
  */
-import { sumOf } from '../../basics/lists.js';
 import type { Interruptible } from '../../basics/interruptible.js';
+import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import { mapPositions } from '../../format/scan/walk.js';
 import { assess, type Assessment } from '../../policy/assess/assess.js';
-import type { Outline } from '../../policy/model/outline.js';
 import { NO_MARKERS } from '../../policy/model/assessment-request.js';
+import type { Outline } from '../../policy/model/outline.js';
 import { byteEvidence } from '../../policy/repair/byte-evidence.js';
 import { planRepair, type CopyToRepair } from '../../policy/repair/plan-repair.js';
+import { findingsOf } from '../../policy/repair/span-findings.js';
+import type { Catalogue } from '../../policy/runs/catalogue.js';
 import type { Version } from '../../policy/runs/span.js';
 import { logRootOfCopy } from '../copies/log-root.js';
 import { supportsBatches } from '../copies/root-release.js';
+import { checkStrayFiles, strayFileProblems } from '../copies/stray-files.js';
+import { OpenFiles } from '../reading/open-files.js';
 import { readCopiesSteps, type CopiesRead } from '../reading/read-copies.js';
 import type { Problem } from '../runtime/problem.js';
-import { findingsOf } from '../../policy/repair/span-findings.js';
-import { NOTHING_TO_REBUILD, type SegmentRebuild, type AssessedCopy } from './segment-rebuild.js';
-import { OpenFiles } from '../reading/open-files.js';
 import { gatherSourcesSteps, readablePaths } from './gather-sources.js';
 import type { RepairTask } from './repair-task.js';
-import type { Catalogue } from '../../policy/runs/catalogue.js';
-import { checkStrayFiles, strayFileProblems } from '../copies/stray-files.js';
-import { REPLACED_BAD_SECTORS } from '../../policy/assess/copy-reason.js';
+import { NOTHING_TO_REBUILD, type SegmentRebuild, type AssessedCopy } from './segment-rebuild.js';
 
 /**
  * Reads a segment's copies and donors and plans each copy's repair. Yields the total bytes read.
@@ -59,7 +58,7 @@ function withoutLosses(result: SegmentRebuild, strayFiles: readonly Problem[]): 
   const [first] = strayFiles;
   if (!first) return result;
   const discards = ({ assessment }: AssessedCopy): boolean =>
-    Boolean(assessment?.rebuild && assessment.reason && assessment.reason !== REPLACED_BAD_SECTORS);
+    assessment?.reasonCode === 'data_loss';
   if (result.copies.some((copy) => isFilled(copy) || discards(copy)))
     throw new RefusedError(first.code, first.message);
   return { ...result, problems: [...result.problems, ...strayFiles] };

@@ -1,10 +1,8 @@
 import { MAX_U64 } from '../../basics/bigints.js';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Problem } from '../../engine/runtime/problem.js';
-import type { Diagnosis } from '../diagnose/diagnose.js';
-import type { Examination } from '../diagnose/examine.js';
-import type { RepairResult, RepairedSegment } from '../repair/repair-result.js';
-import type { SealResult } from '../settle/seal-result.js';
+import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
 import { EMPTY_REPAIR_PREVIEW } from '../../policy/assess/repair-preview.js';
 import {
   countOffsets,
@@ -14,15 +12,16 @@ import {
   edgesOf,
   type OffsetRange,
 } from '../../policy/common/offset-ranges.js';
-import { recoveredOffsets } from '../../policy/repair/span-findings.js';
-import type { CopyPlan, PlannedLoss, SegmentOffsets, NodeOffsets } from '../../policy/plan/plan.js';
-import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
-import type { SegmentDiscards } from './discarded-records.js';
 import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
+import type { CopyPlan, PlannedLoss, SegmentOffsets, NodeOffsets } from '../../policy/plan/plan.js';
 import type { Taken } from '../../policy/repair/layout.js';
-import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
-import { REPLACES_LEFTOVER } from '../../policy/findings/segments.js';
+import { recoveredOffsets } from '../../policy/repair/span-findings.js';
+import type { Diagnosis } from '../diagnose/diagnose.js';
+import type { Examination } from '../diagnose/examine.js';
+import type { RepairResult, RepairedSegment } from '../repair/repair-result.js';
+import type { SealResult } from '../settle/seal-result.js';
+import type { SegmentDiscards } from './discarded-records.js';
 
 export interface StagedDiagnosis {
   readonly examination: Examination;
@@ -156,7 +155,7 @@ export class Effects {
     const { copies: previews } =
       examination.cluster.repairPreviews.get(segment) ?? EMPTY_REPAIR_PREVIEW;
     const end = control?.state === 'sealed' && endOffset !== null ? endOffset : MAX_U64;
-    for (const { replica: node, taken, reason } of copies) {
+    for (const { replica: node, taken, reason, reasonCode } of copies) {
       if (node === null) continue;
       const loss = { segment, nodes: [node] };
       const intact = previews.get(node)?.intact ?? [];
@@ -167,7 +166,7 @@ export class Effects {
       });
       if (rejected?.some((source) => source.in === node))
         this.#rejected.set(`${segment}/${node}`, reason);
-      else if (reason !== null && reason !== REPLACES_LEFTOVER)
+      else if (reasonCode === 'data_loss')
         this.#losses.push({ ...loss, kind: 'removed', offsets: [], reason });
       if (placeholders.length > 0)
         this.#losses.push({ ...loss, kind: 'placeholders', offsets: placeholders, reason: null });

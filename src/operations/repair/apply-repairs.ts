@@ -1,35 +1,36 @@
 import { dirname } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
-import { NO_ENTRY } from '../../format/layout/markers.js';
-import { REPLACED_BAD_SECTORS } from '../../policy/assess/copy-reason.js';
-import type { CopyRebuild } from '../../policy/model/rebuild.js';
+import type { InterruptedRepair, RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
+import { refusalOf } from '../../engine/cluster/cluster-files.js';
+import type { ChangeOptions, Clearance } from '../../engine/commit/change-copy.js';
+import { entryInMarker } from '../../engine/commit/intent-markers.js';
 import {
   resumeInterruptedRepair,
   type InterruptedChange,
 } from '../../engine/commit/interrupted-change.js';
-import type { ChangeOptions, Clearance } from '../../engine/commit/change-copy.js';
 import { clearLeftovers, isFromInterruptedRun } from '../../engine/commit/leftovers.js';
+import type { Previewed } from '../../engine/commit/preview.js';
+import type { SpaceNeed } from '../../engine/commit/space.js';
+import type { LockedVolume, NodeAccess } from '../../engine/commit/write-session.js';
 import { prefetchListing } from '../../engine/copies/copy-files.js';
+import { spaceToRebuild } from '../../engine/rebuild/prepare.js';
 import {
   rebuildCopies,
   type RebuildOptions,
   type RebuildOutcome,
 } from '../../engine/rebuild/rebuild-copies.js';
+import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import type { RepairedCopy } from './repair-result.js';
-import type { InterruptedRepair, RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
-import type { PendingSegment } from './segment-result.js';
-import { isBadSector } from '../../engine/runtime/bad-sectors.js';
-import type { LockedVolume, NodeAccess } from '../../engine/commit/write-session.js';
-import { refusalOf } from '../../engine/cluster/cluster-files.js';
-import { entryInMarker } from '../../engine/commit/intent-markers.js';
-import type { Previewed } from '../../engine/commit/preview.js';
+import { NO_ENTRY } from '../../format/layout/markers.js';
 import { authorize, type SealEvidence, type Permit } from '../../policy/metadata/authorize.js';
-import type { SpaceNeed } from '../../engine/commit/space.js';
-import { spaceToRebuild } from '../../engine/rebuild/prepare.js';
+import type { CopyRebuild } from '../../policy/model/rebuild.js';
+import type { RepairedCopy } from './repair-result.js';
+import type { PendingSegment } from './segment-result.js';
+
+const REPLACED_BAD_SECTORS = 'a log file had bad sectors and was replaced; check the disk';
 
 /** The volumes that the run may change, by their real log directory. Empty in a dry run. */
 export type LockedVolumes = ReadonlyMap<string, LockedVolume>;

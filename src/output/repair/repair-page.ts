@@ -1,6 +1,9 @@
 import { sentenceList } from '../../basics/counting.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
+import { DATA_LOSS } from '../../basics/next-command.js';
+import { safeText } from '../../basics/safe-text.js';
 import { copyName } from '../../control-plane/copy-key.js';
+import type { InterruptedRepair } from '../../engine/assess/repair-task.js';
 import {
   exitCodesOf,
   type RepairedCopy,
@@ -8,17 +11,17 @@ import {
   type RepairEnd,
   type RepairOutcome,
 } from '../../operations/repair/repair-result.js';
-import type { InterruptedRepair } from '../../engine/assess/repair-task.js';
+import { nodeToPrefer } from '../../policy/assess/copy-reason.js';
 import { placeholderLines } from '../../policy/findings/placeholders.js';
-import { DATA_LOSS } from '../../basics/next-command.js';
-import { nodeToPrefer, describesLoss } from '../../policy/assess/copy-reason.js';
+import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
+import { changesFiles, outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
 import { indented, joinSections, paragraphs } from '../prose.js';
-import { safeText } from '../../basics/safe-text.js';
+import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
+import { renderUnproven, type RecordsPlace } from '../unproven-text.js';
 import { number, numberOr } from '../words.js';
-import { nextText, remarksText, verdictOf, type RepairTally } from './repair-summary.js';
 import {
   conflictText,
   consumerText,
@@ -30,10 +33,7 @@ import {
   unusedText,
   versionLines,
 } from './repair-findings.js';
-import { changesFiles, outcomeLabel } from '../labels.js';
-import { renderResult } from '../result-page.js';
-import { renderUnproven, type RecordsPlace } from '../unproven-text.js';
-import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
+import { nextText, remarksText, verdictOf, type RepairTally } from './repair-summary.js';
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
@@ -183,9 +183,9 @@ function reasonLines(copies: readonly RepairedCopy[], isApplied: boolean): strin
   );
   const groups = groupBy(explained, ({ outcome, reason }) => `${outcome} ${reason}`);
   return [...groups.values()].map((group) => {
-    const { outcome, reason } = itemAt(group, 0);
+    const { outcome, reason, reasonCode } = itemAt(group, 0);
     const names = sentenceList(group.map(nameOf));
-    return changesFiles(outcome) && describesLoss(reason)
+    return changesFiles(outcome) && reasonCode === 'data_loss'
       ? `${DATA_LOSS}on ${names}, ${reason}.`
       : `${outcomeLabel(outcome, isApplied)}, ${names}: ${reason}.`;
   });

@@ -1,13 +1,11 @@
-import { sumOf, itemAt } from '../../basics/lists.js';
 import { count, offsetRangesText } from '../../basics/counting.js';
+import { sumOf, itemAt } from '../../basics/lists.js';
 import { isDamage } from '../../format/scan/tail.js';
-import { REUSED_NAME_REASON, REPLACES_LEFTOVER } from '../findings/segments.js';
 import { countOffsets, mergeRanges, subtractRanges } from '../common/offset-ranges.js';
-import { remainderOf } from '../model/evidence.js';
-import type { ReconstructionOptions } from '../model/reconstructed-record.js';
+import type { ReasonCode } from '../findings/segment-facts.js';
+import type { AssessmentRequest } from '../model/assessment-request.js';
 import { offsetsOf, type KnownSpan, type VersionOutline } from '../model/choice.js';
-import type { CopyRange } from './copy-range.js';
-import type { CopyOutcome } from './assess-copy.js';
+import { remainderOf } from '../model/evidence.js';
 import {
   filesOf,
   runContains,
@@ -18,21 +16,23 @@ import {
   type Outline,
   type RunOutline,
 } from '../model/outline.js';
-import type { AssessmentRequest } from '../model/assessment-request.js';
+import type { ReconstructionOptions } from '../model/reconstructed-record.js';
+import type { CopyOutcome } from './assess-copy.js';
+import type { CopyRange } from './copy-range.js';
 
 export interface CopyReason {
   /** For the operator: why the copy cannot be repaired, or what its repair discards. */
   readonly reason: string | null;
+  readonly reasonCode?: ReasonCode;
   /** A node with intact versions of the records that the repair truncates. Use with `--prefer`. */
   readonly prefer?: string;
 }
 
-export const REPLACED_BAD_SECTORS = 'a log file had bad sectors and was replaced; check the disk';
-
-/** Whether the reason of a repaired copy describes discarded data. */
-export function describesLoss(reason: string | null): boolean {
-  return reason !== null && reason !== REPLACED_BAD_SECTORS && reason !== REPLACES_LEFTOVER;
-}
+const REUSED_NAME =
+  'this copy may belong to an earlier segment of the same name: it shares no record with the ' +
+  'other copies, and it is fenced or much older than the segment';
+const REPLACES_LEFTOVER =
+  'the copy is left over from a deleted segment of the same name, so the repair replaces it';
 
 export function reasonOf(
   outline: Outline,
@@ -40,7 +40,8 @@ export function reasonOf(
   question: AssessmentRequest,
   isSuspect: boolean,
 ): CopyReason {
-  if (isSuspect && copy.outcome === 'conflict') return { reason: REUSED_NAME_REASON };
+  if (isSuspect && copy.outcome === 'conflict')
+    return { reason: REUSED_NAME, reasonCode: 'reused_name' };
   if (copy.outcome === 'mended') {
     const { source } = copy.range;
     if (source !== null && outline.sources[source]?.isLeftover)
@@ -52,7 +53,9 @@ export function reasonOf(
       describeReplacedVersions(outline, copy.range, copy.spans),
       cut.reason,
     ].filter((one) => one !== null);
-    return reasons.length > 0 ? { ...cut, reason: reasons.join('; ') } : cut;
+    return reasons.length > 0
+      ? { ...cut, reason: reasons.join('; '), reasonCode: 'data_loss' }
+      : cut;
   }
   return { reason: copy.outcome === 'incomplete' ? whyIncomplete(outline, question) : copy.reason };
 }

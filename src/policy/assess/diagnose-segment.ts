@@ -1,12 +1,3 @@
-import type { CompareVerdict } from '../model/compare-verdict.js';
-import type { CopyNeed, SegmentFacts } from '../findings/segment-facts.js';
-import { offsetsMissingOn, lacksPrimary, recordsAmong } from '../findings/segments.js';
-import {
-  readableRangesOf,
-  isMeasured,
-  type CopyHolding,
-  type UnreachableRange,
-} from '../model/copy-holding.js';
 import {
   containsOffset,
   mergeRanges,
@@ -14,7 +5,16 @@ import {
   subtractFromRange,
   type OffsetRange,
 } from '../common/offset-ranges.js';
-import type { RepairPreview, CopyRepairPreview } from './repair-preview.js';
+import type { CopyNeed, SegmentFacts } from '../findings/segment-facts.js';
+import { offsetsMissingOn, lacksPrimary, recordsAmong } from '../findings/segments.js';
+import type { CompareVerdict } from '../model/compare-verdict.js';
+import {
+  readableRangesOf,
+  isMeasured,
+  type CopyHolding,
+  type UnreachableRange,
+} from '../model/copy-holding.js';
+import { NEEDS, needAtSeal, type Need } from '../model/need.js';
 import {
   COPY_STATES,
   isOrphanedFence,
@@ -23,7 +23,7 @@ import {
   type ReplicaState,
   type ComparedFacts,
 } from './copy-state.js';
-import { NEEDS, needAtSeal, type Need } from '../model/need.js';
+import type { RepairPreview, CopyRepairPreview } from './repair-preview.js';
 import { needOfStray } from './stray-copies.js';
 
 export interface CopyDiagnosis extends CopyNeed {
@@ -114,6 +114,7 @@ export function diagnoseSegment(compared: ComparedFacts, preview: RepairPreview)
         from: copyPreview.from,
         directory: copyPreview.directory,
         reason: copyPreview.reason,
+        ...(copyPreview.reasonCode && { reasonCode: copyPreview.reasonCode }),
         behindDamage: verifiedParts(facts.copies.get(node), copyPreview),
       }),
       // Only the repair can confirm uncertain records. It changes nothing if they are absent.

@@ -1,19 +1,19 @@
 import type { GivenOption } from '../common/command-call.js';
-import type { SegmentLosses } from '../findings/segment-facts.js';
 import {
   subtractRanges,
   countOffsets,
   mergeRanges,
   type OffsetRange,
 } from '../common/offset-ranges.js';
+import type { ReasonCode, SegmentLosses } from '../findings/segment-facts.js';
+import { offsetsOf, versionsOf, type VersionOutline, type ConflictCause } from '../model/choice.js';
 import { remainderOf } from '../model/evidence.js';
 import type { ExportedRange } from '../model/exported-range.js';
-import { offsetsOf, versionsOf, type VersionOutline, type ConflictCause } from '../model/choice.js';
+import { ownerOf, rangeOfRun, type Outline, type RunOutline } from '../model/outline.js';
+import type { UnprovenRecords } from '../model/unproven.js';
 import type { CopyOutcome } from './assess-copy.js';
 import type { Assessment } from './assess.js';
-import { ownerOf, rangeOfRun, type Outline, type RunOutline } from '../model/outline.js';
 import type { Resolution } from './resolutions.js';
-import type { UnprovenRecords } from '../model/unproven.js';
 
 /** The expected result of a repair: the part of an `Assessment` that a diagnosis retains. */
 export interface RepairPreview extends SegmentLosses {
@@ -59,6 +59,7 @@ export interface CopyRepairPreview {
   readonly directory: string | null;
   /** For the operator: why the copy cannot be repaired, or what its repair discards. */
   readonly reason: string | null;
+  readonly reasonCode?: ReasonCode;
 }
 
 /** The preview for copies that clearly need no repair or could not be assessed. */
@@ -124,9 +125,16 @@ export function repairPreviewOf(
         outcome: skipped === null ? 'refused' : 'skipped',
         reason: skipped ?? refusal,
       };
-    const { outcome, reason } = assessment;
+    const { outcome, reason, reasonCode } = assessment;
     const suppliers = outcome === 'mended' ? [...new Set(from)] : [];
-    return { ...basis, outcome, reason, expected: offsetsOf(assessment.spans), from: suppliers };
+    return {
+      ...basis,
+      outcome,
+      reason,
+      ...(reasonCode && { reasonCode }),
+      expected: offsetsOf(assessment.spans),
+      from: suppliers,
+    };
   };
   const causes = conflicts.map(({ cause }) => cause);
   const differing = offsetsOf(conflicts);

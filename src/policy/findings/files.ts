@@ -1,13 +1,13 @@
 /* Findings in a log file and its sidecars. `kinds.ts` lists them in order of precedence. */
-import type { Beyond } from '../../format/scan/find-frames.js';
 import { count, number, offsetsText } from '../../basics/counting.js';
-import type { FileFacts, IndexReport } from './file-facts.js';
-import type { Flaw, SealedFacts, ExpectedEnd } from './sealed-facts.js';
-import type { FileFinding } from './finding.js';
-import { changesIn } from './logs.js';
+import type { Beyond } from '../../format/scan/find-frames.js';
 import { hasBadIndex } from '../model/copy-holding.js';
 import { goodAfterSettleCopy } from './copies.js';
 import type { CopyFinding } from './copy-facts.js';
+import type { FileFacts, IndexReport } from './file-facts.js';
+import type { FileFinding } from './finding.js';
+import { changesIn } from './logs.js';
+import type { Flaw, SealedFacts, ExpectedEnd } from './sealed-facts.js';
 
 /** Describes where the corruption starts and which intact records follow it. */
 export function describeCorruption({ integrity, beyond, records }: FileFacts): string[] {
@@ -54,9 +54,14 @@ export function describeOtherRules({ otherRules }: Pick<FileFacts, 'otherRules'>
 function oldVersions({ records, newFrames }: Beyond): string {
   const old = records - newFrames;
   if (old === 0) return '';
-  const are = old === records ? (old === 1 ? 'It is' : 'They are') : `${number(old)} of them are`;
+  const are =
+    old === records
+      ? old === 1
+        ? 'It is'
+        : 'They are'
+      : `${number(old)} of them ${old === 1 ? 'is' : 'are'}`;
   const versions = old === 1 ? 'an old version of a record' : 'old versions of records';
-  return ` ${are.replace(/^1 of them are/, '1 of them is')} ${versions} stored earlier in the file.`;
+  return ` ${are} ${versions} stored earlier in the file.`;
 }
 
 /** Reports each corrupt byte range of a sealed file. */

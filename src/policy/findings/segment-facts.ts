@@ -1,10 +1,10 @@
-import type { ControlFacts } from '../model/compare-verdict.js';
-import type { Need } from '../model/need.js';
-import type { CopyStatus } from '../model/copy-holding.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
-import type { Explanation } from './finding.js';
 import type { ConflictCause } from '../model/choice.js';
+import type { ControlFacts } from '../model/compare-verdict.js';
+import type { CopyStatus } from '../model/copy-holding.js';
+import type { Need } from '../model/need.js';
 import type { UnprovenRecords } from '../model/unproven.js';
+import type { Explanation } from './finding.js';
 
 /** An inclusive range of unrecoverable offsets, with its neighbours' timestamps (epoch ms). */
 export interface LostRecords {
@@ -58,6 +58,14 @@ export interface SegmentFacts extends SegmentLosses {
   readonly conflictCause?: ConflictCause;
 }
 
+/**
+ * What a copy's `reason` means for a decision. A reason without a code is only information.
+ *
+ * - `data_loss`: the repair removes data that may be records of the segment
+ * - `reused_name`: the copy may belong to an earlier segment of the same name
+ */
+export type ReasonCode = 'data_loss' | 'reused_name';
+
 export interface CopyNeed {
   readonly node: string;
   /** The verification result; `null` if the copy was not supplied. */
@@ -65,6 +73,7 @@ export interface CopyNeed {
   readonly need: Need;
   /** A message explaining why the copy cannot be repaired, or what repair will truncate. */
   readonly reason: string | null;
+  readonly reasonCode?: ReasonCode;
 }
 
 /** A finding that requires comparing all copies of a segment. */

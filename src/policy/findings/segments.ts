@@ -6,6 +6,18 @@ import {
   count,
   MAX_LISTED_RANGES,
 } from '../../basics/counting.js';
+import { groupBy } from '../../basics/lists.js';
+import { rfc3339 } from '../../basics/timestamp.js';
+import { FETCH_COMMAND } from '../common/command-call.js';
+import {
+  mergeRanges,
+  subtractFromRange,
+  intersectRanges,
+  type OffsetRange,
+  type SegmentOffsetRange,
+} from '../common/offset-ranges.js';
+import { readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
+import { exactArguments } from '../model/digested-range.js';
 import type {
   SegmentFinding,
   SegmentFacts,
@@ -15,22 +27,6 @@ import type {
   SegmentLosses,
   SegmentNotKnown,
 } from './segment-facts.js';
-import { readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
-import {
-  mergeRanges,
-  subtractFromRange,
-  intersectRanges,
-  type OffsetRange,
-  type SegmentOffsetRange,
-} from '../common/offset-ranges.js';
-import { rfc3339 } from '../../basics/timestamp.js';
-import { groupBy } from '../../basics/lists.js';
-import { exactArguments } from '../model/digested-range.js';
-import { FETCH_COMMAND } from '../common/command-call.js';
-
-export const REUSED_NAME_REASON =
-  'this copy may belong to an earlier segment of the same name: it shares no record with the ' +
-  'other copies, and it is fenced or much older than the segment';
 
 /** Describes records that have only one version, on sources that may hold an earlier segment. */
 export function suspectSentence(records: string, suspects: readonly string[]): string {
@@ -45,7 +41,7 @@ export const reusedName: SegmentFinding = {
   describe: (segments) =>
     segments.flatMap(({ segment, copies }) =>
       copies
-        .filter(({ reason }) => reason === REUSED_NAME_REASON)
+        .filter(({ reasonCode }) => reasonCode === 'reused_name')
         .map(({ node, reason }) => `${segment} on ${node}: ${reason}.`),
     ),
 };
@@ -189,12 +185,9 @@ export const truncatedCorruption: SegmentFinding = {
     ),
 };
 
-export const REPLACES_LEFTOVER =
-  'the copy is left over from a deleted segment of the same name, so the repair replaces it';
-
 /** Whether repair will truncate corrupt bytes that may have contained records. */
-export function truncatesCorruption({ need, reason }: CopyNeed): boolean {
-  return need === 'repair' && reason !== null && reason !== REPLACES_LEFTOVER;
+export function truncatesCorruption({ need, reasonCode }: CopyNeed): boolean {
+  return need === 'repair' && reasonCode === 'data_loss';
 }
 
 export const unprovenRecords: SegmentFinding = {

@@ -1,18 +1,18 @@
 import { basename } from 'node:path';
 import { FENCE_MARKER, SETTLED_MARKER } from '../../format/layout/names.js';
-import { versionsOf } from '../model/choice.js';
-import type { CopyRange } from '../assess/copy-range.js';
-import type { CopyReason } from '../assess/copy-reason.js';
 import type { CopyOutcome } from '../assess/assess-copy.js';
 import type { CopyAssessment } from '../assess/assess.js';
-import { sourceOf } from '../model/outline.js';
+import type { CopyRange } from '../assess/copy-range.js';
+import type { CopyReason } from '../assess/copy-reason.js';
 import type { CopyToAssess } from '../model/assessment-request.js';
-import type { Seal } from '../seal/seal-decision.js';
-import type { Catalogue } from '../runs/catalogue.js';
-import { layOutCopy, type CopyLayout, type Taken } from './layout.js';
+import { versionsOf } from '../model/choice.js';
+import { sourceOf } from '../model/outline.js';
 import type { CopyRebuild, SeenFile } from '../model/rebuild.js';
+import type { Catalogue } from '../runs/catalogue.js';
 import type { FileBytes } from '../runs/run-cursor.js';
 import type { Version } from '../runs/span.js';
+import type { Seal } from '../seal/seal-decision.js';
+import { layOutCopy, type CopyLayout, type Taken } from './layout.js';
 
 /** A local copy that the repair can write to. */
 export interface CopyToRepair extends CopyToAssess {
@@ -49,7 +49,8 @@ export function planRepair(
   seal: Seal | null,
   bytesOf: FileBytes,
 ): CopyRepair {
-  const { copy, outcome, reason, prefer } = assessment;
+  const { copy, outcome, reason, reasonCode, prefer } = assessment;
+  const explanation = { reason, ...(reasonCode && { reasonCode }) };
   const isOwn = ({ holders }: Version): boolean =>
     holders.some(({ run }) => sourceOf(catalogue, run) === copy.source);
   let records = 0n;
@@ -61,7 +62,8 @@ export function planRepair(
     records += span.end - span.first;
     bytes += BigInt(version.bytes);
   }
-  if (outcome !== 'mended') return { records, bytes, taken: [], reason, rebuild: null, outcome };
+  if (outcome !== 'mended')
+    return { records, bytes, taken: [], ...explanation, rebuild: null, outcome };
   const { range, spans } = assessment;
   const layout = layOutCopy(catalogue, range, spans, bytesOf);
   const kinds = new Set(
@@ -73,7 +75,7 @@ export function planRepair(
     records,
     bytes,
     taken: layout.taken,
-    reason,
+    ...explanation,
     rebuild: rebuildOf(catalogue, copy, range, seal, layout),
     outcome: (['filled', 'spliced', 'healed'] as const).find((kind) => kinds.has(kind)) ?? 'mended',
     ...(prefer !== undefined && { prefer }),

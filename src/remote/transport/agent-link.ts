@@ -127,7 +127,7 @@ export class AgentLink {
     const noise = this.#hasGreeted ? null : this.#reader.noise();
     const end = await this.#connection.close();
     this.#unregister();
-    return { ...end, noise, timedOut: this.#timedOut };
+    return { ...end, noise, timedOut: this.#timedOut, wasAnswered: this.#isReady };
   }
 
   async #send(id: number, call: OpenCall, message: Buffer): Promise<void> {

@@ -11,6 +11,8 @@ export interface Failure extends ConnectionEnd {
   /** The last line of stdout if the agent never greeted; otherwise `null`. */
   readonly noise: string | null;
   readonly timedOut: boolean;
+  /** The agent confirmed that it received the controller's greeting. */
+  readonly wasAnswered: boolean;
 }
 
 /** Exit statuses of a shell or container runtime that cannot find or run the program. */
@@ -25,12 +27,16 @@ const SUDO_ERROR =
   /\bsudo(-rs)?: (?!unable to resolve host)|not in the sudoers|not allowed to execute|may not run sudo/i;
 const WANTS_TERMINAL = /must have a tty/i;
 
+/** The agent exits with these statuses after it has printed an error. ssh uses 255 for its own. */
+const INVALID_INPUT = 2;
+const AGENT_ERRORS = [INVALID_INPUT, 3, 4];
+
 const RESET = /connection (reset|closed)|closed by remote host|broken pipe/i;
 
 /** Whether the connection broke, as opposed to a timeout, a refusal or an error of the agent. */
-export function wasDropped({ noise, stderr, timedOut }: Failure): boolean {
+export function wasDropped({ noise, status, stderr, timedOut }: Failure): boolean {
   if (timedOut) return false;
-  return noise === null ? !stderr.includes('malachi: ') : RESET.test(stderr);
+  return noise === null ? !AGENT_ERRORS.some((code) => code === status) : RESET.test(stderr);
 }
 
 /** An error of ssh itself, of sudo, or of the remote shell: ssh understood its options. */
@@ -76,8 +82,9 @@ export function describeFailure(
   if (timedOut)
     return `no response from ${command} for ${timeoutSeconds} s${noise ? quote : ''}. See --timeout`;
   const detail = `${command} ${signal === null ? `exited with status ${status}` : `was ended by ${signal}`}${quote}`;
+  // An agent of the same build rejects the controller's greeting only if none arrives.
   if (noise === null)
-    return /expected a request .* found none/.test(stderr)
+    return status === INVALID_INPUT && !failure.wasAnswered
       ? `${command} did not pass its stdin to the agent. For docker exec or kubectl exec, add -i. For ssh, remove -n`
       : `the connection was lost: ${detail}`;
   if (WANTS_PASSWORD.test(output))
