@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { sentenceList } from '../../basics/counting.js';
+import { jsonLine } from '../../basics/json-output.js';
 import { itemAt } from '../../basics/lists.js';
 import type { RaftNode } from '../../control-plane/raft/node-state.js';
 import {
@@ -15,7 +16,6 @@ import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { compareWithRaft } from '../../engine/raft/compare-file.js';
 import { combineRaftReports, type NodeRaft } from '../../engine/raft/node-report.js';
 import { raftWarnings } from '../../engine/raft/raft-sources.js';
-import { jsonLine } from '../../basics/json-output.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 
 export interface HostRaft {
@@ -56,6 +56,8 @@ export function loadMetadata(
   const raftDirectories = raft.nodes.map(({ directory }) => directory);
   const owners = hosts.flatMap(({ host, raft }) => raft.map(() => host.target.node));
   const raftNodes = new Map(raft.nodes.map((state, at) => [itemAt(owners, at), state]));
+  if (raft.groups.length === 0 && !listsFaults)
+    for (const { message } of raft.faults) note(`Cannot use the Raft state: ${message}`);
   const paths = sources.metadata;
   if (paths.length > 0 || !needsMetadata) {
     const supplied = readClusterState(disk, sources, localNodes);
@@ -69,11 +71,7 @@ export function loadMetadata(
       );
     return { paths, state, raftNodes };
   }
-  if (raft.groups.length === 0) {
-    if (!listsFaults)
-      for (const { message } of raft.faults) note(`Cannot use the Raft state: ${message}`);
-    return { paths: [], state: NO_STATE, raftNodes };
-  }
+  if (raft.groups.length === 0) return { paths: [], state: NO_STATE, raftNodes };
   note(`Using the metadata in the Raft state of ${sentenceList([...raftNodes.keys()])}.`);
   for (const warning of raftWarnings(raft)) note(warning);
   return {
