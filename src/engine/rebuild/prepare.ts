@@ -17,13 +17,13 @@ import { DEFAULT_INDEX_INTERVAL, SIDECAR_ENTRY_BYTES } from '../../format/sideca
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { CopyRebuild, FileRebuild, SeenFile } from '../../policy/model/rebuild.js';
 import { PREPARED_SUFFIX, removeLeftovers } from '../commit/apply-file-changes.js';
+import type { ChangeOptions } from '../commit/change-copy.js';
+import { requireSpace, spaceForChange, type SpaceNeed } from '../commit/space.js';
 import { listForChange, presentFile, type PresentFile } from '../copies/copy-directory.js';
 import { makeIfMissing } from '../copies/copy-place.js';
 import { digestOf, hasDigest } from '../quarantine/file-pieces.js';
 import { withPaddedBackups } from '../quarantine/padded-backups.js';
 import { verifyLogFileSteps, writeLogFileSteps, type VerifiedFile } from './new-log-file.js';
-import type { ChangeOptions } from '../commit/change-copy.js';
-import { requireSpace, spaceForChange, type SpaceNeed } from '../commit/space.js';
 
 /** A copy whose replacement files are verified and fsynced, under names that nodes ignore. */
 export interface PreparedRepair {
@@ -149,6 +149,8 @@ function* prepareFiles(
     const isOfFile = kind !== 'fence' && kind !== 'settled';
     if (isOfFile && !retained.has(name)) changes.push({ kind: 'remove', name });
   }
+  if (removes.includes(FENCE_MARKER) && byName.has(FENCE_MARKER))
+    changes.push({ kind: 'remove', name: FENCE_MARKER });
   // The settled marker describes the old contents, so any change invalidates it.
   const isChanged = changes.length > 0 || removes.includes(SETTLED_MARKER);
   if (isChanged && byName.has(SETTLED_MARKER)) {

@@ -2,66 +2,66 @@
  * `malachi diagnose` first reads everything that it needs (examine.ts). It then determines what each
  * copy needs, and `planSteps` orders the recovery steps.
  */
+import { basename, join } from 'node:path';
 import type { NextCommand } from '../../basics/next-command.js';
-import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import type { GivenOption } from '../../policy/common/command-call.js';
-import { withBackfills } from '../../policy/runbook/backfills.js';
-import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
+import { pathExists } from '../../disk/durable.js';
+import { withFile } from '../../disk/file-source.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { entryInMarker } from '../../engine/commit/intent-markers.js';
+import { NO_START } from '../../engine/copies/boot-markers.js';
+import { listCopyFiles } from '../../engine/copies/copy-files.js';
+import { INTERRUPTED_PLAN } from '../../engine/copies/plan-traces.js';
+import { stampOf } from '../../engine/quarantine/quarantine-name.js';
+import { faultProblems } from '../../engine/raft/raft-sources.js';
+import { isBadSector } from '../../engine/runtime/bad-sectors.js';
+import type { JobRunner } from '../../engine/runtime/jobs.js';
+import { uniqueProblems, toProblem, type Problem } from '../../engine/runtime/problem.js';
+import type { Progress } from '../../engine/runtime/progress.js';
+import { StorageError } from '../../errors.js';
+import { RESTORING_MARKER } from '../../format/layout/names.js';
+import { readInChunks } from '../../format/scan/byte-source.js';
 import {
   compareSeverity,
   diagnoseSegment,
   unrecoverableIn,
   type SegmentDiagnosis,
 } from '../../policy/assess/diagnose-segment.js';
-import type { BackupRecords } from '../../policy/runbook/backups.js';
-import type { Step } from '../../policy/runbook/step.js';
-import { copiesWhere } from '../../policy/runbook/target-copies.js';
-import { mayBeScannedEarlier } from '../../policy/runbook/inventory-timing.js';
-import { recoverySteps } from '../../policy/runbook/steps.js';
-import { countOffsets } from '../../policy/common/offset-ranges.js';
 import { EMPTY_REPAIR_PREVIEW } from '../../policy/assess/repair-preview.js';
+import type { GivenOption } from '../../policy/common/command-call.js';
+import { countOffsets } from '../../policy/common/offset-ranges.js';
+import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
+import { consumerGaps } from '../../policy/metadata/consumer-gaps.js';
+import { withoutPurged } from '../../policy/metadata/purges.js';
+import type { RangeGap } from '../../policy/metadata/range-gaps.js';
+import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
+import { neededStrayFiles, type LocatedStrayFile } from '../../policy/model/stray-file.js';
 import {
   RepairCounter,
   nodesPastLimit,
   countsAgainstLimit,
 } from '../../policy/repair/repair-limit.js';
-import { stampOf } from '../../engine/quarantine/quarantine-name.js';
-import type { JobRunner } from '../../engine/runtime/jobs.js';
-import { uniqueProblems, toProblem, type Problem } from '../../engine/runtime/problem.js';
-import type { Progress } from '../../engine/runtime/progress.js';
-import { deferIfMetadataStale } from './metadata-review.js';
-import { examine, type Examination } from './examine.js';
-import type { DiagnoseRequest, Survey } from './survey.js';
-import { isBadSector } from '../../engine/runtime/bad-sectors.js';
-import type { FilelessSegment } from './observations.js';
-import { NO_START } from '../../engine/copies/boot-markers.js';
-import { faultProblems } from '../../engine/raft/raft-sources.js';
-import { consumerGaps } from '../../policy/metadata/consumer-gaps.js';
-import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
-import { withoutPurged } from '../../policy/metadata/purges.js';
+import { withBackfills } from '../../policy/runbook/backfills.js';
+import type { BackupRecords } from '../../policy/runbook/backups.js';
+import { mayBeScannedEarlier } from '../../policy/runbook/inventory-timing.js';
 import { offeredBan } from '../../policy/runbook/rebuild-offer.js';
+import type { InterruptedRestore, StepInputs } from '../../policy/runbook/step-inputs.js';
+import type { Step } from '../../policy/runbook/step.js';
+import { recoverySteps } from '../../policy/runbook/steps.js';
+import { copiesWhere } from '../../policy/runbook/target-copies.js';
 import {
   NOT_EXAMINED,
   forbidStart,
   nodesIn,
   type StartDecision,
 } from '../../policy/start/decide-start.js';
-import { shouldOmitMetadata } from './own-state-findings.js';
-import { basename, join } from 'node:path';
-import { withFile } from '../../disk/file-source.js';
-import { StorageError } from '../../errors.js';
-import { readInChunks } from '../../format/scan/byte-source.js';
-import { listCopyFiles } from '../../engine/copies/copy-files.js';
-import type { Snapshot } from '../../control-plane/snapshot.js';
-import type { RangeGap } from '../../policy/metadata/range-gaps.js';
-import { pathExists } from '../../disk/durable.js';
-import { RESTORING_MARKER } from '../../format/layout/names.js';
-import type { InterruptedRestore, StepInputs } from '../../policy/runbook/step-inputs.js';
-import { entryInMarker } from '../../engine/commit/intent-markers.js';
-import { INTERRUPTED_PLAN } from '../../engine/copies/plan-traces.js';
+import { examine, type Examination } from './examine.js';
 import { unlessLocked } from './locked-cluster.js';
-import { neededStrayFiles, type LocatedStrayFile } from '../../policy/model/stray-file.js';
+import { deferIfMetadataStale } from './metadata-review.js';
+import type { FilelessSegment } from './observations.js';
+import { shouldOmitMetadata } from './own-state-findings.js';
+import type { DiagnoseRequest, Survey } from './survey.js';
 
 export type { DiagnoseRequest } from './survey.js';
 
@@ -85,6 +85,8 @@ export interface Diagnosis extends ClusterNotices {
   readonly newerThanMetadata?: readonly string[];
   /** Active segments with normal replication lag between running nodes. They count as healthy. */
   readonly lagging: readonly string[];
+  /** Active segments whose running followers are fenced. Absent if there are none. */
+  readonly failingOver?: readonly string[];
   /** Checks on lagging segments that the inventories could not decide; absent if there are none. */
   readonly notKnown?: readonly SegmentNotKnown[];
   /** Active segments with no log file on any replica; absent if there are none. */
@@ -159,7 +161,7 @@ export function conclude(
   examination: Examination,
 ): Diagnosis {
   const { without = [], backfill = false } = request;
-  const { snapshot, problems, cluster, unhealthy, lagging, notKnown } = examination;
+  const { snapshot, problems, cluster, unhealthy, lagging, failingOver, notKnown } = examination;
   const { assumedRunning, newerThanMetadata, backupRecords, earlierBackups } = examination;
   const { leftovers, staleness } = examination.review;
   const { comparison, repairPreviews, running } = cluster;
@@ -198,6 +200,7 @@ export function conclude(
     ...(assumedRunning.length > 0 && { assumedRunning }),
     without,
     lagging,
+    ...(failingOver.length > 0 && { failingOver }),
     ...(newerThanMetadata.length > 0 && { newerThanMetadata }),
     ...(notKnown.length > 0 && { notKnown }),
     ...(fileless.length > 0 && { activeWithoutFiles: fileless }),

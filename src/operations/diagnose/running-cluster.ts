@@ -19,6 +19,8 @@ export interface RunningState {
   readonly assumedRunning: readonly string[];
   /** Active segments with normal replication lag. */
   readonly lagging: readonly string[];
+  /** Active segments whose followers are fenced, as they are during a failover. */
+  readonly failingOver: readonly string[];
   /** Healthy segments that were opened, sealed or deleted after the metadata was read. */
   readonly newerThanMetadata: readonly string[];
   /** Segments that were opened after the metadata was read, whether healthy or not. */
@@ -75,6 +77,9 @@ export async function confirmFindings(
       const lags = control?.state === 'active' && ends.size > 1 && changeOf(segment) === null;
       return lags ? segment : [];
     }),
+    failingOver: [...verdicts].flatMap(([name, verdict]) =>
+      verdict.kind === 'explained' && verdict.isFailingOver ? name : [],
+    ),
     newerThanMetadata: names.filter((name) => changeOf(name) !== null),
     opened: new Set([...verdicts.keys()].filter((name) => changeOf(name) === 'opened')),
     notKnown: [...verdicts.values()].flatMap((one) =>
@@ -102,10 +107,13 @@ async function rereadSuspects(context: ConfirmContext, survey: Survey) {
     wasReread,
     startedAt: survey.startedAt,
   });
+  // The primary that a failover replaces is usually down.
+  const areRunning = ({ segment, copies }: ComparedFacts): boolean =>
+    (survey.repairPreviews.get(segment)?.fencedFollowers ?? [...copies.keys()]).every((node) =>
+      survey.running.includes(node),
+    );
   let suspects: readonly ComparedFacts[] = survey.unhealthy.filter(
-    (facts) =>
-      [...facts.copies.keys()].every((node) => survey.running.includes(node)) &&
-      rules.isSuspect(facts),
+    (facts) => areRunning(facts) && rules.isSuspect(facts),
   );
   // A node creates the files of a new segment shortly after the control plane has listed it.
   let fileless = nodes.some(wasReread) ? survey.placement.fileless.map((one) => one.segment) : [];

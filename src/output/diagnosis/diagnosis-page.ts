@@ -1,22 +1,22 @@
+import { schemaOf } from '../../basics/json-output.js';
+import { safeText } from '../../basics/safe-text.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';
-import { does, takesInventory, type Choice, type Step } from '../../policy/runbook/step.js';
+import { lacksPrimary } from '../../policy/findings/segments.js';
+import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
 import { offeredBan } from '../../policy/runbook/rebuild-offer.js';
-import { schemaOf } from '../../basics/json-output.js';
+import { does, takesInventory, type Choice, type Step } from '../../policy/runbook/step.js';
 import { indented, joinSections, listEntry, paragraph, paragraphs } from '../prose.js';
-import { safeText } from '../../basics/safe-text.js';
-import type { Style } from '../style.js';
 import { renderResult, type ResultParts } from '../result-page.js';
-import { renderNext } from './next-text.js';
+import type { Style } from '../style.js';
+import { renderUnproven } from '../unproven-text.js';
 import { renderCopies } from './copy-table.js';
 import { headlineOf } from './headline.js';
+import { renderNext } from './next-text.js';
 import { remarksOf, ageSentence, lossSentences } from './remarks.js';
 import { healthyStartSentences, startBan } from './start-text.js';
-import { shownStep, stepsTitle, withPrerequisites } from './step-text.js';
 import { stepDocument } from './step-document.js';
-import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
-import { renderUnproven } from '../unproven-text.js';
-import { lacksPrimary } from '../../policy/findings/segments.js';
+import { shownStep, stepsTitle, withPrerequisites } from './step-text.js';
 
 export interface DiagnosisView {
   /** Show one row per copy instead of grouping similar copies. */
@@ -76,7 +76,7 @@ export function diagnosisParts(
 
 function renderFindings(diagnosis: Diagnosis, style: Style, plan?: PlanText): string {
   const segments = diagnosis.segments.filter(
-    (one) => plan?.resolves(one.segment) !== true || lacksPrimary(one),
+    (one) => plan?.resolves(one.segment) !== true || lacksPrimary(one) || one.fencedFollowers,
   );
   const ban = offeredBan(diagnosis.steps);
   const text = [
@@ -206,6 +206,7 @@ export function clusterDocument({
   assumedRunning,
   without,
   lagging,
+  failingOver,
   newerThanMetadata,
   notKnown,
   activeWithoutFiles,
@@ -229,6 +230,7 @@ export function clusterDocument({
     ...(assumedRunning && { assumedRunning }),
     without,
     lagging,
+    ...(failingOver && { failingOver }),
     ...(newerThanMetadata && { newerThanMetadata }),
     ...(notKnown && { notKnown }),
     ...(activeWithoutFiles && { activeWithoutFiles }),

@@ -1,12 +1,16 @@
+import { count, offsetRangesText, MAX_LISTED_RANGES, number } from '../../basics/counting.js';
 import { groupBy } from '../../basics/lists.js';
 import { rfc3339 } from '../../basics/timestamp.js';
+import { isHeldLock } from '../../engine/copies/held-locks.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import { fetchableCopies } from '../../policy/runbook/backfills.js';
-import { notKnownSentences, truncatedCorruption } from '../../policy/findings/segments.js';
 import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
-import { count, offsetRangesText, MAX_LISTED_RANGES, number } from '../../basics/counting.js';
-import { placeholderLines } from '../../policy/findings/placeholders.js';
+import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
+import { placeholderLines } from '../../policy/findings/placeholders.js';
+import { notKnownSentences, truncatedCorruption } from '../../policy/findings/segments.js';
+import { ignoredPaths } from '../../policy/model/stray-file.js';
+import { fetchableCopies } from '../../policy/runbook/backfills.js';
+import type { Step } from '../../policy/runbook/step.js';
 import {
   firstOf,
   sentenceList,
@@ -15,13 +19,9 @@ import {
   leftoversText,
   ignoredFilesRemarks,
 } from '../words.js';
-import type { Step } from '../../policy/runbook/step.js';
 import { usesPlan } from './plan-steps.js';
 import { raftSentences } from './start-text.js';
 import { excludedNodeWarnings } from './step-text.js';
-import { FETCH_COMMAND } from '../../policy/common/command-call.js';
-import { isHeldLock } from '../../engine/copies/held-locks.js';
-import { ignoredPaths } from '../../policy/model/stray-file.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
@@ -123,7 +123,7 @@ function tornRemarks({ tornTails }: Diagnosis): string[] {
 
 /** Reports the Raft state, uncertain metadata, running nodes, replication lag and nodes excluded with --without. */
 export function nodeRemarks(diagnosis: Diagnosis): string[] {
-  const { without, lagging, newerThanMetadata, notKnown, steps } = diagnosis;
+  const { without, lagging, failingOver, newerThanMetadata, notKnown, steps } = diagnosis;
   const remarks = [
     ...raftSentences(diagnosis),
     ...uncertaintySentences(diagnosis),
@@ -134,6 +134,10 @@ export function nodeRemarks(diagnosis: Diagnosis): string[] {
   if (lagging.length > 0)
     remarks.push(
       `The copies of ${count(lagging.length, 'active segment')} end at different offsets, which is normal while nodes are writing.`,
+    );
+  if (failingOver)
+    remarks.push(
+      `The followers of ${shortList(failingOver, SHOWN_NAMES)} are fenced, which is normal during a failover. If they stay fenced, writes fail: stop the nodes and diagnose again.`,
     );
   if (newerThanMetadata)
     remarks.push(

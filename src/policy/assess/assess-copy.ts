@@ -1,8 +1,7 @@
 import { FORMATS } from '../../format/frame-format.js';
 import { isDamage } from '../../format/scan/tail.js';
-import type { Seal } from '../seal/seal-decision.js';
+import type { CopyToAssess } from '../model/assessment-request.js';
 import type { ChosenSpan, KnownSpan, VersionOutline } from '../model/choice.js';
-import { filesInRange, type CopyRange } from './copy-range.js';
 import type { Evidence, SizeBounds } from '../model/evidence.js';
 import {
   filesOf,
@@ -11,7 +10,8 @@ import {
   type NamedFile,
   type Outline,
 } from '../model/outline.js';
-import type { CopyToAssess } from '../model/assessment-request.js';
+import type { Seal } from '../seal/seal-decision.js';
+import { filesInRange, type CopyRange } from './copy-range.js';
 
 /**
  * The result of comparing a copy with the records that it should contain. `mended` means that all
@@ -48,6 +48,9 @@ export function assessCopy<V extends VersionOutline>(
     return as('skipped', 'the copy has no log file, and no metadata describes its contents');
   const { start, end, isActive, isShort } = range;
   const files = filesOf(evidence.outline.files, copy.source);
+  // The primary of fenced followers needs a fence, even if it is intact or has no records.
+  if (isActive && range.fence && spans.every((span) => span.kind === 'known'))
+    return { outcome: 'mended', reason: null, range, spans };
   if (start === end && !copy.exists) {
     if (isShort) return as('short');
     return as(

@@ -1,7 +1,14 @@
 import { larger, smaller } from '../../basics/bigints.js';
-import { itemAt } from '../../basics/lists.js';
 import type { Interruptible } from '../../basics/interruptible.js';
-import { NO_RECONSTRUCTION, type ReconstructionOptions } from '../model/reconstructed-record.js';
+import { itemAt } from '../../basics/lists.js';
+import { classifyRuns } from '../membership/classify-runs.js';
+import { chooseHistory } from '../membership/histories.js';
+import { findSuspects, findLeftovers } from '../membership/reused-names.js';
+import {
+  isCommittedBeyond,
+  type CopyToAssess,
+  type AssessmentRequest,
+} from '../model/assessment-request.js';
 import {
   isUnprovenSpan,
   type ChosenSpan,
@@ -10,22 +17,16 @@ import {
   type VersionOutline,
   type KnownSpan,
 } from '../model/choice.js';
-import { chooseHistory } from '../membership/histories.js';
-import { findSuspects, findLeftovers } from '../membership/reused-names.js';
+import { paddedEnd } from '../model/consumer-gap.js';
+import { remainderOf, type Evidence } from '../model/evidence.js';
+import { ownerOf, sourceOf, type Outline } from '../model/outline.js';
+import { NO_RECONSTRUCTION, type ReconstructionOptions } from '../model/reconstructed-record.js';
+import type { UnprovenRecords } from '../model/unproven.js';
+import { assessCopy, type CopyOutcome } from './assess-copy.js';
 import { rangeOf, type CopyRange } from './copy-range.js';
 import { reasonOf, type CopyReason } from './copy-reason.js';
-import { remainderOf, type Evidence } from '../model/evidence.js';
-import { assessCopy, type CopyOutcome } from './assess-copy.js';
-import { ownerOf, sourceOf, type Outline } from '../model/outline.js';
-import {
-  isCommittedBeyond,
-  type CopyToAssess,
-  type AssessmentRequest,
-} from '../model/assessment-request.js';
-import { paddedEnd } from '../model/consumer-gap.js';
+import { blockingFollowers, keepsFence } from './fenced-followers.js';
 import { resolutionsOf, type Alternative, type Resolution } from './resolutions.js';
-import type { UnprovenRecords } from '../model/unproven.js';
-import { classifyRuns } from '../membership/classify-runs.js';
 import { listUnproven, unprovenSpans, withOpenDecisions } from './unproven-records.js';
 
 export interface Assessment<V, Copy> {
@@ -44,6 +45,8 @@ export interface Assessment<V, Copy> {
   /** The evidence's outline without the rejected runs, and with rejected sources marked. */
   readonly outline: Outline;
   readonly unproven: readonly UnprovenRecords[];
+  /** The followers whose fences block writes, as `blockingFollowers` defines them. */
+  readonly fencedFollowers: readonly string[];
   /** If there is a conflict: the choices that resolve it. */
   readonly resolutions: readonly Resolution[];
 }
@@ -169,7 +172,10 @@ function* chooseRecords<V extends VersionOutline>(
   return { evidence, outline, versions, spans, ranges: recovered, suspects };
 }
 
-function compareCopies<V extends VersionOutline, Copy extends CopyToAssess>(
+function compareCopies<
+  V extends VersionOutline,
+  Copy extends CopyToAssess & { readonly node: string },
+>(
   { evidence, outline, spans: chosenSpans, ranges, suspects }: ChosenRecords<V>,
   copies: readonly Copy[],
   question: AssessmentRequest,
@@ -177,7 +183,18 @@ function compareCopies<V extends VersionOutline, Copy extends CopyToAssess>(
   const { fillLost = false } = allowedReconstruction(question);
   const tail = committedTail(evidence, chosenSpans, boundsOf(ranges), question, fillLost);
   const padding = tail.span?.kind === 'known' && { end: tail.span.end };
-  const finalRanges = ranges.map((range) => range && { ...range, ...padding });
+  const fenced = copies.filter((copy) => keepsFence(outline, copy, question.activeFrom));
+  const fencedFollowers = blockingFollowers(
+    fenced.map(({ node }) => node),
+    question,
+  );
+  // The server seals at the fenced primary's end, which would truncate an absent replica that is longer.
+  const toFence =
+    fencedFollowers.length > 0 && question.absent.length === 0 ? question.primary : null;
+  const finalRanges = ranges.map(
+    (range, at) =>
+      range && { ...range, ...padding, fence: range.fence || itemAt(copies, at).node === toFence },
+  );
   const outcomesOf = (spans: readonly ChosenSpan<V>[]) =>
     copies.map((copy, at) => {
       const own = assessCopy(evidence, copy, itemAt(finalRanges, at), question.seal, spans);
@@ -191,13 +208,17 @@ function compareCopies<V extends VersionOutline, Copy extends CopyToAssess>(
     absent: question.absent,
     bounds: boundsOf(finalRanges),
     endBeforeCommit: tail.endBeforeCommit,
+    fencedFollowers,
     spans,
     outline,
     unproven: listUnproven(outline, unprovenSpans(outline, padded, manifests)),
     copies: (spans === padded ? provisional : outcomesOf(spans)).map((outcome, at) => {
       // Padding does not recover a corrupt tail, so its truncation is still reported.
       const range = itemAt(ranges, at);
-      const unpadded = outcome.outcome === 'mended' && range ? { ...outcome, range } : outcome;
+      const unpadded =
+        outcome.outcome === 'mended' && range
+          ? { ...outcome, range: { ...outcome.range, end: range.end } }
+          : outcome;
       const { source } = outcome.copy;
       return {
         ...outcome,
@@ -223,6 +244,7 @@ function refuseAll<V, Copy>(
     copies: refusals,
     outline,
     unproven: [],
+    fencedFollowers: [],
     resolutions: [],
   };
 }

@@ -1,6 +1,7 @@
 import { compareBigints, larger, smaller } from '../../basics/bigints.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { reachOf } from '../membership/reach.js';
+import type { CopyToAssess, AssessmentRequest } from '../model/assessment-request.js';
 import type { VersionOutline } from '../model/choice.js';
 import { remainderOf, type CopyEnd, type CorruptTail, type Evidence } from '../model/evidence.js';
 import {
@@ -15,7 +16,6 @@ import {
   type RunOutline,
   type Source,
 } from '../model/outline.js';
-import type { CopyToAssess, AssessmentRequest } from '../model/assessment-request.js';
 
 /** The offsets that a copy should contain. The end is exclusive. */
 export interface CopyRange extends CopyEnd {
@@ -24,7 +24,7 @@ export interface CopyRange extends CopyEnd {
   readonly start: bigint;
   /** The end comes from the sealed length, so any records after it are overrun. */
   readonly isSeal: boolean;
-  /** The log is fenced, so its last file is sealed too. */
+  /** The repair fences the log, and seals its last file. */
   readonly fence: boolean;
   /** The metadata lists the segment as active. */
   readonly isActive: boolean;

@@ -31,6 +31,8 @@ export interface CopyReason {
 const REUSED_NAME =
   'this copy may belong to an earlier segment of the same name: it shares no record with the ' +
   'other copies, and it is fenced or much older than the segment';
+const FENCES_PRIMARY =
+  'fenced followers block all writes, so the repair fences this primary too. The server then seals the segment';
 const REPLACES_LEFTOVER =
   'the copy is left over from a deleted segment of the same name, so the repair replaces it';
 
@@ -53,9 +55,8 @@ export function reasonOf(
       describeReplacedVersions(outline, copy.range, copy.spans),
       cut.reason,
     ].filter((one) => one !== null);
-    return reasons.length > 0
-      ? { ...cut, reason: reasons.join('; '), reasonCode: 'data_loss' }
-      : cut;
+    if (reasons.length > 0) return { ...cut, reason: reasons.join('; '), reasonCode: 'data_loss' };
+    return { reason: copy.range.isActive && copy.range.fence ? FENCES_PRIMARY : null };
   }
   return { reason: copy.outcome === 'incomplete' ? whyIncomplete(outline, question) : copy.reason };
 }

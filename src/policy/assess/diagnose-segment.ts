@@ -130,7 +130,7 @@ export function diagnoseSegment(compared: ComparedFacts, preview: RepairPreview)
     (range) => (preview.copies.size > 0 ? intersectRanges(verified, range) : range),
   );
   const findings = { lost, unsure, conflictRecords, differing, notKnown, atRisk, unowned };
-  const { truncated, unproven, conflictCause } = preview;
+  const { truncated, unproven, conflictCause, fencedFollowers } = preview;
   return {
     segment,
     control,
@@ -141,6 +141,7 @@ export function diagnoseSegment(compared: ComparedFacts, preview: RepairPreview)
     ...(truncated.length > 0 && { truncated }),
     ...(preview.hasUncountedLoss === true && { uncountedLoss: true }),
     ...(unproven.length > 0 && { unproven }),
+    ...(fencedFollowers && { fencedFollowers }),
     ...(conflictCause && { conflictCause }),
   };
 }

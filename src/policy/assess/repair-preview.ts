@@ -25,6 +25,8 @@ export interface RepairPreview extends SegmentLosses {
   /** See `Assessment.endBeforeCommit`. */
   readonly endBeforeCommit?: bigint | undefined;
   readonly unproven: readonly UnprovenRecords[];
+  /** See `Assessment.fencedFollowers`. Absent if there are none. */
+  readonly fencedFollowers?: readonly string[];
   /** Set if every conflict has this cause, instead of divergent replicas. */
   readonly conflictCause?: ConflictCause | undefined;
   /** The choices that resolve a conflict. */
@@ -94,6 +96,7 @@ export function repairPreviewOf(
   {
     spans,
     endBeforeCommit,
+    fencedFollowers,
     resolutions,
     unproven,
     copies: assessments,
@@ -145,6 +148,7 @@ export function repairPreviewOf(
   return {
     ...EMPTY_REPAIR_PREVIEW,
     ...(endBeforeCommit !== undefined && { endBeforeCommit }),
+    ...(fencedFollowers.length > 0 && { fencedFollowers }),
     ...tailLosses(outline, assessments, holes),
     copies: new Map(copies.map((copy) => [copy.node, ofCopy(copy)])),
     lost: holes.map((hole) => ({ ...hole, timestampBefore: null, timestampAfter: null })),

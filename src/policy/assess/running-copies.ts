@@ -33,7 +33,12 @@ export interface RunningContext {
 }
 
 export type RunningVerdict =
-  | { readonly kind: 'explained'; readonly notKnown: readonly SegmentNotKnown[] }
+  | {
+      readonly kind: 'explained';
+      readonly notKnown: readonly SegmentNotKnown[];
+      /** The files cannot show whether this failover is in progress or was interrupted. */
+      readonly isFailingOver?: true;
+    }
   | { readonly kind: 'unexplained' };
 
 const UNEXPLAINED: RunningVerdict = { kind: 'unexplained' };
@@ -62,6 +67,11 @@ export function explainByWrites(
   const endOf = (copy: CopyHolding | undefined): bigint => copy?.nextOffset ?? startOffset;
   const end = sealedEnd ?? endOfCopies(first, startOffset);
   const laterEnd = endOfCopies(facts, startOffset);
+  // A failover fences the followers at their own ends, so the primary may have more records.
+  if (preview.fencedFollowers && primary !== null && sealedEnd === null)
+    return endOf(copies.get(primary)) < laterEnd
+      ? UNEXPLAINED
+      : { kind: 'explained', notKnown: notKnownOf(segment, preview), isFailingOver: true };
   const present = [...copies].filter(([, copy]) => hasLogFile(copy));
   if (end > startOffset && copies.size - present.length > nonReplicas) return UNEXPLAINED;
 
@@ -88,7 +98,7 @@ function differOnlyInProgress({ facts, preview }: SegmentReading, isSealed: bool
     states.every((state) => TRANSIENT_STATES.includes(state)) &&
     outcomes.every((outcome) => outcome === 'whole' || outcome === 'mended') &&
     // If the copies are in sync and still need a repair, only the markers of a seal can explain it.
-    (isSealed || states.some((state) => state !== 'good'))
+    (isSealed || preview.fencedFollowers !== undefined || states.some((state) => state !== 'good'))
   );
 }
 

@@ -1,16 +1,16 @@
 import { runToEnd } from '../../format/scan/walk.js';
-import type { NotKnown } from '../findings/segment-facts.js';
-import { offsetsOf, versionsOf } from '../model/choice.js';
 import { assess } from '../assess/assess.js';
 import { repairPreviewOf, type RepairPreview } from '../assess/repair-preview.js';
-import { sourceFor, type CopyMarkers } from '../model/assessment-request.js';
+import { mergeRanges, intersectRanges } from '../common/offset-ranges.js';
+import type { NotKnown } from '../findings/segment-facts.js';
 import { predates } from '../membership/reused-names.js';
-import { NO_RECONSTRUCTION } from '../model/reconstructed-record.js';
+import { sourceFor, type CopyMarkers } from '../model/assessment-request.js';
+import { offsetsOf, versionsOf } from '../model/choice.js';
 import { hasInvalidFrames } from '../model/copy-holding.js';
+import { rangeOfRun } from '../model/outline.js';
+import { NO_RECONSTRUCTION } from '../model/reconstructed-record.js';
 import { digestEvidence, openRecords } from './digest-evidence.js';
 import { planExports, type ExportSource, type ExportTarget } from './plan-exports.js';
-import { mergeRanges, intersectRanges } from '../common/offset-ranges.js';
-import { rangeOfRun } from '../model/outline.js';
 
 /** A supplied copy of a segment that has copies on other hosts. */
 export interface RemoteCopy extends CopyMarkers {
@@ -91,6 +91,8 @@ export function previewRepairFromDigests(
     // Choosing between versions, or verifying an out-of-sequence frame, requires the other copies.
     needsAllCopies:
       exported.length > 0 ||
+      // The primary's host does not see the followers' fences.
+      assessment.fencedFollowers.length > 0 ||
       ages.size > 1 ||
       uncertainties.some(({ what }) => what === 'true_record') ||
       pieces.some(({ reason }) => reason === 'differs') ||

@@ -11,6 +11,7 @@ import {
   unknownCopy,
   divergedCopy,
 } from './copies.js';
+import type { FileFacts } from './file-facts.js';
 import {
   badIndex,
   badManifest,
@@ -21,21 +22,21 @@ import {
   torn,
   unreadableFrame,
 } from './files.js';
-import type { FileFacts } from './file-facts.js';
 import type { FileFinding } from './finding.js';
-import { filledRecords } from './placeholders.js';
 import { changedFile, gaps, unreadableFile, unstableFile } from './logs.js';
+import { filledRecords } from './placeholders.js';
 import {
-  recordsAtRisk,
+  changedRecords,
   conflictingRecords,
-  truncatedCorruption,
+  fencedFollowers,
   lostRecords,
   openQuestions,
+  recordsAtRisk,
   reusedName,
+  truncatedCorruption,
   unownedRecords,
-  unsureRecords,
-  changedRecords,
   unprovenRecords,
+  unsureRecords,
 } from './segments.js';
 
 /*
@@ -86,6 +87,7 @@ export const COPY_REMARKS = { surplus, filled: filledRecords };
 export const SEGMENT_FINDINGS = {
   reusedName,
   atRisk: recordsAtRisk,
+  fencedFollowers,
   unowned: unownedRecords,
   lost: lostRecords,
   unsure: unsureRecords,

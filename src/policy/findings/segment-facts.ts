@@ -52,6 +52,8 @@ export interface SegmentFacts extends SegmentLosses {
   readonly atRisk: readonly OffsetRange[];
   /** Records after the sealed length whose offsets the metadata assigns to no segment. */
   readonly unowned: readonly OffsetRange[];
+  /** The followers whose fences leave this active segment without a majority for writes. */
+  readonly fencedFollowers?: readonly string[];
   /** Absent if there are none, and with inventories. */
   readonly unproven?: readonly UnprovenRecords[];
   /** Set if the conflicting records have only one version, and this is why they need a decision. */

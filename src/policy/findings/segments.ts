@@ -46,6 +46,22 @@ export const reusedName: SegmentFinding = {
     ),
 };
 
+export const fencedFollowers: SegmentFinding = {
+  term: 'fenced followers',
+  aliases: ['fenced_followers'],
+  summary: 'an interrupted failover blocks writes to a range',
+  what: 'At least half the replicas of an active segment have a SEALED marker, but its primary does not.',
+  node: 'No write reaches a majority. The server seals the segment only if the primary is fenced or down.',
+  next: 'Stop the nodes and run the repair that "malachi diagnose" prints. It resyncs the copies and fences the primary. The server seals the segment after the start.',
+  describe: (segments) =>
+    segments.flatMap(({ segment, primary, fencedFollowers: nodes }) =>
+      nodes
+        ? `${segment} can take no write: a failover fenced ${sentenceList(nodes)}, but the metadata has no seal. ` +
+          `A repair also fences the primary, ${primary}, so that the server seals the segment after the start.`
+        : [],
+    ),
+};
+
 export const recordsAtRisk: SegmentFinding = {
   term: 'at_risk',
   summary: 'records that the primary of an active segment lacks',

@@ -197,7 +197,12 @@ function newerCopies(context: SealContext, copiesOf: CopiesOf) {
   });
 }
 
-/** A failover fences the followers and seals there. A longer copy then has an overrun, which must not spread. */
+/**
+ * A failover fences the followers and seals at their end. Example: a snapshot lists the segment as
+ * active, n2 and n3 are fenced at offset 15, and n1 ends at 17. If the seal was committed since, offsets
+ * 15 and 16 are an overrun, and a resync would spread it. Of two replicas, only one is a follower, so
+ * half the replica set is enough.
+ */
 export function checkFences(
   { name, replicaSet, startOffset }: ListedSegment,
   copiesOf: CopiesOf,
@@ -208,7 +213,7 @@ export function checkFences(
   const endOf = (copy: CopyProbe): bigint => copy.endOffset() ?? startOffset;
   const fencesAt = (end: bigint): number =>
     fenced.filter((copy) => endOf(copy) === end || mayEndAt(copy, end)).length;
-  const end = fenced.map(endOf).find((offset) => 2 * fencesAt(offset) > replicaSet.length);
+  const end = fenced.map(endOf).find((offset) => 2 * fencesAt(offset) >= replicaSet.length);
   const longer = end !== undefined && replicas.find((copy) => exceeds(copy.endOffset(), end));
   return longer
     ? { reason: 'fenced', detail: `${longer.node} has records from offset ${end} onward` }

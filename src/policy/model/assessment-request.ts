@@ -1,10 +1,10 @@
 import type { ConsumerPosition } from '../../control-plane/consumer-positions.js';
 import type { ListedSegment, DeletedSegment } from '../../control-plane/listed-segment.js';
-import type { ReconstructionOptions } from './reconstructed-record.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
 import { sealOf, type Seal } from '../seal/seal-decision.js';
 import type { Source } from './outline.js';
+import type { ReconstructionOptions } from './reconstructed-record.js';
 import type { UnprovenChoice } from './unproven.js';
-import type { Snapshot } from '../../control-plane/snapshot.js';
 
 /** The target state of a segment's copies. Without metadata, each copy keeps its own bounds. */
 export interface SegmentTarget {
@@ -14,6 +14,8 @@ export interface SegmentTarget {
   /** When the segment was opened, in epoch milliseconds. */
   readonly openedAt?: bigint | null;
   readonly primary?: string | null;
+  /** The size of the replica set. Absent without metadata. */
+  readonly replicas?: number;
   /** The deleted segments that had this name. Absent if the metadata does not record deletions. */
   readonly earlier?: readonly DeletedSegment[] | undefined;
   /** The consumer positions that an active segment must reach. */
@@ -38,6 +40,7 @@ export function segmentTargetOf(
     activeFrom: entry?.state === 'active' ? entry.startOffset : null,
     openedAt: entry?.openedAt ?? null,
     primary: entry && entry.primary,
+    ...(entry && { replicas: entry.replicaSet.length }),
     ...(entry?.state === 'active' && positions && { positions }),
     ...(earlier && { earlier }),
     absent: entry ? entry.replicaSet.filter((node) => !nodes.includes(node)) : [],

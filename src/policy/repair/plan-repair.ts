@@ -4,6 +4,7 @@ import type { CopyOutcome } from '../assess/assess-copy.js';
 import type { CopyAssessment } from '../assess/assess.js';
 import type { CopyRange } from '../assess/copy-range.js';
 import type { CopyReason } from '../assess/copy-reason.js';
+import { keepsFence } from '../assess/fenced-followers.js';
 import type { CopyToAssess } from '../model/assessment-request.js';
 import { versionsOf } from '../model/choice.js';
 import { sourceOf } from '../model/outline.js';
@@ -96,8 +97,8 @@ function rebuildOf(
       pieces.flatMap((piece) => (piece.kind === 'range' ? piece.path : [])),
     ),
   );
-  // The fence of a rejected history would seal the chosen one.
-  const isRejected = source !== null && sources[source]?.rejectedFrom === start;
+  const losesFence =
+    isActive && fenced && !fence && !keepsFence({ sources }, { fenced, source }, start);
   return {
     node,
     segment,
@@ -112,7 +113,7 @@ function rebuildOf(
     removes: [
       ...ownFiles.map(({ path }) => basename(path)).filter((name) => !names.has(name)),
       ...(isActive && settled ? [SETTLED_MARKER] : []),
-      ...(isActive && fenced && isRejected ? [FENCE_MARKER] : []),
+      ...(losesFence ? [FENCE_MARKER] : []),
     ],
     seen: files.filter((file) => file.source === source || paths.has(file.path)).map(seenOf),
   };

@@ -1,13 +1,13 @@
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { findExplanation } from '../../../src/output/explanations/index.js';
+import type { ShownState } from '../../../src/policy/assess/copy-state.js';
 import { displayName } from '../../../src/policy/findings/finding.js';
 import { COPY_FINDINGS, SEGMENT_FINDINGS } from '../../../src/policy/findings/kinds.js';
-import { findExplanation } from '../../../src/output/explanations/index.js';
-import { NODES, RECORD_BYTES, SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.js';
 import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';
+import { NODES, RECORD_BYTES, SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.js';
 import { logName } from '../../helpers/clusters/log-files.js';
-import type { ShownState } from '../../../src/policy/assess/copy-state.js';
 import { manifestOf } from '../../helpers/records/sidecar-consistency.js';
 
 /** Builds records and corrupts one byte in the record at each given index. */
@@ -106,6 +106,13 @@ const SEGMENT_SCENARIOS: Record<
   atRisk: {
     ...holding(['n1'], 1, recordsOf(10, 18)),
     words: 'At risk until the copies are in sync: offsets 18 to 19',
+  },
+  fencedFollowers: {
+    segment: 1,
+    damage: (cluster) => {
+      for (const node of ['n2', 'n3']) writeFileSync(join(cluster.cwd, node, 't-r0-s1/SEALED'), '');
+    },
+    words: 't-r0-s1 can take no write',
   },
   unowned: {
     segment: 0,
