@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
+import { encodeFrame } from '../../src/format/frame/frame.js';
 import { schemaViolations } from '../helpers/cli/schema.js';
 import {
   N1,
@@ -80,6 +81,23 @@ test('a stray file does not block the replacement of a leftover, which loses not
   writeFileSync(join(root, 'n1/log/idle-r0-s0/00000000000000000000.log.gz'), gzipSync('records'));
   expect(run('repair v --segment idle-r0-s0 --apply --yes').status).toBe(1);
   expect(reused()).toEqual([live, live, live]);
+});
+
+test('saves and counts a second history under a reused name', () => {
+  const { root, cwd, run } = cluster('expired-and-reused');
+  const record = { timestamp: 2n ** 42n, key: null, value: Buffer.from('live'), headers: [] };
+  const frames = [0n, 1n].map((offset) => encodeFrame({ ...record, offset }));
+  pathsBelow(root, /^n1\/log\/idle-r0-s0\/./).forEach(remove);
+  writeFileSync(join(root, 'n1/log/idle-r0-s0/00000000000000000000.log'), Buffer.concat(frames));
+  const plan = (options: string): unknown =>
+    JSON.parse(run(`diagnose v --plan-out plan.json ${options}`).stdout);
+  expect(plan('--json')).toHaveProperty('plan.unresolved', [
+    { segment: 'idle-r0-s0', reason: 'conflict' },
+  ]);
+  expect(plan(`--json --prefer idle-r0-s0=${N2}`)).toMatchObject({
+    plan: { losses: [{ kind: 'discarded', nodes: [N1], offsets: [{ first: 0, last: 1 }] }] },
+  });
+  expect(readFileSync(join(cwd, 'plan.json.discarded'), 'utf8').match(/"live"/g)).toHaveLength(2);
 });
 
 test('repair does not prefer a leftover', () => {

@@ -13,7 +13,7 @@ import { loadBytes } from '../../format/scan/loaded-bytes.js';
 import { readLogFile } from '../../format/scan/read-log-file.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { runToEnd } from '../../format/scan/walk.js';
-import type { CopyProbe } from '../../policy/metadata/cluster-files.js';
+import { recordBytesOf, type CopyProbe } from '../../policy/metadata/cluster-files.js';
 import { listCopyFiles, type LogFile } from '../copies/copy-files.js';
 import { probeFile } from '../reading/probe.js';
 import { orProblem } from '../runtime/problem.js';
@@ -51,7 +51,17 @@ export function probeCopy(disk: Disk, node: string, directory: string | null): C
     firstIntactTimestamp: () => firstTimestamp() ?? laterTimestamp(),
     firstTimestamp,
     logicalBytes: probe(sizeOf),
+    recordBytes: probe((files) => BigInt(sumOf(files, (file) => recordBytesIn(disk, file)))),
   };
+}
+
+function recordBytesIn(disk: Disk, { path, baseOffset }: LogFile): number {
+  return withFile(disk, path, (file) => {
+    const reading = runToEnd(
+      withKernel((kernel) => readLogFile(file, kernel, { baseOffset, parse: false })),
+    );
+    return recordBytesOf({ ...reading, sizeBytes: file.size });
+  });
 }
 
 interface LogEnd {

@@ -14,6 +14,7 @@ import {
 } from '../../policy/metadata/authorize.js';
 import {
   NO_FILES,
+  recordBytesOf,
   type ClusterFiles,
   type CopyProbe,
 } from '../../policy/metadata/cluster-files.js';
@@ -49,6 +50,7 @@ export class MetadataReview {
   /** Returns the request to pass to the survey. */
   observe(request: DiagnoseRequest, { own }: ClusterState): DiagnoseRequest {
     let wasHealthy = true;
+    let hasListedCopy = false;
     if (request.unread) this.#unread = request.unread.names;
     return {
       ...request,
@@ -56,7 +58,16 @@ export class MetadataReview {
         const { copies, readings } = examined;
         const { segment, control } = examined.segment;
         const isUnknownToNodes = own.kind !== 'absent' && !ownEntryOf(segment, own);
-        if (!healthy || !wasHealthy || isUnknownToNodes || control?.state === 'active')
+        // `UnlistedSegments` asks whether any listed segment is stored, to tell idle nodes from lost volumes.
+        const isFirstStored = !hasListedCopy && control !== null && copies.some(exists);
+        if (isFirstStored) hasListedCopy = true;
+        if (
+          !healthy ||
+          !wasHealthy ||
+          isUnknownToNodes ||
+          isFirstStored ||
+          control?.state === 'active'
+        )
           this.#segments.set(segment, { copies, readings });
         wasHealthy = healthy && !isUnknownToNodes;
         for (const copy of copies) if (exists(copy)) this.#populatedNodes.add(copy.node);
@@ -160,6 +171,7 @@ function probeInventory(
     firstIntactTimestamp: () => firstTimestamp ?? null,
     firstTimestamp: () => (holding.files[0]?.records ? (firstTimestamp ?? null) : null),
     logicalBytes: () => bytes,
+    recordBytes: () => scanned && BigInt(sumOf(scanned, recordBytesOf)),
   };
 }
 

@@ -4,19 +4,27 @@
  * overrun, and truncates and fences the copy.
  */
 import { countsOf } from '../../basics/lists.js';
+import { copyName } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
-import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/seal/seal-decision.js';
-import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
-import { checkNodeRoots } from '../../engine/cluster/nodes.js';
 import {
   judge,
   reviewSkipped,
   type OverrunInputs,
   type OverrunPlanResult,
 } from '../../engine/assess/plan-overrun.js';
-import { toProblem, type Problem } from '../../engine/runtime/problem.js';
+import { refusalOf } from '../../engine/cluster/cluster-files.js';
+import { checkNodeRoots } from '../../engine/cluster/nodes.js';
+import type { Previewed } from '../../engine/commit/preview.js';
+import { WriteSession, type SessionListener } from '../../engine/commit/write-session.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
+import { toProblem, type Problem } from '../../engine/runtime/problem.js';
+import type { OffsetRange } from '../../policy/common/offset-ranges.js';
+import { authorize, type SealEvidence } from '../../policy/metadata/authorize.js';
+import { unownedAfter } from '../../policy/metadata/check-seal.js';
+import { recordSizesOf } from '../../policy/metadata/cluster-files.js';
+import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/seal/seal-decision.js';
+import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
 import {
   sealCopies,
   type SealedCopies,
@@ -32,14 +40,6 @@ import {
   type AccessByNode,
   type WorkItem,
 } from './settle-work.js';
-import { WriteSession, type SessionListener } from '../../engine/commit/write-session.js';
-import { authorize, type SealEvidence } from '../../policy/metadata/authorize.js';
-import { refusalOf } from '../../engine/cluster/cluster-files.js';
-import type { Previewed } from '../../engine/commit/preview.js';
-import { copyName } from '../../control-plane/copy-key.js';
-import type { OffsetRange } from '../../policy/common/offset-ranges.js';
-import { unownedAfter } from '../../policy/metadata/check-seal.js';
-import { sizesOf } from '../../policy/metadata/cluster-files.js';
 
 export interface SettleRequest extends SealCopiesOptions, Previewed {
   readonly inputs: OverrunInputs;
@@ -169,7 +169,7 @@ export async function settleCluster(
 function unownedIn({ snapshot, files }: SealEvidence): SettleResult['unowned'] {
   if (!snapshot?.unowned) return [];
   return [...snapshot.unowned.keys()].flatMap((segment) => {
-    const gap = unownedAfter(segment, snapshot, () => sizesOf(files.copiesOf(segment)));
+    const gap = unownedAfter(segment, snapshot, () => recordSizesOf(files.copiesOf(segment)));
     return gap ? { segment, ...gap } : [];
   });
 }

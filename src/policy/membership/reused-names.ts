@@ -1,12 +1,12 @@
 import { itemAt, sumOf } from '../../basics/lists.js';
-import type { Span, VersionOutline } from '../model/choice.js';
-import type { Evidence } from '../model/evidence.js';
-import { endOf, filesOf, sourceOf, type FileOutline } from '../model/outline.js';
 import type {
   CopyToAssess,
   AssessmentRequest,
   SegmentTarget,
 } from '../model/assessment-request.js';
+import type { Span, VersionOutline } from '../model/choice.js';
+import type { Evidence } from '../model/evidence.js';
+import { endOf, filesOf, sourceOf, type FileOutline } from '../model/outline.js';
 import { sourcesOf } from './histories.js';
 
 /** Producers set timestamps, so only a large difference is worth a question. */
@@ -18,13 +18,22 @@ export function predates(timestamp: bigint | null = null, openedAt: bigint | nul
 }
 
 /**
- * Finds the sources that are left over from a deleted segment of the same name.
- * Timestamps are only compared for equality: sources whose first records differ share no history.
+ * Finds the sources that are left over from a deleted segment of the same name. A repair replaces such
+ * a copy without asking, and takes no record from it.
+ *
+ * Example: s0 had offsets 0 to 99 when n3 went down. The range expired and began again, and the new s0
+ * has offsets 0 to 9 on n1 and n2. If n3 counted as a replica, it would be the longest, and preferring it
+ * would replace 10 live records with expired ones. But if n3 has 6 records that it wrote as the primary
+ * of the new s0, calling them a leftover would drop them uncounted. A doubtful copy therefore stays a
+ * conflict: the operator chooses, and the plan saves and counts what it discards.
+ *
+ * Sources whose first records have different timestamps share no history. A copy's `allies` are the
+ * replicas with its history, and its `rivals` those with another one at the live segment's start.
  */
 export function findLeftovers(
   evidence: Pick<Evidence<VersionOutline>, 'outline' | 'firstTimestamp'>,
   copies: readonly CopyToAssess[],
-  { earlier, seal, activeFrom, primary, absent }: SegmentTarget,
+  { earlier, seal, activeFrom, primary, absent, openedAt = null }: SegmentTarget,
 ): Set<number> {
   const liveStart = seal?.startOffset ?? activeFrom;
   if (earlier?.length === 0 || liveStart === null) return new Set();
@@ -51,7 +60,12 @@ export function findLeftovers(
     // A restart serves the primary's records, and a roll seals at their end.
     if (allies.some((ally) => ally.name === primary) && (seal?.byteSize ?? bytes) === bytes)
       return false;
-    if (isMajority(rivals.length) || start < liveStart) return true;
+    if (start < liveStart) return true;
+    // Neither its size nor its age ties this copy to the deleted entry, so it may be a second history.
+    // A producer's fast clock can only cause a needless question here, and discards nothing.
+    const isRecent = openedAt !== null && time >= openedAt;
+    if (isRecent && entries.every(({ byteSize }) => byteSize !== bytes)) return false;
+    if (isMajority(rivals.length)) return true;
     // Without a majority, the copy itself must show that it belongs to the deleted entry.
     const isFenced = copies.some((copy) => copy.source === source && copy.fenced);
     return (

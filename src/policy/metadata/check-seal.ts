@@ -9,7 +9,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, segmentName } from '../../format/layout/names.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 import type { Seal } from '../seal/seal-decision.js';
-import { mayEndAt, sizesOf, type CopyProbe } from './cluster-files.js';
+import { mayEndAt, recordSizesOf, type CopyProbe } from './cluster-files.js';
 import { ownEntryOf, type OwnState } from './contradictions.js';
 import type { Doubt } from './staleness.js';
 
@@ -26,7 +26,7 @@ export function sealContextOf(
   return {
     segment: name,
     sealedAt: isCurrent ? null : sealedAt,
-    gapFollows: unownedAfter(name, snapshot, () => sizesOf(copiesOf(name))) !== null,
+    gapFollows: unownedAfter(name, snapshot, () => recordSizesOf(copiesOf(name))) !== null,
     successorFollows: byName.get(successorOf(name))?.startOffset === endOffset(entry),
     // Complete Raft state can still be a backup that is older than the files.
     currentAt: isCurrent && sealedAt !== null ? larger(sealedAt, changedAt ?? sealedAt) : null,
@@ -126,7 +126,9 @@ function isExceededEverywhere(
     replicaSet.length > 1 &&
     copies.length === replicaSet.length &&
     // Sizes are cheap, but preallocation makes them too large.
-    sizesOf(copies).every((size) => size !== null && size !== seal.byteSize) &&
+    copies
+      .map((copy) => copy.logicalBytes())
+      .every((size) => size !== null && size !== seal.byteSize) &&
     copiesOf(successorOf(segment)).every((copy) => copy.baseOffset() !== seal.endOffset) &&
     copies.every((copy) => mayExceed(copy, seal)) &&
     copies.some((copy) => exceeds(copy.endOffset(), seal.endOffset))
@@ -161,7 +163,15 @@ function gapAfter(
   return context?.gapFollows ? `${claim}, but starts the next segment later` : null;
 }
 
-/** A range that has expired completely restarts at segment 0, so a name can be used again. */
+/**
+ * Detects a seal that describes an earlier segment of the same name. A range that has expired
+ * completely restarts at segment 0, so an old snapshot can give a new segment an old length.
+ *
+ * Example: a snapshot from March seals s0 at offset 10. The range expired in April, and the new s0 has
+ * offsets 0 to 59 on n1, n2 and n3. Settling would remove 50 acknowledged records from every replica.
+ * The first record is from May, which raises the doubt. A producer's fast clock would raise it too, so
+ * the doubt is dropped if copies have exactly the sealed size, or the next segment starts at the seal.
+ */
 function laterSegment(
   seal: Seal,
   context: SealContext,
@@ -171,15 +181,14 @@ function laterSegment(
   const newer = newerCopies(context, copiesOf);
   const [first] = newer;
   if (!first) return null;
-  // Producers set timestamps, so files that confirm the seal take precedence.
-  const sizes = sizesOf(copiesOf(segment));
+  const sizes = recordSizesOf(copiesOf(segment));
   if (replicas !== null && isSizeConfirmed(seal.byteSize, replicas, sizes)) return null;
   const successors = copiesOf(successorOf(segment)).filter(
     (copy) => copy.baseOffset() === seal.endOffset,
   );
   const isConfirmed = newer.some(
     ({ copy }) =>
-      successors.some(({ node }) => node === copy.node) || copy.logicalBytes() === seal.byteSize,
+      successors.some(({ node }) => node === copy.node) || copy.recordBytes() === seal.byteSize,
   );
   const detail =
     `${source} describes it as of ${timeText(context.sealedAt ?? context.currentAt)}, ` +

@@ -1,4 +1,5 @@
 /* The facts about the files on the volumes with which the metadata is compared. */
+import { isDamage, type TailClass } from '../../format/scan/tail.js';
 
 export const COPY_FACTS = [
   'baseOffset',
@@ -15,6 +16,8 @@ export const COPY_FACTS = [
   'firstTimestamp',
   // The size that a node compares with the sealed size.
   'logicalBytes',
+  // The size of the records, without preallocated space. A corrupt file counts in full. Takes a full read.
+  'recordBytes',
 ] as const;
 
 export type CopyFact = (typeof COPY_FACTS)[number];
@@ -46,8 +49,17 @@ export const NO_FILES: ClusterFiles = {
   emptyNodes: [],
 };
 
-export function sizesOf(copies: readonly CopyProbe[]): (bigint | null)[] {
-  return copies.map((copy) => copy.logicalBytes());
+export function recordSizesOf(copies: readonly CopyProbe[]): (bigint | null)[] {
+  return copies.map((copy) => copy.recordBytes());
+}
+
+/** One file's share of `recordBytes`. Records may follow corruption, so the valid prefix would be too small. */
+export function recordBytesOf(file: {
+  readonly classification: TailClass;
+  readonly logicalBytes: number;
+  readonly sizeBytes: number;
+}): number {
+  return isDamage(file.classification) ? file.sizeBytes : file.logicalBytes;
 }
 
 /** Whether the copy ends at this offset, or may have ended there before its tail became corrupt. */

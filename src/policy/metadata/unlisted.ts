@@ -1,4 +1,12 @@
-/* The one decision on a segment that is on disk but not in the metadata. docs/metadata.md states the rules. */
+/*
+ * The one decision on a segment that is on disk but not in the metadata. A node deletes such a segment
+ * after it starts. That is right for a leftover, and loses records if the metadata is old.
+ *
+ * Example: the metadata lists only s4, from offset 400, and records the deletion of s0 with 100 records.
+ * If s0 is on n3 alone, that node was down when s0 expired, and a finding would be a false alarm. If n1,
+ * n2 and n3 all have an s0 of 15 records and none has s4, the range has expired and begun again since the
+ * metadata was saved. Calling that s0 a leftover would advise a start that deletes 15 live records.
+ */
 import { larger } from '../../basics/bigints.js';
 import { addTo, groupBy } from '../../basics/lists.js';
 import {
@@ -24,8 +32,10 @@ export class UnlistedSegments {
   /** The segments of every listed range, oldest first. */
   readonly #ranges: Map<string, ListedSegment[]>;
   readonly #newestRanges = new Map<string, bigint>();
-  /** By range, the segments on disk that come after every listed one. */
+  /** By range, the segments on disk that come after every listed one, and the other unlisted ones. */
   readonly #later = new Map<string, string[]>();
+  readonly #older = new Map<string, string[]>();
+  readonly #mayHaveBegunAgain = new Map<string, boolean>();
   readonly #mayHaveAdvanced = new Map<string, boolean>();
   /** The nodes that have no segment, and should have none. */
   readonly #idleNodes: readonly string[];
@@ -54,7 +64,7 @@ export class UnlistedSegments {
       segments.every(({ name }) => files.copiesOf(name).length === 0);
     for (const name of new Set(files.segments.filter((segment) => !byName.has(segment)))) {
       const id = parseSegmentName(name);
-      if (id && !this.#isOlder(id)) addTo(this.#later, rangeKey(id), name);
+      if (id) addTo(this.#isOlder(id) ? this.#older : this.#later, rangeKey(id), name);
     }
   }
 
@@ -67,11 +77,46 @@ export class UnlistedSegments {
   classify(segment: string): Unlisted | null {
     const id = this.#snapshot.byName.has(segment) ? null : parseSegmentName(segment);
     if (!id) return null;
+    if (this.#isOnMostReplicas(segment, rangeKey(id)) && this.#hasBegunAgain(rangeKey(id)))
+      return 'newer';
     if (this.fitsDeletion(segment))
       return this.#snapshot.deleted?.get(segment)?.at(-1)?.isUncommitted ? 'older' : 'leftover';
     if (this.#isLeftover(segment, id)) return 'leftover';
     if (!this.#newestRanges.has(id.topic)) return 'topic';
     return this.#isOlder(id) ? 'older' : 'newer';
+  }
+
+  #isOnMostReplicas(segment: string, range: string): boolean {
+    const newest = this.#ranges.get(range)?.at(-1);
+    const written = this.#files.copiesOf(segment).filter((copy) => copy.baseOffset() !== null);
+    return newest !== undefined && 2 * written.length > newest.replicaSet.length;
+  }
+
+  /**
+   * Whether the Raft state is older than a restart of the range at segment 0. The order of the names
+   * then says nothing. Most replicas must have a segment that fits no recorded deletion. Two nodes that
+   * were down can leave such copies too, but they cannot also make the listed segments disappear.
+   */
+  #hasBegunAgain(range: string): boolean {
+    const { deleted, retiredRanges } = this.#snapshot;
+    if (!deleted || retiredRanges?.has(range)) return false;
+    const isNew = (segment: string): boolean =>
+      this.#isOnMostReplicas(segment, range) && !this.fitsDeletion(segment);
+    const result =
+      this.#mayHaveBegunAgain.get(range) ??
+      (this.#ranges.get(range)?.every((entry) => this.#isGone(entry)) === true &&
+        this.#older.get(range)?.some(isNew) === true);
+    this.#mayHaveBegunAgain.set(range, result);
+    return result;
+  }
+
+  /** Whether most replicas lack a listed segment, or have one of that name that starts elsewhere. */
+  #isGone({ name, replicaSet, startOffset }: ListedSegment): boolean {
+    const others = this.#files
+      .copiesOf(name)
+      .filter((copy) => (copy.baseOffset() ?? startOffset) !== startOffset);
+    const nodes = [...this.#files.missingOn(name), ...others.map(({ node }) => node)];
+    return 2 * nodes.filter((node) => replicaSet.includes(node)).length > replicaSet.length;
   }
 
   #isOlder(id: SegmentId): boolean {
@@ -89,6 +134,7 @@ export class UnlistedSegments {
     if (retiredRanges?.has(rangeKey(id))) return true;
     const listed = this.#ranges.get(rangeKey(id));
     if (!listed) return false;
+    if (this.#outlivedDeletion(segment)) return false;
     const [oldest] = listed;
     if (oldest && id.segment < oldest.segment && this.#isStillStored(oldest)) return true;
     // Raft state would have recorded the deletion.
@@ -102,6 +148,16 @@ export class UnlistedSegments {
       : this.#isOnMinority(segment);
   }
 
+  /**
+   * For a segment that does not fit its deletion: whether all replicas of the deleted entry have a
+   * copy. The deletion would have reached at least one of them, so the name may be in use again.
+   */
+  #outlivedDeletion(segment: string): boolean {
+    const holders = this.#files.copiesOf(segment).map(({ node }) => node);
+    const deletion = this.#snapshot.deleted?.get(segment)?.at(-1);
+    return deletion?.replicaSet.every((node) => holders.includes(node)) === true;
+  }
+
   /** A node that was down may have a short or overrun copy. If most replicas do, the name is in use again. */
   fitsDeletion(segment: string): boolean {
     const deletions = this.#snapshot.deleted?.get(segment);
@@ -111,16 +167,18 @@ export class UnlistedSegments {
       const start = copy.baseOffset();
       return deletions.filter(({ startOffset }) => (start ?? startOffset) === startOffset);
     };
-    const hasOtherSize = (copy: CopyProbe): boolean =>
-      copy.logicalBytes() !== 0n &&
-      entriesOf(copy).every(({ byteSize }) => byteSize !== copy.logicalBytes());
+    const hasOtherSize = (copy: CopyProbe): boolean => {
+      const size = copy.recordBytes();
+      return size !== 0n && entriesOf(copy).every(({ byteSize }) => byteSize !== size);
+    };
     const replicas = Math.min(
       this.#witnessesOf(segment).length,
       ...deletions.map(({ replicaSet }) => replicaSet.length),
     );
     return (
       copies.every((copy) => entriesOf(copy).length > 0) &&
-      2 * copies.filter(hasOtherSize).length <= replicas
+      // The sizes take a full read, which a minority of copies does not need.
+      (2 * copies.length <= replicas || 2 * copies.filter(hasOtherSize).length <= replicas)
     );
   }
 

@@ -9,6 +9,8 @@ export interface ProbedCopy {
   readonly end?: bigint;
   readonly time?: number;
   readonly bytes?: bigint;
+  /** The size of the file, if it is preallocated. */
+  readonly allocated?: bigint;
   readonly fenced?: boolean;
   readonly corrupt?: 'first record' | 'tail';
 }
@@ -22,7 +24,7 @@ export function probedFiles(
   const copiesOf = (name: string) =>
     copies
       .filter((copy) => nameOf(copy) === name)
-      .map(({ node = 'malachi@n1', base, end, time, bytes, fenced, corrupt }) => ({
+      .map(({ node = 'malachi@n1', base, end, time, bytes, allocated, fenced, corrupt }) => ({
         node,
         baseOffset: () => base ?? null,
         corruptTailOffset: () => (corrupt === 'tail' ? (end ?? null) : null),
@@ -31,7 +33,8 @@ export function probedFiles(
         firstIntactTimestamp: () => (time === undefined ? null : BigInt(time)),
         firstTimestamp: () =>
           time === undefined || corrupt === 'first record' ? null : BigInt(time),
-        logicalBytes: () => bytes ?? null,
+        logicalBytes: () => allocated ?? bytes ?? null,
+        recordBytes: () => bytes ?? null,
       }));
   return {
     segments: copies.map(nameOf),

@@ -62,6 +62,19 @@ test.each<[string, Record<string, Copy>, Partial<SegmentTarget>, string]>([
     { earlier: undefined },
     'y',
   ],
+  [
+    'a minority of another size predates the opening',
+    { a: LIVE, b: LIVE, c: SHORT },
+    { openedAt: 2n },
+    'c',
+  ],
+  ['such a minority may be a second history', { a: LIVE, b: LIVE, c: SHORT }, { openedAt: 1n }, ''],
+  [
+    'a fast clock dates a copy of the deleted size',
+    { a: LIVE, b: LIVE, c: OLD },
+    { openedAt: 1n },
+    'c',
+  ],
   ['no deletion is recorded', { a: LIVE, b: LIVE, c: OLD }, { earlier: [] }, ''],
   [
     'the deleted segment started elsewhere',

@@ -333,6 +333,11 @@ describe('a reused name', () => {
       batch({ sealedAt: 1n, confirmedUntil: BigInt(SEALED_AT) }),
       true,
     ],
+    [
+      'is beside a preallocated majority',
+      { copies: [later, ...SEALED_PEERS.map((copy) => ({ ...copy, allocated: 4096n }))] },
+      false,
+    ],
     ['agrees with a copy of the sealed size', { agreeingSizes: [100] }, false],
     ['has a successor at the seal', { copies: [later, { segment: S1, base: 3n }] }, false],
     ['has a successor before the seal', { copies: [later, { segment: S1, base: 2n }] }, true],
@@ -436,7 +441,7 @@ describe('fences on an active segment', () => {
     [
       'one of two replicas has a fence',
       { snapshot: listing(activeJson(0, { replica_set: [N1, N2] })) },
-      false,
+      true,
     ],
     ['a Raft majority has no seal', { own: majority(activeJson(0)) }, false],
     ['a Raft minority has no seal', { own: minority(activeJson(0)) }, true],

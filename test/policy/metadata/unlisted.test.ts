@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { DeletedSegment } from '../../../src/control-plane/listed-segment.js';
-import { rangeKey } from '../../../src/format/layout/names.js';
 import type { Snapshot } from '../../../src/control-plane/snapshot.js';
+import { rangeKey } from '../../../src/format/layout/names.js';
+import { UnlistedSegments, type Unlisted } from '../../../src/policy/metadata/unlisted.js';
+import { probedFiles, type ProbedCopy } from '../../helpers/clusters/probes.js';
 import {
   NODES,
   activeJson,
@@ -9,8 +11,6 @@ import {
   snapshotOf,
   topicJson,
 } from '../../helpers/clusters/snapshots.js';
-import { UnlistedSegments, type Unlisted } from '../../../src/policy/metadata/unlisted.js';
-import { probedFiles, type ProbedCopy } from '../../helpers/clusters/probes.js';
 
 const [N1, N2] = NODES as [string, string];
 const S1 = 't-r0-s1';
@@ -51,6 +51,13 @@ describe('with Raft state', () => {
     ['one such copy, on the only volume', 'newer', deleting(), on(1, other), [N1]],
     ['one such copy, without replication', 'newer', deleting(listing(), [5n], [N1]), on(1, other)],
     ['two copies of another size', 'newer', deleting(), on(2, other)],
+    ['two preallocated copies', 'leftover', deleting(), on(2, { allocated: 4096n })],
+    [
+      'two copies whose padding gives the deleted size',
+      'newer',
+      deleting(),
+      on(2, { ...other, allocated: 100n }),
+    ],
     ['two empty copies', 'leftover', deleting(), on(2, { bytes: 0n })],
     ['a copy with another start', 'newer', deleting(), on(1, { base: 6n })],
     [
@@ -65,6 +72,68 @@ describe('with Raft state', () => {
     ['a segment before a lost one', 'older', current(listing(sealedJson(2))), on(3)],
     ['a retired range of incomplete state', 'older', { ...RETIRED, isCurrent: false }, on(1)],
   ])('%s is %s', check);
+
+  describe('that may predate a restart of the range', () => {
+    const later = listing(activeJson(2, { start_offset: 5 }));
+    const old = deleting(later);
+    const listed = (count: number, base = 5n) => on(count, { segment: 't-r0-s2', base });
+    const first = on(3, { segment: 't-r0-s0', base: 0n });
+    const twoReplicas = deleting(
+      listing(activeJson(2, { start_offset: 5, replica_set: [N1, N2] })),
+    );
+
+    test.each<Case>([
+      ['other records, while the listed segment is gone', 'newer', old, on(2, other)],
+      [
+        'other records, while one node keeps the listed segment',
+        'newer',
+        old,
+        [...on(2, other), ...listed(1)],
+      ],
+      [
+        'other records, while the listed name starts elsewhere',
+        'newer',
+        old,
+        [...on(2, other), ...listed(3, 6n)],
+      ],
+      [
+        'two short copies before the listed segment',
+        'leftover',
+        old,
+        [...on(2, other), ...listed(2)],
+      ],
+      [
+        'two short copies, while one of two replicas has it',
+        'leftover',
+        twoReplicas,
+        [...on(2, other), ...listed(1)],
+      ],
+      [
+        'two short copies before a stored and an unwritten segment',
+        'leftover',
+        deleting(listing(sealedJson(2, { start_offset: 5 }), activeJson(3, { start_offset: 8 }))),
+        [...on(2, other), ...listed(3)],
+      ],
+      ['other records on every former replica', 'older', old, [...on(3, other), ...listed(3)]],
+      ['a majority whose deletion is not recorded', 'newer', { ...old, deleted: new Map() }, on(2)],
+      ['one of two such copies', 'leftover', { ...twoReplicas, deleted: new Map() }, on(1)],
+      [
+        'a majority of fences without records',
+        'leftover',
+        { ...old, deleted: new Map() },
+        NODES.map((node) => ({ node, segment: S1 })),
+      ],
+      ['the deleted size', 'leftover', old, on(3)],
+      ['the deleted size, after a new first segment', 'newer', old, [...on(3), ...first]],
+      ['one copy, after a new first segment', 'leftover', old, [...on(1), ...first]],
+      [
+        'other records in a retired range',
+        'leftover',
+        deleting(snapshotOf(topicJson('t', [sealedJson(2)], { state: 'sealed' }))),
+        on(3, other),
+      ],
+    ])('%s: %s', check);
+  });
 });
 
 describe('with a snapshot', () => {
