@@ -10,11 +10,11 @@ import { Console } from '../../helpers/advice/console.js';
 import { OrdinaryLife } from '../../helpers/advice/ordinary-life.js';
 import { VIEWS, checkOutage } from '../../helpers/advice/outage-checks.js';
 import { REAL_OUTAGES, unpackOutage } from '../../helpers/advice/real-outages.js';
-import { casesOfTier } from '../../helpers/tier.js';
 import { seeds } from '../../helpers/seeds.js';
+import { casesOfTier } from '../../helpers/tier.js';
 
 const { NEXT_OUT } = process.env;
-const SEEDS = seeds(24);
+const SEEDS = seeds(28);
 
 const shell = new Console();
 afterAll(() => shell.close());

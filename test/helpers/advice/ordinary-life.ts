@@ -32,6 +32,9 @@ export class OrdinaryLife extends SimulatedCluster {
   readonly history: string[] = [];
   readonly #seed: number;
   readonly #clockError = itemAt([0, 0, 0, 60_000, 30 * DAY, -30 * DAY], this.random(6));
+  readonly #replicas = this.random(4) ? 3 : 2;
+  /** The server pads an open file with zeros, and truncates it when it fences the copy. */
+  readonly #padding = Buffer.alloc(this.random(2) ? 0 : 8192);
   readonly #acknowledged: { segment: Segment; value: string; frame: Uint8Array }[] = [];
   readonly #sealTimes = new Map<Segment, number>();
   /** The newest segment of each range, which the server remembers until a restart. */
@@ -55,6 +58,7 @@ export class OrdinaryLife extends SimulatedCluster {
     this.#oldSnapshot = this.#recentSnapshot = this.#snapshot();
     this.history.push('take the old snapshot');
     this.run(names, 1 + this.random(5));
+    if (this.random(2)) this.#interruptFailover();
   }
 
   /** Writes the files that fixtures/golden-ordinary/README.md describes. */
@@ -92,7 +96,11 @@ export class OrdinaryLife extends SimulatedCluster {
       const directory = join(root, segment.name);
       const file = `${String(segment.start).padStart(20, '0')}.log`;
       mkdirSync(directory);
-      if (frames.length > 0) writeFileSync(join(directory, file), Buffer.concat(frames));
+      if (frames.length > 0)
+        writeFileSync(
+          join(directory, file),
+          Buffer.concat(isFenced ? frames : [...frames, this.#padding]),
+        );
       if (isFenced) writeFileSync(join(directory, 'SEALED'), '');
     }
   }
@@ -112,6 +120,7 @@ export class OrdinaryLife extends SimulatedCluster {
       [1, () => this.#beginAgain(range)],
       [2, () => this.#move(any)],
       [3, () => this.#fail()],
+      [1, () => this.#fail(this.#head(range).replicas[0])],
       [1, () => this.#rejoin()],
     ];
   }
@@ -152,7 +161,10 @@ export class OrdinaryLife extends SimulatedCluster {
     const last = this.#newest.get(range);
     const [seq, start] = last ? [last.seq + 1, last.start + this.framesOf(last).length] : [0, 0];
     const running = this.#running(this.nodes);
-    const nodes = [...running.splice(this.random(running.length)), ...running].slice(0, 3);
+    const nodes = [...running.splice(this.random(running.length)), ...running].slice(
+      0,
+      this.#replicas,
+    );
     this.submit(
       'register_segment',
       rangeId(range),
@@ -245,7 +257,7 @@ export class OrdinaryLife extends SimulatedCluster {
       (node) => !replicas.includes(node) && !this.#find(node, name),
     );
     if (!spare) return;
-    const nodes = [...this.#running(replicas).slice(-2), spare];
+    const nodes = [...this.#running(replicas).slice(1 - this.#replicas), spare];
     this.submit(
       'set_segment_replicas',
       segmentId(segment),
@@ -256,21 +268,38 @@ export class OrdinaryLife extends SimulatedCluster {
     this.history.push(`move ${name} to ${nodes.join()}`);
   }
 
-  #fail(): void {
+  #fail(node = itemAt(this.nodes, this.random(this.nodes.length))): void {
     const heads = [...this.state.segments.values()].filter(({ seal }) => !seal);
     // Every active segment must keep a write quorum.
-    if (this.#down || this.nodes.length === 1 || heads.some(({ replicas }) => replicas.length < 3))
-      return;
-    const node = itemAt(this.nodes, this.random(this.nodes.length));
+    const blocksWrites = heads.some(
+      ({ replicas }) => replicas.length < 3 && replicas.includes(node, 1),
+    );
+    if (this.#down || this.nodes.length === 1 || blocksWrites) return;
     this.#down = { node, entries: this.log.length };
     this.history.push(`${node} fails`);
     if (this.random(2)) this.elect(11);
     for (const segment of heads.filter(({ replicas }) => replicas[0] === node)) {
-      if (this.random(3)) {
-        this.#sync(node, segment).frames.push(this.#record(segment).frame);
-        this.history.push(`${node} keeps an unacknowledged record of ${segment.name}`);
-      }
+      if (this.random(3)) this.#writeOnlyOn(node, segment);
       this.#seal(segment, true);
+    }
+  }
+
+  #writeOnlyOn(node: string, segment: Segment): void {
+    this.#sync(node, segment).frames.push(this.#record(segment).frame);
+    this.history.push(`${node} keeps an unacknowledged record of ${segment.name}`);
+  }
+
+  /** The outage begins after a failover has fenced some followers, and before it commits the seal. */
+  #interruptFailover(): void {
+    const segment = pick(
+      this.random,
+      [...this.state.segments.values()].filter(({ seal }) => !seal),
+    );
+    if (!segment) return;
+    if (this.random(2)) this.#writeOnlyOn(itemAt(segment.replicas, 0), segment);
+    for (const node of this.#running(segment.replicas.slice(this.random(4) ? 1 : 2))) {
+      this.#sync(node, segment).isFenced = true;
+      this.history.push(`fence ${segment.name} on ${node}`);
     }
   }
 

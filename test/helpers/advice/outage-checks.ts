@@ -1,6 +1,7 @@
 /* Checks that the advice after an ordinary outage is never worse than a plain restart. */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { FRAME_HEADER_BYTES } from '../../../src/format/frame/frame.js';
 import { tempDirectory } from '../disk/temp.js';
 import type { Console } from './console.js';
 
@@ -29,9 +30,11 @@ interface Snapshot {
 }
 
 interface Document {
+  /** The diagnosis with which `apply` ends. */
+  readonly diagnosis?: Document | null;
   readonly start_order?: string;
   readonly next?: readonly { readonly command: string; readonly data_loss: boolean }[];
-  readonly steps?: readonly { readonly what: string }[];
+  readonly steps?: readonly { readonly kind: string; readonly what: string }[];
   readonly errors?: readonly { readonly message: string }[];
 }
 
@@ -44,21 +47,54 @@ const topicsOf = (cwd: string, name: string) => (readJson(cwd, name) as Snapshot
 function logBytes(directory: string): Buffer {
   const names = existsSync(directory) ? readdirSync(directory) : [];
   const logs = names.filter((name) => name.endsWith('.log'));
-  return Buffer.concat(logs.map((name) => readFileSync(join(directory, name))));
+  return Buffer.concat(logs.map((name) => withoutPadding(readFileSync(join(directory, name)))));
 }
 
-/** Reads the copies that the current metadata lists. */
-function survey(cwd: string) {
-  const copies = topicsOf(cwd, 'current.json').flatMap(({ name, ranges }) =>
+function withoutPadding(log: Buffer): Buffer {
+  let end = 0;
+  while (log[end]) end += FRAME_HEADER_BYTES + log.readUInt32BE(end + 2);
+  return log.subarray(0, end);
+}
+
+/** The segments that the current metadata lists, each with its copies. The primary is first. */
+function listedSegments(cwd: string) {
+  return topicsOf(cwd, 'current.json').flatMap(({ name, ranges }) =>
     ranges.flatMap((range) =>
-      range.segments.flatMap(({ seq, byte_size: size, replica_set: nodes }) =>
+      range.segments.map(({ seq, byte_size: size, replica_set: nodes }) =>
         nodes.map((node) => {
           const path = `v/${node.replace(/.*@/, '')}/log/${name}-r${range.seq}-s${seq}`;
-          return { path, size, bytes: logBytes(join(cwd, path)) };
+          return {
+            path,
+            size,
+            bytes: logBytes(join(cwd, path)),
+            isFenced: existsSync(join(cwd, path, 'SEALED')),
+          };
         }),
       ),
     ),
   );
+}
+
+/**
+ * What becomes of each active segment after a start. The server seals at the end of a fenced primary,
+ * which must therefore have every byte of its followers. Otherwise a write needs an unfenced majority.
+ */
+function writeStates(cwd: string): ('writable' | 'sealed by the server' | 'blocked')[] {
+  return listedSegments(cwd).flatMap((copies) => {
+    const [primary] = copies;
+    if (primary?.size !== null) return [];
+    if (!primary.isFenced)
+      return 2 * copies.filter(({ isFenced }) => !isFenced).length > copies.length
+        ? 'writable'
+        : 'blocked';
+    return copies.every(({ bytes }) => bytes.equals(primary.bytes))
+      ? 'sealed by the server'
+      : 'blocked';
+  });
+}
+
+function survey(cwd: string) {
+  const copies = listedSegments(cwd).flat();
   const expected = readJson(cwd, 'expected.json') as Record<'acknowledged' | 'expired', string[]>;
   const locate = (values: readonly string[]) =>
     copies.flatMap(({ path, bytes }) =>
@@ -89,16 +125,20 @@ function* settle(run: Run, cwd: string, view: View): Generator<string> {
 function* follow(run: Run, cwd: string, view: View): Generator<string> {
   let line = `malachi diagnose ${targetsOf(view)} --plan-out plan.json`;
   for (let count = 0; count < MAX_COMMANDS; count++) {
-    const { status, next: [first] = [], start_order: order } = run(line);
+    const { status, next: [first] = [], steps = [], start_order: order } = run(line);
     if (order === 'forbidden') yield 'the start is forbidden';
-    if (status === 0) {
+    const states = writeStates(cwd);
+    const kinds = steps.map(({ kind }) => kind).join();
+    if (status === 0 || (kinds === 'start,seal,check' && states.includes('sealed by the server'))) {
+      if (states.includes('blocked')) yield 'the advice ends, but a range can take no write';
       const [overrun] = survey(cwd).overruns;
       if (overrun && !mayNeedRefresh(view)) yield `healthy despite an overrun: ${overrun}`;
       return;
     }
     if (!first || / --(url|running)\b/.test(first.command)) {
-      if (status !== 1 || !mayNeedRefresh(view))
-        yield `the offline advice ends with exit ${status}`;
+      // Only Raft state can show that the seal of fenced followers was never committed.
+      const isUndecidable = mayNeedRefresh(view) || (!view.hasRaft && states.includes('blocked'));
+      if (status !== 1 || !isUndecidable) yield `the offline advice ends with exit ${status}`;
       return;
     }
     if (first.data_loss) yield `a lossy command comes first: ${first.command}`;
@@ -154,7 +194,7 @@ export function checkOutage(shell: Console, view: View, write: (cwd: string) => 
         `${line}: exit ${status}`,
         ...texts.filter(Boolean).map((text) => `  ${text}`),
       );
-      return { ...document, status };
+      return { ...document.diagnosis, ...document, status };
     };
     const before = survey(cwd);
     if (before.isIncomplete) throw new Error('the outage itself lacks acknowledged records');
