@@ -1,6 +1,13 @@
 /* The schemas of the procedures that locate, plan and apply, and the envelope of every call. */
 import * as v from 'valibot';
 import { LOG_ENDS } from '../control-plane/raft/node-state.js';
+import type { NodeRaft } from '../engine/raft/node-report.js';
+import type { Permit } from '../policy/metadata/authorize.js';
+import type { FoundVolume } from '../policy/naming/name-volumes.js';
+import type { PlanMarker } from '../policy/plan/interrupted-plan.js';
+import type { DigestedCopy, SourceQuery } from '../policy/plan/prefix-copies.js';
+import type { CopyEvidence } from '../policy/raft-salvage/evidence.js';
+import type { VolumeFacts } from '../policy/start/assess-volumes.js';
 import {
   copyPath,
   fileName,
@@ -16,13 +23,6 @@ import {
   size,
   u64,
 } from './plan-schema.js';
-import type { DigestedCopy, SourceQuery } from '../policy/plan/prefix-copies.js';
-import type { NodeRaft } from '../engine/raft/node-report.js';
-import type { FoundVolume } from '../policy/naming/name-volumes.js';
-import type { VolumeFacts } from '../policy/start/assess-volumes.js';
-import type { CopyEvidence } from '../policy/raft-salvage/evidence.js';
-import type { Permit } from '../policy/metadata/authorize.js';
-import type { PlanMarker } from '../policy/plan/interrupted-plan.js';
 
 const faults = v.array(v.object({ path: v.string(), message: v.string() }));
 
@@ -407,7 +407,9 @@ export const RESPONSES = {
   copies: v.object({
     clusterName: v.nullable(v.string()),
     hasShards: v.boolean(),
-    copies: v.array(v.object({ segment: v.string(), start: v.nullable(u64) })),
+    copies: v.array(
+      v.object({ segment: v.string(), start: v.nullable(u64), isFenced: v.boolean() }),
+    ),
   }),
   evidence: v.array(copyEvidence),
   read: v.object({}),

@@ -14,6 +14,7 @@ import {
 } from '../../policy/common/offset-ranges.js';
 import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
 import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
+import { whyOverrunIsLoss, type SealOrigin } from '../../policy/plan/overrun-loss.js';
 import type { CopyPlan, PlannedLoss, SegmentOffsets, NodeOffsets } from '../../policy/plan/plan.js';
 import type { Taken } from '../../policy/repair/layout.js';
 import { recoveredOffsets } from '../../policy/repair/span-findings.js';
@@ -30,7 +31,6 @@ export interface StagedDiagnosis {
 
 type CopyEffect = Pick<CopyPlan, 'action' | 'copiedRecords' | 'overrunRecords'>;
 
-const OVERRULED = '--trust-metadata enforces metadata that the volumes contradict';
 const REWRITTEN = ['mended', 'healed', 'spliced', 'filled'];
 export const NO_EFFECT: CopyEffect = { action: 'none', copiedRecords: 0n, overrunRecords: 0n };
 
@@ -85,19 +85,17 @@ export class Effects {
     );
   }
 
-  /**
-   * Accounts for the records that the final copies of a segment lack.
-   *
-   * @param isOverruled `--trust-metadata` overrides a refusal, so even an overrun is a loss.
-   */
+  /** Accounts for the records that the final copies of a segment lack. */
   addDiscards(
     segment: string,
     { records, byNode }: SegmentDiscards,
     entry: ListedSegment | undefined,
-    isOverruled: boolean,
+    origin: SealOrigin,
   ): void {
     this.discardedRecords += records;
     const end = entry?.state === 'sealed' ? entry.startOffset + entry.length : MAX_U64;
+    const longer = [...byNode.values()].filter((ranges) => ranges.some(({ last }) => last >= end));
+    const doubt = whyOverrunIsLoss(origin, longer.length);
     for (const [node, discarded] of byNode) {
       const place = { segment, nodes: [node] };
       const overrun = intersectRanges(discarded, { first: end, last: MAX_U64 });
@@ -105,8 +103,8 @@ export class Effects {
       const reason = this.#rejected.get(`${segment}/${node}`);
       if (overrun.length > 0) this.#overruns.push({ ...place, offsets: overrun });
       if (offsets.length > 0) this.dropped.push({ ...place, offsets });
-      if (isOverruled)
-        this.#losses.push({ ...place, kind: 'discarded', offsets: discarded, reason: OVERRULED });
+      if (doubt !== null)
+        this.#losses.push({ ...place, kind: 'discarded', offsets: discarded, reason: doubt });
       else if (reason !== undefined && offsets.length > 0)
         this.#losses.push({ ...place, kind: 'discarded', offsets, reason });
     }

@@ -1,14 +1,25 @@
 /* `--salvage-raft`: gathers the surviving commands and the evidence of the segments for `policy/raft-salvage`. */
 import { itemAt } from '../../basics/lists.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import type { Piece } from '../../policy/raft-merge/merge-group.js';
-import { readPieces } from '../../engine/raft/read-pieces.js';
+import { readMetadata } from '../../engine/cluster/metadata.js';
+import { DonorArchives } from '../../engine/donors/donor-archives.js';
+import { listDonorSegments, loadDonors } from '../../engine/donors/load-donors.js';
 import { stampOf } from '../../engine/quarantine/quarantine-name.js';
+import { readPieces } from '../../engine/raft/read-pieces.js';
+import { readCopyEvidence } from '../../engine/reading/copy-evidence.js';
+import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { RefusedError } from '../../errors.js';
-import { setAsideCommands } from '../../policy/raft-salvage/set-aside.js';
-import { ObstacleRefusal, isRaftRefusal } from '../../policy/raft-salvage/refusal.js';
 import { storesTopics } from '../../format/raft/groups.js';
 import type { MergeRequest, RebuiltGroup } from '../../policy/raft-merge/merge-cluster.js';
+import type { Piece } from '../../policy/raft-merge/merge-group.js';
+import {
+  DONOR,
+  type CopyEvidence,
+  type CopyQuery,
+  type SegmentDirectory,
+} from '../../policy/raft-salvage/evidence.js';
+import { ObstacleRefusal, isRaftRefusal } from '../../policy/raft-salvage/refusal.js';
 import {
   groupObstacle,
   hasEdits,
@@ -20,23 +31,17 @@ import {
   type Remains,
 } from '../../policy/raft-salvage/salvage-groups.js';
 import { salvageMetadata } from '../../policy/raft-salvage/salvage-metadata.js';
+import { setAsideCommands } from '../../policy/raft-salvage/set-aside.js';
 import { Survivors } from '../../policy/raft-salvage/survivors.js';
 import { Traces, copyQueries } from '../../policy/raft-salvage/traces.js';
 import { copiesProcedure, evidenceProcedure } from '../../remote/agent/handlers.js';
 import type { Responses } from '../../remote/messages.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
 import { onEveryHost, openHosts } from '../../remote/transport/hosts.js';
-import type { FetchedRaft } from './fetch-raft.js';
 import { commandOnNode } from './advise.js';
+import type { FetchedRaft } from './fetch-raft.js';
 import { planCommands, type PlanInvocation } from './plan-commands.js';
-import { readMetadata } from '../../engine/cluster/metadata.js';
-import { DonorArchives } from '../../engine/donors/donor-archives.js';
-import { listDonorSegments, loadDonors } from '../../engine/donors/load-donors.js';
-import { readCopyEvidence } from '../../engine/reading/copy-evidence.js';
-import { runCooperatively } from '../../engine/runtime/event-loop.js';
-import { DONOR, type CopyEvidence, type CopyQuery } from '../../policy/raft-salvage/evidence.js';
 import { withScratch } from './scratch.js';
-import type { Snapshot } from '../../control-plane/snapshot.js';
 
 type ListedHost = Responses['copies'] & { readonly host: Host };
 
@@ -171,7 +176,7 @@ async function infer(
     const listings = hosts.map(({ host, copies }) => [host.target.node, copies] as const);
     const traces = new Traces(
       commands,
-      new Map([...listings, [DONOR, donated]]),
+      new Map<string, readonly SegmentDirectory[]>([...listings, [DONOR, donated]]),
       snapshot?.segments,
     );
     const queries = copyQueries(traces, itemAt(remains.gaps, 0));

@@ -6,12 +6,13 @@ import { basename, join } from 'node:path';
 import { addTo, groupBy, sumOf } from '../../basics/lists.js';
 import { requireFreeSpace } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
+import { removeTree } from '../../disk/tree.js';
 import type { Donor } from '../../engine/donors/donors.js';
+import { readBlock } from '../../engine/reading/read-block.js';
+import { autoRunner } from '../../engine/runtime/auto-runner.js';
+import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { RefusedError } from '../../errors.js';
 import { isCopyName } from '../../format/layout/names.js';
-import { autoRunner } from '../../engine/runtime/auto-runner.js';
-import type { Diagnosis } from '../diagnose/diagnose.js';
-import type { Examination } from '../diagnose/examine.js';
 import { batchesOf, stagingBytes } from '../../policy/plan/batches.js';
 import {
   areSameFiles,
@@ -27,14 +28,19 @@ import type {
   PlanChoices,
   SegmentOption,
 } from '../../policy/plan/plan.js';
+import { contentsOf } from '../../policy/plan/prefix-copies.js';
 import { formatNeighbours, segmentOptions } from '../../policy/plan/segment-options.js';
+import { refuseSegment } from '../../policy/raft-salvage/refusal.js';
+import { listProcedure } from '../../remote/agent/handlers.js';
 import { hashCopy } from '../../remote/copy-contents.js';
-import { readBlock } from '../../engine/reading/read-block.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { onEveryHost } from '../../remote/transport/hosts.js';
+import type { Diagnosis } from '../diagnose/diagnose.js';
+import type { Examination } from '../diagnose/examine.js';
+import type { HostSurvey } from '../hosts/survey-hosts.js';
 import type { BlockWriter } from './block-file.js';
+import type { DiscardedRecords } from './discarded-records.js';
 import { Effects, NO_EFFECT, type StagedDiagnosis } from './effects.js';
-import { contentsOf } from '../../policy/plan/prefix-copies.js';
 import {
   planPrefixCopies,
   provePrefixes,
@@ -42,14 +48,8 @@ import {
   type ProvenSegment,
 } from './prefix-segments.js';
 import { diagnoseStaged, repairStaged, type StagedRun } from './staged-repair.js';
-import { effectiveOptions, keepingChoices } from './try-options.js';
 import { Staging, type ListedHost, type StagedNode } from './staging.js';
-import type { HostSurvey } from '../hosts/survey-hosts.js';
-import type { DiscardedRecords } from './discarded-records.js';
-import { runCooperatively } from '../../engine/runtime/event-loop.js';
-import { listProcedure } from '../../remote/agent/handlers.js';
-import { removeTree } from '../../disk/tree.js';
-import { refuseSegment } from '../../policy/raft-salvage/refusal.js';
+import { effectiveOptions, keepingChoices } from './try-options.js';
 
 export interface StagingRequest {
   readonly survey: HostSurvey;
@@ -267,7 +267,7 @@ function withoutQuestions(request: StagingRequest, segments: readonly string[]):
 }
 
 async function saveDiscarded(
-  { discarded, examination, trusted }: StagingRequest,
+  { discarded, examination, trusted, choices }: StagingRequest,
   staging: Staging,
   segments: readonly string[],
   effects: Effects,
@@ -278,13 +278,18 @@ async function saveDiscarded(
     const copies = staging.copiesOf(segment).filter(({ node }) => !leftovers.includes(node));
     if (copies.every(({ superseded }) => superseded === null)) continue;
     const discards = await runCooperatively(discarded.add(staging.disk, segment, copies));
-    effects.addDiscards(
-      segment,
-      discards,
-      examination.snapshot?.byName.get(segment),
-      trusted.includes(segment),
-    );
+    effects.addDiscards(segment, discards, examination.snapshot?.byName.get(segment), {
+      isOverruled: trusted.includes(segment),
+      isSalvage: choices.salvageRaft === true,
+      copies: countCopies(examination, segment),
+    });
   }
+}
+
+/** The number of replicas that had a directory before the plan. */
+function countCopies({ cluster }: StagingRequest['examination'], segment: string): number {
+  const { copies } = cluster.unhealthy.find((facts) => facts.segment === segment) ?? {};
+  return [...(copies?.values() ?? [])].filter(({ status }) => status !== 'missing').length;
 }
 
 function listHosts(

@@ -1,8 +1,13 @@
 /* Describes a plan for review: the data that it gives up first, then the changes on each node. */
+import { join } from 'node:path';
 import { count, number, offsetRangesText, sentenceList } from '../../basics/counting.js';
 import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
+import { DATA_LOSS } from '../../basics/next-command.js';
+import { safeText } from '../../basics/safe-text.js';
+import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';
+import type { SegmentUnproven } from '../../policy/model/unproven.js';
 import {
   changedCopies,
   countChangedCopies,
@@ -19,21 +24,16 @@ import {
   type UnresolvedSegment,
   type SegmentOffsets,
 } from '../../policy/plan/plan.js';
-import { compareUtf8 } from '../../control-plane/utf8-order.js';
-import { DATA_LOSS } from '../../basics/next-command.js';
 import { joinSections, paragraph, paragraphs } from '../prose.js';
-import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import { renderTable, type Column } from '../table.js';
-import { bytesInUnits } from '../words.js';
 import { renderUnproven, type RecordsPlace } from '../unproven-text.js';
-import type { SegmentUnproven } from '../../policy/model/unproven.js';
-import { join } from 'node:path';
+import { bytesInUnits } from '../words.js';
+import { listOf } from './name-list.js';
+import { leftoverClauses } from './node-names.js';
 import { renderAdvice } from './plan-advice.js';
 import { renderRaftReview } from './raft-review.js';
 import { renderSalvage } from './salvage-review.js';
-import { listOf } from './name-list.js';
-import { leftoverClauses } from './node-names.js';
 
 /** Limits for a plan of hundreds of segments. `--copies` lifts them. */
 const MAX_LOSSES = 20;
@@ -111,9 +111,12 @@ export function renderRecordLosses(plan: ClusterPlan, view: ReviewView): string 
   return lines.join('') + paragraphs(discardSentences(plan, view), style);
 }
 
+const PRODUCE_AGAIN =
+  'To produce them again, send each JSON line through your client once the nodes run. See "Producing records again" in docs/recovery.md.';
+
 /** Lists the overruns, and says where the discarded records are. */
 function discardSentences(
-  { overruns = [], discardedRecords }: ClusterPlan,
+  { overruns = [], discardedRecords, losses }: ClusterPlan,
   { path, copies }: ReviewView,
 ): string[] {
   const places = overruns.map(
@@ -127,6 +130,7 @@ function discardSentences(
           `${discardedFileOf(path)} has the ${count(discardedRecords, 'intact record')} that the plan discards.`,
         ]
       : []),
+    ...(discardedRecords && losses.some(({ kind }) => kind === 'discarded') ? [PRODUCE_AGAIN] : []),
   ];
 }
 

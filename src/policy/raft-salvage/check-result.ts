@@ -2,14 +2,16 @@
  * Compares the salvaged metadata with the volumes and the surviving commands, whichever way it was inferred.
  * A violation is corrected if that is safe, named in the review if nothing can be done, and otherwise fails its range.
  */
-import { GENERATIONS_VERSION } from '../../control-plane/raft/replay.js';
 import type { RangeState } from '../../control-plane/raft/machine-state.js';
+import { GENERATIONS_VERSION } from '../../control-plane/raft/replay.js';
 import { parseSegmentName } from '../../format/layout/names.js';
 import { pairsOf, keyOf, unsignedOf } from '../../format/raft/term-access.js';
+import type { Term } from '../../format/raft/term.js';
 import type { SalvageFinding } from '../plan/plan.js';
 import type { Copies } from './copies.js';
 import type { DraftLog } from './draft.js';
 import { refuseSegment } from './refusal.js';
+import { FIRST_OFFSET } from './segments.js';
 import {
   BINDINGS,
   seqOf,
@@ -28,8 +30,6 @@ import {
   type SegmentTrace,
   type Traces,
 } from './traces.js';
-import type { Term } from '../../format/raft/term.js';
-import { FIRST_OFFSET } from './segments.js';
 
 export interface SalvageResult {
   readonly draft: DraftLog;
@@ -116,7 +116,8 @@ function isOverrun(result: SalvageResult, segment: SegmentTrace, end: bigint): b
   const { copies } = result;
   const later = laterStored(result, segment);
   const [next] = later;
-  if (next?.diskStart !== end || segment.diskStart === end) return false;
+  if (next?.diskStart !== end) return false;
+  if (segment.diskStart === end && !isFailedFirstWrite(result, segment, end)) return false;
   const skipsNoName = next.seq - segment.seq === Number(next.rank) - Number(segment.rank);
   const longer = copies.countLonger(segment, end);
   // If every replica goes beyond all later directories, those may be orphans. Only a record of the seal then decides a tie.
@@ -126,6 +127,24 @@ function isOverrun(result: SalvageResult, segment: SegmentTrace, end: bigint): b
     copies.countLonger(segment, rangeEnd) === segment.holders.length &&
     !(hasSealBefore(segment, Infinity) || next.commands.length > 0 || next.saved);
   return skipsNoName && next.holders.length >= longer + (mayBeOrphan ? 1 : 0);
+}
+
+/**
+ * Whether a seal may remove every record of the remaining copies. They must be at most half the replica
+ * set. Example: of two replicas, n1 has the record of a failed first write, and n2's fence is gone.
+ *
+ * If n2 still has its volume, a surviving seal shows that the write was never acknowledged. If the
+ * volume is lost, the successor's equal start is the only evidence. At offset 0 that proves nothing,
+ * because a range that begins again starts there too, so the successor may be an orphan.
+ */
+function isFailedFirstWrite(
+  { draft, copies }: SalvageResult,
+  segment: SegmentTrace,
+  start: bigint,
+): boolean {
+  const { replicas = [] } = draft.listed(segment) ?? {};
+  if (2 * copies.countLonger(segment, start) > replicas.length) return false;
+  return copies.haveVolumes(replicas) ? hasSealBefore(segment, Infinity) : start > FIRST_OFFSET;
 }
 
 function laterStored(

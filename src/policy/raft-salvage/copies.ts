@@ -1,12 +1,13 @@
 /* Answers the inference's questions about the copies of a segment. */
-import { larger } from '../../basics/bigints.js';
+import { larger, smaller } from '../../basics/bigints.js';
 import { addTo } from '../../basics/lists.js';
+import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import type { Term } from '../../format/raft/term.js';
 import { countOffsets, intersectRanges, mergeRanges } from '../common/offset-ranges.js';
+import { UNKNOWN_FACTS, type ClusterFiles } from '../metadata/cluster-files.js';
 import { DONOR, type ByNode, type CopyEvidence, type Extent } from './evidence.js';
 import type { RangeFacts } from './range-history.js';
 import type { RangeTrace, SegmentTrace } from './traces.js';
-import { UNKNOWN_FACTS, type ClusterFiles } from '../metadata/cluster-files.js';
 
 const REPLICA_SERVER = 'Elixir.Malachi.LogReplication';
 /** The server's default replication factor. */
@@ -61,9 +62,19 @@ export class Copies {
     return this.#of(segment).filter((copy) => copy.end > end).length;
   }
 
-  /** Whether most copies have records from this offset on. Such records may have been acknowledged. */
+  /**
+   * Whether most copies have records from this offset on. Such records may have been acknowledged.
+   * A directory without a log file is a copy too. If n1 fails during a segment's first write, the
+   * failover leaves only `SEALED` on n2 and n3, and the records on n1 are a minority's overrun.
+   */
   mostlyExceed(segment: SegmentTrace, end: bigint): boolean {
-    return 2 * this.countLonger(segment, end) > this.#of(segment).length;
+    const copies = Math.max(this.#of(segment).length, segment.holders.length);
+    return 2 * this.countLonger(segment, end) > copies;
+  }
+
+  /** Whether the copies may be those of different segments of one name. Times are only compared for equality. */
+  mayDiverge(segment: SegmentTrace): boolean {
+    return new Set(this.#of(segment).flatMap(({ earliest }) => earliest ?? [])).size > 1;
   }
 
   /** Whether a copy that reaches the offset has that size there, or no copy reaches it. */
@@ -84,6 +95,20 @@ export class Copies {
         end: start,
         bytes: 0n,
       });
+  }
+
+  /**
+   * The size of the offsets from `start` to `end`. A copy that starts after the others have ended adds its
+   * own size. A missing record counts as a placeholder, so that `--fill-lost` reaches this size exactly.
+   */
+  sizeOf(segment: SegmentTrace, start: bigint, end: bigint): bigint {
+    const extent = this.extentBelow(segment, start, end);
+    const next = this.#of(segment)
+      .map((copy) => copy.start)
+      .filter((later) => later > start && later >= extent.end)
+      .reduce(smaller, end);
+    const bytes = extent.bytes + BigInt(MIN_FRAME_BYTES) * (next - extent.end);
+    return next < end ? bytes + this.sizeOf(segment, next, end) : bytes;
   }
 
   hasRecords(segment: SegmentTrace): boolean {
@@ -156,13 +181,13 @@ export class Copies {
     return this.#ranked(segment, members, members.length);
   }
 
-  /** Every holder, the fullest first, and then other nodes up to `size`. */
+  /** Every node with a log file, the fullest first. Nodes with a directory, and then others, fill the set to `size`. */
   #ranked(segment: SegmentTrace, others: readonly string[], size: number): Term[] {
     const holders = this.#of(segment)
       .filter(({ node }) => node !== DONOR)
       .toSorted((a, b) => Number(countOffsets(b.offsets) - countOffsets(a.offsets)))
       .map(({ node }) => node);
-    return [...new Set([...holders, ...others])]
+    return [...new Set([...holders, ...segment.holders, ...others])]
       .slice(0, Math.max(size, holders.length))
       .map(replicaOf);
   }

@@ -9,6 +9,8 @@ export interface SegmentDirectory {
   readonly segment: string;
   /** The offset in the name of the first file; `null` if there is none. */
   readonly start: bigint | null;
+  /** It has the `SEALED` marker. Only a node's listing sets this. */
+  readonly isFenced?: boolean;
 }
 
 /** The size of a copy up to an offset. */

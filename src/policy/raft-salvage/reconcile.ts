@@ -49,6 +49,7 @@ export function reconcile(
       traces.omit(segment, ({ name }) => name === 'delete_segment');
     }
     dropLeftovers(range, copies);
+    dropExpiredPrefix(range, copies);
     for (const { name, saved } of dropContradicted(range, copies))
       findings.push({ kind: saved ? 'saved' : 'donor', topic, subject: name });
     gaps.push(...joinOlderSegments(range, losses));
@@ -88,6 +89,26 @@ function dropLeftovers(range: RangeTrace, copies: Copies): void {
       segment.isStray = lead > 0 || (lead === 0 && at > lastUndeleted);
     }
     if (!segment.isStray) previous = segment;
+  }
+  rankSegments(range);
+}
+
+/**
+ * A node that was down keeps the oldest segments, while their successors expire everywhere. Example:
+ * only n3 has s0 with offsets 0 to 9, no node has s1, and all have s2 from offset 20. Listing s0 would
+ * report offsets 10 to 19 as lost, and ask for placeholders. It stays unlisted, and the plan saves its records.
+ */
+function dropExpiredPrefix(range: RangeTrace, copies: Copies): void {
+  const { proven } = range;
+  const mayBeLive = (segment: SegmentTrace): boolean =>
+    segment.commands.length > 0 ||
+    segment.saved !== null ||
+    segment.holders.length === 0 ||
+    (copies.hasRecords(segment) && !copies.isMostlyGone(segment));
+  for (const [at, segment] of proven.slice(0, -1).entries()) {
+    if (mayBeLive(segment)) break;
+    if (itemAt(proven, at + 1).seq > segment.seq + 1)
+      for (const older of proven.slice(0, at + 1)) older.isStray = true;
   }
   rankSegments(range);
 }

@@ -3,12 +3,16 @@
  * later commands or the log directories prove that it was lost. See docs/internals/raft-salvage.md.
  */
 import { itemAt } from '../../basics/lists.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
 import { pairsOf, unsignedOf } from '../../format/raft/term-access.js';
+import { UnlistedSegments } from '../metadata/unlisted.js';
+import type { SalvageFinding } from '../plan/plan.js';
+import { checkResult } from './check-result.js';
 import { Copies } from './copies.js';
 import { DraftLog, type Insertion } from './draft.js';
 import type { ByNode, CopyEvidence } from './evidence.js';
 import type { RangeChange, RangeHistory } from './range-history.js';
-import { historyOf, type Sources } from './topic-history.js';
+import { reconcile } from './reconcile.js';
 import { ObstacleRefusal, refuseTopic, topicOf } from './refusal.js';
 import { SegmentInference, type Losses, type CommandVerdict } from './segments.js';
 import {
@@ -19,6 +23,7 @@ import {
   type CommitShape,
   type Consumer,
 } from './survivors.js';
+import { historyOf, type Sources } from './topic-history.js';
 import {
   isGivenUp,
   keyBitsOf,
@@ -28,11 +33,6 @@ import {
   type TopicTrace,
   type Traces,
 } from './traces.js';
-import type { SalvageFinding } from '../plan/plan.js';
-import { checkResult } from './check-result.js';
-import { reconcile } from './reconcile.js';
-import type { Snapshot } from '../../control-plane/snapshot.js';
-import { UnlistedSegments } from '../metadata/unlisted.js';
 
 export interface SalvageInputs extends Losses, Pick<Sources, 'versions'> {
   readonly commands: readonly RaftCommand[];
@@ -137,8 +137,10 @@ class MetadataSalvage {
     const { traces } = inputs;
     const isEdited = [...traces.segments.keys()].some((command) => this.#isOmitted(command));
     this.#unedited = isEdited ? new DraftLog(inputs.now) : null;
-    // Omitted commands still show when their range existed.
-    const unedited = isEdited ? traces.uncorrected() : traces;
+    // The fallback says nothing about when a range existed, so the history uses its original traces.
+    // Otherwise the range would seem to be written to forever, and no split could have retired it.
+    const hasFallback = traces.ranges().some(({ restartedAt }) => restartedAt === NEVER);
+    const unedited = hasFallback ? traces.uncorrected() : traces;
     for (const topic of traces.topics.values()) {
       const ranges = new Map(topic.ranges);
       for (const [seq, { restartedAt }] of topic.ranges)

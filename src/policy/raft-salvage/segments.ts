@@ -1,8 +1,7 @@
 /* Decides which surviving segment commands to keep, and inserts the registrations, seals and deletions that were lost. */
 import { larger, smaller } from '../../basics/bigints.js';
-import type { Arguments } from '../../control-plane/raft/commands.js';
-import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { endOffset } from '../../control-plane/listed-segment.js';
+import type { Arguments } from '../../control-plane/raft/commands.js';
 import type { Copies } from './copies.js';
 import type { DraftLog } from './draft.js';
 import { UNVERIFIABLE_REASON, refuseSalvage, refuseSegment } from './refusal.js';
@@ -173,10 +172,19 @@ export class SegmentInference {
     }
   }
 
-  /** Seals a range's last segment if the saved metadata does. */
+  /**
+   * Seals a range's last segment if the saved metadata does, or if a copy is fenced. A fenced copy takes
+   * no write, so listing the segment as active with n2 and n3 fenced would block its range.
+   *
+   * No seal can be inferred for batches. Nor for copies that may diverge: the longest may be a leftover,
+   * and its size would rule out the live records. The plan repairs such a segment as an active one, and
+   * fences its primary if the followers block it.
+   */
   sealLast(range: RangeTrace): void {
     const { active } = this.#progressOf(range);
-    if (active?.saved?.state === 'sealed') this.#seal(active, null);
+    if (!active) return;
+    const canInfer = !this.#listed(active).isBatch && !this.#copies.mayDiverge(active);
+    if (active.saved?.state === 'sealed' || (active.isFenced && canInfer)) this.#seal(active, null);
   }
 
   /** Whether entries were lost between the segment's registration and the current position. */
@@ -252,9 +260,7 @@ export class SegmentInference {
     const isBeforeHole = hasDirectory(segment) && next && next.seq > segment.seq + 1;
     const end = limit === null ? longest : isBeforeHole ? smaller(longest, limit) : limit;
     if (end < start) throw refuseSegment(segment.name, 'starts after its successor');
-    const extent = this.#copies.extentBelow(segment, start, end);
-    // The placeholders of `--fill-lost` then reach the sealed size exactly.
-    const bytes = extent.bytes + BigInt(MIN_FRAME_BYTES) * (end - extent.end);
+    const bytes = this.#copies.sizeOf(segment, start, end);
     this.#insert(segment, 'seal_segment', [segment.id, end - start, bytes, draft.time]);
   }
 

@@ -1,5 +1,6 @@
 /* Collects what the surviving commands, the log directories, saved metadata and donors say about each topic, range and segment. */
 import { smaller } from '../../basics/bigints.js';
+import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
 import { isTopicName, parseSegmentName, segmentName } from '../../format/layout/names.js';
 import { elementsOf, keyOf, unsignedOf } from '../../format/raft/term-access.js';
 import type { Term } from '../../format/raft/term.js';
@@ -18,7 +19,6 @@ import {
   seqOf,
   type RaftCommand,
 } from './survivors.js';
-import { endOffset, type ListedSegment } from '../../control-plane/listed-segment.js';
 
 /** The server's default, for a topic whose creation is lost. */
 const DEFAULT_KEY_BITS = 8;
@@ -64,6 +64,8 @@ export interface SegmentTrace {
   diskStart: bigint | null;
   /** The nodes that have a directory. */
   readonly holders: string[];
+  /** Some node's directory has a fence. */
+  isFenced: boolean;
   /** The entry in the saved metadata. */
   saved: ListedSegment | null;
   /** The first offset of an earlier, deleted segment of this name. */
@@ -139,6 +141,7 @@ export function segmentTraceOf(range: RangeTrace, seq: number): SegmentTrace {
     commands: [],
     diskStart: null,
     holders: [],
+    isFenced: false,
     saved: null,
     earlierStart: null,
     isStray: false,
@@ -271,10 +274,11 @@ export class Traces {
     return segmentTraceOf(rangeTraceOf(this.topic(id.topic), Number(id.range)), Number(id.segment));
   }
 
-  #addCopy(node: string, { segment: name, start }: SegmentDirectory): void {
+  #addCopy(node: string, { segment: name, start, isFenced }: SegmentDirectory): void {
     const segment = this.segmentNamed(name);
     if (start !== null) segment.diskStart = smaller(segment.diskStart ?? start, start);
     segment.holders.push(node);
+    if (isFenced) segment.isFenced = true;
     this.stored.set(name, segment);
   }
 

@@ -19,8 +19,8 @@ export async function listCopies(agent: Agent): Promise<Responses['copies']> {
   const problem = listing.complete ? undefined : listing.problems.at(-1);
   if (problem) throw new StorageError(problem.code, problem.path, problem.message);
   const copies = [...listing.segments()].map((segment) => {
-    const [first] = listCopyFiles(disk, listing.directoryOf(segment)).logFiles;
-    return { segment, start: first?.baseOffset ?? null };
+    const { logFiles, fenced } = listCopyFiles(disk, listing.directoryOf(segment));
+    return { segment, start: logFiles[0]?.baseOffset ?? null, isFenced: fenced };
   });
   const hasShards = disk.readDirectory(root).some(({ name }) => isShardName(name));
   return { clusterName: readClusterIdentity(disk, root), hasShards, copies };

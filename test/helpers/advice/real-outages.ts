@@ -7,9 +7,14 @@ import { fixturePath } from '../raft/real-volumes.js';
 const ROOT = fixturePath('golden-ordinary');
 const BLOCK = 512;
 
-export const REAL_OUTAGES = readdirSync(ROOT)
-  .filter((name) => name.endsWith('.tar.br'))
-  .map((name) => basename(name, '.tar.br'));
+function outagesIn(directory: string): string[] {
+  return readdirSync(join(ROOT, directory))
+    .filter((name) => name.endsWith('.tar.br'))
+    .map((name) => join(directory, basename(name, '.tar.br')));
+}
+
+export const REAL_OUTAGES = outagesIn('');
+export const SALVAGE_OUTAGES = outagesIn('salvage');
 
 export function unpackOutage(name: string, cwd: string, hasRaft: boolean): void {
   const tar = brotliDecompressSync(readFileSync(join(ROOT, `${name}.tar.br`)));

@@ -1,4 +1,6 @@
 /* Checks a salvaged log against the promises of a salvage. A finding in the review excuses no lost record. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Disks, RaftEntry } from './files.js';
 import { Machine, commandOf, headOf, rangeName, segmentName, type Range } from './machine.js';
 import { endOf, serve, type Served } from './oracle.js';
@@ -25,6 +27,8 @@ export interface Recovery {
   readonly findings: readonly Finding[];
   /** The IDs of the records in the plan's file of discarded records. */
   readonly saved: ReadonlySet<string>;
+  /** The IDs of the records that the plan lists as a loss. */
+  readonly counted: ReadonlySet<string>;
   /** The faults of `Oracle.judge`. */
   readonly faults: readonly string[];
 }
@@ -70,6 +74,23 @@ export function unservedRecords({
     .map((record) => ({ ...record, fate: fateOf(record) }));
 }
 
+/**
+ * The active segments that can take no write, and that the server does not seal. A write needs an
+ * unfenced majority, and the server seals a segment whose primary is fenced.
+ */
+export function blockedSegments(
+  { segments }: Machine,
+  roots: ReadonlyMap<string, string>,
+): string[] {
+  return [...segments.values()].flatMap(({ name, seal, replicas }) => {
+    if (seal) return [];
+    const open = replicas.filter(
+      (node) => !existsSync(join(String(roots.get(node)), name, 'SEALED')),
+    );
+    return open[0] === replicas[0] && 2 * open.length <= replicas.length ? name : [];
+  });
+}
+
 class Contract {
   readonly #recovery: Recovery;
   readonly #before: ReturnType<typeof replay>;
@@ -113,11 +134,14 @@ class Contract {
   }
 
   #checkRecords(): void {
-    const { saved, findings } = this.#recovery;
+    const { saved, counted, findings } = this.#recovery;
     for (const { id, segment, fate } of unservedRecords(this.#recovery)) {
       const isNamed = findings.some(
         ({ kind, subject }) => kind === 'early_purge' && subject === segment,
       );
+      // With one replica, records beside an orphan look like an overrun. That limit is accepted.
+      const hasOneReplica = this.#before.state.segments.get(segment)?.replicas.length === 1;
+      if (fate === 'truncated' && hasOneReplica && saved.has(id) && counted.has(id)) continue;
       if (fate === 'unlisted') {
         if (!saved.has(id)) this.#fail(UNLISTED_RECORDS, id);
       } else if (fate !== 'hidden by a purge' || !isNamed) this.#fail(`record: ${fate}`, id);

@@ -173,13 +173,13 @@ export abstract class SimulatedCluster {
         const segment = headOf(range);
         // The node can stop between the registration and the first write.
         if (!segment || random(30) === 0) return;
-        const offset = this.#write(segment, key, segment.replicas);
+        const offset = this.store(segment, key, segment.replicas);
         this.#written.push({ id: `${segment.name}@${offset}`, segment, offset, key });
       }
     }
   }
 
-  #write({ name, start }: Segment, key: string | null, nodes: readonly string[]): number {
+  protected store({ name, start }: Segment, key: string | null, nodes: readonly string[]): number {
     const stored: Stored = this.stored.get(name) ?? { start, frames: [], copies: new Map() };
     this.stored.set(name, stored);
     const offset = start + stored.frames.length;
@@ -202,7 +202,7 @@ export abstract class SimulatedCluster {
     const { length } = this.framesOf(segment);
     const [primary = '', , third] = segment.replicas;
     const last = this.#written.findLast((record) => record.segment === segment);
-    if (last && random(6) === 0) this.#write(segment, last.key, [primary]);
+    if (last && random(6) === 0) this.store(segment, last.key, [primary]);
     if (third && length > 1 && random(4) === 0)
       this.stored.get(segment.name)?.copies.set(third, length - 1);
     this.submitSeal(segment, length);

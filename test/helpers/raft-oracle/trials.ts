@@ -5,11 +5,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { readSurvivors } from '../../../src/engine/raft/read-survivors.js';
 import { writeLog } from '../../../src/engine/raft/write-directory.js';
 import { RefusedError } from '../../../src/errors.js';
-import { storesTopics } from '../../../src/format/raft/groups.js';
 import type { HashCache } from '../../../src/format/raft/entry-hash.js';
-import type { GroupSalvage } from '../../../src/policy/plan/plan.js';
+import { storesTopics } from '../../../src/format/raft/groups.js';
 import { fetchRaft } from '../../../src/operations/plan/fetch-raft.js';
 import { salvageRaft } from '../../../src/operations/plan/salvage-raft.js';
+import type { GroupSalvage } from '../../../src/policy/plan/plan.js';
 import { tempCopy, tempDirectory } from '../disk/temp.js';
 import { atom, detsFile, segmentFile, tuple, walFile, type Entry } from '../raft/encoder.js';
 import { fixturePath, unpackVolumes } from '../raft/real-volumes.js';
@@ -41,6 +41,8 @@ export interface Salvaged extends Verdict {
   readonly log: readonly RaftEntry[];
   /** The IDs of the records that the plan saves. Empty without a plan. */
   readonly saved: ReadonlySet<string>;
+  /** The IDs of the records that the plan marks as a data loss. Empty without a plan. */
+  readonly counted: ReadonlySet<string>;
   /** What the review reports about the metadata group. */
   readonly review: Review | undefined;
 }
@@ -198,6 +200,13 @@ export class Cluster {
       return {
         ...first,
         saved: savedRecords(`${hosts.planPath}.discarded`),
+        counted: new Set(
+          plan.losses.flatMap(({ segment, offsets }) =>
+            offsets.flatMap(({ first, last }) =>
+              span(Number(first), Number(last)).map((offset) => `${segment}@${offset}`),
+            ),
+          ),
+        ),
         faults,
         notes: [...first.notes, ...padding],
       };
@@ -217,7 +226,7 @@ export class Cluster {
     const verdict = this.oracle.judge(log, new Set(loss), this.#rules, disks);
     if (kind === 'rewritten' && this.#rules === 'early')
       verdict.faults.push(...this.oracle.judge(log, new Set(loss), 'strict', disks).faults);
-    return { kind, log, review, saved: new Set(), ...verdict };
+    return { kind, log, review, saved: new Set(), counted: new Set(), ...verdict };
   }
 
   #writeMember(directory: string, length: number, applied: number): void {

@@ -86,6 +86,17 @@ export function describeTrial({ seed, clockError, outages }: Trial): string {
   return lines.join('\n');
 }
 
+/** The loss, the kinds of finding in the review, and what becomes of any unserved record. */
+export function summarize({ outcome, ...outage }: Outage): string {
+  const loss = `${outage.kind} in ${outage.original.length}`;
+  if (outcome.kind === 'refused') return `${loss}: refused`;
+  const findings = (outcome.review?.findings ?? []).map(({ kind }) => kind);
+  const fates = unservedRecords({ ...outage, log: outcome.log }).map(
+    ({ fate }) => `record ${fate}`,
+  );
+  return `${loss}: ${[...new Set([...findings, ...fates])].join(', ') || 'no finding'}`;
+}
+
 function lostHold({ original, loss }: Pick<Outage, 'original' | 'loss'>): boolean {
   return replay(original).commands.some(
     ({ name, index }) => name === 'set_topic_hold' && loss.includes(index),

@@ -1,21 +1,34 @@
 /*
  * The wide profile of the simulation. It adds ranges that expire completely, reused segment names, empty sealed
- * segments, policy bindings, group epochs and wrong producer clocks, and can continue from a salvaged log.
+ * segments, policy bindings, group epochs and wrong producer clocks, failovers and preallocated files, and can
+ * continue from a salvaged log.
  */
-import { writeFileSync } from 'node:fs';
+import { appendFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { atom } from '../raft/encoder.js';
 import type { Disks, RaftEntry } from './files.js';
 import { Machine, headOf, sealedEnd, type Range, type Segment, type Topic } from './machine.js';
+import { positionOf } from './routing.js';
 import { SimulatedCluster, pick, type Action } from './simulation.js';
 
 const CURRENT_VERSION = 11;
 /** In milliseconds. Each command and record takes one. */
 const CLOCK_ERRORS = [20, -20, 60_000, -60_000, 86_400_000, -86_400_000];
 
+const KEYS = Array.from({ length: 40 }, (_, n) => `key-${n}`);
+
+export interface Profile {
+  /** Gives the same history, but with correct record times. */
+  readonly hasRightClocks?: boolean;
+  /** `false` omits failovers and preallocation, which gives the seed another history. */
+  readonly hasFailovers?: boolean;
+}
+
 export class WideSimulation extends SimulatedCluster {
   /** How far the producers' clocks are ahead, in milliseconds. */
   readonly clockError: number;
+  readonly #hasFailovers: boolean;
+  readonly #padding: Buffer;
   readonly #names: readonly string[];
   /** Where each range without segments continues. The server forgets this when it restarts. */
   readonly #next = new Map<Range, { seq: number; start: number }>();
@@ -24,16 +37,18 @@ export class WideSimulation extends SimulatedCluster {
   /** By segment name, the nodes whose copy was fenced. */
   readonly #fences = new Map<string, readonly string[]>();
 
-  /** @param hasRightClocks gives the same history, but with correct record times. */
-  constructor(seed: number, hasRightClocks = false) {
+  constructor(seed: number, { hasRightClocks = false, hasFailovers = true }: Profile = {}) {
     super(seed, seed % 2 ? 1 : 3, false);
     const { random } = this;
     const error = random(2) ? 0 : Number(pick(random, CLOCK_ERRORS));
     this.clockError = hasRightClocks ? 0 : error;
     this.hasEqualRecords = random(2) === 0;
     this.#names = random(3) ? ['orders'] : ['orders', 'audit'];
+    this.#hasFailovers = hasFailovers;
+    this.#padding = Buffer.alloc(hasFailovers && random(2) ? 512 : 0);
     this.elect(random(8) ? CURRENT_VERSION : 0);
     this.run(this.#names, 8 + random(40));
+    this.#interruptSeals();
   }
 
   /** Starts the cluster on the result of a salvage, writes to every topic, and performs more actions. */
@@ -52,6 +67,7 @@ export class WideSimulation extends SimulatedCluster {
     }
     for (const topic of this.state.topics.values()) this.produce(topic);
     this.run(this.#names, 4 + this.random(20));
+    this.#interruptSeals();
   }
 
   /** Empties the log directory of one node, unless it is the only one. */
@@ -62,10 +78,13 @@ export class WideSimulation extends SimulatedCluster {
   override writeLogDirectory(node: string, root: string): void {
     super.writeLogDirectory(node, root);
     for (const [name, { start, frames, copies }] of this.stored) {
-      if (!copies.has(node) || !this.#fences.get(name)?.includes(node)) continue;
-      writeFileSync(join(root, name, 'SEALED'), '');
-      if (frames.length > 0)
-        writeFileSync(join(root, name, `${String(start).padStart(20, '0')}.sealed`), '');
+      if (!copies.has(node)) continue;
+      const stem = join(root, name, String(start).padStart(20, '0'));
+      if (this.#fences.get(name)?.includes(node)) {
+        writeFileSync(join(root, name, 'SEALED'), '');
+        if (copies.get(node) === 0) rmSync(`${stem}.log`, { force: true });
+        else writeFileSync(`${stem}.sealed`, '');
+      } else if (frames.length > 0) appendFileSync(`${stem}.log`, this.#padding);
     }
   }
 
@@ -80,6 +99,7 @@ export class WideSimulation extends SimulatedCluster {
       [2, () => this.purge(range, this.endOf(range))],
       [1, () => this.submit('create_topic', range.topic.name, range.topic.bits)],
       [3, () => this.commit(range.topic, active)],
+      [this.#hasFailovers ? 3 : 0, () => this.#failOver(range)],
     ];
   }
 
@@ -138,6 +158,46 @@ export class WideSimulation extends SimulatedCluster {
     const epoch = Number(this.state.consumers.get(key)?.opened);
     const isStale = epoch > 1 && random(8) === 0;
     return [(epoch - Number(isStale)) * 2 ** 32 + Number(this.#rebalances.get(key))];
+  }
+
+  /** The primary fails during a write, which may be the segment's first. */
+  #failOver(range: Range): void {
+    if (this.random(2)) this.seal(range);
+    if (!headOf(range)) this.open(range);
+    const head = headOf(range);
+    if (!head || head.replicas.length < 2) return;
+    const { length } = this.framesOf(head);
+    const key = KEYS.find((one) => {
+      const position = positionOf(one, range.topic.bits);
+      return range.low <= position && position < range.high;
+    });
+    this.#fence(head, head.replicas.slice(1));
+    if (key !== undefined) this.store(head, key, head.replicas.slice(0, 1));
+    super.submitSeal(head, length);
+  }
+
+  /** The outage begins after the fences of a roll or a failover, and before its seal is committed. */
+  #interruptSeals(): void {
+    for (const range of this.#hasFailovers ? this.state.ranges.values() : []) {
+      const head = headOf(range);
+      if (!head || this.random(4)) continue;
+      const { replicas } = head;
+      this.#fence(
+        head,
+        replicas.length > 1 && this.random(3) ? replicas.slice(1) : replicas.slice(0, 1),
+      );
+    }
+  }
+
+  #fence({ name, start }: Segment, nodes: readonly string[]): void {
+    const stored = this.stored.get(name) ?? {
+      start,
+      frames: [],
+      copies: new Map<string, number>(),
+    };
+    this.stored.set(name, stored);
+    for (const node of nodes) stored.copies.set(node, stored.frames.length);
+    this.#fences.set(name, nodes);
   }
 
   #restart(): void {

@@ -1,14 +1,16 @@
 /* A trial of the wide profile: a history, an outage and its salvage, more writes, and a second outage. */
 import { vi } from 'vitest';
 import type { Random } from '../records/random.js';
-import { checkContract, replay, type Violation } from './contract.js';
+import { blockedSegments, checkContract, replay, type Violation } from './contract.js';
 import { readDisks, type Disks, type RaftEntry } from './files.js';
 import { commandOf } from './machine.js';
 import { pick, scrambled } from './simulation.js';
 import { Cluster, LOSSES, type Loss, type Outcome } from './trials.js';
-import { WideSimulation } from './wide-simulation.js';
+import { WideSimulation, type Profile } from './wide-simulation.js';
 
 const HOUR = 3_600_000;
+/** Every fifth trial is planned and applied, even if its inference passes. */
+const APPLY_EVERY = 5;
 
 export interface Outage {
   readonly kind: keyof typeof LOSSES | 'old ra/';
@@ -36,15 +38,20 @@ export interface Trial {
  */
 export type Plans = 'failures' | 'refusals' | 'all';
 
-export async function runTrial(seed: number, plans: Plans): Promise<Trial> {
-  const simulation = new WideSimulation(seed);
+export async function runTrial(seed: number, wanted: Plans, profile: Profile = {}): Promise<Trial> {
+  const plans = seed % APPLY_EVERY === 0 ? 'all' : wanted;
+  const simulation = new WideSimulation(seed, profile);
   const { clockError } = simulation;
   const first = await runOutage(simulation, scrambled(~seed), plans);
   const { outcome, disks, violations } = first;
   const isRefused = outcome.kind === 'refused';
   let isRefusedForClocks = false;
   if (clockError !== 0 && (isRefused || droppedBy(first).length > 0)) {
-    const control = await runOutage(new WideSimulation(seed, true), scrambled(~seed), plans);
+    const control = await runOutage(
+      new WideSimulation(seed, { ...profile, hasRightClocks: true }),
+      scrambled(~seed),
+      plans,
+    );
     isRefusedForClocks = isRefused && control.outcome.kind !== 'refused';
     const usual = control.outcome.kind === 'refused' ? droppedBy(first) : droppedBy(control);
     for (const index of droppedBy(first).filter((one) => !usual.includes(one)))
@@ -121,6 +128,9 @@ async function runOutage(
             isRewritten: outcome.kind === 'rewritten',
             findings: outcome.review?.findings ?? [],
           });
+    if (outcome.kind !== 'refused')
+      for (const detail of blockedSegments(replay(outcome.log).state, cluster.roots))
+        violations.push({ invariant: 'range: takes no write', detail });
     return { ...facts, kind, loss, outcome, violations };
   };
   if (plans !== 'all') {

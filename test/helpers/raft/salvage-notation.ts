@@ -7,12 +7,18 @@
  * Marks give the result of a salvage: `+` is inserted, `-` is omitted, and `!` is left out as refused.
  *
  * Copies: `s0 0-5, r1s0 0-2 n1+n4 keys=0-127 time=7 batch`. The end is exclusive, and `time` is the first record's.
+ * `fenced` adds a fence, and `s1 n2 fenced` is a directory with nothing else.
  * `donor` in place of the nodes puts a copy into a donor. Saved metadata has the same form, and `open` marks an active segment.
  */
 import { addTo } from '../../../src/basics/lists.js';
+import type { ListedSegment } from '../../../src/control-plane/listed-segment.js';
 import { elementsOf, nodeOf, pairsOf } from '../../../src/format/raft/term-access.js';
 import type { Insertion } from '../../../src/policy/raft-salvage/draft.js';
-import { DONOR, type CopyEvidence } from '../../../src/policy/raft-salvage/evidence.js';
+import {
+  DONOR,
+  type CopyEvidence,
+  type SegmentDirectory,
+} from '../../../src/policy/raft-salvage/evidence.js';
 import {
   salvageMetadata,
   type SalvageInputs,
@@ -20,7 +26,6 @@ import {
 import { Survivors, seqOf } from '../../../src/policy/raft-salvage/survivors.js';
 import { Traces, rangeTraceOf, segmentTraceOf } from '../../../src/policy/raft-salvage/traces.js';
 import { atom, map, term, tuple, type Value } from './encoder.js';
-import type { ListedSegment } from '../../../src/control-plane/listed-segment.js';
 
 const ALL_NODES = 'n1+n2+n3';
 const RECORD_BYTES = 10;
@@ -112,10 +117,12 @@ export function survivorsOf(log: string): Survivors {
   return survivors;
 }
 
+const hasLogFile = (item: string): boolean => !/^\w+ [n\d+]+ fenced$/.test(item);
+
 /** By node. The volumes of n1 to n3 are always given. */
 export function evidenceOf(copies: string): Map<string, CopyEvidence[]> {
   const evidence = new Map(ALL_NODES.split('+').map((node) => [node, [] as CopyEvidence[]]));
-  for (const item of itemsOf(copies)) {
+  for (const item of itemsOf(copies).filter(hasLogFile)) {
     const field = (pattern: RegExp) => pattern.exec(item)?.slice(1).map(Number) ?? [];
     const [range, seq] = numbersOf(String(item.split(' ')[0]));
     const [start = 0, end = 0] = field(/ (\d+)-(\d+)/);
@@ -126,6 +133,7 @@ export function evidenceOf(copies: string): Map<string, CopyEvidence[]> {
       start: BigInt(start),
       end: BigInt(end),
       isBatch,
+      isFenced: item.includes('fenced'),
       offsets: end > start ? [{ first: BigInt(start), last: BigInt(end - 1) }] : [],
       extents: Array.from({ length: isBatch ? 0 : end - start }, (_, n) => ({
         end: BigInt(start + n + 1),
@@ -138,6 +146,16 @@ export function evidenceOf(copies: string): Map<string, CopyEvidence[]> {
     for (const node of nodes ?? ALL_NODES.split('+')) addTo(evidence, node, copy);
   }
   return evidence;
+}
+
+function listingsOf(copies: string): Map<string, SegmentDirectory[]> {
+  const listings = new Map<string, SegmentDirectory[]>(evidenceOf(copies));
+  for (const item of itemsOf(copies).filter((one) => !hasLogFile(one))) {
+    const [range, seq] = numbersOf(String(item.split(' ')[0]));
+    for (const node of item.match(/n\d/g) ?? [])
+      addTo(listings, node, { segment: `orders-r${range}-s${seq}`, start: null, isFenced: true });
+  }
+  return listings;
 }
 
 export function tracesOf(log: string, copies = ''): Traces {
@@ -185,7 +203,7 @@ export function inputsOf(log: string, copies = '', circumstances: Circumstances 
     commits,
     consumers,
     evidence,
-    traces: new Traces(commands, evidence, savedOf(circumstances.saved ?? '')),
+    traces: new Traces(commands, listingsOf(copies), savedOf(circumstances.saved ?? '')),
     gaps: [...entriesOf(log), 'gap'].flatMap((entry, at) => (entry === 'gap' ? at + 1 : [])),
     lastSure: Infinity,
     isTailLost: false,

@@ -1,24 +1,92 @@
 /*
  * Salvages histories of the wide profile, twice each. TEST_FIRST_SEED and TEST_SEEDS select a batch, which prints its counts.
  * WIDE_SHOW=SEED,... prints those histories. WIDE_PLANS=failures|refusals|all selects the salvages that
- * are also planned and applied. The default is `failures` in a batch, and otherwise `refusals`.
+ * are also planned and applied, besides every fifth seed. The default is `failures` in a batch, and otherwise `refusals`.
  */
 import { afterAll, expect, test } from 'vitest';
 import { checkContract } from '../../helpers/raft-oracle/contract.js';
 import { readDisks } from '../../helpers/raft-oracle/files.js';
 import { Cluster } from '../../helpers/raft-oracle/trials.js';
+import { describeTrial, summarize, Tally } from '../../helpers/raft-oracle/wide-report.js';
 import { WideSimulation } from '../../helpers/raft-oracle/wide-simulation.js';
-import { Tally, describeTrial } from '../../helpers/raft-oracle/wide-report.js';
 import { runTrial, type Plans } from '../../helpers/raft-oracle/wide-trials.js';
-import { casesOfTier } from '../../helpers/tier.js';
 import { IS_BATCH, seeds } from '../../helpers/seeds.js';
+import { casesOfTier } from '../../helpers/tier.js';
 
 const { WIDE_SHOW, WIDE_PLANS } = process.env;
-/** Histories with a rare coincidence, such as a leftover directory beside a reused name. */
-const RARE = [
-  586, 20340, 21596, 211, 214, 268, 348, 382, 459, 491, 512, 569, 581, 624, 638, 661, 678, 699,
-  1180, 1339, 1386, 1388, 1406, 1459, 10027, 10235, 10613, 10779, 10786, 11180, 11303, 20046, 21378,
-  21758, 30751, 41216, 41273, 41773, 50294, 50938, 60387, 70709, 81702, 90742, 91108, 91386,
+/**
+ * Histories without failovers that have a rare coincidence, such as a leftover beside a reused name. Each
+ * outage is given as "LOSS in LOG_LENGTH: FINDINGS". If a length changes, the generator has changed and the
+ * seed no longer has its coincidence. The three truncations are the accepted limit for one replica.
+ */
+const RARE: readonly [seed: number, outages: readonly string[]][] = [
+  [211, ['entry in 34: reused', 'gaps in 45: reused, purge']],
+  [214, ['entry in 8: no finding', 'gaps in 16: reused, early_purge, record hidden by a purge']],
+  [268, ['gaps in 50: reused, unlisted', 'entry in 55: reused, early_purge']],
+  [348, ['gaps in 61: reused, early_purge, rewound, shortened_purge', 'tail in 42: no finding']],
+  [
+    382,
+    [
+      'gaps in 37: reused, early_purge, record hidden by a purge',
+      'entry in 52: reused, early_purge',
+    ],
+  ],
+  [459, ['gaps in 7: no finding', 'old ra/ in 31: shortened_purge']],
+  [491, ['entry in 63: reused', 'entry in 40: early_purge']],
+  [512, ['entry in 15: rewound, shortened_purge', 'gaps in 19: reused, rewound']],
+  [569, ['entry in 33: reused, early_purge, rewound', 'old ra/ in 25: no finding']],
+  [581, ['entry in 16: reused', 'entry in 27: early_purge']],
+  [586, ['gaps in 19: reused', 'everything in 39: no finding']],
+  [624, ['old ra/ in 36: reused, unlisted, rewound', 'old ra/ in 37: unlisted']],
+  [638, ['entry in 23: early_purge', 'gaps in 43: reused, unlisted']],
+  [661, ['gaps in 25: no finding', 'everything in 32: no finding']],
+  [678, ['gaps in 31: reused, early_purge', 'gaps in 39: purge']],
+  [699, ['entry in 21: early_purge', 'gaps in 43: reused, early_purge, shortened_purge']],
+  [1180, ['gaps in 26: reused, unlisted', 'gaps in 29: no finding']],
+  [1339, ['old ra/ in 30: reused', 'everything in 55: no finding']],
+  [1386, ['entry in 13: reused', 'everything in 27: no finding']],
+  [1388, ['gaps in 27: reused', 'tail in 46: no finding']],
+  [1406, ['everything in 42: no finding', 'old ra/ in 18: reused, unlisted']],
+  [1459, ['gaps in 11: reused', 'entry in 9: early_purge']],
+  [10027, ['entry in 10: reused', 'old ra/ in 21: no finding']],
+  [10235, ['entry in 27: reused, early_purge, unlisted', 'tail in 27: no finding']],
+  [10613, ['entry in 18: no finding', 'entry in 43: reused']],
+  [10779, ['entry in 56: reused, unlisted', 'old ra/ in 71: no finding']],
+  [10786, ['entry in 10: no finding', 'gaps in 34: reused, unlisted, rewound']],
+  [
+    11180,
+    [
+      'gaps in 48: reused, unlisted, early_purge, rewound',
+      'gaps in 54: early_purge, rewound, shortened_purge',
+    ],
+  ],
+  [11303, ['gaps in 37: reused, early_purge', 'old ra/ in 57: no finding']],
+  [20046, ['gaps in 45: refused']],
+  [
+    20340,
+    [
+      'entry in 30: early_purge, unlisted, rewound, shortened_purge',
+      'old ra/ in 35: reused, rewound',
+    ],
+  ],
+  [21378, ['everything in 19: no finding', 'old ra/ in 21: reused']],
+  [21596, ['entry in 25: reused, purge', 'old ra/ in 39: reused, rewound, purge']],
+  [21758, ['entry in 16: no finding', 'old ra/ in 23: reused']],
+  [30751, ['old ra/ in 26: refused']],
+  [41216, ['gaps in 22: unlisted', 'entry in 35: reused, early_purge, rewound, shortened_purge']],
+  [41273, ['gaps in 40: unlisted, purge', 'entry in 44: unlisted, purge']],
+  [41773, ['entry in 31: reused, rewound', 'gaps in 32: early_purge']],
+  [50294, ['gaps in 47: reused, early_purge', 'gaps in 56: early_purge, rewound']],
+  [50938, ['entry in 22: no finding', 'gaps in 54: reused, unlisted, record unlisted']],
+  [60387, ['gaps in 38: no finding', 'everything in 48: refused']],
+  [70709, ['entry in 37: rewound, shortened_purge', 'tail in 49: reused, rewound']],
+  [81702, ['entry in 24: early_purge, unlisted', 'tail in 21: no finding']],
+  [90347, ['tail in 39: reused', 'tail in 62: record truncated']],
+  [90591, ['everything in 53: no finding', 'old ra/ in 45: shortened_purge, record truncated']],
+  [90742, ['gaps in 21: no finding', 'old ra/ in 39: reused, rewound, shortened_purge, purge']],
+  [91108, ['gaps in 30: unlisted', 'entry in 37: early_purge, unlisted']],
+  [91386, ['old ra/ in 20: reused, purge', 'old ra/ in 50: no finding']],
+  [731879, ['entry in 34: reused, early_purge', 'tail in 44: reused, record truncated']],
 ];
 const SEEDS = WIDE_SHOW?.split(',').map(Number) ?? seeds(40);
 const PLANS = (WIDE_PLANS ?? (IS_BATCH ? 'failures' : 'refusals')) as Plans;
@@ -28,13 +96,22 @@ afterAll(() => {
   if (IS_BATCH) process.stdout.write(`${String(tally)}\n`);
 });
 
-test.each(IS_BATCH || WIDE_SHOW ? SEEDS : casesOfTier([...SEEDS, ...RARE]))(
+test.each(IS_BATCH || WIDE_SHOW ? SEEDS : casesOfTier(SEEDS))(
   'both outages of history %i are salvaged',
   async (seed) => {
     const trial = await runTrial(seed, PLANS);
     tally.add(trial);
     if (WIDE_SHOW) process.stdout.write(`${describeTrial(trial)}\n\n`);
     expect(trial.outages.flatMap(({ violations }) => violations)).toEqual([]);
+  },
+);
+
+test.skipIf(IS_BATCH || WIDE_SHOW).each(casesOfTier(RARE))(
+  'history %i has the outages %j',
+  async (seed, expected) => {
+    const { outages } = await runTrial(seed, PLANS, { hasFailovers: false });
+    expect(outages.flatMap(({ violations }) => violations)).toEqual([]);
+    expect(outages.map(summarize)).toEqual(expected);
   },
 );
 
@@ -50,7 +127,13 @@ test.skipIf(IS_BATCH || WIDE_SHOW)('the oracle accepts a history without a loss'
     const { faults } = oracle.judge(log, lost, 'strict');
     const recovery = { original: log, originalDisks: disks, lost, log, disks, faults };
     expect(
-      checkContract({ ...recovery, isRewritten: false, findings: [], saved: new Set() }),
+      checkContract({
+        ...recovery,
+        isRewritten: false,
+        findings: [],
+        saved: new Set(),
+        counted: new Set(),
+      }),
     ).toEqual([]);
     const ids = (records: readonly { id: string }[]) => records.map(({ id }) => id).sort();
     expect(ids(oracle.acknowledged)).toEqual(ids(simulation.retained));
