@@ -1,26 +1,26 @@
 /* Collects, on a target's own host, what `nameVolumes` needs to know about its volumes. */
 import { hostname } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
+import { isNodeName } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
 import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { InvalidInputError, hasCode, isStorageError, orNull, unlessMissing } from '../../errors.js';
+import { LOG_DIRECTORY } from '../../format/layout/names.js';
 import { NO_VOLUME, type FoundVolume } from '../../policy/naming/name-volumes.js';
 import { requireNoArchive } from '../archive/archive-kind.js';
 import {
   BEFORE_RESTORE,
-  LOG_DIRECTORY,
   findVolumes,
   hasLogName,
   namesIn,
   otherLogRoots,
 } from '../copies/find-volumes.js';
+import { interruptedPlanOn, raftEntriesAt, readPlanMarker } from '../copies/plan-traces.js';
 import { looksLikeLogRoot } from '../copies/roots-below.js';
 import { readNode } from '../raft/node-directory.js';
 import { reportRaftNode } from '../raft/node-report.js';
-import { nodeOfVolume, raftDirectoriesOn } from './volumes.js';
-import { isNodeName } from '../../control-plane/copy-key.js';
 import { describeMembers, marksIn } from '../raft/sibling-directories.js';
-import { interruptedPlanOn, raftEntriesAt, readPlanMarker } from '../copies/plan-traces.js';
+import { nodeOfVolume, raftDirectoriesOn } from './volumes.js';
 
 /** @throws InvalidInputError if the target is not a directory. */
 export function describeTarget(disk: Disk, target: string): FoundVolume[] {

@@ -5,13 +5,18 @@
 import { resolve, basename, dirname, join } from 'node:path';
 import { isNodeName } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
-import { InvalidInputError, isMissing, StorageError } from '../../errors.js';
-import { checkFormat, isCopyDirectory, logRootOfCopy } from '../copies/log-root.js';
-import { requireOneCluster } from './one-cluster.js';
 import { pathExists } from '../../disk/durable.js';
+import { InvalidInputError, isMissing, StorageError } from '../../errors.js';
 import { FORMAT_MARKER, isShardName, parseSegmentName } from '../../format/layout/names.js';
-import { holdsCopy, logRootsBelow } from '../copies/roots-below.js';
 import { hasLogName } from '../copies/find-volumes.js';
+import { checkFormat, logRootOfCopy } from '../copies/log-root.js';
+import {
+  holdsCopy,
+  isCopyDirectory,
+  logRootsBelow,
+  looksLikeLogRoot,
+} from '../copies/roots-below.js';
+import { requireOneCluster } from './one-cluster.js';
 
 /** A node's name and the path of its log directory. */
 export interface NodeRoot {
@@ -122,14 +127,15 @@ function requireRootLevel(disk: Disk, root: string, allowShards: boolean): void 
 }
 
 function wrongLevel(disk: Disk, root: string, allowShards: boolean): string | null {
-  if (pathExists(disk, join(root, FORMAT_MARKER))) return null;
+  if (pathExists(disk, join(root, FORMAT_MARKER)) && looksLikeLogRoot(disk, root)) return null;
   const entries = disk.readDirectory(root);
   const realPath = disk.realPath(root);
   const name = basename(realPath);
   const isShard = isShardName(name);
   if (isShard && allowShards) return null;
   const isCopy =
-    parseSegmentName(name) !== null || (entries.length > 0 && isCopyDirectory(name, entries));
+    parseSegmentName(name) !== null ||
+    (entries.length > 0 && isCopyDirectory(disk, realPath, entries));
   if (isShard || isCopy) {
     // The parent of a symlink or of "." can only be derived from the resolved path.
     const logRoot = logRootOfCopy(basename(root) === name ? root : realPath);

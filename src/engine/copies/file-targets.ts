@@ -1,35 +1,37 @@
 import { basename, dirname, join, resolve } from 'node:path';
+import { itemAt } from '../../basics/lists.js';
+import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError, unlessMissing } from '../../errors.js';
-import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
-import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import { classifyFrameStart } from '../../format/frame/frame-header.js';
+import { FRAME_HEADER_BYTES, MIN_FRAME_BYTES } from '../../format/frame/frame.js';
+import type { SettledMarker } from '../../format/layout/markers.js';
 import {
   FENCE_MARKER,
-  LOG_SUFFIX,
-  MANIFEST_SUFFIX,
-  SEALED_SUFFIX,
-  SIDECAR_SUFFIX,
   isCopyName,
   isShardName,
+  LOG_SUFFIX,
+  logNameIn,
+  MANIFEST_SUFFIX,
   parseLogName,
+  SEALED_SUFFIX,
+  SIDECAR_SUFFIX,
 } from '../../format/layout/names.js';
-import type { SettledMarker } from '../../format/layout/markers.js';
-import { copyFilesBelow } from './root-listing.js';
-import { readSettled } from './settled-marker.js';
-import { listCopyFiles, type CopyFiles, type LogFile } from './copy-files.js';
-import { checkFormat, hasFormatMarker, isCopyDirectory, logRootOfCopy } from './log-root.js';
+import { readBytes, type ByteSource } from '../../format/scan/byte-source.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
+import { ignoredPaths } from '../../policy/model/stray-file.js';
 import type { Job } from '../runtime/job-queue.js';
 import { orProblem, toProblem, type Problem } from '../runtime/problem.js';
-import { TolerantSource } from '../../format/scan/tolerant-source.js';
-import { itemAt } from '../../basics/lists.js';
-import { compareUtf8 } from '../../control-plane/utf8-order.js';
+import { listCopyFiles, type CopyFiles, type LogFile } from './copy-files.js';
 import { findLogRoots } from './find-volumes.js';
+import { checkFormat, logRootOfCopy } from './log-root.js';
 import { interruptedPlanOn } from './plan-traces.js';
+import { copyFilesBelow } from './root-listing.js';
+import { hasFormatMarker, isCopyDirectory, looksLikeLogRoot } from './roots-below.js';
+import { readSettled } from './settled-marker.js';
 import { checkStrayFiles, strayFileProblems } from './stray-files.js';
-import { ignoredPaths } from '../../policy/model/stray-file.js';
 
 /** A log file without sidecars and markers. */
 export const NO_SIDECARS = { sealed: false, indexed: false, manifested: false };
@@ -52,6 +54,8 @@ export interface Targets {
   readonly files: Iterable<FileTarget>;
   /** Complete only after `files` has been consumed. */
   readonly problems: readonly Problem[];
+  /** Files that are named after a base offset, but are in no copy. Complete together with `problems`. */
+  readonly looseFiles: ReadonlySet<string>;
 }
 
 export interface TargetOptions {
@@ -69,6 +73,7 @@ export function resolveTargets(
   options: TargetOptions,
 ): Targets {
   const problems: Problem[] = [];
+  const looseFiles = new Set<string>();
   const places = new Set(paths.map((path) => resolve(path)));
   const sources = paths.flatMap((path): OrderedSource<FileTarget>[] => {
     const kind = orProblem(path, problems, () => kindOf(disk, path));
@@ -82,12 +87,12 @@ export function resolveTargets(
     return [
       {
         lowerBound: front,
-        files: untilProblem(path, problems, list(disk, path, options, problems)),
+        files: untilProblem(path, problems, list(disk, path, options, problems, looseFiles)),
       },
     ];
   });
   const targets = inPathOrder(sources);
-  return { files: overlap(paths) ? uniqueByPath(targets) : targets, problems };
+  return { files: overlap(paths) ? uniqueByPath(targets) : targets, problems, looseFiles };
 }
 
 /** Whether one of the directories already covers this log file. */
@@ -125,51 +130,60 @@ function* targetsBelow(
   path: string,
   { ignoreFormat = false }: TargetOptions,
   problems: Problem[],
+  looseFiles: Set<string>,
 ): Generator<FileTarget> {
   const entries = disk.readDirectory(path);
   const absolute = resolve(path);
   const name = basename(absolute);
-  const isRoot = hasFormatMarker(entries);
-  if (isCopyDirectory(name, entries) && !isRoot) {
+  const isRoot = looksLikeLogRoot(disk, path, entries);
+  if (isCopyDirectory(disk, path, entries) && !(isRoot && hasFormatMarker(entries))) {
     if (!ignoreFormat) checkFormat(disk, logRootOfCopy(absolute));
     yield* targetsOf(disk, listCopyFiles(disk, path, entries), name, problems);
     return;
   }
   if (!ignoreFormat) checkFormat(disk, isShardName(name) ? dirname(absolute) : path);
   const problemsBefore = problems.length;
-  let isEmpty = true;
-  for (const copy of copyFilesBelow(disk, path, problems, entries)) {
-    isEmpty = false;
-    yield* targetsOf(disk, copy, basename(copy.path), problems);
-  }
+  const { roots, skipped } = isRoot ? { roots: [], skipped: [] } : findLogRoots(disk, path);
+  let hasCopies = false;
+  const ownCopies = function* (): Generator<FileTarget> {
+    for (const copy of copyFilesBelow(disk, path, problems, entries)) {
+      if (roots.includes(copy.path)) continue;
+      hasCopies = true;
+      yield* targetsOf(disk, copy, basename(copy.path), problems);
+    }
+  };
+  // A folder of saved log files can be beside the volumes, so both are read.
+  yield* inPathOrder([
+    { lowerBound: '', files: ownCopies() },
+    ...roots.map((root) => {
+      const files = targetsBelow(disk, root, { ignoreFormat }, problems, looseFiles);
+      return { lowerBound: `${root}/`, files: untilProblem(root, problems, files) };
+    }),
+  ]);
   const hasUnlistedCopy = problems
     .slice(problemsBefore)
     .some(({ path }) => isCopyName(basename(path)));
-  if (isRoot || !isEmpty || hasUnlistedCopy) {
+  if (roots.length > 0) problems.push(...skipped);
+  else if (isRoot || hasCopies || hasUnlistedCopy) {
     const interrupted = interruptedPlanOn(disk, { root: path });
     if (interrupted) problems.push(interrupted);
-    return;
+  } else {
+    const strays = listCopyFiles(disk, path, entries);
+    if (
+      strays.strayPaths.length + strays.problems.length === 0 &&
+      problems.length === problemsBefore
+    )
+      throw new InvalidInputError(
+        skipped[0]?.message ??
+          `${path}: expected a segment directory, a log directory or a parent of log directories, found none`,
+      );
+    problems.push(...skipped);
+    return yield* targetsOf(disk, strays, name, problems);
   }
-  const strays = listCopyFiles(disk, path, entries);
-  if (strays.problems.length + strays.strayPaths.length > 0) {
-    yield* targetsOf(disk, strays, name, problems);
-    return;
-  }
-  const below = findLogRoots(disk, path);
-  const roots = below.roots.filter((root) => root !== path);
-  if (roots.length === 0 && problems.length === problemsBefore) {
-    throw new InvalidInputError(
-      below.skipped[0]?.message ??
-        `${path}: expected a segment directory, a log directory or a parent of log directories, found none`,
-    );
-  }
-  problems.push(...below.skipped);
-  yield* inPathOrder(
-    roots.map((root) => {
-      const files = targetsBelow(disk, root, { ignoreFormat }, problems);
-      return { lowerBound: `${root}/`, files: untilProblem(root, problems, files) };
-    }),
-  );
+  for (const directory of new Set([path, ...roots.map((root) => dirname(root))]))
+    for (const entry of directory === path ? entries : disk.readDirectory(directory))
+      if (entry.kind === 'file' && logNameIn(entry.name) !== null)
+        looseFiles.add(join(directory, entry.name));
 }
 
 function* targetsOf(

@@ -3,10 +3,10 @@ import { basename, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { isStorageError, orNull } from '../../errors.js';
-import { directoriesIn, looksLikeLogRoot } from './roots-below.js';
+import { LOG_DIRECTORY } from '../../format/layout/names.js';
 import type { Problem } from '../runtime/problem.js';
+import { directoriesIn, isNamedLikeBackup, looksLikeLogRoot } from './roots-below.js';
 
-export const LOG_DIRECTORY = 'log';
 /** Where the runbook puts the old files of a volume during a restore. */
 export const BEFORE_RESTORE = 'before-restore';
 
@@ -67,12 +67,6 @@ function isVolume(disk: Disk, path: string): boolean {
 /** The subdirectories that look like log directories, whatever their names. */
 export function otherLogRoots(disk: Disk, volume: string): string[] {
   return subdirectoriesOf(disk, volume).filter((one) => looksLikeLogRoot(disk, one));
-}
-
-function isNamedLikeBackup(path: string): boolean {
-  return /^\.|^log[^a-z]|~$|bak|backup|cop(y|ies)|old|orig|prev|restore|sav|snap/i.test(
-    basename(path),
-  );
 }
 
 function placeAt(disk: Disk, path: string): VolumePlace | null {

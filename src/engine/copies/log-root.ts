@@ -1,6 +1,6 @@
 import { dirname, join, basename } from 'node:path';
-import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { documentText } from '../../control-plane/document-text.js';
+import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
@@ -10,30 +10,10 @@ import {
   parseFormatMarker,
   type FormatVerdict,
 } from '../../format/layout/markers.js';
-import {
-  FENCE_MARKER,
-  FORMAT_MARKER,
-  isForeignName,
-  isShardName,
-  parseLogName,
-  parseSegmentName,
-  mayHoldCopies,
-} from '../../format/layout/names.js';
+import { FORMAT_MARKER, isShardName, mayHoldCopies } from '../../format/layout/names.js';
 import type { Problem } from '../runtime/problem.js';
 import { MARKER_LIMIT_BYTES, bootProblem } from './boot-markers.js';
-
-/** Whether a directory of this name and content is one replica's copy of a segment. */
-export function isCopyDirectory(name: string, entries: readonly DirectoryEntry[]): boolean {
-  return (
-    entries.some((entry) => parseLogName(entry.name) !== null || entry.name === FENCE_MARKER) ||
-    parseSegmentName(name) !== null ||
-    (isForeignName(name) && entries.length === 0)
-  );
-}
-
-export function hasFormatMarker(entries: readonly DirectoryEntry[]): boolean {
-  return entries.some((entry) => entry.name === FORMAT_MARKER);
-}
+import { isAboveLogRoot } from './roots-below.js';
 
 export interface FormatMarker {
   readonly path: string;
@@ -108,7 +88,8 @@ export function enclosingLogRoot(
 ): string | null {
   const roots = new Set(logRoots.map((root) => disk.stat(root).identity));
   for (let at = directory; ; at = dirname(at)) {
-    if (roots.has(disk.stat(at).identity) || pathExists(disk, join(at, FORMAT_MARKER))) return at;
+    const isMarked = pathExists(disk, join(at, FORMAT_MARKER)) && !isAboveLogRoot(disk, at);
+    if (isMarked || roots.has(disk.stat(at).identity)) return at;
     if (dirname(at) === at) return null;
   }
 }

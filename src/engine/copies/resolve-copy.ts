@@ -1,19 +1,20 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
+import { realDirectory } from '../../disk/durable.js';
 import { InvalidInputError, unlessMissing, isInvalidInput, orNull } from '../../errors.js';
 import { parseLogName, mayHoldCopies } from '../../format/layout/names.js';
+import { requireNoArchive } from '../archive/archive-kind.js';
+import { isLogBackupName } from '../quarantine/padded-backups.js';
+import { entriesIn, readManifest } from '../quarantine/quarantine-manifest.js';
+import { isEntryName, isPlanDirectory } from '../quarantine/quarantine-name.js';
+import type { Problem } from '../runtime/problem.js';
 import {
   NO_SIDECARS,
   resolveTargets,
   type FileTarget,
   type TargetOptions,
 } from './file-targets.js';
-import type { Problem } from '../runtime/problem.js';
-import { entriesIn, readManifest } from '../quarantine/quarantine-manifest.js';
-import { isEntryName, isPlanDirectory } from '../quarantine/quarantine-name.js';
-import { isLogBackupName } from '../quarantine/padded-backups.js';
-import { realDirectory } from '../../disk/durable.js';
-import { requireNoArchive } from '../archive/archive-kind.js';
+import { isAboveLogRoot } from './roots-below.js';
 
 export interface CopyTargets {
   readonly files: readonly FileTarget[];
@@ -61,13 +62,13 @@ export function resolveCopy(disk: Disk, path: string, options: TargetOptions): C
 
 /** The backups of log files in a quarantine or one of its entries; `null` for any other path. */
 function backupsAt(disk: Disk, path: string): PathTargets | null {
-  const names =
-    realDirectory(disk, path) === null ? [] : disk.readDirectory(path).map(({ name }) => name);
+  const entries = realDirectory(disk, path) === null ? [] : disk.readDirectory(path);
+  const names = entries.map(({ name }) => name);
   if (names.some((name) => parseLogName(name) !== null || mayHoldCopies(name))) return null;
   const isOneEntry =
     names.length > 0 && (isEntryName(basename(resolve(path))) || names.some(isLogBackupName));
   const isQuarantine = names.some((name) => isEntryName(name) || isPlanDirectory(name));
-  if (!isOneEntry && !isQuarantine) return null;
+  if (!isQuarantine && (!isOneEntry || isAboveLogRoot(disk, path, entries))) return null;
   const files = (isOneEntry ? [path] : entriesIn(disk, path)).flatMap((entry) => {
     const segment =
       orNull(() => readManifest(disk, entry), isInvalidInput)?.segment ?? basename(resolve(entry));

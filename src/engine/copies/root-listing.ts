@@ -20,10 +20,11 @@ import {
 import { yieldToEventLoop } from '../runtime/event-loop.js';
 import { badName, orProblem, toProblem, type Problem } from '../runtime/problem.js';
 import { withProgress, type Progress } from '../runtime/progress.js';
-import { listCopyFiles, type CopyFiles } from './copy-files.js';
-import { checkFormat, hasFormatMarker, isCopyDirectory, readFormat } from './log-root.js';
-import { supportsBatches } from './root-release.js';
 import { checkRootMarkers } from './boot-markers.js';
+import { listCopyFiles, type CopyFiles } from './copy-files.js';
+import { checkFormat, readFormat } from './log-root.js';
+import { supportsBatches } from './root-release.js';
+import { hasFormatMarker, isCopyDirectory } from './roots-below.js';
 
 /** A segment directory. The parent is a log directory or a shard. */
 interface CopyEntry {
@@ -65,7 +66,7 @@ export function* copiesBelow(
     });
     if (content === null) continue;
     if (!isShard && isShardName(name)) yield* copiesBelow(disk, path, problems, content, true);
-    else if (isCopyDirectory(name, content)) yield { parent, name };
+    else if (isCopyDirectory(disk, path, content)) yield { parent, name };
   }
 }
 

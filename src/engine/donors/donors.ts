@@ -12,10 +12,10 @@ import {
   isShardName,
 } from '../../format/layout/names.js';
 import { NO_SIDECARS } from '../copies/file-targets.js';
-import { MANIFEST_NAME, readManifest } from '../quarantine/quarantine-manifest.js';
+import { hasFormatMarker } from '../copies/roots-below.js';
 import { isLogBackupName } from '../quarantine/padded-backups.js';
+import { MANIFEST_NAME, readManifest } from '../quarantine/quarantine-manifest.js';
 import type { FileToRead } from '../reading/read-in-lockstep.js';
-import { hasFormatMarker } from '../copies/log-root.js';
 import { badName } from '../runtime/problem.js';
 
 /** A read-only source of records for a repair. */
@@ -70,14 +70,17 @@ export function resolveDonors(
   const path = resolve(name);
   const isDirectory = kindOf(disk, name) === 'directory';
   const files = isDirectory ? filesIn(disk, path) : [fileToRead(path)];
-  // A backup can have an unrelated file such as backup.log at its top.
-  if (isDirectory && !files.some(isSegmentFile)) {
+  // A backup can have a loose file at its top, such as backup.log or a saved log file.
+  const isCopy = (): boolean =>
+    files.some(isSegmentFile) && segmentIn(claimedSegment(disk, path)) !== null;
+  if (isDirectory && !isCopy()) {
     const copies = findCopies(disk, path, segments).map((directory) => {
       const foundIn = join(name, dirname(directory));
       return { directory, foundIn, files: filesIn(disk, join(path, directory)) };
     });
     const salvaged = files.flatMap((file) => {
-      const segment = segmentInFileName(basename(file.path), topics);
+      const [only = null] = segments.size === 1 && isSegmentFile(file) ? segments : [];
+      const segment = segmentInFileName(basename(file.path), topics) ?? only;
       return segment !== null && segments.has(segment) ? { name, segment, files: [file] } : [];
     });
     if (copies.length > 0) return [...donorsOfCopies(name, copies), ...salvaged];

@@ -27,6 +27,8 @@ export const INTENT_MARKERS: ReadonlyMap<string, string> = new Map([
   [RECOVERING_MARKER, 'recover'],
   [REPAIRING_MARKER, 'repair'],
 ]);
+/** The name of the log directory on a volume. */
+export const LOG_DIRECTORY = 'log';
 export const FORMAT_MARKER = 'malachi.format';
 export const CLUSTER_MARKER = 'malachi.cluster';
 export const INCARNATION_MARKER = 'malachi.incarnation';

@@ -5,6 +5,16 @@
 import { dirname } from 'node:path';
 import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
+import {
+  fileJob,
+  resolveTargets,
+  type FileTarget,
+  type TargetOptions,
+} from '../../engine/copies/file-targets.js';
+import type { FileReport, InspectFileOptions } from '../../engine/reading/inspect-file.js';
+import { inProcessRunner, runEach, type JobRunner } from '../../engine/runtime/jobs.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import { collectStream, type AnswerStream } from '../../engine/runtime/stream.js';
 import { isDamage, type TailClass } from '../../format/scan/tail.js';
 import {
   FILE_FINDINGS,
@@ -12,20 +22,10 @@ import {
   findingsIn,
   type FileFindingKey,
 } from '../../policy/findings/kinds.js';
-import type { FileReport, InspectFileOptions } from '../../engine/reading/inspect-file.js';
-import {
-  fileJob,
-  resolveTargets,
-  type FileTarget,
-  type TargetOptions,
-} from '../../engine/copies/file-targets.js';
 import { extentOf, GapFinder, unreadExtent } from '../../policy/findings/logs.js';
 import type { SegmentGap } from '../../policy/model/copy-holding.js';
-import { collectStream, type AnswerStream } from '../../engine/runtime/stream.js';
 import { inspectJob } from './inspect-job.js';
 import { TopicTotals, type TopicTotal } from './topic-totals.js';
-import { inProcessRunner, runEach, type JobRunner } from '../../engine/runtime/jobs.js';
-import type { Problem } from '../../engine/runtime/problem.js';
 
 export interface InspectSummary extends Record<TailClass | FileFindingKey, number> {
   readonly files: number;
@@ -109,6 +109,7 @@ export async function* inspectStream(
     for (const key of FILE_FINDING_KEYS) if (FILE_FINDINGS[key].holds(report)) summary[key]++;
     yield report;
   }
+  for (const path of targets.looseFiles) ignored.add(path);
   const allProblems = [...targets.problems, ...errors];
   return {
     gaps,

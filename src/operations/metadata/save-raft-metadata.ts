@@ -1,8 +1,10 @@
+import { join } from 'node:path';
 import { topicText } from '../../control-plane/node-api/topic-text.js';
 import type { RaftFault } from '../../control-plane/raft/node-state.js';
 import { topicJson } from '../../control-plane/raft/topic-json.js';
 import type { RaftTopic } from '../../control-plane/raft/topics.js';
 import type { Disk } from '../../disk/disk.js';
+import { interruptedPlanOn } from '../../engine/copies/plan-traces.js';
 import { checkOutputPlace } from '../../engine/output-files/output-place.js';
 import { faultProblems } from '../../engine/raft/raft-sources.js';
 import {
@@ -13,12 +15,10 @@ import {
 } from '../../engine/raft/read-raft.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { InvalidInputError } from '../../errors.js';
+import { LOG_DIRECTORY } from '../../format/layout/names.js';
 import { raftFindingsOf } from '../../policy/start/decide-start.js';
 import type { MetadataResult } from './save-metadata.js';
 import { writeMetadata } from './write-metadata.js';
-import { join } from 'node:path';
-import { LOG_DIRECTORY } from '../../engine/copies/find-volumes.js';
-import { interruptedPlanOn } from '../../engine/copies/plan-traces.js';
 
 export interface RaftMetadataResult
   extends Omit<MetadataResult, 'url'>, Pick<RaftMetadata, 'groups' | 'uncertainties'> {
