@@ -1,7 +1,15 @@
+import type { Preview } from '../engine/commit/preview.js';
 import type { CurrentRun } from '../engine/quarantine/current-run.js';
 import { RefusedError, type ExitCode } from '../errors.js';
-import { LOCK_FAILED } from '../disk/lock.js';
+import { isRemote, type Cluster } from '../operations/cluster/cluster.js';
 import { BufferedResult } from '../output/result-writer.js';
+import { renderCommand } from '../policy/common/command-call.js';
+import { warnOfVolatileQuarantine } from './change-warnings.js';
+import { ask, confirmingTerminal } from './confirm.js';
+import type { Context } from './context.js';
+import type { ApplyOptions, QuarantineOptions } from './options/changing.js';
+import type { OutputOptions } from './options/common.js';
+import type { ClusterOptions } from './options/nodes.js';
 import {
   printResult,
   reportProblems,
@@ -9,15 +17,6 @@ import {
   type Printable,
   type WithProblems,
 } from './print-result.js';
-import { warnOfVolatileQuarantine } from './change-warnings.js';
-import { ask, canPrompt } from './confirm.js';
-import type { Context } from './context.js';
-import type { ApplyOptions, QuarantineOptions } from './options/changing.js';
-import type { OutputOptions } from './options/common.js';
-import type { ClusterOptions } from './options/nodes.js';
-import { renderCommand } from '../policy/common/command-call.js';
-import { isRemote, type Cluster } from '../operations/cluster/cluster.js';
-import type { Preview } from '../engine/commit/preview.js';
 
 type ConfirmOptions = OutputOptions &
   ApplyOptions & { readonly cluster: Cluster } & Partial<
@@ -25,7 +24,7 @@ type ConfirmOptions = OutputOptions &
   >;
 
 const RESUME =
-  'The work may be only partly done. Fix the errors, then run the same command\nagain to resume.\n';
+  'Fix the errors, then run the same command again. It resumes any change that\nwas only partly made.\n';
 
 /** A command that modifies files and can preview its changes. */
 interface PreviewableRun<End> {
@@ -96,26 +95,24 @@ export async function confirmAndRun<End extends WithProblems>(
   return end;
 }
 
-/** A change starts with its backup. Without backups, only a failed lock rules out a partial change. */
+/** A change starts with its backup. Without backups, nothing rules out a partial change. */
 function mayHaveWritten<End extends WithProblems>(
   end: End,
   { hasQuarantine }: ConfirmOptions,
   { currentRun, changes }: PreviewableRun<End>,
 ): boolean {
   if (changes(end) > 0) return true;
-  if (currentRun && hasQuarantine !== false) return currentRun.ids.length > 0;
-  return (
-    end.errors.length === 0 || end.errors.some(({ message }) => !message.includes(LOCK_FAILED))
-  );
+  return !currentRun || hasQuarantine === false || currentRun.ids.length > 0;
 }
 
-/** Shows the plan and the prompt on stderr, keeping stdout clean. Skipped if nothing changes. */
+/** Shows the plan and the prompt on the terminal, keeping stdout clean. Skipped if nothing changes. */
 async function confirm<End>(
   context: Context,
   options: ConfirmOptions,
   command: PreviewableRun<End>,
 ): Promise<{ readonly preview?: Preview; readonly wasShown?: boolean }> {
-  if (!canPrompt()) {
+  const terminal = confirmingTerminal(context.disk);
+  if (!terminal) {
     if (options.hasQuarantine !== false) return {};
     throw new RefusedError(
       'EWANTSYES',
@@ -123,13 +120,13 @@ async function confirm<End>(
     );
   }
   const sink = new BufferedResult();
-  const form = { ...(await viewOf(context, options, process.stderr)), willPrompt: true };
+  const form = { ...(await viewOf(context, options, terminal)), willPrompt: true };
   const preview = new (await import('../engine/commit/preview.js')).Preview();
   const print = await command.run(false, preview);
   const end = await print({ sink, form, raise: () => undefined });
   if (end === null || command.changes(end) === 0) return { preview };
-  await sink.writeTo({ result: (text) => Promise.resolve(void process.stderr.write(text)) });
-  if (!(await ask(command.question(command.changes(end), end))))
+  await sink.writeTo({ result: (text) => Promise.resolve(void terminal.write(text)) });
+  if (!(await ask(command.question(command.changes(end), end), terminal)))
     throw new RefusedError('EDECLINED', 'nothing was changed');
   return { preview, wasShown: true };
 }

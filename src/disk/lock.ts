@@ -24,9 +24,6 @@ const LOCK_PREFIX = 'malachi-toolkit.lock.';
 
 export const LOCKED = 'ELOCKED';
 
-/** Identifies the error of a lock that could not be written. Its code is only the errno name. */
-export const LOCK_FAILED = 'cannot create the lock';
-
 /** The longest expiry that fits in the target: three digits in base 36. */
 const MAX_EXPIRY_MINUTES = 36 ** 3 - 1;
 
@@ -129,7 +126,7 @@ function make(disk: Disk, root: string, text: string, path: string): void {
     throw new StorageError(
       error.code,
       root,
-      `${root}: ${LOCK_FAILED} (${error.code}), so nothing was changed: ${advice}`,
+      `${root}: cannot create the lock (${error.code}), so nothing was changed: ${advice}`,
       { cause: error },
     );
   }

@@ -95,13 +95,16 @@ interface ProcessStatus {
   readonly ended: boolean;
 }
 
-/** `null` if the process has ended, or is hidden from this user. */
-function readStatus(disk: Disk, pid: number): ProcessStatus | null {
+/** The fields of `/proc/<pid>/stat`, from the state on; `null` if the process has ended or is hidden. */
+export function readStatFields(disk: Disk, pid: number | 'self'): string[] | null {
   const text = orNull(() => readProcFile(disk, `/proc/${pid}/stat`), isDenied);
-  if (text === null) return null;
-  // The parenthesised name can contain any character. The state follows it, and the start time is
-  // 19 fields later.
-  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
+  // The parenthesised name before the state can contain any character.
+  return text === null ? null : text.slice(text.lastIndexOf(')') + 2).split(' ');
+}
+
+function readStatus(disk: Disk, pid: number): ProcessStatus | null {
+  const fields = readStatFields(disk, pid);
+  if (!fields) return null;
   const [state = '', startTime = ''] = [fields[0], fields[19]];
   return { startTime, ended: state === 'Z' || state === 'X' };
 }

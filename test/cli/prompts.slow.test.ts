@@ -2,9 +2,9 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { malachi, parseResult } from '../helpers/cli/cli.js';
+import { onTerminal } from '../helpers/cli/terminal.js';
 import { fixtures, goldenRoot } from '../helpers/clusters/golden.js';
 import { tempCopy } from '../helpers/disk/temp.js';
-import { onTerminal } from '../helpers/cli/terminal.js';
 import { readTree } from '../helpers/disk/tree.js';
 
 const settling = [
@@ -95,3 +95,30 @@ test.runIf(process.platform === 'linux')(
     expect(question).toContain('NO BACKUP: removed data is lost permanently)? [y/N]');
   },
 );
+
+describe.runIf(process.platform === 'linux')('with stderr redirected', () => {
+  test.each([
+    ['asks on the terminal, and accepts no', 'COMMAND 2>&1', 'n\n', { asks: true, writes: false }],
+    ['asks on the terminal, and accepts yes', 'COMMAND 2>&1', 'y\n', { asks: true, writes: true }],
+    ['does not ask with --yes', 'COMMAND --yes 2>&1', '', { asks: false, writes: true }],
+    [
+      'does not ask without a terminal on stdin',
+      'COMMAND 2>&1 </dev/null',
+      '',
+      { asks: false, writes: true },
+    ],
+    [
+      'does not ask in the background',
+      'set -m; COMMAND 2>&1 & wait',
+      '',
+      { asks: false, writes: true },
+    ],
+  ])('%s', (_, line, typed, expected) => {
+    const { terminal, stdout } = onTerminal(settling, typed, incident(), false, (command) =>
+      line.replace('COMMAND', command),
+    );
+    expect({ asks: terminal.includes('[y/N]'), writes: stdout.includes('Truncated') }).toEqual(
+      expected,
+    );
+  });
+});

@@ -1,28 +1,28 @@
 /* The parts that `apply` and `restore PLAN` share. */
+import { planRunInputs, runPlan, type PlanRun } from '../../operations/apply/run-plan.js';
 import { requireAllHosts, type Cluster } from '../../operations/cluster/cluster.js';
+import { isFinished, readAppliedPlaces } from '../../operations/plan/applied-file.js';
+import { keptPlans, readPlanFile } from '../../operations/plan/plan-file.js';
 import { inputsOf } from '../../output/command-line.js';
+import { errorsBesidePage } from '../../output/diagnosis/remarks.js';
 import {
   countPending,
   planRunDocument,
   renderPlanRun,
   changesText,
 } from '../../output/plan/plan-run-page.js';
-import { errorsBesidePage } from '../../output/diagnosis/remarks.js';
 import { losesData } from '../../policy/plan/copy-files.js';
-import { isFinished, readAppliedPlaces } from '../../operations/plan/applied-file.js';
-import { keptPlans, readPlanFile } from '../../operations/plan/plan-file.js';
-import { planRunInputs, runPlan, type PlanRun } from '../../operations/apply/run-plan.js';
+import { legalHoldWarner } from '../change-warnings.js';
 import { confirmAndRun } from '../confirm-and-run.js';
-import { canPrompt } from '../confirm.js';
+import { confirmingTerminal } from '../confirm.js';
 import type { Context } from '../context.js';
 import type { ApplyOptions } from '../options/changing.js';
 import type { ProgressOptions } from '../options/common.js';
 import type { HostOptions } from '../options/hosts.js';
+import { quarantineLocations } from '../places.js';
 import { completeResult } from '../print-result.js';
 import { startRun } from '../quarantine/start-run.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
-import { quarantineLocations } from '../places.js';
-import { legalHoldWarner } from '../change-warnings.js';
 
 export interface PlanRunOptions extends ApplyOptions, HostOptions, ProgressOptions {
   readonly cluster: Cluster;
@@ -46,7 +46,7 @@ export async function runPlanCommand(
   ))
     context.output.note(`--confirm-volume ${name}: the plan has no such node`);
   // The prompt follows a review, which warns about each doubtful volume.
-  const confirmsAll = options.yes || canPrompt();
+  const confirmsAll = options.yes || confirmingTerminal(context.disk) !== null;
   const { record } = startRun(context, cluster, planRunInputs(path, plan, nodes));
   const request = {
     run: record,

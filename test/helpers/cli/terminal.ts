@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { bareEnvironment, bin } from './cli.js';
 import { tempDirectory } from '../disk/temp.js';
+import { bareEnvironment, bin } from './cli.js';
 
 /** Quotes a word for the shell. */
 function quote(word: string): string {
@@ -14,16 +14,18 @@ function quote(word: string): string {
  *
  * @param typed the keyboard input.
  * @param showsStdout send stdout to the terminal too.
+ * @param inShell builds the shell line around the command.
  */
 export function onTerminal(
   args: readonly string[],
   typed: string,
   cwd: string,
   showsStdout = false,
+  inShell = (command: string): string => command,
 ): { status: number | null; terminal: string; stdout: string } {
   const out = join(tempDirectory(), 'stdout');
   const redirection = showsStdout ? '' : ` > ${quote(out)}`;
-  const line = `stty cols 80; ${[process.execPath, bin, ...args].map(quote).join(' ')}${redirection}`;
+  const line = `stty cols 80; ${inShell([process.execPath, bin, ...args].map(quote).join(' ') + redirection)}`;
   const run = spawnSync('script', ['-qec', line, '/dev/null'], {
     encoding: 'utf8',
     input: typed,
