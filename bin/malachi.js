@@ -1,9 +1,17 @@
 #!/usr/bin/env node
 'use strict';
 
-const BUNDLE = require('node:path').join(__dirname, '../dist/bundle/main.js');
+// Old versions of Node must reach the check below, and some do not know the prefix "node:".
+const BUNDLE = require('path').join(__dirname, '../dist/bundle/main.js');
+const [major, minor] = process.versions.node.split('.').map(Number);
 
-if (require('node:fs').existsSync(BUNDLE)) {
+if (major < 20 || (major === 20 && minor < 15)) {
+  process.stderr.write(
+    `malachi: Node 20.15 or newer is required, but ${process.execPath} is version ${process.versions.node}.\n`,
+  );
+  // A crash would exit with 1, which scripts take for findings.
+  process.exitCode = 3;
+} else if (require('node:fs').existsSync(BUNDLE)) {
   require(BUNDLE)
     .run(process.argv.slice(2))
     .then((code) => {

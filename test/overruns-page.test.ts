@@ -55,6 +55,14 @@ test.skipIf(!hasJq).each([
   expect(status).toBe(expected);
 });
 
+test.skipIf(!hasJq).each(['', 'not JSON'])(
+  'the batch loop ends if a run exits 1 and prints %j',
+  (output) => {
+    const crashing = `malachi() { printf '${output}'; return 1; }`;
+    expect(inShell(`${crashing}\n${loop}`, tempDirectory()).status).toBe(3);
+  },
+);
+
 test('the CI case passes and leaves its fixture unchanged', () => {
   const cwd = withDemo();
   writeFileSync(join(cwd, 'demo/case.json'), testCase);
