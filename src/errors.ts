@@ -59,6 +59,27 @@ export class MultipleErrors extends MalachiError {
   }
 }
 
+/*
+ * In a CommonJS project, tsx evaluates this module twice: for static imports, and again for `import()`.
+ * An error from one instance must match the class of the other, so `instanceof` looks for a global symbol.
+ */
+for (const [name, kind] of Object.entries({
+  MalachiError,
+  InvalidInputError,
+  StorageError,
+  RefusedError,
+})) {
+  const brand = Symbol.for(`malachi-kit.${name}`);
+  Object.defineProperty(kind.prototype, brand, { value: true });
+  Object.defineProperty(kind, Symbol.hasInstance, {
+    value(this: unknown, value: unknown): boolean {
+      // A subclass inherits this method, and keeps the usual check.
+      if (this !== kind) return Function.prototype[Symbol.hasInstance].call(this, value);
+      return typeof value === 'object' && value !== null && brand in value;
+    },
+  });
+}
+
 export function isExpected(error: unknown): error is MalachiError {
   return error instanceof MalachiError;
 }

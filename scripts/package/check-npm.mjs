@@ -7,6 +7,7 @@ import { publint } from 'publint';
 import { formatMessage } from 'publint/utils';
 import { manifest, root } from '../source.mjs';
 import { checkGitInstall } from './check-git-install.mjs';
+import { checkLoaders } from './check-loaders.mjs';
 import { TRIED_NODES, nodeBinary } from './node-binary.mjs';
 
 /** The paths allowed in the package. The manual links to the rules in `src`. */
@@ -37,6 +38,7 @@ try {
   // Test without native addons, which can be missing from a lockfile or unavailable on a platform.
   rmSync(`${work}/node_modules/@node-rs`, { recursive: true });
   tryWith(nodes[0], 'cases/inspect');
+  checkLoaders(mkdtempSync(`${work}/loaders-`), tarball);
   checkGitInstall(mkdtempSync(`${work}/git-`));
 } finally {
   rmSync(work, { recursive: true, force: true });

@@ -1,3 +1,4 @@
+import { isError } from '../basics/realms.js';
 import { InvalidInputError } from '../errors.js';
 import { memorySource, readBytes, type ByteSource } from '../format/scan/byte-source.js';
 import { ByteList } from './byte-list.js';
@@ -75,7 +76,7 @@ function toUtf8(name: string, source: ByteSource, encoding: Encoding): Uint8Arra
     }
     text.append(Buffer.from(decoder.decode()));
   } catch (error) {
-    if (!(error instanceof TypeError)) throw error;
+    if (!isError(error, 'TypeError')) throw error;
     throw new InvalidInputError(
       `${name}: expected text in UTF-16 (detected from its first bytes), found invalid bytes: save it as UTF-8`,
     );
@@ -111,7 +112,7 @@ export function decodeUtf8(name: string, bytes: Uint8Array, linesBefore = 0): st
   try {
     return utf8.decode(bytes);
   } catch (error) {
-    if (!(error instanceof TypeError)) throw error;
+    if (!isError(error, 'TypeError')) throw error;
     if (beginsWith(bytes, GZIP)) {
       throw new InvalidInputError(
         `${name}: expected text, found a compressed file: gunzip it first`,

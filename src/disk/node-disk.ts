@@ -1,6 +1,7 @@
 import * as fs from 'node:fs';
 import { resolve, dirname } from 'node:path';
 import { getSystemErrorMap, getSystemErrorName } from 'node:util';
+import { isError } from '../basics/realms.js';
 import { SPACE_ADVICE, StorageError } from '../errors.js';
 import { confinedDisk, confinement } from './confined-disk.js';
 import type {
@@ -147,7 +148,7 @@ function withStorageError<T>(subject: string | number, call: () => T): T {
   try {
     return call();
   } catch (error) {
-    if (error instanceof Error && 'code' in error && typeof error.code === 'string') {
+    if (isError(error) && 'code' in error && typeof error.code === 'string') {
       const path = typeof subject === 'string' ? subject : (openPaths.get(subject) ?? 'a file');
       // Cached because rebuilding the map costs more than the failed system call.
       errorTexts ??= new Map([

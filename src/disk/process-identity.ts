@@ -1,6 +1,7 @@
 import type * as Crypto from 'node:crypto';
 import { createRequire } from 'node:module';
 import { hostname } from 'node:os';
+import { isError } from '../basics/realms.js';
 import { hasCode, orNull } from '../errors.js';
 import type { Disk } from './disk.js';
 
@@ -85,7 +86,7 @@ export function processExists(pid: number): boolean {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    return error instanceof Error && 'code' in error && error.code === 'EPERM';
+    return isError(error) && 'code' in error && error.code === 'EPERM';
   }
 }
 

@@ -1,6 +1,7 @@
 import { request as requestPlain, type ClientRequest, type IncomingMessage } from 'node:http';
 import { request as requestSecure } from 'node:https';
 import { isIP, type LookupFunction } from 'node:net';
+import { isError } from '../basics/realms.js';
 import { StorageError } from '../errors.js';
 import type { HttpResponse, HttpRequest, Network } from './network.js';
 
@@ -140,7 +141,5 @@ function networkError(url: string, error: unknown): StorageError {
 }
 
 function codeOf(error: unknown): string | null {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string'
-    ? error.code
-    : null;
+  return isError(error) && 'code' in error && typeof error.code === 'string' ? error.code : null;
 }

@@ -1,3 +1,4 @@
+import { isError } from '../basics/realms.js';
 import { StorageError } from '../errors.js';
 
 /**
@@ -42,7 +43,7 @@ export class FailureLatch {
     try {
       return work();
     } catch (error) {
-      if (!(error instanceof RangeError)) this.#failure = error;
+      if (!isError(error, 'RangeError')) this.#failure = error;
       throw error;
     }
   }

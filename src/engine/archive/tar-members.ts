@@ -3,6 +3,8 @@
  * records. The contents bypass it, so that unwanted members of a plain archive are never read.
  */
 import { extract, type Header } from 'tar-stream';
+import { sumOf } from '../../basics/lists.js';
+import { isError } from '../../basics/realms.js';
 import type { Disk } from '../../disk/disk.js';
 import { writeFully } from '../../disk/durable.js';
 import { FileSource, requireUnchanged } from '../../disk/file-source.js';
@@ -16,7 +18,6 @@ import {
   type FileStream,
 } from './byte-stream.js';
 import { gunzip, unzstd, type OnText } from './decompress.js';
-import { sumOf } from '../../basics/lists.js';
 
 /*
  * A sparse member stores only the parts of a file that are not holes. tar-stream does not decode the
@@ -222,7 +223,7 @@ async function readHeader(
       settle = resolve;
       parser.write(block);
     });
-    if (outcome instanceof Error)
+    if (isError(outcome))
       throw new ArchiveError(
         previous === null
           ? 'expected a tar archive in GNU, ustar or PAX format, found no valid tar header'

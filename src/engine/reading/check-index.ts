@@ -1,3 +1,4 @@
+import { isBytes } from '../../basics/realms.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
@@ -28,7 +29,7 @@ export function findIndex(disk: Disk, logPath: string, fileBytes: number): Found
 
 /** Creates an index builder with the same entry interval as the existing index. */
 export function builderLike(index: FoundIndex): SidecarBuilder {
-  const isRead = index instanceof Uint8Array;
+  const isRead = isBytes(index);
   return new SidecarBuilder(isRead ? intervalOf(index) : DEFAULT_INDEX_INTERVAL);
 }
 
@@ -55,6 +56,6 @@ export function endInIndex(
   index: FoundIndex | null,
   { state, validBytes, format }: LogFileReading,
 ): bigint | null {
-  if (!(index instanceof Uint8Array)) return null;
+  if (!isBytes(index)) return null;
   return indexedEndOffset(index, state.nextOffset, validBytes, format.leastRecordBytes);
 }

@@ -1,3 +1,4 @@
+import { isBytes } from '../../basics/realms.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { formatOf } from '../../format/frame-format.js';
@@ -31,8 +32,7 @@ export function probeFile(
     const isWrong =
       isDamage(reading.classification) ||
       (sealed && manifest !== null) ||
-      (index instanceof Uint8Array &&
-        verifySidecar(index, source, reading.validBytes).status === 'bad');
+      (isBytes(index) && verifySidecar(index, source, reading.validBytes).status === 'bad');
     return isWrong ? 0 : reading.logicalBytes;
   });
 }

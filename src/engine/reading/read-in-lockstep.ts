@@ -1,8 +1,10 @@
 import type { Interruptible } from '../../basics/interruptible.js';
+import { isBytes } from '../../basics/realms.js';
 import type { Disk } from '../../disk/disk.js';
 import { FileSource } from '../../disk/file-source.js';
 import { StorageError, isMediaError } from '../../errors.js';
 import { withKernel } from '../../format/kernel/kernel-pool.js';
+import { sidecarPath } from '../../format/layout/names.js';
 import { TappedSource } from '../../format/scan/tapped-source.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { mapPositions } from '../../format/scan/walk.js';
@@ -10,13 +12,12 @@ import type { CatalogueFile } from '../../policy/runs/catalogue.js';
 import { areKnownEqual, type Deviation, type FileDiff } from '../../policy/runs/file-diff.js';
 import type { LogFile } from '../copies/copy-files.js';
 import { digestOf } from '../quarantine/file-pieces.js';
+import { badSectorsIn } from '../runtime/bad-sectors.js';
 import { toProblem, type Problem } from '../runtime/problem.js';
 import { findIndex, type FoundIndex } from './check-index.js';
 import { findManifest, isBadManifest, endInManifest, describeManifest } from './check-manifest.js';
 import { withoutPendingAppend } from './live-file.js';
 import { readCopyFile, type CopyFileReading, type CopyFileToRead } from './read-copy-file.js';
-import { badSectorsIn } from '../runtime/bad-sectors.js';
-import { sidecarPath } from '../../format/layout/names.js';
 
 export interface FileToRead extends Omit<LogFile, 'baseOffset'> {
   /** `null` if the file name has no base offset. */
@@ -129,9 +130,7 @@ function mayBeSameAs(lead: OpenedFile): (other: OpenedFile) => boolean {
     source.size === lead.source.size &&
     before === lead.before &&
     (index === null ||
-      (index instanceof Uint8Array &&
-        lead.index instanceof Uint8Array &&
-        Buffer.compare(index, lead.index) === 0));
+      (isBytes(index) && isBytes(lead.index) && Buffer.compare(index, lead.index) === 0));
 }
 
 /**

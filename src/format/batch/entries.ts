@@ -1,3 +1,4 @@
+import { isError } from '../../basics/realms.js';
 import { crc32OfSuffix } from '../frame/crc32-combine.js';
 import { crc32 } from '../frame/crc32.js';
 import {
@@ -132,7 +133,7 @@ export function parseEntries(
       }
     }
   } catch (error) {
-    if (error instanceof RangeError) return null;
+    if (isError(error, 'RangeError')) return null;
     throw error;
   }
   if (at > bytes.length || records === 0) return null;

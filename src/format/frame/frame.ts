@@ -1,4 +1,5 @@
 import { MAX_U64 } from '../../basics/bigints.js';
+import { rejectString } from '../../basics/realms.js';
 import { crc32 } from './crc32.js';
 
 /*
@@ -48,6 +49,7 @@ export interface SegmentRecord {
  * Encodes one record as a frame.
  * @throws RangeError if the offset or timestamp is not an unsigned 64-bit integer, or the payload
  *   would exceed 2^32-1 bytes.
+ * @throws TypeError if a field is a string.
  */
 export function encodeFrame(record: SegmentRecord): Uint8Array {
   for (const name of ['offset', 'timestamp'] as const) {
@@ -80,6 +82,7 @@ export function encodeFrame(record: SegmentRecord): Uint8Array {
 }
 
 function writeField(frame: Buffer, field: Uint8Array, at: number): number {
+  rejectString('a key, value or header', field);
   frame.writeUInt32BE(field.length, at);
   frame.set(field, at + 4);
   return at + 4 + field.length;
@@ -91,6 +94,7 @@ function writeField(frame: Buffer, field: Uint8Array, at: number): number {
  * @returns `null` if a field extends past the payload (`bad_payload`).
  */
 export function decodePayload(payload: Uint8Array): SegmentRecord | null {
+  rejectString('a payload', payload);
   if (payload.length < MIN_PAYLOAD_BYTES) return null;
   const view = Buffer.from(payload.buffer, payload.byteOffset, payload.length);
   let at = KEY_LENGTH_AT;

@@ -1,3 +1,5 @@
+import { rejectString } from '../../basics/realms.js';
+
 /**
  * Random access to a file's bytes. Lets pure code read files without depending on the disk layer.
  */
@@ -13,6 +15,7 @@ export interface ByteSource {
 
 /** A source over bytes in memory. */
 export function memorySource(bytes: Uint8Array): ByteSource {
+  rejectString('a source', bytes);
   return {
     size: bytes.length,
     readInto: (target, position) => {

@@ -1,37 +1,38 @@
 import { basename } from 'node:path';
 import type { Interruptible } from '../../basics/interruptible.js';
+import { isBytes } from '../../basics/realms.js';
 import type { Disk } from '../../disk/disk.js';
 import { requireUnchanged, type FileSource } from '../../disk/file-source.js';
-import { StorageError, isMissing } from '../../errors.js';
-import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
-import { manifestPath, sidecarPath } from '../../format/layout/names.js';
-import { mapPositions } from '../../format/scan/walk.js';
-import { FileContent } from '../../format/sidecar/file-manifest.js';
-import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
-import { isDamage, type TailClass } from '../../format/scan/tail.js';
-import { readLogFile } from '../../format/scan/read-log-file.js';
-import type { FileChange } from '../../policy/changes/copy-change.js';
-import type { ManifestStatus } from '../../policy/findings/file-facts.js';
-import { requireUntouched, type WriteOptions } from '../../engine/commit/change-copy.js';
 import { applyFileChanges } from '../../engine/commit/apply-file-changes.js';
+import { requireUntouched, type WriteOptions } from '../../engine/commit/change-copy.js';
+import type { Previewed } from '../../engine/commit/preview.js';
+import { occupied, requireSpace, writeOf, type SpaceNeed } from '../../engine/commit/space.js';
+import type { WriteSession } from '../../engine/commit/write-session.js';
+import { listPlace, placeOf, volumeOfTarget } from '../../engine/copies/copy-targets.js';
 import { sizeOf, type FileTarget } from '../../engine/copies/file-targets.js';
-import {
-  findManifest,
-  isBadManifest,
-  manifestStatus,
-  endInManifest,
-} from '../../engine/reading/check-manifest.js';
 import {
   builderLike,
   findIndex,
   validateIndex,
   endInIndex,
 } from '../../engine/reading/check-index.js';
-import { listPlace, placeOf, volumeOfTarget } from '../../engine/copies/copy-targets.js';
+import {
+  findManifest,
+  isBadManifest,
+  manifestStatus,
+  endInManifest,
+} from '../../engine/reading/check-manifest.js';
 import { withLogFile } from '../../engine/reading/scan-log-file.js';
-import type { WriteSession } from '../../engine/commit/write-session.js';
-import type { Previewed } from '../../engine/commit/preview.js';
-import { occupied, requireSpace, writeOf, type SpaceNeed } from '../../engine/commit/space.js';
+import { StorageError, isMissing } from '../../errors.js';
+import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
+import { manifestPath, sidecarPath } from '../../format/layout/names.js';
+import { readLogFile } from '../../format/scan/read-log-file.js';
+import { isDamage, type TailClass } from '../../format/scan/tail.js';
+import { mapPositions } from '../../format/scan/walk.js';
+import { FileContent } from '../../format/sidecar/file-manifest.js';
+import { DEFAULT_INDEX_INTERVAL, SidecarBuilder } from '../../format/sidecar/sidecar.js';
+import type { FileChange } from '../../policy/changes/copy-change.js';
+import type { ManifestStatus } from '../../policy/findings/file-facts.js';
 
 export interface ReindexOptions extends WriteOptions, Previewed {
   /**
@@ -195,7 +196,7 @@ function* assessSidecarSteps(
 ): Interruptible<Pick<ReindexedFile, 'state' | 'entries'>> {
   const index = findIndex(disk, path, source.size);
   if (index instanceof StorageError && isMissing(index)) return { state: 'missing', entries: null };
-  if (index instanceof Uint8Array && rebuilt.hasBytes(index)) {
+  if (isBytes(index) && rebuilt.hasBytes(index)) {
     return { state: 'ok', entries: rebuilt.entries };
   }
   const matchingBuilder = builderLike(index);

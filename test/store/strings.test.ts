@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { SegmentStore, decodePayload, memorySource, segmentFiles } from '../../src/index.js';
+import { tempDirectory } from '../helpers/disk/temp.js';
+
+const BYTES = Buffer.from('paid');
+const TEXT = 'paid' as unknown as Uint8Array;
+const RECORD = { timestamp: 1n, key: null, value: BYTES, headers: [] };
+
+test.each([
+  ['key', { key: TEXT }],
+  ['value', { value: TEXT }],
+  ['header key', { headers: [{ key: TEXT, value: BYTES }] }],
+  ['header value', { headers: [{ key: BYTES, value: TEXT }] }],
+])('append refuses a string as a %s, and stores nothing', (_, field) => {
+  const store = SegmentStore.open(segmentFiles(tempDirectory(), 0n));
+  expect(() => store.append({ ...RECORD, ...field })).toThrow(TypeError);
+  expect(store.append(RECORD)).toEqual({ kind: 'appended', offset: 0n });
+  store.close();
+});
+
+test.each([memorySource, decodePayload])('%o refuses a string', (read) => {
+  expect(() => read(TEXT)).toThrow('must be bytes');
+});
