@@ -12,7 +12,7 @@ import type { OutputOptions } from './options/common.js';
 import type { ClusterOptions } from './options/nodes.js';
 import {
   printResult,
-  reportProblems,
+  reportProblemsAndRefusals,
   viewOf,
   type Printable,
   type WithProblems,
@@ -65,9 +65,9 @@ export async function confirmAndRun<End extends WithProblems>(
   // Hosts check their own quarantines.
   if (options.apply && typeof quarantine === 'string' && !isRemote(options.cluster))
     warnOfVolatileQuarantine(context, quarantine, logPaths);
-  const { preview, wasShown = false } =
+  const { preview, text } =
     options.apply && !options.yes ? await confirm(context, options, command) : {};
-  const shown = { ...options, wasPreviewed: wasShown && process.stdout.isTTY };
+  const shown = { ...options, previewText: process.stdout.isTTY ? text : undefined };
 
   // Buffer the output so that a slow or closed pipe cannot stall the changes.
   const result = writes ? new BufferedResult() : undefined;
@@ -91,7 +91,12 @@ export async function confirmAndRun<End extends WithProblems>(
   await result?.writeTo(context.output);
   if (!end) return null;
   if (!writes && command.changes(end) > 0) context.raise(1);
-  reportProblems(context, end.errors, options.json ? undefined : command.errorsBesideText?.(end));
+  await reportProblemsAndRefusals(
+    context,
+    options,
+    end.errors,
+    options.json ? undefined : command.errorsBesideText?.(end),
+  );
   return end;
 }
 
@@ -110,7 +115,7 @@ async function confirm<End>(
   context: Context,
   options: ConfirmOptions,
   command: PreviewableRun<End>,
-): Promise<{ readonly preview?: Preview; readonly wasShown?: boolean }> {
+): Promise<{ readonly preview?: Preview; readonly text?: string }> {
   const terminal = confirmingTerminal(context.disk);
   if (!terminal) {
     if (options.hasQuarantine !== false) return {};
@@ -125,10 +130,14 @@ async function confirm<End>(
   const print = await command.run(false, preview);
   const end = await print({ sink, form, raise: () => undefined });
   if (end === null || command.changes(end) === 0) return { preview };
-  await sink.writeTo({ result: (text) => Promise.resolve(void terminal.write(text)) });
+  let text = '';
+  await sink.writeTo({
+    result: (chunk) => Promise.resolve(void (text += Buffer.from(chunk).toString())),
+  });
+  terminal.write(text);
   if (!(await ask(command.question(command.changes(end), end), terminal)))
     throw new RefusedError('EDECLINED', 'nothing was changed');
-  return { preview, wasShown: true };
+  return { preview, text };
 }
 
 /** On interrupt, warns that files may have changed. Returns a function that cancels the warning. */

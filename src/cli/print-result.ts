@@ -1,6 +1,7 @@
-import type { ExitCode } from '../errors.js';
-import type { AnswerStream } from '../engine/runtime/stream.js';
 import { JsonPage, renderJson } from '../basics/json-output.js';
+import { adviceOf } from '../engine/runtime/problem.js';
+import type { AnswerStream } from '../engine/runtime/stream.js';
+import type { ExitCode } from '../errors.js';
 import type { Page, RunView } from '../output/page.js';
 import { ResultWriter, type ResultSink } from '../output/result-writer.js';
 import type { Context } from './context.js';
@@ -81,7 +82,7 @@ export function streamedResult<Item extends object, End extends object>(
   };
 }
 
-type ViewOptions = OutputOptions & Partial<QuarantineOptions> & Pick<RunView, 'wasPreviewed'>;
+type ViewOptions = OutputOptions & Partial<QuarantineOptions> & Pick<RunView, 'previewText'>;
 
 /** Prints a result as JSON (`--json`) or as text. */
 export async function printResult<End>(
@@ -100,8 +101,8 @@ export async function viewOf(
   stream: NodeJS.WriteStream,
 ): Promise<RunView> {
   const style = await context.style(options, stream);
-  const { hasQuarantine, wasPreviewed = false } = options;
-  return { call: context.call, style, wasPreviewed, quarantineDisabled: hasQuarantine === false };
+  const { hasQuarantine, previewText } = options;
+  return { call: context.call, style, previewText, quarantineDisabled: hasQuarantine === false };
 }
 
 /**
@@ -118,4 +119,24 @@ export function reportProblems(
   for (const message of new Set(unlisted.map((problem) => problem.message))) {
     context.output.error(message);
   }
+}
+
+/** Like `reportProblems`, for a command that the write gate can refuse. With `--json`, each error stays one line. */
+export async function reportProblemsAndRefusals(
+  context: Context,
+  options: OutputOptions,
+  problems: readonly ItemProblem[],
+  unlisted = problems,
+): Promise<void> {
+  const refusals = options.json ? [] : unlisted.flatMap((problem) => adviceOf(problem) ?? []);
+  if (refusals.length === 0) return reportProblems(context, problems, unlisted);
+  reportProblems(
+    context,
+    problems,
+    unlisted.filter((problem) => !adviceOf(problem)),
+  );
+  const { renderRefusals } = await import('../output/refusal-text.js');
+  context.output.errorPage(
+    renderRefusals(refusals, await viewOf(context, options, process.stderr)),
+  );
 }

@@ -75,10 +75,14 @@ export function planCommandLine(call: CommandCall): string | null {
 }
 
 /** Like `planCommandLine`, for a call whose operands are volumes or log directories. */
-export function planTargetsCommandLine(call: CommandCall, directory: string): string {
+export function planTargetsCommandLine(
+  call: CommandCall,
+  directory: string,
+  additions: readonly GivenOption[],
+): string {
   const options = inputsOf(call, ['--node', '--ignore-format', '--sudo', '--remote-program']);
   const out = { ...PLAN_OUT, value: join(directory, PLAN_OUT.value) };
-  return renderCommand({ ...call, name: 'diagnose', options: [...options, out] });
+  return renderCommand({ ...call, name: 'diagnose', options: [...options, ...additions, out] });
 }
 
 /** Returns the `inspect` command that shows corruption in the call's log directories. */

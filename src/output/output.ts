@@ -1,6 +1,6 @@
-import { StorageError } from '../errors.js';
-import { nextEventLoopTurn } from '../engine/runtime/event-loop.js';
 import { safeText } from '../basics/safe-text.js';
+import { nextEventLoopTurn } from '../engine/runtime/event-loop.js';
+import { StorageError } from '../errors.js';
 import { proseColumns } from './style.js';
 import { wrap } from './words.js';
 
@@ -72,6 +72,11 @@ export class Output {
   /** Prints an escaped one-line error to stderr. */
   error(text: string): void {
     this.aroundMessage(() => this.#stderr.write(`malachi: ${safeText(text)}\n`));
+  }
+
+  /** Prints rendered errors to stderr. The caller must have escaped them. */
+  errorPage(text: string): void {
+    this.aroundMessage(() => this.#stderr.write(text));
   }
 
   /** Flushes stdout. @throws StorageError if a write failed, for example with `ENOSPC`. */

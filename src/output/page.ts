@@ -14,8 +14,8 @@ export interface RunView {
   readonly style: Style;
   /** A confirmation prompt follows, so the --apply command is not suggested. */
   readonly willPrompt?: boolean;
-  /** The operator has seen the rows in a preview on the same terminal. */
-  readonly wasPreviewed?: boolean;
+  /** The preview that the operator has just seen on the same terminal. */
+  readonly previewText?: string | undefined;
   /** Quarantine is disabled, so removed data cannot be restored. */
   readonly quarantineDisabled?: boolean;
 }

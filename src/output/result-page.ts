@@ -17,15 +17,15 @@ export interface ResultParts {
 }
 
 /** A reading command has no `applied`. */
-export type ResultView = Pick<ChangeView, 'style' | 'willPrompt' | 'wasPreviewed'> &
+export type ResultView = Pick<ChangeView, 'style' | 'willPrompt' | 'previewText'> &
   Partial<Pick<ChangeView, 'applied'>>;
 
-/** A prompt repeats the verdict in place of the next command. The result after it omits the rows. */
+/** A prompt repeats the verdict in place of the next command. The result after it omits the rows, and any unchanged exception. */
 export function renderResult(parts: ResultParts, view: ResultView): string {
   const verdict = verdictText(parts, view);
   const { rows } = parts;
   const closing = closingText(parts, view);
-  if (!rows || view.wasPreviewed) return verdict + closing;
+  if (!rows || view.previewText) return verdict + closing;
   return joinSections([verdict, rows, closing, view.willPrompt ? verdict : '']);
 }
 
@@ -41,7 +41,11 @@ function verdictText({ verdict }: ResultParts, { applied, willPrompt, style }: R
 }
 
 function closingText({ exceptions = '', undo, next = '' }: ResultParts, view: ResultView): string {
-  return exceptions + undoText(undo, view) + (view.willPrompt ? '' : next);
+  // An exception is a paragraph with any indented lines after it.
+  const unseen = exceptions
+    .split(/(?<=\.\n)(?=\S)/)
+    .filter((text) => !view.previewText?.includes(text));
+  return unseen.join('') + undoText(undo, view) + (view.willPrompt ? '' : next);
 }
 
 function undoText(run: UndoableRun | undefined, { style }: ResultView): string {

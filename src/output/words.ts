@@ -78,8 +78,9 @@ export function lowerFirst(text: string): string {
   return text.charAt(0).toLowerCase() + text.slice(1);
 }
 
+/** A snapshot may merely omit these segments, so the text claims no more than that. */
 export function leftoversText(segments: readonly string[]): string {
-  return `Expired, and left for the nodes to delete: ${listOrCount(segments, 'segment')}.`;
+  return `Not in the metadata, and presumed expired: ${listOrCount(segments, 'segment')}.`;
 }
 
 const MAX_IGNORED_FILES = 3;

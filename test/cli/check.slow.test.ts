@@ -1,6 +1,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   readFileSync,
@@ -11,8 +12,8 @@ import {
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { bareEnvironment, bin, malachi, parseResult } from '../helpers/cli/cli.js';
-import { fixtures, goldenRoot } from '../helpers/clusters/golden.js';
 import { validateDocument, schemaViolations } from '../helpers/cli/schema.js';
+import { fixtures, goldenRoot } from '../helpers/clusters/golden.js';
 import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
 import { treeState } from '../helpers/disk/tree-state.js';
 
@@ -238,17 +239,16 @@ test('warns of a case without log files, and does not update it', () => {
   expect(treeState(directory)).toEqual(before);
 });
 
-test.each(['inspect', 'recover'])(
-  '%s passes with a stale lock in the data of a case',
-  (command) => {
-    const directory = tempCopy(join(fixtures, 'incident'));
-    symlinkSync('{"pid":1,"host":"elsewhere"}', join(directory, 'n3/malachi-toolkit.lock.1'));
-    const args = [command, 'n3'];
-    const exit = malachi(args, { cwd: directory }).status;
-    writeFileSync(join(directory, 'case.json'), JSON.stringify({ args, exit }));
-    expect(malachi(['check', directory])).toMatchObject({ status: 0, stderr: '' });
-  },
-);
+test.each([
+  ['inspect', 1],
+  ['recover', 4],
+])('a case of %s exits %i with a stale lock in its data', (command, exit) => {
+  const directory = tempCopy(join(fixtures, 'incident'));
+  symlinkSync('{"pid":1,"host":"elsewhere"}', join(directory, 'n3/malachi-toolkit.lock.1'));
+  const args = [command, 'n3'];
+  writeFileSync(join(directory, 'case.json'), JSON.stringify({ args, exit }));
+  expect(malachi(['check', directory])).toMatchObject({ status: 0, stderr: '' });
+});
 
 test('writes a JUnit report to a new directory or an empty file', () => {
   const directory = casesOf({ right });
@@ -392,4 +392,25 @@ test.runIf(process.platform === 'linux')('exits 3 if it cannot spawn a process',
   const unable = runs.find(({ stderr }) => stderr.includes('could not be started'));
   expect(unable?.status).toBe(3);
   expect(unable?.stderr).toMatch(/^malachi: .*: a process could not be started: .*EMFILE\n$/);
+});
+
+test('updates a case that keeps its inventories in a folder', () => {
+  const args = [
+    'plan-overrun',
+    '--json',
+    '--metadata',
+    'metadata.json',
+    '--inventory',
+    'saved/all.json',
+  ];
+  const directory = casesOf({ a: { args, exit: 1, json: { unsettled: 99 } } });
+  cpSync(join(fixtures, 'incident/metadata.json'), join(directory, 'a/metadata.json'));
+  cpSync(
+    join(fixtures, 'released/documents/4bbea59b-inventory.json'),
+    join(directory, 'a/saved/all.json'),
+  );
+  expect(checkJson(directory, '--update')).toMatchObject({
+    stderr: '',
+    answer: { cases: [{ status: 'updated' }] },
+  });
 });

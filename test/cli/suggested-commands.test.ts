@@ -2,12 +2,12 @@ import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, writeFileSync }
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { malachi } from '../helpers/cli/cli.js';
-import { encodeIndex, framesOf, writeLog } from '../helpers/clusters/log-files.js';
-import { golden, LOG } from '../helpers/operations/inspecting.js';
-import { jsonText, sealedJson, topicJson } from '../helpers/clusters/snapshots.js';
 import { runCommandLine, suggestedCommands } from '../helpers/cli/shell.js';
+import { encodeIndex, framesOf, writeLog } from '../helpers/clusters/log-files.js';
+import { jsonText, sealedJson, topicJson } from '../helpers/clusters/snapshots.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 import { readTree } from '../helpers/disk/tree.js';
+import { golden, LOG } from '../helpers/operations/inspecting.js';
 
 /** Includes names that break a command unless they are quoted correctly. */
 const NAMES = ['plain', '-rf', "o'neil & $(touch hit)\n\u202etxt"];
@@ -82,17 +82,17 @@ describe.each(NAMES)('in a directory named %j', (name) => {
     }
   });
 
-  test.each(['.', 'events-r0-s1'])('salvage from %s writes outside the log directory', (at) => {
+  test.each([
+    ['.', 'plan.json'],
+    ['events-r0-s1', 'rescued'],
+  ])('the next step from %s writes %s outside the log directory', (at, output) => {
     const place = inNode('rot-middle-frame');
     const cwd = join(place, name, at);
-    // Without Raft state, inspect suggests no plan.
+    // Without Raft state, the plan would need a snapshot.
     mkdirSync(join(place, 'ra/malachi@n1'), { recursive: true });
     const before = readTree(join(place, name));
-    const plans = run(cwd, ['inspect', '.']);
-    const salvage = plans.pop() ?? '';
-    expect(plans).toEqual(at === '.' ? ['malachi diagnose . --plan-out ../plan.json'] : []);
-    for (const line of [salvage, ...plans]) expect(runCommandLine(line, cwd).status).toBe(1);
-    expect(readdirSync(join(place, 'rescued'))).toHaveLength(1);
+    expect(runCommandLine(only(run(cwd, ['inspect', '.'])), cwd).status).toBe(1);
+    expect(readdirSync(place)).toContain(output);
     expect(readTree(join(place, name))).toEqual(before);
   });
 

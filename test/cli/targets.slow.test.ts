@@ -11,7 +11,7 @@ import {
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { readTree } from '../helpers/disk/tree.js';
-import { LOG, REMOTE, volumes } from '../helpers/remote/ssh-volumes.js';
+import { LOG, REMOTE, SKIP_SSH_OPTIONS, volumes } from '../helpers/remote/ssh-volumes.js';
 
 describe('local targets', () => {
   test.each([[['copy']], [['copy/n1', 'copy/n2/log', 'copy/n3']]])(
@@ -123,6 +123,16 @@ describe('remote targets', () => {
       status: 2,
       stderr: expect.stringContaining('cannot determine the node') as string,
     });
+  });
+
+  test.each([
+    ['is down', 'exit 255', true],
+    ['has an outdated agent', 'printf "\\nmalachi-agent 0.1.0\\n"; exit', false],
+  ])('offer --without only for a host that may be lost, if one %s', (_, failure, isOffered) => {
+    const { run, script } = volumes();
+    script('ssh', `${SKIP_SSH_OPTIONS}\ncase $1 in *n3) ${failure};; esac\nshift\neval "$*"`);
+    const { status, stdout } = run('diagnose', ...REMOTE);
+    expect([status, stdout.includes('--without')]).toEqual([3, isOffered]);
   });
 
   test.each([

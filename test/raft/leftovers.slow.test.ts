@@ -111,7 +111,7 @@ test('repair does not prefer a leftover', () => {
 test('settle gives the leftovers one line and no advice', () => {
   const { status, stdout } = cluster('expired-while-down').run('settle v --apply --yes');
   expect(status).toBe(0);
-  expect(stdout).toContain('\nExpired, and left for the nodes to delete: 6 segments.\n');
+  expect(stdout).toContain('\nNot in the metadata, and presumed expired: 6 segments.\n');
   expect(stdout).not.toContain('Refresh');
 });
 

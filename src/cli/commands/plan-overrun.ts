@@ -1,14 +1,14 @@
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { InvalidInputError } from '../../errors.js';
-import { printResult, reportProblems, completeResult } from '../print-result.js';
+import { isRemote } from '../../operations/cluster/cluster.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
-import { warnOfEmptyLogDirs } from '../warnings.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
-import { listOption } from '../options/kinds.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
+import { listOption } from '../options/kinds.js';
 import { OVERRUN_OPTIONS } from '../options/overrun.js';
-import { isRemote } from '../../operations/cluster/cluster.js';
+import { completeResult, printResult, reportProblemsAndRefusals } from '../print-result.js';
+import { warnOfEmptyLogDirs } from '../warnings.js';
 
 const OPTIONS = {
   ...OVERRUN_OPTIONS,
@@ -64,7 +64,7 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
   warnOfEmptyLogDirs(context, options.cluster);
   if (needsAttention(answer)) context.raise(1);
   await printResult(context, options, completeResult({ ...answer, keepUp }, renderOverrunPlan));
-  reportProblems(context, answer.errors);
+  await reportProblemsAndRefusals(context, options, answer.errors);
   if (keepUp && !options.json) output.note(keepUpText(keepUp));
   const { unmatchedOptions } = await import('../../policy/metadata/unmatched-options.js');
   for (const { message } of unmatchedOptions(metadata, options.failed, options.trustMetadata))

@@ -1,23 +1,23 @@
-import type { SettleRequest } from '../../operations/settle/settle.js';
 import { InvalidInputError } from '../../errors.js';
+import { isRemote } from '../../operations/cluster/cluster.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
+import type { SettleRequest } from '../../operations/settle/settle.js';
 import { inputsOf } from '../../output/command-line.js';
 import { count } from '../../output/words.js';
-import { reportProblems, completeResult } from '../print-result.js';
+import { hasOption } from '../../policy/common/command-call.js';
 import { listenerFor } from '../change-warnings.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
+import { confirmAndRun } from '../confirm-and-run.js';
 import type { Context } from '../context.js';
-import { warnOfEmptyLogDirs } from '../warnings.js';
 import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
 import { RUNNER_OPTIONS } from '../options/common.js';
+import { HOST_OPTIONS } from '../options/hosts.js';
 import { flagOption, textOption } from '../options/kinds.js';
 import { requireNodes } from '../options/nodes.js';
-import { HOST_OPTIONS } from '../options/hosts.js';
 import { OVERRUN_OPTIONS } from '../options/overrun.js';
-import { confirmAndRun } from '../confirm-and-run.js';
+import { completeResult, reportProblemsAndRefusals } from '../print-result.js';
 import { startRun } from '../quarantine/start-run.js';
-import { isRemote } from '../../operations/cluster/cluster.js';
-import { hasOption } from '../../policy/common/command-call.js';
+import { warnOfEmptyLogDirs } from '../warnings.js';
 
 /** Planning options, which conflict with a saved batch (`--plan`). */
 const PLANNING = [
@@ -115,7 +115,7 @@ async function runSettle(context: Context, options: Options): Promise<void> {
   });
   if (!end) return;
   const problems = end.results.flatMap(({ error }) => error ?? []);
-  reportProblems(context, problems);
+  await reportProblemsAndRefusals(context, options, problems);
 }
 
 async function settleAnywhere(context: Context, options: Options, request: SettleRequest) {

@@ -1,7 +1,7 @@
 /* The parts that `apply` and `restore PLAN` share. */
+import { wasFinishedHere } from '../../operations/apply/check-hosts.js';
 import { planRunInputs, runPlan, type PlanRun } from '../../operations/apply/run-plan.js';
 import { requireAllHosts, type Cluster } from '../../operations/cluster/cluster.js';
-import { isFinished, readAppliedPlaces } from '../../operations/plan/applied-file.js';
 import { keptPlans, readPlanFile } from '../../operations/plan/plan-file.js';
 import { inputsOf } from '../../output/command-line.js';
 import { errorsBesidePage } from '../../output/diagnosis/remarks.js';
@@ -79,7 +79,7 @@ export async function runPlanCommand(
             copies,
             path,
             runId: record.id,
-            wasFinished: () => isFinished(readAppliedPlaces(context.disk, path, plan.id)),
+            wasFinished: (stored) => wasFinishedHere(context.disk, request, stored),
             replacedPlans: () => keptPlans(context.disk, path),
           }),
         (result) => planRunDocument(result, { goal, call: context.call, runId: record.id }, path),

@@ -10,51 +10,51 @@ import type {
   SealContext,
 } from '../../control-plane/overrun-plan-document.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
+import { compareUtf8 } from '../../control-plane/utf8-order.js';
 import type { Disk } from '../../disk/disk.js';
 import { withFile } from '../../disk/file-source.js';
 import { InvalidInputError, isExpected, orNull } from '../../errors.js';
-import { sealContextOf, withConfirmation } from '../../policy/metadata/check-seal.js';
-import {
-  planOverrun,
-  validateNodeNames,
-  type OverrunPlan,
-  type OverrunPlanOptions,
-} from '../../policy/seal/overrun-plan.js';
-import { problemsOf, type RootOptions, type RootListing } from '../copies/root-listing.js';
-import { withNamedFile } from '../cluster/metadata.js';
-import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
-import { requireOneCluster, type ClusterInput } from '../cluster/one-cluster.js';
-import {
-  readClusterState,
-  type ClusterState,
-  type StateSources,
-} from '../cluster/cluster-state.js';
-import type { Problem } from '../runtime/problem.js';
-import type { Progress } from '../runtime/progress.js';
-import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
-import {
-  blockedByUncertainty,
-  type SkippedCopy,
-  type SkipReason,
-} from '../../policy/seal/skipped-copies.js';
-import { refusalText, type StalenessReason } from '../../policy/metadata/staleness.js';
-import {
-  metadataProblem,
-  withLocalFiles,
-  hiddenFindingProblems,
-  type WithFiles,
-} from '../cluster/cluster-files.js';
-import { readSettlingMarker } from '../commit/intent-markers.js';
 import {
   authorize,
   evidenceOf,
   type SealEvidence,
   type Refusal,
 } from '../../policy/metadata/authorize.js';
-import type { SettlingCopy } from '../../policy/seal/select-copies.js';
-import type { CopyName } from '../../policy/seal/orphaned-fence.js';
-import { compareUtf8 } from '../../control-plane/utf8-order.js';
+import { sealContextOf, withConfirmation } from '../../policy/metadata/check-seal.js';
 import { hiddenBySnapshot } from '../../policy/metadata/hidden-findings.js';
+import { adviceAbout, refusalText, type StalenessReason } from '../../policy/metadata/staleness.js';
+import type { CopyName } from '../../policy/seal/orphaned-fence.js';
+import {
+  planOverrun,
+  validateNodeNames,
+  type OverrunPlan,
+  type OverrunPlanOptions,
+} from '../../policy/seal/overrun-plan.js';
+import type { SettlingCopy } from '../../policy/seal/select-copies.js';
+import {
+  blockedByUncertainty,
+  type SkippedCopy,
+  type SkipReason,
+} from '../../policy/seal/skipped-copies.js';
+import {
+  metadataProblem,
+  withLocalFiles,
+  hiddenFindingProblems,
+  type WithFiles,
+} from '../cluster/cluster-files.js';
+import {
+  readClusterState,
+  type ClusterState,
+  type StateSources,
+} from '../cluster/cluster-state.js';
+import { withNamedFile } from '../cluster/metadata.js';
+import { checkNodeRoots, type NodeRoot } from '../cluster/nodes.js';
+import { requireOneCluster, type ClusterInput } from '../cluster/one-cluster.js';
+import { readSettlingMarker } from '../commit/intent-markers.js';
+import { problemsOf, type RootOptions, type RootListing } from '../copies/root-listing.js';
+import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
+import { withAdvice, type Problem } from '../runtime/problem.js';
+import type { Progress } from '../runtime/progress.js';
 
 export interface OverrunInputs extends RootOptions, StateSources {
   readonly nodes: readonly NodeRoot[];
@@ -178,7 +178,9 @@ function refusalsOf(
 }
 
 function refusalProblems(refusals: ReadonlyMap<string, Refusal>): Problem[] {
-  return [...refusals].map(([segment, { message }]) => metadataProblem(segment, message));
+  return [...refusals].map(([segment, { message, advice }]) =>
+    withAdvice(metadataProblem(segment, message), advice),
+  );
 }
 
 /** Finds the skipped segments that are leftovers, and those that may have been sealed since the metadata was saved. */
@@ -218,7 +220,10 @@ export function planMeasured(
   const failedCopies = new Set(inputs.failed.map(renderCopyKey));
   const batch = planOverrun(snapshot, supplied, { ...inputs, failed: failedCopies });
   const refusals = blockedByUncertainty(snapshot, supplied, failedCopies).map((segment) =>
-    metadataProblem(segment, refusalText(segment, { reason: 'uncertain' }, snapshot)),
+    metadataProblem(
+      segment,
+      refusalText(adviceAbout(segment, { reason: 'uncertain' }, snapshot), snapshot),
+    ),
   );
   const hidden = hiddenBySnapshot(state, inputs.segments, supplied, failedCopies);
   return { ...batch, errors: [...errors, ...refusals, ...hiddenFindingProblems(hidden)] };

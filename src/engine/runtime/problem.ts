@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { MalachiError, StorageError } from '../../errors.js';
+import type { RefusalAdvice } from '../../policy/metadata/staleness.js';
 
 /** An error or finding that affects one item and does not stop the rest of the run. */
 export interface Problem {
@@ -18,6 +19,18 @@ export function toProblem(path: string, error: unknown): Problem {
   // Errors on file descriptors may lack the path.
   const message = error.message.includes(path) ? error.message : `${path}: ${error.message}`;
   return { path, code, message, exitCode };
+}
+
+const ADVICE = new WeakMap<object, RefusalAdvice>();
+
+/** Keeps the parts of a refusal beside its problem. Only the text output needs them, so they are no key of a result. */
+export function withAdvice<T extends object>(problem: T, advice: RefusalAdvice | undefined): T {
+  if (advice) ADVICE.set(problem, advice);
+  return problem;
+}
+
+export function adviceOf(problem: object): RefusalAdvice | undefined {
+  return ADVICE.get(problem);
 }
 
 /** Runs `use`. On an expected error, appends it to `problems` and returns `null`. */

@@ -1,14 +1,24 @@
 /* Checks every host against a plan before any of them is changed. */
 import { basename, dirname, join, resolve } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
-import { pathExists } from '../../disk/durable.js';
 import { shellWord } from '../../basics/safe-text.js';
+import type { Disk } from '../../disk/disk.js';
+import { pathExists } from '../../disk/durable.js';
+import type { ClusterState } from '../../engine/cluster/cluster-state.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
+import type { RaftReplays } from '../../engine/raft/raft-replays.js';
+import { findRaftDirectories, withRaftDirectories } from '../../engine/raft/raft-sources.js';
+import { realPathOf } from '../../engine/raft/read-raft.js';
 import { toProblem, type Problem } from '../../engine/runtime/problem.js';
 import { InvalidInputError } from '../../errors.js';
 import type { CommandCall, GivenOption } from '../../policy/common/command-call.js';
+import type { Permit } from '../../policy/metadata/authorize.js';
+import { legalHoldText } from '../../policy/metadata/staleness.js';
+import { authorizePlan } from '../../policy/plan/authorize-plan.js';
 import { changedCopies } from '../../policy/plan/copy-files.js';
 import type { ClusterPlan, CopyPlan } from '../../policy/plan/plan.js';
+import { checkProcedure, unlockProcedure } from '../../remote/agent/handlers.js';
+import { stalePlan } from '../../remote/agent/planned-root.js';
 import type { Requests, Responses } from '../../remote/messages.js';
 import { hostError } from '../../remote/transport/agent-link.js';
 import { protocolError } from '../../remote/transport/frames.js';
@@ -22,20 +32,16 @@ import {
   type ClusterHosts,
   type HostOutcome,
 } from '../../remote/transport/hosts.js';
-import { loadMetadata, metadataDigest } from '../hosts/cluster-metadata.js';
-import { isSamePlace, readAppliedPlaces, type AppliedPlace } from '../plan/applied-file.js';
-import { checkProcedure, unlockProcedure } from '../../remote/agent/handlers.js';
-import { underOldNames } from '../cluster/node-names.js';
-import { findRaftDirectories, withRaftDirectories } from '../../engine/raft/raft-sources.js';
-import type { ClusterState } from '../../engine/cluster/cluster-state.js';
-import type { RaftReplays } from '../../engine/raft/raft-replays.js';
-import { realPathOf } from '../../engine/raft/read-raft.js';
-import type { Permit } from '../../policy/metadata/authorize.js';
-import { legalHoldText } from '../../policy/metadata/staleness.js';
-import { stalePlan } from '../../remote/agent/planned-root.js';
 import { localNodes } from '../cluster/cluster.js';
-import { authorizePlan } from '../../policy/plan/authorize-plan.js';
+import { underOldNames } from '../cluster/node-names.js';
+import { loadMetadata, metadataDigest } from '../hosts/cluster-metadata.js';
 import { withHostFiles } from '../hosts/host-files.js';
+import {
+  isFinished,
+  isSamePlace,
+  readAppliedPlaces,
+  type AppliedPlace,
+} from '../plan/applied-file.js';
 import { checkSpace } from './check-space.js';
 
 export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
@@ -194,7 +200,7 @@ export async function checkHosts(
 }
 
 /** The plan supplies locations only for local nodes, and only if no cluster was given. */
-export function plannedClusterOf(request: PlanRunRequest): ClusterHosts {
+export function plannedClusterOf(request: Omit<PlanRunRequest, 'apply'>): ClusterHosts {
   const { plan, path } = request;
   const { nodes, hosts } = underOldNames(request, plan.renamedNodes);
   const roots = plan.nodes.map(({ node, root, remote }) => {
@@ -304,9 +310,34 @@ export function appliedPlaceOf(
     quarantine,
   }: CheckedHost,
 ): AppliedPlace {
+  return { node, via: viaOf(request, node), root, quarantine };
+}
+
+function viaOf(request: Omit<PlanRunRequest, 'apply'>, node: string): string[] {
   const access = plannedClusterOf(request).hosts.get(node);
-  const via = !access ? [] : 'ssh' in access ? [access.ssh] : [...access.exec];
-  return { node, via, root, quarantine };
+  return !access ? [] : 'ssh' in access ? [access.ssh] : [...access.exec];
+}
+
+/** Whether a plan was completely applied to the volumes of this run. A rehearsal on a copy does not count. */
+export function wasFinishedHere(
+  disk: Disk,
+  request: Omit<PlanRunRequest, 'apply'>,
+  { path, plan }: Pick<PlanRunRequest, 'path' | 'plan'>,
+): boolean {
+  const { nodes } = plannedClusterOf(request);
+  const isHere = (place: AppliedPlace): boolean => {
+    const via = viaOf(request, place.node);
+    // A place has the resolved path. For another host, only the plan has that.
+    return (via.length > 0 ? [...nodes, ...plan.nodes] : nodes).some(({ node, root }) =>
+      isSamePlace(place, {
+        ...place,
+        node,
+        via,
+        root: via.length > 0 ? root : realPathOf(disk, root),
+      }),
+    );
+  };
+  return isFinished(readAppliedPlaces(disk, path, plan.id)?.filter(isHere) ?? null);
 }
 
 /** An undo reads one quarantine, so a plan must not be resumed with another. */

@@ -4,7 +4,12 @@ import type { Disk } from '../../disk/disk.js';
 import { pathExists, realDirectory } from '../../disk/durable.js';
 import { isLockName } from '../../disk/lock.js';
 import { isStorageError, orNull } from '../../errors.js';
-import { matchesLogGlob } from '../../format/layout/names.js';
+import {
+  FORMAT_MARKER,
+  isSegmentName,
+  matchesLogGlob,
+  parseCopyFileName,
+} from '../../format/layout/names.js';
 import type { CheckCase } from './case-file.js';
 
 const COMMANDS_WITHOUT_LOGS = ['check', 'explain', 'fixture', 'metadata', 'quarantine'];
@@ -19,8 +24,8 @@ export function isFileOfCase(disk: Disk, directory: string, path: string): boole
 }
 
 /**
- * Whether a case has data directories, but no log file in its own directory or in any path that it
- * names. A case without data directories may read inventories or other hosts.
+ * Whether a case has log directories, but no log file in its own directory or in any path that it
+ * names. A case without log directories may read inventories or other hosts.
  */
 export function lacksLogFiles(disk: Disk, directory: string, { args, copy }: CheckCase): boolean {
   if (COMMANDS_WITHOUT_LOGS.some((command) => command === args[0])) return false;
@@ -34,9 +39,20 @@ export function lacksLogFiles(disk: Disk, directory: string, { args, copy }: Che
   ];
   const directories = data.filter(isDirectory);
   return (
-    directories.length > 0 &&
+    directories.some((path) => expectsLogs(disk, path)) &&
     !data.some((path) => isLogData(path) && pathExists(disk, path)) &&
     !directories.some((path) => mayContainLogs(disk, path))
+  );
+}
+
+/** Whether a tree has what remains of a log directory once `.gitignore` has removed its log files. */
+function expectsLogs(disk: Disk, directory: string): boolean {
+  if (isSegmentName(basename(directory))) return true;
+  const entries = orNull(() => disk.readDirectory(directory), isStorageError) ?? [];
+  return entries.some(({ name, kind }) =>
+    kind === 'directory'
+      ? expectsLogs(disk, join(directory, name))
+      : name === FORMAT_MARKER || parseCopyFileName(name) !== null,
   );
 }
 

@@ -279,6 +279,7 @@ function stepInputs(
       ...errors.map(({ message }) => message),
     ],
     hasAgents: hosts !== undefined,
+    hasOutdatedAgent: hosts?.failures.some(({ hasOtherBuild }) => hasOtherBuild) === true,
     failedHosts: hosts?.failures.map(({ name }) => name) ?? [],
     snapshot,
     consumerGroups,

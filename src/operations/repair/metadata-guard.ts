@@ -1,20 +1,24 @@
 /* Applies the verdicts of `authorize` to the planned repairs. */
 import { larger } from '../../basics/bigints.js';
 import type { Disk } from '../../disk/disk.js';
-import { authorize, type SealEvidence, type KnownState } from '../../policy/metadata/authorize.js';
-import { NOTHING_TO_REBUILD } from '../../engine/assess/segment-rebuild.js';
 import type { RepairTask } from '../../engine/assess/repair-task.js';
+import { NOTHING_TO_REBUILD } from '../../engine/assess/segment-rebuild.js';
 import { metadataProblem, hiddenFindingProblems } from '../../engine/cluster/cluster-files.js';
-import { pendingSegmentOf, type PendingSegment } from './segment-result.js';
-import { jobFor, repairJob } from './repair-job.js';
 import { runEachInProcess } from '../../engine/runtime/jobs.js';
-import { segmentTargetOf } from '../../policy/model/assessment-request.js';
-import { FETCH_COMMAND } from '../../policy/common/command-call.js';
+import { withAdvice, type Problem } from '../../engine/runtime/problem.js';
+import { authorize, type SealEvidence, type KnownState } from '../../policy/metadata/authorize.js';
 import { ownEntryOf } from '../../policy/metadata/contradictions.js';
-import { OMIT_METADATA } from '../../policy/metadata/staleness.js';
 import { differingSegments } from '../../policy/metadata/hidden-findings.js';
+import {
+  NEWER_METADATA_TEXT,
+  OMIT_METADATA,
+  wayToNewerMetadata,
+  type RefusalAdvice,
+} from '../../policy/metadata/staleness.js';
+import { segmentTargetOf } from '../../policy/model/assessment-request.js';
 import { chooseNames, tasksOf, type TaskInputs } from './plan-tasks.js';
-import type { Problem } from '../../engine/runtime/problem.js';
+import { jobFor, repairJob } from './repair-job.js';
+import { pendingSegmentOf, type PendingSegment } from './segment-result.js';
 
 export interface GuardOptions {
   /** The segments that the operator has selected. */
@@ -40,7 +44,7 @@ export function guardRepair(
   if (unlisted && unlisted !== 'leftover') {
     const advice = ownEntryOf(segment, own)
       ? OMIT_METADATA
-      : `Refresh the metadata with ${FETCH_COMMAND}`;
+      : NEWER_METADATA_TEXT[wayToNewerMetadata(snapshot)];
     return withheld(pending, `${segment} is not in the metadata and was not checked. ${advice}`);
   }
   if (entry && unlisted) return skip('all of its records were purged');
@@ -62,7 +66,11 @@ export function guardRepair(
   });
   if (verdict.kind === 'refused') {
     const problems = [...pending.problems, ...copies.flatMap(({ error }) => error ?? [])];
-    return withheld({ ...skip('the metadata may be stale'), problems }, verdict.message);
+    return withheld(
+      { ...skip('the metadata may be stale'), problems },
+      verdict.message,
+      verdict.advice,
+    );
   }
   if (verdict.legalHold !== null && hasChanges) legalHold?.(verdict.legalHold);
   return { ...reported, permit: verdict.permit };
@@ -153,13 +161,24 @@ function needsRepair({ segment }: PendingSegment): boolean {
   return segment.copies.some(({ outcome }) => outcome !== 'whole' && outcome !== 'skipped');
 }
 
-function withheld(pending: PendingSegment, message: string): PendingSegment {
-  return { ...withProblem(pending, message), isWithheld: true };
+function withheld(
+  pending: PendingSegment,
+  message: string,
+  advice?: RefusalAdvice,
+): PendingSegment {
+  return { ...withProblem(pending, message, advice), isWithheld: true };
 }
 
-function withProblem(pending: PendingSegment, message: string): PendingSegment {
+function withProblem(
+  pending: PendingSegment,
+  message: string,
+  advice?: RefusalAdvice,
+): PendingSegment {
   return {
     ...pending,
-    problems: [...pending.problems, metadataProblem(pending.segment.segment, message)],
+    problems: [
+      ...pending.problems,
+      withAdvice(metadataProblem(pending.segment.segment, message), advice),
+    ],
   };
 }

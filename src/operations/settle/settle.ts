@@ -18,7 +18,7 @@ import type { Previewed } from '../../engine/commit/preview.js';
 import { WriteSession, type SessionListener } from '../../engine/commit/write-session.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
-import { toProblem, type Problem } from '../../engine/runtime/problem.js';
+import { toProblem, withAdvice, type Problem } from '../../engine/runtime/problem.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import { authorize, type SealEvidence } from '../../policy/metadata/authorize.js';
 import { unownedAfter } from '../../policy/metadata/check-seal.js';
@@ -151,6 +151,13 @@ export async function settleCluster(
     return { copy, permit: verdict.permit };
   });
   const { results, errors } = await cluster.seal(items);
+  // A host returns its own copy of a refusal, so the advice is attached here.
+  const verdictOn = new Map(verdicts.map(({ copy, verdict }) => [copyName(copy), verdict]));
+  for (const result of results) {
+    const verdict = verdictOn.get(copyName(result));
+    if (verdict?.kind === 'refused' && result.error?.code === 'EMETADATA')
+      withAdvice(result.error, verdict.advice);
+  }
   const outcomes = results.map(({ outcome }) => outcome);
   return {
     applied: apply,

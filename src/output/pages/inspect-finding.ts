@@ -1,15 +1,15 @@
 import { dirname } from 'node:path';
+import { safeText } from '../../basics/safe-text.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
 import { describeOtherRules } from '../../policy/findings/files.js';
-import { findingsIn } from '../../policy/findings/kinds.js';
 import { WARNING, displayName } from '../../policy/findings/finding.js';
-import type { SegmentGap } from '../../policy/model/copy-holding.js';
+import { findingsIn } from '../../policy/findings/kinds.js';
 import { gapText } from '../../policy/findings/logs.js';
+import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { renderHexView } from '../hex-view.js';
-import { paragraph, indented, suggestCommand } from '../prose.js';
-import { safeText } from '../../basics/safe-text.js';
+import { paragraph, indented } from '../prose.js';
 import { proseColumns, type Style } from '../style.js';
-import { shortList, wrap } from '../words.js';
+import { wrap } from '../words.js';
 
 /** Returns the colour for a tail class. Callers also print the class name. */
 export function paintState(
@@ -50,39 +50,3 @@ export function renderGap(gap: SegmentGap, style: Style): string {
 }
 
 const INDENT = '  ';
-
-/** Limit for the repair advice. Every finding is listed above it. */
-const SHOWN_SEGMENTS = 10;
-
-/**
- * Says once how to check the sealed sizes and how to repair the segments.
- *
- * @param planLine the command that plans a repair; `null` if only single files or copies were inspected.
- * @param lacksMetadata that command would find no metadata, and only the operator knows where a snapshot is.
- */
-export function renderAdvice(
-  segments: readonly string[],
-  planLine: string | null,
-  lacksMetadata: boolean,
-  style: Style,
-): string {
-  const repair = `To repair ${safeText(shortList(segments, SHOWN_SEGMENTS))} from intact records on other replicas`;
-  if (!lacksMetadata && planLine !== null) {
-    const purpose =
-      segments.length > 0
-        ? `${repair}, and to check the sizes`
-        : 'To check the sizes against the Raft state and plan any repair';
-    return suggestCommand(`${purpose}, with the nodes stopped`, planLine, style);
-  }
-  const check = planLine === null ? '' : paragraph(CHECK_WITH_SNAPSHOT, style);
-  if (segments.length === 0) return check;
-  const inputs = lacksMetadata
-    ? 'log directories of all nodes, --metadata FILE'
-    : 'volumes of all nodes';
-  const how = `stop the nodes and run malachi diagnose with the ${inputs} and --plan-out plan.json`;
-  return check + paragraph(`${repair}, ${how}.`, style);
-}
-
-const CHECK_WITH_SNAPSHOT =
-  'To check the sizes, run malachi plan-overrun with the same paths and a snapshot as --metadata FILE. ' +
-  'Add --partial if a node is missing.';

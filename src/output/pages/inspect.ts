@@ -1,25 +1,32 @@
 import { basename, dirname, relative, resolve } from 'node:path';
 import { itemAt } from '../../basics/lists.js';
-import { parseSegmentName } from '../../format/layout/names.js';
-import { renderCommand } from '../../policy/common/command-call.js';
-import { planTargetsCommandLine } from '../command-line.js';
-import type { RunView } from '../page.js';
+import { safeText } from '../../basics/safe-text.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
+import { parseSegmentName } from '../../format/layout/names.js';
 import { hasFinding, type InspectionEnd } from '../../operations/inspect/inspect.js';
 import type { TopicTotal } from '../../operations/inspect/topic-totals.js';
-import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findings/kinds.js';
+import { renderCommand } from '../../policy/common/command-call.js';
 import { hasRecordsAfterCorruption } from '../../policy/findings/files.js';
 import { displayName } from '../../policy/findings/finding.js';
+import { FILE_FINDINGS, FILE_FINDING_KEYS, findingsIn } from '../../policy/findings/kinds.js';
 import { placeholderLines, type PlaceholderRange } from '../../policy/findings/placeholders.js';
-import { breakdown, paragraphs, suggestCommands } from '../prose.js';
+import { planTargetsCommandLine } from '../command-line.js';
+import type { RunView } from '../page.js';
+import { breakdown, paragraph, paragraphs, suggestCommands } from '../prose.js';
 import { renderStreamEnd } from '../result-page.js';
-import { FILE_COLUMNS, renderTable, type Cell, type Column } from '../table.js';
-import { paintState, renderFinding, renderGap, renderAdvice } from './inspect-finding.js';
 import { salvageLine, type RenderCall } from '../salvage-line.js';
-import { RootTables } from './root-tables.js';
-import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
-import { count, number, sentenceList, abbreviateDistinct, ignoredFilesRemarks } from '../words.js';
+import { FILE_COLUMNS, renderTable, type Cell, type Column } from '../table.js';
+import {
+  abbreviateDistinct,
+  count,
+  ignoredFilesRemarks,
+  number,
+  sentenceList,
+  shortList,
+} from '../words.js';
+import { paintState, renderFinding, renderGap } from './inspect-finding.js';
+import { RootTables } from './root-tables.js';
 
 const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
@@ -40,7 +47,7 @@ const TOPIC_COLUMNS: readonly Column[] = [
 /** `lacksMetadata` is set if `diagnose` would find no metadata for the same operands. */
 type InspectionView = RunView & { readonly lacksMetadata?: boolean };
 
-/** Text output of `inspect`: a table per log directory, a paragraph per finding, then totals. */
+/** Text output of `inspect`: a table per log directory, a paragraph per finding, the totals and one next step. */
 export class InspectionPage {
   readonly #view: InspectionView;
   readonly #operands: ReadonlySet<string>;
@@ -101,38 +108,56 @@ export class InspectionPage {
   }
 
   end(end: InspectionEnd): string {
-    const { call, style, lacksMetadata = false } = this.#view;
-    const planLine =
-      this.#hasSegments && !this.#hasPartialOperand
-        ? planTargetsCommandLine(call, planDirectory([...this.#roots]))
-        : null;
+    const { style } = this.#view;
+    const hasVolumes = this.#hasSegments && !this.#hasPartialOperand;
     const remarks = [
       ...placeholderLines(this.#placeholders),
       ...ignoredFilesRemarks(end.ignoredFiles),
-      ...(planLine === null ? [] : [lacksMetadata ? `${UNCHECKED} ${NO_RAFT}` : UNCHECKED]),
+      ...(hasVolumes ? [UNCHECKED] : []),
     ];
     for (const { before } of end.gaps) this.#toRepair.add(basename(dirname(before)));
     const gaps = end.gaps.map((gap) => renderGap(gap, style)).join('');
-    const next =
-      renderAdvice([...this.#toRepair], planLine, lacksMetadata, style) +
-      suggestCommands(
-        'Without another copy, extract the intact records',
-        this.#salvageLines,
-        style,
-      ) +
-      suggestCommands('To rebuild the indexes', this.#reindexLines, style);
     const exceptions = this.#findings + gaps + paragraphs(remarks, style);
     return (
       (this.#tables ? this.#tables.end() : '') +
       renderTopics(end.topics ?? [], style) +
       renderMaps(this.#mapped, style) +
-      renderStreamEnd({ verdict: verdictOf(end, style), exceptions, next }, { style })
+      renderStreamEnd({ verdict: verdictOf(end, style), exceptions }, { style }) +
+      this.#nextStep(hasVolumes)
     );
+  }
+
+  /** The one step that matters most: restoring records, then rebuilding indexes, then checking the sizes. */
+  #nextStep(hasVolumes: boolean): string {
+    const { call, style, lacksMetadata = false } = this.#view;
+    const segments = safeText(shortList([...this.#toRepair], SHOWN_SEGMENTS));
+    const needsRepair = this.#toRepair.size > 0;
+    if (!needsRepair && (this.#reindexLines.length > 0 || !hasVolumes))
+      return suggestCommands('To rebuild the indexes', this.#reindexLines, style);
+    if (!hasVolumes)
+      return (
+        paragraph(
+          `To repair ${segments} from intact records on other replicas, stop the nodes and inspect all their volumes.`,
+          style,
+        ) +
+        suggestCommands(
+          'Without another copy, extract the intact records',
+          this.#salvageLines,
+          style,
+        )
+      );
+    const purpose = needsRepair ? `To repair ${segments}` : 'To check the sizes';
+    // Without Raft state, only the operator knows where a snapshot is.
+    const inputs = lacksMetadata ? 'all their volumes and a snapshot' : 'all their volumes';
+    const snapshot = lacksMetadata ? [{ flag: '--metadata', value: 'FILE' }] : [];
+    const line = planTargetsCommandLine(call, planDirectory([...this.#roots]), snapshot);
+    return suggestCommands(`${purpose}, stop the nodes. Give ${inputs}`, [line], style);
   }
 }
 
 const UNCHECKED = 'Sealed sizes were not checked: a clean copy can still be overrun or short.';
-const NO_RAFT = 'No Raft state was found.';
+/** Limit for the repair advice. Every finding is listed above it. */
+const SHOWN_SEGMENTS = 10;
 
 /** Where a plan can be written: a log directory cannot hold one. */
 function planDirectory(roots: readonly string[]): string {

@@ -1,20 +1,20 @@
-import type { RecoveryEnd } from '../../operations/recover/recover.js';
+import { safeText } from '../../basics/safe-text.js';
 import type {
   RecoveredFileReport,
   InterruptedRecovery,
 } from '../../operations/recover/recover-file.js';
+import type { RecoveryEnd } from '../../operations/recover/recover.js';
 import { describeOtherRules, mayBeRecordText } from '../../policy/findings/files.js';
+import { changesFiles, outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
 import { breakdown, paragraph, paragraphs, suggestCommands } from '../prose.js';
 import { renderStreamEnd } from '../result-page.js';
+import { salvageLine } from '../salvage-line.js';
 import { FILE_COLUMNS, type Column, type Row } from '../table.js';
+import { count, number, offsetsNote } from '../words.js';
 import { applyText, noBackupWarning, failedPathsText } from './change-lines.js';
 import { paintState, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
-import { salvageLine } from '../salvage-line.js';
-import { safeText } from '../../basics/safe-text.js';
-import { count, number, offsetsNote } from '../words.js';
-import { changesFiles, outcomeLabel } from '../labels.js';
 
 const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
@@ -44,7 +44,7 @@ export class RecoveryPage {
     this.#exceptions += exceptionText(file, this.#run);
     if (isRefusedForRecords(file))
       this.#salvageLines.push(salvageLine(file.path, this.#salvageDirectory));
-    return this.#run.wasPreviewed ? '' : this.#tables.add(file);
+    return this.#run.previewText ? '' : this.#tables.add(file);
   }
 
   end(end: RecoveryEnd): string {

@@ -1,10 +1,10 @@
-import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
+import type { OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 import { hasOption, type CommandCall } from '../../policy/common/command-call.js';
+import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
+import { countSkips, type SkipReason } from '../../policy/seal/skipped-copies.js';
 import { paragraph, paragraphs } from '../prose.js';
 import { type Style } from '../style.js';
 import { count, number, firstOf, numberOr, leftoversText } from '../words.js';
-import { countSkips, type SkipReason } from '../../policy/seal/skipped-copies.js';
-import type { OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 
 /** Limit for text output. JSON output lists every segment. */
 const SHOWN = 10;
@@ -39,7 +39,7 @@ const SKIP_TEXTS: Readonly<
   foreign_id: (amount) =>
     `${count(amount, 'segment ID')} without a matching directory name: a "seq" is null, or the topic name is not path-safe`,
   not_in_metadata: (amount) =>
-    `${copies(amount)} that the metadata does not list. Refresh the metadata of all topics`,
+    `${copies(amount)} that the metadata does not list. It may be old, or omit a topic`,
   not_a_replica: (amount) => `${copies(amount)} on a node outside the replica set`,
 };
 

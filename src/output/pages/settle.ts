@@ -2,15 +2,16 @@ import { offsetsText } from '../../basics/counting.js';
 import { groupBy, sumOf } from '../../basics/lists.js';
 import { safeText, shellWord } from '../../basics/safe-text.js';
 import { copyName } from '../../control-plane/copy-key.js';
+import { measuredNothing } from '../../engine/assess/plan-overrun.js';
 import type { SealResult } from '../../operations/settle/seal-result.js';
 import { settleExitCodes } from '../../operations/settle/settle-exit.js';
 import type { SettleResult } from '../../operations/settle/settle.js';
 import { hasOption } from '../../policy/common/command-call.js';
 import type { SealOutcome } from '../../policy/seal/seal-decision.js';
-import { METADATA_LINE, nextBatchLine } from '../command-line.js';
+import { nextBatchLine } from '../command-line.js';
 import { outcomeLabel } from '../labels.js';
 import type { ChangeView, RunView } from '../page.js';
-import { paragraphs, suggestCommand } from '../prose.js';
+import { paragraph, paragraphs, suggestCommand } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';
 import { COPY_COLUMN, renderTable, type Column, type Row } from '../table.js';
@@ -92,6 +93,8 @@ function changesSentence(result: SettleResult, { applied, call }: ChangeView): s
     return 'No copy is known to be settled.';
   if (settleExitCodes(result).some((code) => code !== 0))
     return `No copy ${applied ? 'was' : 'would be'} settled.`;
+  if (result.measured === 0 && (measuredNothing(result) || result.leftovers))
+    return 'No copy was compared with a sealed size.';
   // Copies in inventories are measured, but their overruns are not part of the result.
   if (hasOption(call, '--inventory')) return 'Nothing to settle on the given nodes.';
   if (!result.measured || result.confirmedCopies) return 'Nothing to settle.';
@@ -163,8 +166,8 @@ function unownedText({ unowned, results, applied }: SettleResult, style: Style):
   if (places.length === 0) return '';
   const text =
     `DATA LOSS: no segment in the metadata covers ${places.join('; ')}. Records at these offsets ${applied ? 'were' : 'would be'} removed, and no ` +
-    'other segment has them. Refresh the metadata to check that it is correct';
-  return suggestCommand(text, METADATA_LINE, style);
+    'other segment has them. Check that the metadata is current.';
+  return paragraph(text, style);
 }
 
 function unfixableSentences({ shortCopies, orphanedFences }: SettleResult): string[] {

@@ -1,32 +1,38 @@
 /* The output of `apply`, and of `restore` with a plan. */
 import { count, number } from '../../basics/counting.js';
+import { schemaOf } from '../../basics/json-output.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
+import { DATA_LOSS } from '../../basics/next-command.js';
+import { safeText } from '../../basics/safe-text.js';
+import { isHeldLock } from '../../engine/copies/held-locks.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { isUnanswered } from '../../engine/runtime/problem.js';
+import type { PlanRun } from '../../operations/apply/run-plan.js';
 import { commandArgv, renderCommand, withoutOptions } from '../../policy/common/command-call.js';
+import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
 import {
   changedCopies,
   segmentOf,
   countChanges,
   rebuiltNodes,
 } from '../../policy/plan/copy-files.js';
+import {
+  findEarlierSalvage,
+  type EarlierSalvage,
+  type PlanAtPath,
+} from '../../policy/plan/earlier-salvage.js';
 import { discardedFileOf, type ClusterPlan, type NodeRun } from '../../policy/plan/plan.js';
-import { renderNext } from '../diagnosis/next-text.js';
-import type { PlanRun } from '../../operations/apply/run-plan.js';
 import { nodesIn } from '../../policy/start/decide-start.js';
-import { raftWarnings } from './raft-review.js';
-import { salvageInstructions } from './salvage-review.js';
 import { applyCommandLine, inputsOf } from '../command-line.js';
 import { diagnosisDocument, diagnosisParts } from '../diagnosis/diagnosis-page.js';
-import { schemaOf } from '../../basics/json-output.js';
-import type { ChangeView } from '../page.js';
-import { DATA_LOSS } from '../../basics/next-command.js';
-import { safeText } from '../../basics/safe-text.js';
+import { renderNext } from '../diagnosis/next-text.js';
 import { healthyStartSentences } from '../diagnosis/start-text.js';
-import { renderResult, type ResultParts } from '../result-page.js';
+import type { ChangeView } from '../page.js';
 import { instructions, paragraphs, suggestCommand } from '../prose.js';
+import { renderResult, type ResultParts } from '../result-page.js';
 import { renderTable, type Column } from '../table.js';
 import { numberOr } from '../words.js';
+import { renameSentences } from './node-names.js';
 import {
   renderRecordLosses,
   renderReview,
@@ -35,18 +41,17 @@ import {
   unprovenSentences,
   sourceSentences,
 } from './plan-review.js';
-import { renameSentences } from './node-names.js';
-import { isHeldLock } from '../../engine/copies/held-locks.js';
-import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
+import { raftWarnings } from './raft-review.js';
+import { salvageInstructions } from './salvage-review.js';
 
 export interface PlanRunView extends ChangeView {
   readonly goal: 'apply' | 'undo';
   readonly copies: boolean;
   readonly path: string;
   readonly runId: string;
-  /** Whether the record beside the plan shows that an earlier run has applied it completely. */
-  readonly wasFinished: () => boolean;
-  readonly replacedPlans: () => readonly { readonly path: string; readonly plan: ClusterPlan }[];
+  /** Whether the record beside a plan shows that an earlier run has applied it completely to these volumes. */
+  readonly wasFinished: (stored: PlanAtPath) => boolean;
+  readonly replacedPlans: () => readonly PlanAtPath[];
 }
 
 const RESUME =
@@ -110,21 +115,46 @@ function dryRunParts(run: PlanRun, view: PlanRunView, next: string): ResultParts
     };
   }
   // A plan is stale once its nodes have run. That calls for no new plan, and the operator may need its steps again.
-  const isHistory = errors.length > 0 && view.wasFinished();
+  const isHistory = errors.length > 0 && view.wasFinished({ path: view.path, plan });
   const isBegun = errors.length === 0 && pending < total;
   const progress = isBegun
     ? ` Already applied to ${number(total - pending)} of ${changesText(plan, total)}.`
     : '';
-  const steps = !willPrompt && (isBegun || isHistory) ? salvageInstructions(plan) : [];
+  const earlier = earlierSalvageOf(plan, view);
+  const salvage = earlier?.isContinued ? earlier.plan : plan;
+  const steps = !willPrompt && (isBegun || isHistory) ? salvageInstructions(salvage) : [];
   return {
     verdict:
       style.chalk.bold(`Plan ${plan.id} ${safeText(planSummary(plan))}.`) +
       progress +
       (isHistory ? ' It was applied earlier, and the errors below prevent a new check.' : obstacle),
     rows: renderReview(plan, view),
-    exceptions: steps.length > 0 ? `After the salvage:\n${instructions(steps, style)}` : '',
+    exceptions:
+      steps.length > 0
+        ? `After the salvage:\n${instructions(steps, style)}`
+        : salvageReminder(earlier, view),
     next: isHistory ? '' : next,
   };
+}
+
+function earlierSalvageOf(plan: ClusterPlan, view: PlanRunView): EarlierSalvage | null {
+  return findEarlierSalvage(plan, view.replacedPlans().filter(view.wasFinished));
+}
+
+function salvageReminder(earlier: EarlierSalvage | null, view: PlanRunView): string {
+  return suggestCommand(
+    'An earlier plan salvaged the Raft state. To show its losses and precautions',
+    earlier && reviewLine(earlier.path, view),
+    view.style,
+  );
+}
+
+function reviewLine(path: string, { call }: PlanRunView): string {
+  const [, ...targets] = call.operands ?? [];
+  return renderCommand({
+    ...withoutOptions(call, ['--apply', '--yes']),
+    operands: [path, ...targets],
+  });
 }
 
 /** The nodes that the plan changes, with their number of planned copies. */
@@ -174,14 +204,15 @@ function appliedParts(run: PlanRun, view: PlanRunView): ResultParts {
   const start = diagnosis?.summary.isHealthy
     ? healthyStartSentences(diagnosis).join(' ')
     : undefined;
-  const steps = nodes.some(hasFailed) ? [] : salvageInstructions(plan, start);
-  const review = renderCommand(withoutOptions(view.call, ['--apply', '--yes']));
+  const earlier = earlierSalvageOf(plan, view);
+  const source = earlier?.isContinued ? earlier : { plan, path: view.path };
+  const steps = nodes.some(hasFailed) ? [] : salvageInstructions(source.plan, start);
   const salvage =
     steps.length === 0
-      ? ''
+      ? salvageReminder(earlier, view)
       : suggestCommand(
-          `${DATA_LOSS}this was a salvage. To show its losses and these steps again`,
-          review,
+          `${DATA_LOSS}this ${source === earlier ? 'plan continued' : 'was'} a salvage. To show its losses and these steps again`,
+          reviewLine(source.path, view),
           style,
         ) + instructions(steps, style);
   const remarks = [
@@ -197,7 +228,7 @@ function appliedParts(run: PlanRun, view: PlanRunView): ResultParts {
       : `${appliedVerdict(run)}\n${check.verdict}`,
     rows: nodes.some(hasFailed) ? nodeTable(run, 'CHANGED NOW', view) : check.rows,
     exceptions:
-      (view.wasPreviewed ? '' : recalledReview(plan, view)) +
+      (view.previewText ? '' : recalledReview(plan, view)) +
       paragraphs(remarks, style) +
       check.exceptions +
       salvage,
@@ -260,7 +291,7 @@ function undoneParts(run: PlanRun, view: PlanRunView): ResultParts {
     verdict: isComplete
       ? `Undid plan ${plan.id}. The copies${rebuiltNodes(plan).length > 0 ? ' and the Raft state' : ''} are as they were before this plan, and their backups were removed.`
       : incompleteText(run, 'undone'),
-    rows: isComplete && view.wasPreviewed ? '' : nodeTable(run, 'RESTORED', view),
+    rows: isComplete && view.previewText ? '' : nodeTable(run, 'RESTORED', view),
     next: paragraphs(
       [isComplete ? 'Run malachi diagnose before starting any node.' : RESUME],
       view.style,

@@ -1,5 +1,11 @@
 import { itemAt } from '../../basics/lists.js';
+import type { RepairedCopy, RepairedSegment } from '../../operations/repair/repair-result.js';
+import { renderCommand } from '../../policy/common/command-call.js';
+import { countOffsets, mergeRanges, subtractRanges } from '../../policy/common/offset-ranges.js';
+import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import type { LostRecords } from '../../policy/findings/segment-facts.js';
+import { writtenTimes, suspectSentence } from '../../policy/findings/segments.js';
+import { isWithinPaddingLimit, type ConsumerGap } from '../../policy/model/consumer-gap.js';
 import {
   recoveredOffsets,
   type Conflict,
@@ -7,14 +13,8 @@ import {
   type SpanFindings,
   type SplicedRecord,
 } from '../../policy/repair/span-findings.js';
-import type { RepairedCopy } from '../../operations/repair/repair-result.js';
-import { consumerSentences } from '../../policy/findings/consumer-groups.js';
-import { isWithinPaddingLimit, type ConsumerGap } from '../../policy/model/consumer-gap.js';
-import { writtenTimes, suspectSentence } from '../../policy/findings/segments.js';
-import { countOffsets } from '../../policy/common/offset-ranges.js';
-import { count, number, offsetsText, sentenceList } from '../words.js';
-import { renderCommand } from '../../policy/common/command-call.js';
 import { CAUSE_TEXT } from '../diagnosis/plan-steps.js';
+import { count, number, offsetsText, sentenceList } from '../words.js';
 
 /** Limit for text output. JSON output lists every item. */
 const SHOWN = 10;
@@ -53,8 +53,18 @@ export function placeholderText(ranges: SpanFindings['filled'], isApplied: boole
   return [...lines, ...more(ranges.length)];
 }
 
-/** Lists the intact frames that the repair does not use, and why. */
-export function unusedText({ unverified = [], rejected = [] }: SpanFindings): string[] {
+/** Lists the intact frames that the repair does not use, and why. Unproven records have their own section. */
+export function unusedText({
+  unverified: runs = [],
+  rejected = [],
+  unproven = [],
+}: Pick<RepairedSegment, 'unverified' | 'rejected' | 'unproven'>): string[] {
+  const unverified = runs.filter((run) => {
+    const listed = unproven.flatMap(({ nodes, offsets }) =>
+      nodes.includes(run.in) ? offsets : [],
+    );
+    return subtractRanges([run], mergeRanges(listed)).length > 0;
+  });
   return [
     ...unverified
       .slice(0, SHOWN)

@@ -54,14 +54,9 @@ export function describeOtherRules({ otherRules }: Pick<FileFacts, 'otherRules'>
 function oldVersions({ records, newFrames }: Beyond): string {
   const old = records - newFrames;
   if (old === 0) return '';
-  const are =
-    old === records
-      ? old === 1
-        ? 'It is'
-        : 'They are'
-      : `${number(old)} of them ${old === 1 ? 'is' : 'are'}`;
-  const versions = old === 1 ? 'an old version of a record' : 'old versions of records';
-  return ` ${are} ${versions} stored earlier in the file.`;
+  const subject = old < records ? `${number(old)} of them` : old === 1 ? 'It' : 'They';
+  const versions = old === 1 ? 'is an old version of a record' : 'are old versions of records';
+  return ` ${subject} ${versions} stored earlier in the file.`;
 }
 
 /** Reports each corrupt byte range of a sealed file. */
@@ -100,7 +95,7 @@ export function mayBeRecordText({ format }: Pick<FileFacts, 'format'>): string {
   const frame = format === 'batch' ? 'batch of many records' : 'record';
   return (
     `WARNING: this may be a corrupt ${frame} rather than a torn write, because the frame is full length. ` +
-    'malachi repair restores it from another copy, or attempts to reconstruct it with --heal-bits.'
+    'A repair restores it from another copy, or attempts to reconstruct it.'
   );
 }
 

@@ -9,6 +9,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { sealOf, type Seal } from '../seal/seal-decision.js';
 import { MetadataCheck } from './check-metadata.js';
 import { checkSeal, sealContextOf, checkFences } from './check-seal.js';
+import { NO_FILES, type ClusterFiles } from './cluster-files.js';
 import {
   batchDifference,
   contradiction,
@@ -18,8 +19,14 @@ import {
   type Claim,
   type OwnState,
 } from './contradictions.js';
-import { isTrusted, refusalText, type Doubt, type StalenessReason } from './staleness.js';
-import { NO_FILES, type ClusterFiles } from './cluster-files.js';
+import {
+  adviceAbout,
+  isTrusted,
+  refusalText,
+  type Doubt,
+  type RefusalAdvice,
+  type StalenessReason,
+} from './staleness.js';
 
 /** Everything that is known about the volumes that are to change. */
 export interface SealEvidence {
@@ -98,6 +105,8 @@ export interface Refusal {
   /** `outdated`: the supplied metadata differs from a saved batch. */
   readonly reason: StalenessReason | 'outdated';
   readonly message: string;
+  /** The parts of `message`. Absent for an outdated batch. */
+  readonly advice?: RefusalAdvice;
 }
 
 /** Pure, but may ask `evidence.files` for facts that take a read, so avoid calling it for healthy segments. */
@@ -109,12 +118,15 @@ export function authorize(evidence: SealEvidence, change: Change): Verdict {
   if (difference) return { kind: 'refused', reason: 'outdated', message: difference };
   const doubts = isTrusted(segment, trusted, snapshot) ? [] : doubtsAbout(evidence, change, entry);
   for (const doubt of doubts)
-    if (doubt && !ignores?.includes(doubt.reason))
+    if (doubt && !ignores?.includes(doubt.reason)) {
+      const advice = adviceAbout(segment, doubt, snapshot, raftStanding(segment, entry, own));
       return {
         kind: 'refused',
         reason: doubt.reason,
-        message: refusalText(segment, doubt, snapshot, raftStanding(segment, entry, own)),
+        message: refusalText(advice, snapshot),
+        advice,
       };
+    }
   const legalHold = [entry, ownEntryOf(segment, own)].find((one) => one?.legalHold)?.topic ?? null;
   const endOffset = claimOf(entry, saved)?.seal?.endOffset ?? null;
   return { kind: 'authorized', permit: { segment, endOffset } as Permit, legalHold };

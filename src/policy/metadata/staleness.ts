@@ -76,32 +76,74 @@ export function doubtsSeal(reason: StalenessReason): boolean {
   return reason === 'exceeded' || reason === 'unowned' || reason === 'reused';
 }
 
-export function refusalText(
+/**
+ * How to get past a refusal.
+ *
+ * - `own_state`: use the nodes' Raft state, which is newer than the supplied metadata
+ * - `overrule`: the same, or else enforce the supplied metadata against that state
+ * - `salvage`: the Raft state itself has the doubted seal
+ * - `diagnose`: the Raft state is older than the files, so a start could delete segments
+ * - `refresh`: fetch a newer snapshot
+ * - `all_raft`, `upgrade`: the replay needs more Raft directories, or newer rules
+ */
+export type WayOut =
+  'own_state' | 'overrule' | 'salvage' | 'diagnose' | 'refresh' | 'all_raft' | 'upgrade';
+
+export interface RefusalAdvice {
+  readonly segment: string;
+  readonly finding: string;
+  readonly wayOut: WayOut;
+}
+
+export function adviceAbout(
   segment: string,
   { reason, detail }: Doubt,
   snapshot: Snapshot | null,
   standing: RaftStanding = 'unknown',
-): string {
-  if (reason === 'uncertain' && dependsOnUnknownRules([segment], snapshot))
-    return (
-      `${segment} ${UNKNOWN_RULES_TEXT}, so it is not changed. ` +
-      `Upgrade malachi, or fetch the metadata from a running node with ${FETCH_COMMAND}`
-    );
-  if (reason === 'uncertain')
-    return `${segment} ${STALENESS_TEXT.uncertain}, so it is not changed. Run "malachi diagnose" with the Raft directories of all nodes`;
+): RefusalAdvice {
+  if (reason === 'uncertain') {
+    const needsUpgrade = dependsOnUnknownRules([segment], snapshot);
+    const finding = `${segment} ${needsUpgrade ? UNKNOWN_RULES_TEXT : STALENESS_TEXT.uncertain}, so it is not changed`;
+    return { segment, finding, wayOut: needsUpgrade ? 'upgrade' : 'all_raft' };
+  }
   const doubt = reason === 'contradicted' ? 'is not changed' : STALENESS_TEXT[reason];
-  const finding = `${segment} ${doubt}${detail ? `: ${detail}` : ''}`;
+  const refusal = { segment, finding: `${segment} ${doubt}${detail ? `: ${detail}` : ''}` };
+  if (reason === 'contradicted') return { ...refusal, wayOut: 'overrule' };
+  if (standing === 'superseded') return { ...refusal, wayOut: 'own_state' };
+  if (standing === 'same' && doubtsSeal(reason)) return { ...refusal, wayOut: 'salvage' };
+  return { ...refusal, wayOut: wayToNewerMetadata(snapshot) };
+}
+
+/** A refresh needs a running node. If the outdated metadata is the nodes' Raft state, none may start. */
+export function wayToNewerMetadata(snapshot: Snapshot | null): 'diagnose' | 'refresh' {
+  const isRaftState = snapshot?.isCurrent !== undefined;
+  return isRaftState ? 'diagnose' : 'refresh';
+}
+
+export const NEWER_METADATA_TEXT = {
+  diagnose: 'Start no node, and run "malachi diagnose" on all volumes',
+  refresh: `Refresh the metadata with ${FETCH_COMMAND}, but start no node for that unless "malachi diagnose" allows it`,
+};
+
+/** The refusal in one line, for JSON and for errors of the library. */
+export function refusalText(
+  { segment, finding, wayOut }: RefusalAdvice,
+  snapshot: Snapshot | null,
+): string {
   const override = `${TRUST_FLAG} ${segment}`;
-  if (reason !== 'contradicted' && standing === 'superseded') return `${finding}. ${OMIT_METADATA}`;
-  if (standing === 'same' && doubtsSeal(reason))
-    return (
-      `${finding}. The nodes' Raft state has this seal, and may be an old backup. To keep the records, run ` +
-      `"malachi diagnose" on the same volumes with --plan-out plan.json --salvage-raft. DATA LOSS: to enforce the seal, add ${override}`
-    );
-  if (reason !== 'contradicted')
-    return `${finding}. Refresh the metadata with ${FETCH_COMMAND}. If the metadata is current, add ${override}`;
   const options = snapshot ? '--metadata and --ra-dir, and their keys in a cluster file' : '--plan';
-  return `${finding}. To use the Raft state, omit ${options}. DATA LOSS: to overrule it, add ${override}`;
+  const texts: Record<WayOut, string> = {
+    own_state: OMIT_METADATA,
+    overrule: `To use the Raft state, omit ${options}. DATA LOSS: to overrule it, add ${override}`,
+    salvage:
+      `The nodes' Raft state has this seal, and may be an old backup. To keep the records, run ` +
+      `"malachi diagnose" on the same volumes with --plan-out plan.json --salvage-raft. DATA LOSS: to enforce the seal, add ${override}`,
+    diagnose: `${NEWER_METADATA_TEXT.diagnose}. If the metadata is current, add ${override}`,
+    refresh: `${NEWER_METADATA_TEXT.refresh}. If the metadata is current, add ${override}`,
+    all_raft: 'Run "malachi diagnose" with the Raft directories of all nodes',
+    upgrade: `Upgrade malachi, or fetch the metadata from a running node with ${FETCH_COMMAND}`,
+  };
+  return `${finding}. ${texts[wayOut]}`;
 }
 
 export function legalHoldText(topic: string): string {

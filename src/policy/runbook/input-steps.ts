@@ -1,5 +1,8 @@
 import { join } from 'node:path';
-import { usesVnodes } from '../start/offer-rebuild.js';
+import { sentenceList } from '../../basics/counting.js';
+import { groupBy } from '../../basics/lists.js';
+import { hasLogFile } from '../assess/copy-state.js';
+import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import {
   type Command,
   metadataCall,
@@ -9,22 +12,19 @@ import {
   type CommandCall,
   type GivenOption,
 } from '../common/command-call.js';
-import { sentenceList } from '../../basics/counting.js';
-import { groupBy } from '../../basics/lists.js';
+import { mergeRanges, subtractFromRange } from '../common/offset-ranges.js';
+import { UNKNOWN_ROOT, safeNodeName, stagingDirectoryOf } from '../digests/export-commands.js';
 import { notKnownOf, offsetsToDigest } from '../findings/segments.js';
 import { DEFAULT_RANGE_RULE, exactArguments } from '../model/digested-range.js';
-import { UNKNOWN_ROOT, safeNodeName, stagingDirectoryOf } from '../digests/export-commands.js';
-import { mergeRanges, subtractFromRange } from '../common/offset-ranges.js';
-import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import { likelyRoot } from '../naming/other-volumes.js';
+import { nodesIn } from '../start/decide-start.js';
+import { usesVnodes } from '../start/offer-rebuild.js';
+import { backupCommands } from './backup-steps.js';
 import { copyAsideCommands } from './backups.js';
 import { byHost, backupLocationOn, withExplicitNodes, type StepInputs } from './step-inputs.js';
-import { does, type Choice, type Draft, type Step } from './step.js';
 import type { StepList } from './step-list.js';
+import { does, type Choice, type Draft, type Step } from './step.js';
 import { copiesWhere } from './target-copies.js';
-import { hasLogFile } from '../assess/copy-state.js';
-import { nodesIn } from '../start/decide-start.js';
-import { likelyRoot } from '../naming/other-volumes.js';
-import { backupCommands } from './backup-steps.js';
 
 /* Steps that collect missing inputs: the metadata and the inventories of other hosts. */
 
@@ -275,7 +275,9 @@ export function diagnoseStep(
     ];
     return [{ name: 'diagnose', options }];
   };
-  const choices = absentNodes.map((node): Choice => ({
+  // A host that needs an upgrade has not lost its disk. Its node's name may be unknown until then.
+  const mayBeLost = inputs.hasOutdatedAgent ? [] : absentNodes;
+  const choices = mayBeLost.map((node): Choice => ({
     when: `Only if the disk of ${node} is permanently lost, go on without it`,
     loss: 'possible',
     host: null,

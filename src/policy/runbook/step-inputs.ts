@@ -1,24 +1,24 @@
-import type { StalenessReason } from '../metadata/staleness.js';
 import { join } from 'node:path';
-import { optionsOf, type GivenOption } from '../common/command-call.js';
 import { groupBy } from '../../basics/lists.js';
-import type { RangeRule } from '../model/digested-range.js';
-import { remoteOptions } from '../digests/export-commands.js';
-import { EMPTY_REPAIR_PREVIEW, type RepairPreview } from '../assess/repair-preview.js';
-import type { NodeRepairCount } from '../repair/repair-limit.js';
-import type { CopyDiagnosis } from '../assess/diagnose-segment.js';
-import type { BackupLocation, BackupRecords } from './backups.js';
-import type { TargetCopy } from './target-copies.js';
-import type { SegmentOffsetRange } from '../common/offset-ranges.js';
-import type { MisplacedCopy, SwappedVolume } from './placement.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { CopyDiagnosis } from '../assess/diagnose-segment.js';
+import { EMPTY_REPAIR_PREVIEW, type RepairPreview } from '../assess/repair-preview.js';
+import { optionsOf, type GivenOption } from '../common/command-call.js';
+import type { SegmentOffsetRange } from '../common/offset-ranges.js';
+import { remoteOptions } from '../digests/export-commands.js';
+import type { StalenessReason } from '../metadata/staleness.js';
+import type { Unlisted } from '../metadata/unlisted.js';
+import type { ConsumerGap } from '../model/consumer-gap.js';
+import type { RangeRule } from '../model/digested-range.js';
+import type { LocatedStrayFile } from '../model/stray-file.js';
+import type { NodeRepairCount } from '../repair/repair-limit.js';
+import type { VolumeFix } from '../start/assess-volumes.js';
 import type { BootFindings } from '../start/booted-state.js';
 import type { StartDecision } from '../start/decide-start.js';
 import type { RaftRemains } from '../start/offer-rebuild.js';
-import type { VolumeFix } from '../start/assess-volumes.js';
-import type { ConsumerGap } from '../model/consumer-gap.js';
-import type { Unlisted } from '../metadata/unlisted.js';
-import type { LocatedStrayFile } from '../model/stray-file.js';
+import type { BackupLocation, BackupRecords } from './backups.js';
+import type { MisplacedCopy, SwappedVolume } from './placement.js';
+import type { TargetCopy } from './target-copies.js';
 
 /** The state of the quarantine entry used by an interrupted restore. */
 export type InterruptedRestore =
@@ -100,6 +100,8 @@ export interface StepInputs extends BackupLocation {
   readonly hasAgents: boolean;
   /** The nodes or SSH destinations that did not answer. */
   readonly failedHosts?: readonly string[];
+  /** One of those hosts failed only because it has another version of `malachi`. */
+  readonly hasOutdatedAgent?: boolean;
   /** Transfer full copies instead of only the missing records. */
   readonly wholeCopies: boolean;
   /** Let the nodes backfill missing copies of sealed segments. */

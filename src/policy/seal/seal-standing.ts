@@ -1,3 +1,4 @@
+import { groupBy } from '../../basics/lists.js';
 import { FORMATS } from '../../format/frame-format.js';
 import type { SettledClaim } from '../../format/layout/markers.js';
 import { isDamage } from '../../format/scan/tail.js';
@@ -172,7 +173,19 @@ export function unreachedSegment(
   const length = seal.endOffset - seal.startOffset;
   // The best copy has every record, followed by corruption.
   if (best?.records === length) return null;
+  if (agreeOnLargerSize([...copies.values()], seal)) return null;
   return { segment, length, byteSize: seal.byteSize, best, unknown };
+}
+
+/**
+ * Whether most replicas have one size, which is above the sealed size. If three copies have 10 records
+ * in 470 bytes, and the seal says 10 records in 376, the recorded size is wrong and nothing is missing.
+ * Each copy is still reported as a size mismatch.
+ */
+function agreeOnLargerSize(copies: readonly CopyAtSeal[], { byteSize }: Seal): boolean {
+  return [...groupBy(copies, ({ bytes }) => bytes)].some(
+    ([bytes, { length }]) => bytes !== null && bytes > byteSize && 2 * length > copies.length,
+  );
 }
 
 /** Prefers complete copies, then the copy with the most intact bytes. */

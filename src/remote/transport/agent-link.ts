@@ -46,6 +46,9 @@ export interface LinkOptions {
 const TICK_SECONDS = 0.25;
 const handshake = v.object({ isAnswered: v.boolean() });
 
+/** The host answers, but its agent is from another release or build. */
+export class OtherBuildError extends StorageError {}
+
 export function hostError(message: string): StorageError {
   return new StorageError('EHOST', 'connection', message);
 }
@@ -172,7 +175,9 @@ export class AgentLink {
         'the connection uses a terminal, which alters the data. Remove -t from the prefix, and requiretty from sudoers',
       );
     if (!isSameBuild(greeting, version))
-      throw hostError(
+      throw new OtherBuildError(
+        'EHOST',
+        'connection',
         `the host has malachi ${greeting}, but this is ${buildId(version)}. ${installAdvice(version)}`,
       );
     this.#hasGreeted = true;

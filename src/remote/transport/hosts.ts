@@ -1,19 +1,20 @@
 import pLimit from 'p-limit';
+import { itemAt, sumOf } from '../../basics/lists.js';
 import type { HostAccess } from '../../control-plane/cluster-file.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { autoRunner } from '../../engine/runtime/auto-runner.js';
+import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { withProgress, type ProgressUnit } from '../../engine/runtime/progress.js';
 import { MultipleErrors, isExpected } from '../../errors.js';
-import { sharedProgress, type Controller, type Host, type Transfer } from './host.js';
-import { withAccessAdvice } from './host-failure.js';
-import { remoteHost } from './remote-host.js';
-import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
-import { autoRunner } from '../../engine/runtime/auto-runner.js';
+import { shortName } from '../../policy/naming/host-names.js';
 import type { Agent } from '../agent/agent.js';
 import type { Target } from '../messages.js';
+import { OtherBuildError } from './agent-link.js';
 import { protocolError } from './frames.js';
-import { itemAt, sumOf } from '../../basics/lists.js';
-import { shortName } from '../../policy/naming/host-names.js';
+import { withAccessAdvice } from './host-failure.js';
+import { sharedProgress, type Controller, type Host, type Transfer } from './host.js';
+import { remoteHost } from './remote-host.js';
 
 /** A cluster's log directories, and how to reach those that are on other machines. */
 export interface ClusterHosts {
@@ -51,7 +52,7 @@ export function sshAccess(ssh: string): HostAccess & { readonly ssh: string } {
 export type HostProblem = Problem & { readonly exitCode: 2 | 3 | 4 };
 
 export type HostOutcome<T> =
-  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly problem: HostProblem };
+  { readonly ok: true; readonly value: T } | ({ readonly ok: false } & Omit<HostFailure, 'name'>);
 
 /** What the progress line shows. Without a total, it shows the sum that the hosts report. */
 export interface Phase {
@@ -90,7 +91,11 @@ export function onEachHost<Item extends { readonly host: Host }, T>(
     try {
       return { ok: true, value: await work(item) };
     } catch (error) {
-      return { ok: false, problem: hostProblem(item.host, error) };
+      return {
+        ok: false,
+        problem: hostProblem(item.host, error),
+        hasOtherBuild: error instanceof OtherBuildError,
+      };
     } finally {
       item.host.onTotal = undefined;
       pending.delete(item);
@@ -141,6 +146,8 @@ export interface HostFailure {
   /** The node, or the SSH destination if the node is not known. */
   readonly name: string;
   readonly problem: HostProblem;
+  /** The host is up, and only needs this version of `malachi`. */
+  readonly hasOtherBuild?: boolean | undefined;
 }
 
 /**
@@ -156,7 +163,13 @@ export async function onReachableHosts<Item extends { readonly host: Host }, T>(
   if (problems.some(({ exitCode }) => exitCode !== 3 || values.length === 0))
     throw new MultipleErrors(problems);
   const failures = outcomes.flatMap((outcome, index) =>
-    outcome.ok ? [] : { name: itemAt(call[2], index).host.target.node, problem: outcome.problem },
+    outcome.ok
+      ? []
+      : {
+          name: itemAt(call[2], index).host.target.node,
+          problem: outcome.problem,
+          hasOtherBuild: outcome.hasOtherBuild,
+        },
   );
   return { values, failures };
 }

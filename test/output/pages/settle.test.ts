@@ -2,9 +2,9 @@ import { Chalk } from 'chalk';
 import { describe, expect, test } from 'vitest';
 import type { SealResult } from '../../../src/operations/settle/seal-result.js';
 import type { SettleResult } from '../../../src/operations/settle/settle.js';
-import type { CommandCall } from '../../../src/policy/common/command-call.js';
 import { renderRestoration } from '../../../src/output/pages/restore.js';
 import { renderSettling } from '../../../src/output/pages/settle.js';
+import type { CommandCall } from '../../../src/policy/common/command-call.js';
 
 const style = { chalk: new Chalk({ level: 0 }), columns: 80 };
 const inputs = [
@@ -228,7 +228,7 @@ describe('settle output', () => {
     const text = renderSettling(resultWith([kept], { applied: true }), {
       call,
       style,
-      wasPreviewed: true,
+      previewText: 'the preview',
     });
     expect(text).toMatch(/^Fenced 1 copy\.\nevents-r0-s1\S+ keeps rot after the seal/);
   });
