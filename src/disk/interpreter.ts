@@ -187,6 +187,7 @@ function exchange(request: string, toChild: Pipe, fromChild: Pipe): string {
     fs.writeFileSync(toChild.write, request);
     return bytes.toString('latin1', 0, fs.readSync(fromChild.read, bytes));
   } catch {
+    // The helper has exited. The caller tries the next interpreter.
     return '';
   }
 }

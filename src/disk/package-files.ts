@@ -1,8 +1,8 @@
 /* Reads the files that are shipped with the program. */
 import { fileURLToPath } from 'node:url';
+import { embeddedText, isExecutable } from '../executable.js';
 import type { Disk } from './disk.js';
 import { readSmallFile } from './file-source.js';
-import { embeddedText, isExecutable } from '../executable.js';
 
 export function packageVersion(disk: Disk): string {
   return (JSON.parse(readPackageFile(disk, 'package.json')) as { version: string }).version;
@@ -14,6 +14,7 @@ export function buildCommit(disk: Disk): string | null {
     return (JSON.parse(readPackageFile(disk, 'dist/build.json')) as { commit: string | null })
       .commit;
   } catch {
+    // The commit is only informational, and a build need not record one.
     return null;
   }
 }

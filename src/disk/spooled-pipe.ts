@@ -76,6 +76,7 @@ function openPipe(disk: Disk, path: string): Socket | null {
   try {
     return new Socket({ fd, readable: true, writable: false });
   } catch {
+    // Node cannot wrap every kind of descriptor in a socket.
     disk.close(fd);
     return null;
   }

@@ -1,22 +1,22 @@
 import { join, relative } from 'node:path';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
-import type { GivenOption } from '../../policy/common/command-call.js';
 import { nodeToPrefer } from '../../policy/assess/copy-reason.js';
 import { repairPreviewOf, type RepairPreview } from '../../policy/assess/repair-preview.js';
+import type { GivenOption } from '../../policy/common/command-call.js';
 import type { SegmentTarget } from '../../policy/model/assessment-request.js';
 import {
   NO_RECONSTRUCTION,
   type ReconstructionOptions,
 } from '../../policy/model/reconstructed-record.js';
+import type { UnprovenChoice } from '../../policy/model/unproven.js';
+import { resolveDonors, type Donor } from '../donors/donors.js';
 import type { OpenFiles } from '../reading/open-files.js';
 import type { CopiesRead } from '../reading/read-copies.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
-import { resolveDonors, type Donor } from '../donors/donors.js';
 import { assessReadCopiesSteps } from './assess-segment.js';
-import type { SegmentRebuild } from './segment-rebuild.js';
 import type { RepairTask, TaskCopy } from './repair-task.js';
-import type { UnprovenChoice } from '../../policy/model/unproven.js';
+import type { SegmentRebuild } from './segment-rebuild.js';
 
 /** The inputs of a repair preview, other than the contents of the copies. */
 export interface RepairPreviewInput extends SegmentTarget {
@@ -45,6 +45,7 @@ export function* previewRepairSteps(
   files: OpenFiles,
 ): Interruptible<{ readonly repairPreview: RepairPreview; readonly problems: readonly Problem[] }> {
   const copies = input.copies.map((copy) => {
+    // A replaced disk may have no log directory yet, and a preview only displays this path.
     const logRoot = orProblem(copy.logRoot, [], () => disk.realPath(copy.logRoot)) ?? copy.logRoot;
     const place = join(logRoot, relative(copy.logRoot, copy.directory));
     return { ...copy, logRoot, place, cachedListing: null, writeError: null, begun: null };

@@ -71,7 +71,7 @@ export function isLeftoverFile({ name, kind }: DirectoryEntry): boolean {
   return kind === 'file' && (name.endsWith(PREPARED_SUFFIX) || name.endsWith(TEMPORARY_SUFFIX));
 }
 
-export function removeLeftovers(disk: Disk, directory: string): void {
+export function removeTemporaryFiles(disk: Disk, directory: string): void {
   for (const { name } of disk.readDirectory(directory).filter(isLeftoverFile))
     disk.unlink(join(directory, name));
 }

@@ -20,23 +20,23 @@ import {
   type FileChange,
   type FileUndo,
 } from '../../policy/changes/copy-change.js';
+import type { Permit } from '../../policy/metadata/authorize.js';
 import { listForChange } from '../copies/copy-directory.js';
 import { allowBatches } from '../copies/root-release.js';
 import type { CurrentRun } from '../quarantine/current-run.js';
 import { discardEntry, quarantineCopy, type CopyToBackUp } from '../quarantine/quarantine-entry.js';
 import type { Problem } from '../runtime/problem.js';
-import { requireSpace, spaceForChange, writeOf } from './space.js';
-import { applyFileChanges, removeLeftovers } from './apply-file-changes.js';
+import { applyFileChanges, removeTemporaryFiles } from './apply-file-changes.js';
+import { finalCheck, requireSameListing, type ListedDirectory } from './final-check.js';
 import {
   entryInMarker,
   removeIntentMarkers,
   writeIntentMarker,
   type Intent,
 } from './intent-markers.js';
-import { finalCheck, requireSameListing, type ListedDirectory } from './final-check.js';
-import type { LockedVolume } from './write-session.js';
+import { requireSpace, spaceForChange, writeOf } from './space.js';
 import { requireWritableSteps } from './writable.js';
-import type { Permit } from '../../policy/metadata/authorize.js';
+import type { LockedVolume } from './write-session.js';
 
 /** A copy and its file listing at the time of the assessment. */
 type ListedCopy = Pick<CopyToBackUp, 'logRoot' | 'directory' | 'presentFiles'>;
@@ -122,7 +122,7 @@ export function changeCopy(
 /** Best effort. Keeps the files if a repair's intent marker exists, because resuming needs them. */
 export function discardPreparedFiles(disk: Disk, directory: string): void {
   bestEffort(() => {
-    if (entryInMarker(disk, directory, 'repair') === null) removeLeftovers(disk, directory);
+    if (entryInMarker(disk, directory, 'repair') === null) removeTemporaryFiles(disk, directory);
   });
 }
 
@@ -176,7 +176,7 @@ function finish(
 ): void {
   applyFileChanges(disk, directory, steps);
   verify?.();
-  removeLeftovers(disk, directory);
+  removeTemporaryFiles(disk, directory);
   removeIntentMarkers(disk, directory);
 }
 

@@ -96,6 +96,7 @@ function mayBeDirectory(disk: Disk, entry: DirectoryEntry, path: string): boolea
   try {
     return disk.stat(path).kind === 'directory';
   } catch {
+    // A broken link matters only if it is named like a copy. Listing it then reports the error.
     return isSegmentName(entry.name);
   }
 }

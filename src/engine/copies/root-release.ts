@@ -36,6 +36,7 @@ export function allowBatches(disk: Disk, root: string): void {
 export function inferRecoveryRules(disk: Disk, directory: string): Rules {
   const root = logRootOfCopy(resolve(directory));
   const parent = dirname(resolve(directory));
+  // An unreadable neighbor gives no hint about the release, and must not fail the read of this copy.
   const hasManifest = (path: string): boolean =>
     orProblem(path, [], () =>
       disk.readDirectory(path).some(({ name }) => parseCopyFileName(name)?.kind === 'manifest'),

@@ -34,6 +34,7 @@ export function checkStrayFiles(
   ignoresOverrun = false,
 ): StrayFile[] {
   return paths.flatMap((path) => {
+    // A file that cannot be read or compared counts as one that may have records, which is a finding.
     const size = orProblem(path, [], () => unlessMissing(() => disk.stat(path).size) ?? 'gone');
     if (size === 0 || size === 'gone') return [];
     const isRedundant = orProblem(path, [], () => hasNoOtherRecords(disk, path, ignoresOverrun));

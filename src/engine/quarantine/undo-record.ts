@@ -53,6 +53,7 @@ export function recordUndo(
   // Local nodes share the directory of a plan.
   const name = `restored.${run.id}${node === null ? '' : `.${namePart(node)}`}.json`;
   const bytes = Buffer.from(`${JSON.stringify(document, null, 2)}\n`);
+  // The record only adds to the history, so a full or read-only quarantine must not fail the undo.
   bestEffort(() => replaceFile(disk, join(directory, name), bytes));
 }
 

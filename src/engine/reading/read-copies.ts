@@ -3,18 +3,27 @@
  * segment's copies are read in lockstep, so identical files are parsed and hashed once. Each file
  * yields its runs of intact records, including those after a corruption.
  */
-import { itemAt } from '../../basics/lists.js';
+import { basename } from 'node:path';
+import { larger } from '../../basics/bigints.js';
 import type { Interruptible } from '../../basics/interruptible.js';
+import { itemAt } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
+import { readSmallFile } from '../../disk/file-source.js';
 import { StorageError } from '../../errors.js';
+import { FORMATS } from '../../format/frame-format.js';
+import { parseCopyFileName } from '../../format/layout/names.js';
+import type { ByteSource } from '../../format/scan/byte-source.js';
 import { isDamage } from '../../format/scan/tail.js';
+import { TolerantSource } from '../../format/scan/tolerant-source.js';
 import { mapPositions } from '../../format/scan/walk.js';
-import { hasInvalidFrames } from '../../policy/model/copy-holding.js';
-import type { Digests } from '../../policy/digests/digests.js';
+import { indexedEndOffset } from '../../format/sidecar/indexed-end.js';
 import { subtractRanges, mergeRanges } from '../../policy/common/offset-ranges.js';
+import type { Digests } from '../../policy/digests/digests.js';
+import { disprovenRuns } from '../../policy/membership/placement.js';
+import { hasInvalidFrames } from '../../policy/model/copy-holding.js';
 import { rangeOfRun, startsFile } from '../../policy/model/outline.js';
-import { declaredEnd } from '../../policy/runs/corrupt-batch-regions.js';
 import { bytesWrittenAfter, type Run } from '../../policy/runs/catalogue.js';
+import { declaredEnd } from '../../policy/runs/corrupt-batch-regions.js';
 import { firstTimestampOf } from '../../policy/runs/run-cursor.js';
 import { requireChangeable } from '../copies/copy-directory.js';
 import {
@@ -25,6 +34,7 @@ import {
 } from '../copies/copy-files.js';
 import { logRootOfCopy } from '../copies/log-root.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
+import { endInManifest } from './check-manifest.js';
 import { WITH_MD5, type Hashing } from './digester.js';
 import type { OpenFiles } from './open-files.js';
 import type { FrameListener } from './read-copy-file.js';
@@ -34,16 +44,6 @@ import {
   type LockstepOptions,
   type ReadFile,
 } from './read-in-lockstep.js';
-import { TolerantSource } from '../../format/scan/tolerant-source.js';
-import type { ByteSource } from '../../format/scan/byte-source.js';
-import { basename } from 'node:path';
-import { larger } from '../../basics/bigints.js';
-import { readSmallFile } from '../../disk/file-source.js';
-import { FORMATS } from '../../format/frame-format.js';
-import { parseCopyFileName } from '../../format/layout/names.js';
-import { indexedEndOffset } from '../../format/sidecar/indexed-end.js';
-import { endInManifest } from './check-manifest.js';
-import { disprovenRuns } from '../../policy/membership/placement.js';
 
 export interface CopiesToRead extends LockstepOptions {
   /** The segment directories. */
@@ -227,6 +227,7 @@ const MAX_SIDECAR_BYTES = 64 * 1024 * 1024;
 function endOfLostFiles(disk: Disk, { problems }: CopyFiles): bigint | null {
   const ends = problems.filter(isOrphanedSidecar).flatMap(({ path }) => {
     const { kind, baseOffset = null } = parseCopyFileName(basename(path)) ?? {};
+    // The orphaned sidecar is already a finding. If it is unreadable, it only proves no end.
     const bytes = orProblem(path, [], () => readSmallFile(disk, path, MAX_SIDECAR_BYTES));
     if (!bytes || baseOffset === null) return [];
     const end =

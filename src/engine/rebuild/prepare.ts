@@ -16,7 +16,7 @@ import {
 import { DEFAULT_INDEX_INTERVAL, SIDECAR_ENTRY_BYTES } from '../../format/sidecar/sidecar.js';
 import type { FileChange } from '../../policy/changes/copy-change.js';
 import type { CopyRebuild, FileRebuild, SeenFile } from '../../policy/model/rebuild.js';
-import { PREPARED_SUFFIX, removeLeftovers } from '../commit/apply-file-changes.js';
+import { PREPARED_SUFFIX, removeTemporaryFiles } from '../commit/apply-file-changes.js';
 import type { ChangeOptions } from '../commit/change-copy.js';
 import { requireSpace, spaceForChange, type SpaceNeed } from '../commit/space.js';
 import { listForChange, presentFile, type PresentFile } from '../copies/copy-directory.js';
@@ -51,7 +51,7 @@ export function* prepareRepairSteps(
   requireSourcesUnchanged(disk, rebuild.seen);
   const { directory } = rebuild;
   try {
-    if (pathExists(disk, directory)) removeLeftovers(disk, directory);
+    if (pathExists(disk, directory)) removeTemporaryFiles(disk, directory);
     requireSpace(disk, spaceToRebuild(disk, rebuild, options));
     if (shardOf(directory) !== null) makeIfMissing(disk, dirname(directory));
     const directoryMade = makeIfMissing(disk, directory);
@@ -69,7 +69,7 @@ export function* prepareRepairSteps(
 /** Removes any prepared files, on a best-effort basis. */
 export function discardPrepared(disk: Disk, rebuild: CopyRebuild): void {
   bestEffort(() => {
-    removeLeftovers(disk, rebuild.directory);
+    removeTemporaryFiles(disk, rebuild.directory);
     removeIfMade(disk, rebuild);
   });
 }

@@ -51,7 +51,7 @@ export function badName(path: string, pattern: string): StorageError {
 /** The problem code for temporary files left by an interrupted run. */
 export const LEFT_OVER = 'ELEFTOVER';
 
-/** Counts the problems that prevented work. Leftover files are only informational. */
+/** Counts the problems that prevented work. Temporary files are only informational. */
 export function countBlockingProblems(problems: readonly Problem[]): number {
   return problems.filter(({ code }) => code !== LEFT_OVER).length;
 }

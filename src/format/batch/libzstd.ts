@@ -98,6 +98,7 @@ function growHeap(bytes: number): boolean {
     memory.grow(Math.ceil(((bytes >>> 0) - memory.buffer.byteLength) / PAGE_BYTES));
     return true;
   } catch {
+    // libzstd reports the failed allocation itself.
     return false;
   }
 }

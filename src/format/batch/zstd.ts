@@ -65,6 +65,7 @@ function unlessInvalid<T>(decode: () => T): T | null {
   try {
     return decode();
   } catch {
+    // A payload that cannot be decompressed is corruption, which is a result and not an error.
     return null;
   }
 }

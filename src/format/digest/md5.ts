@@ -29,6 +29,7 @@ function createMd5(): Hash | PortableMd5 {
   try {
     return createHash('md5');
   } catch {
+    // OpenSSL refuses MD5 in FIPS mode.
     return new PortableMd5();
   }
 }

@@ -42,6 +42,7 @@ export function addonCrc32(): Crc32 | null {
     };
     addon = passesSelfTest(candidate) ? candidate : null;
   } catch {
+    // The addon is optional, and has no build for some platforms.
     addon = null;
   }
   return addon;

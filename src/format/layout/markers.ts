@@ -155,6 +155,7 @@ function decodePath(text: string): string | null {
   try {
     return text === NO_ENTRY ? null : decodeURI(text);
   } catch {
+    // A malformed escape means that the marker names no usable quarantine entry.
     return null;
   }
 }

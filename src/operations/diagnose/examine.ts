@@ -1,6 +1,8 @@
 import { join, relative, basename } from 'node:path';
+import { addTo } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
+import { pathExists } from '../../disk/durable.js';
 import {
   NO_STATE,
   readClusterState,
@@ -8,7 +10,10 @@ import {
 } from '../../engine/cluster/cluster-state.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { volumeFacts } from '../../engine/cluster/volume-facts.js';
+import { listCopyFiles } from '../../engine/copies/copy-files.js';
+import { heldLocks } from '../../engine/copies/held-locks.js';
 import { outsideLogRoots } from '../../engine/copies/log-root.js';
+import { requireNoInterruptedPlan } from '../../engine/copies/plan-traces.js';
 import { faultProblems } from '../../engine/raft/raft-sources.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
@@ -24,19 +29,14 @@ import {
 } from '../../policy/start/assess-volumes.js';
 import type { BootFindings } from '../../policy/start/booted-state.js';
 import type { StartDecision } from '../../policy/start/decide-start.js';
-import { MetadataReview, isEarlierBackup, type MetadataFindings } from './metadata-review.js';
 import type { RaftRemains } from '../../policy/start/offer-rebuild.js';
+import { MetadataReview, isEarlierBackup, type MetadataFindings } from './metadata-review.js';
 import { examineBoot, findHidden, type HiddenFindings } from './own-state-findings.js';
 import { examineStart } from './raft-findings.js';
 import { recordsOnlyInBackups } from './recheck.js';
 import { comparableWith } from './reread.js';
 import { confirmFindings, type RunningState } from './running-cluster.js';
 import { survey, type DiagnoseRequest, type Survey } from './survey.js';
-import { addTo } from '../../basics/lists.js';
-import { pathExists } from '../../disk/durable.js';
-import { listCopyFiles } from '../../engine/copies/copy-files.js';
-import { requireNoInterruptedPlan } from '../../engine/copies/plan-traces.js';
-import { heldLocks } from '../../engine/copies/held-locks.js';
 
 /** Everything that a diagnosis reads from the copies, the backups and the metadata. */
 export interface Examination extends RunningState, ClusterState {
@@ -154,6 +154,7 @@ function requireLostNodes(
 
 /** The working directory, or its nearest ancestor that is outside every log directory. */
 function safeWorkingDirectory(disk: Disk, nodes: readonly NodeRoot[]): string {
+  // A log directory that cannot be resolved is reported when it is listed.
   const roots = nodes.flatMap(({ root }) => orProblem(root, [], () => disk.realPath(root)) ?? []);
   const start = disk.realPath('.');
   return relative(start, outsideLogRoots(disk, start, roots)) || '.';

@@ -4,8 +4,12 @@
  */
 import { dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import type { SegmentGap } from '../../policy/model/copy-holding.js';
-import { clearLeftovers } from '../../engine/commit/leftovers.js';
+import { walPathsAt, type NodeRoot } from '../../engine/cluster/nodes.js';
+import { forecastObstacles } from '../../engine/commit/forecast.js';
+import type { Previewed } from '../../engine/commit/preview.js';
+import { spaceForChange, writeOf, type SpaceNeed } from '../../engine/commit/space.js';
+import { clearTemporaryFiles } from '../../engine/commit/temporary-files.js';
+import { WriteSession, type LockedVolume } from '../../engine/commit/write-session.js';
 import { placeOf, volumeOfTarget, type CopyPlace } from '../../engine/copies/copy-targets.js';
 import {
   fileJob,
@@ -15,17 +19,13 @@ import {
 } from '../../engine/copies/file-targets.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.js';
+import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { inProcessRunner, runEach, type JobRunner } from '../../engine/runtime/jobs.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { AnswerStream } from '../../engine/runtime/stream.js';
+import type { SegmentGap } from '../../policy/model/copy-holding.js';
 import { recoverAsPlanned, type RecoveredFileReport, type RecoverOptions } from './recover-file.js';
 import { recoverJob } from './recover-job.js';
-import { WriteSession, type LockedVolume } from '../../engine/commit/write-session.js';
-import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
-import { walPathsAt, type NodeRoot } from '../../engine/cluster/nodes.js';
-import type { Previewed } from '../../engine/commit/preview.js';
-import { spaceForChange, writeOf, type SpaceNeed } from '../../engine/commit/space.js';
-import { forecastObstacles } from '../../engine/commit/forecast.js';
 
 /** Results that are available after every file has been processed. */
 export interface RecoveryEnd {
@@ -106,7 +106,7 @@ export async function* recoverStream(
         return value.report;
       });
       const report = result ?? (errors.at(-1)?.exitCode === 4 ? refusedReport(value.report) : null);
-      if (result) clearLeftovers(disk, volume, value.change, errors);
+      if (result) clearTemporaryFiles(disk, volume, value.change, errors);
       if (!report) continue;
       const { outcome: finalOutcome, beyond, begun } = report;
       summary.files++;

@@ -5,6 +5,10 @@
 import { dirname } from 'node:path';
 import { countsOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
+import { forecastObstacles } from '../../engine/commit/forecast.js';
+import type { SpaceNeed } from '../../engine/commit/space.js';
+import { clearTemporaryFiles } from '../../engine/commit/temporary-files.js';
+import { WriteSession } from '../../engine/commit/write-session.js';
 import { placeOf, volumeOfTarget } from '../../engine/copies/copy-targets.js';
 import {
   resolveTargets,
@@ -13,6 +17,7 @@ import {
   type TargetOptions,
 } from '../../engine/copies/file-targets.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
+import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { orProblem, toProblem, type Problem } from '../../engine/runtime/problem.js';
 import {
   totalBytes,
@@ -27,11 +32,6 @@ import {
   type ReindexedFile,
   type ReindexOptions,
 } from './reindex-file.js';
-import { clearLeftovers } from '../../engine/commit/leftovers.js';
-import { WriteSession } from '../../engine/commit/write-session.js';
-import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
-import type { SpaceNeed } from '../../engine/commit/space.js';
-import { forecastObstacles } from '../../engine/commit/forecast.js';
 
 export interface ReindexResult {
   readonly applied: boolean;
@@ -129,11 +129,12 @@ function clearAll(
   const roots = new Set<string>();
   const copies = new Map(allFiles.map((target) => [dirname(target.path), target]));
   for (const [directory, target] of copies) {
+    // The same error is reported when the copy's files are processed.
     orProblem(directory, [], () => {
       const place = placeOf(disk, target);
       roots.add(place.logRoot);
       const volume = request.apply ? session.open(volumeOfTarget(place, target)) : null;
-      clearLeftovers(disk, volume, place, errors);
+      clearTemporaryFiles(disk, volume, place, errors);
     });
   }
   return roots;

@@ -9,9 +9,9 @@ import {
   resumeInterruptedRepair,
   type InterruptedChange,
 } from '../../engine/commit/interrupted-change.js';
-import { clearLeftovers, isFromInterruptedRun } from '../../engine/commit/leftovers.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import type { SpaceNeed } from '../../engine/commit/space.js';
+import { clearTemporaryFiles, isFromInterruptedRun } from '../../engine/commit/temporary-files.js';
 import type { LockedVolume, NodeAccess } from '../../engine/commit/write-session.js';
 import { prefetchListing } from '../../engine/copies/copy-files.js';
 import { spaceToRebuild } from '../../engine/rebuild/prepare.js';
@@ -87,7 +87,7 @@ export function* resumeInterruptedRepairs(
         place,
         options,
       );
-      if (!writeError) clearLeftovers(disk, volume, place, leftOvers);
+      if (!writeError) clearTemporaryFiles(disk, volume, place, leftOvers);
       return work;
     });
     const [problem] = problems;

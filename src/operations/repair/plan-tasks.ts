@@ -1,22 +1,22 @@
 import { join } from 'node:path';
+import { nearest } from '../../basics/nearest.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
-import { InvalidInputError, RefusedError } from '../../errors.js';
-import { segmentTargetOf, whySkipped } from '../../policy/model/assessment-request.js';
-import { nearest } from '../../basics/nearest.js';
-import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
+import { withFile } from '../../disk/file-source.js';
+import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
+import { isUnlisted, segmentNames } from '../../engine/cluster/segment-targets.js';
+import type { NodeAccess } from '../../engine/commit/write-session.js';
 import { prefetchListing, listCopyFiles } from '../../engine/copies/copy-files.js';
 import type { RootListing } from '../../engine/copies/root-listing.js';
-import { isUnlisted, segmentNames } from '../../engine/cluster/segment-targets.js';
-import { toProblem, orProblem } from '../../engine/runtime/problem.js';
 import type { Donor } from '../../engine/donors/donors.js';
-import type { RepairTask, TaskCopy } from '../../engine/assess/repair-task.js';
-import type { NodeAccess } from '../../engine/commit/write-session.js';
-import { withFile } from '../../disk/file-source.js';
+import { toProblem, orProblem } from '../../engine/runtime/problem.js';
+import { InvalidInputError, RefusedError } from '../../errors.js';
 import { formatOf, type FormatName } from '../../format/frame-format.js';
 import { segmentName } from '../../format/layout/names.js';
 import { isAllZero, readBytes } from '../../format/scan/byte-source.js';
+import { segmentTargetOf, whySkipped } from '../../policy/model/assessment-request.js';
+import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
 import { unprovenChoice } from '../../policy/model/unproven.js';
 
 /** A node to repair, with the listing of its log directory. */
@@ -186,6 +186,7 @@ function neighbourFormat(
       const name = segmentName({ ...entry, segment });
       for (const listing of listings.filter((one) => one.has(name))) {
         const directory = listing.directoryOf(name);
+        // A neighbor is only a hint, so try the next one if it is unreadable.
         const format = directory && orProblem(directory, [], () => formatOfCopy(disk, directory));
         if (format) return format;
       }

@@ -3,24 +3,21 @@
  * manifest records the files before and after the change. Both the entry and the copy are verified
  * against the manifest before anything is written.
  */
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { sumOf, groupBy, itemAt } from '../../basics/lists.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { pathExists, realDirectory } from '../../disk/durable.js';
-import { RefusedError, InvalidInputError } from '../../errors.js';
-import {
-  FENCE_MARKER,
-  isCopyName,
-  parseLogName,
-  isShardName,
-  INTENT_MARKERS,
-  parseCopyFileName,
-} from '../../format/layout/names.js';
+import { walPathsAt, type NodeRoot } from '../../engine/cluster/nodes.js';
+import { isFullNodeName, requireOwnVolume } from '../../engine/cluster/volumes.js';
+import { isLeftoverFile } from '../../engine/commit/apply-file-changes.js';
 import type { WriteOptions } from '../../engine/commit/change-copy.js';
-import { clearLeftovers } from '../../engine/commit/leftovers.js';
-import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
+import { forecastObstacles } from '../../engine/commit/forecast.js';
+import type { Previewed } from '../../engine/commit/preview.js';
+import type { SpaceNeed } from '../../engine/commit/space.js';
+import { clearTemporaryFiles } from '../../engine/commit/temporary-files.js';
+import { WriteSession } from '../../engine/commit/write-session.js';
 import { checkFormat, logRootOfCopy, isMounted } from '../../engine/copies/log-root.js';
-import { orProblem, type Problem } from '../../engine/runtime/problem.js';
-import { withProgress, type Progress } from '../../engine/runtime/progress.js';
+import { directoriesIn } from '../../engine/copies/roots-below.js';
 import {
   entriesToUndo,
   readHistory,
@@ -36,21 +33,24 @@ import {
   type FoundEntry,
   type Manifest,
 } from '../../engine/quarantine/quarantine-manifest.js';
-import { restoreEntry, type Restoration } from '../../engine/quarantine/restore-entry.js';
-import { WriteSession } from '../../engine/commit/write-session.js';
-import { basename, dirname, join, relative, resolve } from 'node:path';
-import { walPathsAt, type NodeRoot } from '../../engine/cluster/nodes.js';
-import type { RunRecord } from '../../engine/quarantine/run-record.js';
-import { directoriesIn } from '../../engine/copies/roots-below.js';
 import { isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
-import { isUndoFileName, recordUndo, undoneChangeOf } from '../../engine/quarantine/undo-record.js';
-import { restoredView } from './restored-view.js';
-import { isLeftoverFile } from '../../engine/commit/apply-file-changes.js';
 import { RAFT_LABEL, raftBackupsIn } from '../../engine/quarantine/raft-backup.js';
-import { isFullNodeName, requireOwnVolume } from '../../engine/cluster/volumes.js';
-import type { Previewed } from '../../engine/commit/preview.js';
-import type { SpaceNeed } from '../../engine/commit/space.js';
-import { forecastObstacles } from '../../engine/commit/forecast.js';
+import { restoreEntry, type Restoration } from '../../engine/quarantine/restore-entry.js';
+import type { RunRecord } from '../../engine/quarantine/run-record.js';
+import { isUndoFileName, recordUndo, undoneChangeOf } from '../../engine/quarantine/undo-record.js';
+import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
+import { orProblem, type Problem } from '../../engine/runtime/problem.js';
+import { withProgress, type Progress } from '../../engine/runtime/progress.js';
+import { RefusedError, InvalidInputError } from '../../errors.js';
+import {
+  FENCE_MARKER,
+  isCopyName,
+  parseLogName,
+  isShardName,
+  INTENT_MARKERS,
+  parseCopyFileName,
+} from '../../format/layout/names.js';
+import { restoredView } from './restored-view.js';
 
 export interface RestoreResult {
   readonly applied: boolean;
@@ -160,7 +160,7 @@ function restoreCopy(
       continue;
     }
     if (names.size === 0 && pathExists(disk, manifest.directory))
-      clearLeftovers(disk, null, manifest, errors);
+      clearTemporaryFiles(disk, null, manifest, errors);
     view = restoredView(view, entry, manifest, names);
   }
   return results;

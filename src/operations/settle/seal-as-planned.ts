@@ -1,7 +1,6 @@
 import type { Disk } from '../../disk/disk.js';
 import { bestEffort } from '../../disk/durable.js';
-import { MalachiError, isExpected } from '../../errors.js';
-import { checkInterruptedChange } from '../../engine/commit/interrupted-change.js';
+import { removeTemporaryFiles } from '../../engine/commit/apply-file-changes.js';
 import {
   changeCopy,
   requireUntouched,
@@ -9,16 +8,17 @@ import {
   type Clearance,
   type CopyChange,
 } from '../../engine/commit/change-copy.js';
-import { removeLeftovers } from '../../engine/commit/apply-file-changes.js';
-import type { CopyToSeal, PendingSeal } from './plan-copy.js';
-import { prepareRewrite } from './rewrite.js';
-import { failedResult, resultOf, type SealResult } from './seal-result.js';
+import { checkInterruptedChange } from '../../engine/commit/interrupted-change.js';
 import {
   requireSpace,
   spaceForChange,
   writeOf,
   type SpaceNeed,
 } from '../../engine/commit/space.js';
+import { MalachiError, isExpected } from '../../errors.js';
+import type { CopyToSeal, PendingSeal } from './plan-copy.js';
+import { prepareRewrite } from './rewrite.js';
+import { failedResult, resultOf, type SealResult } from './seal-result.js';
 
 /**
  * Applies an existing plan, unless the copy changed after it was read.
@@ -88,7 +88,7 @@ function apply(
     const interrupted = noted ? checkInterruptedChange(disk, change) : null;
     return changeCopy(disk, volume, { ...change, permit, begun: interrupted }, options);
   } catch (error) {
-    if (rewrite && isExpected(error)) bestEffort(() => removeLeftovers(disk, copy.directory));
+    if (rewrite && isExpected(error)) bestEffort(() => removeTemporaryFiles(disk, copy.directory));
     throw error;
   }
 }

@@ -1,7 +1,9 @@
 /* Settles selected copies in local log directories. Jobs read them; the calling thread changes one at a time. */
 import type { Disk } from '../../disk/disk.js';
-import { clearLeftovers } from '../../engine/commit/leftovers.js';
 import type { Clearance } from '../../engine/commit/change-copy.js';
+import { forecastObstacles } from '../../engine/commit/forecast.js';
+import type { SpaceNeed } from '../../engine/commit/space.js';
+import { clearTemporaryFiles } from '../../engine/commit/temporary-files.js';
 import type { NodeAccess } from '../../engine/commit/write-session.js';
 import { RootListing } from '../../engine/copies/root-listing.js';
 import { ANY_FORMAT } from '../../engine/inventory/take-inventory.js';
@@ -16,8 +18,6 @@ import { sealAsPlanned } from './seal-as-planned.js';
 import { failedResult, type SealResult } from './seal-result.js';
 import { settleJob, type SettleInput } from './settle-job.js';
 import type { Blocker, WorkItem } from './settle-work.js';
-import type { SpaceNeed } from '../../engine/commit/space.js';
-import { forecastObstacles } from '../../engine/commit/forecast.js';
 
 export interface SealCopiesOptions {
   readonly apply: boolean;
@@ -80,7 +80,7 @@ export async function sealCopies(
   const roots = [...accessByNode.values()].map(({ realRoot }) => realRoot);
   const errors = options.apply ? [] : forecastObstacles(disk, roots, forecast);
   for (const { copy, clearance } of readable)
-    clearLeftovers(disk, clearance?.volume ?? null, copy, errors);
+    clearTemporaryFiles(disk, clearance?.volume ?? null, copy, errors);
   return { results, errors };
 }
 

@@ -57,6 +57,8 @@ export function decideRecovery(file: RecoverableFile, options: RecoveryOptions):
   const { preallocBytes, discardRecoverable } = options;
   if (action === 'preserve') return unchanged('preserved', fileBytes);
   const discards = action === 'discard_tail';
+  // A flipped bit in the length of offset 5 can make that frame pass the end of the file, like a torn
+  // write. A node would then drop the acknowledged offsets 6 to 99 with it.
   if (discards && beyond && beyond.newFrames > 0 && !discardRecoverable) {
     const records =
       beyond.newFrames === 1

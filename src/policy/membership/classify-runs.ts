@@ -7,6 +7,7 @@ import { larger, smaller } from '../../basics/bigints.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { addTo, itemAt } from '../../basics/lists.js';
 import { isDamage } from '../../format/scan/tail.js';
+import { mergeRanges, subtractRanges } from '../common/offset-ranges.js';
 import { isCommittedBeyond, type AssessmentRequest } from '../model/assessment-request.js';
 import type { Span, VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
@@ -20,7 +21,6 @@ import {
   type Outline,
   type RunOutline,
 } from '../model/outline.js';
-import { mergeRanges, subtractRanges } from '../common/offset-ranges.js';
 
 type Runs = ReadonlySet<RunOutline>;
 /** For each span, the runs that hold each version. */
@@ -138,6 +138,8 @@ function undisputedRuns(
 /**
  * Returns the runs that contradict a proven record of their own source, or of a replica with the same
  * history. A version that more sources hold is exempt, and no replica can disprove the preferred node.
+ * Example: a misdirected write put another topic's offsets 40 to 45 after corruption on n3, and n1 reads
+ * other records there from the start of its file. Keeping n3's frames could serve the other topic's data.
  */
 function contradictedRuns(
   outline: Outline,
@@ -175,6 +177,8 @@ function contradictedRuns(
 /**
  * Returns a test for runs that lie beyond the clean end of most replicas of an active segment. A
  * write is acknowledged only once a majority has stored it. An empty replica may be a new disk.
+ * Example: n1 and n2 end cleanly at offset 20, and n3 has a frame for offset 35 after corruption. Taking
+ * that frame for a record would report offsets 20 to 34 as lost, although no majority ever had them.
  */
 function unacknowledged(
   outline: Outline,

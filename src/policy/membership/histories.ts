@@ -3,6 +3,9 @@
  * a name is reused after its segment is deleted. Only the operator can choose (`--prefer`). The
  * choice covers a whole history, so a rejected source contributes nothing from the offset where it
  * diverges until it agrees with the chosen history again.
+ *
+ * Example: n1 and n2 differ at offsets 8 and 9, and only n2 has offset 10. With n1 preferred, offset 10 is
+ * discarded too. Appending it to n1's records would create a sequence that no node ever served.
  */
 import { itemAt } from '../../basics/lists.js';
 import {

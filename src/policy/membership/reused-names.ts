@@ -93,6 +93,8 @@ function isWhole(files: readonly FileOutline[], seal: SegmentTarget['seal']): bo
  * Finds copies that may belong to an earlier segment of the same name. Such a copy shares no record
  * with a trusted source, and either its records predate the segment, or it is a fenced follower of
  * an active segment that no other replica has written to.
+ * Example: a new s0 is still empty on n1 and n2, and n3 has a fenced s0 with offsets 0 to 99. Without this
+ * question, a resync would copy 100 expired records into the live segment.
  */
 export function findSuspects<V extends VersionOutline>(
   evidence: Evidence<V>,

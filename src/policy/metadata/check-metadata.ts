@@ -1,8 +1,8 @@
 import type { ListedSegment, SealedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, rangeKey } from '../../format/layout/names.js';
-import { UnlistedSegments, isMostlyMissing, type Unlisted } from './unlisted.js';
 import type { ClusterFiles } from './cluster-files.js';
+import { UnlistedSegments, isMostlyMissing, type Unlisted } from './unlisted.js';
 
 /** Relates saved metadata to the segments on disk. */
 export class MetadataCheck {
@@ -20,7 +20,11 @@ export class MetadataCheck {
     this.#unlisted = new UnlistedSegments(snapshot, files);
   }
 
-  /** Whether the disks have a newer segment than one that is listed as active. */
+  /**
+   * Whether the disks have a newer segment than one that is listed as active. Example: s1 is listed as
+   * active, n1 has it up to offset 17, and an unlisted s2 starts at 15. Then s1 has been sealed at 15, and a
+   * resync would give n2 and n3 a second version of offsets 15 and 16.
+   */
   hasRolled(entry: ListedSegment): boolean {
     this.#advanced ??= new Set(
       this.#files.segments.flatMap((name) => {
@@ -34,7 +38,11 @@ export class MetadataCheck {
     return this.#advanced.has(rangeKey(entry)) || this.#advanced.has(entry.topic);
   }
 
-  /** Whether most replicas lack a segment, and every segment that retention would delete before it. */
+  /**
+   * Whether most replicas lack a segment, and every segment that retention would delete before it.
+   * Example: an old snapshot lists s0 with offsets 0 to 99, and only n3, which was down, still has it. A
+   * repair would copy 100 expired records back to n1 and n2.
+   */
   mayHaveExpired(entry: SealedSegment): boolean {
     const { isCurrent, isExcerpt } = this.#snapshot;
     if (isCurrent || isExcerpt || entry.length === 0n || !isMostlyMissing(entry, this.#files))

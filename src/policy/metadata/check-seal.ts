@@ -143,7 +143,11 @@ function mayExceed(copy: CopyProbe, { endOffset: end }: Seal): boolean {
   return exceeds(copy.endOffset(), end) || copy.corruptTailOffset() === end;
 }
 
-/** Describes why the offsets after the seal would belong to no segment; `null` if they would belong to one. */
+/**
+ * Describes why the offsets after the seal would belong to no segment; `null` if they would belong to one.
+ * Example: a mistyped snapshot seals s0 at offset 25, n1 has it up to 30, and s1 starts at 30. An overrun
+ * repeats offsets of the next segment, but offsets 25 to 29 exist nowhere else, so settling would lose them.
+ */
 function gapAfter(
   seal: Seal,
   context: SealContext | null,

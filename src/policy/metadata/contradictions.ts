@@ -40,6 +40,9 @@ export function raftStanding(
 /**
  * A majority decides. A minority may have missed a seal or a move, so only its offsets count. An entry
  * that may not be committed counts only if it protects more records.
+ *
+ * Example: a batch seals s0 at offset 5, but the Raft state on n1 and n2 seals it at 8. The nodes would
+ * serve offsets 5 to 7, so truncating to the batch's seal would remove three acknowledged records.
  */
 export function contradiction(segment: string, claim: Claim, own: OwnState): Doubt | null {
   const entry = ownEntryOf(segment, own);
@@ -66,6 +69,7 @@ function differenceFrom(entry: ListedSegment, claim: Claim, isMajority: boolean)
 
 /**
  * A segment that is claimed to be active may be sealed by now. That is harmless only if its records end at the seal.
+ * If the Raft state seals it at offset 15 and n1 ends at 17, a resync would copy that overrun to n2 and n3.
  *
  * @param sizes of the copies. They stand in for an unknown `endOfCopies`.
  */

@@ -111,7 +111,11 @@ function checkUnlisted(result: SalvageResult, segment: SegmentTrace): SalvageFin
   return isConfirmed ? [] : [{ kind: 'unlisted', topic: range.topic.name, subject: name }];
 }
 
-/** Whether the next stored segment starts at `end`, on as many nodes as have more records. */
+/**
+ * Whether the next stored segment starts at `end`, on as many nodes as have more records. Example: n1 and n2
+ * have s0 up to offset 12. An s1 from offset 10 on both shows a seal at 10. On n3 alone it may be an orphan,
+ * and offsets 10 and 11 may have been acknowledged.
+ */
 function isOverrun(result: SalvageResult, segment: SegmentTrace, end: bigint): boolean {
   const { copies } = result;
   const later = laterStored(result, segment);

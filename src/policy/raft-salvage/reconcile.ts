@@ -61,7 +61,10 @@ function isOnlyInLog(segment: SegmentTrace): boolean {
   return !hasDirectory(segment) && !segment.saved && deletionsOf(segment).length === 0;
 }
 
-/** A deletion counts if most replicas lack that segment or, since retention deletes in order, a later deleted one. */
+/**
+ * A deletion counts if most replicas lack that segment or, since retention deletes in order, a later deleted one.
+ * If n1, n2 and n3 all have a deleted s0, a lost command may have reused its name, and the nodes would sweep live records.
+ */
 function unconfirmedDeletions({ proven }: RangeTrace, copies: Copies): SegmentTrace[] {
   const deleted = proven.filter((segment) => deletionsOf(segment).length > 0);
   const lastConfirmed = deleted.findLastIndex((segment) => copies.isMostlyGone(segment));
@@ -71,6 +74,8 @@ function unconfirmedDeletions({ proven }: RangeTrace, copies: Copies): SegmentTr
 /**
  * Two directories can claim the same offsets, because a replica that missed a deletion keeps its copy after the range
  * has begun again. The later one yields if fewer nodes have it. On a tie, it yields if the log deletes it and its successors.
+ * Example: n1 and n2 have s0 with offsets 0 to 9, and only n3 has an s1 from offset 4. Listing s1 would seal s0
+ * at 4, and truncate six acknowledged records.
  */
 function dropLeftovers(range: RangeTrace, copies: Copies): void {
   const stored = range.proven.filter(({ diskStart }) => diskStart !== null);

@@ -73,6 +73,9 @@ export interface SealDecision {
  * the sealed end and fence it, or report why that is not possible. Truncates only if the remaining
  * records match the seal, or if a short copy keeps all of its records.
  *
+ * Example: the primary n1 wrote offsets 0 to 32 and failed, and the failover sealed at 30, where n2 and n3
+ * end. The next segment has other records at offsets 30 to 32, so n1 is truncated to 30.
+ *
  * @param files the copy's fully scanned log files, sorted by base offset.
  * @param dropRot also remove rot after the sealed end.
  */
@@ -135,6 +138,8 @@ function decideAtEnd(
   const keptBytes = sumOf(keptFiles, (file) => file.logicalBytesBelowEnd);
   const keptRecords = Number(seal.endOffset - seal.startOffset);
   const heldRecords = sumOf(files, (file) => file.records);
+  // The size ties the seal to these records. If it says 30 records in 1,520 bytes, and offsets 0 to 29 on
+  // n1 take 2,000, the seal may be that of an earlier segment of this name, and offset 30 a live record.
   if (BigInt(keptBytes) !== seal.byteSize) {
     const reason = `the records up to the sealed end total ${keptBytes} bytes, but the sealed size is ${seal.byteSize}`;
     return { ...untouched('damaged', files, reason), heldRecords, keptBytes };

@@ -5,7 +5,7 @@
 import { dirname } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { bestEffort } from '../../disk/durable.js';
-import { removeLeftovers } from '../../engine/commit/apply-file-changes.js';
+import { removeTemporaryFiles } from '../../engine/commit/apply-file-changes.js';
 import {
   changeCopy,
   discardPreparedFiles,
@@ -13,6 +13,7 @@ import {
   type Clearance,
 } from '../../engine/commit/change-copy.js';
 import { resumeInterruptedRepair } from '../../engine/commit/interrupted-change.js';
+import { requireWritableSteps } from '../../engine/commit/writable.js';
 import { makeIfMissing, removeIfEmpty } from '../../engine/copies/copy-place.js';
 import { CurrentRun } from '../../engine/quarantine/current-run.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
@@ -23,11 +24,10 @@ import { areSameFiles, removalsOf, writtenFiles } from '../../policy/plan/copy-f
 import { hashCopy } from '../copy-contents.js';
 import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
-import { prepareFile } from './prepare-file.js';
-import { lastChangeOf } from './root-state.js';
 import { compareRaft } from './planned-raft.js';
 import { comparePlan, makeNewRoot, stalePlan, withLock, type PlannedCopy } from './planned-root.js';
-import { requireWritableSteps } from '../../engine/commit/writable.js';
+import { prepareFile } from './prepare-file.js';
+import { lastChangeOf } from './root-state.js';
 
 export function install(agent: Agent, request: Requests['install']): Promise<Responses['install']> {
   const { disk } = agent;
@@ -106,7 +106,7 @@ async function installCopy(
   await orDiscard(agent.onInterrupt, discard, async () => {
     makeIfMissing(disk, dirname(directory));
     makeIfMissing(disk, directory);
-    removeLeftovers(disk, directory);
+    removeTemporaryFiles(disk, directory);
     const changes = removalsOf(plan);
     for (const file of writtenFiles(plan)) changes.push(await prepareFile(agent, copy, file));
     disk.syncDirectory(directory);

@@ -1,5 +1,6 @@
 /* Undoes a plan on one host, from any point at which applying or undoing it was interrupted. */
 import { basename, dirname, join } from 'node:path';
+import { sumOf } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
 import {
   TEMPORARY_SUFFIX,
@@ -9,19 +10,25 @@ import {
   replaceFile,
 } from '../../disk/durable.js';
 import { removeTree } from '../../disk/tree.js';
-import { removeLeftovers } from '../../engine/commit/apply-file-changes.js';
+import { removeTemporaryFiles } from '../../engine/commit/apply-file-changes.js';
+import type { SpaceNeed } from '../../engine/commit/space.js';
 import type { LockedVolume } from '../../engine/commit/write-session.js';
 import { removeIfEmpty } from '../../engine/copies/copy-place.js';
+import { findCopyBackups } from '../../engine/quarantine/backup-origin.js';
 import { readManifest } from '../../engine/quarantine/quarantine-manifest.js';
+import { RAFT_LABEL, readRaftBackup } from '../../engine/quarantine/raft-backup.js';
+import { restoreEntry } from '../../engine/quarantine/restore-entry.js';
+import type { RunRecord } from '../../engine/quarantine/run-record.js';
+import { recordUndo, undoneChangeOf } from '../../engine/quarantine/undo-record.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { RefusedError, StorageError, isExpected, orNull } from '../../errors.js';
 import { FORMAT_MARKER } from '../../format/layout/names.js';
-import { restoreEntry } from '../../engine/quarantine/restore-entry.js';
 import { areSameFiles, countChanges } from '../../policy/plan/copy-files.js';
 import type { NodePlan } from '../../policy/plan/plan.js';
 import { hashCopy } from '../copy-contents.js';
 import type { Requests, Responses } from '../messages.js';
 import type { Agent } from './agent.js';
+import { compareRaft } from './planned-raft.js';
 import {
   comparePlan,
   makeNewRoot,
@@ -29,14 +36,7 @@ import {
   type PlannedCopy,
   type PlannedRoot,
 } from './planned-root.js';
-import { compareRaft } from './planned-raft.js';
 import { readMarker } from './root-state.js';
-import type { RunRecord } from '../../engine/quarantine/run-record.js';
-import { findCopyBackups } from '../../engine/quarantine/backup-origin.js';
-import { recordUndo, undoneChangeOf } from '../../engine/quarantine/undo-record.js';
-import { RAFT_LABEL, readRaftBackup } from '../../engine/quarantine/raft-backup.js';
-import { sumOf } from '../../basics/lists.js';
-import type { SpaceNeed } from '../../engine/commit/space.js';
 
 export async function undo(agent: Agent, request: Requests['undo']): Promise<Responses['undo']> {
   const { disk } = agent;
@@ -112,7 +112,7 @@ export function undoCopy(
       forecast.push({ path: entry, bytes: -sumOf(pieces, ({ bytes }) => bytes) });
   }
   if (!volume) return;
-  if (pathExists(disk, directory)) removeLeftovers(disk, directory);
+  if (pathExists(disk, directory)) removeTemporaryFiles(disk, directory);
   if (plan.before === null) removeIfEmpty(disk, directory);
   if (copy.state === 'before' || areSameFiles(hashCopy(disk, directory, false), plan.before))
     return;

@@ -1,15 +1,15 @@
 import type { Disk } from '../../../src/disk/disk.js';
-import { runToEnd } from '../../../src/format/scan/walk.js';
-import { clearLeftovers } from '../../../src/engine/commit/leftovers.js';
+import { clearTemporaryFiles } from '../../../src/engine/commit/temporary-files.js';
 import { placeOf } from '../../../src/engine/copies/copy-targets.js';
 import { resolveTargets } from '../../../src/engine/copies/file-targets.js';
+import { runToEnd } from '../../../src/format/scan/walk.js';
 import {
   reindexFilesSteps,
   type ReindexedFile,
 } from '../../../src/operations/reindex/reindex-file.js';
 import { withoutProcesses } from '../disk/quiet-disk.js';
-import type { CopyInRoot } from './recovering.js';
 import { lockedVolume } from './locking.js';
+import type { CopyInRoot } from './recovering.js';
 
 /** Rebuilds the index of the copy's last file. */
 export function reindexCopy(
@@ -30,6 +30,6 @@ export function reindexCopy(
     ),
   );
   if (!report) throw errors[0];
-  if (apply) clearLeftovers(quiet, volume, placeOf(quiet, target), []);
+  if (apply) clearTemporaryFiles(quiet, volume, placeOf(quiet, target), []);
   return report;
 }

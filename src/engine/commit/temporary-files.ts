@@ -1,13 +1,13 @@
 import type { Disk, DirectoryEntry } from '../../disk/disk.js';
+import { heldLock } from '../../disk/lock.js';
 import { unlessMissing } from '../../errors.js';
 import { INTENT_MARKERS } from '../../format/layout/names.js';
-import type { CopyPlace } from '../copies/copy-targets.js';
 import { listWithIntentMarkers } from '../copies/copy-directory.js';
+import type { CopyPlace } from '../copies/copy-targets.js';
 import { LEFT_OVER, orProblem, type Problem } from '../runtime/problem.js';
+import { isLeftoverFile, removeTemporaryFiles } from './apply-file-changes.js';
 import { requireUntouched } from './change-copy.js';
-import { isLeftoverFile, removeLeftovers } from './apply-file-changes.js';
 import type { LockedVolume } from './write-session.js';
-import { heldLock } from '../../disk/lock.js';
 
 /**
  * Removes the temporary files of an interrupted run, or reports them in a dry run. If the copy has
@@ -16,7 +16,7 @@ import { heldLock } from '../../disk/lock.js';
  * @param volume `null` for a dry run.
  * @param problems receives the dry-run finding and any removal error.
  */
-export function clearLeftovers(
+export function clearTemporaryFiles(
   disk: Disk,
   volume: LockedVolume | null,
   place: CopyPlace,
@@ -32,7 +32,7 @@ export function clearLeftovers(
     if (intentMarkers.length > 0) return;
     if (volume) {
       requireUntouched(disk, volume, { ...place, presentFiles });
-      removeLeftovers(disk, directory);
+      removeTemporaryFiles(disk, directory);
       return;
     }
     if (heldLock(disk, logRoot) !== null) return;
