@@ -149,7 +149,7 @@ describe.each(['settle', 'repair', 'repair --fill-lost --segment orders-r0-s1'])
       const before = contents();
       for (const trust of ['', ' --trust-metadata orders-r0-s1']) {
         const { status, stderr } = run(`${name} ${NODES} --apply${source}${trust}`);
-        expect(stderr).toMatch(/orders-r0-s1 .*uncertain/);
+        expect(stderr).toMatch(/orders-r0-s1 .*Raft\sstate is uncertain/);
         expect(status).toBe(1);
         expect(contents()).toEqual(before);
       }

@@ -103,9 +103,9 @@ function timestampAfterCorruption(disk: Disk, files: readonly LogFile[]): bigint
     const timestamp = withRecords(disk, file, (records) => {
       const position = runToEnd(
         withKernel(function* (kernel) {
-          for (const found of findFramesAfterCorruption(records, 0, file.baseOffset, kernel)) {
-            if (typeof found !== 'number') return found.position;
-            yield found;
+          for (const frame of findFramesAfterCorruption(records, 0, file.baseOffset, kernel)) {
+            if (typeof frame !== 'number') return frame.position;
+            yield frame;
           }
           return 0;
         }),

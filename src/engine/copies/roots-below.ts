@@ -79,10 +79,10 @@ export function looksLikeLogRoot(
   if ((isMarked && isStocked) || name === LOG_DIRECTORY) return true;
   // A marker alone, or segment directories alone, may have been saved from the real log directory.
   if (isMarked) return !isSegmentName(name) && !isAboveLogRoot(disk, path, entries);
-  return (
-    !hasCopies(entriesOf(disk, join(path, LOG_DIRECTORY))) &&
-    !liveRootsBelow(disk, path, entries).some(hasFormatMarker)
-  );
+  const isVolume =
+    entries.some((entry) => entry.name === LOG_DIRECTORY) &&
+    hasCopies(entriesOf(disk, join(path, LOG_DIRECTORY)));
+  return !isVolume && !liveRootsBelow(disk, path, entries).some(hasFormatMarker);
 }
 
 /** Whether a directory is one replica's copy of a segment. */

@@ -214,19 +214,22 @@ function newerCopies(context: SealContext, copiesOf: CopiesOf) {
  * A failover fences the followers and seals at their end. Example: a snapshot lists the segment as
  * active, n2 and n3 are fenced at offset 15, and n1 ends at 17. If the seal was committed since, offsets
  * 15 and 16 are an overrun, and a resync would spread it. Of two replicas, only one is a follower, so
- * half the replica set is enough.
+ * followers need only be half the replica set. A fence on the primary alone shows no failover.
  */
 export function checkFences(
-  { name, replicaSet, startOffset }: ListedSegment,
+  { name, primary, replicaSet, startOffset }: ListedSegment,
   copiesOf: CopiesOf,
 ): Doubt | null {
   const replicas = copiesOf(name).filter(({ node }) => replicaSet.includes(node));
   const fenced = replicas.filter((copy) => copy.fencedBytes() !== null);
   // A replica that was fenced before its first record has no log file.
   const endOf = (copy: CopyProbe): bigint => copy.endOffset() ?? startOffset;
-  const fencesAt = (end: bigint): number =>
-    fenced.filter((copy) => endOf(copy) === end || mayEndAt(copy, end)).length;
-  const end = fenced.map(endOf).find((offset) => 2 * fencesAt(offset) >= replicaSet.length);
+  const showsSeal = (end: bigint): boolean => {
+    const fences = fenced.filter((copy) => endOf(copy) === end || mayEndAt(copy, end));
+    const followers = fences.filter(({ node }) => node !== primary);
+    return 2 * fences.length > replicaSet.length || 2 * followers.length >= replicaSet.length;
+  };
+  const end = fenced.map(endOf).find(showsSeal);
   const longer = end !== undefined && replicas.find((copy) => exceeds(copy.endOffset(), end));
   return longer
     ? { reason: 'fenced', detail: `${longer.node} has records from offset ${end} onward` }

@@ -1,4 +1,4 @@
-import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
@@ -66,6 +66,8 @@ test.each([
     encodeFrame({ offset, timestamp: time, key: null, value: Buffer.from('v'), headers: [] });
   const write = (node: string, ...frames: Uint8Array[]) =>
     writeFileSync(join(cwd, node, 'orders-r0-s7/00000000000000000180.log'), Buffer.concat(frames));
+  // As the only follower, a fenced n1 would be a finding of its own.
+  rmSync(join(cwd, 'n1/orders-r0-s7/SEALED'));
   for (const node of ['n1', 'n2']) write(node, frame(180n), frame(181n));
   write('n3', ...times.map((time, at) => frame(180n + BigInt(at), time)));
   removeThirdReplica(cwd, 7);

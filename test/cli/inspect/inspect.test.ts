@@ -1,13 +1,13 @@
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { spawnSync } from 'node:child_process';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { bareEnvironment, bin, malachi, parseResult } from '../../helpers/cli/cli.js';
 import { suggestedCommands } from '../../helpers/cli/shell.js';
 import { fixtures, goldenCases, goldenRoot } from '../../helpers/clusters/golden.js';
+import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
 import { golden, inspectJson, LOG } from '../../helpers/operations/inspecting.js';
-import { framesOf, writeLog } from '../../helpers/clusters/log-files.js';
 
 describe('JSON output', () => {
   test('classifies every golden case as the server does', () => {
@@ -258,15 +258,13 @@ describe('text output', () => {
 });
 
 test.each(['demo/n1', 'demo/n3', 'demo'])(
-  'suggests no command that lacks metadata for %s, which has no Raft state',
+  'ends with one command, which asks for a snapshot, for %s, which has no Raft state',
   (path) => {
     const cwd = tempDirectory();
     malachi(['fixture', '--example', '--out', 'demo'], { cwd });
     const { stdout } = malachi(['inspect', path], { cwd });
-    const commands = suggestedCommands(stdout);
-    expect(commands.filter((line) => !line.startsWith('malachi salvage '))).toEqual([]);
-    expect(stdout.replace(/\s+/g, ' ')).toContain(
-      'run malachi plan-overrun with the same paths and a snapshot as --metadata FILE',
-    );
+    const command = `malachi diagnose ${path} --metadata FILE --plan-out plan.json`;
+    expect(suggestedCommands(stdout)).toEqual([command]);
+    expect(stdout.endsWith(`Give all their volumes and a snapshot:\n  ${command}\n`)).toBe(true);
   },
 );

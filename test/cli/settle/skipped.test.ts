@@ -88,7 +88,7 @@ describe('settle reports what it skips', () => {
     const { exitCode, batch } = await runBatch(['settle', ...inputs]);
     expect([exitCode, batch.skipped_by_reason]).toEqual([0, { not_in_metadata: 3 }]);
     const { stdout } = await runInProcess(['settle', ...inputs]);
-    expect(stdout).toContain('Skipped 3 copies that the metadata does not list. Refresh');
+    expect(stdout).toContain('Skipped 3 copies that the metadata does not list. It may be old');
   });
 });
 

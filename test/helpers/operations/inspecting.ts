@@ -16,7 +16,8 @@ export const LOG = '00000000000000000000.log';
 
 /** Renders an inspection as text. */
 export function renderInspection({ files, ...end }: Inspection, style: Style): string {
-  const page = new InspectionPage({ call: { name: 'inspect' }, style }, () => 'rescued');
+  const call = { name: 'inspect', operands: files.map(({ path }) => path) };
+  const page = new InspectionPage({ call, style }, () => 'rescued');
   return files.map((file) => page.item(file)).join('') + page.end(end);
 }
 

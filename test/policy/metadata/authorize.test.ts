@@ -443,6 +443,11 @@ describe('fences on an active segment', () => {
       { snapshot: listing(activeJson(0, { replica_set: [N1, N2] })) },
       true,
     ],
+    [
+      'only the primary of two replicas has a fence',
+      { snapshot: listing(activeJson(0, { primary: N2, replica_set: [N2, N1] })) },
+      false,
+    ],
     ['a Raft majority has no seal', { own: majority(activeJson(0)) }, false],
     ['a Raft minority has no seal', { own: minority(activeJson(0)) }, true],
   ])('whether they show a seal if %s', (_, situation, expected) => {
