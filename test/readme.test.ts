@@ -34,7 +34,7 @@ test('includes the examples of the recovery runbook', () => {
   expect(pages).toContain(join(root, 'docs', 'recovery.md'));
 });
 
-test('the README shows the core commands before the outage commands, within 900 words', () => {
+test('the README shows the core commands before the outage commands, with their complete output', () => {
   const readme = readFileSync(join(root, 'README.md'), 'utf8');
   const [start = ''] = readme.split('## In an outage');
   expect(start.match(/(?<=^\$ malachi )\S+/gm)).toEqual([
@@ -42,13 +42,12 @@ test('the README shows the core commands before the outage commands, within 900 
     'inspect',
     'plan-overrun',
     'settle',
-    'settle',
     'check',
   ]);
-  expect(start).toMatch(/^\$ malachi settle .*--apply .*--after /m);
+  expect(start).toMatch(/^\$ malachi settle .*--apply/m);
+  expect(start).not.toMatch(/^\$ malachi .*[|>]/m);
   // The npm package has no fixtures.
   expect(start).not.toContain('fixtures/');
-  expect(readme.match(/\S+/g)?.length).toBeLessThanOrEqual(900);
 });
 
 test.each(

@@ -1,11 +1,11 @@
 import { Argument } from 'commander';
 import { sumOf } from '../../basics/lists.js';
-import { printResult, completeResult } from '../print-result.js';
+import { InvalidInputError } from '../../errors.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { OUTPUT_OPTIONS } from '../options/common.js';
 import { flagOption, requiredOption, type ValuesOf } from '../options/kinds.js';
-import { InvalidInputError } from '../../errors.js';
+import { printResult, completeResult } from '../print-result.js';
 
 const OPTIONS = {
   ...OUTPUT_OPTIONS,
@@ -58,7 +58,7 @@ async function runFixture(context: Context, options: Options, specPath?: string)
   const { EXAMPLE_SPEC } = await import('../../operations/fixture/example-spec.js');
   const { makeFixture, readFixtureSpec } = await import('../../operations/fixture/fixture.js');
   const { makeNewDirectory } = await import('../../engine/commit/new-directory.js');
-  const { renderFixture } = await import('../../output/pages/fixture.js');
+  const { renderExample, renderFixture } = await import('../../output/pages/fixture.js');
   const { disk, onInterrupt } = context;
   const { out } = options;
   const spec =
@@ -70,5 +70,6 @@ async function runFixture(context: Context, options: Options, specPath?: string)
   );
   const bytes = sumOf(files, (file) => file.bytes);
   const summary = { copies: spec.copies.length, files: files.length, bytes };
-  await printResult(context, options, completeResult({ out, files, summary }, renderFixture));
+  const render = options.example ? renderExample : renderFixture;
+  await printResult(context, options, completeResult({ out, files, summary }, render));
 }

@@ -28,6 +28,41 @@ export const glossary: ExplanationGroup = {
         'the other replicas follow it.',
     },
     {
+      term: 'control plane',
+      summary: 'the part of the server that keeps the metadata',
+      what: 'It assigns segments to nodes, seals them, and records both in the Raft state (see member).',
+    },
+    {
+      term: 'member',
+      summary: "one node's copy of a Raft group",
+      what:
+        'A Raft group is a replicated log, such as that of the metadata or of the users. It needs ' +
+        "a majority of its members. A node's members together are its Raft state, in ra/NODE.",
+    },
+    {
+      term: 'WAL',
+      aliases: ['write-ahead log'],
+      summary: 'the write-ahead log of the Raft state',
+      what:
+        "It has the newest entries of all the node's Raft groups. A node processes and deletes " +
+        'it when it starts, even if the start then fails.',
+    },
+    {
+      term: 'vnode',
+      summary: "a Raft group with part of a sharded cluster's metadata",
+      what: 'A node that has lost its Raft state does not rejoin these groups (see rebuild).',
+    },
+    {
+      term: 'retired range',
+      summary: 'a range that was split or merged',
+      what: 'It keeps its segments until they expire, and gets no new ones.',
+    },
+    {
+      term: 'leftover',
+      summary: 'a copy of a segment that has expired',
+      what: 'Its node was down at the time, and deletes the copy after it starts. No action is needed.',
+    },
+    {
       term: 'frame',
       summary: 'the unit of storage in a log file',
       what: 'A frame contains one record or one batch, with a length and a checksum.',

@@ -39,7 +39,8 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
   updated: 'check --update rewrote the expectations of the case.',
   passed: 'Everything is as expected.',
   payload: 'The part of a frame after its header.',
-  purge: 'A salvage could not keep a purge of the topic in effect.',
+  purge:
+    "A purge deletes a topic's records before they expire. A Raft salvage reports one that it could not keep in effect.",
   read_only: 'The volume is mounted read-only, so its node cannot start.',
   record: 'The file format with one frame per record. See also batch.',
   recover: 'The malachi recover operation.',

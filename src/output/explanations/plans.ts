@@ -49,7 +49,7 @@ export const plans: ExplanationGroup = {
     },
     {
       term: 'salvage-raft',
-      aliases: ['raft-group', 'presumed expiry'],
+      aliases: ['raft-group', 'presumed expiry', 'raft salvage'],
       summary: 'a rebuild that infers lost Raft entries from the segments',
       what:
         '"malachi diagnose --plan-out FILE --salvage-raft" keeps the surviving entries of each Raft ' +
