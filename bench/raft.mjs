@@ -248,7 +248,8 @@ function measureInference(segments) {
     const inserted = JSON.parse(readFileSync(plan, 'utf8')).raft_groups.flatMap(
       (group) => group.salvage.inserted,
     );
-    if (inserted.length !== 2 * segments) throw new Error('the salvaged log is incomplete');
+    // The topic's creation, and a registration and a seal for each segment. The last one is fenced too.
+    if (inserted.length !== 1 + 2 * segments) throw new Error('the salvaged log is incomplete');
     return [salvage, diagnosis];
   });
 }

@@ -138,12 +138,18 @@ function measureCold(directory, { files }, atMost) {
   const { inspect, diagnose } = commandsOn(directory, directory);
   const commands = {
     cat: ['xargs', ...inParallel, '-n', String(Math.ceil(files.length / CORES)), 'cat'],
+    'bare Node': [process.execPath, join(import.meta.dirname, 'bare-scan.mjs'), list],
     inspect: [process.execPath, bin, ...inspect],
     diagnose: [process.execPath, bin, ...diagnose],
   };
   // Evicts only these files from the page cache. Has no effect on tmpfs.
   const evict = [...inParallel, '-I{}', 'dd', 'if={}', 'iflag=nocache', 'count=0', 'status=none'];
-  const rows = [['cat'], ['inspect', 'cat', atMost], ['diagnose', 'cat', atMost]];
+  const rows = [
+    ['cat'],
+    ['bare Node', 'cat'],
+    ['inspect', 'cat', atMost],
+    ['diagnose', 'cat', atMost],
+  ];
   // The first read of a file also updates its access time.
   timed(commands.cat, 0);
   console.log(`Cold cache, ${files.length} copies, elapsed time of ${CORES} jobs with start-up:`);
