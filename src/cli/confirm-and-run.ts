@@ -1,3 +1,4 @@
+import { LOCK_FAILED } from '../disk/lock.js';
 import type { Preview } from '../engine/commit/preview.js';
 import type { CurrentRun } from '../engine/quarantine/current-run.js';
 import { RefusedError, type ExitCode } from '../errors.js';
@@ -24,7 +25,7 @@ type ConfirmOptions = OutputOptions &
   >;
 
 const RESUME =
-  'Fix the errors, then run the same command again. It resumes any change that\nwas only partly made.\n';
+  'The work may be only partly done. Fix the errors, then run the same command\nagain to resume.\n';
 
 /** A command that modifies files and can preview its changes. */
 interface PreviewableRun<End> {
@@ -100,14 +101,17 @@ export async function confirmAndRun<End extends WithProblems>(
   return end;
 }
 
-/** A change starts with its backup. Without backups, nothing rules out a partial change. */
+/** A change starts with its backup. Without backups, only a failed lock rules out a partial change. */
 function mayHaveWritten<End extends WithProblems>(
   end: End,
   { hasQuarantine }: ConfirmOptions,
   { currentRun, changes }: PreviewableRun<End>,
 ): boolean {
   if (changes(end) > 0) return true;
-  return !currentRun || hasQuarantine === false || currentRun.ids.length > 0;
+  if (currentRun && hasQuarantine !== false) return currentRun.ids.length > 0;
+  return (
+    end.errors.length === 0 || end.errors.some(({ message }) => !message.includes(LOCK_FAILED))
+  );
 }
 
 /** Shows the plan and the prompt on the terminal, keeping stdout clean. Skipped if nothing changes. */

@@ -24,6 +24,9 @@ const LOCK_PREFIX = 'malachi-toolkit.lock.';
 
 export const LOCKED = 'ELOCKED';
 
+/** Identifies the error of a lock that could not be written. Its code is only the errno name. */
+export const LOCK_FAILED = 'cannot create the lock';
+
 /** The longest expiry that fits in the target: three digits in base 36. */
 const MAX_EXPIRY_MINUTES = 36 ** 3 - 1;
 
@@ -126,7 +129,7 @@ function make(disk: Disk, root: string, text: string, path: string): void {
     throw new StorageError(
       error.code,
       root,
-      `${root}: cannot create the lock (${error.code}), so nothing was changed: ${advice}`,
+      `${root}: ${LOCK_FAILED} (${error.code}), so nothing was changed: ${advice}`,
       { cause: error },
     );
   }
@@ -200,7 +203,6 @@ function parseJsonHolder(text: string): ProcessIdentity | null {
       ? (value as ProcessIdentity)
       : null;
   } catch {
-    // The holder is then unknown, so the lock is never taken over.
     return null;
   }
 }

@@ -178,7 +178,8 @@ function* targetsBelow(
           `${path}: expected a segment directory, a log directory or a parent of log directories, found none`,
       );
     problems.push(...skipped);
-    return yield* targetsOf(disk, strays, name, problems);
+    yield* targetsOf(disk, strays, name, problems);
+    return;
   }
   for (const directory of new Set([path, ...roots.map((root) => dirname(root))]))
     for (const entry of directory === path ? entries : disk.readDirectory(directory))

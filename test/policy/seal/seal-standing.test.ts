@@ -199,6 +199,17 @@ describe('standingOfSegment', () => {
     expect(needsOf(found)).toEqual([...['keep', 'keep', 'keep', 'look']]);
   });
 
+  test.each([
+    [[100n, 100n, 100n], false],
+    [[100n, 100n, 90n], false],
+    [[100n, 90n], true],
+    [[80n, 80n, 80n], true],
+    [[70n, 70n, 70n], true],
+  ])('whether copies of %s bytes lack records of an 80-byte seal', (sizes, expected) => {
+    const copies = sizes.map((bytes) => copy('damaged', null, bytes));
+    expect(unreachedSegment('s', seal, segment(...copies)) !== null).toBe(expected);
+  });
+
   test('reports nothing if no copy was checked', () => {
     expect(unreachedSegment('s', seal, segment(UNKNOWN_COPY, UNKNOWN_COPY))).toBeNull();
     expect(unreachedSegment('s', seal, segment(missing, missing))?.best).toBeNull();
