@@ -203,6 +203,7 @@ function parseJsonHolder(text: string): ProcessIdentity | null {
       ? (value as ProcessIdentity)
       : null;
   } catch {
+    // The holder is then unknown, so the lock is never taken over.
     return null;
   }
 }
