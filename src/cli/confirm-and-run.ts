@@ -1,4 +1,3 @@
-import { LOCK_FAILED } from '../disk/lock.js';
 import type { Preview } from '../engine/commit/preview.js';
 import type { CurrentRun } from '../engine/quarantine/current-run.js';
 import { RefusedError, type ExitCode } from '../errors.js';
@@ -109,9 +108,7 @@ function mayHaveWritten<End extends WithProblems>(
 ): boolean {
   if (changes(end) > 0) return true;
   if (currentRun && hasQuarantine !== false) return currentRun.ids.length > 0;
-  return (
-    end.errors.length === 0 || end.errors.some(({ message }) => !message.includes(LOCK_FAILED))
-  );
+  return end.errors.length === 0 || end.errors.some(({ lockFailed }) => !lockFailed);
 }
 
 /** Shows the plan and the prompt on the terminal, keeping stdout clean. Skipped if nothing changes. */

@@ -12,6 +12,7 @@ import type { OutputOptions } from './options/common.js';
 interface ItemProblem {
   readonly message: string;
   readonly exitCode?: ExitCode;
+  readonly lockFailed?: true;
 }
 
 export interface WithProblems {

@@ -24,8 +24,10 @@ const LOCK_PREFIX = 'malachi-toolkit.lock.';
 
 export const LOCKED = 'ELOCKED';
 
-/** Identifies the error of a lock that could not be written. Its code is only the errno name. */
-export const LOCK_FAILED = 'cannot create the lock';
+/** A lock could not be written, so nothing in its directory was changed. The code is the errno name. */
+export class LockWriteError extends StorageError {
+  override readonly name = 'StorageError';
+}
 
 /** The longest expiry that fits in the target: three digits in base 36. */
 const MAX_EXPIRY_MINUTES = 36 ** 3 - 1;
@@ -126,10 +128,10 @@ function make(disk: Disk, root: string, text: string, path: string): void {
       throw refused(root, 'another run acquired the lock at the same time: run the command again');
     }
     const advice = SPACE_ADVICE[error.code] ?? 'check that the directory is writable';
-    throw new StorageError(
+    throw new LockWriteError(
       error.code,
       root,
-      `${root}: ${LOCK_FAILED} (${error.code}), so nothing was changed: ${advice}`,
+      `${root}: cannot create the lock (${error.code}), so nothing was changed: ${advice}`,
       { cause: error },
     );
   }

@@ -1,6 +1,7 @@
 /* Writing commands that fail midway: the volumes turn read-only, or a response is lost. */
 import { expect, test } from 'vitest';
 import { bin, malachi } from '../helpers/cli/cli.js';
+import { schemaViolations } from '../helpers/cli/schema.js';
 import { readTree } from '../helpers/disk/tree.js';
 import { BEYOND_SEAL, LOG, damagedSite } from '../helpers/gate/hazards.js';
 import { COMMAND_ROUTES, type Route } from '../helpers/gate/routes.js';
@@ -59,6 +60,17 @@ test.each(routes.filter(([name]) => name === 'reindex'))(
   '%s prints its report if only the lock cannot be removed',
   (_, route) => {
     expect(writeOnFailingDisk(route, prepared(route))).toEqual(route.write(prepared(route)));
+  },
+);
+
+test.each(routes.filter(([name]) => name === 'reindex'))(
+  '%s marks a failed lock in JSON, and keeps its errno name',
+  (name, route) => {
+    const site = prepared(route);
+    site.write('failing-disk/read-only', '');
+    const { stdout } = site.run(`${name} v/n1/log --apply --yes --json`);
+    expect(JSON.parse(stdout)).toMatchObject({ errors: [{ code: 'EROFS', lock_failed: true }] });
+    expect(schemaViolations(stdout)).toEqual([]);
   },
 );
 

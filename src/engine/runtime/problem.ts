@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { LockWriteError } from '../../disk/lock.js';
 import { MalachiError, StorageError } from '../../errors.js';
 import type { RefusalAdvice } from '../../policy/metadata/staleness.js';
 
@@ -10,6 +11,8 @@ export interface Problem {
   readonly message: string;
   /** The resulting exit code. 1 means a finding, as opposed to a failure to do the work. */
   readonly exitCode: 1 | 2 | 3 | 4;
+  /** The volume's lock could not be written, so the item was not changed. */
+  readonly lockFailed?: true;
 }
 
 /** Converts an expected error to a problem. Rethrows any other error. */
@@ -18,7 +21,13 @@ export function toProblem(path: string, error: unknown): Problem {
   const { code, exitCode } = error;
   // Errors on file descriptors may lack the path.
   const message = error.message.includes(path) ? error.message : `${path}: ${error.message}`;
-  return { path, code, message, exitCode };
+  return {
+    path,
+    code,
+    message,
+    exitCode,
+    ...(error instanceof LockWriteError && { lockFailed: true }),
+  };
 }
 
 const ADVICE = new WeakMap<object, RefusalAdvice>();

@@ -37,7 +37,11 @@ export const big = v.bigint();
 const { nullable, optional, entriesFromList: each } = v;
 
 export const problems = v.array(
-  v.object({ ...each(['path', 'code', 'message'], text), exitCode: v.picklist([1, 2, 3, 4]) }),
+  v.object({
+    ...each(['path', 'code', 'message'], text),
+    exitCode: v.picklist([1, 2, 3, 4]),
+    lockFailed: v.exactOptional(v.literal(true)),
+  }),
 );
 
 const offsets = v.object({ first: big, last: big });
