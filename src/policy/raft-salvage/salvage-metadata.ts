@@ -285,7 +285,10 @@ class MetadataSalvage {
   #isAmbiguous({ topic, seq, key }: RangeTrace, source: number): boolean {
     const isCertain =
       seq === 0 || this.#emptied.has(topic.name) || this.#certainRanges?.has(key) === true;
-    return !isCertain && !this.#plans.get(topic)?.isUnambiguous(seq, source);
+    if (isCertain) return false;
+    // Without the topic's creation, its key bits are a guess, and so are the bounds of its ranges. A key that
+    // belonged to r1 may now belong to r2. If r2's consumer is further ahead in r0, neither would read that record.
+    return topic.createdBits === null || !this.#plans.get(topic)?.isUnambiguous(seq, source);
   }
 
   /**

@@ -39,13 +39,13 @@ const RARE: readonly [seed: number, outages: readonly string[]][] = [
   [586, ['gaps in 19: reused', 'everything in 39: no finding']],
   [624, ['old ra/ in 36: reused, unlisted, rewound', 'old ra/ in 37: unlisted']],
   [638, ['entry in 23: early_purge', 'gaps in 43: reused, unlisted']],
-  [661, ['gaps in 25: no finding', 'everything in 32: no finding']],
+  [661, ['gaps in 25: no finding', 'everything in 30: no finding']],
   [678, ['gaps in 31: reused, early_purge', 'gaps in 39: purge']],
   [699, ['entry in 21: early_purge', 'gaps in 43: reused, early_purge, shortened_purge']],
   [1180, ['gaps in 26: reused, unlisted', 'gaps in 29: no finding']],
   [1339, ['old ra/ in 30: reused', 'everything in 55: no finding']],
   [1386, ['entry in 13: reused', 'everything in 27: no finding']],
-  [1388, ['gaps in 27: reused', 'tail in 46: no finding']],
+  [1388, ['gaps in 27: reused', 'tail in 44: no finding']],
   [1406, ['everything in 42: no finding', 'old ra/ in 18: reused, unlisted']],
   [1459, ['gaps in 11: reused', 'entry in 9: early_purge']],
   [10027, ['entry in 10: reused', 'old ra/ in 21: no finding']],
@@ -112,6 +112,15 @@ test.skipIf(IS_BATCH || WIDE_SHOW).each(casesOfTier(RARE))(
     const { outages } = await runTrial(seed, PLANS, { hasFailovers: false });
     expect(outages.flatMap(({ violations }) => violations)).toEqual([]);
     expect(outages.map(summarize)).toEqual(expected);
+  },
+);
+
+test.skipIf(IS_BATCH || WIDE_SHOW)(
+  'no consumer skips a record of a topic with 6 key bits whose creation is lost',
+  async () => {
+    const { outages } = await runTrial(406, PLANS);
+    expect(outages.flatMap(({ violations }) => violations)).toEqual([]);
+    expect(outages.map(summarize)).toEqual(['gaps in 26: no finding', 'old ra/ in 29: no finding']);
   },
 );
 
