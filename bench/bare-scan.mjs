@@ -14,7 +14,10 @@ if (isMainThread)
     new Worker(new URL(import.meta.url), { workerData: { list, taken } });
 
 const paths = readFileSync(list, 'utf8').split('\0');
-const block = Buffer.allocUnsafe(1024 * 1024);
+// A large allocation starts 16 bytes into a page. At that offset, the kernel's copy is several times
+// slower on some AMD processors, so the block starts at the next cache line.
+const PADDING = 48;
+const block = Buffer.allocUnsafe(PADDING + 1024 * 1024).subarray(PADDING);
 for (let next; (next = Atomics.add(taken, 0, 1)) < paths.length;) {
   const file = openSync(paths[next]);
   let checksum = 0;
