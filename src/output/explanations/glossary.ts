@@ -34,7 +34,7 @@ export const glossary: ExplanationGroup = {
     },
     {
       term: 'member',
-      aliases: ['raft group', 'Raft group'],
+      aliases: ['raft group'],
       summary: "one node's copy of a Raft group",
       what:
         'A Raft group is a replicated log, such as that of the metadata or of the users. It needs ' +
