@@ -229,8 +229,11 @@ export function checkFences(
     const followers = fences.filter(({ node }) => node !== primary);
     return 2 * fences.length > replicaSet.length || 2 * followers.length >= replicaSet.length;
   };
-  const end = fenced.map(endOf).find(showsSeal);
-  const longer = end !== undefined && replicas.find((copy) => exceeds(copy.endOffset(), end));
+  const ends = fenced.map(endOf).filter(showsSeal);
+  if (ends.length === 0) return null;
+  // A corrupt tail can fit several ends. The earliest counts, whatever the order of the nodes.
+  const end = ends.reduce(smaller);
+  const longer = replicas.find((copy) => exceeds(copy.endOffset(), end));
   return longer
     ? { reason: 'fenced', detail: `${longer.node} has records from offset ${end} onward` }
     : null;

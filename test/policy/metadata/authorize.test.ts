@@ -564,4 +564,11 @@ describe('corruption lifts no refusal', () => {
   ])('%s', (_, situation, reason) => {
     expect(reasonOf(situation)).toBe(reason);
   });
+
+  test('a corrupt tail that fits two fences is refused in either order of the nodes', () => {
+    const corrupt = fenced(N3, 4n, { corrupt: 'tail' });
+    const copies = [fenced(N1, 7n), fenced(N2, 5n), corrupt];
+    for (const ordered of [copies, copies.toReversed()])
+      expect(reasonOf({ ...failover(corrupt), copies: ordered })).toBe('fenced');
+  });
 });
