@@ -121,7 +121,10 @@ function isOverrun(result: SalvageResult, segment: SegmentTrace, end: bigint): b
   const later = laterStored(result, segment);
   const [next] = later;
   if (next?.diskStart !== end) return false;
-  if (segment.diskStart === end && !isFailedFirstWrite(result, segment, end)) return false;
+  if (segment.diskStart === end) {
+    const evidence = emptySealEvidence(result, segment, end);
+    if (evidence !== 'plausible') return evidence === 'confirmed';
+  }
   const skipsNoName = next.seq - segment.seq === Number(next.rank) - Number(segment.rank);
   const longer = copies.countLonger(segment, end);
   // If every replica goes beyond all later directories, those may be orphans. Only a record of the seal then decides a tie.
@@ -137,18 +140,28 @@ function isOverrun(result: SalvageResult, segment: SegmentTrace, end: bigint): b
  * Whether a seal may remove every record of the remaining copies. They must be at most half the replica
  * set. Example: of two replicas, n1 has the record of a failed first write, and n2's fence is gone.
  *
- * If n2 still has its volume, a surviving seal shows that the write was never acknowledged. If the
+ * The alternative is that the range has begun again: n1's record is live, and the later segments are orphans.
+ * A deletion reaches most replicas, so a later segment on a majority rules that out.
+ *
+ * Otherwise, if n2 still has its volume, a surviving seal shows that the write was never acknowledged. If the
  * volume is lost, the successor's equal start is the only evidence. At offset 0 that proves nothing,
- * because a range that begins again starts there too, so the successor may be an orphan.
+ * because a range that begins again starts there too.
  */
-function isFailedFirstWrite(
-  { draft, copies }: SalvageResult,
+function emptySealEvidence(
+  result: SalvageResult,
   segment: SegmentTrace,
   start: bigint,
-): boolean {
+): 'confirmed' | 'plausible' | 'none' {
+  const { draft, copies } = result;
   const { replicas = [] } = draft.listed(segment) ?? {};
-  if (2 * copies.countLonger(segment, start) > replicas.length) return false;
-  return copies.haveVolumes(replicas) ? hasSealBefore(segment, Infinity) : start > FIRST_OFFSET;
+  const isMajority = (nodes: number): boolean => 2 * nodes > replicas.length;
+  if (isMajority(copies.countLonger(segment, start))) return 'none';
+  if (laterStored(result, segment).some(({ holders }) => isMajority(holders.length)))
+    return 'confirmed';
+  const isPlausible = copies.haveVolumes(replicas)
+    ? hasSealBefore(segment, Infinity)
+    : start > FIRST_OFFSET;
+  return isPlausible ? 'plausible' : 'none';
 }
 
 function laterStored(

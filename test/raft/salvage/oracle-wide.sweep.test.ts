@@ -124,6 +124,18 @@ test.skipIf(IS_BATCH || WIDE_SHOW)(
   },
 );
 
+test.skipIf(IS_BATCH || WIDE_SHOW).each([
+  ['a successor on both replicas', 'rewritten', 53001186],
+  ['a successor on both replicas, after an expired empty segment', 'rewritten', 53000386],
+  ['a lost volume, and a later segment on both replicas', 'rewritten', 53001666],
+  ['a lost volume, and a successor that may be an orphan', 'refused', 53000968],
+  ['a lost volume, and a successor that is an orphan', 'refused', 1316],
+])('if an empty seal would cut the only copy, the log with %s is %s', async (_, kind, seed) => {
+  const { outages } = await runTrial(seed, 'all');
+  expect(outages.flatMap(({ violations }) => violations)).toEqual([]);
+  expect(outages[0]?.outcome.kind).toBe(kind);
+});
+
 test.runIf(IS_BATCH)('at most 2% of the batch are refused', () => {
   expect(tally.count('refused')).toBeLessThanOrEqual(0.02 * SEEDS.length);
 });
