@@ -3,29 +3,30 @@
  * copies, and saves them beside the plan. The file contains records, so only its owner can read it.
  */
 import { createHash } from 'node:crypto';
+import { larger } from '../../basics/bigints.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
 import { quoted } from '../../basics/safe-text.js';
 import type { Disk } from '../../disk/disk.js';
 import { writeFully } from '../../disk/durable.js';
+import { withFile } from '../../disk/file-source.js';
+import { copyRange } from '../../engine/quarantine/file-pieces.js';
 import { OpenFiles } from '../../engine/reading/open-files.js';
 import { readCopiesSteps } from '../../engine/reading/read-copies.js';
 import { StorageError } from '../../errors.js';
 import { recordJson } from '../../format/frame/record-json.js';
 import { readStoredRecord } from '../../format/frame/stored-record.js';
+import { readInChunks, type ByteSource } from '../../format/scan/byte-source.js';
 import { edgesOf, type OffsetRange } from '../../policy/common/offset-ranges.js';
+import { extentOfRuns } from '../../policy/digests/differ-by-records.js';
 import { embeddedRuns } from '../../policy/membership/placement.js';
 import { offsetsOf, type SpanBounds } from '../../policy/model/choice.js';
-import { extentOfRuns } from '../../policy/digests/differ-by-records.js';
+import { isPlaceholderVersion } from '../../policy/repair/insert-placeholders.js';
 import type { Catalogue, Run } from '../../policy/runs/catalogue.js';
 import type { FileBytes, RunCursor } from '../../policy/runs/run-cursor.js';
 import { cursorAt } from '../../policy/runs/span-records.js';
 import type { Version } from '../../policy/runs/span.js';
 import { findVersions } from '../../policy/runs/versions.js';
-import { isPlaceholderVersion } from '../../policy/repair/insert-placeholders.js';
-import { withFile } from '../../disk/file-source.js';
-import { copyRange } from '../../engine/quarantine/file-pieces.js';
-import { readInChunks, type ByteSource } from '../../format/scan/byte-source.js';
 
 /** A copy of a segment in the staging area. */
 export interface StagedCopy {
@@ -61,11 +62,16 @@ export class DiscardedRecords {
     this.#fd = disk.open(path, 'create');
   }
 
-  /** Saves the discarded records of one segment, in offset order. Yields the bytes read. */
-  *add(disk: Disk, segment: string, copies: readonly StagedCopy[]): Interruptible<SegmentDiscards> {
+  /** Saves the discarded records of one segment from offset `from` on, in order. Yields the bytes read. */
+  *add(
+    disk: Disk,
+    segment: string,
+    copies: readonly StagedCopy[],
+    from = 0n,
+  ): Interruptible<SegmentDiscards> {
     const files = new OpenFiles(disk);
     try {
-      const { spans, bytesOf } = yield* discardedSpans(disk, copies, files);
+      const { spans, bytesOf } = yield* discardedSpans(disk, copies, files, from);
       let records = 0n;
       for (const { first, end, versions } of spans) {
         const cursors = versions.flatMap(({ version }) => cursorAt(version, first, bytesOf) ?? []);
@@ -166,6 +172,7 @@ function* discardedSpans(
   disk: Disk,
   copies: readonly StagedCopy[],
   openFiles: OpenFiles,
+  from: bigint,
 ): Interruptible<{ spans: DiscardedSpan[]; bytesOf: FileBytes }> {
   const isAnyRemoved = copies.some(({ superseded, repaired }) => superseded && !repaired);
   const places = copies.flatMap((copy) => [
@@ -200,7 +207,7 @@ function* discardedSpans(
     const versions = all
       .map((version) => ({ version, nodes: losersOf(version) }))
       .filter(({ version, nodes }) => nodes.length > 0 && !isPlaceholderVersion(version, bytesOf));
-    return versions.length > 0 ? { first, end, versions } : [];
+    return versions.length > 0 && end > from ? { first: larger(first, from), end, versions } : [];
   });
   return { spans: discarded, bytesOf };
 }

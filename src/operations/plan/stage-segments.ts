@@ -13,6 +13,7 @@ import { autoRunner } from '../../engine/runtime/auto-runner.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { RefusedError } from '../../errors.js';
 import { isCopyName } from '../../format/layout/names.js';
+import { isPurged } from '../../policy/metadata/check-metadata.js';
 import { batchesOf, stagingBytes } from '../../policy/plan/batches.js';
 import {
   areSameFiles,
@@ -61,7 +62,7 @@ export interface StagingRequest {
   readonly choices: PlanChoices;
   /** By segment. */
   readonly donors: ReadonlyMap<string, readonly Donor[]>;
-  /** The unlisted segments whose records are saved, and whose copies are removed. */
+  /** The unlisted or purged segments whose records are saved, and whose copies are removed. */
   readonly removed: ReadonlySet<string>;
   /** The segments whose refusal `--trust-metadata` overrides. */
   readonly trusted: readonly string[];
@@ -188,7 +189,7 @@ async function stageRemovals(
       if (copy.access !== 'writable')
         throw refuseSegment(
           segment,
-          `stays unlisted, but its copy on ${node.node} is ${copy.access}`,
+          `must be saved and removed, but its copy on ${node.node} is ${copy.access}`,
         );
       removeTree(staging.disk, join(node.root, copy.path));
       effects.addUnlisted(segment, node.node);
@@ -273,12 +274,14 @@ async function saveDiscarded(
   effects: Effects,
 ): Promise<void> {
   for (const segment of segments) {
-    // Deleted records must not be offered for a replay.
+    // Deleted and purged records must not be offered for a replay.
     const { leftovers = [] } = examination.cluster.repairPreviews.get(segment) ?? {};
     const copies = staging.copiesOf(segment).filter(({ node }) => !leftovers.includes(node));
     if (copies.every(({ superseded }) => superseded === null)) continue;
-    const discards = await runCooperatively(discarded.add(staging.disk, segment, copies));
-    effects.addDiscards(segment, discards, examination.snapshot?.byName.get(segment), {
+    const entry = examination.snapshot?.byName.get(segment);
+    const from = isPurged(entry) ? entry?.logicalStart : undefined;
+    const discards = await runCooperatively(discarded.add(staging.disk, segment, copies, from));
+    effects.addDiscards(segment, discards, entry, {
       isOverruled: trusted.includes(segment),
       isSalvage: choices.salvageRaft === true,
       copies: countCopies(examination, segment),

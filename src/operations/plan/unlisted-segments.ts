@@ -1,8 +1,12 @@
 /* The nodes would delete the segments that a salvage leaves unlisted, so its plan saves their records and removes them. */
+import { outlastsPurge } from '../../policy/metadata/check-metadata.js';
 import type { PlannedGroup } from '../../policy/plan/plan.js';
 import type { Examination } from '../diagnose/examine.js';
 
-/** Omits the segments whose deletion the new log records and the files confirm. */
+/**
+ * Omits the segments whose deletion the new log records and the files confirm. Includes the purged segments
+ * that have further records, because the nodes would delete those too.
+ */
 export function segmentsToRemove(
   groups: readonly PlannedGroup[],
   { review, snapshot }: Examination,
@@ -13,7 +17,10 @@ export function segmentsToRemove(
       kind === 'unlisted' && !snapshot?.byName.has(subject) ? subject : [],
     );
   const stored = named.filter((segment) => review.files.copiesOf(segment).length > 0);
-  return new Set([...stored, ...review.unlisted.keys()]);
+  const purged = [...review.leftovers].filter((segment) =>
+    outlastsPurge(snapshot?.byName.get(segment), review.files.copiesOf(segment)),
+  );
+  return new Set([...stored, ...purged, ...review.unlisted.keys()]);
 }
 
 /** The findings that remain once no unlisted segment does. */

@@ -1,7 +1,7 @@
 import type { ListedSegment, SealedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, rangeKey } from '../../format/layout/names.js';
-import type { ClusterFiles } from './cluster-files.js';
+import type { ClusterFiles, CopyProbe } from './cluster-files.js';
 import { UnlistedSegments, isMostlyMissing, type Unlisted } from './unlisted.js';
 
 /** Relates saved metadata to the segments on disk. */
@@ -73,4 +73,19 @@ export class MetadataCheck {
 export function isPurged(entry: ListedSegment | undefined): boolean {
   if (entry?.state !== 'sealed' || entry.uncertain || entry.legalHold) return false;
   return entry.logicalStart !== undefined && entry.logicalStart >= entry.startOffset + entry.length;
+}
+
+/**
+ * Whether most copies of a purged segment have records beyond the purge point. Example: a salvage seals s0
+ * at offset 3, the range is purged below 5, and the only replica has offsets 0 to 5. Nothing settles a purged
+ * segment, so the node would delete offset 5 with the directory, although it may have been acknowledged.
+ */
+export function outlastsPurge(
+  entry: ListedSegment | undefined,
+  copies: readonly CopyProbe[],
+): boolean {
+  const start = entry?.logicalStart;
+  if (start === undefined || !isPurged(entry)) return false;
+  const longer = copies.filter((copy) => (copy.endOffset() ?? start) > start);
+  return 2 * longer.length > copies.length;
 }

@@ -21,6 +21,7 @@ import {
   metadataMembers,
   readDisks,
   readMemberLog,
+  recoverMemberLog,
   type Disks,
   type RaftEntry,
 } from './files.js';
@@ -220,7 +221,10 @@ export class Cluster {
 
   /** A rewritten log must also suit the releases after the one that wrote the original. */
   #judge(home: string, loss: Loss, review: Review | undefined, disks?: Disks): Salvaged {
-    const log = readMemberLog(home);
+    // ra drops a corrupt last record of its WAL as a torn write, so a plan can leave such a member as it is.
+    const isTornWal =
+      filesIn(home, '.segment').length === 0 && isDeepStrictEqual(loss, [this.log.length]);
+    const log = isTornWal ? recoverMemberLog(home) : readMemberLog(home);
     if (!log) throw new Error(`${home} has a gap or a corrupt entry`);
     const kind = isDeepStrictEqual(log[0], this.log[0]) ? 'kept' : 'rewritten';
     const verdict = this.oracle.judge(log, new Set(loss), this.#rules, disks);

@@ -136,6 +136,27 @@ test.skipIf(IS_BATCH || WIDE_SHOW).each([
   expect(outages[0]?.outcome.kind).toBe(kind);
 });
 
+test.skipIf(IS_BATCH || WIDE_SHOW)(
+  'a purged segment has only its records beyond the purge saved and counted',
+  async () => {
+    const { outages } = await runTrial(54001969, PLANS);
+    expect(outages.flatMap(({ violations }) => violations)).toEqual([]);
+    const { outcome } = outages[1] ?? {};
+    if (outcome?.kind !== 'rewritten') throw new Error('the second outage was not salvaged');
+    for (const records of [outcome.saved, outcome.counted])
+      expect([...records].filter((id) => id.startsWith('audit-'))).toEqual(['audit-r0-s0@5']);
+  },
+);
+
+test.skipIf(IS_BATCH || WIDE_SHOW)(
+  'a log whose only loss is a torn write in the WAL is kept',
+  async () => {
+    const { outages } = await runTrial(54000565, PLANS);
+    expect(outages.flatMap(({ violations }) => violations)).toEqual([]);
+    expect(outages[1]?.outcome.kind).toBe('kept');
+  },
+);
+
 test.runIf(IS_BATCH)('at most 2% of the batch are refused', () => {
   expect(tally.count('refused')).toBeLessThanOrEqual(0.02 * SEEDS.length);
 });
