@@ -60,7 +60,7 @@ function leftoverRemarks({
   if (expired.length > 0) remarks.push(leftoversText(expired));
   if (presumedLeftovers)
     remarks.push(
-      `Presumably expired or purged, but still on disk: ${list(presumedLeftovers)}. Running nodes delete such copies. ` +
+      `Presumably expired or purged: ${list(presumedLeftovers)}. Running nodes delete any remaining copies. ` +
         'If you copied a segment back after a salvage, plan with --salvage-raft to list it again.',
     );
   if (earlierBackups)

@@ -24,7 +24,7 @@ const TEXT: Readonly<Record<SalvageFinding['kind'], (names: string) => string>> 
     `A surviving purge of ${names} is not in effect. Unless the server refused it too, repeat it.`,
   early_purge: (names) =>
     `A purge after the lost entries hides stored records of ${names}. ` +
-    'If the server had refused it, as under a legal hold, export them with malachi dump before you start a node.',
+    'If the server had refused it, as under a legal hold, export them with malachi dump before you apply the plan.',
   shortened_purge: (names) =>
     `A surviving purge of ${names} would hide new records, so it now ends after the last stored record. ` +
     'Repeat the purge if you restore later records from a backup.',
