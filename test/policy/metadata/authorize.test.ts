@@ -516,6 +516,7 @@ describe('a seal below every replica', () => {
       false,
     ],
     ['one has only a blank tail', { copies: [...two, longer(N3, { end: 3n })] }, false],
+    ['a successor starts earlier', { copies: [...all, { segment: S1, base: 2n }] }, true],
     ['a successor starts there', { copies: [...all, { segment: S1, base: 3n }] }, false],
   ])('whether it is refused if %s', (_, situation, expected) => {
     expect(reasonOf({ own, copies: all, ...situation })).toBe(expected ? 'exceeded' : null);
@@ -558,6 +559,14 @@ describe('corruption lifts no refusal', () => {
     [
       'a fenced copy with rot after its end',
       failover(fenced(N3, 5n, { corrupt: 'tail' })),
+      'fenced',
+    ],
+    [
+      'a fenced primary and a corrupt fenced follower',
+      {
+        snapshot: listing(activeJson(0, { primary: N1 })),
+        copies: [fenced(N1, 5n), fenced(N2, 4n, { corrupt: 'tail' }), { node: N3, end: 7n }],
+      },
       'fenced',
     ],
     ['control: a fenced copy that is longer', failover(fenced(N3, 6n, { corrupt: 'tail' })), null],

@@ -39,6 +39,16 @@ test.each<SalvageCase>([
     's0 0-2 n1, s1 0-4 n1+n2',
   ],
   [
+    'infers an empty seal from a successor on both replicas',
+    `${TWO}, +seal s0 0, +register s1 0 n1+n2`,
+    's0 0-2 n1, s1 0-4 n1+n2',
+  ],
+  [
+    'keeps an empty seal whose successor is on one replica',
+    `${TWO}, seal s0 0, register s1 0 n1+n2`,
+    's0 0-2 n1, s1 0-4 n2',
+  ],
+  [
     'infers an empty seal whose follower is lost',
     `${TWO}, seal s0 5, register s1 5 n1+n2, +seal s1 0, +register s2 5 n1+n2`,
     's0 0-5 n1, s1 5-6 n1, s2 5-9 n1',
@@ -59,7 +69,11 @@ test.each<SalvageCase>([
 
 test.each<SalvageCase>([
   ['both replicas have the records', `${TWO}, seal s0 0`, 's0 0-2 n1+n2, s1 0-4 n1+n2'],
-  ['neither a seal nor a fence survives', TWO, 's0 0-2 n1, s1 0-4 n1+n2'],
+  [
+    'no seal, fence or later majority shows it',
+    `${TWO}, register s1 0 n1+n2`,
+    's0 0-2 n1, s1 0-4 n2',
+  ],
   [
     'a volume is lost, and the range may have begun again',
     `${TWO}, seal s0 0`,
