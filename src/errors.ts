@@ -37,6 +37,12 @@ export class StorageError extends MalachiError {
   }
 }
 
+/** A lock could not be written, so nothing in its directory was changed. The code is the errno name. */
+export class LockWriteError extends StorageError {
+  // This class is internal, and programs may compare the name.
+  override readonly name = 'StorageError';
+}
+
 /** Refused for safety; nothing was written. */
 export class RefusedError extends MalachiError {
   readonly exitCode = 4;

@@ -1,6 +1,6 @@
 import { basename, dirname, join } from 'node:path';
 import { count } from '../basics/counting.js';
-import { RefusedError, SPACE_ADVICE, StorageError, isMissing } from '../errors.js';
+import { isMissing, LockWriteError, RefusedError, SPACE_ADVICE, StorageError } from '../errors.js';
 import type { Disk } from './disk.js';
 import { bestEffort, removeIfExists } from './durable.js';
 import {
@@ -23,11 +23,6 @@ import {
 const LOCK_PREFIX = 'malachi-toolkit.lock.';
 
 export const LOCKED = 'ELOCKED';
-
-/** A lock could not be written, so nothing in its directory was changed. The code is the errno name. */
-export class LockWriteError extends StorageError {
-  override readonly name = 'StorageError';
-}
 
 /** The longest expiry that fits in the target: three digits in base 36. */
 const MAX_EXPIRY_MINUTES = 36 ** 3 - 1;

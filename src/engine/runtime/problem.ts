@@ -1,6 +1,5 @@
 import { resolve } from 'node:path';
-import { LockWriteError } from '../../disk/lock.js';
-import { MalachiError, StorageError } from '../../errors.js';
+import { LockWriteError, MalachiError, StorageError } from '../../errors.js';
 import type { RefusalAdvice } from '../../policy/metadata/staleness.js';
 
 /** An error or finding that affects one item and does not stop the rest of the run. */
