@@ -122,7 +122,7 @@ function isOverrun(result: SalvageResult, segment: SegmentTrace, end: bigint): b
   const [next] = later;
   if (next?.diskStart !== end) return false;
   if (segment.diskStart === end) {
-    const evidence = emptySealEvidence(result, segment, end);
+    const evidence = emptySealEvidence(result, segment, later, end);
     if (evidence !== 'plausible') return evidence === 'confirmed';
   }
   const skipsNoName = next.seq - segment.seq === Number(next.rank) - Number(segment.rank);
@@ -141,23 +141,22 @@ function isOverrun(result: SalvageResult, segment: SegmentTrace, end: bigint): b
  * set. Example: of two replicas, n1 has the record of a failed first write, and n2's fence is gone.
  *
  * The alternative is that the range has begun again: n1's record is live, and the later segments are orphans.
- * A deletion reaches most replicas, so a later segment on a majority rules that out.
+ * A deletion normally reaches most replicas, so a later segment on a majority is assumed to be live.
  *
  * Otherwise, if n2 still has its volume, a surviving seal shows that the write was never acknowledged. If the
  * volume is lost, the successor's equal start is the only evidence. At offset 0 that proves nothing,
  * because a range that begins again starts there too.
  */
 function emptySealEvidence(
-  result: SalvageResult,
+  { draft, copies }: SalvageResult,
   segment: SegmentTrace,
+  later: readonly SegmentTrace[],
   start: bigint,
 ): 'confirmed' | 'plausible' | 'none' {
-  const { draft, copies } = result;
   const { replicas = [] } = draft.listed(segment) ?? {};
   const isMajority = (nodes: number): boolean => 2 * nodes > replicas.length;
   if (isMajority(copies.countLonger(segment, start))) return 'none';
-  if (laterStored(result, segment).some(({ holders }) => isMajority(holders.length)))
-    return 'confirmed';
+  if (later.some(({ holders }) => isMajority(holders.length))) return 'confirmed';
   const isPlausible = copies.haveVolumes(replicas)
     ? hasSealBefore(segment, Infinity)
     : start > FIRST_OFFSET;
