@@ -7,6 +7,7 @@ import {
   type Change,
   type Verdict,
 } from '../../../src/policy/metadata/authorize.js';
+import { withConfirmation } from '../../../src/policy/metadata/check-seal.js';
 import type { OwnState } from '../../../src/policy/metadata/contradictions.js';
 import { probedFiles, type ProbedCopy as Copy } from '../../helpers/clusters/probes.js';
 import {
@@ -580,4 +581,45 @@ describe('corruption lifts no refusal', () => {
     for (const ordered of [copies, copies.toReversed()])
       expect(reasonOf({ ...failover(corrupt), copies: ordered })).toBe('fenced');
   });
+});
+
+describe('a seal that is older than the first record', () => {
+  const time = SEALED_AT + 3_600_000;
+  const newer = { ...OVERRUN, time };
+
+  test.each([
+    [[N1, N2], null],
+    [[N1, N2, N3], 'reused'],
+  ])('is confirmed only if half the replicas have its size: %j', (replicas, reason) => {
+    const snapshot = listing(sealed({ replica_set: replicas }));
+    expect(reasonOf({ snapshot, copies: [newer, { node: N2, bytes: 100n }] })).toBe(reason);
+  });
+
+  test.each<[string, Copy[], string | null]>([
+    ['this record', [newer], null],
+    ['this record and an older one', [{ node: N2, time: time - 600_000 }, newer], null],
+    ['only an older record', [{ time: time - 600_000 }], 'reused'],
+    ['no record after the seal', [{ time: SEALED_AT }], 'reused'],
+  ])('is accepted by a host only if its batch saw that record: %s', (_, seen, reason) => {
+    const context = {
+      segment: S0,
+      sealedAt: BigInt(SEALED_AT),
+      gapFollows: false,
+      successorFollows: false,
+      currentAt: null,
+    };
+    const confirmed = withConfirmation(context, probedFiles(seen).copiesOf);
+    expect(reasonOf({ ...batch(confirmed), copies: [newer] })).toBe(reason);
+  });
+});
+
+test('a plan compares a seal with a successor that is not staged', () => {
+  const unstagedCopiesOf = probedFiles(
+    NODES.map((node) => ({ node, segment: S1, base: 5n })),
+  ).copiesOf;
+  const evidence = evidenceOf(
+    { snapshot: listing(sealed()), own: { kind: 'absent' }, unstagedCopiesOf },
+    probedFiles([OVERRUN, ...SEALED_PEERS, { segment: S1 }]),
+  );
+  expect(authorize(evidence, { segment: S0 })).toMatchObject({ reason: 'unowned' });
 });

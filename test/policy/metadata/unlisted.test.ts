@@ -51,6 +51,12 @@ describe('with Raft state', () => {
     ['one such copy, on the only volume', 'newer', deleting(), on(1, other), [N1]],
     ['one such copy, without replication', 'newer', deleting(listing(), [5n], [N1]), on(1, other)],
     ['two copies of another size', 'newer', deleting(), on(2, other)],
+    [
+      'one of two replicas with another size',
+      'leftover',
+      deleting(listing(), [5n], [N1, N2]),
+      [...on(1), ...on(1, { ...other, node: N2 })],
+    ],
     ['two preallocated copies', 'leftover', deleting(), on(2, { allocated: 4096n })],
     [
       'two copies whose padding gives the deleted size',

@@ -44,6 +44,11 @@ test.each<SalvageCase>([
     's0 0-2 n1, s1 0-4 n1+n2',
   ],
   [
+    'infers an empty seal if any later segment is on both replicas',
+    `${TWO}, +seal s0 0, +register s1 0 n1+n2, +seal s1 4, +register s2 4 n2+n1`,
+    's0 0-2 n1, s1 0-4 n1+n2, s2 4-5 n2',
+  ],
+  [
     'keeps an empty seal whose successor is on one replica',
     `${TWO}, seal s0 0, register s1 0 n1+n2`,
     's0 0-2 n1, s1 0-4 n2',

@@ -129,3 +129,15 @@ test('lists the valid node names in order, or says that there are none', () => {
   expect(unknownNodeText(unsorted, 'x')).toContain(`its nodes are ${n1}, ${n2}, ${n3}`);
   expect(unknownNodeText({ ...unsorted, nodes: new Set() }, 'x')).toContain('it lists no segment');
 });
+
+test('plans only the selected copies, but reports every overrun to the caller', () => {
+  const nodes = [node(n1, { s2: 200 }), node(n2, { s2: 123 }), node(n3, { s2: 300 })];
+  const reported: string[] = [];
+  const { actions } = planOverrun(snapshot, nodes, {
+    ...options,
+    selects: ({ replica }) => replica === n3,
+    onUnsettled: ({ replica }) => reported.push(replica),
+  });
+  expect(actions.map(({ replica }) => replica)).toEqual([n3]);
+  expect(reported).toEqual([n1, n3]);
+});

@@ -110,6 +110,7 @@ test.each<[string, (Node | null)[], Extras, RebuildOffer]>([
   ['a ring on some nodes', [{}, WITH_RING, WITH_RING], MARKER, REBUILD],
   ['a marker of another cluster', [WITH_RING], { clusterName: 'other' }, NONE],
   ['unlisted segments', [{}, {}, {}], { hasUnlisted: true }, salvage('unlisted')],
+  ['a doubted seal', [{}, {}, {}], { hasDoubtedSeals: true }, salvage('doubted_seal')],
   ['a lagging survivor', [{}, null, null], { hasUnlisted: true }, salvage('unlisted')],
   ['a lagging, sharded survivor', [SHARDED, null, null], { hasUnlisted: true }, NONE],
   ['uncertain seals', [{}, {}, {}], { hasUncertainSeals: true }, REBUILD],
