@@ -41,10 +41,12 @@ function renderEntry(entry: SegmentUnproven, { style, placeOf }: UnprovenView): 
   const { segment, nodes, offsets, kept, sample } = entry;
   const node = itemAt(nodes, 0);
   const place = placeOf(entry, node);
+  const records = countOffsets(offsets);
+  const [pronoun, subject] = records === 1n ? ['it', 'It'] : ['them', 'The first'];
   const sentences = [
-    `${segment}: ${count(countOffsets(offsets), 'unproven record')} on ${sentenceList(nodes)} (${offsetRangesText(offsets)}). A repair ${kept ? 'keeps' : 'drops'} them.`,
-    ...(sample === undefined ? [] : [`The first has ${sample}.`]),
-    ...(place ? [`To print them${place.isRemote ? ` on ${node}` : ''}:`] : []),
+    `${segment}: ${count(records, 'unproven record')} on ${sentenceList(nodes)} (${offsetRangesText(offsets)}). A repair ${kept ? 'keeps' : 'drops'} ${pronoun}.`,
+    ...(sample === undefined ? [] : [`${subject} has ${sample}.`]),
+    ...(place ? [`To print ${pronoun}${place.isRemote ? ` on ${node}` : ''}:`] : []),
   ];
   const commands = place
     ? [

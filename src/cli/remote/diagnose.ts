@@ -1,6 +1,14 @@
 /* `diagnose` with remote hosts or `--plan-out`. */
+import type { Problem } from '../../engine/runtime/problem.js';
 import { InvalidInputError } from '../../errors.js';
+import type { Cluster } from '../../operations/cluster/cluster.js';
 import type { DiagnoseRequest, Diagnosis } from '../../operations/diagnose/diagnose.js';
+import { diagnoseHosts, withInventories } from '../../operations/hosts/diagnose-hosts.js';
+import { surveyHosts, type ClusterRequest } from '../../operations/hosts/survey-hosts.js';
+import { createPlan, type PlannedDiagnosis } from '../../operations/plan/create-plan.js';
+import { withScratch } from '../../operations/plan/scratch.js';
+import type { PlanText } from '../../output/diagnosis/diagnosis-page.js';
+import { ineffectiveSentences } from '../../output/plan/plan-advice.js';
 import {
   planSummary,
   protectedGroupSentences,
@@ -8,25 +16,17 @@ import {
   renderPlanUnproven,
   sourceSentences,
 } from '../../output/plan/plan-review.js';
-import { ineffectiveSentences } from '../../output/plan/plan-advice.js';
 import { planDocument } from '../../output/plan/plan-run-page.js';
-import type { PlanText } from '../../output/diagnosis/diagnosis-page.js';
+import { renderRaftReview } from '../../output/plan/raft-review.js';
 import { paragraphs } from '../../output/prose.js';
 import type { Style } from '../../output/style.js';
-import { createPlan, type PlannedDiagnosis } from '../../operations/plan/create-plan.js';
-import { diagnoseHosts, withInventories } from '../../operations/hosts/diagnose-hosts.js';
+import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
 import { countChanges } from '../../policy/plan/copy-files.js';
 import type { PlanChoices } from '../../policy/plan/plan.js';
-import type { Problem } from '../../engine/runtime/problem.js';
-import { surveyHosts, type ClusterRequest } from '../../operations/hosts/survey-hosts.js';
 import type { Context } from '../context.js';
 import type { RunnerOptions } from '../options/common.js';
 import type { HostOptions } from '../options/hosts.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
-import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
-import { withScratch } from '../../operations/plan/scratch.js';
-import { renderRaftReview } from '../../output/plan/raft-review.js';
-import type { Cluster } from '../../operations/cluster/cluster.js';
 
 interface ClusterOptions extends Omit<ClusterRequest, 'hosts'>, HostOptions, RunnerOptions {
   readonly cluster: Cluster;
@@ -143,7 +143,7 @@ function renderPlan(
       : []),
     ...(previousPlan
       ? [
-          `The previous plan is now ${previousPlan}. Unless it was undone, keep it and any .discarded file for an undo.`,
+          `The previous plan is now ${previousPlan}. If you applied it, keep it and any .discarded file for an undo.`,
         ]
       : []),
     // The operator has accepted the loss in these segments.

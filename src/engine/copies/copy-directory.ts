@@ -2,12 +2,12 @@ import { basename, join } from 'node:path';
 import type { Disk, DirectoryEntry } from '../../disk/disk.js';
 import { RefusedError } from '../../errors.js';
 import {
-  LOG_SUFFIX,
   INTENT_MARKERS,
   matchesLogGlob,
   parseCopyFileName,
   type CopyFileName,
 } from '../../format/layout/names.js';
+import { LOG_NAME_ADVICE } from '../runtime/problem.js';
 import type { CopyFiles } from './copy-files.js';
 
 /** A log file, sidecar or marker in a copy's directory. */
@@ -40,8 +40,7 @@ function requireOwnFiles(directory: string, entries: readonly DirectoryEntry[]):
     const isOwn = parseCopyFileName(name) !== null || INTENT_MARKERS.has(name);
     if (isOwn ? kind === 'file' : !matchesLogGlob(name)) continue;
     const refusal = `${join(directory, name)}: refused, expected`;
-    if (!isOwn)
-      throw new RefusedError('EBADNAME', `${refusal} a name like <20 digits>${LOG_SUFFIX}`);
+    if (!isOwn) throw new RefusedError('EBADNAME', `${refusal} a name like ${LOG_NAME_ADVICE}`);
     const what = kind === 'other' ? 'special file' : kind;
     throw new RefusedError('ELINK', `${refusal} a regular file, found a ${what}`);
   }

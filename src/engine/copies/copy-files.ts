@@ -14,7 +14,13 @@ import {
   parseCopyFileName,
   parseLogName,
 } from '../../format/layout/names.js';
-import { badName, toProblem, orProblem, type Problem } from '../runtime/problem.js';
+import {
+  badName,
+  LOG_NAME_ADVICE,
+  orProblem,
+  toProblem,
+  type Problem,
+} from '../runtime/problem.js';
 import { isStrayName } from './stray-files.js';
 
 const NOTES = [...INTENT_MARKERS];
@@ -75,7 +81,7 @@ export function listCopyFiles(
     const filePath = childPath(path, name);
     const baseOffset = parseLogName(name);
     if (baseOffset === null) {
-      problems.push(toProblem(filePath, badName(filePath, `<20 digits>${LOG_SUFFIX}`)));
+      problems.push(toProblem(filePath, badName(filePath, LOG_NAME_ADVICE)));
       continue;
     }
     const stem = name.slice(0, -LOG_SUFFIX.length);

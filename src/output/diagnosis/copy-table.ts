@@ -1,6 +1,7 @@
-import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import type { CopyDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { groupBy, itemAt } from '../../basics/lists.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import { shownState, type ShownState } from '../../policy/assess/copy-state.js';
+import type { CopyDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { displayName } from '../../policy/findings/finding.js';
 import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
 import { does } from '../../policy/runbook/step.js';
@@ -9,7 +10,6 @@ import { renderTable, type Column, type Row } from '../table.js';
 import { number, recordsOfSeal } from '../words.js';
 import { NEED_TEXT, paintNeed } from './needs.js';
 import { usesPlan } from './plan-steps.js';
-import { shownState, type ShownState } from '../../policy/assess/copy-state.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', flexible: true, title: true },
@@ -38,9 +38,15 @@ interface AffectedCopy {
 /**
  * Renders the copies that need attention, most severe first.
  * @param showAll disables the grouping of similar copies.
+ * @param isPlanned whether the plan that was just written resolves a segment.
  */
-export function renderCopies(diagnosis: Diagnosis, showAll: boolean, style: Style): string {
-  const copies = affectedCopies(diagnosis);
+export function renderCopies(
+  diagnosis: Diagnosis,
+  showAll: boolean,
+  style: Style,
+  isPlanned?: (segment: string) => boolean,
+): string {
+  const copies = affectedCopies(diagnosis, isPlanned);
   if (copies.length === 0) return '';
   const isShort = showAll || copies.length <= SHOWN_COPIES;
   const bySegment = isShort ? copies.map((one) => [one]) : groupedBySegment(copies, diagnosis);
@@ -78,7 +84,10 @@ function rowOf(group: readonly AffectedCopy[], showAll: boolean, style: Style): 
   ];
 }
 
-export function affectedCopies({ segments, uncertainSegments, steps }: Diagnosis): AffectedCopy[] {
+export function affectedCopies(
+  { segments, uncertainSegments, steps }: Diagnosis,
+  isPlanned: (segment: string) => boolean = () => false,
+): AffectedCopy[] {
   const uncertain = new Set(uncertainSegments);
   const hasPlan = usesPlan(steps);
   const isOwnStateWrong = steps
@@ -103,7 +112,7 @@ export function affectedCopies({ segments, uncertainSegments, steps }: Diagnosis
         action:
           isOwnStateWrong && copy.need === 'retake'
             ? 'correct Raft state'
-            : actionOf(copy, hasPlan && lost.length > 0),
+            : actionOf(copy, hasPlan && lost.length > 0, isPlanned(segment)),
       })),
   );
 }
@@ -114,7 +123,15 @@ export function stateLabel(state: ShownState, isUncertain: boolean): string {
   return `${isUncertain && finding.dependsOnSeal ? 'possibly ' : ''}${displayName(finding)}`;
 }
 
-/** A plan backs up whatever it changes, so only the decision about lost records remains. */
-function actionOf({ need, swept }: CopyDiagnosis, isLossPlanned: boolean): string {
-  return isLossPlanned && need === 'keep' && !swept ? 'decide on loss' : NEED_TEXT[need].label;
+/**
+ * A plan backs up whatever it changes, so only the decision about lost records remains. If the plan
+ * resolves the segment, for example by reconstructing the records, nothing is left to decide.
+ */
+function actionOf(
+  { need, swept }: CopyDiagnosis,
+  hasLossToPlan: boolean,
+  isResolved: boolean,
+): string {
+  if (!hasLossToPlan || need !== 'keep' || swept) return NEED_TEXT[need].label;
+  return isResolved ? NEED_TEXT.repair.label : 'decide on loss';
 }

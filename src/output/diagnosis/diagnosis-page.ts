@@ -61,7 +61,10 @@ export function diagnosisParts(
   const start = healthyStartSentences(diagnosis).join(' ');
   return {
     verdict: headline(diagnosis, style),
-    rows: (isLocked || isFollowUp) && !copies ? '' : renderCopies(diagnosis, copies, style),
+    rows:
+      (isLocked || isFollowUp) && !copies
+        ? ''
+        : renderCopies(diagnosis, copies, style, plan?.resolves),
     exceptions: age + (isLocked ? '' : renderFindings(diagnosis, style, plan)),
     next:
       (start && paragraphs([start], style)) +

@@ -1,9 +1,9 @@
 /* The text of the steps that create, extend and apply a plan. */
 import { suspectSentence } from '../../policy/findings/segments.js';
-import type { Step } from '../../policy/runbook/step.js';
-import type { StepTexts } from './step-phrases.js';
-import { count } from '../words.js';
 import type { ConflictCause } from '../../policy/model/choice.js';
+import type { Step } from '../../policy/runbook/step.js';
+import { count } from '../words.js';
+import type { StepTexts } from './step-phrases.js';
 
 const UNCHECKED = 'A node that was not checked may have the only copy of some records.';
 
@@ -32,7 +32,7 @@ export const PLAN_STEP_TEXT = {
   plan_fill: ({ lostRecords, keptRecords, purgedRecords, ...step }, { segments }) =>
     `The plan leaves ${segments} unresolved: ` +
     (lostRecords || !purgedRecords
-      ? `${lostRecords ? count(lostRecords, 'record is', 'records are') : 'records are'} not intact on any replica. Pass any backup with --donor. `
+      ? `${lostRecords ? count(lostRecords, 'record is', 'records are') : 'records are'} not intact on any replica. If you have a backup, repeat this diagnosis with --donor BACKUP. `
       : 'purged records are corrupt on every replica. ') +
     `${lostRecords || !purgedRecords ? 'Otherwise' : 'Planning again with'} --fill-lost inserts empty placeholders${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.${unprovenRemark(step)}`,
   plan_trust: (_, { segments }) =>

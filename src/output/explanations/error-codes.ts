@@ -1,5 +1,5 @@
-import { code, type ExplanationGroup } from './explanation.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
+import { code, type ExplanationGroup } from './explanation.js';
 
 /** The error codes in JSON output. */
 export const errorCodes: ExplanationGroup = {
@@ -35,7 +35,7 @@ export const errorCodes: ExplanationGroup = {
     code(
       'EBADNAME',
       'invalid log file name',
-      'A log file name is the 20-digit base offset followed by .log.',
+      'A log file name is the 20-digit base offset followed by .log. If a log file was renamed, restore its name. Move any other .log file out of the log directory.',
     ),
     code(
       'ELEFTOVER',

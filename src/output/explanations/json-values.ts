@@ -10,7 +10,7 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
   create: 'The plan creates a missing copy. For a step: create a plan.',
   created: 'The file is recreated.',
   damaged_end: 'The records were in a corrupt tail. Repair restores them from another replica.',
-  early_purge: 'A salvage keeps a purge that may hide records, which the review names.',
+  early_purge: 'A salvage keeps a purge that may hide records, which the plan names.',
   shortened_purge:
     'A salvage ends a purge at the end of its range, so that it hides no new record.',
   forbidden:

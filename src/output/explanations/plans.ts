@@ -57,7 +57,7 @@ export const plans: ExplanationGroup = {
         'the log directories prove. An oldest segment without a copy can be presumed to have expired. ' +
         'Lost changes to users, rights, holds, purges and consumer positions cannot be inferred. If ' +
         'nothing needs inferring, the plan is that of --rebuild-raft. A sharded cluster is refused.',
-      next: 'Prefer a recent backup of ra/. Otherwise read the review, which lists what is at stake.',
+      next: 'Prefer a recent backup of ra/. Otherwise read the dry run of apply, which lists what can be lost.',
     },
     {
       term: 'rename-node',

@@ -1,14 +1,14 @@
 import { sumOf } from '../../basics/lists.js';
+import { safeText } from '../../basics/safe-text.js';
+import { rfc3339 } from '../../basics/timestamp.js';
+import { raftWarnings } from '../../engine/raft/raft-sources.js';
 import type { MetadataResult } from '../../operations/metadata/save-metadata.js';
+import type { RaftMetadataResult } from '../../operations/metadata/save-raft-metadata.js';
 import { commandWithOptions } from '../command-line.js';
 import type { RunView } from '../page.js';
-import { rfc3339 } from '../../basics/timestamp.js';
 import { paragraphs, suggestCommand } from '../prose.js';
 import { renderResult } from '../result-page.js';
-import { safeText } from '../../basics/safe-text.js';
 import { count, firstOf, sentenceList } from '../words.js';
-import { raftWarnings } from '../../engine/raft/raft-sources.js';
-import type { RaftMetadataResult } from '../../operations/metadata/save-raft-metadata.js';
 
 /** Limit for text output. JSON output lists every name. */
 const SHOWN_NAMES = 10;
@@ -53,8 +53,14 @@ export function renderRaftMetadata(result: RaftMetadataResult, view: RunView): s
     ...(names.length > 0 ? [`No command will change these segments: ${sentenceList(names)}.`] : []),
     ...remarks(result),
   ];
-  const isUncertain = uncertainties.length > 0 || groups.some(({ hasMajority }) => !hasMajority);
-  const verdict = `Written: ${out}, ${totalOf(result)}.${isUncertain ? ' The metadata is uncertain.' : ''}`;
+  const isMinority = groups.some(({ hasMajority }) => !hasMajority);
+  const doubt =
+    uncertainties.length > 0
+      ? ' The metadata is uncertain.'
+      : isMinority
+        ? ' Newer entries may be missing.'
+        : '';
+  const verdict = `Written: ${out}, ${totalOf(result)}.${doubt}`;
   return renderResult({ verdict, exceptions: paragraphs(lines, view.style), next }, view);
 }
 

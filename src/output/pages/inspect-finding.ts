@@ -1,7 +1,8 @@
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { safeText } from '../../basics/safe-text.js';
 import type { FileReport } from '../../engine/reading/inspect-file.js';
-import { describeOtherRules } from '../../policy/findings/files.js';
+import { parseLogName } from '../../format/layout/names.js';
+import { describeOtherRules, hasRecordsAfterCorruption } from '../../policy/findings/files.js';
 import { WARNING, displayName } from '../../policy/findings/finding.js';
 import { findingsIn } from '../../policy/findings/kinds.js';
 import { gapText } from '../../policy/findings/logs.js';
@@ -20,6 +21,15 @@ export function paintState(
   return { clean: green, blank: dim, torn: yellow, rot: red }[state];
 }
 
+/** Whether neither the name nor the contents show that a node wrote the file, as with an application's `server.log`. */
+export function mayBeUnrelated(file: FileReport): boolean {
+  const hasRecords = file.records > 0 || hasRecordsAfterCorruption(file);
+  return file.classification === 'rot' && !hasRecords && parseLogName(basename(file.path)) === null;
+}
+
+const UNRELATED =
+  'This may not be a Malachi log: it has no intact record, and a node names its files <20 digits>.log.';
+
 /** Describes a file that needs attention: the problem, and the effect of a restart. */
 export function renderFinding(file: FileReport, style: Style): string {
   const paint = paintState(file.classification, style);
@@ -28,6 +38,7 @@ export function renderFinding(file: FileReport, style: Style): string {
   const sentences = [
     ...findings.flatMap((kind) => kind.describe(file)),
     ...describeOtherRules(file),
+    ...(mayBeUnrelated(file) ? [UNRELATED] : []),
   ];
   if (file.settled)
     sentences.push(

@@ -25,7 +25,7 @@ import {
   sentenceList,
   shortList,
 } from '../words.js';
-import { paintState, renderFinding, renderGap } from './inspect-finding.js';
+import { mayBeUnrelated, paintState, renderFinding, renderGap } from './inspect-finding.js';
 import { RootTables } from './root-tables.js';
 
 const COLUMNS: readonly Column[] = [
@@ -99,6 +99,7 @@ export class InspectionPage {
 
   #addFinding(file: FileReport): void {
     this.#findings += renderFinding(file, this.#view.style);
+    if (mayBeUnrelated(file)) return;
     const remedies = findingsIn(file).map((kind) => kind.remedy(file));
     if (remedies.includes('repair')) this.#toRepair.add(file.segment);
     if (remedies.includes('reindex'))
@@ -148,10 +149,12 @@ export class InspectionPage {
       );
     const purpose = needsRepair ? `To repair ${segments}` : 'To check the sizes';
     // Without Raft state, only the operator knows where a snapshot is.
-    const inputs = lacksMetadata ? 'all their volumes and a snapshot' : 'all their volumes';
     const snapshot = lacksMetadata ? [{ flag: '--metadata', value: 'FILE' }] : [];
     const line = planTargetsCommandLine(call, planDirectory([...this.#roots]), snapshot);
-    return suggestCommands(`${purpose}, stop the nodes. Give ${inputs}`, [line], style);
+    const request = lacksMetadata
+      ? 'Give a snapshot as FILE, and add the volumes of any other nodes'
+      : 'Add the volumes of any other nodes';
+    return suggestCommands(`${purpose}, stop the nodes. ${request}`, [line], style);
   }
 }
 

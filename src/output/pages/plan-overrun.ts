@@ -11,8 +11,8 @@ import { paragraph, paragraphs, suggestCommand } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
-import { LAST_BATCH, confirmedSentences, skippedSentences, unreachedText } from './seal-lines.js';
 import { count, number, sentenceList, shortList } from '../words.js';
+import { LAST_BATCH, confirmedSentences, skippedSentences, unreachedText } from './seal-lines.js';
 
 /** Row limit for text output. JSON output lists every row. */
 const SHOWN_ROWS = 1000;
@@ -90,7 +90,7 @@ function renderCopies(batch: OverrunPlanResult, style: Style): string {
 const NOTHING_MEASURED =
   'Nothing was measured. Add the other nodes or their inventories, or use --partial. Check that the metadata belongs to this cluster.';
 const SHORT =
-  'settle cannot fix short copies. Before starting any node, plan their repair with malachi diagnose --plan-out.';
+  'settle cannot fix short copies. Before starting any node, run malachi diagnose on all volumes with --plan-out plan.json.';
 const ORPHANED =
   'A fenced primary rejects every append until the control plane seals its segment. Only then can its copies be settled.';
 

@@ -1,6 +1,6 @@
 import { sumOf } from '../../basics/lists.js';
-import type { RestoreResult } from '../../operations/restore/restore-entries.js';
 import type { Restoration } from '../../engine/quarantine/restore-entry.js';
+import type { RestoreResult } from '../../operations/restore/restore-entries.js';
 import type { RunView } from '../page.js';
 import { paragraph, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
@@ -26,7 +26,10 @@ export function renderRestoration(result: RestoreResult, runView: RunView): stri
     number(files.length),
     number(restoredBytes),
   ]);
-  const diagnose = paragraph('Run malachi diagnose before starting any node.', view.style);
+  const diagnose = paragraph(
+    'Run malachi diagnose on all volumes before starting any node.',
+    view.style,
+  );
   return renderResult(
     {
       verdict: verdictOf(result),

@@ -112,7 +112,7 @@ export function renderRecordLosses(plan: ClusterPlan, view: ReviewView): string 
 }
 
 const PRODUCE_AGAIN =
-  'To produce them again, send each JSON line through your client once the nodes run. See "Producing records again" in docs/recovery.md.';
+  'To produce a record again, send its JSON line through your client once the nodes run. See "Producing records again" in docs/recovery.md.';
 
 /** Lists the overruns, and says where the discarded records are. */
 function discardSentences(
@@ -121,7 +121,7 @@ function discardSentences(
 ): string[] {
   const places = overruns.map(
     ({ segment, nodes, offsets }) =>
-      `${offsetRangesText(offsets)} of ${segment} on ${sentenceList(nodes)}`,
+      `${segment} on ${sentenceList(nodes)} (${offsetRangesText(offsets)})`,
   );
   return [
     ...(places.length > 0 ? [`Overruns to discard: ${listOf(places, copies)}.`] : []),

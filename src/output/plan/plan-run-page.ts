@@ -293,7 +293,7 @@ function undoneParts(run: PlanRun, view: PlanRunView): ResultParts {
       : incompleteText(run, 'undone'),
     rows: isComplete && view.previewText ? '' : nodeTable(run, 'RESTORED', view),
     next: paragraphs(
-      [isComplete ? 'Run malachi diagnose before starting any node.' : RESUME],
+      [isComplete ? 'Run malachi diagnose on all volumes before starting any node.' : RESUME],
       view.style,
     ),
   };

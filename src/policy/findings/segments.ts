@@ -210,9 +210,10 @@ export const unprovenRecords: SegmentFinding = {
   term: 'unproven',
   summary: 'intact records after corruption that may belong to another segment',
   what:
-    'A stale or misdirected block of another topic has valid checksums too, and can have the same offsets and sizes. No replica, ' +
-    'donor or manifest confirms these records. Without an option, repair uses them only if no record is missing, and they stay in their ' +
-    'own copy or complete a sealed segment at exactly its size. It drops them if their position or most replicas disprove them.',
+    'A valid checksum does not show which segment a record belongs to: a misdirected write can leave records of another topic, ' +
+    'even with the same offsets. No other replica, donor or manifest confirms these records. A repair drops them if their position ' +
+    'in the file or most replicas contradict them. Otherwise it keeps them in their own copy, provided that no record is missing. ' +
+    'It also copies them to other replicas if they complete a sealed segment at exactly its sealed size. In any other case, you decide.',
   next: 'Print the records with the given command. --prefer and --fill-lost keep them. --discard-unproven SEGMENT drops them.',
   describe: (segments) =>
     segments.flatMap(({ segment, unproven = [] }) =>

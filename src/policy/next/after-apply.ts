@@ -1,6 +1,6 @@
 /* Decides the next command after a plan was written, refused or checked, or its `apply` stopped. */
-import type { NextCommand } from '../../basics/next-command.js';
 import { count, offsetRangesText, sentenceList } from '../../basics/counting.js';
+import type { NextCommand } from '../../basics/next-command.js';
 import { withoutOptions, type CommandCall } from '../common/command-call.js';
 import { countOffsets } from '../common/offset-ranges.js';
 import { losesData } from '../plan/copy-files.js';
@@ -14,7 +14,7 @@ export function applying(plan: ClusterPlan, call: CommandCall): Candidate {
 }
 
 function applyReason(plan: ClusterPlan): string {
-  const losses = losesData(plan) ? ', with the losses that its review lists' : '';
+  const losses = losesData(plan) ? ', with the losses that its dry run lists' : '';
   return `Apply the plan before any node starts${losses}.`;
 }
 
@@ -79,7 +79,7 @@ function candidateAfter(facts: RunFacts): Candidate {
       commands: [apply],
       dataLoss: false,
       reason:
-        'Nothing is left to apply, but a dry run does not check whether the nodes may start. This command verifies the cluster.',
+        'Nothing is left to apply. To check whether the nodes may start, add --apply, which diagnoses the cluster again.',
     };
   const reason = codes.every((code) => code === 'EWANTSYES')
     ? 'Check that the right volumes are mounted, and then apply the plan.'

@@ -40,7 +40,7 @@ function remedyOf(selection: Selection): Remedy {
   const sentences = firstOf(
     selection.map(({ segments, effect }) => `For ${listOrCount(segments, 'segment')}, ${effect}.`),
     MAX_LISTED,
-    (rest) => `The review of the plan lists ${count(rest, 'more decision')}.`,
+    (rest) => `The dry run of apply lists ${count(rest, 'more decision')}.`,
   );
   return {
     options: selection.flatMap(({ options }) => options),

@@ -1,5 +1,6 @@
 /* Separates the members of a Raft group into unrelated histories, and selects the one to keep. */
 import { itemAt, sumOf } from '../../basics/lists.js';
+import { DATA_LOSS } from '../../basics/next-command.js';
 import {
   haveSameEntries,
   overlaps,
@@ -8,7 +9,6 @@ import {
 import { RefusedError } from '../../errors.js';
 import { showsSharding } from '../../format/raft/groups.js';
 import type { Remedy } from '../common/remedy.js';
-import { DATA_LOSS } from '../../basics/next-command.js';
 
 export interface SurvivingSnapshot {
   readonly index: number;
@@ -50,7 +50,7 @@ export const SALVAGE: Remedy = {
   options: [{ flag: '--salvage-raft' }],
   dataLoss: true,
   reason:
-    'Plan a salvage. It infers the missing metadata from the segments, and its review shows what is at stake.',
+    'Plan a salvage. It infers the missing metadata from the segments, and the plan lists what can be lost.',
 };
 
 /** A salvage refuses sharded clusters, and cannot renumber a log with a snapshot or a membership change. */

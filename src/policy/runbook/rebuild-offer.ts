@@ -1,6 +1,7 @@
 /* Adds the commands that plan a rebuild, a salvage or a renaming of the Raft state to the steps. */
 import { listOrCount } from '../../basics/counting.js';
 import { optionsOf, type GivenOption } from '../common/command-call.js';
+import { doubtsSeal } from '../metadata/staleness.js';
 import { strandedNodes } from '../start/decide-start.js';
 import {
   decideRebuild,
@@ -11,7 +12,6 @@ import {
 } from '../start/offer-rebuild.js';
 import type { StepInputs } from './step-inputs.js';
 import { does, type Choice, type Step } from './step.js';
-import { doubtsSeal } from '../metadata/staleness.js';
 
 const SALVAGE: GivenOption = { flag: '--salvage-raft' };
 
@@ -125,9 +125,9 @@ function textOf(
   const when =
     offer.kind === 'salvage'
       ? `${salvageOpening(offer.reason, inputs)}, because ${REASONS[offer.reason]}. ` +
-        'It infers the missing metadata from the segments, and its review shows what is at stake'
+        'It infers the missing metadata from the segments, and the plan lists what can be lost'
       : isForbidden
-        ? 'Plan a rebuild from the surviving Raft state. Its review shows any risk, and applying it backs up the old state'
+        ? 'Plan a rebuild from the surviving Raft state. The plan lists any risk, and applying it backs up the old state'
         : strandedNodes(inputs.start).length > 0
           ? 'Plan a rebuild of the Raft state, which brings back every node'
           : finding

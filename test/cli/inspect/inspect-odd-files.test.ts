@@ -1,5 +1,5 @@
-import { chmodSync, cpSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { spawnSync } from 'node:child_process';
+import { chmodSync, cpSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
@@ -59,6 +59,18 @@ describe('unusual files', () => {
     const shown = malachi(['inspect', root]);
     expect(shown.stderr + shown.stdout).not.toContain('\u001b');
     expect(shown.stderr).toContain('00000000000000000004\\n\\u001b[31m.log');
+  });
+
+  test.each([
+    ['notes.log', true],
+    [LOG, false],
+  ])('advises a repair of a text file only if it is named like a log: %s', (name, isUnrelated) => {
+    const cwd = tempDirectory();
+    writeFileSync(join(cwd, name), 'Notes from the night of the outage.\n');
+    const { status, stdout } = malachi(['inspect', name], { cwd });
+    expect(status).toBe(1);
+    expect(stdout.includes('may not be a Malachi log')).toBe(isUnrelated);
+    expect(stdout.includes('To repair')).toBe(!isUnrelated);
   });
 
   test('reports EACCES to an unprivileged user', () => {

@@ -265,6 +265,7 @@ test.each(['demo/n1', 'demo/n3', 'demo'])(
     const { stdout } = malachi(['inspect', path], { cwd });
     const command = `malachi diagnose ${path} --metadata FILE --plan-out plan.json`;
     expect(suggestedCommands(stdout)).toEqual([command]);
-    expect(stdout.endsWith(`Give all their volumes and a snapshot:\n  ${command}\n`)).toBe(true);
+    expect(stdout).toContain('Give a snapshot as FILE');
+    expect(stdout.endsWith(`:\n  ${command}\n`)).toBe(true);
   },
 );

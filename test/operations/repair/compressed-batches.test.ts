@@ -189,6 +189,15 @@ test('diagnose and apply announce that a plan reconstructs a corrupt tail', asyn
   expect(log().equals(joined(X, Y))).toBe(true);
 });
 
+test.each([
+  [[], 'repair'],
+  [['--no-reconstruct'], 'decide on loss'],
+])('asks for a decision only if the plan leaves the loss open: %j', async (options, action) => {
+  const { place, diagnosisText } = batchCluster(null, joined(flipBit(X, 300), Y));
+  const text = await diagnosisText('--plan-out', join(place, 'plan.json'), '--copies', ...options);
+  expect(text).toMatch(new RegExp(`corrupt +${action}$`, 'm'));
+});
+
 describe('the size of a repaired copy', () => {
   const corrupt = joined(X, wiped(Y));
   const singles = joined(...Array.from({ length: 1000 }, (_, n) => orderBatch(n, n + 1)));

@@ -1,10 +1,10 @@
-import { Chalk } from 'chalk';
 import { readFileSync } from 'node:fs';
+import { Chalk } from 'chalk';
 import { expect, test } from 'vitest';
 import { readSnapshot } from '../../../src/control-plane/snapshot.js';
-import { planOverrun } from '../../../src/policy/seal/overrun-plan.js';
-import { renderOverrunPlan } from '../../../src/output/pages/plan-overrun.js';
 import type { OverrunPlanResult } from '../../../src/engine/assess/plan-overrun.js';
+import { renderOverrunPlan } from '../../../src/output/pages/plan-overrun.js';
+import { planOverrun } from '../../../src/policy/seal/overrun-plan.js';
 import { clusterCopies, metadataPath } from '../../helpers/clusters/cluster.js';
 
 const style = { chalk: new Chalk({ level: 0 }), columns: 80 };
@@ -48,7 +48,9 @@ test('fits the golden cluster in 80 columns', () => {
   );
   expect(Number(row?.[2]) - Number(row?.[1])).toBe(300);
   expect(lines).toContainEqual(expect.stringMatching(/^Z-r1-s6\/malachi@n1 +orphaned fence$/));
-  expect(lines.join(' ')).toMatch(/Before starting any node, .* malachi diagnose --plan-out/);
+  expect(lines.join(' ')).toMatch(
+    /Before starting any node, run malachi diagnose on all volumes with --plan-out/,
+  );
 });
 
 test('shell-quotes the next cursor', () => {

@@ -53,8 +53,20 @@ const APPLY = { name: 'apply' };
 test.each<[string, Partial<RunFacts>, string, boolean, string]>([
   ['a review', {}, 'apply', false, 'Apply the plan before any node starts.'],
   ['a review with losses', { plan: LOSSY }, 'apply', true, 'with the losses'],
-  ['a review with nothing to apply', { hasPendingChanges: false }, 'apply', false, 'verifies'],
-  ['an applied, lossy plan', { hasPendingChanges: false, plan: LOSSY }, 'apply', false, 'verifies'],
+  [
+    'a review with nothing to apply',
+    { hasPendingChanges: false },
+    'apply',
+    false,
+    'diagnoses the cluster again',
+  ],
+  [
+    'an applied, lossy plan',
+    { hasPendingChanges: false, plan: LOSSY },
+    'apply',
+    false,
+    'diagnoses the cluster again',
+  ],
   ['a stale plan', stale(planOf()), 'diagnose', false, 'Create a new plan'],
   ['a change during the run', { codes: ['EOUTDATED'], isBegun: true }, 'apply', false, 'resumes'],
   ['a running node', { codes: ['EINUSE'], plan: LOSSY }, 'apply', true, 'fix the errors'],

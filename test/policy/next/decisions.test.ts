@@ -65,7 +65,7 @@ test('an alternative is lossy if any of its choices is', () => {
 
 test('the reason states the first choices, and counts the rest', () => {
   expect(combineDecisions(['a', 'b', 'c', 'd'].map((name) => loss(name)))[0]?.reason).toBe(
-    'For a, do fill. For b, do fill. For c, do fill. The review of the plan lists 1 more decision.',
+    'For a, do fill. For b, do fill. For c, do fill. The dry run of apply lists 1 more decision.',
   );
 });
 

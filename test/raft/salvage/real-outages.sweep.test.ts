@@ -119,6 +119,6 @@ test('marks a truncation of the only replica as a loss, and says how to produce 
   ]) {
     const text = site.run(line).stdout.replaceAll('\n', ' ');
     expect(text).toContain('DATA LOSS: orders-r0-s0 on malachi@n1: 3 records (offsets 5 to 7)');
-    expect(text).toMatch(/plan.json.discarded has the 3 .* To produce them again/);
+    expect(text).toMatch(/plan.json.discarded has the 3 .* To produce a record again/);
   }
 });
