@@ -35,7 +35,8 @@ export const errorCodes: ExplanationGroup = {
     code(
       'EBADNAME',
       'invalid log file name',
-      'A log file name is the 20-digit base offset followed by .log. If a log file was renamed, restore its name. Move any other .log file out of the log directory.',
+      'A log file name is the 20-digit base offset followed by .log. Move an unrelated .log file out of the log directory. ' +
+        'If a log file was renamed, restore its name only if no file has that name: a replaced file may have newer records.',
     ),
     code(
       'ELEFTOVER',

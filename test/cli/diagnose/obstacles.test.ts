@@ -28,7 +28,7 @@ test.each<[string, (copy: string, cwd: string) => void, string]>([
     (copy) => {
       writeFileSync(join(copy, 'old.log'), '');
     },
-    'old.log: refused, expected a name like <20 digits>.log. Restore its name, or move an unrelated file out',
+    'old.log: refused, expected a name like <20 digits>.log. If the file is unrelated, move it out',
   ],
 ])('reports the error that blocks a copy: %s', (_, block, obstacle) => {
   const cwd = tempCopy(join(fixtures, 'incident'));
