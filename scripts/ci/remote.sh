@@ -6,6 +6,8 @@ cd "$(dirname "$0")/../.."
 TMPDIR=$(mktemp -d)
 export TMPDIR
 trap 'rm -rf "$TMPDIR"' EXIT
+# Node parses extra certificates at every start, and these tests download nothing.
+unset NODE_EXTRA_CA_CERTS
 
 # No process, mount or port outlives these namespaces, and their only network is the loopback
 # interface. A shell runs as PID 1 to reap orphaned processes.

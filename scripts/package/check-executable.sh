@@ -4,6 +4,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 tarball=$1
+# Node parses extra certificates at every start, and these tests download nothing.
+unset NODE_EXTRA_CA_CERTS
 
 host=$(mktemp -d)
 trap 'umount "$host/proc" 2>/dev/null || true; rm -rf "$host"' EXIT
