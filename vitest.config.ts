@@ -52,6 +52,7 @@ const MOCKING = [
 export default defineConfig({
   plugins: [htmlReport(), plainExports],
   test: {
+    globalSetup: 'test/helpers/machine/global-setup.ts',
     setupFiles: ['test/helpers/machine/setup.ts', 'test/setup.ts'],
     testTimeout: 60_000,
     // Import dependencies as Node does. The default wraps each one in a proxy.
