@@ -38,15 +38,15 @@ interface AffectedCopy {
 /**
  * Renders the copies that need attention, most severe first.
  * @param showAll disables the grouping of similar copies.
- * @param isPlanned whether the plan that was just written resolves a segment.
+ * @param isResolved whether the plan that was just written resolves a segment.
  */
 export function renderCopies(
   diagnosis: Diagnosis,
   showAll: boolean,
   style: Style,
-  isPlanned?: (segment: string) => boolean,
+  isResolved?: (segment: string) => boolean,
 ): string {
-  const copies = affectedCopies(diagnosis, isPlanned);
+  const copies = affectedCopies(diagnosis, isResolved);
   if (copies.length === 0) return '';
   const isShort = showAll || copies.length <= SHOWN_COPIES;
   const bySegment = isShort ? copies.map((one) => [one]) : groupedBySegment(copies, diagnosis);
@@ -86,7 +86,7 @@ function rowOf(group: readonly AffectedCopy[], showAll: boolean, style: Style): 
 
 export function affectedCopies(
   { segments, uncertainSegments, steps }: Diagnosis,
-  isPlanned: (segment: string) => boolean = () => false,
+  isResolved: (segment: string) => boolean = () => false,
 ): AffectedCopy[] {
   const uncertain = new Set(uncertainSegments);
   const hasPlan = usesPlan(steps);
@@ -112,7 +112,7 @@ export function affectedCopies(
         action:
           isOwnStateWrong && copy.need === 'retake'
             ? 'correct Raft state'
-            : actionOf(copy, hasPlan && lost.length > 0, isPlanned(segment)),
+            : actionOf(copy, hasPlan && lost.length > 0, () => isResolved(segment)),
       })),
   );
 }
@@ -130,8 +130,8 @@ export function stateLabel(state: ShownState, isUncertain: boolean): string {
 function actionOf(
   { need, swept }: CopyDiagnosis,
   hasLossToPlan: boolean,
-  isResolved: boolean,
+  isResolved: () => boolean,
 ): string {
   if (!hasLossToPlan || need !== 'keep' || swept) return NEED_TEXT[need].label;
-  return isResolved ? NEED_TEXT.repair.label : 'decide on loss';
+  return isResolved() ? NEED_TEXT.repair.label : 'decide on loss';
 }

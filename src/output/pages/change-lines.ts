@@ -1,12 +1,12 @@
-import { countBlockingProblems, type Problem } from '../../engine/runtime/problem.js';
 import { count } from '../../basics/counting.js';
+import { isHeldLock } from '../../engine/copies/held-locks.js';
+import { countBlockingProblems, type Problem } from '../../engine/runtime/problem.js';
+import { hasOption } from '../../policy/common/command-call.js';
+import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
 import { applyCommandLine, diagnoseCommandLine, planCommandLine } from '../command-line.js';
+import { labelOf } from '../labels.js';
 import type { ChangeView, RunView } from '../page.js';
 import { paragraph, breakdown, suggestCommand } from '../prose.js';
-import { labelOf } from '../labels.js';
-import { hasOption } from '../../policy/common/command-call.js';
-import { isHeldLock } from '../../engine/copies/held-locks.js';
-import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
 
 /* Text shared by all commands that modify files. */
 
@@ -69,3 +69,5 @@ export function beforeStartText({ call, style }: RunView): string {
     style,
   );
 }
+
+export const AFTER_RESTORE = 'Run malachi diagnose on all volumes before starting any node.';

@@ -21,7 +21,7 @@ export function paintState(
   return { clean: green, blank: dim, torn: yellow, rot: red }[state];
 }
 
-/** Whether neither the name nor the contents show that a node wrote the file, as with an application's `server.log`. */
+/** Detects a file such as an application's `server.log`, which has no intact record and no base offset in its name. */
 export function mayBeUnrelated(file: FileReport): boolean {
   const hasRecords = file.records > 0 || hasRecordsAfterCorruption(file);
   return file.classification === 'rot' && !hasRecords && parseLogName(basename(file.path)) === null;

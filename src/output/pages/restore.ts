@@ -6,7 +6,7 @@ import { paragraph, paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import { renderTable, type Column } from '../table.js';
 import { count, number } from '../words.js';
-import { applyText } from './change-lines.js';
+import { AFTER_RESTORE, applyText } from './change-lines.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'COPY', flexible: true, title: true },
@@ -26,10 +26,7 @@ export function renderRestoration(result: RestoreResult, runView: RunView): stri
     number(files.length),
     number(restoredBytes),
   ]);
-  const diagnose = paragraph(
-    'Run malachi diagnose on all volumes before starting any node.',
-    view.style,
-  );
+  const diagnose = paragraph(AFTER_RESTORE, view.style);
   return renderResult(
     {
       verdict: verdictOf(result),

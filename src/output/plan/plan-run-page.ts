@@ -28,6 +28,7 @@ import { diagnosisDocument, diagnosisParts } from '../diagnosis/diagnosis-page.j
 import { renderNext } from '../diagnosis/next-text.js';
 import { healthyStartSentences } from '../diagnosis/start-text.js';
 import type { ChangeView } from '../page.js';
+import { AFTER_RESTORE } from '../pages/change-lines.js';
 import { instructions, paragraphs, suggestCommand } from '../prose.js';
 import { renderResult, type ResultParts } from '../result-page.js';
 import { renderTable, type Column } from '../table.js';
@@ -292,10 +293,7 @@ function undoneParts(run: PlanRun, view: PlanRunView): ResultParts {
       ? `Undid plan ${plan.id}. The copies${rebuiltNodes(plan).length > 0 ? ' and the Raft state' : ''} are as they were before this plan, and their backups were removed.`
       : incompleteText(run, 'undone'),
     rows: isComplete && view.previewText ? '' : nodeTable(run, 'RESTORED', view),
-    next: paragraphs(
-      [isComplete ? 'Run malachi diagnose on all volumes before starting any node.' : RESUME],
-      view.style,
-    ),
+    next: paragraphs([isComplete ? AFTER_RESTORE : RESUME], view.style),
   };
 }
 

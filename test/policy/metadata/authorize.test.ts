@@ -70,18 +70,19 @@ function messageOf(situation: Situation): string {
   return verdict.kind === 'refused' ? verdict.message : '';
 }
 
+const EMPTY_CONTEXT: SealContext = {
+  segment: S0,
+  sealedAt: null,
+  gapFollows: false,
+  successorFollows: false,
+  currentAt: null,
+};
+
 /** The same seal, from a saved batch without metadata. */
 function batch(context: Partial<SealContext> | null = null): Situation {
-  const empty = {
-    segment: S0,
-    sealedAt: null,
-    gapFollows: false,
-    successorFollows: false,
-    currentAt: null,
-  };
   return {
     snapshot: null,
-    saved: { replica: N1, seal: SEAL, context: context && { ...empty, ...context } },
+    saved: { replica: N1, seal: SEAL, context: context && { ...EMPTY_CONTEXT, ...context } },
   };
 }
 
@@ -601,13 +602,7 @@ describe('a seal that is older than the first record', () => {
     ['only an older record', [{ time: time - 600_000 }], 'reused'],
     ['no record after the seal', [{ time: SEALED_AT }], 'reused'],
   ])('is accepted by a host only if its batch saw that record: %s', (_, seen, reason) => {
-    const context = {
-      segment: S0,
-      sealedAt: BigInt(SEALED_AT),
-      gapFollows: false,
-      successorFollows: false,
-      currentAt: null,
-    };
+    const context = { ...EMPTY_CONTEXT, sealedAt: BigInt(SEALED_AT) };
     const confirmed = withConfirmation(context, probedFiles(seen).copiesOf);
     expect(reasonOf({ ...batch(confirmed), copies: [newer] })).toBe(reason);
   });
