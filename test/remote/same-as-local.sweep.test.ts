@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { Diagnosis } from '../../src/operations/diagnose/diagnose.js';
 import type { HistoryChoice } from '../../src/policy/plan/plan.js';
 import type { Diagnosis as DiagnosisJson } from '../helpers/cli/diagnosing.js';
@@ -25,9 +25,6 @@ const MAX_ROUNDS = 4;
 
 /** Runs the printed commands that change copies. Accepts the first choice of each step. */
 async function repairLocally({ directory }: FaultyCluster): Promise<void> {
-  const home = process.cwd();
-  process.chdir(directory);
-  onTestFinished(() => process.chdir(home));
   const line = `malachi diagnose --cluster ${join(directory, 'cluster.json')} --json`;
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const { steps } = parseLossless<DiagnosisJson>((await follow(line, directory)).stdout);

@@ -52,7 +52,11 @@ export async function follow(line: string, cwd: string): Promise<CommandResult> 
   // Commands in these tests need no shell quoting or expansion.
   const [program = '', ...words] = line.split(' ');
   if (program === 'malachi') {
-    return contactsNode(words) ? { exitCode: 0, stdout: '', stderr: '' } : runInProcess(words);
+    if (contactsNode(words)) return { exitCode: 0, stdout: '', stderr: '' };
+    // The default quarantine is in the working directory.
+    const home = process.cwd();
+    process.chdir(cwd);
+    return runInProcess(words).finally(() => process.chdir(home));
   }
   const stdout = execFileSync('sh', ['-c', line], { cwd, encoding: 'utf8' });
   return { exitCode: 0, stdout, stderr: '' };

@@ -12,7 +12,7 @@ import {
   type FaultScenario,
 } from '../../helpers/operations/both-ways.js';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { itemAt } from '../../../src/basics/lists.js';
 import { Operator, type Topology } from '../../helpers/cli/operator.js';
 import { survivingRecords, writeMetadata } from '../../helpers/clusters/faulty-cluster.js';
@@ -43,9 +43,6 @@ async function follow(story: FaultScenario, place: Topology): Promise<unknown> {
   // A misplaced frame is dropped in favor of the record that its copy has at that offset.
   const end = story.join().includes('history') ? ROLL : END;
   const records = survivingRecords(cluster, segment, 'roots').filter(({ offset }) => offset < end);
-  const home = process.cwd();
-  process.chdir(cluster.directory);
-  onTestFinished(() => process.chdir(home));
   const operator = new Operator(cluster, randomFrom(1));
   await operator.untilStart(await operator.begin(place));
   const { segments, filled } = await operator.begin('here');
