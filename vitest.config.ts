@@ -1,5 +1,6 @@
 import { defineConfig, type Plugin } from 'vitest/config';
 import { htmlReport } from './scripts/html-report.mjs';
+import { V8_FLAGS } from './test/helpers/machine/v8-flags.js';
 import type { Reporter } from 'vitest/node';
 
 const SOURCE = `${import.meta.dirname}/src/`;
@@ -58,6 +59,7 @@ export default defineConfig({
     // Import dependencies as Node does. The default wraps each one in a proxy.
     deps: { interopDefault: false },
     pool: 'forks',
+    execArgv: V8_FLAGS,
     // Use every core. The default leaves one idle, and tests often wait for child processes.
     maxWorkers: '100%',
     reporters: ['default', closingLine],
