@@ -13,11 +13,11 @@ import { encodeFrame } from '../dist/format/frame/frame.js';
 import { logName } from './cluster.mjs';
 import { MIB } from './files.mjs';
 import { MACHINE, bin, reporter } from './processes.mjs';
-import { IS_TINY } from './size.mjs';
+import { IS_TINY, sized } from './size.mjs';
 
 const [SEGMENTS = 10_000, DAMAGED = 500] = process.argv.slice(2, 4).map(Number);
 const KEEP = process.argv[4];
-const HOSTS = Array.from({ length: 12 }, (_, index) => `n${index + 1}`);
+const HOSTS = Array.from({ length: sized(12, 4) }, (_, index) => `n${index + 1}`);
 const REPLICAS = 3;
 const MAX_PEAK_MIB = 400;
 const VALUE_BYTES = 1024;

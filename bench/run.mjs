@@ -18,7 +18,7 @@ const BENCHMARKS = {
     'diagnose and apply through agents, beside cat and cp',
     'quick replaced-disk many-segments 1 0.1 1 0.1',
   ],
-  remote: ['Traffic, calls and memory of a repair of 12 hosts', '200 100'],
+  remote: ['Traffic, calls and memory of a repair of 12 hosts', '80 40'],
   repair: ['repair of large copies, beside compare', '1'],
   report: ['The HTML report in Chromium', ''],
   scrub: ['False positives of scrub beside a writer', '0'],
