@@ -32,6 +32,8 @@ function checkWith(version, url, work) {
         npm_config_prefix: join(work, prefix),
         npm_config_cache: join(work, 'cache'),
         npm_config_offline: 'true',
+        // Node parses extra certificates at every start.
+        NODE_EXTRA_CA_CERTS: undefined,
         npm_config_audit: 'false',
       },
     });

@@ -14,6 +14,9 @@ const OPTIONS = {
   skipLibCheck: true,
 };
 
+/** The parsed declaration files on disk, by path. Most are the same for every call. */
+const parsed = new Map();
+
 /**
  * @param texts source code, keyed by file name.
  * @param checkout the checkout that `malachi-kit` resolves to.
@@ -25,10 +28,11 @@ export function compile(texts, checkout = root) {
   const options = { ...OPTIONS, paths: { 'malachi-kit': [join(checkout, 'dist/index.d.ts')] } };
   const host = ts.createCompilerHost(options);
   const { getSourceFile, readFile, fileExists } = host;
-  host.getSourceFile = (path, language) =>
-    held.has(path)
-      ? ts.createSourceFile(path, held.get(path), language)
-      : getSourceFile(path, language);
+  host.getSourceFile = (path, language) => {
+    if (held.has(path)) return ts.createSourceFile(path, held.get(path), language);
+    if (!parsed.has(path)) parsed.set(path, getSourceFile(path, language));
+    return parsed.get(path);
+  };
   host.readFile = (path) => held.get(path) ?? readFile(path);
   host.fileExists = (path) => held.has(path) || fileExists(path);
   const program = ts.createProgram([...held.keys()], options, host);

@@ -11,7 +11,7 @@ import { renderCommand } from '../../src/policy/common/command-call.js';
 /** Returns the arguments that bash parses from a command line. */
 function shellWords(line: string): string[] {
   const script = `malachi() { printf '%s\\0' "$@"; }\n${line}\n`;
-  const { stdout, status } = spawnSync('bash', ['-c', script], { encoding: 'utf8' });
+  const { stdout, status } = spawnSync('bash', ['--norc', '-c', script], { encoding: 'utf8' });
   expect(status).toBe(0);
   return stdout.split('\0').slice(0, -1);
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { malachi } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
+import { resetTimes } from '../helpers/disk/crash-states.js';
 import { tempCopy } from '../helpers/disk/temp.js';
 
 // For each format: the commit that introduced it, followed by the releases.
@@ -85,6 +86,8 @@ test.each(RECORDS)('compares a record inventory of %s like the log directories',
 
 test.each(STATES)('resumes a scrub from a state file of %s', (commit, writtenAt) => {
   const cwd = prepareCluster();
+  // scrub waits five seconds before it reports a copy that has just changed.
+  resetTimes(cwd);
   const args = [
     'scrub',
     '--node',

@@ -53,6 +53,7 @@ export class FaultyDisk implements Disk {
   readonly #open = new Map<number, { path: string; node: ReturnType<DurableImage['node']> }>();
   readonly #image: DurableImage | null;
   #dead = false;
+  #observer: ((call: DiskCall) => void) | null = null;
 
   constructor(root?: string) {
     this.#image = root === undefined ? null : new DurableImage(root);
@@ -68,6 +69,12 @@ export class FaultyDisk implements Disk {
   injectAtChange(fault: Fault, nth: number): this {
     let seen = 0;
     return this.inject(fault, (call) => call.changes && ++seen === nth, 1);
+  }
+
+  /** Calls `observer` before each mutating operation. It sees the files that a kill at that moment would leave. */
+  beforeEachChange(observer: (call: DiskCall) => void): this {
+    this.#observer = observer;
+    return this;
   }
 
   /** The number of mutating operations so far. */
@@ -252,6 +259,7 @@ export class FaultyDisk implements Disk {
     if (this.#dead) throw new CrashError(`${asked.name} after the crash`);
     const call: DiskCall = { bytes: 0, position: 0, changes: false, ...asked };
     this.calls.push(call);
+    if (call.changes) this.#observer?.(call);
     const planned = this.#faults.find((entry) => entry.left > 0 && entry.matches(call));
     if (planned) planned.left--;
     const fault = planned?.fault;

@@ -1,6 +1,6 @@
 /* Volumes with all their Raft groups, as the real `ra` wrote them. */
 import { execFileSync } from 'node:child_process';
-import { readdirSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
@@ -35,7 +35,7 @@ export function unpackVolumes(name: string, cwd: string): string {
   const archive = fixturePath(bootCase ? 'raft-boot' : `golden-raft/${name}`);
   const selection = bootCase ? ['--strip-components=2', `./${bootCase}`] : [];
   const root = join(cwd, 'v');
-  execFileSync('mkdir', [root]);
+  mkdirSync(root);
   execFileSync('tar', [
     '-xzf',
     `${archive}/volumes.tar.gz`,

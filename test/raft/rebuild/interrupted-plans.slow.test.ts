@@ -51,6 +51,11 @@ const EVENTS: Record<string, (work: string) => boolean> = {
   },
 };
 
+/** The lock of a dead process would be taken over. This process is still alive. */
+function removeLocks(directory: string): void {
+  pathsBelow(directory, /\.lock\./).forEach(remove);
+}
+
 class Outage {
   readonly work = join(tempDirectory(), 'work');
   readonly volumes = join(this.work, 'v');
@@ -60,6 +65,7 @@ class Outage {
 
   save(name: string): void {
     execFileSync('cp', ['-a', this.work, `${this.work}.${name}`]);
+    removeLocks(`${this.work}.${name}`);
   }
 
   load(name: string): void {
@@ -76,33 +82,27 @@ class Outage {
         if (!(error instanceof CrashError)) throw error;
       })
       .finally(() => clock.mockRestore());
-    // The lock of a dead process would be taken over. This process is still alive.
-    pathsBelow(this.work, /\.lock\./).forEach(remove);
+    removeLocks(this.work);
   }
 
   /** Saves each distinct arrangement of the markers and Raft directories that a kill can leave. */
   async crashStates(command: string, start: string): Promise<string[]> {
-    const probe = new FaultyDisk();
-    this.load(start);
-    await this.run(command, probe);
-    this.save(`${command}-done`);
-    const changes = probe.calls.filter((call) => call.changes);
     const states = new Map<string, string>();
-    for (const [at, { name, path }] of changes.entries()) {
+    const disk = new FaultyDisk();
+    disk.beforeEachChange(({ name, path }) => {
       if (!MARKER.test(path) && !(name === 'rename' && /\/ra\/|\.malachi-plan|\/state$/.test(path)))
-        continue;
-      this.load(start);
-      await this.run(
-        command,
-        new FaultyDisk().injectAtChange({ kind: 'crash', when: 'before' }, at + 1),
-      );
+        return;
       const key = [MARKER, SWAP, NODE, /\/state$/]
         .flatMap((one) => pathsBelow(this.work, one))
         .join();
-      if (states.has(key) || pathsBelow(this.work, MARKER).length === 0) continue;
-      states.set(key, `${command}-${at}`);
-      this.save(`${command}-${at}`);
-    }
+      if (states.has(key) || pathsBelow(this.work, MARKER).length === 0) return;
+      const state = `${command}-${disk.changes}`;
+      states.set(key, state);
+      this.save(state);
+    });
+    this.load(start);
+    await this.run(command, disk);
+    this.save(`${command}-done`);
     return [...states.values()];
   }
 
