@@ -66,4 +66,4 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/run ${{ matrix.stages }}
+      - run: .ci/run --full ${{ matrix.stages }}

@@ -18,9 +18,10 @@ import { hostsOf } from '../helpers/remote/memory-hosts.js';
 import { commandArgv } from '../../src/policy/common/command-call.js';
 import { casesOfTier } from '../helpers/tier.js';
 import { usesPlan } from '../../src/output/diagnosis/plan-steps.js';
-import { FIRST_SEED, seedCount } from '../helpers/seeds.js';
+import { seeds } from '../helpers/seeds.js';
+import { sampled } from '../helpers/sample.js';
 
-const CLUSTERS = seedCount(10);
+const SEEDS = sampled(casesOfTier(seeds(10)));
 const MAX_ROUNDS = 4;
 
 /** Runs the printed commands that change copies. Accepts the first choice of each step. */
@@ -98,12 +99,13 @@ const SCENARIOS = (Object.keys(MISHAPS) as MishapName[]).flatMap((name) =>
   ),
 );
 
-test.each(casesOfTier(SCENARIOS).map((scenario) => [scenario.join('; '), scenario] as const))(
-  'apply equals a local repair, and undo equals the original: %s',
-  (_, scenario) => expectSameAsLocal(() => clusterAfter(scenario)),
+test.each(
+  sampled(casesOfTier(SCENARIOS)).map((scenario) => [scenario.join('; '), scenario] as const),
+)('apply equals a local repair, and undo equals the original: %s', (_, scenario) =>
+  expectSameAsLocal(() => clusterAfter(scenario)),
 );
 
-test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED + index)))(
+test.each(SEEDS)(
   'apply equals a local repair, and undo equals the original: random cluster %i',
   (seed) =>
     expectSameAsLocal(
@@ -119,26 +121,23 @@ test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED 
     ),
 );
 
-test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED + index)))(
-  'undoes successive plans newest first: random cluster %i',
-  async (seed) => {
-    const random = randomFrom(seed);
-    const cluster = makeFaultyCluster(random, tempDirectory());
-    divergeReplicas(random, cluster);
-    const hosts = hostsOf(cluster);
-    const applied: { path: string; before: Map<string, string>[] }[] = [];
-    let choices = {};
-    for (let round = 0; round < MAX_ROUNDS; round++) {
-      const path = join(hosts.workplace, `plan-${round}.json`);
-      applied.unshift({ path, before: hosts.volumes() });
-      const { diagnosis } = await hosts.plan(choices, { out: path });
-      const run = await hosts.run('apply', { path, confirmedVolumes: [...hosts.roots.keys()] });
-      expect(run.applied, JSON.stringify(run.errors)).toBe(true);
-      choices = offeredChoices(diagnosis);
-    }
-    for (const { path, before } of applied) {
-      expect((await hosts.run('undo', { path })).errors).toEqual([]);
-      expect(hosts.volumes()).toEqual(before);
-    }
-  },
-);
+test.each(SEEDS)('undoes successive plans newest first: random cluster %i', async (seed) => {
+  const random = randomFrom(seed);
+  const cluster = makeFaultyCluster(random, tempDirectory());
+  divergeReplicas(random, cluster);
+  const hosts = hostsOf(cluster);
+  const applied: { path: string; before: Map<string, string>[] }[] = [];
+  let choices = {};
+  for (let round = 0; round < MAX_ROUNDS; round++) {
+    const path = join(hosts.workplace, `plan-${round}.json`);
+    applied.unshift({ path, before: hosts.volumes() });
+    const { diagnosis } = await hosts.plan(choices, { out: path });
+    const run = await hosts.run('apply', { path, confirmedVolumes: [...hosts.roots.keys()] });
+    expect(run.applied, JSON.stringify(run.errors)).toBe(true);
+    choices = offeredChoices(diagnosis);
+  }
+  for (const { path, before } of applied) {
+    expect((await hosts.run('undo', { path })).errors).toEqual([]);
+    expect(hosts.volumes()).toEqual(before);
+  }
+});

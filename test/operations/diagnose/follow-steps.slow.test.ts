@@ -26,9 +26,10 @@ import { randomFrom, type Random } from '../../helpers/records/random.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 import type { Diagnosis } from '../../helpers/cli/diagnosing.js';
-import { FIRST_SEED, seedCount } from '../../helpers/seeds.js';
+import { seeds } from '../../helpers/seeds.js';
+import { sampled } from '../../helpers/sample.js';
 
-const CLUSTERS = seedCount(12);
+const SEEDS = sampled(seeds(12));
 
 function hasStrayToKeep(answers: readonly Diagnosis[], name: string): boolean {
   const copies = answers.flatMap(
@@ -151,16 +152,15 @@ async function checkInvariants(
   rmSync(cluster.directory, { recursive: true });
 }
 
-test.each(Array.from({ length: CLUSTERS }, (_, n) => FIRST_SEED + n))(
+test.each(SEEDS)(
   'leaves every intact record readable or reported after recovery, writes and a seal: cluster %i',
   async (seed) => {
     await followToTheEnd(seed, seed % 2 === 0 ? 'here' : 'apart', seed % 3 === 0);
   },
 );
 
-test.each(Array.from({ length: CLUSTERS }, (_, n) => FIRST_SEED + n))(
-  'keeps the invariants with added faults: cluster %i',
-  (seed) => followToTheEnd(seed, seed % 2 === 0 ? 'here' : 'apart', seed % 3 === 0, true),
+test.each(SEEDS)('keeps the invariants with added faults: cluster %i', (seed) =>
+  followToTheEnd(seed, seed % 2 === 0 ? 'here' : 'apart', seed % 3 === 0, true),
 );
 
 test.each<[string, number]>([
