@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test, onTestFinished } from 'vitest';
+import { expect, test } from 'vitest';
 import { Operator, needsIn, type Topology } from '../../helpers/cli/operator.js';
 import {
   survivingRecords,
@@ -81,10 +81,6 @@ async function checkInvariants(
   const before = new Map(
     cluster.segments.map((segment) => [segment, survivingRecords(cluster, segment, 'roots')]),
   );
-  // Backups and exported ranges are written under the working directory.
-  const home = process.cwd();
-  process.chdir(cluster.directory);
-  onTestFinished(() => process.chdir(home));
   const operator = new Operator(cluster, random);
   await operator.untilStart(await operator.begin(place));
   const invented = ledger.invented((name) => operator.requestedFill(name), operator.transcript);

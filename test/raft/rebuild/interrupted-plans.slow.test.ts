@@ -1,4 +1,4 @@
-/* Kills a plan at each change of the Raft directories, and follows the advice of diagnose instead of rerunning it. */
+/* Takes each state of the Raft directories that a killed plan can leave, and follows the advice of diagnose from it. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
