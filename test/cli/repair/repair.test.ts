@@ -254,7 +254,7 @@ describe('malachi repair', () => {
   });
 
   it('refuses to exceed --max-mend and suggests checking the volume', () => {
-    const { args } = damagedCluster();
+    const { place, args } = damagedCluster();
     const limited = [...args, '--apply', '--max-mend', '0'];
     const { status, stderr } = malachi(['repair', ...limited]);
     expect([status, stderr]).toEqual([
@@ -265,7 +265,7 @@ describe('malachi repair', () => {
     const { stdout } = malachi(['repair', ...args, '--max-mend', '0']);
     const [, proposed = ''] =
       /once you have checked the volume:\n {2}malachi (.*)\n/.exec(stdout) ?? [];
-    expect(malachi(proposed.split(' ')).status).toBe(0);
+    expect(malachi(proposed.split(' '), { cwd: place }).status).toBe(0);
   });
 
   it('rejects invalid arguments', () => {

@@ -12,7 +12,7 @@ import { diagnose } from '../../../src/operations/diagnose/diagnose.js';
 import { contentOf } from '../../../src/policy/model/compare-verdict.js';
 import { DEFAULT_RANGE_RULE } from '../../../src/policy/model/digested-range.js';
 import { diagnoseHosts } from '../../../src/operations/hosts/diagnose-hosts.js';
-import { runInProcess } from '../../helpers/cli/in-process.js';
+import { follow, runInProcess } from '../../helpers/cli/in-process.js';
 import { NODES, SmallCluster, recordsOf } from '../../helpers/cli/small-cluster.js';
 import { writeBatches } from '../../helpers/clusters/batch-copy.js';
 import { frames } from '../../helpers/clusters/copies.js';
@@ -170,7 +170,9 @@ test('a repair, and a diagnosis that compares a backup with a replica, compute n
   cluster.write('malachi-kept/earlier/malachi@n2', 1, recordsOf(10, 22));
   const nodes = NODES.flatMap((node) => ['--node', `malachi@${node}=${join(cluster.cwd, node)}`]);
   const args = [...nodes, '--metadata', join(cluster.cwd, 'metadata.json')];
-  const repair = await withoutMd5(() => runInProcess(['repair', ...args, '--apply', '--yes']));
+  const repair = await withoutMd5(() =>
+    follow(`malachi repair ${args.join(' ')} --apply --yes`, cluster.cwd),
+  );
   expect(repair.exitCode, repair.stderr).toBe(0);
   const { stdout } = await withoutMd5(() => runInProcess(['diagnose', '--json', ...args]));
   expect(JSON.parse(stdout)).toMatchObject({ kept: [{ offsets: [{ first: 20, last: 21 }] }] });

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { runInProcess } from '../../helpers/cli/in-process.js';
+import { follow, runInProcess } from '../../helpers/cli/in-process.js';
 import { writeLog } from '../../helpers/clusters/log-files.js';
 import { flipBit, orderBatch, orderFrames } from '../../helpers/clusters/order-batches.js';
 import { SEGMENT } from '../../helpers/clusters/repair-files.js';
@@ -170,7 +170,7 @@ test('a plan reconstructs a batch by default, without data loss', async () => {
   expect(await diagnose('--plan-out', plan)).toMatchObject({
     plan: { unresolved: [], losses: [], reconstructed: [{ offsets: [{ first: 0, last: 499 }] }] },
   });
-  expect(await runInProcess(['apply', plan, '--apply', '--yes'])).toMatchObject({ exitCode: 0 });
+  expect(await follow(`malachi apply ${plan} --apply --yes`, place)).toMatchObject({ exitCode: 0 });
   expect(log().equals(joined(X, Y))).toBe(true);
 });
 
@@ -180,7 +180,7 @@ test('diagnose and apply announce that a plan reconstructs a corrupt tail', asyn
   const texts = [
     await diagnosisText('--plan-out', plan),
     (await runInProcess(['apply', plan])).stdout,
-    (await runInProcess(['apply', plan, '--apply', '--yes'])).stdout,
+    (await follow(`malachi apply ${plan} --apply --yes`, place)).stdout,
   ];
   for (const text of texts)
     expect(text.replace(/\s+/g, ' ')).toMatch(
