@@ -246,7 +246,7 @@ export function sourceSentences({
     ...sentence(
       reconstructed.map(placeOf),
       (list) =>
-        `The plan reconstructs records that are corrupt on every replica: ${list}. ${RECONSTRUCTION_RISK}`,
+        `The plan reconstructs records that are not intact on any replica: ${list}. ${RECONSTRUCTION_RISK}`,
     ),
     ...sentence(
       notReconstructed.map(placeOf),
