@@ -9,6 +9,7 @@ import type { Style } from '../style.js';
 import { renderTable, type Column, type Row } from '../table.js';
 import { number, recordsOfSeal } from '../words.js';
 import { NEED_TEXT, paintNeed } from './needs.js';
+import { canFetch } from './metadata-text.js';
 import { usesPlan } from './plan-steps.js';
 
 const COLUMNS: readonly Column[] = [
@@ -90,9 +91,7 @@ export function affectedCopies(
 ): AffectedCopy[] {
   const uncertain = new Set(uncertainSegments);
   const hasPlan = usesPlan(steps);
-  const isOwnStateWrong = steps
-    .filter(does('refresh_metadata'))
-    .some(({ commands }) => commands.length === 0);
+  const isOwnStateWrong = !steps.filter(does('refresh_metadata')).every(canFetch);
   return segments.flatMap(({ segment, control, copies, lost }) =>
     copies
       .filter(({ need }) => need !== 'nothing')

@@ -17,7 +17,7 @@ const NO_NODE =
 
 export const METADATA_TEXT = {
   refresh_metadata: (step, { segments }) =>
-    step.commands.length === 0 ? ownStateText(segments) : refreshText(segments, step),
+    canFetch(step) ? refreshText(segments, step) : ownStateText(segments),
   omit_metadata: ({ clusterFile }) =>
     'The supplied metadata may be stale, and the nodes boot from their own Raft state. ' +
     (clusterFile
@@ -30,7 +30,11 @@ export const METADATA_TEXT = {
     'password hashes. If all volumes are mounted on this host, diagnose their parent directory instead.',
 } satisfies Partial<StepTexts>;
 
-/** No node may start, so no node can supply other metadata. */
+/** A metadata step has no fetch command if no node may start, because no node can then supply other metadata. */
+export function canFetch({ commands, isFetchNext }: Step): boolean {
+  return commands.length > 0 || isFetchNext === true;
+}
+
 function ownStateText(segments: string): string {
   return (
     `Correct the Raft state: it does not match the files of ${segments}, and a refresh cannot help. ` +
@@ -46,7 +50,7 @@ function fetchMetadataText(segments: string, step: Step<'fetch_metadata'>): stri
       'restore ra/ from a backup, or export the records with malachi dump. ' +
       'A salvage cannot recreate a vnode. To confirm, fetch the metadata from a running node.'
     );
-  if (step.commands.length === 0) return ownStateText(segments);
+  if (!canFetch(step)) return ownStateText(segments);
   if (segments !== '')
     return `${REFRESH}: it does not list ${segments}. Nodes delete copies that the control plane does not list.`;
   return (

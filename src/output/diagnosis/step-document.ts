@@ -91,7 +91,7 @@ interface FlatChoice<Line> extends Pick<Choice, 'when' | 'host' | 'rebuildsRaft'
 }
 
 export interface FlatStep<Line>
-  extends Omit<StepBase, 'commands' | 'choices'>, StepFlags, AnyDetails {
+  extends Omit<StepBase, 'commands' | 'choices' | 'isFetchNext'>, StepFlags, AnyDetails {
   /** Empty for a manual step. */
   readonly commands: readonly Line[];
   /** Commands that require an operator's decision and must never run automatically. */

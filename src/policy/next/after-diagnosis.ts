@@ -334,6 +334,7 @@ function uncoveredSteps({ steps, after, inventoried }: NextFacts, isFetched: boo
     .filter((step) => !isCovered(step) && !(isRebuilt && isReplaced(step)))
     .map((step) => ({
       ...withoutFetch(step),
+      ...(isFetched && step.commands.some(isFetch) && { isFetchNext: true as const }),
       ...((correctionOf(step) ?? (isFetched && step.kind === 'diagnose')) && { commands: [] }),
       choices: keepsChoices(step) ? (step.choices ?? []).map(withoutFetch) : [],
     }));

@@ -64,6 +64,8 @@ export interface StepBase {
   readonly host: string | null;
   /** Empty for a manual step. */
   readonly commands: readonly Command[];
+  /** The step has a fetch command, but the screen shows it among the next commands. */
+  readonly isFetchNext?: true;
   readonly choices?: readonly Choice[];
   readonly nodes: readonly string[];
   readonly segments: readonly string[];
