@@ -115,7 +115,7 @@ export async function diagnoseWithPlan(
     diagnosis: result.diagnosis,
     renderPlan: (style) => ({
       text: renderPlan(result, out, style),
-      resolves: (name) => result.plan?.unresolved.every(({ segment }) => segment !== name) === true,
+      effects: result.plan,
     }),
     fields: { plan: result.plan && planDocument(result.plan, out) },
   };

@@ -4,6 +4,11 @@ import { shownState, type ShownState } from '../../policy/assess/copy-state.js';
 import type { CopyDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { displayName } from '../../policy/findings/finding.js';
 import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
+import {
+  segmentOutcome,
+  type PlanEffects,
+  type SegmentOutcome,
+} from '../../policy/plan/segment-outcome.js';
 import { does } from '../../policy/runbook/step.js';
 import type { Style } from '../style.js';
 import { renderTable, type Column, type Row } from '../table.js';
@@ -39,15 +44,15 @@ interface AffectedCopy {
 /**
  * Renders the copies that need attention, most severe first.
  * @param showAll disables the grouping of similar copies.
- * @param isResolved whether the plan that was just written resolves a segment.
+ * @param plan the plan that was just written, if any.
  */
 export function renderCopies(
   diagnosis: Diagnosis,
   showAll: boolean,
   style: Style,
-  isResolved?: (segment: string) => boolean,
+  plan: PlanEffects | null = null,
 ): string {
-  const copies = affectedCopies(diagnosis, isResolved);
+  const copies = affectedCopies(diagnosis, plan);
   if (copies.length === 0) return '';
   const isShort = showAll || copies.length <= SHOWN_COPIES;
   const bySegment = isShort ? copies.map((one) => [one]) : groupedBySegment(copies, diagnosis);
@@ -87,7 +92,7 @@ function rowOf(group: readonly AffectedCopy[], showAll: boolean, style: Style): 
 
 export function affectedCopies(
   { segments, uncertainSegments, steps }: Diagnosis,
-  isResolved: (segment: string) => boolean = () => false,
+  plan: PlanEffects | null = null,
 ): AffectedCopy[] {
   const uncertain = new Set(uncertainSegments);
   const hasPlan = usesPlan(steps);
@@ -111,7 +116,9 @@ export function affectedCopies(
         action:
           isOwnStateWrong && copy.need === 'retake'
             ? 'correct Raft state'
-            : actionOf(copy, hasPlan && lost.length > 0, () => isResolved(segment)),
+            : actionOf(copy, hasPlan && lost.length > 0, () =>
+                segmentOutcome({ segment, lost }, plan),
+              ),
       })),
   );
 }
@@ -122,15 +129,21 @@ export function stateLabel(state: ShownState, isUncertain: boolean): string {
   return `${isUncertain && finding.dependsOnSeal ? 'possibly ' : ''}${displayName(finding)}`;
 }
 
+const LOSS_ACTIONS: Readonly<Record<SegmentOutcome, string>> = {
+  resolved: NEED_TEXT.repair.label,
+  loss_open: 'decide on loss',
+  unresolved: NEED_TEXT.keep.label,
+};
+
 /**
  * A plan backs up whatever it changes, so only the decision about lost records remains. If the plan
- * resolves the segment, for example by reconstructing the records, nothing is left to decide.
+ * resolves the segment or recovers those records, nothing is left to decide.
  */
 function actionOf(
   { need, swept }: CopyDiagnosis,
   hasLossToPlan: boolean,
-  isResolved: () => boolean,
+  outcome: () => SegmentOutcome,
 ): string {
   if (!hasLossToPlan || need !== 'keep' || swept) return NEED_TEXT[need].label;
-  return isResolved() ? NEED_TEXT.repair.label : 'decide on loss';
+  return LOSS_ACTIONS[outcome()];
 }

@@ -4,6 +4,7 @@ import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import { lacksPrimary } from '../../policy/findings/segments.js';
 import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
+import { segmentOutcome, type PlanEffects } from '../../policy/plan/segment-outcome.js';
 import { offeredBan } from '../../policy/runbook/rebuild-offer.js';
 import { does, takesInventory, type Choice, type Step } from '../../policy/runbook/step.js';
 import { indented, joinSections, listEntry, paragraph, paragraphs } from '../prose.js';
@@ -32,8 +33,8 @@ export interface DiagnosisView {
 /** The part of the output that describes a plan. */
 export interface PlanText {
   readonly text: string;
-  /** Whether the plan deals with a segment, so that its risks need no description. */
-  readonly resolves: (segment: string) => boolean;
+  /** Null if no plan could be written. */
+  readonly effects: PlanEffects | null;
 }
 
 /** Text output of `diagnose`. */
@@ -64,7 +65,7 @@ export function diagnosisParts(
     rows:
       (isLocked || isFollowUp) && !copies
         ? ''
-        : renderCopies(diagnosis, copies, style, plan?.resolves),
+        : renderCopies(diagnosis, copies, style, plan?.effects),
     exceptions: age + (isLocked ? '' : renderFindings(diagnosis, style, plan)),
     next:
       (start && paragraphs([start], style)) +
@@ -78,8 +79,12 @@ export function diagnosisParts(
 }
 
 function renderFindings(diagnosis: Diagnosis, style: Style, plan?: PlanText): string {
+  // The risks of a segment that the plan resolves need no description.
   const segments = diagnosis.segments.filter(
-    (one) => plan?.resolves(one.segment) !== true || lacksPrimary(one) || one.fencedFollowers,
+    (one) =>
+      segmentOutcome(one, plan?.effects ?? null) !== 'resolved' ||
+      lacksPrimary(one) ||
+      one.fencedFollowers,
   );
   const ban = offeredBan(diagnosis.steps);
   const text = [

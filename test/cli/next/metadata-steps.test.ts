@@ -26,6 +26,13 @@ test('asks for the metadata after a plan that was made without it', () => {
   expect(text).not.toContain(CORRECT_RAFT);
 });
 
+test('without metadata, asks for no decision about a record that the plan reconstructs', () => {
+  const text = example().page('diagnose demo --plan-out plan.json');
+  expect(text).toContain('The plan reconstructs records');
+  expect(text).toContain('n3 26 corrupt back up');
+  expect(text).not.toContain('decide on loss');
+});
+
 test('asks to refresh a snapshot that does not list the newest segment', () => {
   const { page, snapshot } = example();
   page('settle demo --metadata demo/metadata.json --apply --yes');
