@@ -152,7 +152,7 @@ export class InspectionPage {
     const snapshot = lacksMetadata ? [{ flag: '--metadata', value: 'FILE' }] : [];
     const line = planTargetsCommandLine(call, planDirectory([...this.#roots]), snapshot);
     const request = lacksMetadata
-      ? 'Give a snapshot as FILE, and add the volumes of any other nodes'
+      ? 'Replace FILE with a snapshot, and add the volumes of any other nodes'
       : 'Add the volumes of any other nodes';
     return suggestCommands(`${purpose}, stop the nodes. ${request}`, [line], style);
   }

@@ -38,7 +38,7 @@ export function includingNodes(
     {
       commands: [withOptions(diagnose, optionsOf('--without', nodes))],
       dataLoss: true,
-      reason: `Only if the ${nodes.length === 1 ? 'disk' : 'disks'} of ${names} ${nodes.length === 1 ? 'is' : 'are'} permanently lost, go on without the records stored only there.`,
+      reason: `Only if the ${nodes.length === 1 ? 'disk' : 'disks'} of ${names} ${nodes.length === 1 ? 'is' : 'are'} permanently lost, go on without the records stored only there. Their number is unknown.`,
     },
   ];
 }

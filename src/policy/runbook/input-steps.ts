@@ -120,12 +120,17 @@ export function startForMetadataChoices(
       : inputs.nodes.size + inputs.absent.length === 1
         ? 'the node'
         : 'all nodes together';
+  const warning =
+    nodesIn(inputs.start, 'unchecked').length > 0
+      ? 'The Raft state was not checked. Without it, a start can delete every segment: if in doubt, back up all log directories first. '
+      : '';
+  // Each choice is its own paragraph, so the start must not read as unconditional.
+  const onlyIf =
+    backups.length > 0
+      ? 'Only if you cannot get the metadata otherwise, and after the backup'
+      : condition;
   const when =
-    `${backups.length > 0 ? 'Then' : `${condition},`} block all producers and start ${nodes} with MALACHI_RETENTION_ORPHAN_SWEEP=report. ` +
-    (nodesIn(inputs.start, 'unchecked').length > 0
-      ? 'This assumes that the nodes have their Raft state, which was not checked. ' +
-        'If in doubt, back up all log directories first: without that state, a start can delete every segment. '
-      : '') +
+    `${warning}${onlyIf}, block all producers and start ${nodes} with MALACHI_RETENTION_ORPHAN_SWEEP=report. ` +
     'Before you allow producers, fetch the metadata, stop the nodes again and repeat the diagnosis';
   return [...backups, { when, host: null, commands: fetchMetadataCommands(inputs) }];
 }

@@ -266,7 +266,7 @@ test.each(['demo/n1', 'demo/n3', 'demo'])(
     const command = `malachi diagnose ${path} --metadata FILE --plan-out plan.json`;
     expect(suggestedCommands(stdout)).toEqual([command]);
     expect(stdout.replace(/\s+/g, ' ')).toContain(
-      `Give a snapshot as FILE, and add the volumes of any other nodes: ${command}`,
+      `Replace FILE with a snapshot, and add the volumes of any other nodes: ${command}`,
     );
     expect(stdout.endsWith(`:\n  ${command}\n`)).toBe(true);
   },

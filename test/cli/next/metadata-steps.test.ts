@@ -33,6 +33,12 @@ test('without metadata, asks for no decision about a record that the plan recons
   expect(text).not.toContain('decide on loss');
 });
 
+test('gives the risk and the condition of a start for the metadata before the instruction', () => {
+  expect(example().page('diagnose demo --steps')).toMatch(
+    /a start can delete every segment[^.]*\. Only if [^.]* start all nodes together/,
+  );
+});
+
 test('asks to refresh a snapshot that does not list the newest segment', () => {
   const { page, snapshot } = example();
   page('settle demo --metadata demo/metadata.json --apply --yes');
