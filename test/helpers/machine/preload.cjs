@@ -47,7 +47,9 @@ function showOnlyDescendants(ancestor) {
   for (const name of ['statSync', 'lstatSync'])
     intercept(name, /^\/proc\/1$/, (real, _, rest) => real('/', ...rest));
   intercept('readdirSync', /^\/proc$/, (real, path, rest) => {
-    const entries = orElse(() => real(path, ...rest), []);
+    // The listing can fail if any process exits meanwhile. The caller must see that error and list
+    // again: an empty result would hide the process that has a file open.
+    const entries = fs.existsSync(path) ? real(path, ...rest) : [];
     const pidOf = (entry) => String(entry.name ?? entry);
     const processes = entries.filter((entry) => /^\d+$/.test(pidOf(entry)));
     const own = processes.filter(
