@@ -107,9 +107,9 @@ export function startForMetadataChoices(
   segments: readonly SegmentDiagnosis[],
   inputs: StepInputs,
 ): Choice[] {
-  const condition = 'If you cannot get current metadata while the nodes are stopped';
+  const condition = 'you cannot get current metadata while the nodes are stopped';
   const backups = [...byHost(copiesWhere(segments, hasLogFile), inputs)].map(([host, copies]) => ({
-    when: `${condition}, first back up the unverified copies`,
+    when: `If ${condition}, first back up the unverified copies`,
     host,
     commands: backupCommands(copies, host, inputs),
   }));
@@ -122,15 +122,13 @@ export function startForMetadataChoices(
         : 'all nodes together';
   const warning =
     nodesIn(inputs.start, 'unchecked').length > 0
-      ? 'The Raft state was not checked. Without it, a start can delete every segment: if in doubt, back up all log directories first. '
+      ? 'The Raft state was not checked. If it is missing, a start can delete every segment: if in doubt, back up all log directories first. '
       : '';
-  // Each choice is its own paragraph, so the start must not read as unconditional.
-  const onlyIf =
-    backups.length > 0
-      ? 'Only if you cannot get the metadata otherwise, and after the backup'
-      : condition;
+  const afterBackup = backups.length > 0 ? ', and after the backup' : '';
+  // Repeat the condition: this choice is printed as a separate paragraph, and an operator who
+  // reads only that paragraph would otherwise start the nodes.
   const when =
-    `${warning}${onlyIf}, block all producers and start ${nodes} with MALACHI_RETENTION_ORPHAN_SWEEP=report. ` +
+    `${warning}Only if ${condition}${afterBackup}, block all producers and start ${nodes} with MALACHI_RETENTION_ORPHAN_SWEEP=report. ` +
     'Before you allow producers, fetch the metadata, stop the nodes again and repeat the diagnosis';
   return [...backups, { when, host: null, commands: fetchMetadataCommands(inputs) }];
 }

@@ -48,7 +48,8 @@ function showOnlyDescendants(ancestor) {
     intercept(name, /^\/proc\/1$/, (real, _, rest) => real('/', ...rest));
   intercept('readdirSync', /^\/proc$/, (real, path, rest) => {
     // The listing can fail if any process exits meanwhile. The caller must see that error and list
-    // again: an empty result would hide the process that has a file open.
+    // again: an empty result would hide the process that has a file open. Only a system
+    // without /proc gets an empty list.
     const entries = fs.existsSync(path) ? real(path, ...rest) : [];
     const pidOf = (entry) => String(entry.name ?? entry);
     const processes = entries.filter((entry) => /^\d+$/.test(pidOf(entry)));
