@@ -4,6 +4,12 @@ export interface Run {
   readonly apply: readonly string[];
   readonly undo: readonly string[];
 }
-type RunName = 'byte-ranges' | 'raft-rebuild' | 'raft-salvage' | 'raft-rename' | 'remote-settle';
+type RunName =
+  | 'byte-ranges'
+  | 'fenced-followers'
+  | 'raft-rebuild'
+  | 'raft-salvage'
+  | 'raft-rename'
+  | 'remote-settle';
 export const RUNS: Readonly<Record<RunName, Run>>;
 export function mockHosts(directory: string, argv: readonly string[]): string;

@@ -1,5 +1,5 @@
 // The writing runs whose stored state is recorded in `fixtures/released/COMMIT/runs`.
-import { cpSync, readdirSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../source.mjs';
 import { unpack } from './lines.mjs';
@@ -45,6 +45,25 @@ export const RUNS = {
     isHalfApplied: (paths, sizeOf) =>
       count(paths, /^n2\/orders-r0-s2\/REPAIRING$/) > 0 &&
       sizeOf('n2/orders-r0-s2') >= sizeOf('n1/orders-r0-s2'),
+  },
+  // The plan fences the open, preallocated primary of a segment whose followers are fenced.
+  'fenced-followers': {
+    prepare(cwd) {
+      cpSync(fixture('incident'), cwd, { recursive: true });
+      cpSync(fixture('released/place/cluster.json'), join(cwd, 'cluster.json'));
+      for (const [node, source] of Object.entries({ n1: 'n2', n2: 'n1', n3: 'n1' })) {
+        const copy = join(cwd, node, 'orders-r0-s7');
+        rmSync(copy, { recursive: true });
+        cpSync(fixture(`incident/${source}/orders-r0-s7`), copy, { recursive: true });
+      }
+    },
+    plan: ['diagnose', ...CLUSTER, '--plan-out', 'plan.json'],
+    apply: ['apply', 'plan.json', ...CLUSTER],
+    undo: ['restore', 'plan.json', ...CLUSTER],
+    // The primary has lost its padding, but has no fence yet.
+    isHalfApplied: (paths, sizeOf) =>
+      count(paths, /^n1\/orders-r0-s7\/SEALED$/) === 0 &&
+      sizeOf('n1/orders-r0-s7') === sizeOf('n2/orders-r0-s7'),
   },
   'raft-rebuild': {
     prepare: (cwd) => unpack(fixture('golden-raft/raft-wal-corrupt/volumes.tar.gz'), cwd),

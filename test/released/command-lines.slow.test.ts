@@ -36,6 +36,7 @@ const COMMITS = [
   '07433049',
   '2dad2622',
   '4bbea59b',
+  'd0677d24',
 ];
 
 test.each(COMMITS)('supports every command and flag of %s', (commit) => {

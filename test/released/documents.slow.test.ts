@@ -17,6 +17,7 @@ const SIZES = [
   '07433049',
   '2dad2622',
   '4bbea59b',
+  'd0677d24',
 ];
 const RECORDS = [
   '964bf3d',
@@ -27,6 +28,7 @@ const RECORDS = [
   '07433049',
   '2dad2622',
   '4bbea59b',
+  'd0677d24',
 ];
 const STATES = [
   ['f1a6d56', '2026-12-19T00:34'],
@@ -37,6 +39,7 @@ const STATES = [
   ['07433049', '2026-12-27T20'],
   ['2dad2622', '2026-12-29T05'],
   ['4bbea59b', '2026-12-29T18'],
+  ['d0677d24', '2026-12-31T01'],
 ];
 
 const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
@@ -101,7 +104,15 @@ test.each(STATES)('resumes a scrub from a state file of %s', (commit, writtenAt)
   expect(rot?.first_seen).toContain(writtenAt);
 });
 
-const SINCE_METADATA = ['0b24f10', '0ad1c2e', '82c7f2fc', '07433049', '2dad2622', '4bbea59b'];
+const SINCE_METADATA = [
+  '0b24f10',
+  '0ad1c2e',
+  '82c7f2fc',
+  '07433049',
+  '2dad2622',
+  '4bbea59b',
+  'd0677d24',
+];
 
 test.each(SINCE_METADATA)('reads a metadata file saved by %s', (commit) => {
   const cwd = prepareCluster();

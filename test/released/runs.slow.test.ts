@@ -28,9 +28,10 @@ const RECORDED = [
   ['raft-rename', '07433049'],
   ['raft-salvage', '2dad2622'],
   ['raft-salvage', '4bbea59b'],
+  ['fenced-followers', 'd0677d24'],
 ] as const;
 
-const LOCK = 'n1/log/malachi-toolkit.lock.1';
+const LOCK = 'malachi-toolkit.lock.1';
 
 function unpackRun(commit: string, name: string, state: State): string {
   const cwd = tempDirectory();
@@ -44,7 +45,7 @@ test('reads the lock and the marker of a plan that 2dad2622 left on another host
   const resumed = malachi([...RUNS['raft-salvage'].apply, '--apply', '--yes', '--json'], { cwd });
   expect(resumed.status).toBe(4);
   expect(resumed.stdout).toMatch(/process \d+ on host recorder/);
-  rmSync(join(cwd, LOCK));
+  rmSync(join(cwd, 'n1/log', LOCK));
   const { stdout } = malachi(['diagnose', 'n1', '--json'], { cwd });
   expect(JSON.parse(stdout)).toHaveProperty('interrupted_plan.id', '790ab9670382d4e0');
 });
@@ -55,7 +56,8 @@ describe.each(RECORDED)('a %s run of %s', (name, commit) => {
   function stored(state: State): string {
     const cwd = unpackRun(commit, name, state);
     // The lock of another host is never taken over.
-    rmSync(join(cwd, LOCK), { force: true });
+    for (const logDir of ['n1/log', 'n1', 'n2', 'n3'])
+      rmSync(join(cwd, logDir, LOCK), { force: true });
     return cwd;
   }
 
