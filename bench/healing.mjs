@@ -73,7 +73,8 @@ function heal(payloadBytes, rounds, bits, records) {
       bytes = Buffer.concat([frame, spare]);
     }
     flips.length = 0;
-    for (let left = bits(); flips.length < left;) {
+    const flipCount = bits();
+    while (flips.length < flipCount) {
       const bit = below(frame.length * 8);
       if (!flips.includes(bit)) flips.push(bit);
     }

@@ -1,12 +1,11 @@
 // Bundles the CLI into dist/bundle, so that a run loads a few files instead of a hundred. Worker
-// threads get their own bundle. `npm run build` runs this script after the compiler.
+// threads get their own bundle. `build.mjs` runs this script after the compiler.
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { build, transformWithEsbuild } from 'vite';
 import { htmlReport } from './html-report.mjs';
 import { quickSpreads } from './quick-spreads.mjs';
-import { commit } from './source.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const output = `${root}dist/bundle`;
@@ -230,4 +229,3 @@ const libzstdLicense = readFileSync(`${root}scripts/libzstd-license.md`, 'utf8')
 appendFileSync(`${output}/main-licenses.md`, `\n${libzstdLicense}`);
 await bundle('worker', source('worker'), chunks({ worker: JOB }));
 writeFileSync(`${output}/package.json`, '{ "type": "commonjs" }\n');
-writeFileSync(`${root}dist/build.json`, `${JSON.stringify({ commit: commit() })}\n`);

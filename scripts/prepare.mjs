@@ -1,5 +1,5 @@
-// The npm `prepare` hook. If dev dependencies are missing (NODE_ENV=production, or a global install
-// from a fresh clone), it builds in a temporary copy and copies the output back.
+// The npm `prepare` hook, which an installation runs twice. If dev dependencies are missing
+// (NODE_ENV=production, or a global install from a fresh clone), it builds in a temporary copy.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,7 +7,7 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const TOOLS = ['typescript', 'vite'];
+const TOOLS = ['typescript-native', 'vite'];
 /** Generated directories, which are excluded from the temporary copy. */
 const LEFT_OUT = new Set(['node_modules', 'dist', 'out']);
 
@@ -24,7 +24,7 @@ if (isLinkedGitCheckout()) {
 
 const has = (tool) => existsSync(join(root, 'node_modules', tool, 'package.json'));
 try {
-  if (TOOLS.every(has)) npm(root, 'run', 'build');
+  if (TOOLS.every(has)) npm(root, 'run', 'build:if-stale');
   else buildElsewhere();
 } catch {
   console.error('malachi-kit could not be built. Type: npm ci --include=dev');

@@ -1,5 +1,5 @@
 // Tests the documented installations from a git URL and a clone. The repository is a stand-in with the real
-// manifest and `prepare` hook but a trivial build, because the real build takes minutes.
+// manifest and `prepare` hook but a trivial build, because it is installed twelve times.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -67,7 +67,7 @@ function documentedCommand(pattern) {
 function createRepository(directory) {
   const { name, version, type, bin, files, scripts } = manifest;
   const build = `mkdir -p dist && echo "console.log('built')" > dist/cli.js`;
-  const devDependencies = { typescript: 'file:tool', vite: 'file:tool' };
+  const devDependencies = { 'typescript-native': 'file:tool', vite: 'file:tool' };
   const standIn = {
     name,
     version,
@@ -75,7 +75,7 @@ function createRepository(directory) {
     bin,
     files,
     devDependencies,
-    scripts: { prepare: scripts.prepare, build },
+    scripts: { prepare: scripts.prepare, build, 'build:if-stale': build },
   };
   const contents = {
     'package.json': JSON.stringify(standIn),

@@ -1,4 +1,4 @@
-// eslint-disable-next-line no-restricted-imports -- reads program code, not data
+// oxlint-disable-next-line no-restricted-imports -- reads program code, not data
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';

@@ -1,0 +1,2 @@
+// The bundler turns an imported style sheet into the report's styles.
+declare module '*.css';
