@@ -35,6 +35,12 @@ for (const _ in Object.create(__vite_ssr_exports__));`;
   },
 };
 
+/**
+ * The only time limit of the tests. It detects a hang, so it must allow the longest test on a much slower machine.
+ * A larger number of seeds can take hours.
+ */
+const HANG_MS = (process.env['TEST_SEEDS'] ? 24 * 60 : 20) * 60_000;
+
 const ALL = ['test/**/*.test.ts'];
 /** Sweeps, crash loops, and tests through many processes or the CLI. `npm run test:slow` runs them. */
 const SLOW = ['test/**/*.slow.test.ts'];
@@ -53,9 +59,10 @@ const MOCKING = [
 export default defineConfig({
   plugins: [htmlReport(), plainExports],
   test: {
-    globalSetup: 'test/helpers/machine/global-setup.ts',
     setupFiles: ['test/helpers/machine/setup.ts', 'test/setup.ts'],
-    testTimeout: 60_000,
+    testTimeout: HANG_MS,
+    hookTimeout: HANG_MS,
+    expect: { poll: { timeout: HANG_MS } },
     // Import dependencies as Node does. The default wraps each one in a proxy.
     deps: { interopDefault: false },
     pool: 'forks',

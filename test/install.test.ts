@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -39,11 +39,17 @@ test('the error for a missing agent points to a loop that installs it', () => {
   for (const host of hosts) mkdirSync(join(cwd, host, 'bin'), { recursive: true });
   mkdirSync(join(cwd, 'out'));
   renameSync(join(cwd, 'bin/malachi'), join(cwd, 'out/malachi'));
+  // The hosts get only these programs, because /usr/bin may have an installed malachi.
+  execFileSync(
+    'sh',
+    ['-c', 'for name in sh cat install rm; do ln -s "$(command -v $name)" bin; done'],
+    { cwd },
+  );
   // Each host is a directory, whose bin/ stands for /usr/local/bin.
   script('sudo', 'shift\nexec "$@"');
   script(
     'ssh',
-    `${SKIP_SSH_OPTIONS}\ncd "$1" && shift\nPATH="$PWD/bin:${cwd}/bin:/usr/bin:/bin" exec sh -c "$*"`,
+    `${SKIP_SSH_OPTIONS}\ncd "$1" && shift\nPATH="$PWD/bin:${cwd}/bin" exec sh -c "$*"`,
   );
   const diagnose = () =>
     run('diagnose', ...hosts.map((host) => `${host}:${cwd}/copy/${host}`), '--sudo');
@@ -56,7 +62,7 @@ test('the error for a missing agent points to a loop that installs it', () => {
   const { stdout } = spawnSync('sh', ['-c', loop.replace('/usr/local/bin', 'bin')], {
     cwd,
     encoding: 'utf8',
-    env: { PATH: `${cwd}/bin:/usr/bin:/bin` },
+    env: { PATH: `${cwd}/bin` },
   });
   expect(stdout).toBe(run('--version').stdout.repeat(3));
   expect(readdirSync(join(cwd, 'n2'))).toEqual(['bin']);

@@ -45,7 +45,7 @@ jobs:
   debian:
     name: ${{ matrix.name }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 40
+    timeout-minutes: 90
     # These stages install Debian packages, mount file systems and create namespaces.
     container:
       image: node:20-bookworm
@@ -66,4 +66,4 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/run --full ${{ matrix.stages }}
+      - run: .ci/run ${{ matrix.stages }}

@@ -333,7 +333,7 @@ describe('the JUnit report', () => {
       report,
     ];
     const child = spawn(process.execPath, args, { env: bareEnvironment, stdio: 'ignore' });
-    await expect.poll(() => existsSync(report), { interval: 10, timeout: 20_000 }).toBe(true);
+    await expect.poll(() => existsSync(report), { interval: 10 }).toBe(true);
     child.kill('SIGTERM');
     await once(child, 'close');
     expect(readFileSync(report, 'utf8')).toContain('<error message="malachi check did not finish"');

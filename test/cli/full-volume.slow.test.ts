@@ -10,7 +10,6 @@ import { NODES, outage, type Outage } from '../helpers/remote/outage.js';
 import { powerCut } from '../helpers/remote/power-cut.js';
 import { readTree } from '../helpers/disk/tree.js';
 import { unpackVolumes } from '../helpers/raft/real-volumes.js';
-import { sampled } from '../helpers/sample.js';
 
 const ext4 = (size: string, reservePercent: number): string =>
   `truncate -s ${size} image && mkfs.ext4 -q -b 4096 -m ${reservePercent} image && mount -o loop image v`;
@@ -74,7 +73,7 @@ const COMMANDS = [
 ] as const;
 
 describe.each(Object.entries(MOUNTS))('%s', (_, mount) => {
-  test.for(sampled(COMMANDS))(
+  test.for(COMMANDS)(
     '%s succeeds with the bytes that it asks for',
     async ([, make, earlier, command], context) => {
       const { malachi, logs, fill, free } = await mounted(context, mount, make());
@@ -129,7 +128,7 @@ describe('without a free inode', () => {
   const mount = 'mount -t tmpfs -o size=32m,nr_inodes=400 tmpfs v';
   const useInodes = 'mkdir v/empty; i=0; while true > v/empty/$i; do i=$((i+1)); done';
 
-  test.for(sampled(COMMANDS))(
+  test.for(COMMANDS)(
     '%s asks for inodes until it succeeds',
     async ([, make, earlier, command], context) => {
       const [{ sh, malachi, logs }, roomy] = [

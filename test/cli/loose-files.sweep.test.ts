@@ -6,7 +6,6 @@ import { damagedSite, LOG, SEALED } from '../helpers/gate/hazards.js';
 import { corrupt, frames } from '../helpers/gate/metadata.js';
 import { logPath, METADATA, type Site } from '../helpers/gate/site.js';
 import { casesOfTier } from '../helpers/tier.js';
-import { sampled } from '../helpers/sample.js';
 
 const FORMAT = 'v/n1/log/malachi.format';
 const LEVELS = ['v', 'v/n1', 'v/n1/ra', 'v/n1/log', 'v/saved'];
@@ -63,7 +62,7 @@ const paths = [
   ),
 ];
 
-test.each(sampled(casesOfTier(paths)))('%s hides no finding', (path) => {
+test.each(casesOfTier(paths))('%s hides no finding', (path) => {
   const site = faultySite();
   site.write(path, path.endsWith('.format') ? site.read(FORMAT) : frames(0, 1));
   for (const [line, finding] of commandsOf(site)) {

@@ -2,6 +2,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { blankFile } from '../helpers/disk/blank-file.js';
 import { bareEnvironment, bin } from '../helpers/cli/cli.js';
@@ -15,11 +16,23 @@ test.each([
   ['SIGTERM', 143],
 ] as const)('%s during a long scan exits %i', async (signal, code) => {
   const path = blankFile(join(tempDirectory(), '00000000000000000000.log'), SPARSE_BYTES);
-  const child = spawn(process.execPath, [bin, 'inspect', path], { env: bareEnvironment });
+  const preload = join(tempDirectory(), 'preload.cjs');
+  writeFileSync(
+    preload,
+    `const fs = require('fs'), open = fs.openSync;
+    fs.openSync = (name, ...rest) => {
+      if (String(name).endsWith('.log')) fs.writeSync(3, 'opened');
+      return open(name, ...rest);
+    };`,
+  );
+  const child = spawn(process.execPath, ['--require', preload, bin, 'inspect', path], {
+    env: bareEnvironment,
+    stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+  });
   let output = '';
-  child.stderr.on('data', (text) => (output += String(text)));
-  child.stdout.on('data', (text) => (output += String(text)));
-  await new Promise((resolve) => setTimeout(resolve, 1000));
+  child.stderr?.on('data', (text) => (output += String(text)));
+  child.stdout?.on('data', (text) => (output += String(text)));
+  await once(child.stdio[3] as Readable, 'data');
   child.kill(signal);
   expect(await once(child, 'exit')).toEqual([code, null]);
   expect(output).toBe('');
@@ -45,11 +58,12 @@ test('handles a signal after an uninterruptible section ends', () => {
   expect(status).toBe(143);
 });
 
-/** Runs a shell script with job control on a terminal and returns the terminal output. */
+/** Runs a shell script with job control on a terminal and returns the terminal output. The script can read that output in $SCREEN. */
 function onJobTerminal(script: string, ...words: string[]): string {
   const line = ['bash', '--norc', '-mc', script, ...words].map((word) => `'${word}'`).join(' ');
-  const env = { ...bareEnvironment, TERM: 'dumb', SHELL: '/bin/sh' };
-  return spawnSync('script', ['-qec', line, '/dev/null'], { encoding: 'utf8', env }).stdout;
+  const SCREEN = join(tempDirectory(), 'screen');
+  const env = { ...bareEnvironment, TERM: 'dumb', SHELL: '/bin/sh', SCREEN };
+  return spawnSync('script', ['-qefc', line, SCREEN], { encoding: 'utf8', env }).stdout;
 }
 
 // util-linux script(1) provides the terminal.
@@ -58,8 +72,11 @@ test.runIf(process.platform === 'linux')(
   () => {
     const path = blankFile(join(tempDirectory(), '00000000000000000000.log'), SPARSE_BYTES);
     const shown = onJobTerminal(
-      `"$0" "$1" inspect "$2" & sleep 2; kill -TSTP $!; sleep 0.5
-    cut -d " " -f 3 /proc/$!/stat; kill -CONT $!; sleep 0.5; kill -INT $!; wait $!; echo "exit $?"`,
+      `progress() { until sed -n "$1,\\$p" "$SCREEN" | grep -q "of 64[.]0 GiB"; do sleep 0.1; done; }
+    state() { cut -d " " -f 3 /proc/$!/stat; }
+    "$0" "$1" inspect "$2" & progress 1; kill -TSTP $!
+    until [ "$(state)" = T ]; do sleep 0.1; done; sleep 0.1; state
+    kill -CONT $!; progress "/^T.$/"; kill -INT $!; wait $!; echo "exit $?"`,
       ...[process.execPath, bin, path],
     );
     const [before = '', after = ''] = shown.replaceAll('\r', '').split(/^T$/m);

@@ -157,7 +157,7 @@ describe('remote targets', () => {
       'diagnose',
       'n1:copy/n1',
       '--timeout',
-      text.includes('while') ? '1s' : '60s',
+      text.includes('while') ? '1s' : '600s',
     );
     expect(stderr).toMatch(cause);
     expect(status).toBe(3);

@@ -85,30 +85,39 @@ describe('the in-use check', () => {
 
   test('waits for readers, except other malachi commands', async () => {
     const { root, file } = makeCopy();
+    // Only the check's own sleeps advance the clock.
+    let waitedMs = 0;
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => waitedMs);
+    const sleep = vi.spyOn(Atomics, 'wait').mockImplementation((...[, , , ms]) => {
+      waitedMs += Number(ms);
+      return 'timed-out';
+    });
+    onTestFinished(() => [clock, sleep].forEach((spy) => spy.mockRestore()));
+
     const scrub = await holdOpen(file, 'O_RDONLY | O_NONBLOCK');
-    const began = performance.now();
     expect(requireUnused(nodeDisk, { root }, false).reading).toMatchObject([
       { pid: scrub, path: file, role: 'toolkit' },
     ]);
-    expect(performance.now() - began).toBeLessThan(900);
+    expect(waitedMs).toBe(0);
 
-    const passing = await holdOpen(file, 'O_RDONLY');
-    spawn('sh', ['-c', 'sleep 0.2; kill -9 "$1"', 'sh', String(passing)]);
-    requireUnused(nodeDisk, { root }, false);
     const reader = await holdOpen(file, 'O_RDONLY');
-    for (const [least, most] of [
-      [900, 60_000],
-      [0, 900],
-    ] as const) {
-      const asked = performance.now();
+    const exitingReader = new FaultyDisk().inject(
+      { kind: 'fail', code: 'ENOENT' },
+      ({ path }) => waitedMs >= 200 && path.startsWith(`/proc/${reader}/`),
+    );
+    requireUnused(exitingReader, { root }, false);
+    expect(waitedMs).toBe(200);
+
+    // The second check remembers the timeout, and retries only once.
+    for (const expectedMs of [1050, 50]) {
+      const before = waitedMs;
       expect(() => requireUnused(nodeDisk, { root }, false)).toThrow(
         refusal(
           'EINUSE',
           `process ${reader} (${processName(reader)}) has ${file} open: wait for the process to finish`,
         ),
       );
-      expect(performance.now() - asked).toBeGreaterThan(least);
-      expect(performance.now() - asked).toBeLessThan(most);
+      expect(waitedMs - before).toBe(expectedMs);
     }
   });
 

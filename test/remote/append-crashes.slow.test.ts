@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { logName } from '../helpers/clusters/log-files.js';
 import { forEachCrashState } from '../helpers/disk/crash-states.js';
 import { LOSSES } from '../helpers/disk/crashes.js';
@@ -8,40 +8,40 @@ import type { Fault } from '../helpers/disk/faulty-disk.js';
 import { readTree } from '../helpers/disk/tree.js';
 import { damagedHost } from '../helpers/remote/damaged-host.js';
 import { powerCut } from '../helpers/remote/power-cut.js';
-import { sampled } from '../helpers/sample.js';
 
 /** A write is interrupted halfway. Any other change does not begin. */
 const CRASH: Fault = { kind: 'crash', when: 'halfway' };
 
-const RUNS = [
-  ['apply', 'apply'],
-  ['apply', 'undo'],
-  ['undo', 'undo'],
-] as const;
-const CASES = (
-  ['process killed', 'unsynced writes lost', 'unsynced truncations lost'] as const
-).flatMap((name) => RUNS.map((runs) => [name, ...runs] as const));
-
-test.each(sampled(CASES))(
-  '%s during %s keeps every old record, and %s then completes',
-  async (name, first, second) => {
+describe.each(['process killed', 'unsynced writes lost', 'unsynced truncations lost'] as const)(
+  '%s',
+  (name) => {
     const loss = LOSSES[name] ?? undefined;
-    const cluster = powerCut();
-    const { run, fail, repaired, root, volume } = await damagedHost(cluster);
-    const before = readTree(root);
-    const oldRecords = cluster.segments.map(({ truth }) => Buffer.concat(truth.slice(0, 5)));
-    if (first === 'undo') await run('apply');
-    const crashAt = (nth: number) => fail(first, CRASH, nth, loss);
-    const changes = await forEachCrashState({ volume, crashAt }, async (nth) => {
-      for (const [range, bytes] of oldRecords.entries()) {
-        const log = readFileSync(join(cluster.copy(1, range), logName(0)));
-        expect(log.subarray(0, bytes.length), `change ${nth}`).toEqual(bytes);
-      }
-      await run(second);
-      expect(readTree(root), `change ${nth}`).toEqual(second === 'apply' ? repaired : before);
-      // The recovered volume must also accept the opposite run.
-      if (first === second) await run(first === 'apply' ? 'undo' : 'apply');
-    });
-    expect(changes).toBeGreaterThan(30);
+
+    test.each([
+      ['apply', 'apply'],
+      ['apply', 'undo'],
+      ['undo', 'undo'],
+    ] as const)(
+      'during %s keeps every old record, and %s then completes',
+      async (first, second) => {
+        const cluster = powerCut();
+        const { run, fail, repaired, root, volume } = await damagedHost(cluster);
+        const before = readTree(root);
+        const oldRecords = cluster.segments.map(({ truth }) => Buffer.concat(truth.slice(0, 5)));
+        if (first === 'undo') await run('apply');
+        const crashAt = (nth: number) => fail(first, CRASH, nth, loss);
+        const changes = await forEachCrashState({ volume, crashAt }, async (nth) => {
+          for (const [range, bytes] of oldRecords.entries()) {
+            const log = readFileSync(join(cluster.copy(1, range), logName(0)));
+            expect(log.subarray(0, bytes.length), `change ${nth}`).toEqual(bytes);
+          }
+          await run(second);
+          expect(readTree(root), `change ${nth}`).toEqual(second === 'apply' ? repaired : before);
+          // The recovered volume must also accept the opposite run.
+          if (first === second) await run(first === 'apply' ? 'undo' : 'apply');
+        });
+        expect(changes).toBeGreaterThan(30);
+      },
+    );
   },
 );

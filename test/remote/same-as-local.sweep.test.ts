@@ -18,10 +18,9 @@ import { hostsOf } from '../helpers/remote/memory-hosts.js';
 import { commandArgv } from '../../src/policy/common/command-call.js';
 import { casesOfTier } from '../helpers/tier.js';
 import { usesPlan } from '../../src/output/diagnosis/plan-steps.js';
-import { seeds } from '../helpers/seeds.js';
-import { sampled } from '../helpers/sample.js';
+import { FIRST_SEED, seedCount } from '../helpers/seeds.js';
 
-const SEEDS = sampled(casesOfTier(seeds(10)));
+const CLUSTERS = seedCount(10);
 const MAX_ROUNDS = 4;
 
 /** Runs the printed commands that change copies. Accepts the first choice of each step. */
@@ -99,13 +98,12 @@ const SCENARIOS = (Object.keys(MISHAPS) as MishapName[]).flatMap((name) =>
   ),
 );
 
-test.each(
-  sampled(casesOfTier(SCENARIOS)).map((scenario) => [scenario.join('; '), scenario] as const),
-)('apply equals a local repair, and undo equals the original: %s', (_, scenario) =>
-  expectSameAsLocal(() => clusterAfter(scenario)),
+test.each(casesOfTier(SCENARIOS).map((scenario) => [scenario.join('; '), scenario] as const))(
+  'apply equals a local repair, and undo equals the original: %s',
+  (_, scenario) => expectSameAsLocal(() => clusterAfter(scenario)),
 );
 
-test.each(SEEDS)(
+test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED + index)))(
   'apply equals a local repair, and undo equals the original: random cluster %i',
   (seed) =>
     expectSameAsLocal(
@@ -121,23 +119,26 @@ test.each(SEEDS)(
     ),
 );
 
-test.each(SEEDS)('undoes successive plans newest first: random cluster %i', async (seed) => {
-  const random = randomFrom(seed);
-  const cluster = makeFaultyCluster(random, tempDirectory());
-  divergeReplicas(random, cluster);
-  const hosts = hostsOf(cluster);
-  const applied: { path: string; before: Map<string, string>[] }[] = [];
-  let choices = {};
-  for (let round = 0; round < MAX_ROUNDS; round++) {
-    const path = join(hosts.workplace, `plan-${round}.json`);
-    applied.unshift({ path, before: hosts.volumes() });
-    const { diagnosis } = await hosts.plan(choices, { out: path });
-    const run = await hosts.run('apply', { path, confirmedVolumes: [...hosts.roots.keys()] });
-    expect(run.applied, JSON.stringify(run.errors)).toBe(true);
-    choices = offeredChoices(diagnosis);
-  }
-  for (const { path, before } of applied) {
-    expect((await hosts.run('undo', { path })).errors).toEqual([]);
-    expect(hosts.volumes()).toEqual(before);
-  }
-});
+test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED + index)))(
+  'undoes successive plans newest first: random cluster %i',
+  async (seed) => {
+    const random = randomFrom(seed);
+    const cluster = makeFaultyCluster(random, tempDirectory());
+    divergeReplicas(random, cluster);
+    const hosts = hostsOf(cluster);
+    const applied: { path: string; before: Map<string, string>[] }[] = [];
+    let choices = {};
+    for (let round = 0; round < MAX_ROUNDS; round++) {
+      const path = join(hosts.workplace, `plan-${round}.json`);
+      applied.unshift({ path, before: hosts.volumes() });
+      const { diagnosis } = await hosts.plan(choices, { out: path });
+      const run = await hosts.run('apply', { path, confirmedVolumes: [...hosts.roots.keys()] });
+      expect(run.applied, JSON.stringify(run.errors)).toBe(true);
+      choices = offeredChoices(diagnosis);
+    }
+    for (const { path, before } of applied) {
+      expect((await hosts.run('undo', { path })).errors).toEqual([]);
+      expect(hosts.volumes()).toEqual(before);
+    }
+  },
+);

@@ -155,5 +155,4 @@ test.each(casesOfTier([...new Set([FOREIGN_FRAME, ...SEEDS])]))(
     await repairLocally(local, choices);
     expect(logFilesOf(hosts)).toEqual(logFilesOf(hostsOf(local)));
   },
-  60_000,
 );

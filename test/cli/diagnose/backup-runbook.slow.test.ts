@@ -71,4 +71,4 @@ test("the runbook's commands verify a backup and restore a cluster from it", () 
   const { status, text } = shell(verify);
   expect(text).toContain('1 of 4 segments needs attention');
   expect(status).toBe(1);
-}, 60_000);
+});

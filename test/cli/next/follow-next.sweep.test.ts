@@ -113,7 +113,6 @@ test.each(casesOfTier([...SEEDS, ...REGRESSIONS]))(
     }
     expect(faults, JSON.stringify(story, null, 2)).toEqual([]);
   },
-  300_000,
 );
 
 function keepVolumes(seed: number, parent: string): void {

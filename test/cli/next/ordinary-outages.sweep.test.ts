@@ -12,7 +12,6 @@ import { VIEWS, checkOutage } from '../../helpers/advice/outage-checks.js';
 import { REAL_OUTAGES, unpackOutage } from '../../helpers/advice/real-outages.js';
 import { seeds } from '../../helpers/seeds.js';
 import { casesOfTier } from '../../helpers/tier.js';
-import { sampled } from '../../helpers/sample.js';
 
 const { NEXT_OUT } = process.env;
 const SEEDS = seeds(28);
@@ -44,6 +43,6 @@ test.each(casesOfTier(REAL_OUTAGES))('the advice for real outage %s does no harm
   }),
 );
 
-test.each(sampled(casesOfTier(SEEDS)))('the advice for seed %i does no harm', (seed) =>
+test.each(casesOfTier(SEEDS))('the advice for seed %i does no harm', (seed) =>
   expectSafeAdvice(`seed-${seed}`, new OrdinaryLife(seed)),
 );

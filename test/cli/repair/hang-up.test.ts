@@ -49,7 +49,7 @@ test.runIf(spawnSync('python3', ['-V']).status === 0).each([
     cwd,
     encoding: 'utf8',
     env: bareEnvironment,
-    timeout: 60_000,
+    timeout: 600_000,
   });
   expect(stdout.trim()).toBe(code);
   expect(readFileSync(cluster.log('n2', 0))).toEqual(recordsOf(0, 10));

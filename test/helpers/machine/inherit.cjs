@@ -9,11 +9,11 @@ require('./preload.cjs');
 process.env.TMPDIR = realpathSync(tmpdir());
 
 const PRELOAD = `--require ${JSON.stringify(require.resolve('./preload.cjs'))}`;
-const { TEST_CODE_CACHE, TEST_PLATFORM, TEST_PROCESS } = process.env;
+const { TEST_PLATFORM, TEST_PROCESS } = process.env;
 
 function withPreload(env) {
   const NODE_OPTIONS = `${PRELOAD} ${env.NODE_OPTIONS ?? ''}`;
-  return { TEST_CODE_CACHE, TEST_PLATFORM, TEST_PROCESS, ...env, NODE_OPTIONS };
+  return { TEST_PLATFORM, TEST_PROCESS, ...env, NODE_OPTIONS };
 }
 
 /** Another user may be unable to read the preload. An empty TEST_PROCESS asks for the real machine. */

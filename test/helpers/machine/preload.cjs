@@ -63,8 +63,6 @@ function showOnlyDescendants(ancestor) {
   });
 }
 
-if (process.env.TEST_CODE_CACHE)
-  require('./code-cache.cjs').useCodeCache(process.env.TEST_CODE_CACHE);
 if (process.env.TEST_PLATFORM) simulatePlatform(process.env.TEST_PLATFORM);
 const namespace = orElse(() => fs.readlinkSync(NAMESPACE_LINK), 'none');
 process.env.TEST_PROCESS ??= `${process.pid} ${namespace}`;

@@ -28,7 +28,6 @@ import { randomFrom } from '../../helpers/records/random.js';
 import { commandArgv } from '../../../src/policy/common/command-call.js';
 import { casesOfTier } from '../../helpers/tier.js';
 import { FIRST_SEED, seedCount } from '../../helpers/seeds.js';
-import { sampled } from '../../helpers/sample.js';
 
 const CLUSTERS = seedCount(10);
 
@@ -117,16 +116,12 @@ const STORIES: FaultScenario[] = [
     ['a linked file', 'n3'],
     ['a blank tail in the last file', 'n1 n2'],
   ],
-  ...sampled(
-    casesOfTier([
-      ...NAMES.flatMap((name) =>
-        STATES.flatMap((state) =>
-          ['n1', ALL].map((nodes): FaultScenario => [state, [name, nodes]]),
-        ),
-      ),
-      ...Array.from({ length: CLUSTERS }, (_, n) => randomStory(FIRST_SEED + n)),
-    ]),
-  ),
+  ...casesOfTier([
+    ...NAMES.flatMap((name) =>
+      STATES.flatMap((state) => ['n1', ALL].map((nodes): FaultScenario => [state, [name, nodes]])),
+    ),
+    ...Array.from({ length: CLUSTERS }, (_, n) => randomStory(FIRST_SEED + n)),
+  ]),
 ];
 
 test.each(STORIES.map((story) => [story.join('; '), story] as const))(

@@ -26,10 +26,9 @@ import { randomFrom, type Random } from '../../helpers/records/random.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 import type { Diagnosis } from '../../helpers/cli/diagnosing.js';
-import { seeds } from '../../helpers/seeds.js';
-import { sampled } from '../../helpers/sample.js';
+import { FIRST_SEED, seedCount } from '../../helpers/seeds.js';
 
-const SEEDS = sampled(seeds(12));
+const CLUSTERS = seedCount(12);
 
 function hasStrayToKeep(answers: readonly Diagnosis[], name: string): boolean {
   const copies = answers.flatMap(
@@ -148,15 +147,16 @@ async function checkInvariants(
   rmSync(cluster.directory, { recursive: true });
 }
 
-test.each(SEEDS)(
+test.each(Array.from({ length: CLUSTERS }, (_, n) => FIRST_SEED + n))(
   'leaves every intact record readable or reported after recovery, writes and a seal: cluster %i',
   async (seed) => {
     await followToTheEnd(seed, seed % 2 === 0 ? 'here' : 'apart', seed % 3 === 0);
   },
 );
 
-test.each(SEEDS)('keeps the invariants with added faults: cluster %i', (seed) =>
-  followToTheEnd(seed, seed % 2 === 0 ? 'here' : 'apart', seed % 3 === 0, true),
+test.each(Array.from({ length: CLUSTERS }, (_, n) => FIRST_SEED + n))(
+  'keeps the invariants with added faults: cluster %i',
+  (seed) => followToTheEnd(seed, seed % 2 === 0 ? 'here' : 'apart', seed % 3 === 0, true),
 );
 
 test.each<[string, number]>([

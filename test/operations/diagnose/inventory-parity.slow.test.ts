@@ -94,25 +94,21 @@ async function diagnoseBothWays(seed: number): Promise<[Diagnosis, Diagnosis]> {
   return [await ask(roots, []), await ask(roots.slice(0, localRoots), [inventory])];
 }
 
-test(
-  'gives the same diagnosis from inventories as from log directories, or reports what is unknown',
-  { timeout: 5000 + 1000 * CLUSTERS },
-  async () => {
-    let knownSegments = 0;
-    for (const seed of SEEDS) {
-      const [byRoots, byInventory] = await diagnoseBothWays(seed);
-      knownSegments += expectSameBothWays(byRoots, byInventory, `seed ${seed}`);
-      if (!byInventory.segments.every(isKnown)) {
-        // Unknown ranges must be diagnosed again before any node starts.
-        const lastLook = byInventory.steps.find(
-          ({ kind }) => kind === 'diagnose' || kind === 'start',
-        );
-        expect.soft(lastLook?.kind, `seed ${seed}`).toBe('diagnose');
-      }
+test('gives the same diagnosis from inventories as from log directories, or reports what is unknown', async () => {
+  let knownSegments = 0;
+  for (const seed of SEEDS) {
+    const [byRoots, byInventory] = await diagnoseBothWays(seed);
+    knownSegments += expectSameBothWays(byRoots, byInventory, `seed ${seed}`);
+    if (!byInventory.segments.every(isKnown)) {
+      // Unknown ranges must be diagnosed again before any node starts.
+      const lastLook = byInventory.steps.find(
+        ({ kind }) => kind === 'diagnose' || kind === 'start',
+      );
+      expect.soft(lastLook?.kind, `seed ${seed}`).toBe('diagnose');
     }
-    expect(knownSegments).toBeGreaterThan(CLUSTERS / 2);
-  },
-);
+  }
+  expect(knownSegments).toBeGreaterThan(CLUSTERS / 2);
+});
 
 test('detects a possibly unmounted volume from an inventory, even if no record is expected', async () => {
   const diagnoses = await diagnoseBothWays(2597);

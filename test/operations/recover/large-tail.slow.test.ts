@@ -67,7 +67,7 @@ test('preserves every record and finishes on a rerun after a crash at any step',
   });
 });
 
-test('recovers a file over 2 GiB as the dry run predicts', { timeout: 120_000 }, () => {
+test('recovers a file over 2 GiB as the dry run predicts', () => {
   const fileBytes = 2 ** 31 + 4096;
   const copy = tornCopy(fileBytes);
   const report = recoverCopy(nodeDisk, copy, { preallocBytes: 2 ** 26 });

@@ -151,59 +151,55 @@ function repair(args: readonly string[]): { status: number | null; segments: Seg
   return { status, segments: parseResult<{ segments: Segment[] }>(stdout).segments };
 }
 
-it(
-  `repairs ${CLUSTERS} clusters from intact records only, idempotently and reversibly`,
-  { timeout: 60_000 + CLUSTERS * 1000 },
-  () => {
-    const seen = new Map<string, number>();
-    for (let from = FIRST_SEED; from < FIRST_SEED + CLUSTERS; from += BATCH) {
-      const place = tempDirectory();
-      const count = Math.min(BATCH, FIRST_SEED + CLUSTERS - from);
-      const clusters = Array.from({ length: count }, (_, n) => make(place, from + n));
-      const metadata = join(place, 'topics.json');
-      writeFileSync(metadata, metadataOf(clusters));
-      const nodes = ['n1', 'n2', 'n3'].filter((name) => existsSync(join(place, name)));
-      const given = nodes.flatMap((name) => ['--node', `malachi@${name}=${join(place, name)}`]);
-      const donors = clusters.flatMap((cluster) =>
-        cluster.donors.flatMap((path) => ['--donor', path]),
-      );
-      const kept = join(place, 'kept');
-      const args = [
-        ...given,
-        ...donors,
-        // Each segment is the oldest of its range, so lost copies would look like retention.
-        ...clusters.flatMap(({ segment }) => ['--trust-metadata', segment]),
-        ...['--metadata', metadata, '--yes', '--quarantine', kept],
-      ];
-      const before = nodes.map((name) => contentState(join(place, name)));
-
-      const { segments } = repair([...args, '--apply']);
-      expect(segments.length).toBe(count);
-      for (const [at, cluster] of clusters.entries()) {
-        const answer = segments.find(({ segment }) => segment === cluster.segment);
-        if (!answer) throw new Error(`seed ${from + at} is not answered`);
-        check(cluster, answer);
-        for (const { outcome } of answer.copies) tally(seen, outcome);
-      }
-      const again = repair([...args, '--apply']).segments.flatMap(({ copies }) => copies);
-      expect(again.filter(({ outcome }) => outcome === 'mended')).toEqual([]);
-
-      const entries = segments.flatMap(({ copies }) =>
-        copies.flatMap(({ quarantine }) => quarantine ?? []),
-      );
-      const restored = malachi(['restore', ...entries, '--apply', '--yes']);
-      expect([restored.status, restored.stderr]).toEqual([0, '']);
-      expect(nodes.map((name) => contentState(join(place, name)))).toEqual(before);
-
-      const guessing = [...args, '--heal-bits', '--splice', '--apply'];
-      for (const { segment, copies } of repair(guessing).segments) {
-        const cluster = clusters.find((one) => one.segment === segment);
-        for (const copy of copies) if (cluster) tally(seen, checkReconstructed(cluster, copy));
-      }
-      rmSync(place, { recursive: true });
-    }
-    expect([...seen.keys()]).toEqual(
-      expect.arrayContaining(['healed', 'incomplete', 'mended', 'whole']),
+it(`repairs ${CLUSTERS} clusters from intact records only, idempotently and reversibly`, () => {
+  const seen = new Map<string, number>();
+  for (let from = FIRST_SEED; from < FIRST_SEED + CLUSTERS; from += BATCH) {
+    const place = tempDirectory();
+    const count = Math.min(BATCH, FIRST_SEED + CLUSTERS - from);
+    const clusters = Array.from({ length: count }, (_, n) => make(place, from + n));
+    const metadata = join(place, 'topics.json');
+    writeFileSync(metadata, metadataOf(clusters));
+    const nodes = ['n1', 'n2', 'n3'].filter((name) => existsSync(join(place, name)));
+    const given = nodes.flatMap((name) => ['--node', `malachi@${name}=${join(place, name)}`]);
+    const donors = clusters.flatMap((cluster) =>
+      cluster.donors.flatMap((path) => ['--donor', path]),
     );
-  },
-);
+    const kept = join(place, 'kept');
+    const args = [
+      ...given,
+      ...donors,
+      // Each segment is the oldest of its range, so lost copies would look like retention.
+      ...clusters.flatMap(({ segment }) => ['--trust-metadata', segment]),
+      ...['--metadata', metadata, '--yes', '--quarantine', kept],
+    ];
+    const before = nodes.map((name) => contentState(join(place, name)));
+
+    const { segments } = repair([...args, '--apply']);
+    expect(segments.length).toBe(count);
+    for (const [at, cluster] of clusters.entries()) {
+      const answer = segments.find(({ segment }) => segment === cluster.segment);
+      if (!answer) throw new Error(`seed ${from + at} is not answered`);
+      check(cluster, answer);
+      for (const { outcome } of answer.copies) tally(seen, outcome);
+    }
+    const again = repair([...args, '--apply']).segments.flatMap(({ copies }) => copies);
+    expect(again.filter(({ outcome }) => outcome === 'mended')).toEqual([]);
+
+    const entries = segments.flatMap(({ copies }) =>
+      copies.flatMap(({ quarantine }) => quarantine ?? []),
+    );
+    const restored = malachi(['restore', ...entries, '--apply', '--yes']);
+    expect([restored.status, restored.stderr]).toEqual([0, '']);
+    expect(nodes.map((name) => contentState(join(place, name)))).toEqual(before);
+
+    const guessing = [...args, '--heal-bits', '--splice', '--apply'];
+    for (const { segment, copies } of repair(guessing).segments) {
+      const cluster = clusters.find((one) => one.segment === segment);
+      for (const copy of copies) if (cluster) tally(seen, checkReconstructed(cluster, copy));
+    }
+    rmSync(place, { recursive: true });
+  }
+  expect([...seen.keys()]).toEqual(
+    expect.arrayContaining(['healed', 'incomplete', 'mended', 'whole']),
+  );
+});

@@ -25,7 +25,6 @@ const VARIANTS = [
   { title: 'corruption', seeds: [802407, 802144, 42001099, 42001841, ...SEEDS], hasFaults: false },
   { title: 'added faults', seeds: [42002650, ...SEEDS], hasFaults: true },
 ];
-const OPTIONS = { timeout: 60_000 + 100 * CLUSTERS };
 
 /** Checks every seed and reports all failures together. */
 async function eachCluster(
@@ -91,7 +90,7 @@ function repairPlansOf({ copies }: SegmentRebuild): CopyRebuild[] {
 }
 
 describe.each(VARIANTS)('random clusters of a sealed segment, with $title', (variant) => {
-  it('are rebuilt idempotently from exactly the intact records', OPTIONS, async () => {
+  it('are rebuilt idempotently from exactly the intact records', async () => {
     const seen = new Map<string, number>();
     await eachCluster(variant, (cluster, seed) => {
       const { start, truth } = cluster;
@@ -140,7 +139,7 @@ describe.each(VARIANTS)('random clusters of a sealed segment, with $title', (var
 });
 
 describe.each(VARIANTS)('random clusters of an active segment, with $title', (variant) => {
-  it('have their holes repaired and nothing appended', OPTIONS, async () => {
+  it('have their holes repaired and nothing appended', async () => {
     const seen = new Map<string, number>();
     await eachCluster(variant, (cluster, seed) => {
       const { start, truth, segment, roots } = cluster;

@@ -80,43 +80,39 @@ function outOfSyncPair(): string {
 it.each([
   { what: 'repaired', make: corruptPair },
   { what: 'in sync', make: outOfSyncPair },
-])(
-  'leaves both copies $what after a crash at any operation and a rerun',
-  { timeout: 120_000 },
-  async ({ make }) => {
-    const original = make();
-    const place = tempDirectory();
-    const reset = (): void => {
-      rmSync(place, { recursive: true, force: true });
-      cpSync(original, place, { recursive: true });
-    };
+])('leaves both copies $what after a crash at any operation and a rerun', async ({ make }) => {
+  const original = make();
+  const place = tempDirectory();
+  const reset = (): void => {
+    rmSync(place, { recursive: true, force: true });
+    cpSync(original, place, { recursive: true });
+  };
+  reset();
+  const counting = new FaultyDisk();
+  expect((await run(counting, place)).summary.mended).toBe(2);
+  const { changes } = counting;
+  expect(changes).toBeGreaterThan(20);
+  for (let nth = 1; nth <= changes; nth++) {
     reset();
-    const counting = new FaultyDisk();
-    expect((await run(counting, place)).summary.mended).toBe(2);
-    const { changes } = counting;
-    expect(changes).toBeGreaterThan(20);
-    for (let nth = 1; nth <= changes; nth++) {
-      reset();
-      const disk = new FaultyDisk();
-      disk.injectAtChange({ kind: 'crash', when: nth % 2 ? 'after' : 'before' }, nth);
-      await expect(run(disk, place)).rejects.toThrow(CrashError);
-      // The locks belong to this process, which is still alive.
-      for (const root of ['n1', 'n2'].map((node) => join(place, node))) {
-        for (const name of readdirSync(root)) if (name.includes('lock')) rmSync(join(root, name));
-      }
-      const hasStarted = ['n1', 'n2'].some((node) =>
-        existsSync(join(place, node, SEGMENT, 'REPAIRING')),
-      );
-      const announced = hasStarted ? await run(nodeDisk, place, false) : null;
-      const { summary } = await run(nodeDisk, place);
-      if (announced) expect([summary, nth]).toEqual([announced.summary, nth]);
-      expect([summary.mended + summary.whole, nth]).toEqual([2, nth]);
-      for (const node of ['n1', 'n2']) {
-        expect(storedBytes(join(place, node, SEGMENT)).equals(frames(0, 9))).toBe(true);
-      }
+    const disk = new FaultyDisk();
+    disk.injectAtChange({ kind: 'crash', when: nth % 2 ? 'after' : 'before' }, nth);
+    await expect(run(disk, place)).rejects.toThrow(CrashError);
+    // The locks belong to this process, which is still alive.
+    for (const root of ['n1', 'n2'].map((node) => join(place, node))) {
+      for (const name of readdirSync(root)) if (name.includes('lock')) rmSync(join(root, name));
     }
-  },
-);
+    const hasStarted = ['n1', 'n2'].some((node) =>
+      existsSync(join(place, node, SEGMENT, 'REPAIRING')),
+    );
+    const announced = hasStarted ? await run(nodeDisk, place, false) : null;
+    const { summary } = await run(nodeDisk, place);
+    if (announced) expect([summary, nth]).toEqual([announced.summary, nth]);
+    expect([summary.mended + summary.whole, nth]).toEqual([2, nth]);
+    for (const node of ['n1', 'n2']) {
+      expect(storedBytes(join(place, node, SEGMENT)).equals(frames(0, 9))).toBe(true);
+    }
+  }
+});
 
 /** Two overlapping files. One record is intact only in the file that must end before it. */
 function overlappingFiles(): string {
@@ -135,48 +131,44 @@ it.each<[string, string | null]>([
   ['with another quarantine', 'other'],
   ['without a quarantine', null],
   ['after restoring', 'restore'],
-])(
-  'loses no record of overlapping files after any crash and a rerun %s',
-  { timeout: 120_000 },
-  async (_, next) => {
-    const original = overlappingFiles();
-    const given = ['n1', 'n2'].map((node) => captureBaseline(join(original, node, SEGMENT)));
-    const place = tempDirectory();
-    const reset = (): void => {
-      rmSync(place, { recursive: true, force: true });
-      cpSync(original, place, { recursive: true });
-    };
-    for (const first of ['kept', null]) {
+])('loses no record of overlapping files after any crash and a rerun %s', async (_, next) => {
+  const original = overlappingFiles();
+  const given = ['n1', 'n2'].map((node) => captureBaseline(join(original, node, SEGMENT)));
+  const place = tempDirectory();
+  const reset = (): void => {
+    rmSync(place, { recursive: true, force: true });
+    cpSync(original, place, { recursive: true });
+  };
+  for (const first of ['kept', null]) {
+    reset();
+    const counting = new FaultyDisk();
+    expect((await run(counting, place, true, first)).summary.mended).toBe(2);
+    const changes = counting.calls.filter((call) => call.changes);
+    for (let nth = 1; nth <= changes.length; nth++) {
+      // A kill after a sync leaves the same files as a kill after the change before it.
+      if (changes[nth - 1]?.name.startsWith('sync')) continue;
       reset();
-      const counting = new FaultyDisk();
-      expect((await run(counting, place, true, first)).summary.mended).toBe(2);
-      const changes = counting.calls.filter((call) => call.changes);
-      for (let nth = 1; nth <= changes.length; nth++) {
-        // A kill after a sync leaves the same files as a kill after the change before it.
-        if (changes[nth - 1]?.name.startsWith('sync')) continue;
-        reset();
-        const where = `killed at ${nth}, which kept ${first ?? 'nothing'}`;
-        const disk = new FaultyDisk().injectAtChange({ kind: 'crash', when: 'after' }, nth);
-        await expect(run(disk, place, true, first)).rejects.toThrow(CrashError);
-        for (const root of ['n1', 'n2'].map((node) => join(place, node))) {
-          for (const name of readdirSync(root)) if (name.includes('lock')) rmSync(join(root, name));
-          expectConsistentSidecars(join(root, SEGMENT), given, where);
-        }
-        if (next === 'restore') {
-          const entries = existsSync(join(place, 'kept')) ? [join(place, 'kept')] : [];
-          const options = { apply: true, assumeUnused: true };
-          await restoreEntries(withoutProcesses(nodeDisk), entries, options);
-        }
-        const { segments } = await run(nodeDisk, place, true, next);
-        expect([segments[0]?.missing, where]).toEqual([[], where]);
-        for (const node of ['n1', 'n2']) {
-          const stored = storedBytes(join(place, node, SEGMENT));
-          expect(stored.equals(frames(0, 9)), `${node}, ${where}`).toBe(true);
-          expectConsistentSidecars(join(place, node, SEGMENT), [], `mended, ${where}`);
-          const names = readdirSync(join(place, node, SEGMENT));
-          expect(names.filter((name) => /malachi-|ING$/.test(name))).toEqual([]);
-        }
+      const where = `killed at ${nth}, which kept ${first ?? 'nothing'}`;
+      const disk = new FaultyDisk().injectAtChange({ kind: 'crash', when: 'after' }, nth);
+      await expect(run(disk, place, true, first)).rejects.toThrow(CrashError);
+      for (const root of ['n1', 'n2'].map((node) => join(place, node))) {
+        for (const name of readdirSync(root)) if (name.includes('lock')) rmSync(join(root, name));
+        expectConsistentSidecars(join(root, SEGMENT), given, where);
+      }
+      if (next === 'restore') {
+        const entries = existsSync(join(place, 'kept')) ? [join(place, 'kept')] : [];
+        const options = { apply: true, assumeUnused: true };
+        await restoreEntries(withoutProcesses(nodeDisk), entries, options);
+      }
+      const { segments } = await run(nodeDisk, place, true, next);
+      expect([segments[0]?.missing, where]).toEqual([[], where]);
+      for (const node of ['n1', 'n2']) {
+        const stored = storedBytes(join(place, node, SEGMENT));
+        expect(stored.equals(frames(0, 9)), `${node}, ${where}`).toBe(true);
+        expectConsistentSidecars(join(place, node, SEGMENT), [], `mended, ${where}`);
+        const names = readdirSync(join(place, node, SEGMENT));
+        expect(names.filter((name) => /malachi-|ING$/.test(name))).toEqual([]);
       }
     }
-  },
-);
+  }
+});

@@ -94,5 +94,4 @@ test.each([
     });
     expect(changes).toBeGreaterThan(50);
   },
-  600_000,
 );

@@ -7,7 +7,6 @@ import { follow, runInProcess } from '../../helpers/cli/in-process.js';
 import { CrashError, FaultyDisk } from '../../helpers/disk/faulty-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { pathsBelow, remove, unpackVolumes } from '../../helpers/raft/real-volumes.js';
-import { sampled } from '../../helpers/sample.js';
 
 const RENAMES = ['a', 'b', 'c'].flatMap((host, at) => [
   '--rename-node',
@@ -145,7 +144,7 @@ test.each(Object.keys(PLANS) as (keyof typeof PLANS)[])(
     const applying = await outage.crashStates('apply', 'planned');
     const undoing = await outage.crashStates('restore', 'apply-done');
     expect(Math.min(applying.length, undoing.length)).toBeGreaterThan(2);
-    for (const state of sampled([...applying, ...undoing]))
+    for (const state of [...applying, ...undoing])
       for (const [event, happen] of Object.entries(EVENTS)) {
         // The other events treat both directions alike.
         if (undoing.includes(state) && event !== 'nothing') continue;
@@ -177,7 +176,6 @@ test.each(Object.keys(PLANS) as (keyof typeof PLANS)[])(
           expect(existsSync(join(outage.volumes, volume, 'ra')), where).toBe(true);
       }
   },
-  600_000,
 );
 
 test('diagnose leads out of a lost salvage plan that was changing a copy, before any host had swapped', async () => {

@@ -76,20 +76,16 @@ function check({ log }: Cluster, loss: readonly number[], outcome: Outcome, labe
 const originOf = (source: Source, { roots }: Cluster): string =>
   typeof source === 'string' ? 'real' : `simulated on ${roots.size}`;
 
-test.each(casesOfTier(SOURCES))(
-  'every loss in %s is salvaged',
-  async (source) => {
-    const cluster = clusterOf(source);
-    for (const one of casesOf(source, cluster)) {
-      const inferred = await salvageCase(cluster, one);
-      // The inference leaves a position beyond the last record to the plan's segment repairs.
-      const isAhead = inferred.kind !== 'refused' && inferred.faults.join().includes('would skip');
-      const outcome = isAhead ? await applyCase(clusterOf(source), one) : inferred;
-      check(cluster, one.loss, outcome, `${originOf(source, cluster)}: ${one.kind}`);
-    }
-  },
-  120_000,
-);
+test.each(casesOfTier(SOURCES))('every loss in %s is salvaged', async (source) => {
+  const cluster = clusterOf(source);
+  for (const one of casesOf(source, cluster)) {
+    const inferred = await salvageCase(cluster, one);
+    // The inference leaves a position beyond the last record to the plan's segment repairs.
+    const isAhead = inferred.kind !== 'refused' && inferred.faults.join().includes('would skip');
+    const outcome = isAhead ? await applyCase(clusterOf(source), one) : inferred;
+    check(cluster, one.loss, outcome, `${originOf(source, cluster)}: ${one.kind}`);
+  }
+});
 
 test.each(casesOfTier(SOURCES.filter((_, at) => at % 3 === 0)))(
   'a plan recovers %s',
