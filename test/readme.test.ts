@@ -42,9 +42,11 @@ test('the README shows the core commands before the outage commands, with their 
     'inspect',
     'plan-overrun',
     'settle',
+    'settle',
     'check',
   ]);
   expect(start).toMatch(/^\$ malachi settle .*--apply/m);
+  expect(start).toMatch(/^\$ malachi settle .*--after /m);
   expect(start).not.toMatch(/^\$ malachi .*[|>]/m);
   // The npm package has no fixtures.
   expect(start).not.toContain('fixtures/');

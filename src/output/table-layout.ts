@@ -5,6 +5,8 @@ import { abbreviateDistinct } from './words.js';
 export interface Column {
   readonly head: string;
   readonly align?: 'left' | 'right';
+  /** A heading above the adjacent columns that share it. It must not be wider than they are. */
+  readonly group?: string;
   /**
    * Abbreviate this column if the table is too wide, unless distinct cells would become identical.
    * At most one column can be flexible.

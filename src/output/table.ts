@@ -75,17 +75,21 @@ export class Table {
       terminalWidth,
     );
     const widths = widthsOf(rows, minWidths);
-    const allRows = this.#widths === null ? [heads, ...rows] : rows;
+    const hasHeads = this.#widths === null;
+    const allRows = hasHeads ? [heads, ...rows] : rows;
     this.#widths = widths;
     this.#batch = [];
     const first = isTitled ? 1 : 0;
     const cells = allRows.map((row) => row.slice(first));
-    const lines = format(this.#columns.slice(first), cells, widths.slice(first)).map((line, at) => {
+    const [columns, shownWidths] = [this.#columns.slice(first), widths.slice(first)];
+    const groups = hasHeads ? groupHeadings(columns, shownWidths) : '';
+    const groupLine = groups && `${' '.repeat(isTitled ? INDENT : 0)}${chalk.dim(groups)}\n`;
+    const lines = format(columns, cells, shownWidths).map((line, at) => {
       const prefix = isTitled ? this.#titlePrefix(itemAt(itemAt(allRows, at), 0)) : '';
       return `${prefix}${line.trimEnd()}\n`;
     });
     const note = nodes === null ? '' : `${chalk.dim(`Full node names: ${nodes}`)}\n`;
-    return lines.join('') + note;
+    return groupLine + lines.join('') + note;
   }
 
   /** Returns a row's indentation, preceded by a title line if the title has changed. */
@@ -94,6 +98,20 @@ export class Table {
     this.#title = cell.text;
     return title + ' '.repeat(INDENT);
   }
+}
+
+/** Returns the line of group headings, each extended with dashes over its columns. Empty without groups. */
+function groupHeadings(columns: readonly Column[], widths: readonly number[]): string {
+  const spans: { readonly group: string | undefined; width: number }[] = [];
+  for (const [at, { group }] of columns.entries()) {
+    const [last, width] = [spans.at(-1), itemAt(widths, at)];
+    if (last && last.group === group) last.width += GAP + width;
+    else spans.push({ group, width });
+  }
+  return spans
+    .map(({ group, width }) => (group ? `${group} `.padEnd(width, '-') : ' '.repeat(width)))
+    .join(' '.repeat(GAP))
+    .trimEnd();
 }
 
 const BORDERLESS = {

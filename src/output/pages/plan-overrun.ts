@@ -1,4 +1,5 @@
 import { compareCopyKeys, copyName, parseCopyKey } from '../../control-plane/copy-key.js';
+import type { PlannedAction } from '../../control-plane/overrun-plan-document.js';
 import {
   measuredNothing,
   doubtsMetadata,
@@ -12,7 +13,15 @@ import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
 import { count, number, sentenceList, shortList } from '../words.js';
-import { LAST_BATCH, confirmedSentences, skippedSentences, unreachedText } from './seal-lines.js';
+import {
+  LAST_BATCH,
+  SEAL_COLUMNS,
+  SEAL_LEGEND,
+  confirmedSentences,
+  singleRunText,
+  skippedSentences,
+  unreachedText,
+} from './seal-lines.js';
 
 /** Row limit for text output. JSON output lists every row. */
 const SHOWN_ROWS = 1000;
@@ -21,8 +30,9 @@ const SHOWN_SKIPS = 5;
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
   { head: 'STATE' },
-  { head: 'SEALED BYTES', align: 'right' },
-  { head: 'STORED BYTES', align: 'right' },
+  ...SEAL_COLUMNS,
+  { group: 'BYTES', head: 'SEALED', align: 'right' },
+  { group: 'BYTES', head: 'STORED', align: 'right' },
 ];
 
 /** Text output of `plan-overrun`. */
@@ -63,14 +73,16 @@ function verdictOf(batch: OverrunPlanResult, { chalk }: Style): string {
   ].join(' ');
 }
 
-type SizedCopy = CopyName & { readonly recordedBytes?: bigint; readonly storedBytes?: bigint };
+/** Only an action has offsets, and an orphaned fence has no sizes either. */
+type ListedCopy = CopyName & Partial<PlannedAction>;
 
 function renderCopies(batch: OverrunPlanResult, style: Style): string {
   const { yellow, red } = style.chalk;
-  const rowsOf = (copies: readonly SizedCopy[], text: string, paint = red): Row[] =>
+  const rowsOf = (copies: readonly ListedCopy[], text: string, paint = red): Row[] =>
     copies.map((copy) => [
       copyName(copy),
       { text, paint },
+      ...[copy.startOffset, copy.endOffset].map((offset) => offset?.toString() ?? ''),
       ...[copy.recordedBytes, copy.storedBytes].map((bytes) =>
         bytes === undefined ? '' : number(bytes),
       ),
@@ -84,7 +96,8 @@ function renderCopies(batch: OverrunPlanResult, style: Style): string {
   if (rows.length === 0) return '';
   const rest = rows.length - SHOWN_ROWS;
   const more = rest > 0 ? `And ${number(rest)} more: see --json.\n` : '';
-  return renderTable(COLUMNS, rows.slice(0, SHOWN_ROWS), style) + more;
+  const legend = batch.actions.length > 0 || batch.refused ? paragraph(SEAL_LEGEND, style) : '';
+  return renderTable(COLUMNS, rows.slice(0, SHOWN_ROWS), style) + more + legend;
 }
 
 const NOTHING_MEASURED =
@@ -138,7 +151,10 @@ function nextText(batch: OverrunPlanResult, view: RunView): string {
   const { remaining, isLast, nextAfter } = batch;
   const hasNext = remaining > 0 && !isLast && nextAfter !== null;
   return (
-    (hasNext ? suggestCommand('Next batch', nextBatchLine(view.call, nextAfter), view.style) : '') +
+    (hasNext
+      ? singleRunText(view) +
+        suggestCommand('Next batch', nextBatchLine(view.call, nextAfter), view.style)
+      : '') +
     (batch.measured === 0
       ? ''
       : batch.actions.length > 0

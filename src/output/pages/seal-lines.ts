@@ -2,8 +2,10 @@ import type { OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 import { hasOption, type CommandCall } from '../../policy/common/command-call.js';
 import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
 import { countSkips, type SkipReason } from '../../policy/seal/skipped-copies.js';
+import type { RunView } from '../page.js';
 import { paragraph, paragraphs } from '../prose.js';
 import { type Style } from '../style.js';
+import type { Column } from '../table.js';
 import { count, number, firstOf, numberOr, leftoversText } from '../words.js';
 
 /** Limit for text output. JSON output lists every segment. */
@@ -48,6 +50,23 @@ function copies(amount: number): string {
 }
 
 export const LAST_BATCH = 'This is the last batch.';
+
+/** The offsets that `seal_at` takes. */
+export const SEAL_COLUMNS: readonly Column[] = [
+  { group: 'SEAL AT', head: 'START', align: 'right' },
+  { group: 'SEAL AT', head: 'END', align: 'right' },
+];
+
+export const SEAL_LEGEND = 'START and END are offsets; END is exclusive.';
+
+/** Offers a single run instead of further batches. `--all` cannot be combined with `--plan`. */
+export function singleRunText({ call, style }: RunView): string {
+  const condition = hasOption(call, '--plan') ? ' without --plan' : '';
+  return paragraph(
+    `Each batch reads the entire cluster again. To avoid that, use settle --all${condition}.`,
+    style,
+  );
+}
 
 export function confirmedSentences(amount: number): string[] {
   if (amount === 0) return [];

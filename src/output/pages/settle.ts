@@ -17,14 +17,25 @@ import type { Style } from '../style.js';
 import { COPY_COLUMN, renderTable, type Column, type Row } from '../table.js';
 import { count, number, numberOr, sentenceList, upperFirst } from '../words.js';
 import { applyText, beforeStartText, noBackupWarning, waitText } from './change-lines.js';
-import { LAST_BATCH, confirmedSentences, skippedSentences, unreachedText } from './seal-lines.js';
+import {
+  LAST_BATCH,
+  SEAL_COLUMNS,
+  SEAL_LEGEND,
+  confirmedSentences,
+  singleRunText,
+  skippedSentences,
+  unreachedText,
+} from './seal-lines.js';
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
   { head: 'OUTCOME' },
-  { head: 'RECORDS REMOVED', align: 'right' },
-  { head: 'BYTES REMOVED', align: 'right' },
+  ...SEAL_COLUMNS,
+  { group: 'REMOVED', head: 'OFFSETS' },
+  { group: 'REMOVED', head: 'RECORDS', align: 'right' },
+  { group: 'REMOVED', head: 'BYTES', align: 'right' },
 ];
+const LEGEND = `${SEAL_LEGEND} RECORDS counts intact records.`;
 
 /** The other outcomes are findings. */
 const SETTLED_OUTCOMES: readonly SealOutcome[] = ['trimmed', 'fenced', 'confirmed'];
@@ -39,7 +50,10 @@ export function renderSettling(result: SettleResult, runView: RunView): string {
   return renderResult(
     {
       verdict: [changesSentence(result, view), ...remainderSentences(result, view)].join(' '),
-      rows: rows.length === 0 ? '' : renderTable(COLUMNS, rows, view.style),
+      rows:
+        rows.length === 0
+          ? ''
+          : renderTable(COLUMNS, rows, view.style) + paragraph(LEGEND, view.style),
       exceptions: exceptionsText(result, view),
       undo: result.run,
       next: nextText(result, view),
@@ -73,9 +87,21 @@ function rowOf(copy: SealResult, { applied, style }: ChangeView): Row {
   return [
     copyName(copy),
     { text: outcomeLabel(shownOutcome(copy), applied), paint },
+    String(copy.startOffset),
+    String(copy.endOffset),
+    removedOffsets(copy),
     numberOr('?', droppedRecords),
     numberOr('?', droppedBytes),
   ];
+}
+
+/**
+ * Gives no last offset: an overrun can contain corrupt records, so the count of intact records does
+ * not determine it. A short copy loses only a blank or torn tail.
+ */
+function removedOffsets(copy: SealResult): string {
+  if (copy.droppedRecords === null) return '?';
+  return copy.cut && isSettled(copy) ? `from ${copy.endOffset}` : 'none';
 }
 
 function changesSentence(result: SettleResult, { applied, call }: ChangeView): string {
@@ -200,10 +226,14 @@ function nextText(result: SettleResult, view: ChangeView): string {
   const { call, style } = view;
   const wait = waitText(result.errors, view);
   if (wait !== null) return wait;
+  const hasNext = remaining > 0 && !isLast && nextAfter !== null;
+  const singleRun = hasNext && !hasOption(call, '--all') ? singleRunText(view) : '';
   if (!applied && results.some(({ changedFiles }) => changedFiles > 0))
-    return applyText(view, true, result.errors);
-  if (remaining === 0 || isLast || nextAfter === null) return beforeStartText(view);
-  return measured === null
-    ? `For the next batch, plan again with --no-wrap --after ${shellWord(nextAfter)}.\n`
-    : suggestCommand('Next batch', nextBatchLine(call, nextAfter), style);
+    return singleRun + applyText(view, true, result.errors);
+  if (!hasNext) return beforeStartText(view);
+  const nextBatch =
+    measured === null
+      ? `For the next batch, plan again with --no-wrap --after ${shellWord(nextAfter)}.\n`
+      : suggestCommand('Next batch', nextBatchLine(call, nextAfter), style);
+  return singleRun + nextBatch;
 }

@@ -43,11 +43,15 @@ test('fits the golden cluster in 80 columns', () => {
   expect(lines.join(' ')).toMatch(
     /^\d+ copies compared .*: 68 overrun.* This batch has 64 of the overruns/,
   );
-  const row = /^events-r0-s0\/malachi@n2 +overrun +(\d+) +(\d+)$/m.exec(
-    lines.join('\n').replaceAll(',', ''),
-  );
+  // The cluster has 16-digit offsets, so each name is printed above its row.
+  const row =
+    /^events-r0-s0\/n2\n +overrun +9007199254740995 +9007199254741003 +(\d+) +(\d+)$/m.exec(
+      lines.join('\n').replaceAll(',', ''),
+    );
   expect(Number(row?.[2]) - Number(row?.[1])).toBe(300);
-  expect(lines).toContainEqual(expect.stringMatching(/^Z-r1-s6\/malachi@n1 +orphaned fence$/));
+  expect(lines.join('\n')).toMatch(
+    /^Z-r1-s6\/n1\n +orphaned fence\nFull node names: malachi@NAME$/m,
+  );
   expect(lines.join(' ')).toMatch(
     /Before starting any node, run malachi diagnose on all volumes with --plan-out/,
   );
@@ -77,6 +81,30 @@ test('shell-quotes the next cursor', () => {
   );
   expect(renderOverrunPlan(plan, { call, style })).toContain(
     "To settle the overrun copies, first as a dry run:\n  malachi settle --node 'o'\\''neil@n1=/x'\n",
+  );
+});
+
+test('shows the offsets of each action, and offers --all only beside a next batch', () => {
+  const action = {
+    replica: 'malachi@n1',
+    segment: 'events-r0-s1',
+    startOffset: 1200n,
+    endOffset: 1500n,
+    recordedBytes: 30_000n,
+    storedBytes: 30_100n,
+    surplusBytes: 100n,
+  };
+  const plan = { ...nothing, measured: 2, actions: [action], nextAfter: 'events-r0-s1/malachi@n1' };
+  const only = renderOverrunPlan({ ...plan, unsettled: 1 }, { call, style });
+  expect(only.split('\n').slice(2, 6)).toEqual([
+    '                                  SEAL AT ---  BYTES --------',
+    'COPY                     STATE    START   END  SEALED  STORED',
+    'events-r0-s1/malachi@n1  overrun   1200  1500  30,000  30,100',
+    'START and END are offsets; END is exclusive.',
+  ]);
+  expect(only).not.toContain('--all');
+  expect(renderOverrunPlan({ ...plan, unsettled: 2, remaining: 1 }, { call, style })).toContain(
+    'use settle --all.\nNext batch:',
   );
 });
 

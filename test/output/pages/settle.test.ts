@@ -94,12 +94,15 @@ describe('settle output', () => {
     ]);
   });
 
-  test('shows the size of each truncation within 80 columns', () => {
+  test('shows the seal, the offsets and the size of each truncation within 80 columns', () => {
     const text = renderSettling(resultWith([trimmed]), { call, style });
     const row = text.split('\n').find((line) => line.startsWith('events-r0-s1'));
     expect(row?.split(/ {2,}/)).toEqual([
       'events-r0-s1/malachi@n3',
       'would truncate',
+      '3',
+      '6',
+      'from 6',
       '1',
       '1,041',
     ]);
@@ -107,6 +110,38 @@ describe('settle output', () => {
     for (const line of text.split('\n')) {
       if (!line.startsWith(pasted)) expect(line.length).toBeLessThanOrEqual(80);
     }
+  });
+
+  test.each<[string, Partial<SealResult>, string]>([
+    ['is only fenced', { outcome: 'fenced', droppedRecords: 0, cut: null }, 'none'],
+    ['is short and loses a torn tail', { outcome: 'short', droppedRecords: 0 }, 'none'],
+    ['was not read', { outcome: 'refused', droppedRecords: null, cut: null }, '?'],
+  ])('claims no removed offsets for a copy that %s', (_, copy, offsets) => {
+    const text = renderSettling(resultWith([{ ...trimmed, ...copy }]), { call, style });
+    const row = text.split('\n').find((line) => line.startsWith('events-r0-s1'));
+    expect(row?.split(/ {2,}/).slice(2, 5)).toEqual(['3', '6', offsets]);
+  });
+
+  test('shows long names and ten-digit offsets in full within 80 columns', () => {
+    const offsets = { startOffset: 4_000_000_000n, endOffset: 4_000_500_000n };
+    const copy = { ...trimmed, ...offsets, segment: 'payment-events-r12-s3456' };
+    const text = renderSettling(resultWith([copy]), { call, style });
+    expect(text.split('\n').slice(3, 9)).toEqual([
+      '                  SEAL AT --------------  REMOVED -----------------------',
+      'COPY',
+      '  OUTCOME              START         END  OFFSETS          RECORDS  BYTES',
+      'payment-events-r12-s3456/n3',
+      '  would truncate  4000000000  4000500000  from 4000500000        1  1,041',
+      'Full node names: malachi@NAME',
+    ]);
+  });
+
+  test('mentions --all in a dry run only if another batch follows', () => {
+    const textOf = (more: Partial<SettleResult>) =>
+      renderSettling(resultWith([trimmed], more), { call, style });
+    expect(textOf({ remaining: 7 })).toContain('use settle --all.\nTo apply:');
+    expect(textOf({ remaining: 7, isLast: true })).not.toContain('--all');
+    expect(textOf({})).not.toContain('--all');
   });
 
   test('calls a copy truncated if it loses a tail, and fenced only if it loses nothing', () => {
@@ -154,6 +189,7 @@ describe('settle output', () => {
       'reach that node, or use --partial (replica_not_supplied).',
       '1 skipped copy is overrun.',
       'The other copies were checked by size only, so they can still be corrupt.',
+      'Each batch reads the entire cluster again. To avoid that, use settle --all.',
       'Next batch:',
       "  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply --no-wrap --after events-r0-s1/malachi@n3",
     ];
@@ -166,7 +202,7 @@ describe('settle output', () => {
     const followed = { name: 'settle', options };
     const text = renderSettling(applied, { call: followed, style });
     expect(text).toContain(
-      'For the next batch, plan again with --no-wrap --after events-r0-s1/malachi@n3.\n',
+      'use settle --all\nwithout --plan.\nFor the next batch, plan again with --no-wrap --after events-r0-s1/malachi@n3.\n',
     );
   });
 
