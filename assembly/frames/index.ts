@@ -8,6 +8,7 @@ import { holdTogether, lookedAt } from './together';
  * per frame. Compile with `npm run build:wasm`.
  */
 export { checksum };
+export { adler32 } from './adler';
 export { plainBatchesEnd } from './batches';
 export { prepare } from './memory';
 

@@ -4,7 +4,7 @@ import { MemberLog } from '../../src/control-plane/raft/member-log.js';
 import { Replay } from '../../src/control-plane/raft/replay.js';
 import { parseConfig } from '../../src/format/raft/config.js';
 import { parseDets } from '../../src/format/raft/dets.js';
-import { scanSegment, scanWal, type EntrySink } from '../../src/format/raft/log-files.js';
+import { scanSegment, scanWal, sliceOf, type EntrySink } from '../../src/format/raft/log-files.js';
 import { parseSnapshot } from '../../src/format/raft/state-files.js';
 import { RaftFormatError, decodeTerm } from '../../src/format/raft/term.js';
 import { memorySource } from '../../src/format/scan/byte-source.js';
@@ -53,7 +53,9 @@ const real = (suffix: string) => readFileSync(findFile(goldenCase('snapshot/n1')
 
 function collect(scan: (sink: EntrySink) => void): Buffer[] {
   const bodies: Buffer[] = [];
-  scan({ add: (_index, _term, bytes) => void bodies.push(Buffer.from(bytes.subarray(1))) });
+  scan({
+    add: (_index, _term, entry) => void bodies.push(Buffer.from(sliceOf(entry).subarray(1))),
+  });
   return bodies;
 }
 
@@ -123,7 +125,9 @@ test('a replay of mutated commands finishes or reports a fault', () => {
     const log = new MemberLog();
     const replay = new Replay(log, []);
     for (const sink of [log, replay])
-      entries.forEach((bytes, n) => sink.add(n + 1, 1, bytes, false));
+      entries.forEach((buffer, n) =>
+        sink.add(n + 1, 1, { buffer, start: 0, end: buffer.length }, false),
+      );
     expect(replay.fault === null).toBe(replay.index === entries.length);
   }
 });

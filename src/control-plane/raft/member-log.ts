@@ -1,6 +1,11 @@
 import { itemAt } from '../../basics/lists.js';
 import { partitionPoint } from '../../basics/search.js';
-import { entryKind, type EntrySink } from '../../format/raft/log-files.js';
+import {
+  entryKind,
+  sliceOf,
+  type EntryBytes,
+  type EntrySink,
+} from '../../format/raft/log-files.js';
 import { entryTime } from '../../format/raft/term-access.js';
 
 /** A `MemberLog` as plain data, for another host. */
@@ -12,6 +17,8 @@ export interface LogSummary {
   readonly hasCommands: boolean;
 }
 
+type TermStart = LogSummary['terms'][number];
+
 /** Records which indexes and terms a member has. Memory grows with elections, not with entries. */
 export class MemberLog implements EntrySink {
   /** The index of the snapshot, or 0. */
@@ -21,7 +28,7 @@ export class MemberLog implements EntrySink {
   brokenAt: number | null = null;
   /** Whether the member stores anything besides elections. A snapshot counts. */
   hasCommands: boolean;
-  readonly #terms: { readonly index: number; readonly term: number }[];
+  readonly #terms: TermStart[];
   /** The time of each term's first entry. */
   readonly #electedAt = new Map<number, bigint>();
 
@@ -47,19 +54,24 @@ export class MemberLog implements EntrySink {
   }
 
   get lastTerm(): number {
-    return itemAt(this.#terms, this.#terms.length - 1).term;
+    return this.#latest.term;
+  }
+
+  /** Every entry needs this. `itemAt` is slower, because its callers pass many kinds of array. */
+  get #latest(): TermStart {
+    return this.#terms[this.#terms.length - 1] as TermStart;
   }
 
   /** An entry replaces its own index and all higher ones, as a new leader's entry does. */
-  add(index: number, term: number, bytes: Buffer, dropsEarlier: boolean): void {
+  add(index: number, term: number, entry: EntryBytes, dropsEarlier: boolean): void {
     if (!this.#truncateBefore(index)) return;
-    const isCommand = entryKind(bytes) === 'command';
+    const isCommand = entryKind(entry.buffer, entry.start, entry.end) === 'command';
     // A segment's checksums do not cover terms, but every term starts with a noop.
     const isPossible = term === this.lastTerm || (term > this.lastTerm && !isCommand);
     if (dropsEarlier && index > this.base + 1) this.brokenAt = this.base + 1;
     else if (index !== this.lastIndex + 1 || !isPossible) this.brokenAt = this.lastIndex + 1;
     else {
-      if (term !== this.lastTerm) this.#startTerm(index, term, bytes);
+      if (term !== this.lastTerm) this.#startTerm(index, term, sliceOf(entry));
       this.lastIndex = index;
       this.hasCommands ||= isCommand;
     }
@@ -72,6 +84,7 @@ export class MemberLog implements EntrySink {
 
   termAt(index: number): number | null {
     if (index < this.base || index > this.lastIndex) return null;
+    if (index >= this.#latest.index) return this.#latest.term;
     return itemAt(this.#terms, this.#termsUpTo(index) - 1).term;
   }
 

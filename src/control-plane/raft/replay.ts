@@ -1,4 +1,4 @@
-import type { EntrySink } from '../../format/raft/log-files.js';
+import { sliceOf, type EntryBytes, type EntrySink } from '../../format/raft/log-files.js';
 import { votersOf, type SnapshotHeader } from '../../format/raft/state-files.js';
 import {
   asUnsigned,
@@ -68,10 +68,10 @@ export class Replay implements EntrySink {
     loadPositions(this.state, stored);
   }
 
-  add(index: number, term: number, bytes: Buffer): void {
+  add(index: number, term: number, entry: EntryBytes): void {
     if (index !== this.index + 1 || term !== this.#log.termAt(index)) return;
     try {
-      if (!this.#applyWithoutTopicChange(bytes)) this.#apply(index, bytes);
+      if (!this.#applyWithoutTopicChange(entry)) this.#apply(index, sliceOf(entry));
       this.index = index;
     } catch (error) {
       if (!(error instanceof RaftFormatError)) throw error;
@@ -80,8 +80,8 @@ export class Replay implements EntrySink {
   }
 
   /** Applies an entry without fully decoding it. Returns `false` if it may change a topic. */
-  #applyWithoutTopicChange(bytes: Buffer): boolean {
-    const reader = new TermReader(bytes);
+  #applyWithoutTopicChange(entry: EntryBytes): boolean {
+    const reader = new TermReader(entry.buffer, entry.start, entry.end);
     if (!reader.enterTuple('$usr')) return false;
     reader.skip();
     const start = reader.position;

@@ -26,7 +26,7 @@ import { countSegments, replayGroups } from './replay-members.js';
 import { isMetaRow, isNamesRow, readTable } from './node-tables.js';
 import { siblingsOf } from './sibling-directories.js';
 import { pathExists } from '../../disk/durable.js';
-import { entryKind } from '../../format/raft/log-files.js';
+import { entryKind, sliceOf, type EntryBytes } from '../../format/raft/log-files.js';
 import { votersOf } from '../../format/raft/state-files.js';
 import { elementsOf, entryTime, textOf, type MaybeTerm } from '../../format/raft/term-access.js';
 import { decodeTerm } from '../../format/raft/term.js';
@@ -65,10 +65,10 @@ class LogCheck implements MemberSink {
     this.#isInWal = path.endsWith('.wal');
   }
 
-  add(index: number, term: number, bytes: Buffer, dropsEarlier: boolean): void {
+  add(index: number, term: number, entry: EntryBytes, dropsEarlier: boolean): void {
     const { log, directory } = this.member;
     if (index <= log.lastIndex) this.#changes = this.#changes.filter((one) => one.index < index);
-    log.add(index, term, bytes, dropsEarlier);
+    log.add(index, term, entry, dropsEarlier);
     this.hasWalEntries ||= this.#isInWal;
     this.#hasOrigin ||= index === 0 && term === 0;
     if (log.brokenAt !== null) {
@@ -78,9 +78,9 @@ class LogCheck implements MemberSink {
     }
     this.#cause = null;
     if (index <= log.base) return;
-    if (this.needsTime) this.writtenAt = entryTime(bytes);
-    if (entryKind(bytes) === 'membership')
-      this.#changes.push({ index, voters: votersOf(elementsOf(decodeTerm(bytes))[2]) });
+    if (this.needsTime) this.writtenAt = entryTime(sliceOf(entry));
+    if (entryKind(entry.buffer, entry.start, entry.end) === 'membership')
+      this.#changes.push({ index, voters: votersOf(elementsOf(decodeTerm(sliceOf(entry)))[2]) });
   }
 
   addCorrupt(index: number, fault: RaftFault): void {

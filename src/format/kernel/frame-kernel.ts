@@ -63,4 +63,6 @@ export interface FrameKernel {
   plainBatchesEnd?(at: number, end: number): number;
   /** CRC-32 of a range of the window. */
   checksum(at: number, length: number): number;
+  /** Optional fast path. Adler-32 of a range of the window. */
+  adler32?(at: number, length: number): number;
 }

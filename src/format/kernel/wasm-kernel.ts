@@ -32,6 +32,7 @@ interface KernelExports {
   ): number;
   findCandidate(at: number, end: number, remainingBytes: number): number;
   checksum(at: number, length: number): number;
+  adler32(at: number, length: number): number;
   plainBatchesEnd(at: number, end: number): number;
   readonly at: WebAssembly.Global;
   readonly records: WebAssembly.Global;
@@ -108,6 +109,10 @@ class WasmKernel implements FrameKernel {
 
   checksum(at: number, length: number): number {
     return this.#module.checksum(WINDOW_AT + at, length) >>> 0;
+  }
+
+  adler32(at: number, length: number): number {
+    return this.#module.adler32(WINDOW_AT + at, length) >>> 0;
   }
 
   plainBatchesEnd(at: number, end: number): number {

@@ -2,14 +2,27 @@
 import ADLER32 from 'adler-32';
 import CRC32 from 'crc-32';
 import { crc32 } from '../frame/crc32.js';
+import { createKernel } from '../kernel/create-kernel.js';
+import type { FrameKernel } from '../kernel/frame-kernel.js';
 import { isAllZero, type ByteSource } from '../scan/byte-source.js';
 import { writtenEnd } from '../scan/written-end.js';
 import { MAX_TERM_BYTES, RaftFormatError, UnsupportedVersionError } from './term.js';
 
+/** An encoded entry inside a larger buffer. Slicing a buffer costs more than checking most entries. */
+export interface EntryBytes {
+  readonly buffer: Buffer;
+  readonly start: number;
+  readonly end: number;
+}
+
+export function sliceOf({ buffer, start, end }: EntryBytes): Buffer {
+  return buffer.subarray(start, end);
+}
+
 /** Receives the entries of one member. */
 export interface EntrySink {
-  /** `bytes` is valid only during the call. `dropsEarlier` discards all lower indexes. */
-  add(index: number, term: number, bytes: Buffer, dropsEarlier: boolean): void;
+  /** `entry` is valid only during the call. `dropsEarlier` discards all lower indexes. */
+  add(index: number, term: number, entry: EntryBytes, dropsEarlier: boolean): void;
 }
 
 /** By default, `ra` starts a new WAL at 256 MB and a new segment at 64 MB. */
@@ -23,37 +36,49 @@ export const WAL = {
   fixedBytes: 24,
 };
 export const SEGMENT_HEADER_BYTES = 8;
-const NO_BYTES = Buffer.alloc(0);
+const NO_BYTES: EntryBytes = { buffer: Buffer.alloc(0), start: 0, end: 0 };
 const SMALL_TUPLE = 104;
 const DOLLAR = 36;
 
 /** Files are scanned one at a time. A new buffer for each would cost more than reading the file. */
-let sharedBuffer: Buffer | null = null;
+let sharedKernel: FrameKernel | null = null;
+let sharedTable = Buffer.alloc(0);
 
 /** A sliding buffer over a file. */
 export class Window {
   bytes: Buffer;
   readonly #source: ByteSource;
+  /** The kernel whose memory `bytes` is; `null` once an entry was too large for that memory. */
+  #kernel: FrameKernel | null;
   #start = 0;
   #end = 0;
 
   constructor(source: ByteSource) {
     this.#source = source;
-    this.bytes = sharedBuffer ??= Buffer.allocUnsafe(WINDOW_BYTES);
+    this.#kernel = sharedKernel ??= createKernel(WINDOW_BYTES);
+    const { buffer, byteOffset, length } = this.#kernel.window;
+    this.bytes = Buffer.from(buffer, byteOffset, length);
   }
 
   /** Loads a range that lies within the file, and returns its position in `bytes`. */
   load(position: number, length: number): number {
     if (position >= this.#start && position + length <= this.#end) return position - this.#start;
+    this.#read(position, length);
+    return 0;
+  }
+
+  #read(position: number, length: number): void {
     if (length > MAX_TERM_BYTES)
       throw new RaftFormatError(`the entry at byte ${position} is larger than 128 MiB`);
-    if (length > this.bytes.length) this.bytes = Buffer.allocUnsafe(length);
+    if (length > this.bytes.length) {
+      this.bytes = Buffer.allocUnsafe(length);
+      this.#kernel = null;
+    }
     // Reading ahead pays only when moving forward.
     const ahead = position >= this.#start ? WINDOW_BYTES : 0;
     this.#start = position;
     this.#end = Math.min(this.#source.size, position + Math.max(length, ahead));
     this.#source.readInto(this.bytes.subarray(0, this.#end - position), position);
-    return 0;
   }
 
   slice(position: number, length: number): Buffer {
@@ -64,6 +89,16 @@ export class Window {
   uint(position: number, length: number): number {
     const at = this.load(position, length);
     return this.bytes.readUIntBE(at, length);
+  }
+
+  /** The CRC-32 of a range of `bytes`. */
+  crc32(start: number, end: number): number {
+    return this.#kernel?.checksum(start, end - start) ?? crc32(this.bytes.subarray(start, end));
+  }
+
+  /** The Adler-32 of a range of `bytes`. */
+  adler32(start: number, end: number): number {
+    return this.#kernel?.adler32?.(start, end - start) ?? adler32(this.bytes, start, end);
   }
 }
 
@@ -108,7 +143,8 @@ export function scanWal(
   readVersion(window.slice(0, Math.min(size, WAL.headerBytes)), WAL.magic, 1, 1);
   const writers = new Map<number, EntrySink | null>();
   for (let start = WAL.headerBytes; start + 3 + WAL.fixedBytes <= size;) {
-    const flags = window.uint(start, 3);
+    const head = window.load(start, 4);
+    const flags = readU32(window.bytes, head) >>> 8;
     const writer = flags % WAL.known;
     let position = start + 3;
     if ((flags & WAL.known) === 0) {
@@ -118,8 +154,9 @@ export function scanWal(
       if (position + WAL.fixedBytes > size) return requireTorn(source, window, start);
       writers.set(writer, sinks.get(window.slice(start + 5, uidBytes).toString()) ?? null);
     }
-    const checksum = window.uint(position, 4);
-    const end = position + WAL.fixedBytes + window.uint(position + 4, 4);
+    const fixed = window.load(position, 8);
+    const checksum = readU32(window.bytes, fixed);
+    const end = position + WAL.fixedBytes + readU32(window.bytes, fixed + 4);
     if (end > size) return requireTorn(source, window, start);
     const at = window.load(position + 8, end - position - 8);
     const { bytes } = window;
@@ -129,13 +166,13 @@ export function scanWal(
     if (
       sink === undefined ||
       isEmpty ||
-      (verifies && checksum !== 0 && adler32(bytes, at, stop) !== checksum)
+      (verifies && checksum !== 0 && window.adler32(at, stop) !== checksum)
     )
       return requireTorn(source, window, start, end);
     sink?.add(
       readIndex(bytes, at),
       readIndex(bytes, at + 8),
-      bytes.subarray(at + 16, stop),
+      { buffer: bytes, start: at + 16, end: stop },
       flags >= WAL.cut,
     );
     start = end;
@@ -194,15 +231,20 @@ export function scanSegment(
   if (size < SEGMENT_HEADER_BYTES) throw new RaftFormatError('the header is truncated');
   const dataStart = SEGMENT_HEADER_BYTES + header.readUInt16BE(6) * slotBytes;
   const tableBytes = Math.min(size, dataStart) - SEGMENT_HEADER_BYTES;
-  const table = Buffer.from(window.slice(SEGMENT_HEADER_BYTES, tableBytes));
-  let [at, dataEnd, nextIndex] = [0, dataStart, Infinity];
+  if (sharedTable.length < tableBytes) sharedTable = Buffer.allocUnsafeSlow(tableBytes);
+  const table = sharedTable.subarray(0, tableBytes);
+  table.set(window.slice(SEGMENT_HEADER_BYTES, tableBytes));
+  const slots = new DataView(table.buffer, table.byteOffset, tableBytes);
+  let at = 0;
+  let dataEnd = dataStart;
+  let nextIndex: number | null = null;
   for (; at < tableBytes; at += slotBytes) {
     if (at + slotBytes > tableBytes) throw new RaftFormatError('the slot table is truncated');
-    const index = readIndex(table, at);
-    const term = readIndex(table, at + 8);
-    const position = slotBytes === 28 ? readU32(table, at + 16) : readIndex(table, at + 16);
-    const length = readU32(table, at + slotBytes - 8);
-    const checksum = readU32(table, at + slotBytes - 4);
+    const index = indexAt(slots, at);
+    const term = indexAt(slots, at + 8);
+    const position = slotBytes === 28 ? slots.getUint32(at + 16) : indexAt(slots, at + 16);
+    const length = slots.getUint32(at + slotBytes - 8);
+    const checksum = slots.getUint32(at + slotBytes - 4);
     if (position === 0 && isAllZero(table.subarray(at, at + slotBytes))) break;
     // ra appends after the last slot's entry, so a wrong position makes it overwrite other entries.
     if (position !== dataEnd || length === 0)
@@ -212,14 +254,23 @@ export function scanSegment(
     if (index <= after) sink.add(index, term, NO_BYTES, false);
     else if (dataEnd > size) onCorrupt(index, `entry ${index} is truncated`);
     else {
-      const bytes = window.slice(position, length);
-      if (!verifies || checksum === 0 || entryCrc32(bytes) === checksum)
-        sink.add(index, term, bytes, false);
+      const start = window.load(position, length);
+      const end = start + length;
+      if (!verifies || checksum === 0 || window.crc32(start, end) === checksum)
+        sink.add(index, term, { buffer: window.bytes, start, end }, false);
       else onCorrupt(index, `entry ${index} has a wrong checksum`);
     }
   }
   const hasMore = !isAllZero(table.subarray(at)) || writtenEnd(source, dataEnd) > dataEnd;
-  if (hasMore) onCorrupt(nextIndex, `the slot at byte ${SEGMENT_HEADER_BYTES + at} is missing`);
+  if (hasMore)
+    onCorrupt(nextIndex ?? Infinity, `the slot at byte ${SEGMENT_HEADER_BYTES + at} is missing`);
+}
+
+/** Like `readIndex`. A view is faster where it serves many reads. */
+function indexAt(view: DataView, at: number): number {
+  const high = view.getUint32(at);
+  const low = view.getUint32(at + 4);
+  return high === 0 ? low : high * 2 ** 32 + low;
 }
 
 export type EntryKind = 'command' | 'noop' | 'membership' | 'unknown';
@@ -228,10 +279,10 @@ export type EntryKind = 'command' | 'noop' | 'membership' | 'unknown';
  * Classifies an entry by the atom that starts it: `$usr`, `noop` or `$ra_cluster_change`. The entry
  * is not decoded, so this is safe for groups that store secrets.
  */
-export function entryKind(bytes: Buffer): EntryKind {
+export function entryKind(bytes: Buffer, start = 0, end = bytes.length): EntryKind {
   // The length of an atom takes one byte or two.
-  const start = bytes[4] === 0 ? 6 : 5;
-  if (bytes[1] !== SMALL_TUPLE) return 'unknown';
-  if (bytes[start - 1] === 4) return bytes[start] === DOLLAR ? 'command' : 'noop';
-  return bytes[start - 1] === '$ra_cluster_change'.length ? 'membership' : 'unknown';
+  const name = start + (bytes[start + 4] === 0 ? 6 : 5);
+  if (name > end || bytes[start + 1] !== SMALL_TUPLE) return 'unknown';
+  if (bytes[name - 1] === 4) return name < end && bytes[name] === DOLLAR ? 'command' : 'noop';
+  return bytes[name - 1] === '$ra_cluster_change'.length ? 'membership' : 'unknown';
 }

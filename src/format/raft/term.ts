@@ -5,6 +5,7 @@
  */
 import { inflateSync } from 'node:zlib';
 import { MAX_U64 } from '../../basics/bigints.js';
+import { readU32 } from '../frame/frame-header.js';
 
 /** An atom is a string, an integer a bigint and a list an array. Floats, pids and references are `null`. */
 export type Term =
@@ -49,22 +50,32 @@ export const TAG = {
 /** Reads one encoded term, part by part. Every method throws `RaftFormatError` on bad input. */
 export class TermReader {
   #bytes: Buffer;
-  #at = 0;
+  #at: number;
+  #end: number;
   #elements = 0;
 
-  constructor(bytes: Buffer) {
+  /** Bytes outside the range from `start` to `end` have no effect on any result. */
+  constructor(bytes: Buffer, start = 0, end = bytes.length) {
     this.#bytes = bytes;
-    if (this.#uint(1) !== TERM_VERSION) throw new RaftFormatError('not an Erlang term');
-    if (bytes[1] !== TAG.compressed) return;
+    this.#at = start;
+    this.#end = end;
+    if (this.#byte() !== TERM_VERSION) throw new RaftFormatError('not an Erlang term');
+    if (this.#at < end && bytes[this.#at] === TAG.compressed) this.#inflate(start + 6);
+  }
+
+  #inflate(start: number): void {
     try {
-      this.#bytes = inflateSync(bytes.subarray(6), { maxOutputLength: MAX_TERM_BYTES });
+      this.#bytes = inflateSync(this.#bytes.subarray(start, this.#end), {
+        maxOutputLength: MAX_TERM_BYTES,
+      });
     } catch {
       throw new RaftFormatError('a compressed term is corrupt or larger than 128 MiB');
     }
     this.#at = 0;
+    this.#end = this.#bytes.length;
   }
 
-  /** The uncompressed encoding, to which `position` refers. */
+  /** The buffer with the uncompressed encoding, to which `position` refers. */
   get bytes(): Buffer {
     return this.#bytes;
   }
@@ -80,12 +91,13 @@ export class TermReader {
 
   /** The size of the next term if it is a small tuple; otherwise `null`. */
   smallTupleSize(): number | null {
-    return this.#bytes[this.#at] === TAG.smallTuple ? (this.#bytes[this.#at + 1] ?? null) : null;
+    const isTuple = this.#at + 2 <= this.#end && this.#bytes[this.#at] === TAG.smallTuple;
+    return isTuple ? (this.#bytes[this.#at + 1] as number) : null;
   }
 
   /** If a map is next, moves to its first key and returns the number of pairs. */
   enterMap(): number | null {
-    return this.#uint(1) === TAG.map ? this.#count(4) : null;
+    return this.#byte() === TAG.map ? this.#count(4) : null;
   }
 
   /** If a small tuple that starts with this ASCII atom is next, moves to its second element. */
@@ -96,7 +108,7 @@ export class TermReader {
     const isLarge = (tag === TAG.atom || tag === TAG.latin1Atom) && bytes[this.#at + 3] === 0;
     const start = this.#at + (isSmall ? 4 : 5);
     if (bytes[this.#at] !== TAG.smallTuple || !(isSmall || isLarge)) return false;
-    if (bytes[start - 1] !== atom.length) return false;
+    if (bytes[start - 1] !== atom.length || start + atom.length > this.#end) return false;
     for (let n = 0; n < atom.length; n++) if (bytes[start + n] !== atom.charCodeAt(n)) return false;
     this.#at = start + atom.length;
     return true;
@@ -106,7 +118,7 @@ export class TermReader {
   skipEncoded(term: Uint8Array): boolean {
     const bytes = this.#bytes;
     const start = this.#at;
-    if (start + term.length > bytes.length) return false;
+    if (start + term.length > this.#end) return false;
     // Similar names usually differ at the end.
     for (let n = term.length - 1; n >= 0; n--) if (term[n] !== bytes[start + n]) return false;
     this.#at += term.length;
@@ -126,15 +138,15 @@ export class TermReader {
    */
   readUnsigned(): number | bigint | null {
     const start = this.#at;
-    const tag = this.#uint(1);
-    if (tag === TAG.byte) return this.#uint(1);
+    const tag = this.#byte();
+    if (tag === TAG.byte) return this.#byte();
     if (tag === TAG.integer) {
-      const value = this.#uint(4) | 0;
+      const value = this.#u32() | 0;
       return value < 0 ? null : value;
     }
     if (tag === TAG.bigInteger) {
-      const length = this.#uint(1);
-      if (length <= 6 && this.#uint(1) === 0) {
+      const length = this.#byte();
+      if (length <= 6 && this.#byte() === 0) {
         const first = this.#advance(length);
         let value = 0;
         for (let at = this.#at - 1; at >= first; at--)
@@ -151,14 +163,14 @@ export class TermReader {
     if (depth > MAX_DEPTH)
       throw new RaftFormatError(`a term is nested over ${MAX_DEPTH} levels deep`);
     const next = (): Term => this.read(depth + 1);
-    const tag = this.#uint(1);
+    const tag = this.#byte();
     switch (tag) {
       case TAG.byte:
-        return BigInt(this.#uint(1));
+        return BigInt(this.#byte());
       case TAG.integer:
-        return BigInt(this.#uint(4) | 0);
+        return BigInt(this.#u32() | 0);
       case TAG.bigInteger: {
-        const [length, sign] = [this.#uint(1), this.#uint(1)];
+        const [length, sign] = [this.#byte(), this.#byte()];
         const digits = this.#bytes.subarray(this.#advance(length), this.#at);
         const value = digits.reduceRight((sum, byte) => (sum << 8n) | BigInt(byte), 0n);
         return sign === 0 ? value : -value;
@@ -179,7 +191,7 @@ export class TermReader {
       case TAG.nil:
         return [];
       case TAG.byteList:
-        return this.#repeat(2, () => BigInt(this.#uint(1)));
+        return this.#repeat(2, () => BigInt(this.#byte()));
       case TAG.list: {
         const items = this.#repeat(4, next);
         this.skip();
@@ -194,41 +206,59 @@ export class TermReader {
 
   /** Moves past the next term without allocating or recursing. */
   skip(): void {
+    const bytes = this.#bytes;
+    const end = this.#end;
+    let at = this.#at;
     for (let pending = 1; pending > 0; pending--) {
-      const tag = this.#uint(1);
-      if (tag === TAG.smallAtom || tag === TAG.smallLatin1Atom) this.#advance(this.#uint(1));
-      else if (tag === TAG.smallTuple) pending += this.#uint(1);
-      else if (tag === TAG.map) pending += 2 * this.#uint(4);
-      else if (tag === TAG.list) pending += this.#uint(4) + 1;
-      else if (tag === TAG.tuple) pending += this.#uint(4);
-      else this.#advance(this.#remainingBytes(tag));
+      // The most frequent types are handled here, with the position in a local variable.
+      const tag = at + 2 <= end ? bytes[at] : null;
+      if (tag === TAG.smallAtom) at += 2 + (bytes[at + 1] as number);
+      else if (tag === TAG.bigInteger) at += 3 + (bytes[at + 1] as number);
+      else if (tag === TAG.smallTuple) {
+        pending += bytes[at + 1] as number;
+        at += 2;
+      } else {
+        this.#at = at;
+        pending += this.#enter(this.#byte());
+        at = this.#at;
+      }
     }
+    this.#advance(at - this.#at);
   }
 
   /** Like `skip`, but calls `visit` just after each atom. The atom's encoding begins at `start`. */
   visitAtoms(visit: (atom: string, start: number) => void): void {
     for (let pending = 1; pending > 0; pending--) {
       const start = this.#at;
-      const tag = this.#uint(1);
+      const tag = this.#byte();
       if (tag === TAG.smallAtom || tag === TAG.smallLatin1Atom)
         visit(this.#text(1, 'latin1'), start);
       else if (tag === TAG.atom || tag === TAG.latin1Atom) visit(this.#text(2, 'latin1'), start);
-      else if (tag === TAG.smallTuple) pending += this.#uint(1);
-      else if (tag === TAG.map) pending += 2 * this.#uint(4);
-      else if (tag === TAG.list) pending += this.#uint(4) + 1;
-      else if (tag === TAG.tuple) pending += this.#uint(4);
-      else this.#advance(this.#remainingBytes(tag));
+      else pending += this.#enter(tag);
     }
+  }
+
+  /** Moves past the rest of a term, except for its children, and returns their number. */
+  #enter(tag: number): number {
+    if (tag === TAG.smallTuple) return this.#byte();
+    if (tag === TAG.map) return 2 * this.#u32();
+    if (tag === TAG.list) return this.#u32() + 1;
+    if (tag === TAG.tuple) return this.#u32();
+    this.#advance(this.#remainingBytes(tag));
+    return 0;
   }
 
   #remainingBytes(tag: number): number {
     switch (tag) {
+      case TAG.smallAtom:
+      case TAG.smallLatin1Atom:
+        return this.#byte();
       case TAG.bigInteger:
-        return this.#uint(1) + 1;
+        return this.#byte() + 1;
       case TAG.pid:
       case TAG.reference: {
         const idBytes = tag === TAG.pid ? 12 : 4 + 4 * this.#uint(2);
-        const nodeTag = this.#uint(1);
+        const nodeTag = this.#byte();
         return this.#uint(nodeTag === TAG.atom || nodeTag === TAG.latin1Atom ? 2 : 1) + idBytes;
       }
       case TAG.atom:
@@ -236,7 +266,7 @@ export class TermReader {
       case TAG.byteList:
         return this.#uint(2);
       case TAG.binary:
-        return this.#uint(4);
+        return this.#u32();
       case TAG.nil:
         return 0;
       case TAG.byte:
@@ -269,6 +299,14 @@ export class TermReader {
     return this.#bytes.toString(encoding, this.#advance(this.#uint(lengthBytes)), this.#at);
   }
 
+  #byte(): number {
+    return this.#bytes[this.#advance(1)] as number;
+  }
+
+  #u32(): number {
+    return readU32(this.#bytes, this.#advance(4));
+  }
+
   #uint(bytes: number): number {
     const at = this.#advance(bytes);
     // The argument checks of `readUIntBE` cost more than this loop.
@@ -280,7 +318,7 @@ export class TermReader {
   /** Returns the position before the move. */
   #advance(bytes: number): number {
     const start = this.#at;
-    if (start + bytes > this.#bytes.length) throw new RaftFormatError('a term is truncated');
+    if (start + bytes > this.#end) throw new RaftFormatError('a term is truncated');
     this.#at += bytes;
     return start;
   }
