@@ -2,6 +2,7 @@ import { unlessInterrupted } from '../operations/apply/unless-interrupted.js';
 import { resolve } from 'node:path';
 import { nodeDisk } from '../disk/node-disk.js';
 import { libraryRunRecord } from '../engine/quarantine/run-record.js';
+import { RaftReplays } from '../engine/raft/raft-replays.js';
 import type { Problem } from '../engine/runtime/problem.js';
 import { DEFAULT_STAGING_GIB } from '../policy/common/plan-defaults.js';
 import type { ClusterPlan, NodeRun } from '../policy/plan/plan.js';
@@ -242,7 +243,7 @@ async function run(
       hosts: cluster.hosts,
       metadata: cluster.metadata,
       ...(cluster.inputs && { inputs: cluster.inputs }),
-      replays: cluster.replays,
+      replays: cluster.replays ?? new RaftReplays(),
       hasExplicitMetadata: options.metadata !== undefined,
       quarantine: { local: resolve(quarantine), remote: quarantine },
       confirmedVolumes: yes

@@ -1,4 +1,5 @@
 /* The parts that `apply` and `restore PLAN` share. */
+import { RaftReplays } from '../../engine/raft/raft-replays.js';
 import { wasFinishedHere } from '../../operations/apply/check-hosts.js';
 import { planRunInputs, runPlan, type PlanRun } from '../../operations/apply/run-plan.js';
 import { requireAllHosts, type Cluster } from '../../operations/cluster/cluster.js';
@@ -62,7 +63,7 @@ export async function runPlanCommand(
     assumeUnused: options.yes,
     inputs: inputsOf(context.call),
     call: context.call,
-    replays: cluster.replays,
+    replays: cluster.replays ?? new RaftReplays(),
     legalHold: legalHoldWarner(context),
   };
   const controller = controllerOf(context, options);

@@ -44,6 +44,11 @@ const isAccessError = hasCode('EACCES', 'EPERM', 'EMFILE');
 
 export const isAccessFault = (fault: RaftFault): boolean => accessFaults.has(fault);
 
+/** The faults of failed system calls, as opposed to corrupt contents. */
+const storageFaults = new WeakSet<RaftFault>();
+
+export const isStorageFault = (fault: RaftFault): boolean => storageFaults.has(fault);
+
 /** Runs `read`. If the file is bad, records a fault and returns `null`. */
 export function orFault<T>(path: string, faults: RaftFault[], read: () => T): T | null {
   try {
@@ -52,6 +57,7 @@ export function orFault<T>(path: string, faults: RaftFault[], read: () => T): T 
     if (!(error instanceof RaftFormatError || error instanceof StorageError)) throw error;
     const { message } = error;
     const fault = error instanceof StorageError ? { path, message } : faultAt(path, message);
+    if (error instanceof StorageError) storageFaults.add(fault);
     if (isAccessError(error)) accessFaults.add(fault);
     faults.push(fault);
     return null;

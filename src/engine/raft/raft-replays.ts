@@ -3,11 +3,18 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { isStorageError, orNull } from '../../errors.js';
+import { isStorageFault } from './member-directory.js';
+import { readNode } from './node-directory.js';
+import { reportRaftNode, type NodeRaft } from './node-report.js';
 import { raftNodeDirectories, readRaft, realPathOf, type RaftState } from './read-raft.js';
+import { siblingsOf } from './sibling-directories.js';
+
+type Stamped<T> = Map<string, { readonly stamp: string; readonly value: T }>;
 
 /** Repeats a replay only if a file has changed, for example because a node ran before the lock was taken. */
 export class RaftReplays {
-  readonly #latest = new Map<string, { readonly stamp: string; readonly state: RaftState }>();
+  readonly #states: Stamped<RaftState> = new Map();
+  readonly #reports: Stamped<NodeRaft> = new Map();
 
   /** @throws InvalidInputError as `readRaft` does. */
   read(disk: Disk, paths: readonly string[]): RaftState {
@@ -15,14 +22,46 @@ export class RaftReplays {
       (path) => orNull(() => raftNodeDirectories(disk, path), isStorageError) ?? [path],
     );
     const realPaths = [...new Set(directories.map((path) => realPathOf(disk, path)))].sort();
-    const key = JSON.stringify(realPaths);
-    const stamp = raftStamp(disk, realPaths);
-    const latest = this.#latest.get(key);
-    if (latest?.stamp === stamp) return latest.state;
-    const state = readRaft(disk, paths);
-    this.#latest.set(key, { stamp, state });
-    return state;
+    return readIfChanged(disk, realPaths, this.#states, () => readRaft(disk, paths));
   }
+
+  /** Replays the directory of one stopped node, for a controller that combines the nodes. */
+  report(disk: Disk, directory: string): NodeRaft {
+    const read = (): NodeRaft => reportRaftNode(disk, readNode(disk, directory));
+    const report = readIfChanged(disk, [directory], this.#reports, read);
+    // An I/O error or a missing permission can end without a change of the stamp.
+    if (hasStorageFault(report)) {
+      this.#reports.delete(keyOf([directory]));
+      return report;
+    }
+    // The stamp does not cover the directories beside this one.
+    return { ...report, state: { ...report.state, ...siblingsOf(disk, directory) } };
+  }
+}
+
+const keyOf = (directories: readonly string[]): string => JSON.stringify(directories);
+
+function hasStorageFault(report: NodeRaft): boolean {
+  return [report, report.state, ...report.members].some(({ faults }) =>
+    faults.some(isStorageFault),
+  );
+}
+
+/** The stamp is taken first, so a change during `read` invalidates its result. */
+function readIfChanged<T>(
+  disk: Disk,
+  directories: readonly string[],
+  cache: Stamped<T>,
+  read: () => T,
+): T {
+  const key = keyOf(directories);
+  const stamp = raftStamp(disk, directories);
+  const latest = cache.get(key);
+  if (latest?.stamp === stamp) return latest.value;
+  cache.delete(key);
+  const value = read();
+  cache.set(key, { stamp, value });
+  return value;
 }
 
 /** A digest of the names, inodes, sizes and times of the files below some directories. Opens no file. */

@@ -111,7 +111,7 @@ export async function withPlanHosts<T>(
     cluster.nodes,
     metadataPaths(controller, request),
   );
-  const hosts = openHosts(controller, { ...cluster, nodes });
+  const hosts = openHosts(controller, { ...cluster, nodes, replays: request.replays });
   try {
     return await work(hosts);
   } finally {

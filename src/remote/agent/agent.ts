@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { GenericSchema } from 'valibot';
 import type { WriteSession } from '../../engine/commit/write-session.js';
 import type { Disk } from '../../disk/disk.js';
+import type { RaftReplays } from '../../engine/raft/raft-replays.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
 import { InvalidInputError } from '../../errors.js';
@@ -21,6 +22,8 @@ export interface Agent {
   readonly onInterrupt: OnInterrupt;
   /** By node, the locks that are held from one call to the next. */
   readonly locks: Map<string, WriteSession>;
+  /** The replays of earlier calls. `apply` needs the Raft state for its check and its final diagnosis. */
+  readonly replays: RaftReplays;
   /** How long the controller may be silent before the locks are released. Absent in the controller. */
   readonly lockExpirySeconds?: number;
   /** Reports work that the runner does not count. */

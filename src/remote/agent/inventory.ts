@@ -4,7 +4,7 @@ import { pathExists } from '../../disk/durable.js';
 import { currentProcess } from '../../disk/process-identity.js';
 import { compareClusters } from '../../engine/cluster/one-cluster.js';
 import { takeRecords, type RecordsOptions } from '../../engine/inventory/take-records.js';
-import { readNode, readRunningNode } from '../../engine/raft/node-directory.js';
+import { readRunningNode } from '../../engine/raft/node-directory.js';
 import { reportRaftNode, type NodeRaft } from '../../engine/raft/node-report.js';
 import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { raftNodeDirectories } from '../../engine/raft/read-raft.js';
@@ -80,10 +80,12 @@ export function raftDirectoriesOf({ disk, target }: Agent): string[] {
 
 /** Replays the groups that store topics. Entries of other groups never leave the host. */
 export function readOwnRaft(agent: Agent, isRunning = false): NodeRaft[] {
-  const read = isRunning ? readRunningNode : readNode;
+  const { disk, replays } = agent;
   const own = raftDirectoriesOf(agent);
   const directories = own.length > 0 ? own : (agent.target.raftDirectories ?? []);
-  return directories.map((path) => reportRaftNode(agent.disk, read(agent.disk, path)));
+  return directories.map((path) =>
+    isRunning ? reportRaftNode(disk, readRunningNode(disk, path)) : replays.report(disk, path),
+  );
 }
 
 async function sendInventory(

@@ -1,10 +1,11 @@
 /*
  * `malachi agent` answers calls on its standard input and output until the input closes. Calls run
- * concurrently, and only locks outlive a call. The agent does no authentication: whoever can start it
- * can already write to the files.
+ * concurrently, and only locks and Raft replays outlive a call. The agent does no authentication: whoever
+ * can start it can already write to the files.
  */
 import type { Disk } from '../../disk/disk.js';
 import { overlay } from '../../disk/overlay.js';
+import { RaftReplays } from '../../engine/raft/raft-replays.js';
 import { nextEventLoopTurn, yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { monotonicMs } from '../../engine/runtime/monotonic.js';
@@ -78,6 +79,7 @@ interface OpenCall {
 class Session {
   readonly #host: AgentProcess;
   readonly #locks: Agent['locks'] = new Map();
+  readonly #replays = new RaftReplays();
   readonly #calls = new Map<number, OpenCall>();
   /** The number of calls that wait for a block. */
   #receivers = 0;
@@ -206,6 +208,7 @@ class Session {
       version,
       onInterrupt,
       locks: this.#locks,
+      replays: this.#replays,
       lockExpirySeconds: this.#lockExpirySeconds,
       runner: autoRunner(disk, jobs, sharedProgress(beat, report('total')), MIN_PARALLEL_BYTES),
       advance: beat,

@@ -2,6 +2,7 @@ import pLimit from 'p-limit';
 import { itemAt, sumOf } from '../../basics/lists.js';
 import type { HostAccess } from '../../control-plane/cluster-file.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { RaftReplays } from '../../engine/raft/raft-replays.js';
 import { autoRunner } from '../../engine/runtime/auto-runner.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import type { Problem } from '../../engine/runtime/problem.js';
@@ -26,6 +27,8 @@ export interface ClusterHosts {
   readonly newRoots?: ReadonlyMap<string, NonNullable<Target['newRoot']>> | undefined;
   /** By node, the name that a plan gives it. */
   readonly newNames?: ReadonlyMap<string, string> | undefined;
+  /** The replays that this command has already made of its local nodes. */
+  readonly replays?: RaftReplays | undefined;
 }
 
 export function openHosts(controller: Controller, cluster: ClusterHosts): Host[] {
@@ -40,7 +43,9 @@ export function openHosts(controller: Controller, cluster: ClusterHosts): Host[]
       newRoot: cluster.newRoots?.get(node),
       newName: cluster.newNames?.get(node),
     };
-    return access ? remoteHost(controller, target, access) : localHost(controller, target);
+    return access
+      ? remoteHost(controller, target, access)
+      : localHost(controller, target, cluster.replays);
   });
 }
 
@@ -175,7 +180,11 @@ export async function onReachableHosts<Item extends { readonly host: Host }, T>(
 }
 
 /** Runs the procedures in this process. */
-export function localHost(controller: Controller, target: Target): Host {
+export function localHost(
+  controller: Controller,
+  target: Target,
+  replays = new RaftReplays(),
+): Host {
   const { disk, version, jobs, onInterrupt, progress } = controller;
   const advance = (amount: number): void => progress?.advance(amount);
   const counter = sharedProgress(advance, (total) => host.onTotal?.(total));
@@ -189,6 +198,7 @@ export function localHost(controller: Controller, target: Target): Host {
       version,
       runner,
       locks,
+      replays,
       onInterrupt,
       advance,
       send: async (bytes) => {

@@ -11,8 +11,10 @@ import {
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { overlay } from '../../../src/disk/overlay.js';
 import { RaftReplays } from '../../../src/engine/raft/raft-replays.js';
 import { readRaft } from '../../../src/engine/raft/read-raft.js';
+import { StorageError } from '../../../src/errors.js';
 import { runInProcess } from '../../helpers/cli/in-process.js';
 import { framesOf } from '../../helpers/clusters/log-files.js';
 import { FaultyDisk, type DiskCall } from '../../helpers/disk/faulty-disk.js';
@@ -98,6 +100,40 @@ test.each<[string, (wal: string) => void]>([
   expect(replays.read(nodeDisk, [directory])).toBe(second);
 });
 
+describe('the report of one node', () => {
+  test('lists a copy that has appeared beside the unchanged directory', () => {
+    const { directory } = member();
+    const replays = new RaftReplays();
+    const first = replays.report(nodeDisk, directory);
+    cpSync(directory, `${directory}.bak`, { recursive: true });
+    const second = replays.report(nodeDisk, directory);
+    expect(second.members).toBe(first.members);
+    expect([first.state.copies, second.state.copies]).toEqual([[], [`${directory}.bak`]]);
+  });
+
+  test('does not read a corrupt log again', () => {
+    const { directory, wal } = member();
+    flip(wal, 0);
+    const replays = new RaftReplays();
+    const first = replays.report(nodeDisk, directory);
+    expect(first.state.faults).not.toEqual([]);
+    expect(replays.report(nodeDisk, directory).members).toBe(first.members);
+  });
+
+  test('does not repeat a read error that has ended', () => {
+    const { directory, wal } = member();
+    const failing = overlay(nodeDisk, {
+      open: (path, ...rest) => {
+        if (path === wal) throw new StorageError('EACCES', path, 'permission denied');
+        return nodeDisk.open(path, ...rest);
+      },
+    });
+    const replays = new RaftReplays();
+    expect(replays.report(failing, directory).state.isReadable).toBe(false);
+    expect(replays.report(nodeDisk, directory).state.isReadable).toBe(true);
+  });
+});
+
 describe('a writing command', () => {
   const walOpens = (calls: readonly DiskCall[]): number =>
     calls.filter(({ name, path }) => name === 'open' && path.endsWith('.wal')).length;
@@ -121,5 +157,6 @@ describe('a writing command', () => {
     const written = disk.calls.findIndex(({ changes, path }) => changes && path.startsWith(log));
     expect(written).toBeGreaterThan(0);
     expect(walOpens(disk.calls.slice(0, written))).toBe(walOpens(oneReplay.calls));
+    if (command === 'apply') expect(walOpens(disk.calls)).toBe(walOpens(oneReplay.calls));
   });
 });
