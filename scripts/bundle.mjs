@@ -180,7 +180,8 @@ function bundle(name, entry, manualChunks) {
     ssr: { noExternal: true },
     build: {
       ssr: true,
-      target: 'node20',
+      // The minifier sets the real target. Any other value here would add a pass over each chunk.
+      target: 'esnext',
       outDir: output,
       emptyOutDir: false,
       // A module that is wrapped in a function is parsed twice.
