@@ -82,7 +82,9 @@ function renderCopies(batch: OverrunPlanResult, style: Style): string {
     copies.map((copy) => [
       copyName(copy),
       { text, paint },
-      ...[copy.startOffset, copy.endOffset].map((offset) => offset?.toString() ?? ''),
+      ...[copy.startOffset, copy.endOffset].map((offset) =>
+        offset === undefined ? '' : offset.toString(),
+      ),
       ...[copy.recordedBytes, copy.storedBytes].map((bytes) =>
         bytes === undefined ? '' : number(bytes),
       ),
