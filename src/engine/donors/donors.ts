@@ -17,6 +17,7 @@ import { isLogBackupName } from '../quarantine/padded-backups.js';
 import { MANIFEST_NAME, readManifest } from '../quarantine/quarantine-manifest.js';
 import type { FileToRead } from '../reading/read-in-lockstep.js';
 import { badName } from '../runtime/problem.js';
+import { isOfAnotherHistory } from './loose-files.js';
 
 /** A read-only source of records for a repair. */
 export interface Donor {
@@ -47,6 +48,9 @@ export class NoSegmentError extends InvalidInputError {
   }
 }
 
+const NAMING_ADVICE =
+  'copy it into a directory named after its segment (such as orders-r0-s4), and pass the new path as --donor';
+
 export function topicsOfSegments(segments: Iterable<string>): Set<string> {
   return new Set([...segments].flatMap((name) => parseSegmentName(name)?.topic ?? []));
 }
@@ -59,6 +63,7 @@ export function topicsOfSegments(segments: Iterable<string>): Set<string> {
  * @param segments the segments being repaired. If there is only one, a donor without a segment name
  *   is assumed to belong to it.
  * @param topics the cluster's topics.
+ * @param note receives a remark for each log file at the top of a backup that is not used.
  * @throws InvalidInputError if the path is missing, has no log file or belongs to another segment.
  */
 export function resolveDonors(
@@ -66,6 +71,7 @@ export function resolveDonors(
   name: string,
   segments: ReadonlySet<string>,
   topics: ReadonlySet<string> = topicsOfSegments(segments),
+  note?: (text: string) => void,
 ): Donor[] {
   const path = resolve(name);
   const isDirectory = kindOf(disk, name) === 'directory';
@@ -78,12 +84,11 @@ export function resolveDonors(
       const foundIn = join(name, dirname(directory));
       return { directory, foundIn, files: filesIn(disk, join(path, directory)) };
     });
-    const salvaged = files.flatMap((file) => {
-      const [only = null] = segments.size === 1 && isSegmentFile(file) ? segments : [];
-      const segment = segmentInFileName(basename(file.path), topics) ?? only;
-      return segment !== null && segments.has(segment) ? { name, segment, files: [file] } : [];
-    });
-    if (copies.length > 0) return [...donorsOfCopies(name, copies), ...salvaged];
+    if (copies.length > 0) {
+      const backup = { name, copies, segments, topics, note };
+      const loose = files.flatMap((file) => looseDonor(disk, file, backup) ?? []);
+      return [...donorsOfCopies(name, copies), ...loose];
+    }
   }
   if (files.length === 0) {
     const expectation = 'a log file, a segment directory, a quarantine entry or a log directory';
@@ -99,7 +104,39 @@ export function resolveDonors(
     claims.find((one) => one !== null && !segments.has(one)) ??
     claims.findLast((one) => one !== null) ??
     basename(directory);
-  return [{ name, segment: segmentOf(name, claim, segments), files }];
+  return [{ name, segment: segmentOf(name, claim, segments, isDirectory), files }];
+}
+
+interface SearchedBackup {
+  readonly name: string;
+  /** The backup's copies of `segments`. */
+  readonly copies: readonly BackupCopy[];
+  readonly segments: ReadonlySet<string>;
+  readonly topics: ReadonlySet<string>;
+  readonly note: ((text: string) => void) | undefined;
+}
+
+/**
+ * Assigns a file at the top of a backup to the segment in its name. A log file without such a name
+ * belongs to the only segment being repaired, unless the backup's copies of that segment contradict it.
+ */
+function looseDonor(disk: Disk, file: FileToRead, backup: SearchedBackup): Donor | null {
+  const { name, copies, segments, topics, note } = backup;
+  const named = segmentInFileName(basename(file.path), topics);
+  if (named !== null) return segments.has(named) ? { name, segment: named, files: [file] } : null;
+  if (!isSegmentFile(file)) return null;
+  const [only] = segments.size === 1 ? segments : [];
+  const ownFiles = copies.flatMap(({ files }) => files);
+  if (only !== undefined && !isOfAnotherHistory(disk, file, ownFiles))
+    return { name, segment: only, files: [file] };
+  const reason =
+    only === undefined
+      ? 'its path has no segment name'
+      : `it starts with a different record than the backup's copy of ${only}`;
+  note?.(
+    `--donor ${name}: ignored ${basename(file.path)}, because ${reason}. To use the file, ${NAMING_ADVICE}.`,
+  );
+  return null;
 }
 
 /** Lists the log files in or below a path that is no archive, for every segment that a directory is named after. */
@@ -180,15 +217,25 @@ function segmentInFileName(name: string, topics: ReadonlySet<string>): string | 
   );
 }
 
-function segmentOf(name: string, claim: string, segments: ReadonlySet<string>): string {
+function segmentOf(
+  name: string,
+  claim: string,
+  segments: ReadonlySet<string>,
+  isDirectory: boolean,
+): string {
   if (segments.has(claim)) return claim;
   const [only] = segments;
   const isOther = parseSegmentName(claim) !== null;
   if (only !== undefined && segments.size === 1 && !isOther) return only;
+  if (isOther)
+    throw new InvalidInputError(
+      `--donor ${name}: expected records of a segment being repaired, found records of ${claim}`,
+    );
+  const advice = isDirectory
+    ? 'Rename the directory after its segment (such as orders-r0-s4)'
+    : `To use the file, ${NAMING_ADVICE}`;
   throw new InvalidInputError(
-    isOther
-      ? `--donor ${name}: expected records of a segment being repaired, found records of ${claim}`
-      : `--donor ${name}: expected exactly one --segment, because the path has no segment name`,
+    `--donor ${name}: the path has no segment name. ${advice}. With malachi repair, you can instead give exactly one --segment`,
   );
 }
 

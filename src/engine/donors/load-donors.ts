@@ -61,7 +61,7 @@ export async function loadDonors(disk: Disk, request: DonorRequest): Promise<Map
   const load = async (name: string): Promise<Donor[]> => {
     const kind = donorKindOf(disk, name);
     if (kind === null) {
-      const donors = resolveDonors(disk, name, segments, topics);
+      const donors = resolveDonors(disk, name, segments, topics, request.note);
       for (const path of new Set([name, ...donors.flatMap(({ foundIn }) => foundIn ?? [])])) {
         clusters.push(clusterInputAt(disk, path));
         if (!ignoreFormat) checkDonorFormat(disk, path);

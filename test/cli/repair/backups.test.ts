@@ -1,5 +1,5 @@
 import { cpSync, mkdirSync, readFileSync, readdirSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
@@ -18,6 +18,7 @@ import {
   type Entry,
 } from '../../helpers/clusters/backups.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
+import { writeLog } from '../../helpers/clusters/log-files.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const GOOD: Entry = { name: `./n1/log/${LOG}`, data: INTACT };
@@ -233,3 +234,55 @@ test('refuses a directory that contains a backup of another cluster', async () =
   const { exitCode, stderr } = await run(top);
   expect([exitCode, stderr]).toEqual([4, expect.stringContaining('monday/n2: expected the')]);
 });
+
+/** A backup with a copy of the segment, and a file of the same name at its top. */
+function backupWithLooseFile(own: Buffer, loose: Buffer): string {
+  mkdirSync(join(cluster.directory, 'backup/log', SEGMENT), { recursive: true });
+  cluster.write(`backup/log/${LOG}`, own);
+  cluster.write(`backup/${basename(LOG)}`, loose);
+  return join(cluster.directory, 'backup');
+}
+
+test.each([
+  [
+    ['--segment', SEGMENT],
+    `it starts with a different record than the backup's copy of ${SEGMENT}`,
+  ],
+  [[], 'its path has no segment name'],
+])('ignores and reports a loose file of another segment, with %j', async (selection, reason) => {
+  const { exitCode, stderr } = await run(backupWithLooseFile(INTACT, DIVERGENT), ...selection);
+  expect(exitCode).toBe(0);
+  expect(stderr).toContain(`ignored ${basename(LOG)}, because ${reason}.`);
+  expectLogs(INTACT);
+});
+
+test.each<[string, (corrupt: Buffer) => Buffer]>([
+  ['starts with the same record', (corrupt) => corrupt],
+  ['starts with a corrupt record', (corrupt) => Buffer.from(corrupt).fill(0xff, 6, 10)],
+  ['is empty', () => Buffer.alloc(0)],
+])("uses a loose file for the only segment if the backup's own file %s", async (_, own) => {
+  const top = backupWithLooseFile(own(cluster.corrupt), INTACT);
+  const { exitCode, stderr } = await run(top, '--segment', SEGMENT);
+  expect(exitCode).toBe(0);
+  expect(stderr).not.toContain('ignored');
+  expectLogs(INTACT);
+});
+
+test.each(['file', 'directory'])(
+  'diagnose uses a donor %s once it is named as the error advises',
+  async (kind) => {
+    const plan = join(tempDirectory(), 'plan.json');
+    const diagnose = (directory: string) => {
+      const path = writeLog(join(tempDirectory(), directory), 50, INTACT);
+      const donor = kind === 'file' ? path : dirname(path);
+      return runInProcess(['diagnose', ...cluster.args, '--plan-out', plan, '--donor', donor]);
+    };
+    const refusal = await diagnose('saved');
+    expect(refusal.exitCode).toBe(2);
+    expect(refusal.stderr.replace(/\s+/g, ' ')).toContain('after its segment (such as');
+
+    expect(await diagnose(SEGMENT)).toMatchObject({ exitCode: 1 });
+    await runInProcess(['apply', plan, ...cluster.args, '--apply', '--yes', ...cluster.quarantine]);
+    expectLogs(INTACT);
+  },
+);
