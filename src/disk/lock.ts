@@ -24,6 +24,9 @@ const LOCK_PREFIX = 'malachi-toolkit.lock.';
 
 export const LOCKED = 'ELOCKED';
 
+/** How a file system without symlinks refuses one: FAT and exFAT, SMB, and FUSE. */
+const NO_SYMLINK_CODES = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS']);
+
 /** The longest expiry that fits in the target: three digits in base 36. */
 const MAX_EXPIRY_MINUTES = 36 ** 3 - 1;
 
@@ -48,7 +51,7 @@ export function lockLogRoot(
   root: string,
   self: LockHolder = currentProcess(disk),
 ): LogRootLock {
-  return takeLock(disk, root, LOCK_PREFIX, self);
+  return takeLock(disk, root, LOCK_PREFIX, self, 'copy the volume to another file system');
 }
 
 export function isLockName(name: string): boolean {
@@ -71,17 +74,26 @@ export function requireUnlocked(disk: Disk, root: string): void {
 
 /** Locks a single file. The lock is stored in the same directory. */
 export function lockFile(disk: Disk, path: string): LogRootLock {
-  return takeLock(disk, dirname(path), `.${basename(path)}.lock.`, currentProcess(disk));
+  const name = basename(path);
+  const elsewhere = `write ${name} to another file system`;
+  return takeLock(disk, dirname(path), `.${name}.lock.`, currentProcess(disk), elsewhere);
 }
 
-function takeLock(disk: Disk, root: string, prefix: string, self: LockHolder): LogRootLock {
+/** @param elsewhere what to do if the file system has no symlinks. */
+function takeLock(
+  disk: Disk,
+  root: string,
+  prefix: string,
+  self: LockHolder,
+  elsewhere: string,
+): LogRootLock {
   const locks = listLocks(disk, root, prefix);
   for (const lock of locks) refuseIfHeld(disk, root, lock, self);
 
   const generation = Math.max(0, ...locks.map((lock) => lock.generation)) + 1;
   const path = join(root, `${prefix}${generation}`);
   const text = formatHolder(self);
-  make(disk, root, text, path);
+  make(disk, root, text, path, elsewhere);
   const others = listLocks(disk, root, prefix).filter((lock) => lock.path !== path);
   try {
     for (const lock of others) refuseIfHeld(disk, root, lock, self);
@@ -114,7 +126,7 @@ function listLocks(disk: Disk, root: string, prefix: string): FoundLock[] {
     .filter(({ generation }) => Number.isSafeInteger(generation));
 }
 
-function make(disk: Disk, root: string, text: string, path: string): void {
+function make(disk: Disk, root: string, text: string, path: string, elsewhere: string): void {
   try {
     disk.symbolicLink(text, path);
   } catch (error) {
@@ -122,7 +134,10 @@ function make(disk: Disk, root: string, text: string, path: string): void {
     if (error.code === 'EEXIST') {
       throw refused(root, 'another run acquired the lock at the same time: run the command again');
     }
-    const advice = SPACE_ADVICE[error.code] ?? 'check that the directory is writable';
+    const advice = NO_SYMLINK_CODES.has(error.code)
+      ? 'the lock is a symbolic link, which FAT, exFAT and some shared folders do not support. ' +
+        `If the directory is writable, ${elsewhere}`
+      : (SPACE_ADVICE[error.code] ?? 'check that the directory is writable');
     throw new LockWriteError(
       error.code,
       root,

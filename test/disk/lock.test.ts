@@ -2,9 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { lockLogRoot } from '../../src/disk/lock.js';
+import { lockFile, lockLogRoot } from '../../src/disk/lock.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
+import { overlay } from '../../src/disk/overlay.js';
 import { currentProcess } from '../../src/disk/process-identity.js';
+import { StorageError } from '../../src/errors.js';
 import { CrashError, FaultyDisk } from '../helpers/disk/faulty-disk.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 import { isLinux, requireLinux } from '../helpers/machine/linux.js';
@@ -202,4 +204,29 @@ test('promises no expiry for an agent that may have been killed', () => {
   const agent = { ...currentProcess(nodeDisk), host: 'container', expirySeconds: 600 };
   lockLogRoot(nodeDisk, root, agent);
   expect(() => lockLogRoot(nodeDisk, root)).toThrow(/remove \S+ if that process has ended$/);
+});
+
+describe('a lock that cannot be created', () => {
+  const failingWith = (code: string) =>
+    overlay(nodeDisk, {
+      symbolicLink: (_, path) => {
+        throw new StorageError(code, path, code);
+      },
+    });
+
+  test.each(['EPERM', 'ENOTSUP', 'ENOSYS'])('reports missing symbolic links after %s', (code) => {
+    const [disk, root] = [failingWith(code), tempDirectory()];
+    expect(() => lockFile(disk, join(root, 'plan.json'))).toThrow(
+      /symbolic link.*write plan\.json to another file system$/,
+    );
+    expect(() => lockLogRoot(disk, root)).toThrow(
+      /symbolic link.*copy the volume to another file system$/,
+    );
+  });
+
+  test.each(['EACCES', 'EROFS'])('reports an unwritable directory after %s', (code) => {
+    expect(() => lockLogRoot(failingWith(code), tempDirectory())).toThrow(
+      'nothing was changed: check that the directory is writable',
+    );
+  });
 });
