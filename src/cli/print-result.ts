@@ -63,7 +63,8 @@ export function streamedResult<Item extends object, End extends object>(
   { head = {}, list, page: textPage, isShown = () => true, exitCodes }: StreamLayout<Item, End>,
 ): Printable<End> {
   return async ({ sink, form, raise }) => {
-    const page = typeof form === 'string' ? new JsonPage(form, head, list) : await textPage(form);
+    const page: Page<Item, End> =
+      typeof form === 'string' ? new JsonPage(form, head, list) : await textPage(form);
     const writer = new ResultWriter(sink);
     try {
       while (!sink.readerGone) {
@@ -75,6 +76,7 @@ export function streamedResult<Item extends object, End extends object>(
         }
         if (exitCodes) raise(exitCodes(value));
         if (isShown(value)) await writer.write(page.item(value));
+        else page.omit?.(value);
       }
       return null;
     } finally {

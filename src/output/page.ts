@@ -4,6 +4,8 @@ import type { Style } from './style.js';
 /** Renders a streamed result as text or JSON. Write each returned string immediately. */
 export interface Page<Item, Rest> {
   item(item: Item): string;
+  /** Receives an item that a filter hides, in place of `item`. */
+  omit?(item: Item): void;
   end(rest: Rest): string;
 }
 

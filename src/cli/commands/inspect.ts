@@ -43,6 +43,8 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
   options: OPTIONS,
   readOnly: { outputs: [] },
   notes: [
+    'inspect does not compare sizes with the metadata or between replicas, so a clean copy can ' +
+      'still be overrun or short. Use diagnose for that.',
     'A file given directly may have any name ending in .log. If the name is not a base ' +
       'offset, the offset of the first record is used.',
     'With --by-topic, a table of topics replaces the table of files, and --json adds "topics". ' +

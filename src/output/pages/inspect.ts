@@ -84,12 +84,21 @@ export class InspectionPage {
     this.#tables = listsFiles ? new RootTables(COLUMNS, (file) => rowOf(file, style), style) : null;
   }
 
-  item(file: FileReport): string {
+  /** A hidden file still decides whether the sizes need a check. */
+  omit(file: FileReport): void {
+    this.#addPlace(file);
+  }
+
+  #addPlace(file: FileReport): void {
     this.#hasSegments ||= parseSegmentName(file.segment) !== null;
     const path = resolve(file.path);
     const copy = dirname(path);
     this.#hasPartialOperand ||= this.#operands.has(path) || this.#operands.has(copy);
     this.#roots.add(dirname(copy));
+  }
+
+  item(file: FileReport): string {
+    this.#addPlace(file);
     if (file.map) this.#mapped.push(file);
     for (const range of file.filled ?? [])
       this.#placeholders.push({ segment: file.segment, ...range });

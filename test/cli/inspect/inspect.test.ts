@@ -271,3 +271,14 @@ test.each(['demo/n1', 'demo/n3', 'demo'])(
     expect(stdout.endsWith(`:\n  ${command}\n`)).toBe(true);
   },
 );
+
+test('--only-findings still says that sizes were not checked if every file is clean', () => {
+  const root = tempDirectory();
+  const path = writeLog(join(root, 'events-r0-s0'), 0, framesOf(0, 3));
+  const { status, stdout } = malachi(['inspect', root, '--only-findings']);
+  expect(status).toBe(0);
+  expect(stdout).toContain('Sealed sizes were not checked');
+  expect(stdout).toContain('malachi diagnose');
+  expect(stdout).not.toContain('events-r0-s0');
+  expect(malachi(['inspect', path, '--only-findings']).stdout).not.toContain('sizes');
+});
