@@ -1,4 +1,5 @@
 import { mayBeNode, type FileHolder, type NamedProcess } from '../disk/file-holders.js';
+import { sharedVolumeWarner } from '../engine/commit/shared-volume.js';
 import { volatileQuarantine } from '../engine/quarantine/quarantine-durability.js';
 import type { RepairListener } from '../operations/repair/repair.js';
 import type { SettleListener } from '../operations/settle/settle.js';
@@ -61,6 +62,11 @@ export function legalHoldWarner({ output }: Context): (topic: string) => void {
   };
 }
 
+/** Returns an `onLocked` listener that warns of log directories on a shared file system. */
+export function sharedVolumeListener({ disk, output }: Context): (root: string) => void {
+  return sharedVolumeWarner(disk, (text) => output.note(text));
+}
+
 /** Connects repair and settle events to the CLI's warnings, progress line and signal handling. */
 export function listenerFor(
   context: Context,
@@ -69,6 +75,7 @@ export function listenerFor(
   return {
     legalHold: legalHoldWarner(context),
     onInterrupt: context.onInterrupt,
+    onLocked: sharedVolumeListener(context),
     unseen: (processes) => warnOfUncheckedProcesses(context, processes),
     reading: (processes) => warnOfReaders(context, processes),
     progress: context.progress(options),

@@ -66,6 +66,8 @@ export interface Disk {
   checkWritable?(path: string): void;
   /** The kind of storage that backs `path`. Used only for warnings. */
   storageKind?(path: string): StorageKind;
+  /** The file system's name if other machines can mount it, such as `NFS`. Used only for warnings. */
+  sharedFileSystem?(path: string): string | null;
 }
 
 /** `container` is an overlay file system, such as the writable layer of a container. */

@@ -22,6 +22,29 @@ const LOCAL_FILE_SYSTEMS = new Set([
   OVERLAY,
 ]);
 
+const SHARED_FILE_SYSTEMS = new Map([
+  [0x6969, 'NFS'],
+  [0x517b, 'SMB'],
+  [0xfe534d42, 'SMB'],
+  [0xff534d42, 'CIFS'],
+  [0x00c36400, 'CephFS'],
+  [0x65735546, 'FUSE'], // GlusterFS, sshfs, virtiofs and others
+  [0x01021997, '9P'],
+  [0x786f4256, 'vboxsf'],
+  [0x01161970, 'GFS2'],
+  [0x7461636f, 'OCFS2'],
+  [0x0bd00bd0, 'Lustre'],
+  [0x47504653, 'GPFS'],
+  [0x19830326, 'BeeGFS'],
+  [0x5346414f, 'AFS'],
+  [0x6b414653, 'AFS'],
+]);
+
+/** Returns the name of a file system that other machines can mount. An unknown type is neither shared nor local. */
+export function sharedFileSystem(path: string): string | null {
+  return SHARED_FILE_SYSTEMS.get(fs.statfsSync(path).type) ?? null;
+}
+
 /** Whether only this kernel uses the file system, so no other machine can have its files open. */
 export function isLocalFileSystem(path: string): boolean {
   return LOCAL_FILE_SYSTEMS.has(fs.statfsSync(path).type);

@@ -13,7 +13,7 @@ import type {
   OpenFileCheck,
   HeldBy,
 } from './disk.js';
-import { isLocalFileSystem, storageKind, usableBlocks } from './file-systems.js';
+import { isLocalFileSystem, sharedFileSystem, storageKind, usableBlocks } from './file-systems.js';
 import { askInterpreter, childProcess } from './interpreter.js';
 
 const { O_RDONLY, O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
@@ -76,6 +76,7 @@ const systemDisk: Disk = {
     withStorageError(path, () =>
       fs.accessSync(path, fs.statSync(path).isDirectory() ? W_OK | X_OK : W_OK),
     ),
+  sharedFileSystem: (path) => withStorageError(path, () => sharedFileSystem(path)),
   storageKind: (path) => withStorageError(path, () => storageKind(path)),
   // The interpreter keeps the working directory in which it was started.
   whoHolds: (paths, by) =>

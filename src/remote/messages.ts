@@ -505,9 +505,13 @@ export const requestHead = v.object({
   body: v.unknown(),
 });
 
+/** For the operator, whether or not the call succeeded. */
+const callWarnings = v.optional(v.array(v.string()));
+
 export const responseHead = v.union([
   v.object({
     error: v.object({ code: v.string(), message: v.string(), exitCode: v.picklist([2, 3, 4]) }),
+    warnings: callWarnings,
   }),
-  v.object({ result: v.unknown() }),
+  v.object({ result: v.unknown(), warnings: callWarnings }),
 ]);

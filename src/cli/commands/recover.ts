@@ -1,6 +1,7 @@
 import { Argument } from 'commander';
 import { count } from '../../output/words.js';
 import { streamedResult } from '../print-result.js';
+import { sharedVolumeListener } from '../change-warnings.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
@@ -76,6 +77,7 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
     rules: options.release ?? undefined,
     assumeUnused: options.yes,
     onInterrupt: context.onInterrupt,
+    onLocked: sharedVolumeListener(context),
   };
   const { disk, runner } = await readerFor(context, options);
   await confirmAndRun(context, options, {

@@ -1,6 +1,7 @@
 import { Argument } from 'commander';
 import { count } from '../../output/words.js';
 import { completeResult } from '../print-result.js';
+import { sharedVolumeListener } from '../change-warnings.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { applyOptions } from '../options/changing.js';
@@ -57,6 +58,7 @@ async function runReindex(context: Context, options: Options, paths: string[]): 
     ignoreFormat: options.ignoreFormat,
     assumeUnused: options.yes,
     onInterrupt: context.onInterrupt,
+    onLocked: sharedVolumeListener(context),
     progress,
   };
   await confirmAndRun(context, options, {

@@ -2,6 +2,7 @@ import { basename, extname } from 'node:path';
 import { Argument } from 'commander';
 import { InvalidInputError } from '../../errors.js';
 import { completeResult } from '../print-result.js';
+import { sharedVolumeListener } from '../change-warnings.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import { remoteNodesError } from '../cluster-file.js';
 import { statOf, type Context } from '../context.js';
@@ -94,6 +95,7 @@ async function runRestore(context: Context, options: Options): Promise<void> {
     runs: options.runs,
     ignoreFormat: options.ignoreFormat,
     assumeUnused: options.yes,
+    onLocked: sharedVolumeListener(context),
     knownNodes: options.cluster.knownNodes,
     record: startRun(context, options.cluster, { nodes: options.nodes }).record,
     progress: context.progress(options),

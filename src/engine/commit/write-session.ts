@@ -47,8 +47,13 @@ export interface SessionOptions {
   readonly checksPlan?: true;
 }
 
+export interface LockListener {
+  /** Receives each log directory that was locked for a change, with symlinks resolved. */
+  readonly onLocked?: ((root: string) => void) | undefined;
+}
+
 /** The caller's side of a session. */
-export interface SessionListener {
+export interface SessionListener extends LockListener {
   /** Needed unless the session ends before the event loop runs again. */
   readonly onInterrupt?: OnInterrupt;
   /** Recorded in the locks of an agent, which releases them after this much silence. */
@@ -151,7 +156,9 @@ export class WriteSession {
       orError(() => {
         this.#requireFormat(root);
         const holder = { ...currentProcess(disk), expirySeconds: this.#listener.lockExpirySeconds };
-        return new LockedVolume(root, lockLogRoot(disk, root, holder), this.#options.assumeUnused);
+        const lock = lockLogRoot(disk, root, holder);
+        this.#listener.onLocked?.(root);
+        return new LockedVolume(root, lock, this.#options.assumeUnused);
       });
     this.#volumes.set(root, locked);
     if (locked instanceof MalachiError) throw locked;

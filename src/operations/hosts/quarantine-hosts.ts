@@ -132,7 +132,12 @@ export const restoreProcedure: Procedure<InQuarantine<RestoreOptions>, RestoreRe
     const roots = findUsedRoots(agent.disk, ownPath(agent));
     const knownNodes = roots.map((root) => ({ ...volumeOf(agent), root }));
     return withPreview(input, (preview) =>
-      restoreEntries(agent.disk, [input.path], { ...input, knownNodes, preview }),
+      restoreEntries(agent.disk, [input.path], {
+        ...input,
+        knownNodes,
+        preview,
+        onLocked: agent.onLocked,
+      }),
     );
   },
 };

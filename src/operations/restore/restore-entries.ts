@@ -15,7 +15,7 @@ import { forecastObstacles } from '../../engine/commit/forecast.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import type { SpaceNeed } from '../../engine/commit/space.js';
 import { clearTemporaryFiles } from '../../engine/commit/temporary-files.js';
-import { WriteSession } from '../../engine/commit/write-session.js';
+import { WriteSession, type LockListener } from '../../engine/commit/write-session.js';
 import { checkFormat, logRootOfCopy, isMounted } from '../../engine/copies/log-root.js';
 import { directoriesIn } from '../../engine/copies/roots-below.js';
 import {
@@ -64,7 +64,8 @@ export interface RestoreResult {
   readonly errors: readonly Problem[];
 }
 
-export interface RestoreEntriesOptions extends WriteOptions, RelocateOptions, Previewed {
+export interface RestoreEntriesOptions
+  extends WriteOptions, RelocateOptions, Previewed, LockListener {
   /** Also accept log directories with an unsupported `malachi.format`. */
   readonly ignoreFormat?: boolean;
   /** Restore only these runs. Every path must then be a quarantine. */
@@ -270,7 +271,7 @@ function restoreOne(
   requireCopy(disk, manifest);
   const logRoot = logRootOfCopy(directory);
   if (options.ignoreFormat !== true) checkFormat(disk, logRoot);
-  const session = new WriteSession(disk, options);
+  const session = new WriteSession(disk, options, options);
   try {
     const writes = options.apply && (pathExists(disk, directory) || leavesNothing(manifest));
     const volume = writes

@@ -2,6 +2,7 @@ import pLimit from 'p-limit';
 import { itemAt, sumOf } from '../../basics/lists.js';
 import type { HostAccess } from '../../control-plane/cluster-file.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
+import { sharedVolumeWarner } from '../../engine/commit/shared-volume.js';
 import { RaftReplays } from '../../engine/raft/raft-replays.js';
 import { autoRunner } from '../../engine/runtime/auto-runner.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
@@ -190,6 +191,7 @@ export function localHost(
   const counter = sharedProgress(advance, (total) => host.onTotal?.(total));
   const runner = autoRunner(disk, jobs, counter);
   const locks: Agent['locks'] = new Map();
+  const onLocked = sharedVolumeWarner(disk, controller.note);
   const agentOf = ({ send, receive }: Transfer = {}): Agent => {
     const blocks = send?.[Symbol.asyncIterator]();
     return {
@@ -200,6 +202,7 @@ export function localHost(
       locks,
       replays,
       onInterrupt,
+      onLocked,
       advance,
       send: async (bytes) => {
         await receive?.(bytes);
