@@ -1,6 +1,6 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { isStorageError, orNull, unlessMissing } from '../errors.js';
-import { isShardName } from '../format/layout/names.js';
+import { isShardName, RAFT_DIRECTORY_NAMES } from '../format/layout/names.js';
 import type { Disk, FileStat, OpenFileCheck } from './disk.js';
 import type { WatchedFiles } from './watched-files.js';
 
@@ -9,8 +9,6 @@ import type { WatchedFiles } from './watched-files.js';
  * write-ahead log open for writing: `ra/<node name>/<number>.wal`, beside the log directory.
  */
 
-/** The name in the server's deployment templates, and the server's default name. */
-export const RAFT_DIRECTORY_NAMES = ['ra', 'malachi_ra'];
 const WAL_SUFFIX = '.wal';
 
 /** Lists the possible Raft directories. If `root` is a symbolic link, both of its ends count. */

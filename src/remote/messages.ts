@@ -327,7 +327,10 @@ const foundVolume: v.GenericSchema<unknown, FoundVolume> = v.object({
   interruption: v.exactOptional(v.string()),
   directoryNames: v.pipe(v.array(nodeName), v.maxLength(4)),
   hostname: nodeName,
-  otherRoots: v.exactOptional(v.array(v.string())),
+  ...v.entriesFromList(
+    ['otherRoots', 'otherRaft', 'ignored'],
+    v.exactOptional(v.array(v.string())),
+  ),
   obstacle: v.nullable(v.string()),
 });
 

@@ -22,6 +22,7 @@ import type { DumpedRecords } from '../../operations/dump/dump-file.js';
 import type { DumpScope } from '../../operations/dump/select-files.js';
 import type { RenderCall } from '../../output/salvage-line.js';
 import { VALUE_FORMS } from '../../format/frame/record-json.js';
+import { surveyOperands } from '../path-notes.js';
 
 const OPTIONS = {
   ...PROGRESS_OPTIONS,
@@ -138,7 +139,7 @@ async function runDump(context: Context, options: Options, paths: string[]): Pro
   }
   for (const gap of end.gaps) output.error(gapLine(gap));
   reportProblems(context, end.errors);
-  for (const note of pages.topicNotes(source.scope)) output.note(note);
+  for (const note of pages.scopeNotes(source.scope)) output.note(note);
   if (isSearch && source.hasFiles && pages.isIncomplete(end)) output.note(pages.INCOMPLETE_SEARCH);
 }
 
@@ -157,6 +158,7 @@ async function localSource(
 ): Promise<RecordSource> {
   const { selectFiles } = await import('../../operations/dump/select-files.js');
   const { dumpSteps, forEachGroup } = await import('../../operations/dump/dump.js');
+  surveyOperands(context, [path]);
   const scope = selectFiles(context.disk, path, options);
   const steps = dumpSteps(context.disk, scope.files, {
     ...options,

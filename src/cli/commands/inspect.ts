@@ -12,6 +12,7 @@ import { HOST_OPTIONS } from '../options/hosts.js';
 import { NODES } from '../options/nodes.js';
 import { hasRemotePath, openPlaces, requirePaths } from '../places.js';
 import { flagOption } from '../options/kinds.js';
+import { surveyOperands } from '../path-notes.js';
 
 const OPTIONS = {
   map: flagOption(
@@ -97,11 +98,11 @@ async function startInspection(context: Context, options: Options, paths: readon
   if (!hasRemotePath(context, options.cluster, paths)) {
     const { inspectStream } = await import('../../operations/inspect/inspect.js');
     const all = [...paths, ...nodes.map(({ root }) => root)];
-    const { hasRaftState } = await import('../../engine/copies/find-volumes.js');
+    const { places } = surveyOperands(context, all);
     // A cluster file can name the metadata.
     const lacksMetadata =
       !context.call.options?.some(({ cluster }) => cluster) &&
-      !all.some((path) => hasRaftState(context.disk, path));
+      places.every(({ owner }) => owner === null);
     return {
       stream: inspectStream(context.disk, all, request, context.runner(options)),
       lacksMetadata,

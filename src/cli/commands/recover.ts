@@ -15,6 +15,7 @@ import { flagOption } from '../options/kinds.js';
 import { maxRateOption, readerFor } from '../paced-reader.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { startRun } from '../quarantine/start-run.js';
+import { checkPathsToChange } from '../path-notes.js';
 
 const OPTIONS = {
   ...applyOptions('change the files'),
@@ -79,6 +80,7 @@ async function runRecover(context: Context, options: Options, paths: string[]): 
     onInterrupt: context.onInterrupt,
     onLocked: sharedVolumeListener(context),
   };
+  checkPathsToChange(context, paths);
   const { disk, runner } = await readerFor(context, options);
   await confirmAndRun(context, options, {
     currentRun,

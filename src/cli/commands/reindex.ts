@@ -9,6 +9,7 @@ import { IGNORE_FORMAT, PROGRESS_OPTIONS } from '../options/common.js';
 import { parsedOption } from '../options/kinds.js';
 import { integerParser } from '../options/parsers.js';
 import { confirmAndRun } from '../confirm-and-run.js';
+import { checkPathsToChange } from '../path-notes.js';
 
 const OPTIONS = {
   ...applyOptions('write the indexes'),
@@ -52,6 +53,7 @@ export const reindexCommand: CommandSpec<typeof OPTIONS> = {
 async function runReindex(context: Context, options: Options, paths: string[]): Promise<void> {
   const { reindex } = await import('../../operations/reindex/reindex.js');
   const { renderReindex } = await import('../../output/pages/reindex.js');
+  checkPathsToChange(context, paths);
   const progress = context.progress(options);
   const request = {
     indexInterval: options.indexInterval,

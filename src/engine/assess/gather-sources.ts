@@ -11,7 +11,7 @@ import {
 import type { Catalogue, CatalogueFile, Run } from '../../policy/runs/catalogue.js';
 import type { CopyToRepair } from '../../policy/repair/plan-repair.js';
 import { requireChangeable } from '../copies/copy-directory.js';
-import { isOrphanedSidecar, type CopyFiles } from '../copies/copy-files.js';
+import { isMissingLog, type CopyFiles } from '../copies/copy-files.js';
 import { requireNotInterrupted } from '../copies/copy-targets.js';
 import { readSettled } from '../copies/settled-marker.js';
 import type { CopiesRead, ReadCopy } from '../reading/read-copies.js';
@@ -114,7 +114,7 @@ function addCopy(
   const { directory, readError } = copy;
   const owner = sourceFor(copy);
   // A log file with an invalid name is not read, so it could contain any record.
-  const isListed = reading?.listing?.problems.every(isOrphanedSidecar) === true;
+  const isListed = reading?.listing?.problems.every(isMissingLog) === true;
   if (reading ? reading.failures.length > 0 || !isListed : readError) builder.unread.push(owner);
   const nothing = { source: null, ...NO_MARKERS };
   if (!reading) return { ...nothing, problem: readError };

@@ -3,29 +3,27 @@ import { hostname } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { isNodeName } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
-import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { InvalidInputError, hasCode, isStorageError, orNull, unlessMissing } from '../../errors.js';
-import { LOG_DIRECTORY } from '../../format/layout/names.js';
-import { NO_VOLUME, type FoundVolume } from '../../policy/naming/name-volumes.js';
+import { LOG_DIRECTORY, RAFT_DIRECTORY_NAMES } from '../../format/layout/names.js';
+import type { FoundVolume } from '../../policy/naming/name-volumes.js';
 import { requireNoArchive } from '../archive/archive-kind.js';
-import {
-  BEFORE_RESTORE,
-  findVolumes,
-  hasLogName,
-  namesIn,
-  otherLogRoots,
-} from '../copies/find-volumes.js';
+import { findVolumes, hasLogName, namesIn, kindAt } from '../copies/find-volumes.js';
 import { interruptedPlanOn, raftEntriesAt, readPlanMarker } from '../copies/plan-traces.js';
-import { looksLikeLogRoot } from '../copies/roots-below.js';
 import { readNode } from '../raft/node-directory.js';
 import { reportRaftNode } from '../raft/node-report.js';
 import { describeMembers, marksIn } from '../raft/sibling-directories.js';
 import { nodeOfVolume, raftDirectoriesOn } from './volumes.js';
+import { BEFORE_RESTORE } from '../../policy/naming/classify-directory.js';
+import { NO_VOLUME, otherRaftDirectories } from '../../policy/naming/layout.js';
 
-/** @throws InvalidInputError if the target is not a directory. */
+/** @throws InvalidInputError if the target is not a directory, or a node's directory is in doubt. */
 export function describeTarget(disk: Disk, target: string): FoundVolume[] {
   requireDirectory(disk, target);
-  return findVolumes(disk, target).map(({ path, root, hasLog }) => {
+  const { volumes, ignored } = findVolumes(disk, target);
+  return volumes.map((volume, at) => {
+    const { hasLog, doubt } = volume;
+    if (doubt !== null) throw new InvalidInputError(doubt);
+    const [path, root] = [volume.directory.path, volume.root.path];
     const [isNested, isBare] = [path !== target, path === root];
     const real = orNull(() => disk.realPath(path), isStorageError) ?? resolve(path);
     const names = [resolve(path), real].flatMap((one) =>
@@ -50,7 +48,9 @@ export function describeTarget(disk: Disk, target: string): FoundVolume[] {
         (name) => name !== LOG_DIRECTORY && isNodeName(name),
       ),
       hostname: hostname(),
-      otherRoots: hasLog ? [] : otherLogRoots(disk, path),
+      otherRoots: volume.otherRoots.map((one) => one.path),
+      otherRaft: otherRaftDirectories(volume).map((one) => one.path),
+      ignored: at === 0 ? ignored : [],
       obstacle: hasLog ? null : obstacleOf(disk, root, owner, isNested),
     };
   });
@@ -128,7 +128,7 @@ function enclosingVolume(disk: Disk, path: string): string | null {
   const real = orNull(() => disk.realPath(path), isStorageError) ?? resolve(path);
   for (let child = real; child !== dirname(child); child = dirname(child)) {
     const parent = dirname(child);
-    if (nodeOfVolume(disk, parent) !== null || looksLikeLogRoot(disk, join(parent, LOG_DIRECTORY)))
+    if (nodeOfVolume(disk, parent) !== null || kindAt(disk, join(parent, LOG_DIRECTORY)) === 'log')
       return parent;
   }
   return null;

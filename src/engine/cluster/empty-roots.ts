@@ -3,7 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { MalachiError } from '../../errors.js';
 import { FORMAT_MARKER } from '../../format/layout/names.js';
-import { holdsCopy } from '../copies/roots-below.js';
+import { holdsCopy } from '../copies/root-listing.js';
 import type { NodeRoot } from './nodes.js';
 
 /**

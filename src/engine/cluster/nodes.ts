@@ -2,21 +2,22 @@
  * The cluster/ module validates the inputs that describe a cluster: node names, log directories and
  * metadata. It rejects mistakes that would make copies look missing or duplicated.
  */
-import { resolve, basename, dirname, join } from 'node:path';
+import { resolve, basename, dirname } from 'node:path';
 import { isNodeName } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
-import { InvalidInputError, isMissing, StorageError } from '../../errors.js';
-import { FORMAT_MARKER, isShardName, parseSegmentName } from '../../format/layout/names.js';
-import { hasLogName } from '../copies/find-volumes.js';
+import { InvalidInputError, isMissing, isStorageError, orNull } from '../../errors.js';
+import { isShardName, isSegmentName } from '../../format/layout/names.js';
+import { hasLogName, listingOf } from '../copies/find-volumes.js';
 import { checkFormat, logRootOfCopy } from '../copies/log-root.js';
-import {
-  holdsCopy,
-  isCopyDirectory,
-  logRootsBelow,
-  looksLikeLogRoot,
-} from '../copies/roots-below.js';
 import { requireOneCluster } from './one-cluster.js';
+import {
+  hasSegments,
+  logDirectoryOf,
+  hasLogFiles,
+  hasMarker,
+} from '../../policy/naming/classify-directory.js';
+import { layoutOf } from '../../policy/naming/layout.js';
 
 /** A node's name and the path of its log directory. */
 export interface NodeRoot {
@@ -122,37 +123,29 @@ function directoryIdentity(disk: Disk, root: string): string {
  * @throws InvalidInputError with the correct path.
  */
 function requireRootLevel(disk: Disk, root: string, allowShards: boolean): void {
-  const complaint = orNothing(() => wrongLevel(disk, root, allowShards));
+  // Storage errors are reported when the copies are read.
+  const complaint = orNull(() => wrongLevel(disk, root, allowShards), isStorageError);
   if (complaint !== null) throw new InvalidInputError(complaint);
 }
 
 function wrongLevel(disk: Disk, root: string, allowShards: boolean): string | null {
-  if (pathExists(disk, join(root, FORMAT_MARKER)) && looksLikeLogRoot(disk, root)) return null;
-  const entries = disk.readDirectory(root);
   const realPath = disk.realPath(root);
-  const name = basename(realPath);
-  const isShard = isShardName(name);
-  if (isShard && allowShards) return null;
-  const isCopy =
-    parseSegmentName(name) !== null ||
-    (entries.length > 0 && isCopyDirectory(disk, realPath, entries));
+  const directory = {
+    ...listingOf(disk, root, disk.readDirectory(root)),
+    name: basename(realPath),
+  };
+  const { kind, volumes } = layoutOf(directory);
+  const isShard = isShardName(directory.name) && !hasMarker(directory);
+  if (isShard ? allowShards : logDirectoryOf(directory) === directory) return null;
+  const isCopy = kind === 'copy' && (isSegmentName(directory.name) || hasLogFiles(directory));
   if (isShard || isCopy) {
     // The parent of a symlink or of "." can only be derived from the resolved path.
-    const logRoot = logRootOfCopy(basename(root) === name ? root : realPath);
+    const logRoot = logRootOfCopy(basename(root) === directory.name ? root : realPath);
     return `${root} is a ${isShard ? 'shard' : 'segment'} directory, not a log directory: expected ${logRoot}`;
   }
-  const [below] = holdsCopy(disk, root) ? [] : logRootsBelow(disk, root);
-  return below === undefined
+  // The operator has named the directory, so its own segments are not taken for saved ones.
+  const below = volumes.find(({ hasLog }) => hasLog);
+  return below === undefined || (kind === 'parent' && hasSegments(directory))
     ? null
-    : `${root}: expected the log directory of one node, found log directories in it, such as ${below}`;
-}
-
-/** Ignores storage errors. They are reported when the copies are read. */
-function orNothing<T>(use: () => T): T | null {
-  try {
-    return use();
-  } catch (error) {
-    if (error instanceof StorageError) return null;
-    throw error;
-  }
+    : `${root}: expected the log directory of one node, found log directories in it, such as ${below.root.path}`;
 }

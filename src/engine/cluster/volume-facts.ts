@@ -1,7 +1,6 @@
 /* Describes one node's volume, for the comparison in `policy/start/assess-volumes.ts`. */
 import { basename, join, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { hasCode, isStorageError, orNull, unlessMissing } from '../../errors.js';
 import {
   CLUSTER_MARKER,
@@ -12,6 +11,7 @@ import {
   parseCopyFileName,
   parseSegmentName,
   rangeKey,
+  RAFT_DIRECTORY_NAMES,
 } from '../../format/layout/names.js';
 import {
   ROOT_USER,
@@ -20,7 +20,7 @@ import {
   type VolumeFacts,
 } from '../../policy/start/assess-volumes.js';
 import { hasLogName, namesIn } from '../copies/find-volumes.js';
-import { holdsCopy } from '../copies/roots-below.js';
+import { holdsCopy } from '../copies/root-listing.js';
 import { ownRaftDirectories } from '../raft/raft-sources.js';
 import type { NodeRoot } from './nodes.js';
 import { readClusterIdentity } from './one-cluster.js';

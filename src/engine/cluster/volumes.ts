@@ -1,11 +1,12 @@
 /* Finds the node that a volume's Raft directory names. */
 import { basename, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { nodeDirectoriesIn } from '../raft/sibling-directories.js';
 import type { NodeRoot } from './nodes.js';
 import { findVolumes, hasLogName } from '../copies/find-volumes.js';
 import { InvalidInputError } from '../../errors.js';
+import { RAFT_DIRECTORY_NAMES } from '../../format/layout/names.js';
+import { isUsed } from '../../policy/naming/layout.js';
 
 export function raftDirectoriesOn(disk: Disk, volume: string): string[] {
   return RAFT_DIRECTORY_NAMES.flatMap((name) => nodeDirectoriesIn(disk, join(volume, name)).nodes);
@@ -53,7 +54,5 @@ export function foreignVolumeWarnings(disk: Disk, nodes: readonly NodeRoot[]): s
 
 /** The log directories at a path, including those of volumes that have only Raft state. */
 export function findUsedRoots(disk: Disk, path: string): string[] {
-  return findVolumes(disk, path).flatMap(({ path: volume, root, hasLog }) =>
-    hasLog || nodeOfVolume(disk, volume) !== null ? root : [],
-  );
+  return findVolumes(disk, path).volumes.flatMap((one) => (isUsed(one) ? one.root.path : []));
 }

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { sumOf } from '../../basics/lists.js';
 import { childPath } from '../../basics/paths.js';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
@@ -50,7 +51,7 @@ export interface CopyFiles {
   readonly settledMarker: boolean;
   /** The command that was interrupted while changing the copy, if any. */
   readonly unfinished: string | null;
-  /** Misnamed log files, and sidecars or markers whose log file is missing. */
+  /** Misnamed log files, and signs of a missing log file. */
   readonly problems: readonly Problem[];
   /** The paths to pass to `checkStrayFiles`. */
   readonly strayPaths: readonly string[];
@@ -93,6 +94,8 @@ export function listCopyFiles(
       manifested: names.has(stem + MANIFEST_SUFFIX),
     });
   }
+  const inner = logFiles.length === 0 && entries.find(({ name }) => name === basename(path));
+  if (inner && inner.kind !== 'file') problems.push(nestedCopyProblem(path));
   return {
     path,
     entries: entries.filter(
@@ -145,7 +148,14 @@ function orphanedSidecarProblem(path: string, log: string): Problem {
   return { path, code: 'ENOLOG', message, exitCode: 1 };
 }
 
-/** Whether the problem is an orphaned sidecar or marker. The rest of the copy is still readable. */
-export function isOrphanedSidecar({ code }: Problem): boolean {
+/** `cp -r SAVED EXISTING` puts the saved copy inside the existing one, where no node reads it. */
+function nestedCopyProblem(copy: string): Problem {
+  const path = childPath(copy, basename(copy));
+  const message = `${path}: expected log files in ${copy}, found a directory of the same name. Move its files up, or pass it as --donor`;
+  return { path, code: 'ENOLOG', message, exitCode: 1 };
+}
+
+/** Whether the problem is only that log files are missing. The rest of the copy is still readable. */
+export function isMissingLog({ code }: Problem): boolean {
   return code === 'ENOLOG';
 }

@@ -25,13 +25,14 @@ import { ignoredPaths } from '../../policy/model/stray-file.js';
 import type { Job } from '../runtime/job-queue.js';
 import { orProblem, toProblem, type Problem } from '../runtime/problem.js';
 import { listCopyFiles, type CopyFiles, type LogFile } from './copy-files.js';
-import { findLogRoots } from './find-volumes.js';
 import { checkFormat, logRootOfCopy } from './log-root.js';
 import { interruptedPlanOn } from './plan-traces.js';
 import { copyFilesBelow } from './root-listing.js';
-import { hasFormatMarker, isCopyDirectory, looksLikeLogRoot } from './roots-below.js';
 import { readSettled } from './settled-marker.js';
 import { checkStrayFiles, strayFileProblems } from './stray-files.js';
+import { listingOf } from './find-volumes.js';
+import { findLogRoots, skippedVolume } from './find-log-roots.js';
+import { findLogFiles } from '../../policy/naming/layout.js';
 
 /** A log file without sidecars and markers. */
 export const NO_SIDECARS = { sealed: false, indexed: false, manifested: false };
@@ -54,8 +55,8 @@ export interface Targets {
   readonly files: Iterable<FileTarget>;
   /** Complete only after `files` has been consumed. */
   readonly problems: readonly Problem[];
-  /** Files that are named after a base offset, but are in no copy. Complete together with `problems`. */
-  readonly looseFiles: ReadonlySet<string>;
+  /** Saved files, copies and backups that are in no live copy. Complete together with `problems`. */
+  readonly ignored: ReadonlySet<string>;
 }
 
 export interface TargetOptions {
@@ -73,7 +74,7 @@ export function resolveTargets(
   options: TargetOptions,
 ): Targets {
   const problems: Problem[] = [];
-  const looseFiles = new Set<string>();
+  const ignored = new Set<string>();
   const places = new Set(paths.map((path) => resolve(path)));
   const sources = paths.flatMap((path): OrderedSource<FileTarget>[] => {
     const kind = orProblem(path, problems, () => kindOf(disk, path));
@@ -81,18 +82,18 @@ export function resolveTargets(
     // Skip a file if its directory was also given, so that it is checked with its siblings.
     if (kind !== 'directory' && isBelow(path, places)) return [];
     const isDirectory = kind === 'directory';
-    const list = isDirectory ? targetsBelow : loneTarget;
+    const list = isDirectory ? directoryTargets : loneTarget;
     // Normalise the prefix the same way that join() normalises the paths under it.
     const front = isDirectory ? join(path, '_').slice(0, -1) : path;
     return [
       {
         lowerBound: front,
-        files: untilProblem(path, problems, list(disk, path, options, problems, looseFiles)),
+        files: untilProblem(path, problems, list(disk, path, options, problems, ignored)),
       },
     ];
   });
   const targets = inPathOrder(sources);
-  return { files: overlap(paths) ? uniqueByPath(targets) : targets, problems, looseFiles };
+  return { files: overlap(paths) ? uniqueByPath(targets) : targets, problems, ignored };
 }
 
 /** Whether one of the directories already covers this log file. */
@@ -125,38 +126,62 @@ function* loneTarget(
   yield { ...target, alone: true };
 }
 
+/** Reports a directory in which nothing was read, although it has log files. */
+function* directoryTargets(
+  disk: Disk,
+  path: string,
+  options: TargetOptions,
+  problems: Problem[],
+  ignored: Set<string>,
+): Generator<FileTarget> {
+  let isEmpty = true;
+  for (const target of targetsBelow(disk, path, options, problems, ignored)) {
+    isEmpty = false;
+    yield target;
+  }
+  const isReported = () => problems.some((one) => isInside(one.path, path));
+  const unread = isEmpty && !isReported() && findLogFiles(listingOf(disk, path));
+  if (unread) problems.push(skippedVolume(path, path, [unread.path]));
+}
+
+function isInside(path: string, directory: string): boolean {
+  return `${resolve(path)}/`.startsWith(join(resolve(directory), '/'));
+}
+
 function* targetsBelow(
   disk: Disk,
   path: string,
   { ignoreFormat = false }: TargetOptions,
   problems: Problem[],
-  looseFiles: Set<string>,
+  passedOver: Set<string>,
 ): Generator<FileTarget> {
   const entries = disk.readDirectory(path);
   const absolute = resolve(path);
   const name = basename(absolute);
-  const isRoot = looksLikeLogRoot(disk, path, entries);
-  if (isCopyDirectory(disk, path, entries) && !(isRoot && hasFormatMarker(entries))) {
+  const { kind, roots, skipped, ignored } = findLogRoots(listingOf(disk, path, entries));
+  if (kind === 'copy') {
     if (!ignoreFormat) checkFormat(disk, logRootOfCopy(absolute));
     yield* targetsOf(disk, listCopyFiles(disk, path, entries), name, problems);
     return;
   }
   if (!ignoreFormat) checkFormat(disk, isShardName(name) ? dirname(absolute) : path);
   const problemsBefore = problems.length;
-  const { roots, skipped } = isRoot ? { roots: [], skipped: [] } : findLogRoots(disk, path);
+  const elsewhere = new Set([...roots, ...ignored]);
+  const ownEntries =
+    elsewhere.size > 0 ? entries.filter((one) => !elsewhere.has(join(path, one.name))) : entries;
+  for (const one of ignored) passedOver.add(one);
   let hasCopies = false;
   const ownCopies = function* (): Generator<FileTarget> {
-    for (const copy of copyFilesBelow(disk, path, problems, entries)) {
-      if (roots.includes(copy.path)) continue;
+    for (const copy of copyFilesBelow(disk, path, problems, ownEntries)) {
       hasCopies = true;
       yield* targetsOf(disk, copy, basename(copy.path), problems);
     }
   };
-  // A folder of saved log files can be beside the volumes, so both are read.
+  // A folder of log files can be beside log directories, so both are read.
   yield* inPathOrder([
     { lowerBound: '', files: ownCopies() },
     ...roots.map((root) => {
-      const files = targetsBelow(disk, root, { ignoreFormat }, problems, looseFiles);
+      const files = targetsBelow(disk, root, { ignoreFormat }, problems, passedOver);
       return { lowerBound: `${root}/`, files: untilProblem(root, problems, files) };
     }),
   ]);
@@ -164,9 +189,10 @@ function* targetsBelow(
     .slice(problemsBefore)
     .some(({ path }) => isCopyName(basename(path)));
   if (roots.length > 0) problems.push(...skipped);
-  else if (isRoot || hasCopies || hasUnlistedCopy) {
+  else if (kind === 'log' || hasCopies || hasUnlistedCopy) {
     const interrupted = interruptedPlanOn(disk, { root: path });
     if (interrupted) problems.push(interrupted);
+    problems.push(...skipped.filter(({ exitCode }) => exitCode === 2));
   } else {
     const strays = listCopyFiles(disk, path, entries);
     if (
@@ -178,13 +204,13 @@ function* targetsBelow(
           `${path}: expected a segment directory, a log directory or a parent of log directories, found none`,
       );
     problems.push(...skipped);
-    yield* targetsOf(disk, strays, name, problems);
+    if (kind === 'other') yield* targetsOf(disk, strays, name, problems);
     return;
   }
   for (const directory of new Set([path, ...roots.map((root) => dirname(root))]))
     for (const entry of directory === path ? entries : disk.readDirectory(directory))
       if (entry.kind === 'file' && logNameIn(entry.name) !== null)
-        looseFiles.add(join(directory, entry.name));
+        passedOver.add(join(directory, entry.name));
 }
 
 function* targetsOf(

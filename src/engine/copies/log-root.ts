@@ -13,7 +13,7 @@ import {
 import { FORMAT_MARKER, isShardName, mayHoldCopies } from '../../format/layout/names.js';
 import type { Problem } from '../runtime/problem.js';
 import { MARKER_LIMIT_BYTES, bootProblem } from './boot-markers.js';
-import { isAboveLogRoot } from './roots-below.js';
+import { isAboveLogRoot } from './find-volumes.js';
 
 export interface FormatMarker {
   readonly path: string;

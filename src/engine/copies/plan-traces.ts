@@ -4,13 +4,13 @@ import { parseJson } from '../../control-plane/json-node.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
 import { readSmallFile } from '../../disk/file-source.js';
-import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { RefusedError, isExpected, isStorageError, orNull } from '../../errors.js';
 import type { PlanMarker, RaftEntry } from '../../policy/plan/interrupted-plan.js';
 import { oneOf } from '../runtime/json-fields.js';
 import type { Problem } from '../runtime/problem.js';
 import { schemaOf } from '../../basics/json-output.js';
 import { heldLocks } from './held-locks.js';
+import { RAFT_DIRECTORY_NAMES } from '../../format/layout/names.js';
 
 /** In the log directory, where a node ignores it. */
 export const PLAN_MARKER = '.malachi-plan';

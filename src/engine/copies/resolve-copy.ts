@@ -14,7 +14,7 @@ import {
   type FileTarget,
   type TargetOptions,
 } from './file-targets.js';
-import { isAboveLogRoot } from './roots-below.js';
+import { isAboveLogRoot } from './find-volumes.js';
 
 export interface CopyTargets {
   readonly files: readonly FileTarget[];
@@ -24,6 +24,8 @@ export interface CopyTargets {
 export interface PathTargets extends CopyTargets {
   /** The files are in subdirectories of the path. */
   readonly isLogDirectory: boolean;
+  /** Saved files, copies and backups that are in no live copy. */
+  readonly ignored?: readonly string[];
 }
 
 /** Resolves a directory, a quarantine, or a single file with any name, to its log files in path order. */
@@ -40,7 +42,7 @@ export function resolvePath(disk: Disk, path: string, options: TargetOptions): P
     const filePath = resolve(file.path);
     return filePath !== absolute && dirname(filePath) !== absolute;
   });
-  return { files, problems: targets.problems, isLogDirectory };
+  return { files, problems: targets.problems, isLogDirectory, ignored: [...targets.ignored] };
 }
 
 /**
@@ -68,7 +70,7 @@ function backupsAt(disk: Disk, path: string): PathTargets | null {
   const isOneEntry =
     names.length > 0 && (isEntryName(basename(resolve(path))) || names.some(isLogBackupName));
   const isQuarantine = names.some((name) => isEntryName(name) || isPlanDirectory(name));
-  if (!isQuarantine && (!isOneEntry || isAboveLogRoot(disk, path, entries))) return null;
+  if (!isQuarantine && (!isOneEntry || isAboveLogRoot(disk, path))) return null;
   const files = (isOneEntry ? [path] : entriesIn(disk, path)).flatMap((entry) => {
     const segment =
       orNull(() => readManifest(disk, entry), isInvalidInput)?.segment ?? basename(resolve(entry));

@@ -24,7 +24,8 @@ import { checkRootMarkers } from './boot-markers.js';
 import { listCopyFiles, type CopyFiles } from './copy-files.js';
 import { checkFormat, readFormat } from './log-root.js';
 import { supportsBatches } from './root-release.js';
-import { hasFormatMarker, isCopyDirectory } from './roots-below.js';
+import { kindAt } from './find-volumes.js';
+import { hasMarker } from '../../policy/naming/classify-directory.js';
 
 /** A segment directory. The parent is a log directory or a shard. */
 interface CopyEntry {
@@ -48,7 +49,7 @@ export function* copiesBelow(
   isShard = false,
 ): Generator<CopyEntry> {
   const isRoot =
-    isShard || hasFormatMarker(entries) || entries.some(({ name }) => mayHoldCopies(name));
+    isShard || hasMarker({ entries }) || entries.some(({ name }) => mayHoldCopies(name));
   for (const entry of entries.toSorted((a, b) => compareUtf8(`${a.name}/`, `${b.name}/`))) {
     const { name, kind } = entry;
     if (kind === 'directory' && isSegmentName(name)) {
@@ -66,7 +67,7 @@ export function* copiesBelow(
     });
     if (content === null) continue;
     if (!isShard && isShardName(name)) yield* copiesBelow(disk, path, problems, content, true);
-    else if (isCopyDirectory(disk, path, content)) yield { parent, name };
+    else if (kindAt(disk, path, content) === 'copy') yield { parent, name };
   }
 }
 
@@ -82,6 +83,16 @@ export function* copyFilesBelow(
     const copy = orProblem(path, problems, () => listCopyFiles(disk, path));
     if (copy) yield copy;
   }
+}
+
+/** Whether a log directory or one of its shards contains a copy. */
+export function holdsCopy(disk: Disk, directory: string): boolean {
+  const names = disk
+    .readDirectory(directory)
+    .flatMap(({ name, kind }) => (kind === 'file' ? [] : name));
+  if (names.some((name) => isCopyName(name))) return true;
+  if (isShardName(basename(directory))) return false;
+  return names.some((name) => isShardName(name) && holdsCopy(disk, join(directory, name)));
 }
 
 function requireTarget(disk: Disk, path: string): void {

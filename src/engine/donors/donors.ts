@@ -12,12 +12,12 @@ import {
   isShardName,
 } from '../../format/layout/names.js';
 import { NO_SIDECARS } from '../copies/file-targets.js';
-import { hasFormatMarker } from '../copies/roots-below.js';
 import { isLogBackupName } from '../quarantine/padded-backups.js';
 import { MANIFEST_NAME, readManifest } from '../quarantine/quarantine-manifest.js';
 import type { FileToRead } from '../reading/read-in-lockstep.js';
 import { badName } from '../runtime/problem.js';
 import { isOfAnotherHistory } from './loose-files.js';
+import { hasMarker, hasSegments } from '../../policy/naming/classify-directory.js';
 
 /** A read-only source of records for a repair. */
 export interface Donor {
@@ -262,10 +262,7 @@ function findCopies(disk: Disk, top: string, segments: Pick<Set<string>, 'has'>)
     entries: readonly DirectoryEntry[],
     isBelowRoot: boolean,
   ): void => {
-    const isInRoot =
-      isBelowRoot ||
-      hasFormatMarker(entries) ||
-      entries.some(({ name }) => isSegmentName(name) || isShardName(name));
+    const isInRoot = isBelowRoot || hasMarker({ entries }) || hasSegments({ entries });
     for (const entry of entries) {
       const { name, kind } = entry;
       const isExpected = segments.has(name) || isShardName(name);

@@ -2,11 +2,11 @@ import { basename, join } from 'node:path';
 import type { RaftFault } from '../../control-plane/raft/node-state.js';
 import { versionWarnings } from '../../control-plane/raft/version-warnings.js';
 import type { Disk } from '../../disk/disk.js';
-import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { isStorageError, orNull, unlessMissing } from '../../errors.js';
 import type { NodeRoot } from '../cluster/nodes.js';
 import type { Problem } from '../runtime/problem.js';
 import { raftNodeDirectories, type RaftMetadata } from './read-raft.js';
+import { RAFT_DIRECTORY_NAMES } from '../../format/layout/names.js';
 
 /** Whether a path is a Raft directory, or the directory of one node in it. */
 export function isRaftDirectory(disk: Disk, path: string): boolean {

@@ -28,7 +28,7 @@ import { firstTimestampOf } from '../../policy/runs/run-cursor.js';
 import { requireChangeable } from '../copies/copy-directory.js';
 import {
   listCopyFiles,
-  isOrphanedSidecar,
+  isMissingLog,
   type CopyFiles,
   type CachedListing,
 } from '../copies/copy-files.js';
@@ -225,7 +225,7 @@ const MAX_SIDECAR_BYTES = 64 * 1024 * 1024;
 
 /** Returns the offset after the last record that any orphaned sidecar refers to, or `null`. */
 function endOfLostFiles(disk: Disk, { problems }: CopyFiles): bigint | null {
-  const ends = problems.filter(isOrphanedSidecar).flatMap(({ path }) => {
+  const ends = problems.filter(isMissingLog).flatMap(({ path }) => {
     const { kind, baseOffset = null } = parseCopyFileName(basename(path)) ?? {};
     // The orphaned sidecar is already a finding. If it is unreadable, it only proves no end.
     const bytes = orProblem(path, [], () => readSmallFile(disk, path, MAX_SIDECAR_BYTES));

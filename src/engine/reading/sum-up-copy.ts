@@ -18,7 +18,7 @@ import {
 import { rangeOfRun, unfinishedWriteIn } from '../../policy/model/outline.js';
 import type { Run } from '../../policy/runs/catalogue.js';
 import { NOT_SEARCHED, extentOf, gapsOf, type FileExtent } from '../../policy/findings/logs.js';
-import { isOrphanedSidecar, unfinishedIn } from '../copies/copy-files.js';
+import { isMissingLog, unfinishedIn } from '../copies/copy-files.js';
 import { readSettled } from '../copies/settled-marker.js';
 import { orProblem } from '../runtime/problem.js';
 import { unreadable, type CopyReading } from './copy-reading.js';
@@ -40,7 +40,7 @@ export function sumUpCopy(
 ): CopyReading {
   const errors = readings.flatMap(({ unread, unreadIndex }) => unread ?? unreadIndex ?? []);
   const problems = [...failures, ...errors.filter((error) => !isBadSector(error))].slice(0, 1);
-  if (listing && !listing.problems.every(isOrphanedSidecar)) return unreadable(listing.problems);
+  if (listing && !listing.problems.every(isMissingLog)) return unreadable(listing.problems);
   const claim =
     listing && problems.length === 0
       ? orProblem(path, problems, () => readSettled(disk, listing))

@@ -28,6 +28,7 @@ import {
   requireNoInterruptedPlan,
 } from '../../engine/copies/plan-traces.js';
 import { RefusedError } from '../../errors.js';
+import { layoutNotes } from '../../policy/naming/layout-notes.js';
 
 export interface ClusterSpec {
   /** The nodes, hosts and metadata that the options and the cluster file name. */
@@ -66,6 +67,7 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
       describeTarget(disk, target).map((one) => ({ ...one, target, host: null })),
     );
   const volumes: Volume[] = [...remote.volumes, ...local].map((one) => withPlannedOwner(one, plan));
+  layoutNotes(volumes).forEach(resolver.note);
   const search = usableSearch(disk, spec, volumes);
   const marked = volumes.find(({ planNodes }) => planNodes?.length);
   const plannedNodes = plan?.nodes.map(({ node }) => node) ?? marked?.planNodes;
@@ -160,7 +162,7 @@ async function locateRemotely(resolver: Resolver, texts: readonly string[]) {
   return { ...located, knownNodes: () => remoteKnownNodes(controller, located.volumes) };
 }
 
-/** Reports unconfirmed names, directories that are named after another node, and unused log directories. */
+/** Reports unconfirmed names, and directories that are named after another node. */
 function noteNames(
   { note }: Resolver,
   volumes: readonly Named<Volume>[],
@@ -174,12 +176,6 @@ function noteNames(
         `Warning: ${host === null ? '' : `${host}:`}${path} is named after ${namesake}, but has the Raft directory of ${owner}. If ${namesake} uses this volume, it has no Raft state: name the volumes with --node.`,
       );
   }
-  for (const { host, node, root, otherRoots = [] } of volumes)
-    for (const other of otherRoots)
-      note(
-        `Warning: ${host === null ? '' : `${host}:`}${root} has no copies, and ${other} is not used. ` +
-          `If that is the log directory of ${node}, name it as the target.`,
-      );
   const assumed = volumes.filter(({ owner }) => owner === null);
   for (const { target, host, path, isNested, node } of assumed)
     if (host !== null)

@@ -8,7 +8,7 @@ import { segmentTargetOf } from '../../policy/model/assessment-request.js';
 import type { CopiesCompared } from '../compare/compare-copies.js';
 import { compareJob } from '../compare/compare-job.js';
 import { directoriesOf, type CopyToCompare } from '../compare/copy-location.js';
-import { isOrphanedSidecar } from '../../engine/copies/copy-files.js';
+import { isMissingLog } from '../../engine/copies/copy-files.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 
@@ -82,7 +82,7 @@ async function readAgain(
     problems.push(
       ...(outcome.ok
         ? outcome.value.readings.flatMap((reading) =>
-            reading.problems.filter((one) => !isOrphanedSidecar(one)),
+            reading.problems.filter((one) => !isMissingLog(one)),
           )
         : [outcome.problem]),
     );

@@ -25,6 +25,8 @@ export interface DumpScope extends Pick<CopyTargets, 'problems'> {
   readonly absentTopics: readonly string[];
   /** Directories that the topic filter excluded because their names identify no topic. */
   readonly unidentified: readonly string[];
+  /** Saved files, copies and backups that are in no live copy. */
+  readonly ignored: readonly string[];
 }
 
 interface Copy {
@@ -37,7 +39,7 @@ interface Copy {
 /** Lists the log files under a path that belong to the requested topics. */
 export function selectFiles(disk: Disk, path: string, options: SelectionOptions): FileSelection {
   const { topics } = options;
-  const { files, problems, isLogDirectory } = resolvePath(disk, path, options);
+  const { files, problems, isLogDirectory, ignored = [] } = resolvePath(disk, path, options);
   const allCopies = [...groupBy(files, (file) => dirname(file.path))].map(
     ([directory, files]): Copy => {
       const name = itemAt(files, 0).segment;
@@ -56,6 +58,7 @@ export function selectFiles(disk: Disk, path: string, options: SelectionOptions)
   return {
     files: copies.flatMap((copy) => copy.files),
     problems: relevantProblems,
+    ignored,
     labels: isLogDirectory ? labelsOf(path, copies) : null,
     absentTopics: topics.filter(
       (topic) => isListed && !copies.some(({ id }) => id?.topic === topic),

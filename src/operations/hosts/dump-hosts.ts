@@ -27,7 +27,7 @@ export interface DumpRequest
   readonly limit: number | null;
 }
 
-interface HostSelection extends Pick<DumpScope, 'absentTopics' | 'unidentified' | 'problems'> {
+interface HostSelection extends Omit<DumpScope, 'labels'> {
   readonly isLogDirectory: boolean;
   /** Each segment directory with its label. */
   readonly labels: readonly (readonly [string, string])[];
@@ -46,6 +46,7 @@ export const selectProcedure: Procedure<SelectionOptions, HostSelection> = {
       labels: v.array(v.tuple([text, text])),
       absentTopics: texts,
       unidentified: texts,
+      ignored: texts,
       problems,
     }),
   ),
@@ -165,6 +166,7 @@ export async function selectOnHosts(
     unidentified: selections.flatMap(({ host, unidentified }) =>
       unidentified.map((path) => pathOn(host, path)),
     ),
+    ignored: selections.flatMap(({ host, ignored }) => ignored.map((path) => pathOn(host, path))),
     problems: [
       ...selections.flatMap(({ host, problems }) => problems.map((one) => problemOn(host, one))),
       ...problemsAmong(outcomes),

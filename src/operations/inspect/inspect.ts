@@ -42,7 +42,7 @@ export interface InspectionEnd {
   readonly gaps: readonly SegmentGap[];
   /** Paths that could not be inspected. */
   readonly errors: readonly Problem[];
-  /** Stray files that have no other records than the log files; absent if there are none. */
+  /** Stray files without other records, and saved copies that no node reads; absent if there are none. */
   readonly ignoredFiles?: readonly string[] | undefined;
   /** Present only with `byTopic`. */
   readonly topics?: readonly TopicTotal[];
@@ -109,7 +109,7 @@ export async function* inspectStream(
     for (const key of FILE_FINDING_KEYS) if (FILE_FINDINGS[key].holds(report)) summary[key]++;
     yield report;
   }
-  for (const path of targets.looseFiles) ignored.add(path);
+  for (const path of targets.ignored) ignored.add(path);
   const allProblems = [...targets.problems, ...errors];
   return {
     gaps,

@@ -6,7 +6,6 @@ import { describeTarget } from '../../engine/cluster/describe-target.js';
 import { RefusedError, isExpected, orNull } from '../../errors.js';
 import { commandArgv, type Command } from '../../policy/common/command-call.js';
 import { DEFAULT_PLAN } from '../../policy/common/plan-defaults.js';
-import { NO_VOLUME } from '../../policy/naming/name-volumes.js';
 import { hostTarget, likelyRoot, volumePathOf } from '../../policy/naming/other-volumes.js';
 import {
   adviseAfterDiagnosis,
@@ -23,6 +22,7 @@ import { planCommands, type PlanInvocation } from './plan-commands.js';
 import type { ClusterRequest } from '../hosts/survey-hosts.js';
 import { takesInventory } from '../../policy/runbook/step.js';
 import { unlessLocked } from '../diagnose/locked-cluster.js';
+import { NO_VOLUME } from '../../policy/naming/layout.js';
 
 type Services = RemoteDefaults & { readonly disk: Disk };
 type AnyCluster = Omit<ClusterRequest, 'hosts'> & Partial<Pick<ClusterRequest, 'hosts'>>;

@@ -29,11 +29,11 @@ import {
   readRaftBackup,
   removeRaftBackup,
 } from '../../engine/quarantine/raft-backup.js';
-import { directoriesIn } from '../../engine/copies/roots-below.js';
 import type { Previewed } from '../../engine/commit/preview.js';
 import { requireUnlocked } from '../../disk/lock.js';
 import { interruptedPlanOn, readPlanMarker } from '../../engine/copies/plan-traces.js';
 import { forecastReadOnly } from '../../engine/commit/forecast.js';
+import { directoriesIn } from '../../engine/copies/find-volumes.js';
 
 export interface PruneRequest extends Selection, Previewed {
   readonly apply: boolean;

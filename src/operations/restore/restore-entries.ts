@@ -17,7 +17,6 @@ import type { SpaceNeed } from '../../engine/commit/space.js';
 import { clearTemporaryFiles } from '../../engine/commit/temporary-files.js';
 import { WriteSession, type LockListener } from '../../engine/commit/write-session.js';
 import { checkFormat, logRootOfCopy, isMounted } from '../../engine/copies/log-root.js';
-import { directoriesIn } from '../../engine/copies/roots-below.js';
 import {
   entriesToUndo,
   readHistory,
@@ -51,6 +50,7 @@ import {
   parseCopyFileName,
 } from '../../format/layout/names.js';
 import { restoredView } from './restored-view.js';
+import { directoriesIn } from '../../engine/copies/find-volumes.js';
 
 export interface RestoreResult {
   readonly applied: boolean;

@@ -53,7 +53,7 @@ export const errorCodes: ExplanationGroup = {
     ),
     code(
       'ENOLOG',
-      'an index, a seal or a manifest without its log file',
+      'an index, a seal, a manifest or a nested copy without its log file',
       'If the .log file was removed by mistake, put it back or repair the copy. If no ' +
         'replica has the file, its deletion was interrupted and you can remove the leftover. ' +
         'This is a finding (exit code 1), not a read error.',

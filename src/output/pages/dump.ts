@@ -10,6 +10,7 @@ import type { Style } from '../style.js';
 import { count, number } from '../words.js';
 import { renderCommand } from '../../policy/common/command-call.js';
 import { recordJson, type ValueForm } from '../../format/frame/record-json.js';
+import { ignoredNotes } from '../../policy/naming/layout-notes.js';
 
 /** `json` is the single document that `--json` selects. */
 export type DumpFormat = 'table' | 'ndjson' | 'json';
@@ -116,10 +117,11 @@ export const INCOMPLETE_SEARCH =
   'The search is incomplete: the data reported above could not be searched.';
 
 /** Explains why `--topic` may have selected less than the user expects. */
-export function topicNotes({ absentTopics, unidentified }: DumpScope): string[] {
+export function scopeNotes({ absentTopics, unidentified, ignored }: DumpScope): string[] {
   return [
     ...absentTopics.map((topic) => `Found no log files of topic ${topic}.`),
     ...unidentified.map((path) => `${path}: not searched: the name does not identify a topic.`),
+    ...ignoredNotes(ignored),
   ];
 }
 

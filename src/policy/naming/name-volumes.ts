@@ -3,6 +3,7 @@ import { basename } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import { InvalidInputError } from '../../errors.js';
 import { namesakes } from './host-names.js';
+import { findTooDeep, isSameSeries, NO_VOLUME } from './layout.js';
 
 /** A volume as its host describes it. */
 export interface FoundVolume {
@@ -28,6 +29,10 @@ export interface FoundVolume {
   readonly hostname: string;
   /** If `root` has no copies, the other log directories on the volume. They may be backups. */
   readonly otherRoots?: readonly string[];
+  /** If the node has no Raft state, the directories on the volume that have some. */
+  readonly otherRaft?: readonly string[];
+  /** The saved copies and backups in the target. Only its first volume lists them. */
+  readonly ignored?: readonly string[];
   /** Why the volume cannot be used. */
   readonly obstacle: string | null;
 }
@@ -65,6 +70,8 @@ export function nameVolumes<Volume extends TargetVolume>(
   volumes: readonly Volume[],
   facts: NamingFacts,
 ): Named<Volume>[] {
+  const tooDeep = findTooDeep(volumes.filter(({ isBlank }) => !isBlank));
+  if (tooDeep !== null) throw new InvalidInputError(tooDeep);
   const names = matchNames(volumes, facts);
   const named = volumes.flatMap((volume) => {
     const node = names.get(volume) ?? fallbackName(volume, volumes, facts);
@@ -118,9 +125,9 @@ function matchNames(
  * named after their nodes either, as after a renaming, and their names differ from its name only in numbers.
  */
 function continuesSeries(volume: TargetVolume, names: ReadonlyMap<TargetVolume, string>): boolean {
-  const patternOf = ({ path }: TargetVolume): string => basename(path).replace(/\d+/g, '0');
   const isOfSeries = ([other, node]: readonly [TargetVolume, string]): boolean =>
-    patternOf(other) === patternOf(volume) && !namesakeOf(basename(other.path), [node]);
+    isSameSeries(basename(other.path), basename(volume.path)) &&
+    !namesakeOf(basename(other.path), [node]);
   return names.size > 0 && [...names].every(isOfSeries);
 }
 
@@ -149,10 +156,6 @@ export function namesakeOf(
 
 /** The directories of Malachi's deployment templates, which say nothing about the node. */
 const COMMON_DIRECTORIES = ['malachi', 'data', '_data'];
-
-/** What a new file system, this program or its manual leaves in an otherwise empty directory. */
-export const NO_VOLUME =
-  /^(\..*|lost\+found|HOLD|malachi(-(quarantine|kept|pieces|report|toolkit\.lock\.\d+)|\..*))$/s;
 
 function fallbackName(
   volume: TargetVolume,

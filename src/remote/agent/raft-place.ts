@@ -2,7 +2,6 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
-import { RAFT_DIRECTORY_NAMES } from '../../disk/raft-wal.js';
 import { runningNodes } from '../../engine/cluster/running-nodes.js';
 import { requireNoInterruptedPlan } from '../../engine/copies/plan-traces.js';
 import { describeSiblings, swapMark } from '../../engine/raft/sibling-directories.js';
@@ -15,6 +14,7 @@ import { readTree, treeDigest } from '../../engine/raft/raft-tree.js';
 import { encodeJson } from '../transport/frames.js';
 import { volumeOf, type Agent } from './agent.js';
 import { raftDirectoriesOf } from './inventory.js';
+import { RAFT_DIRECTORY_NAMES } from '../../format/layout/names.js';
 
 export interface RaftPlace {
   /** `ra/<node>`. Neither it nor its parent has to exist. */

@@ -1,0 +1,21 @@
+/* What the commands that take paths say about their local operands before they read them. */
+import { surveyPaths } from '../engine/copies/find-log-roots.js';
+import { InvalidInputError } from '../errors.js';
+import { descentNote, ignoredNotes } from '../policy/naming/layout-notes.js';
+import { descendedInto, findTooDeep } from '../policy/naming/layout.js';
+import type { Context } from './context.js';
+
+/** Says which volume was chosen in a directory that has only one. */
+export function surveyOperands({ disk, output }: Context, paths: readonly string[]) {
+  const survey = surveyPaths(disk, paths);
+  for (const place of descendedInto(survey.places)) output.note(descentNote(place));
+  return survey;
+}
+
+/** @throws InvalidInputError if a volume is not where its node will look for it. */
+export function checkPathsToChange(context: Context, paths: readonly string[]): void {
+  const { places, ignored } = surveyOperands(context, paths);
+  const tooDeep = findTooDeep(places);
+  if (tooDeep !== null) throw new InvalidInputError(tooDeep);
+  for (const text of ignoredNotes(ignored)) context.output.note(text);
+}

@@ -1,0 +1,171 @@
+/*
+ * Decides what a directory is. Every command, the agents and --donor use this answer.
+ *
+ *   copy        orders-r0-s3/00000000000000000000.log
+ *   log         log/orders-r0-s3/, log/shard_0/, log/malachi.format
+ *   volume      n1/log/, n1/ra/malachi@n1/
+ *   parent      v/n1/, v/n2/, each a volume or a log directory
+ *   ambiguous   segment directories that may be live, beside a log directory that may be live too
+ *
+ * Operators save files wherever they work, so structure decides, and a name only chooses between
+ * two candidates. One segment directory saved in v/ must not make v/ pass for a log directory:
+ * `inspect v` would then miss the rot in v/n2/log.
+ */
+import {
+  FENCE_MARKER,
+  FORMAT_MARKER,
+  isForeignName,
+  isSegmentName,
+  isShardName,
+  LOG_DIRECTORY,
+  mayHoldCopies,
+  parseLogName,
+  RAFT_DIRECTORY_NAMES,
+} from '../../format/layout/names.js';
+
+/** A directory tree. It may be read on demand, so no rule visits the copies in a log directory. */
+export interface Listing {
+  readonly path: string;
+  readonly name: string;
+  /** False if the directory is missing or unreadable. It then has no entries. */
+  readonly isListed: boolean;
+  readonly entries: readonly { name: string; kind: string; utf8: boolean }[];
+  child(name: string): Listing;
+}
+
+export type DirectoryKind = 'copy' | 'log' | 'volume' | 'parent' | 'ambiguous' | 'other';
+
+/** Where the runbook puts the old files of a volume during a restore. */
+export const BEFORE_RESTORE = 'before-restore';
+
+export function classifyDirectory(directory: Listing): DirectoryKind {
+  const kind = ownKind(directory);
+  const isParent = () => subdirectories(directory).some((one) => logDirectoryOf(one));
+  return kind === 'other' && isParent() ? 'parent' : kind;
+}
+
+/** The directory itself or its `log/`, which need not exist; `null` if it cannot belong to one node. */
+export function logDirectoryOf(directory: Listing): Listing | null {
+  const kind = ownKind(directory);
+  if (kind === 'volume') return directory.child(LOG_DIRECTORY);
+  // A format marker beside a log file is an empty log directory with a saved file, or the reverse.
+  const isMarkedCopy = kind === 'copy' && hasMarker(directory) && !isSegmentName(directory.name);
+  return kind === 'log' || kind === 'ambiguous' || isMarkedCopy ? directory : null;
+}
+
+function ownKind(directory: Listing): Exclude<DirectoryKind, 'parent'> {
+  const { name, entries } = directory;
+  const hasCopies = hasSegments(directory);
+  if (isSegmentName(name) && !(hasCopies && hasMarker(directory))) return 'copy';
+  if (isForeignName(name) && directory.isListed && entries.length === 0) return 'copy';
+  const hasFiles = hasLogFiles(directory);
+  const isLog = hasCopies || (hasMarker(directory) && (name === LOG_DIRECTORY || !hasFiles));
+  if (isLog && name === LOG_DIRECTORY && !hasRaftState(directory)) return 'log';
+  const live = isLog || hasFiles ? findLiveData(directory) : 'below';
+  if (live === 'either') return 'ambiguous';
+  if (live === 'here' && isLog) return 'log';
+  if (isVolume(directory)) return 'volume';
+  return live === 'here' ? 'copy' : 'other';
+}
+
+/** Whether a directory's own files and segments are live, or were saved from the log directories below it. */
+function findLiveData(directory: Listing): 'here' | 'below' | 'either' {
+  const below = subdirectories(directory).filter(
+    (one) => hasSegments(one) || hasSegments(one.child(LOG_DIRECTORY)) || hasRaftState(one),
+  );
+  const volumes = below.filter((one) => !hasSegments(one) || hasSegments(one.child(LOG_DIRECTORY)));
+  const roots = below.map((one) => (volumes.includes(one) ? one.child(LOG_DIRECTORY) : one));
+  const likely = below.filter((one) => !isNamedLikeBackup(one));
+  const nodes = new Set(below.flatMap(raftNodes)).size;
+  const log = directory.child(LOG_DIRECTORY);
+  const isMarked = hasMarker(directory);
+  if ((log.isListed && hasRaftState(directory)) || nodes > 1) return 'below';
+  if (!isMarked && (hasSegments(log) || hasMarker(log))) return 'below';
+  if (below.length === 0) return 'here';
+
+  const own = segmentNames(directory);
+  if (own.length === 0) return below.length > 1 || likely.length + nodes > 0 ? 'below' : 'here';
+  // A node's directory has a format marker or Raft state. A few saved segments have neither.
+  const isNodes = (one: Listing) =>
+    hasRaftState(one) || hasMarker(one) || hasMarker(one.child(LOG_DIRECTORY));
+  if (!isMarked && likely.some(isNodes)) return 'below';
+  // Saved segments are some of those below. A live log directory has all those of its backup, or newer ones.
+  const all = new Set(roots.flatMap(segmentNames));
+  const isSaved = own.length < all.size && own.every((name) => all.has(name));
+  const likelyVolumes = likely.filter((one) => volumes.includes(one)).length;
+  if (!isSaved) return hasSegments(log) || likelyVolumes > 1 ? 'either' : 'here';
+  if (hasSegments(log) || likely.length > 1 || likelyVolumes > 0) return 'below';
+  return below.length > 1 || likely.length + nodes > 0 ? 'either' : 'here';
+}
+
+/** Other programs have a `log/` too, and several log directories can share the `ra/` beside them. */
+function isVolume(directory: Listing): boolean {
+  const log = directory.child(LOG_DIRECTORY);
+  const raft = raftDirectories(directory).find(({ isListed }) => isListed);
+  const others = () => subdirectories(directory).filter((one) => one !== log && one !== raft);
+  // Without Raft state of its own, a log/ beside the volumes of several nodes was saved from one of them.
+  if (!raft && new Set(others().flatMap(raftNodes)).size > 1) return false;
+  if (hasSegments(log) || hasMarker(log)) return true;
+  if (!raft) return log.isListed && log.entries.length === 0;
+  const nodes = nodeNames(raft).length;
+  // A collection has one directory for each node, such as ra/n1/malachi@n1.
+  const isCollection = () =>
+    subdirectories(raft).some((one) => !isNamedLikeBackup(one) && nodeNames(one).length > 0);
+  const isShared = nodes > 1 || (nodes === 0 && isCollection());
+  return !isShared || !others().some((one) => hasSegments(one) || hasMarker(one));
+}
+
+/** The subdirectories that may be a volume or a log directory. Links count, because they may lead to one. */
+export function subdirectories(directory: Listing): Listing[] {
+  return directory.entries
+    .filter(({ kind, utf8 }) => utf8 && (kind === 'directory' || kind === 'link'))
+    .filter(({ name }) => !isSegmentName(name) && !isShardName(name) && name !== BEFORE_RESTORE)
+    .map(({ name }) => directory.child(name))
+    .filter((one) => !mayHoldCopies(one.name) || !hasSegments(directory));
+}
+
+/** A hint that chooses between two candidates for one node. `snap1` can also be a live volume. */
+export function isNamedLikeBackup({ name }: Pick<Listing, 'name'>): boolean {
+  return /^\.|^log[^a-z]|~$|bak|backup|cop(y|ies)|(^|[^a-z]|log|data)old|orig|prev|restore|sav|snap/i.test(
+    name,
+  );
+}
+
+type Entries = Pick<Listing, 'entries'>;
+
+function isSegmentEntry({ name, kind }: Listing['entries'][number]): boolean {
+  return kind !== 'file' && (isSegmentName(name) || isShardName(name));
+}
+
+export function segmentNames({ entries }: Entries): string[] {
+  return entries.filter(isSegmentEntry).map(({ name }) => name);
+}
+
+export function hasSegments({ entries }: Entries): boolean {
+  return entries.some(isSegmentEntry);
+}
+
+export function hasMarker({ entries }: Entries): boolean {
+  return entries.some(({ name }) => name === FORMAT_MARKER);
+}
+
+export function hasLogFiles({ entries }: Entries): boolean {
+  return entries.some(({ name }) => parseLogName(name) !== null || name === FENCE_MARKER);
+}
+
+export function raftDirectories(volume: Listing): Listing[] {
+  return RAFT_DIRECTORY_NAMES.map((name) => volume.child(name));
+}
+
+/** The nodes that have a directory in a Raft directory. */
+export function nodeNames({ entries }: Entries): string[] {
+  return entries.flatMap(({ name, kind }) => (kind !== 'file' && name.includes('@') ? name : []));
+}
+
+export function raftNodes(volume: Listing): string[] {
+  return raftDirectories(volume).flatMap(nodeNames);
+}
+
+export function hasRaftState(volume: Listing): boolean {
+  return raftNodes(volume).length > 0;
+}
