@@ -64,6 +64,7 @@ export function surveyPaths(disk: Disk, paths: readonly string[]) {
     volumes.filter(isUsed).map(({ directory, root }) => ({
       target,
       path: directory.path,
+      root: root.path,
       isNested: kind === 'parent',
       owner: raftNodes(listingOf(disk, join(root.path, '..')))[0] ?? null,
     })),

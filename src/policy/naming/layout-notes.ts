@@ -10,7 +10,7 @@ const MAX_LISTED = 5;
 export function ignoredNotes(paths: readonly string[]): string[] {
   const rest = paths.length - MAX_LISTED;
   const listed = rest > 1 ? [...paths.slice(0, MAX_LISTED), `${rest} more`] : paths;
-  return paths.length > 0 ? [`Ignored, because no node reads it: ${sentenceList(listed)}.`] : [];
+  return paths.length > 0 ? [`Ignored data that no node reads: ${sentenceList(listed)}.`] : [];
 }
 
 export function descentNote({ target, path }: Pick<TargetPlace, 'target' | 'path'>): string {

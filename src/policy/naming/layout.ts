@@ -151,19 +151,19 @@ export function isSameSeries(a: string, b: string): boolean {
 
 /** The saved segments and backups beside live directories. */
 function savedIn(directory: Listing, live: readonly Listing[], withCopies: boolean): Listing[] {
-  const others = dataIn(directory).filter(
-    (one) => !live.includes(one) && (withCopies || classifyDirectory(one) !== 'copy'),
+  const others = dataIn(directory, live).filter(
+    (one) => withCopies || classifyDirectory(one) !== 'copy',
   );
   return [...segmentNames(directory).map((name) => directory.child(name)), ...others];
 }
 
-/** The subdirectories that are or contain a copy, a log directory or a volume. */
-function dataIn(directory: Listing): Listing[] {
+/** The copies, log directories and volumes in a directory, or in a folder in it. */
+function dataIn(directory: Listing, except: readonly Listing[] = []): Listing[] {
   const hasData = (one: Listing) =>
     hasSegments(one) || hasLogFiles(one) || hasSegments(one.child(LOG_DIRECTORY));
-  return [...subdirectories(directory), directory.child(BEFORE_RESTORE)].filter(
-    (one) => !OWN_OUTPUT.test(one.name) && (hasData(one) || subdirectories(one).some(hasData)),
-  );
+  return [...subdirectories(directory), directory.child(BEFORE_RESTORE)]
+    .filter((one) => !except.includes(one) && !OWN_OUTPUT.test(one.name))
+    .flatMap((one) => (hasData(one) ? one : subdirectories(one).filter(hasData)));
 }
 
 /** If a volume has no Raft state where its node will look, the directories that do, such as `ra/ra`. */
@@ -188,6 +188,7 @@ export function findLogFiles(directory: Listing): Listing | null {
 export interface TargetPlace {
   readonly target: string;
   readonly path: string;
+  readonly root: string;
   readonly isNested: boolean;
   readonly owner: string | null;
 }
@@ -213,6 +214,6 @@ export function findTooDeep(places: readonly TargetPlace[]): string | null {
     ({ target, path, owner }) => peers.length > 0 && (!fits(path, owner) || fits(target, owner)),
   );
   return volume
-    ? `${volume.target}: expected a volume like the other targets, found one in ${volume.path}. A node that starts on ${volume.target} would find no data. Move the data up, or name ${volume.path} if the node uses that directory`
+    ? `${volume.target}: expected a volume like the other targets, found its copies one level deeper, in ${volume.root}. A node that starts on ${volume.target} would find no data. Move the data up, or name ${volume.path} if the node uses that directory`
     : null;
 }
