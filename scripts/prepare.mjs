@@ -4,9 +4,9 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { isBuildFresh } from './build-stamp.mjs';
+import { root } from './source.mjs';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
 const TOOLS = ['typescript-native', 'vite'];
 /** Generated directories, which are excluded from the temporary copy. */
 const LEFT_OUT = new Set(['node_modules', 'dist', 'out']);
@@ -22,9 +22,11 @@ if (isLinkedGitCheckout()) {
   process.exit(1);
 }
 
+if (isBuildFresh()) process.exit(0);
+
 const has = (tool) => existsSync(join(root, 'node_modules', tool, 'package.json'));
 try {
-  if (TOOLS.every(has)) npm(root, 'run', 'build:if-stale');
+  if (TOOLS.every(has)) npm(root, 'run', 'build');
   else buildElsewhere();
 } catch {
   console.error('malachi-kit could not be built. Type: npm ci --include=dev');

@@ -1,11 +1,12 @@
 // Tests the documented installations from a git URL and a clone. The repository is a stand-in with the real
-// manifest and `prepare` hook but a trivial build, because it is installed twelve times.
+// manifest and `prepare` hook but a trivial build, because it is installed many times.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { manifest, root } from '../source.mjs';
 import { PACKED_NODE, nodeBinary } from './node-binary.mjs';
 
+const HOOK_FILES = ['prepare', 'build-stamp', 'source'].map((name) => `scripts/${name}.mjs`);
 const NPM_VERSIONS = ['10.9.11', '11.21.3', '12.2.3'];
 
 /** @param work an empty directory. */
@@ -75,11 +76,11 @@ function createRepository(directory) {
     bin,
     files,
     devDependencies,
-    scripts: { prepare: scripts.prepare, build, 'build:if-stale': build },
+    scripts: { prepare: scripts.prepare, build },
   };
   const contents = {
     'package.json': JSON.stringify(standIn),
-    'scripts/prepare.mjs': readFileSync(`${root}scripts/prepare.mjs`),
+    ...Object.fromEntries(HOOK_FILES.map((path) => [path, readFileSync(root + path)])),
     [bin.malachi]: "#!/usr/bin/env node\nimport '../dist/cli.js';\n",
     'tool/package.json': '{}',
   };

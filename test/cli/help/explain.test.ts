@@ -261,6 +261,7 @@ describe('coverage of the terms in the output', () => {
       'EAGAIN',
       'ENOTSUP',
       'EOPNOTSUPP',
+      'ENOSYS',
       'ENTRIES',
       'EXAMPLES',
     ];
