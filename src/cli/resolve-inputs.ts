@@ -81,7 +81,7 @@ async function resolve(
       readOptions({ ...HOST_OPTIONS, ...PROGRESS_OPTIONS }, values),
     );
   const plan = targets.length > 0 ? await command.plan() : undefined;
-  return resolveCluster(
+  const cluster = await resolveCluster(
     { disk, note: (text) => output.note(text), controller },
     {
       given: named,
@@ -94,6 +94,11 @@ async function resolve(
       invents: values['salvageRaft'] === true,
     },
   );
+  // A command that reads no log file must not report success. A plan or a donor can refill the volumes.
+  const refills =
+    plan !== undefined || context.call.options?.some(({ flag }) => flag === '--donor');
+  if (cluster.hasOnlyUnusedCopies && !refills) context.raise(1);
+  return cluster;
 }
 
 /** The `ra_dirs` of a cluster file belong to its nodes, even if the command takes no metadata from there. */

@@ -48,6 +48,7 @@ export function describeTarget(disk: Disk, target: string): FoundVolume[] {
         (name) => name !== LOG_DIRECTORY && isNodeName(name),
       ),
       hostname: hostname(),
+      hasLog,
       otherRoots: volume.otherRoots.map((one) => one.path),
       otherRaft: otherRaftDirectories(volume).map((one) => one.path),
       ignored: at === 0 ? ignored : [],

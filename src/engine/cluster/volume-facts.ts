@@ -19,7 +19,7 @@ import {
   type Owner,
   type VolumeFacts,
 } from '../../policy/start/assess-volumes.js';
-import { hasLogName, namesIn } from '../copies/find-volumes.js';
+import { hasLogName, namesIn, findVolumes } from '../copies/find-volumes.js';
 import { holdsCopy } from '../copies/root-listing.js';
 import { ownRaftDirectories } from '../raft/raft-sources.js';
 import type { NodeRoot } from './nodes.js';
@@ -43,8 +43,13 @@ export function volumeFacts(
   const isUsed = hasSegments || [FORMAT_MARKER, CLUSTER_MARKER, INCARNATION_MARKER].some(has);
   const user = nodeUser(disk, root, names, raftDirectory);
   const needsModes = (hasLogName(root) || onHost) && (raftDirectory === null || user);
+  const [other] =
+    isUsed || !hasLogName(root)
+      ? []
+      : findVolumes(disk, join(root, '..')).volumes.flatMap((one) => one.otherRoots);
   return {
     root,
+    ...(other && { otherLog: other.path }),
     rootName: basename(resolve(root)),
     log: lacksLog(disk, root) ? 'absent' : isUsed ? 'used' : 'blank',
     raft: raftDirectory !== null ? 'present' : (elsewhere ?? hasParent) ? 'empty' : 'absent',

@@ -18,6 +18,7 @@ import type { FileToRead } from '../reading/read-in-lockstep.js';
 import { badName } from '../runtime/problem.js';
 import { isOfAnotherHistory } from './loose-files.js';
 import { hasMarker, hasSegments } from '../../policy/naming/classify-directory.js';
+import { isAboveLogRoot } from '../copies/find-volumes.js';
 
 /** A read-only source of records for a repair. */
 export interface Donor {
@@ -78,7 +79,9 @@ export function resolveDonors(
   const files = isDirectory ? filesIn(disk, path) : [fileToRead(path)];
   // A backup can have a loose file at its top, such as backup.log or a saved log file.
   const isCopy = (): boolean =>
-    files.some(isSegmentFile) && segmentIn(claimedSegment(disk, path)) !== null;
+    files.some(isSegmentFile) &&
+    segmentIn(claimedSegment(disk, path)) !== null &&
+    !isAboveLogRoot(disk, path);
   if (isDirectory && !isCopy()) {
     const copies = findCopies(disk, path, segments).map((directory) => {
       const foundIn = join(name, dirname(directory));

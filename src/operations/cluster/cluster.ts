@@ -15,6 +15,8 @@ export interface Cluster {
   readonly failedHosts: readonly HostFailure[];
   /** The targets as typed, with the nodes that each one supplied. */
   readonly targets: readonly { readonly text: string; readonly nodes: readonly NodeRoot[] }[];
+  /** No node's log directory has a copy, although the targets have copies elsewhere. */
+  readonly hasOnlyUnusedCopies?: boolean;
   /** Metadata files or Raft directories. If there are none, remote hosts read their own Raft state. */
   readonly metadata: readonly string[];
   /** `volumes`: no option named the Raft directories in `metadata`. */

@@ -28,7 +28,7 @@ import {
   requireNoInterruptedPlan,
 } from '../../engine/copies/plan-traces.js';
 import { RefusedError } from '../../errors.js';
-import { layoutNotes } from '../../policy/naming/layout-notes.js';
+import { layoutNotes, hasOnlyUnusedCopies } from '../../policy/naming/layout-notes.js';
 
 export interface ClusterSpec {
   /** The nodes, hosts and metadata that the options and the cluster file name. */
@@ -108,6 +108,7 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
       text,
       nodes: named.filter(({ target }) => target === text).map(rootOf),
     })),
+    hasOnlyUnusedCopies: given.nodes.length === 0 && hasOnlyUnusedCopies(volumes),
     metadata,
     metadataSource,
     replays,

@@ -62,6 +62,7 @@ import { deferIfMetadataStale } from './metadata-review.js';
 import type { FilelessSegment } from './observations.js';
 import { shouldOmitMetadata } from './own-state-findings.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
+import { movedLogFindings } from '../../policy/start/assess-volumes.js';
 
 export type { DiagnoseRequest } from './survey.js';
 
@@ -277,6 +278,7 @@ function stepInputs(
       ...(countSegments(request, comparison) === 0 && !hasAllExpired ? [NOTHING_CHECKED] : []),
       ...comparison.skipped.map(({ segment }) => `${segment} could not be checked`),
       ...errors.map(({ message }) => message),
+      ...movedLogFindings(examination.raftRemains.volumes),
     ],
     hasAgents: hosts !== undefined,
     hasOutdatedAgent: hosts?.failures.some(({ hasOtherBuild }) => hasOtherBuild) === true,

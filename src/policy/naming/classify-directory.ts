@@ -84,7 +84,8 @@ function findLiveData(directory: Listing): 'here' | 'below' | 'either' {
   if (below.length === 0) return 'here';
 
   const own = segmentNames(directory);
-  if (own.length === 0) return below.length > 1 || likely.length + nodes > 0 ? 'below' : 'here';
+  const isOneBackup = below.length === 1 && likely.length + nodes === 0;
+  if (own.length === 0) return isMarked && isOneBackup ? 'here' : 'below';
   // A node's directory has a format marker or Raft state. A few saved segments have neither.
   const isNodes = (one: Listing) =>
     hasRaftState(one) || hasMarker(one) || hasMarker(one.child(LOG_DIRECTORY));
@@ -95,7 +96,7 @@ function findLiveData(directory: Listing): 'here' | 'below' | 'either' {
   const likelyVolumes = likely.filter((one) => volumes.includes(one)).length;
   if (!isSaved) return hasSegments(log) || likelyVolumes > 1 ? 'either' : 'here';
   if (hasSegments(log) || likely.length > 1 || likelyVolumes > 0) return 'below';
-  return below.length > 1 || likely.length + nodes > 0 ? 'either' : 'here';
+  return isOneBackup ? 'here' : 'either';
 }
 
 /** Other programs have a `log/` too, and several log directories can share the `ra/` beside them. */

@@ -52,6 +52,14 @@ export function layoutNotes(volumes: readonly TargetVolume[]): string[] {
   ];
 }
 
+/** Whether every log directory is empty, although the targets have copies elsewhere. */
+export function hasOnlyUnusedCopies(volumes: readonly TargetVolume[]): boolean {
+  return (
+    volumes.every(({ hasLog }) => hasLog !== true) &&
+    volumes.some(({ otherRoots = [], ignored = [] }) => otherRoots.length + ignored.length > 0)
+  );
+}
+
 /** `cp -r SAVED EXISTING` puts the saved directory inside the existing one. */
 function remedy(path: string, otherwise: string): string {
   return basename(path) === basename(dirname(path))

@@ -27,6 +27,8 @@ export interface FoundVolume {
   /** The directory names that may be the node's, most likely first. */
   readonly directoryNames: readonly string[];
   readonly hostname: string;
+  /** `root` has copies or a format marker. */
+  readonly hasLog?: boolean;
   /** If `root` has no copies, the other log directories on the volume. They may be backups. */
   readonly otherRoots?: readonly string[];
   /** If the node has no Raft state, the directories on the volume that have some. */

@@ -16,6 +16,8 @@ export interface VolumeFacts extends LogFacts {
   readonly rootName: string;
   /** `absent`: the volume exists, but has no log directory. `blank`: it has no copy and no marker. */
   readonly log: 'used' | 'blank' | 'absent';
+  /** If the log directory is not `used`, another one on the volume, such as `log.old`. */
+  readonly otherLog?: string;
   /** `empty`: there is a Raft directory, but no state of this node in it. */
   readonly raft: 'present' | 'empty' | 'absent';
   readonly hasIncarnation: boolean;
@@ -52,6 +54,20 @@ const WRITE_BITS = { owner: 0o200, group: 0o020, others: 0o002 };
 
 export function lacksLogDirectory({ problem }: VolumeFix): boolean {
   return problem === 'no_log_directory';
+}
+
+/**
+ * A segment without any copy looks like one that was never written. After `mv log log.old`, a node
+ * whose segments are all active therefore has no other finding, and would reuse their offsets.
+ */
+export function movedLogFindings(
+  volumes: readonly Pick<NodeVolume, 'node' | 'otherLog'>[],
+): string[] {
+  return volumes.flatMap(({ node, otherLog }) =>
+    otherLog === undefined
+      ? []
+      : `${node} would start on an empty log directory, although ${otherLog} has copies. Move them back, or move that directory off the volume`,
+  );
 }
 
 export function isBlank({ log, raft }: VolumeFacts): boolean {

@@ -31,7 +31,7 @@ export interface RaftRemains {
   readonly directories: readonly RaftNode[];
   readonly volumes: readonly Pick<
     NodeVolume,
-    'node' | 'rootName' | 'log' | 'raft' | 'clusterName' | 'hasSegments' | 'hasShards'
+    'node' | 'rootName' | 'log' | 'raft' | 'clusterName' | 'hasSegments' | 'hasShards' | 'otherLog'
   >[];
 }
 

@@ -1,7 +1,13 @@
 import { execSync } from 'node:child_process';
-import { expect, test } from 'vitest';
+import { expect, test, describe } from 'vitest';
 import { parseResult } from '../../helpers/cli/cli.js';
 import { realVolumes } from '../../helpers/raft/real-volumes.js';
+import { mkdirSync } from 'node:fs';
+import { basename } from 'node:path';
+import { copyPath, logPath, Site } from '../../helpers/gate/site.js';
+import { frames, type Segment } from '../../helpers/gate/metadata.js';
+
+const ACTIVE: Segment = { seq: 0, start: 0, length: null };
 
 /** Three real volumes in `v`, rearranged by a shell script. */
 function arranged(script: string) {
@@ -80,3 +86,76 @@ test.each([
   const { run } = arranged(`rm -r v/n3 && mkdir v/n3 && ${script}`);
   expect(run(`diagnose ${targets}`).status).toBe(expected);
 });
+
+describe.each(['local', 'remote'])('a %s node with one active segment', (access) => {
+  function single() {
+    const site = new Site(['n1']);
+    site.writeRaft([ACTIVE]);
+    site.write(logPath('n1', ACTIVE), frames(0, 5));
+    const run = (command: string) =>
+      site.run(`${command} ${access === 'local' ? 'v/n1' : site.remoteTargets}`);
+    expect(run('diagnose').status).toBe(0);
+    return { site, run };
+  }
+
+  test.each(['diagnose', 'plan-overrun', 'settle', 'inspect'])(
+    '%s does not succeed after the log directory was renamed',
+    (command) => {
+      const { site, run } = single();
+      site.move('v/n1/log', 'v/n1/log.old');
+      mkdirSync(site.at('v/n1/log'));
+      const { status, stdout, stderr } = run(command);
+      expect([1, 2]).toContain(status);
+      expect(stderr).toContain('v/n1/log.old');
+      expect(stdout).not.toContain('Healthy');
+    },
+  );
+
+  test('a copy that was copied into itself is named, and the advice restores it', () => {
+    const { site, run } = single();
+    const copy = copyPath('n1', ACTIVE);
+    const inner = `${copy}/${basename(copy)}`;
+    site.move(copy, 'moving');
+    site.move('moving', inner);
+    for (const command of ['inspect', 'diagnose'])
+      expect(run(command)).toMatchObject({
+        status: 1,
+        stderr: expect.stringContaining(inner) as string,
+      });
+    execSync(`mv ${inner}/* ${copy}`, { cwd: site.cwd });
+    expect(run('diagnose').status).toBe(0);
+  });
+});
+
+test('inspect reads a log file that was collected together with its format marker', () => {
+  const { inspect } = arranged(
+    'mkdir -p case/n1 && cp v/n1/log/orders-r0-s5/*.log case/n1 && echo format=1 > case/n1/malachi.format',
+  );
+  expect(inspect('case')).toEqual({ status: 0, roots: ['case'], errors: [] });
+});
+
+test('inspect does not succeed if the only log files lie deeper than it searches', () => {
+  const { inspect } = arranged(
+    'mkdir -p e/log/a && mv v e/log/a && echo format=1 > e/log/malachi.format',
+  );
+  expect(inspect('e')).toEqual({
+    status: 1,
+    roots: [],
+    errors: [expect.stringContaining('e/log/a/v/n1/log/')],
+  });
+});
+
+test('recover does not change a volume that lies deeper than its peers', () => {
+  const { run } = arranged('mv v/n3 old && mkdir v/n3 && mv old v/n3');
+  const { status, stderr } = run('recover v/n1 v/n2 v/n3 --apply --yes');
+  expect([status, stderr]).toEqual([2, expect.stringContaining('name v/n3/old')]);
+  expect(run('recover v/n1 v/n2 v/n3/old --apply --yes').status).toBe(0);
+});
+
+test.each(['recover', 'reindex', 'dump --limit 1', 'plan-overrun'])(
+  '%s names a backup that it passes over',
+  (command) => {
+    const { run } = arranged('cp -r v/n3 v/n3.bak');
+    expect(run(`${command} v`).stderr).toContain('Ignored data that no node reads: v/n3.bak.');
+  },
+);
