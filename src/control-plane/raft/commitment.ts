@@ -1,4 +1,5 @@
 import type { MemberLog } from './member-log.js';
+import { majorityOf } from '../../basics/majority.js';
 
 export interface MemberProgress {
   readonly node: string;
@@ -43,8 +44,7 @@ export function commitmentOf(
     .filter(({ node }) => voters.includes(node))
     .map((member) => log.matchIndex(member.log))
     .sort((a, b) => a - b);
-  const majority = Math.floor(voters.length / 2) + 1;
-  const quorumIndex = matches.at(-majority);
+  const quorumIndex = matches.at(-majorityOf(voters.length));
   const hasMajority = quorumIndex !== undefined;
   return {
     committedIndex: Math.max(

@@ -18,6 +18,7 @@ import { isIntact, type Member } from './member-directory.js';
 import type { NodeReading } from './node-directory.js';
 import { countSegments } from './replay-members.js';
 import type { DeletedSegment } from '../../control-plane/listed-segment.js';
+import { isMajority } from '../../basics/majority.js';
 
 export interface RaftGroup {
   readonly name: string;
@@ -197,7 +198,8 @@ function groupDoubts(
   const intact = members.filter(isIntact);
   const doubt = (kind: Uncertainty, message: string) => [kind, message] as const;
   const confirmed = intact.filter((member) => !member.isGuess && voters.includes(member.node));
-  const guess = 2 * confirmed.length <= voters.length && intact.find(({ isGuess }) => isGuess);
+  const guess =
+    !isMajority(confirmed.length, voters.length) && intact.find(({ isGuess }) => isGuess);
   const unrelated = members.find((member) => member.log.isUnrelatedTo(log));
   return [
     unknownRules !== null && doubt('unknown_rules', unknownRules),

@@ -21,6 +21,7 @@ import {
   type Outline,
   type RunOutline,
 } from '../model/outline.js';
+import { isMajority } from '../../basics/majority.js';
 
 type Runs = ReadonlySet<RunOutline>;
 /** For each span, the runs that hold each version. */
@@ -196,8 +197,10 @@ function unacknowledged(
     return [isClean ? end : null];
   });
   return (run) =>
-    2 * ends.filter((end) => end !== null && end <= run.firstOffset).length >
-      ends.length + absent.length &&
+    isMajority(
+      ends.filter((end) => end !== null && end <= run.firstOffset).length,
+      ends.length + absent.length,
+    ) &&
     ownerOf(outline, run).name !== prefer &&
     !isCommittedBeyond(request, run.firstOffset);
 }

@@ -8,6 +8,7 @@ import type { Span, VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
 import { endOf, filesOf, sourceOf, type FileOutline } from '../model/outline.js';
 import { sourcesOf } from './histories.js';
+import { isMajority } from '../../basics/majority.js';
 
 /** Producers set timestamps, so only a large difference is worth a question. */
 const MAX_AGE_AT_OPENING_MS = 24n * 60n * 60n * 1000n;
@@ -45,7 +46,7 @@ export function findLeftovers(
     return { source, name, role, start, time, bytes, isWhole: isWhole(files, seal) };
   });
   const replicas = holders.filter(({ role }) => role === 'replica');
-  const isMajority = (count: number): boolean => 2 * count > copies.length + absent.length;
+  const areMost = (count: number): boolean => isMajority(count, copies.length + absent.length);
   const isLeftover = ({ source, name, role, start, time, bytes }: (typeof holders)[number]) => {
     const entries = (earlier ?? []).filter(({ startOffset }) => startOffset === start);
     const allies = replicas.filter((other) => other.start === start && other.time === time);
@@ -54,9 +55,9 @@ export function findLeftovers(
     if (!earlier) {
       // A copy that starts later may have lost its first file, and have what the replicas lack.
       const witnesses = rivals.filter((rival) => start <= liveStart || rival.isWhole);
-      return role === 'stray' && allies.length === 0 && isMajority(witnesses.length);
+      return role === 'stray' && allies.length === 0 && areMost(witnesses.length);
     }
-    if (entries.length === 0 || isMajority(allies.length + absent.length)) return false;
+    if (entries.length === 0 || areMost(allies.length + absent.length)) return false;
     // A restart serves the primary's records, and a roll seals at their end.
     if (allies.some((ally) => ally.name === primary) && (seal?.byteSize ?? bytes) === bytes)
       return false;
@@ -65,7 +66,7 @@ export function findLeftovers(
     // A producer's fast clock can only cause a needless question here, and discards nothing.
     const isRecent = openedAt !== null && time >= openedAt;
     if (isRecent && entries.every(({ byteSize }) => byteSize !== bytes)) return false;
-    if (isMajority(rivals.length)) return true;
+    if (areMost(rivals.length)) return true;
     // Without a majority, the copy itself must show that it belongs to the deleted entry.
     const isFenced = copies.some((copy) => copy.source === source && copy.fenced);
     return (

@@ -3,6 +3,7 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, rangeKey } from '../../format/layout/names.js';
 import type { ClusterFiles, CopyProbe } from './cluster-files.js';
 import { UnlistedSegments, isMostlyMissing, type Unlisted } from './unlisted.js';
+import { isMajority } from '../../basics/majority.js';
 
 /** Relates saved metadata to the segments on disk. */
 export class MetadataCheck {
@@ -87,5 +88,5 @@ export function outlastsPurge(
   const start = entry?.logicalStart;
   if (start === undefined || !isPurged(entry)) return false;
   const longer = copies.filter((copy) => (copy.endOffset() ?? start) > start);
-  return 2 * longer.length > copies.length;
+  return isMajority(longer.length, copies.length);
 }

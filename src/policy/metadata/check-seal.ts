@@ -12,6 +12,7 @@ import type { Seal } from '../seal/seal-decision.js';
 import { mayEndAt, recordSizesOf, type CopyProbe } from './cluster-files.js';
 import { ownEntryOf, type OwnState } from './contradictions.js';
 import type { Doubt } from './staleness.js';
+import { isMajority } from '../../basics/majority.js';
 
 const CLOCK_SKEW_MS = 60_000n;
 
@@ -68,7 +69,8 @@ function isSizeConfirmed(
   sizes: readonly (bigint | null)[],
 ): boolean {
   const matching = sizes.filter((size) => size === byteSize).length;
-  return 2 * (Math.max(replicas, sizes.length) - matching) <= replicas;
+  const differing = Math.max(replicas, sizes.length) - matching;
+  return !isMajority(differing, replicas);
 }
 
 export interface SealFacts {

@@ -17,6 +17,7 @@ import {
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, rangeKey, type SegmentId } from '../../format/layout/names.js';
 import { mayEndAt, NO_FILES, type ClusterFiles, type CopyProbe } from './cluster-files.js';
+import { isMajority } from '../../basics/majority.js';
 
 /**
  * - `leftover`: the segment was deleted, and a node has not removed its copy yet. This is no finding.
@@ -89,7 +90,7 @@ export class UnlistedSegments {
   #isOnMostReplicas(segment: string, range: string): boolean {
     const newest = this.#ranges.get(range)?.at(-1);
     const written = this.#files.copiesOf(segment).filter((copy) => copy.baseOffset() !== null);
-    return newest !== undefined && 2 * written.length > newest.replicaSet.length;
+    return newest !== undefined && isMajority(written.length, newest.replicaSet.length);
   }
 
   /**
@@ -116,7 +117,7 @@ export class UnlistedSegments {
       .copiesOf(name)
       .filter((copy) => (copy.baseOffset() ?? startOffset) !== startOffset);
     const nodes = [...this.#files.missingOn(name), ...others.map(({ node }) => node)];
-    return 2 * nodes.filter((node) => replicaSet.includes(node)).length > replicaSet.length;
+    return isMajority(nodes.filter((node) => replicaSet.includes(node)).length, replicaSet.length);
   }
 
   #isOlder(id: SegmentId): boolean {
@@ -178,7 +179,8 @@ export class UnlistedSegments {
     return (
       copies.every((copy) => entriesOf(copy).length > 0) &&
       // The sizes take a full read, which a minority of copies does not need.
-      (2 * copies.length <= replicas || 2 * copies.filter(hasOtherSize).length <= replicas)
+      (!isMajority(copies.length, replicas) ||
+        !isMajority(copies.filter(hasOtherSize).length, replicas))
     );
   }
 
@@ -205,10 +207,8 @@ export class UnlistedSegments {
 
   /** Whether too few nodes have the segment for a write to have been acknowledged. */
   #isOnMinority(segment: string): boolean {
-    return (
-      2 * this.#mostCopiesOf(segment) <=
-      Math.min(this.#fewestReplicas, this.#witnessesOf(segment).length)
-    );
+    const replicas = Math.min(this.#fewestReplicas, this.#witnessesOf(segment).length);
+    return !isMajority(this.#mostCopiesOf(segment), replicas);
   }
 
   /** Whether any segment after the listed ones may be live. All of them then stay findings. */
@@ -240,5 +240,5 @@ export class UnlistedSegments {
 
 export function isMostlyMissing({ name, replicaSet }: ListedSegment, files: ClusterFiles): boolean {
   const missing = files.missingOn(name).filter((node) => replicaSet.includes(node));
-  return 2 * missing.length > replicaSet.length;
+  return isMajority(missing.length, replicaSet.length);
 }

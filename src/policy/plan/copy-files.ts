@@ -11,6 +11,7 @@ import {
   type PlannedGroup,
   type RaftLeftover,
 } from './plan.js';
+import { overlapsEveryMajority } from '../../basics/majority.js';
 
 /** Space for a copy's directory, its intent marker and the manifest of its quarantine entry. */
 export const COPY_OVERHEAD_BYTES = 32 * 1024;
@@ -142,7 +143,7 @@ export function rebuiltNodes({ nodes }: Pick<PlanContents, 'nodes'>): string[] {
 
 /** Whether entries can be missing from a group without a trace. */
 export function lacksMajority({ survivors, voters }: PlannedGroup): boolean {
-  return 2 * survivors.length < voters.length;
+  return !overlapsEveryMajority(survivors.length, voters.length);
 }
 
 export function segmentOf({ path }: Pick<CopyPlan, 'path'>): string {

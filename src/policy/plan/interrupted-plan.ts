@@ -5,6 +5,7 @@
 import { basename, dirname, join } from 'node:path';
 import type { Command } from '../common/command-call.js';
 import { newNameOf, type ClusterPlan, type NodePlan, type NodeRename } from './plan.js';
+import { isMajority } from '../../basics/majority.js';
 
 /** Stored on every volume that a plan changes, from before its first change until the last host is done. */
 export interface PlanMarker {
@@ -189,7 +190,7 @@ export function abandonPlan(volumes: readonly TracedVolume[], run: string): Aban
   const rivals = states.filter(
     ({ volume, hasRun, result }) => hasRun && !result && isRenamed(volume.marker),
   );
-  const keepsResult = states.some(({ result }) => result) && 2 * rivals.length <= members;
+  const keepsResult = states.some(({ result }) => result) && !isMajority(rivals.length, members);
   const moves = states.map(({ volume, old, result, hasRun }) => {
     const { node, marker } = volume;
     const isReplaced = marker !== null && marker.uids.length > 0 && (!hasRun || isRenamed(marker));

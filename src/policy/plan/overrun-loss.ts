@@ -1,4 +1,5 @@
 /* An overrun was never acknowledged, so truncating it loses no data. That holds only if the seal is certain. */
+import { isMajority } from '../../basics/majority.js';
 
 export interface SealOrigin {
   /** `--trust-metadata` overrides a refusal of the seal. */
@@ -23,7 +24,7 @@ export function whyOverrunIsLoss(
   truncated: number,
 ): string | null {
   if (isOverruled) return '--trust-metadata enforces metadata that the volumes contradict';
-  return isSalvage && 2 * truncated > copies
+  return isSalvage && isMajority(truncated, copies)
     ? 'they follow the salvaged seal, but may have been acknowledged'
     : null;
 }

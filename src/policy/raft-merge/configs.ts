@@ -2,6 +2,7 @@
 import { newConfig, sharedSettings } from '../../format/raft/config.js';
 import { machineOf } from '../../format/raft/groups.js';
 import type { History, SurvivingMember, Survivor } from './histories.js';
+import { isMajority } from '../../basics/majority.js';
 
 /** One member's configuration, which is adapted for the others. */
 export interface ConfigModel {
@@ -14,8 +15,8 @@ export function agreedConfig(members: History, comparesVoters: boolean): ConfigM
   const readable = members.flatMap(({ uid, config }) => (config ? { uid, config } : []));
   const keyOf = ({ config }: ConfigModel): string =>
     config.settings + (comparesVoters ? config.voters.toSorted().join() : '');
-  return readable.find(
-    (one) => 2 * readable.filter((other) => keyOf(other) === keyOf(one)).length > readable.length,
+  return readable.find((one) =>
+    isMajority(readable.filter((other) => keyOf(other) === keyOf(one)).length, readable.length),
   );
 }
 
@@ -35,6 +36,6 @@ export function usualVoters(members: readonly SurvivingMember[]): string[] {
       : [],
   );
   const isUsual = (list: readonly string[]): boolean =>
-    2 * lists.filter((other) => other.join() === list.join()).length > lists.length;
+    isMajority(lists.filter((other) => other.join() === list.join()).length, lists.length);
   return lists.find(isUsual) ?? [];
 }

@@ -12,6 +12,7 @@ import {
   type SurvivingSnapshot,
 } from './histories.js';
 import { agreedConfig, derivedConfig, type ConfigModel } from './configs.js';
+import { majorityOf } from '../../basics/majority.js';
 
 /** The entries from `first` to `last` of a member's run. */
 export interface Piece {
@@ -198,7 +199,7 @@ function quorumIndex(members: History, pieces: readonly Piece[], voters: number)
     const run = log.runs.findLast(({ term }) => term === pieces.at(-1)?.run.term);
     return run ? lastOf(run) : 0;
   });
-  const quorum = Math.floor(voters / 2) + 1;
+  const quorum = majorityOf(voters);
   return ends.length < quorum
     ? 0
     : itemAt(

@@ -30,6 +30,7 @@ import {
   type SegmentTrace,
   type Traces,
 } from './traces.js';
+import { isMajority } from '../../basics/majority.js';
 
 export interface SalvageResult {
   readonly draft: DraftLog;
@@ -154,9 +155,8 @@ function emptySealEvidence(
   start: bigint,
 ): 'confirmed' | 'plausible' | 'none' {
   const { replicas = [] } = draft.listed(segment) ?? {};
-  const isMajority = (nodes: number): boolean => 2 * nodes > replicas.length;
-  if (isMajority(copies.countLonger(segment, start))) return 'none';
-  if (later.some(({ holders }) => isMajority(holders.length))) return 'confirmed';
+  if (isMajority(copies.countLonger(segment, start), replicas.length)) return 'none';
+  if (later.some(({ holders }) => isMajority(holders.length, replicas.length))) return 'confirmed';
   const isPlausible = copies.haveVolumes(replicas)
     ? hasSealBefore(segment, Infinity)
     : start > FIRST_OFFSET;

@@ -8,6 +8,7 @@ import { UNKNOWN_FACTS, type ClusterFiles } from '../metadata/cluster-files.js';
 import { DONOR, type ByNode, type CopyEvidence, type Extent } from './evidence.js';
 import type { RangeFacts } from './range-history.js';
 import type { RangeTrace, SegmentTrace } from './traces.js';
+import { isMajority, overlapsEveryMajority } from '../../basics/majority.js';
 
 const REPLICA_SERVER = 'Elixir.Malachi.LogReplication';
 /** The server's default replication factor. */
@@ -69,7 +70,7 @@ export class Copies {
    */
   mostlyExceed(segment: SegmentTrace, end: bigint): boolean {
     const copies = Math.max(this.#of(segment).length, segment.holders.length);
-    return 2 * this.countLonger(segment, end) > copies;
+    return isMajority(this.countLonger(segment, end), copies);
   }
 
   /** Whether the copies may be those of different segments of one name. Times are only compared for equality. */
@@ -123,7 +124,8 @@ export class Copies {
     const { length } = segment.holders;
     return (
       length === 0 ||
-      (this.hasRecords(segment) && 2 * (length + this.lostVolumes) < this.#usualReplicas)
+      (this.hasRecords(segment) &&
+        !overlapsEveryMajority(length + this.lostVolumes, this.#usualReplicas))
     );
   }
 

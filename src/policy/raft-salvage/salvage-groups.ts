@@ -47,6 +47,7 @@ import { UNVERIFIABLE_REASON, isRaftRefusal, refuseSalvage } from './refusal.js'
 import type { MetadataEdits } from './salvage-metadata.js';
 import type { Losses } from './segments.js';
 import type { RaftCommand, Survivors } from './survivors.js';
+import { isMajority } from '../../basics/majority.js';
 
 export interface RaftSalvageRequest extends MergeRequest {
   /** The names in the nodes' `malachi.cluster`. */
@@ -192,7 +193,7 @@ function examineGroup(
   const [inner, last] = [gapsIn(pieces), pieces.at(-1)];
   const [end, claimed] = [last ? last.last + 1 : 1, claimedIndex(members, histories)];
   const holders = nodesOf(members.filter(({ log }) => log.runs.length > 0));
-  const isMinority = 2 * holders.length <= voters.length;
+  const isMinority = !isMajority(holders.length, voters.length);
   const isEndKnown = hasKnownEnd({ members, voters }, choices) && (merged !== null || !isMinority);
   const tail =
     claimed >= end || !isEndKnown

@@ -17,6 +17,7 @@ import {
   type RangeTrace,
   type SegmentTrace,
 } from './traces.js';
+import { isMajority } from '../../basics/majority.js';
 
 export interface Losses {
   /** The first missing index of each gap, ascending. The last one is the end of the log. */
@@ -282,7 +283,7 @@ export class SegmentInference {
       return end === nextStart || (end < nextStart && next.seq > segment.seq + 1);
     return (
       seal.index <= this.#losses.lastSure ||
-      2 * this.#copies.countLonger(segment, end) <= replicas.length
+      !isMajority(this.#copies.countLonger(segment, end), replicas.length)
     );
   }
 

@@ -3,6 +3,7 @@ import { FORMATS } from '../../format/frame-format.js';
 import type { SettledClaim } from '../../format/layout/markers.js';
 import { isDamage } from '../../format/scan/tail.js';
 import { decideSeal, type ScannedLogFile, type Seal, type SealDecision } from './seal-decision.js';
+import { isMajority } from '../../basics/majority.js';
 
 /*
  * Classifies the copies of a sealed segment by comparing them with the seal. All commands base
@@ -184,7 +185,8 @@ export function unreachedSegment(
  */
 function agreeOnLargerSize(copies: readonly CopyAtSeal[], { byteSize }: Seal): boolean {
   return [...groupBy(copies, ({ bytes }) => bytes)].some(
-    ([bytes, { length }]) => bytes !== null && bytes > byteSize && 2 * length > copies.length,
+    ([bytes, { length }]) =>
+      bytes !== null && bytes > byteSize && isMajority(length, copies.length),
   );
 }
 

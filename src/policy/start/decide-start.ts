@@ -15,6 +15,7 @@ import {
   type NodeFault,
   type RaftConflict,
 } from './raft-groups.js';
+import { isMajority } from '../../basics/majority.js';
 
 /**
  * - `intact`: `ra` resumes every member with all its entries
@@ -145,7 +146,7 @@ function decideOrder(facts: StartFacts): StartDecision {
   const withoutMajority = [
     ...new Set([
       ...groups.flatMap(({ name, voters }) =>
-        isMajority([...first, ...facts.absent], voters) ? [] : name,
+        canElect([...first, ...facts.absent], voters) ? [] : name,
       ),
       ...regressions.map(({ group }) => group),
       ...facts.outdatedGroups,
@@ -155,7 +156,7 @@ function decideOrder(facts: StartFacts): StartDecision {
   const isOutnumbered =
     groups.length === 0 &&
     later.length > 0 &&
-    !isMajority([...first, ...facts.absent], [...facts.nodes, ...facts.absent, ...facts.without]);
+    !canElect([...first, ...facts.absent], [...facts.nodes, ...facts.absent, ...facts.without]);
   const unreadable = usable.filter(({ faults }) => faults.length > 0).map(({ node }) => node);
   const refusals = bootRefusals(bootingDirectories(nodes, facts), directories, facts);
   const refusing = refusals.map(({ node }) => node);
@@ -227,8 +228,8 @@ function conditionOf(
 
 const plain = ({ path, message }: RaftFault): RaftFault => ({ path, message });
 
-function isMajority(nodes: readonly string[], voters: readonly string[]): boolean {
-  return 2 * voters.filter((voter) => nodes.includes(voter)).length > voters.length;
+function canElect(nodes: readonly string[], voters: readonly string[]): boolean {
+  return isMajority(voters.filter((voter) => nodes.includes(voter)).length, voters.length);
 }
 
 /** Finds the applied entries that the `starting` nodes could overwrite by electing a leader without them. */
@@ -236,7 +237,7 @@ function lostEntries(groups: readonly GroupState[], starting: readonly string[])
   return groups.flatMap(({ name, voters, lacking }) =>
     lacking.flatMap(({ member, nodes }) => {
       const electors = nodes.filter((node) => starting.includes(node));
-      return isMajority(electors, voters) ? { group: name, member } : [];
+      return canElect(electors, voters) ? { group: name, member } : [];
     }),
   );
 }

@@ -10,6 +10,7 @@ import { hasCompleteLog } from '../common/log-end.js';
 import type { NodeVolume } from './assess-volumes.js';
 import { combineLogFacts } from './boot-checks.js';
 import { nodesIn, type StartDecision } from './decide-start.js';
+import { overlapsEveryMajority } from '../../basics/majority.js';
 
 /** Why a plain rebuild would be refused, or would not help. */
 export type SalvageReason =
@@ -178,7 +179,7 @@ function hasKnownEnd(members: readonly MemberState[]): boolean {
 }
 
 function isMinority({ members }: Group): boolean {
-  return members.some(({ voters }) => 2 * members.length < voters.length);
+  return members.some(({ voters }) => !overlapsEveryMajority(members.length, voters.length));
 }
 
 /** A log with a snapshot or a membership change cannot be renumbered. */

@@ -13,6 +13,7 @@ import {
 import { METADATA_MACHINE } from '../../format/raft/config.js';
 import { USERS_GROUP, storesTopics } from '../../format/raft/groups.js';
 import { minorityOf } from '../common/minority.js';
+import { overlapsEveryMajority } from '../../basics/majority.js';
 
 export interface NodeFault extends RaftFault {
   readonly node: string;
@@ -174,7 +175,8 @@ function unrelatedLogs(members: readonly Peer[]) {
   for (const member of members) {
     const rivals = members.filter((other) => areUnrelated(member, other));
     const stronger = rivals.filter(({ log }) => log.hasCommands);
-    const isOutvoted = !member.log.hasCommands && 2 * rivals.length >= members.length;
+    const isOutvoted =
+      !member.log.hasCommands && overlapsEveryMajority(rivals.length, members.length);
     if (stronger.length === 0 && !isOutvoted) continue;
     const nodes = rivals.map(({ home }) => home.node).join(' and ');
     const fault = faultOf(member, `this log of ${member.group} is unrelated to that on ${nodes}`);
