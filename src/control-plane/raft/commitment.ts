@@ -44,7 +44,8 @@ export function commitmentOf(
     .filter(({ node }) => voters.includes(node))
     .map((member) => log.matchIndex(member.log))
     .sort((a, b) => a - b);
-  const quorumIndex = matches.at(-majorityOf(voters.length));
+  const majority = majorityOf(voters.length);
+  const quorumIndex = matches.at(-majority);
   const hasMajority = quorumIndex !== undefined;
   return {
     committedIndex: Math.max(
