@@ -1,0 +1,125 @@
+/* Cases in which one wrong fact about a file would change what is truncated or advised. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { parseCopyKey } from '../../src/control-plane/copy-key.js';
+import { nodeDisk } from '../../src/disk/node-disk.js';
+import type { OverrunInputs } from '../../src/engine/assess/plan-overrun.js';
+import { inspectFileSteps } from '../../src/engine/reading/inspect-file.js';
+import { renderSettlingMarker } from '../../src/format/layout/markers.js';
+import { runToEnd } from '../../src/format/scan/walk.js';
+import { planSealSteps } from '../../src/operations/settle/plan-copy.js';
+import { settle } from '../../src/operations/settle/settle.js';
+import { frames, makeCopy, tornAt } from '../helpers/clusters/copies.js';
+import { logName } from '../helpers/clusters/log-files.js';
+import {
+  byInventory,
+  FENCE,
+  log,
+  N1,
+  N2,
+  PADDING,
+  reviewMetadata,
+  S0,
+  sealedAs,
+  sealedLog,
+  smallCluster,
+  withRaftState,
+  writeCopy,
+  type SmallCluster,
+} from '../helpers/clusters/small-cluster.js';
+import { withoutProcesses } from '../helpers/disk/quiet-disk.js';
+import { tempDirectory } from '../helpers/disk/temp.js';
+
+/** The records appear to have been written an hour after the seal. */
+const FAST_CLOCK = { sealed_at: 1_700_000_000_000 - 3_600_000 };
+
+async function applySettle({ root, inputs }: SmallCluster, options: Partial<OverrunInputs> = {}) {
+  const request = {
+    inputs: { ...inputs, ...options },
+    plan: null,
+    apply: true,
+    all: true,
+    dropRot: false,
+    quarantine: join(root, 'quarantine'),
+    assumeUnused: false,
+  };
+  const { results } = await settle(withoutProcesses(nodeDisk), request, {
+    unseen: () => undefined,
+  });
+  return results;
+}
+
+function logOnN1({ root }: SmallCluster, base = 0): Buffer {
+  return readFileSync(join(root, 'n1', S0, logName(base)));
+}
+
+test('refuses a seal that both replicas exceed, although one sealed file ends inside its first excess record', async () => {
+  const segments = [sealedAs(0, 0, 3, { replica_set: [N1, N2] })];
+  const cluster = smallCluster(segments, {
+    [S0]: [sealedLog(0, frames(0, 5)), sealedLog(0, frames(0, 3), tornAt(3))],
+  });
+  const results = await applySettle(cluster, { state: withRaftState(cluster.state, segments) });
+  expect(logOnN1(cluster)).toEqual(frames(0, 5));
+  expect(results).toMatchObject([
+    { replica: N1, error: { code: 'EMETADATA' } },
+    { replica: N2, error: { code: 'EMETADATA' } },
+  ]);
+});
+
+test('does not resume the interrupted settle of a copy that --failed excludes', async () => {
+  const seal = { startOffset: 0n, endOffset: 3n, byteSize: BigInt(frames(0, 3).length) };
+  const SETTLING = renderSettlingMarker({ ...seal, quarantine: null, manifests: [] });
+  const interrupted = { ...log(0, frames(0, 5)), SETTLING };
+  const cluster = smallCluster([sealedAs(0, 0, 3)], {
+    [S0]: [interrupted, interrupted, log(0, frames(0, 3))],
+  });
+  const results = await applySettle(cluster, { failed: [parseCopyKey(`${S0}/${N1}`, '--failed')] });
+  expect(logOnN1(cluster)).toEqual(frames(0, 5));
+  expect(results).toMatchObject([{ replica: N2, outcome: 'trimmed' }]);
+});
+
+test('refuses a copy that has shrunk since the plan, but is still overrun', () => {
+  const copy = makeCopy(tempDirectory(), { end: 3, files: [{ base: 0, records: 5 }] });
+  const plannedBytes = BigInt(frames(0, 6).length);
+  expect(() => runToEnd(planSealSteps(nodeDisk, { ...copy, plannedBytes }, false))).toThrow(
+    `the copy has ${frames(0, 5).length} bytes but had ${plannedBytes} when the plan was made`,
+  );
+});
+
+test('reports that a node discards the torn tail of a fenced file without a .sealed marker', () => {
+  const path = join(
+    writeCopy({ ...log(0, frames(0, 3), tornAt(3), PADDING), ...FENCE }),
+    logName(0),
+  );
+  const markers = { fenced: true, sealed: false, indexed: false, manifested: false };
+  const target = { path, segment: S0, baseOffset: 0n, ...markers };
+  expect(runToEnd(inspectFileSteps(nodeDisk, target, { preallocBytes: 0 })).report).toMatchObject({
+    classification: 'torn',
+    action: 'discard_tail',
+    sealed: false,
+    fenced: true,
+    integrity: { sealed: false },
+  });
+});
+
+test('settles despite a fast producer clock if rolled copies confirm the sealed size', async () => {
+  const rolled = (end: number) => ({ ...sealedLog(0, frames(0, 2)), ...log(2, frames(2, end)) });
+  const cluster = smallCluster([sealedAs(0, 0, 4, FAST_CLOCK)], {
+    [S0]: [rolled(6), rolled(4), rolled(4)],
+  });
+  expect(await applySettle(cluster)).toMatchObject([{ replica: N1, outcome: 'trimmed' }]);
+  expect(logOnN1(cluster, 2)).toEqual(frames(2, 4));
+});
+
+test.each<[string, number, string[]]>([
+  ['trusts a seal whose size they confirm', 4, []],
+  ['doubts a seal that they all exceed', 5, ['reused']],
+])('with a fast producer clock and inventories of padded copies, %s', async (_, end, reasons) => {
+  const padded = (records: number) => log(0, frames(0, records), PADDING);
+  const cluster = smallCluster([sealedAs(0, 0, 4, FAST_CLOCK)], {
+    [S0]: [padded(6), padded(end), padded(end)],
+  });
+  const { staleness } = await reviewMetadata(cluster, await byInventory(cluster));
+  expect([...staleness.values()]).toEqual(reasons);
+});
