@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import type { Disk } from '../disk/disk.js';
 import { pathExists, removeIfExists, replaceFile } from '../disk/durable.js';
+import { RefusedError } from '../errors.js';
 import { manifestPath } from '../format/layout/names.js';
 import type { SegmentFiles } from './segment-files.js';
 
@@ -22,6 +23,14 @@ export function writeSeal(disk: Disk, files: SegmentFiles, sidecar: Uint8Array):
   writeMarker(disk, files.sealedPath);
 }
 
+/** A node refuses this too: the segment would be sealed at the corruption, and its intact replicas truncated there. */
+export function corruptTailRefusal({ logPath }: SegmentFiles): RefusedError {
+  return new RefusedError(
+    'EDAMAGED',
+    `${logPath}: refused to seal, the file has a corrupt tail. Repair it from a replica, or truncate it first`,
+  );
+}
+
 /** Durably creates an empty marker file unless it exists. @throws StorageError */
 export function writeMarker(disk: Disk, path: string): void {
   if (pathExists(disk, path)) disk.syncDirectory(dirname(path));
@@ -29,8 +38,8 @@ export function writeMarker(disk: Disk, path: string): void {
 }
 
 /**
- * Durably removes the marker, index and manifest of a log file that does not exist. A leftover
- * marker would seal the next file with that name.
+ * Durably removes the marker, index and manifest of a log file that is missing or about to be
+ * emptied. A leftover marker would seal the next records under that name.
  *
  * @throws StorageError
  */

@@ -10,7 +10,7 @@ import { readPage, type ReadLimits, type RecordPage } from './page.js';
 import { discardTail, recoveryScanSteps, requireRecords, type RecoveryReport } from './recovery.js';
 import type { SegmentFiles } from './segment-files.js';
 import { SegmentReader } from './segment-reader.js';
-import { writeSeal, isSealed, removeCompanions } from './sealing.js';
+import { corruptTailRefusal, writeSeal, isSealed, removeCompanions } from './sealing.js';
 import { storeSettings, type SegmentStoreOptions, type StoreSettings } from './settings.js';
 import { rebuildIndexSteps, verifySteps, type VerifyResult } from './verification.js';
 import { statRegularFile } from '../disk/file-source.js';
@@ -180,15 +180,17 @@ export class SegmentStore {
 
   /**
    * Seals the file, so that appends are refused. Syncs, truncates a blank tail, then writes the
-   * index and the `.sealed` marker. Each step is durable before the next starts. A corrupt tail is
-   * preserved. Idempotent.
+   * index and the `.sealed` marker. Each step is durable before the next starts. Idempotent.
+   * @throws RefusedError `EDAMAGED` if the file has a corrupt tail. The handle stays usable.
    * @throws StorageError
    */
   seal(): void {
+    if (this.#latch.run(() => this.appendRefusal) === 'damaged_tail')
+      throw corruptTailRefusal(this.files);
     this.#latch.run(() => {
       if (this.#segment.sealed) return;
       this.#flush();
-      if (!this.#segment.holdsDamage) this.#truncateToFrames();
+      this.#truncateToFrames();
       writeSeal(this.#disk, this.files, this.#segment.index.bytes());
       this.#segment.sealed = true;
     });

@@ -215,13 +215,14 @@ describe('seal', () => {
     expect(SegmentStore.verify(store.files, options)).toEqual(verdict);
   });
 
-  test('leaves a preserved tail unchanged', () => {
+  test('refuses a preserved tail, and leaves it unchanged', () => {
     const files = golden('rot-middle-frame');
     const before = readFileSync(files.logPath);
     const { store } = SegmentStore.recover(files);
-    store.seal();
+    expect(() => store.seal()).toThrow('refused to seal');
+    expect(store.read(0n).records).not.toEqual([]);
     store.close();
     expect(readFileSync(files.logPath)).toEqual(before);
-    expect(existsSync(files.sealedPath)).toBe(true);
+    expect(existsSync(files.sealedPath)).toBe(false);
   });
 });

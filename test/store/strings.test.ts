@@ -1,5 +1,11 @@
 import { expect, test } from 'vitest';
-import { SegmentStore, decodePayload, memorySource, segmentFiles } from '../../src/index.js';
+import {
+  SegmentStore,
+  decodePayload,
+  encodeFrame,
+  memorySource,
+  segmentFiles,
+} from '../../src/index.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 
 const BYTES = Buffer.from('paid');
@@ -20,4 +26,16 @@ test.each([
 
 test.each([memorySource, decodePayload])('%o refuses a string', (read) => {
   expect(() => read(TEXT)).toThrow('must be bytes');
+});
+
+test('encodes an empty string as an empty field', () => {
+  const frameOf = (empty: Uint8Array) =>
+    encodeFrame({
+      ...RECORD,
+      offset: 0n,
+      key: empty,
+      value: empty,
+      headers: [{ key: empty, value: empty }],
+    });
+  expect(frameOf('' as unknown as Uint8Array)).toEqual(frameOf(Buffer.alloc(0)));
 });

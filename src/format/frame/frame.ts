@@ -82,7 +82,8 @@ export function encodeFrame(record: SegmentRecord): Uint8Array {
 }
 
 function writeField(frame: Buffer, field: Uint8Array, at: number): number {
-  rejectString('a key, value or header', field);
+  // An empty string has no bytes to lose.
+  if (field.length > 0) rejectString('a key, value or header', field);
   frame.writeUInt32BE(field.length, at);
   frame.set(field, at + 4);
   return at + 4 + field.length;

@@ -237,6 +237,11 @@ export const errorCodes: ExplanationGroup = {
       'a fenced directory without a file',
       'The log cannot be opened for appending. See fenced.',
     ),
+    code(
+      'EDAMAGED',
+      'a log with a corrupt tail cannot be sealed',
+      'The seal would end at the corruption. Repair the copy from a replica, or truncate it first.',
+    ),
     code('ENOENT', 'no such file or directory', 'Check the path and that the volume is mounted.'),
     code('EACCES', 'permission denied', 'Run as the same user as the node. Over SSH, use --sudo.', [
       'EPERM',

@@ -13,7 +13,13 @@ import { buildSidecarSteps } from '../verification.js';
 import { rollRule, type LogOptions, type RollRule } from './log-options.js';
 import { readAcross, type LogPage } from './log-page.js';
 import type { ReadLimits, RecordPage } from '../page.js';
-import { isSealed, writeMarker, writeSeal } from '../sealing.js';
+import {
+  corruptTailRefusal,
+  isSealed,
+  removeCompanions,
+  writeMarker,
+  writeSeal,
+} from '../sealing.js';
 import { listSegmentFiles, segmentFiles, type SegmentFiles } from '../segment-files.js';
 import { SegmentStore, type AppendRefusal, type NewRecord } from '../segment-store.js';
 import { storeSettings } from '../settings.js';
@@ -184,10 +190,16 @@ export class Log {
 
   /**
    * Fences the log, so that appends are refused. Seals every unsealed file, then writes `SEALED`.
-   * Each step is durable before the next starts. Corrupt tails are preserved.
+   * Each step is durable before the next starts. Corrupt tails of earlier files are preserved.
+   * @throws RefusedError `EDAMAGED` if the log is not fenced yet and its last file has a corrupt tail.
+   *   Nothing changes, and the handle stays usable.
    * @throws StorageError; reopen the log and retry.
    */
   seal(): void {
+    if (this.#latch.run(() => this.#last.holdsDamage)) {
+      if (this.#fenced) return;
+      throw corruptTailRefusal(this.#last.files);
+    }
     this.#latch.run(() => {
       for (const files of this.#files.slice(0, -1)) {
         if (!isSealed(this.#disk, files)) {
@@ -223,6 +235,8 @@ export class Log {
       this.#last.close();
       writeTruncatedSidecar(this.#disk, cut);
       for (const files of split.past.toReversed()) removeSegment(this.#disk, files);
+      // An empty sealed file would take the name of the next file, and so block every append.
+      if (cut.position === 0) removeCompanions(this.#disk, cut.files);
       truncateFile(this.#disk, cut.files.logPath, cut.position);
       this.#files = this.#files.slice(0, this.#files.length - split.past.length);
       this.#last = SegmentStore.recover(split.cut, this.#options).store;

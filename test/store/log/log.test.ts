@@ -199,6 +199,34 @@ describe('seal', () => {
     expect(again.append(newRecord('x'))).toEqual(refused);
     again.close();
   });
+
+  function withRot(markers: readonly string[]): Log {
+    const written = tenRecords();
+    for (const value of 'ab') written.append(newRecord(value));
+    written.close();
+    const path = written.files.at(-1)?.logPath ?? '';
+    writeFileSync(path, readFileSync(path).fill(0xff, 60, 64));
+    for (const name of markers) writeFileSync(join(written.directory, name), '');
+    return open(written.directory);
+  }
+
+  test('refuses rot in the last file, until the log is truncated', () => {
+    const log = withRot([]);
+    rmSync(log.files[1]?.sealedPath ?? '');
+    const before = names(log.directory);
+    expect(() => log.seal()).toThrow(RefusedError);
+    expect(names(log.directory)).toEqual(before);
+    log.truncate(10n);
+    log.seal();
+    expect(log.fenced).toBe(true);
+    log.close();
+  });
+
+  test('accepts a log with rot that is already fenced', () => {
+    const log = withRot(['SEALED']);
+    expect(() => log.seal()).not.toThrow();
+    log.close();
+  });
 });
 
 describe('truncate', () => {
@@ -217,10 +245,7 @@ describe('truncate', () => {
     const stems = new Set(names(log.directory).map((name) => BigInt(name.split('.')[0] ?? '')));
     expect([...stems]).toEqual(left);
     for (const files of log.files) expect(SegmentStore.verify(files, options).kind).toBe('ok');
-    const isStuck = end === 0n;
-    expect(log.append(newRecord('x'))).toEqual(
-      isStuck ? { kind: 'refused', reason: 'sealed' } : { kind: 'appended', offset: end },
-    );
+    expect(log.append(newRecord('x'))).toEqual({ kind: 'appended', offset: end });
     log.close();
   });
 
