@@ -63,6 +63,14 @@ export function sealChanges(
 
   for (const [at, { file, sizeBytes }] of decision.keep.entries()) {
     const stem = fileStem(file.baseOffset);
+    // A node refills a short copy in the file that is named after the copy's end. It must not be sealed.
+    if (decision.outcome === 'short' && sizeBytes === 0 && at === decision.keep.length - 1) {
+      for (const name of [SIDECAR_SUFFIX, SEALED_SUFFIX, MANIFEST_SUFFIX].map(
+        (suffix) => stem + suffix,
+      ))
+        if (presentFiles.has(name)) changes.push({ kind: 'remove', name });
+      continue;
+    }
     const { index, manifest } = sidecarsOf(at, sizeBytes);
     write(stem + SIDECAR_SUFFIX, index);
     write(stem + SEALED_SUFFIX, EMPTY);

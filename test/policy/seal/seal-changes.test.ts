@@ -108,6 +108,19 @@ test.each<[string, ScannedLogFile[], Others, string[]]>([
     { '20.idx': '', SETTLED: '' },
     [],
   ],
+  ['fences a short copy without sealing its empty file', [file(2, 0)], {}, ['write SEALED']],
+  [
+    'seals the files of a short copy, except an empty last one',
+    [file(2, 3), file(5, 0, { classification: 'blank' })],
+    {},
+    ['cut 5.log 0/0', 'write 2.idx 0:123', 'write 2.sealed', 'write SEALED'],
+  ],
+  [
+    'unseals the empty file of a short copy',
+    [file(2, 0)],
+    fencedAt(0),
+    ['remove 2.idx', 'remove 2.sealed'],
+  ],
   ['changes nothing in a copy without a log file', [], { '2.idx': '' }, []],
 ])('%s', (_, files, others, changes) => {
   expect(changesOf(files, others)).toEqual(changes);
