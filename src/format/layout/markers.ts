@@ -1,7 +1,9 @@
 /** The newest supported `malachi.format` version. */
 export const KNOWN_FORMAT = 2;
 /** The log directory format that allows batches, and the first release that reads it. */
-export const BATCH_ROOT = { format: 2, requires: '0.24.0' };
+export const BATCH_ROOT = { format: 2, requires: '0.26.0' };
+/** The release that malachi 0.6.0 and earlier wrote into an upgraded marker. */
+const FORMER_REQUIRES = '0.24.0';
 
 /** Parses newline-terminated `key=value` lines. Returns `null` if any line is malformed. */
 export function parseKeyValues(text: string): Map<string, string> | null {
@@ -70,14 +72,20 @@ export function formatMarkerFault(text: string): string | null {
 }
 
 /** Upgrades the contents of `malachi.format` to allow batches, preserving `written_by`. */
-export function upgradeFormatMarker(text = ''): string {
-  const { format, requires } = BATCH_ROOT;
+export function upgradeFormatMarker(text = '', requires = BATCH_ROOT.requires): string {
   const writtenBy = parseLenient(text)?.get('written_by') ?? requires;
   return renderKeyValues([
-    ['format', format],
+    ['format', BATCH_ROOT.format],
     ['written_by', writtenBy],
     ['requires', requires],
   ]);
+}
+
+/** Whether this or an earlier release of malachi upgraded the marker `before` to `text`. */
+export function isUpgradedMarker(text: string | null, before: string | null): boolean {
+  return [BATCH_ROOT.requires, FORMER_REQUIRES].some(
+    (requires) => text === upgradeFormatMarker(before ?? undefined, requires),
+  );
 }
 
 /** Contents of `SETTLED`, written once a copy's records are verified to match the seal. */

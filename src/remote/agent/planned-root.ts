@@ -17,7 +17,7 @@ import {
 } from '../../engine/quarantine/quarantine-place.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { RefusedError } from '../../errors.js';
-import { upgradeFormatMarker } from '../../format/layout/markers.js';
+import { isUpgradedMarker } from '../../format/layout/markers.js';
 import { FORMAT_MARKER, INTENT_MARKERS } from '../../format/layout/names.js';
 import { areSameFiles, segmentOf } from '../../policy/plan/copy-files.js';
 import type { CopyPlan } from '../../policy/plan/plan.js';
@@ -159,8 +159,7 @@ export async function comparePlan(
   // A plan for the Raft state identifies its directories by their digests, also during a rename.
   if (!plan.raft) requireOwnTarget(agent);
   const format = readMarker(disk, root, FORMAT_MARKER);
-  const isUpgraded =
-    plan.upgradesFormat && format === upgradeFormatMarker(plan.format ?? undefined);
+  const isUpgraded = plan.upgradesFormat && isUpgradedMarker(format, plan.format);
   if (format !== plan.format && !isUpgraded)
     throw stalePlan(join(root, FORMAT_MARKER), 'the file has changed');
   const copies: PlannedCopy[] = [];
