@@ -117,7 +117,7 @@ async function confirm<End>(
   options: ConfirmOptions,
   command: PreviewableRun<End>,
 ): Promise<{ readonly preview?: Preview; readonly text?: string }> {
-  const terminal = confirmingTerminal(context.disk);
+  const terminal = confirmingTerminal(context.disk, options);
   if (!terminal) {
     if (options.hasQuarantine !== false) return {};
     throw new RefusedError(

@@ -12,13 +12,16 @@ let controllingTerminal: NodeJS.WriteStream | null = null;
 
 /**
  * The terminal on which to confirm a change; `null` if nobody can answer. A run that is logged with
- * `2>&1 | tee` still has its operator on stdin, so the question bypasses the redirection.
+ * `2>&1 | tee` still has its operator on stdin, so the question bypasses the redirection. With
+ * `--json` it does not: a program that captures both outputs may have inherited the terminal as stdin.
  */
-export function confirmingTerminal(disk: Disk): NodeJS.WriteStream | null {
+export function confirmingTerminal(
+  disk: Disk,
+  { json }: { readonly json?: boolean },
+): NodeJS.WriteStream | null {
   if (!process.stdin.isTTY) return null;
-  return process.stderr.isTTY
-    ? process.stderr
-    : (controllingTerminal ??= openForegroundTerminal(disk));
+  if (process.stderr.isTTY) return process.stderr;
+  return json ? null : (controllingTerminal ??= openForegroundTerminal(disk));
 }
 
 /** Asks a yes-or-no question; anything but yes is no. */

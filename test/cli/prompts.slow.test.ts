@@ -121,4 +121,15 @@ describe.runIf(process.platform === 'linux')('with stderr redirected', () => {
       expected,
     );
   });
+
+  test.each([
+    ['does not ask if stderr is captured', 'COMMAND --json 2>/dev/null', false],
+    ['asks if stderr is the terminal', 'COMMAND --json', true],
+  ])('with --json, %s', (_, line, asks) => {
+    const { terminal, stdout } = onTerminal(settling, 'n\n', incident(), false, (command) =>
+      line.replace('COMMAND', command),
+    );
+    expect(terminal.includes('[y/N]')).toBe(asks);
+    expect(stdout.includes('trimmed')).toBe(!asks);
+  });
 });

@@ -47,7 +47,7 @@ export async function runPlanCommand(
   ))
     context.output.note(`--confirm-volume ${name}: the plan has no such node`);
   // The prompt follows a review, which warns about each doubtful volume.
-  const confirmsAll = options.yes || confirmingTerminal(context.disk) !== null;
+  const confirmsAll = options.yes || confirmingTerminal(context.disk, options) !== null;
   const { record } = startRun(context, cluster, planRunInputs(path, plan, nodes));
   const request = {
     run: record,
