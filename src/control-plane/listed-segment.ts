@@ -44,6 +44,8 @@ export type ListedSegment = SealedSegment | ActiveSegment;
 export interface DeletedSegment extends Pick<SegmentFacts, 'name' | 'startOffset' | 'replicaSet'> {
   /** `null` if the segment was still active. */
   readonly byteSize: bigint | null;
+  /** Absent if the segment was still active. */
+  readonly endOffset?: bigint;
   /** An election could still undo the deletion. */
   readonly isUncommitted?: true;
 }

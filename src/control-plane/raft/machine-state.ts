@@ -184,6 +184,7 @@ export class MachineState {
       startOffset,
       replicaSet: replicas,
       byteSize: seal && seal.byteSize,
+      ...(seal && { endOffset: startOffset + seal.length }),
       index,
     });
   }

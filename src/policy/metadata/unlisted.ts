@@ -43,6 +43,7 @@ export class UnlistedSegments {
   /** No node has any listed segment, so the empty volumes may be lost ones. */
   readonly #mayLackVolumes: boolean;
   #fewestReplicas = Infinity;
+  readonly #newestSealTime: bigint;
 
   constructor(snapshot: Snapshot, files = NO_FILES) {
     const { segments, byName, emptyRanges = [] } = snapshot;
@@ -55,6 +56,9 @@ export class UnlistedSegments {
       this.#newestRanges.set(topic, larger(this.#newestRanges.get(topic) ?? range, range));
     for (const { replicaSet } of segments)
       this.#fewestReplicas = Math.min(this.#fewestReplicas, replicaSet.length);
+    this.#newestSealTime = segments
+      .flatMap((entry) => (entry.state === 'sealed' ? (entry.sealedAt ?? []) : []))
+      .reduce(larger, 0n);
     const isWritten = (entry: ListedSegment): boolean =>
       entry.state === 'sealed' ? entry.length > 0n : files.copiesOf(entry.name).length > 0;
     this.#idleNodes = files.emptyNodes.filter(
@@ -166,11 +170,19 @@ export class UnlistedSegments {
     const copies = this.#files.copiesOf(segment);
     const entriesOf = (copy: CopyProbe): readonly DeletedSegment[] => {
       const start = copy.baseOffset();
-      return deletions.filter(({ startOffset }) => (start ?? startOffset) === startOffset);
+      return deletions.filter(
+        (entry) =>
+          (start ?? entry.startOffset) === entry.startOffset || isPartlyDeleted(copy, entry),
+      );
     };
     const hasOtherSize = (copy: CopyProbe): boolean => {
       const size = copy.recordBytes();
-      return size !== 0n && entriesOf(copy).every(({ byteSize }) => byteSize !== size);
+      // Without replication one copy is a majority, so the end must identify the rest of a deleted copy.
+      const isRest = (entry: DeletedSegment): boolean =>
+        copies.length === 1 && isPartlyDeleted(copy, entry) && copy.endOffset() === entry.endOffset;
+      return (
+        size !== 0n && !entriesOf(copy).some((entry) => entry.byteSize === size || isRest(entry))
+      );
     };
     const replicas = Math.min(
       this.#witnessesOf(segment).length,
@@ -215,11 +227,21 @@ export class UnlistedSegments {
   #hasAdvanced(range: string): boolean {
     const newest = this.#ranges.get(range)?.at(-1);
     const mayBeLive = (segment: string): boolean =>
-      !this.#isOnMinority(segment) || (newest !== undefined && this.#continues(newest, segment));
+      !this.#isOnMinority(segment) ||
+      (newest ? this.#continues(newest, segment) : this.#beginsRange(segment));
     const result =
       this.#mayHaveAdvanced.get(range) ?? this.#later.get(range)?.some(mayBeLive) ?? true;
     this.#mayHaveAdvanced.set(range, result);
     return result;
+  }
+
+  /** Whether this may be the first write to an empty range. An expired segment predates the newest listed seal. */
+  #beginsRange(segment: string): boolean {
+    if (parseSegmentName(segment)?.segment !== 0n) return false;
+    return this.#files.copiesOf(segment).some((copy) => {
+      const time = copy.baseOffset() === 0n ? copy.firstIntactTimestamp() : null;
+      return time !== null && time >= this.#newestSealTime;
+    });
   }
 
   /** A backup of running nodes can have the next segment on one node only. */
@@ -236,6 +258,13 @@ export class UnlistedSegments {
       (start) => start === newest.startOffset || related.some((copy) => mayEndAt(copy, start)),
     );
   }
+}
+
+/** A node that is killed while it deletes a copy can keep only the later files. */
+function isPartlyDeleted(copy: CopyProbe, deletion: DeletedSegment): boolean {
+  const { startOffset, endOffset: end = startOffset } = deletion;
+  const start = copy.baseOffset() ?? startOffset;
+  return startOffset < start && start < end && (copy.endOffset() ?? start) <= end;
 }
 
 export function isMostlyMissing({ name, replicaSet }: ListedSegment, files: ClusterFiles): boolean {

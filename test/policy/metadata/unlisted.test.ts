@@ -306,3 +306,33 @@ describe('beside empty volumes, a segment on one node', () => {
 test('a segment before an unwritten one is a leftover on one node if no volume is empty', () => {
   check('', 'leftover', listing(activeJson(2)), on(1));
 });
+
+describe('after an interrupted deletion of offsets 5 to 9,', () => {
+  const entry = { name: S1, replicaSet: NODES, startOffset: 5n, endOffset: 10n, byteSize: 100n };
+  const snapshot = { ...listing(), isCurrent: true, deleted: new Map([[S1, [entry]]]) };
+  const part = (base: bigint, end: bigint, count = 1) => on(count, { base, end, bytes: 40n });
+
+  test.each<Case>([
+    ['the last file on one node', 'leftover', snapshot, part(8n, 10n)],
+    ['a middle file on one node', 'leftover', snapshot, part(6n, 8n)],
+    ['the last file on most nodes', 'newer', snapshot, part(8n, 10n, 2)],
+    ['the last file on the only node', 'leftover', snapshot, part(8n, 10n), [N1]],
+    ['other offsets on the only node', 'newer', snapshot, part(6n, 8n), [N1]],
+    ['a copy that starts earlier', 'newer', snapshot, part(4n, 6n)],
+    ['a copy that ends later', 'newer', snapshot, part(9n, 11n)],
+    ['an empty copy at the end', 'newer', snapshot, part(10n, 10n)],
+  ])('%s is %s', check);
+});
+
+test.each<[string, Unlisted, ProbedCopy]>([
+  ['a first segment written since the newest seal', 'newer', { time: 1000 }],
+  ['a first segment written before the newest seal', 'leftover', { time: 999 }],
+  ['a first segment without records', 'leftover', {}],
+  ['a segment that starts later', 'leftover', { time: 1000, base: 5n }],
+  ['a second segment', 'leftover', { time: 1000, segment: S1 }],
+])('in an empty range of a snapshot, one copy of %s is %s', (_, expected, facts) => {
+  const other = topicJson('other', [sealedJson(0, { sealed_at: 1000, replica_set: [N1, N2] })]);
+  const copy = { segment: 't-r0-s0', base: 0n, ...facts };
+  const unlisted = new UnlistedSegments(snapshotOf(topicJson('t', []), other), probedFiles([copy]));
+  expect(unlisted.classify(copy.segment)).toBe(expected);
+});
