@@ -76,7 +76,10 @@ export function nameVolumes<Volume extends TargetVolume>(
   if (tooDeep !== null) throw new InvalidInputError(tooDeep);
   const names = matchNames(volumes, facts);
   const named = volumes.flatMap((volume) => {
-    const node = names.get(volume) ?? fallbackName(volume, volumes, facts);
+    const node =
+      names.get(volume) ??
+      omittedMember(volume, names, facts) ??
+      fallbackName(volume, volumes, facts);
     if (volume.obstacle !== null && (node !== null || !volume.isNested))
       throw new InvalidInputError(located(volume, volume.obstacle));
     if (node === null && !volume.isNested) throw unnamed(volume, facts.known);
@@ -131,6 +134,26 @@ function continuesSeries(volume: TargetVolume, names: ReadonlyMap<TargetVolume, 
     isSameSeries(basename(other.path), basename(volume.path)) &&
     !namesakeOf(basename(other.path), [node]);
   return names.size > 0 && [...names].every(isOfSeries);
+}
+
+/**
+ * Metadata omits a node that has no listed segment, but a salvage needs every member. If the directories n1 to n3
+ * belong to malachi@n1 to malachi@n3, then n4 belongs to malachi@n4.
+ */
+function omittedMember(
+  volume: TargetVolume,
+  names: ReadonlyMap<TargetVolume, string>,
+  { invents, known, taken }: NamingFacts,
+): string | undefined {
+  if (invents !== true || volume.isBlank) return undefined;
+  const directory = basename(volume.path);
+  const [node, ...others] = [...names].map(([{ path }, peer]) => {
+    const label = basename(path);
+    const isOfSeries = isSameSeries(label, directory) && namesakeOf(label, [peer]);
+    return isOfSeries ? peer.replaceAll(label, () => directory) : undefined;
+  });
+  const isFree = node !== undefined && ![...known, ...taken, ...names.values()].includes(node);
+  return isFree && others.every((other) => other === node) ? node : undefined;
 }
 
 function isAloneOnHost(volume: TargetVolume, volumes: readonly TargetVolume[]): boolean {

@@ -101,3 +101,17 @@ test.each([
   const known = [1, 2, 3].map((n) => `${prefix}${n}`);
   expect(name(volumes, known)[0]).toBe(node);
 });
+
+test.each([
+  ['n4 nested', true, 'm@n4.example.org'],
+  ['n4', true, 'm@n4.example.org'],
+  ['n4 nested', false, 'n4'],
+  ['n1.bak nested', true, 'n1.bak'],
+  ['n4 nested blank', true, undefined],
+])('names %s, which the metadata omits, with invented names %s as %s', (text, invents, node) => {
+  const known = THREE.map((short) => `${short}.example.org`);
+  const peers = ['n1', 'n2', 'n3'].map((peer) =>
+    text.includes('nested') ? `${peer} nested` : peer,
+  );
+  expect(name([...peers, text], known, { invents })[3]).toBe(node);
+});
