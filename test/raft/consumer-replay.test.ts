@@ -25,7 +25,7 @@ const OPEN = command('open_group', 'a', 'orders');
 const DELETE = command('delete_topic', 'orders');
 const MIGRATE = command('begin_migration', 'orders');
 const EXTRACT = command('extract_topic', 'orders');
-const INSERT = command('insert_topic', {
+const EXPORT = {
   topic: { name: 'orders', next_range_seq: 1 },
   ranges: [
     {
@@ -39,7 +39,8 @@ const INSERT = command('insert_topic', {
   ],
   segments: [],
   offsets: map(['b', map([range(), tuple(0, 9)])]),
-});
+};
+const INSERT = command('insert_topic', EXPORT);
 const fenced = (offset: number, generation: number) => commit('a', offset, { generation });
 
 test.each<[string, Buffer[], object[]]>([
@@ -83,6 +84,28 @@ test.each<[string, Buffer[], object[]]>([
   ['an export carries positions', [EXTRACT, INSERT], [at(9, 0, 'b')]],
 ])('%s', (_, commands, expected) => {
   expect(positions(commands)).toEqual(expected);
+});
+
+const GENERATIONS = map([range(), 2 ** 33 + 5]);
+
+test.each([
+  ['a tuple', tuple(2, GENERATIONS)],
+  ['a map', { epoch: 2, ranges: GENERATIONS }],
+])('a moved topic keeps its fences, exported as %s', (_, fence) => {
+  const offsetAfter = (generation: number, between: Buffer[] = [], format = 8) => {
+    const insert = command('insert_topic', {
+      ...EXPORT,
+      export_format: format,
+      fences: map(['b', fence]),
+    });
+    return positions([EXTRACT, insert, ...between, commit('b', 20, { generation })])[0]?.offset;
+  };
+  const reopen = [command('open_group', 'b', 'orders')];
+  expect(offsetAfter(2 ** 33 + 4)).toBe(9n);
+  expect(offsetAfter(2 ** 33 + 5)).toBe(20n);
+  expect(offsetAfter(2 ** 33 + 5, reopen)).toBe(9n);
+  expect(offsetAfter(3 * 2 ** 32, reopen)).toBe(20n);
+  expect(offsetAfter(1, [], 7)).toBe(20n);
 });
 
 test('generations are refused before machine version 8', () => {

@@ -15,7 +15,7 @@ import {
   unsignedOf,
   type MaybeTerm,
 } from '../../format/raft/term-access.js';
-import { loadPositions, markInherited } from './consumer-groups.js';
+import { loadFences, loadPositions, markInherited } from './consumer-groups.js';
 import {
   segmentSeq,
   type MachineState,
@@ -41,6 +41,8 @@ export type Handler = (context: CommandContext, args: Arguments) => void;
 
 /** Later versions are replayed by the same rules, because existing commands keep their meaning. */
 export const NEWEST_MACHINE_VERSION = 12;
+
+const FIRST_EXPORT_WITH_FENCES = 8;
 
 /** These commands affect neither segments nor consumer groups. */
 export const IGNORED_COMMANDS = ['bind_topic_policy', 'define_policy', 'set_topic_policy'];
@@ -132,6 +134,8 @@ function insertTopic({ state, version, index }: CommandContext, [exported]: Argu
   if (format === undefined || asUnsigned(format) <= version) {
     state.load(exported, index);
     loadPositions(state, exported);
+    if (format !== undefined && asUnsigned(format) >= FIRST_EXPORT_WITH_FENCES)
+      loadFences(state, exported);
   }
 }
 
