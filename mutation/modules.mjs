@@ -6,6 +6,10 @@ export const MODULES = {
     source: 'src/policy/metadata/{authorize,check-seal,contradictions}.ts',
     tests: 'test/policy/metadata/authorize.test.ts',
   },
+  facts: {
+    source: 'src/**/{probe-copy,examine-file,plan-copy,settle-work,metadata-review}.ts',
+    tests: 'test/facts/',
+  },
   snapshot: {
     source: 'src/control-plane/snapshot.ts',
     tests: 'test/control-plane/snapshot.test.ts',

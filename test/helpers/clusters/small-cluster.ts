@@ -52,6 +52,13 @@ export function corrupt(bytes: Uint8Array, position = 20): Buffer {
   return result;
 }
 
+/** A record with a valid checksum whose key length exceeds its payload. */
+export function malformedRecord(offset: number): Buffer {
+  const bytes = corrupt(frames(offset, offset + 1), 27);
+  bytes.writeUInt32BE(crc32(bytes.subarray(10)), 6);
+  return bytes;
+}
+
 /** A batch with a valid checksum whose entries cannot be decoded. */
 export function undecodableBatch(from: number, to: number): Buffer {
   const bytes = batch(from, to).fill(0xff, BATCH_FRONT_BYTES);

@@ -1,0 +1,182 @@
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { nodeDisk } from '../../src/disk/node-disk.js';
+import { probeCopy } from '../../src/engine/cluster/probe-copy.js';
+import { encodeFrame } from '../../src/format/frame/frame.js';
+import {
+  COPY_FACTS,
+  type CopyFact,
+  type CopyProbe,
+} from '../../src/policy/metadata/cluster-files.js';
+import { frames, tornAt } from '../helpers/clusters/copies.js';
+import { recordAt } from '../helpers/clusters/log-files.js';
+import {
+  batch,
+  byInventory,
+  corrupt,
+  FENCE,
+  log,
+  malformedRecord,
+  N1,
+  PADDING,
+  reviewMetadata,
+  S0,
+  sealedLog,
+  smallCluster,
+  writeCopy,
+  type Files,
+} from '../helpers/clusters/small-cluster.js';
+import { activeJson } from '../helpers/clusters/snapshots.js';
+import { tempDirectory } from '../helpers/disk/temp.js';
+
+type Facts = Partial<Record<CopyFact, bigint | null>>;
+
+const UNKNOWN: Facts = Object.fromEntries(COPY_FACTS.map((fact) => [fact, null]));
+
+function factsOf(probe: CopyProbe | undefined): Facts {
+  return Object.fromEntries(COPY_FACTS.map((fact) => [fact, probe?.[fact]()]));
+}
+
+/** Records of equal size, each with 1000 plus its offset as the timestamp. */
+function timed(from: number, to: number): Buffer {
+  const offsets = Array.from({ length: to - from }, (_, at) => from + at);
+  return Buffer.concat(
+    offsets.map((offset) => encodeFrame({ ...recordAt(offset), timestamp: BigInt(1000 + offset) })),
+  );
+}
+
+const RECORD = BigInt(timed(0, 1).length);
+const FRAMES_BYTES = BigInt(frames(0, 3).length);
+
+const COPIES: [string, Files, Facts][] = [
+  ['only a fence', FENCE, { corruptTailOffset: null, fencedBytes: 0n, firstTimestamp: null }],
+  [
+    'a rolled copy',
+    { ...sealedLog(5, timed(5, 7)), ...log(7, timed(7, 8)) },
+    {
+      baseOffset: 5n,
+      corruptTailOffset: null,
+      endOffset: 8n,
+      fencedBytes: null,
+      firstIntactTimestamp: 1005n,
+      firstTimestamp: 1005n,
+      logicalBytes: 3n * RECORD,
+      recordBytes: 3n * RECORD,
+    },
+  ],
+  ['a single record', log(0, timed(0, 1)), { firstTimestamp: 1000n, endOffset: 1n }],
+  [
+    'a fenced and padded copy',
+    { ...log(0, timed(0, 2), PADDING), ...FENCE },
+    {
+      corruptTailOffset: null,
+      fencedBytes: 2n * RECORD + 200n,
+      logicalBytes: 2n * RECORD + 200n,
+      recordBytes: 2n * RECORD,
+    },
+  ],
+  [
+    'batches',
+    log(0, batch(0, 3)),
+    {
+      endOffset: 3n,
+      firstTimestamp: 1_700_000_000_001n,
+      logicalBytes: FRAMES_BYTES,
+      recordBytes: FRAMES_BYTES,
+    },
+  ],
+  [
+    'an empty file',
+    log(5),
+    { ...UNKNOWN, baseOffset: 5n, endOffset: 5n, logicalBytes: 0n, recordBytes: 0n },
+  ],
+  [
+    'an interrupted write',
+    log(0, timed(0, 2), tornAt(2), PADDING),
+    { endOffset: 2n, corruptTailOffset: null },
+  ],
+  [
+    'an interrupted first write',
+    log(0, tornAt(0)),
+    { endOffset: 0n, firstTimestamp: null, firstIntactTimestamp: null },
+  ],
+  [
+    'a truncated sealed file',
+    sealedLog(0, timed(0, 2), tornAt(2)),
+    { endOffset: 2n, corruptTailOffset: 2n },
+  ],
+  [
+    'a corrupt last record',
+    log(0, timed(0, 2), corrupt(timed(2, 3))),
+    { endOffset: 2n, corruptTailOffset: 2n, recordBytes: 3n * RECORD },
+  ],
+  [
+    'a corrupt last record in the third file',
+    {
+      ...sealedLog(0, timed(0, 1)),
+      ...sealedLog(1, timed(1, 2)),
+      ...log(2, timed(2, 3), corrupt(timed(3, 4))),
+    },
+    { endOffset: 3n, corruptTailOffset: 3n },
+  ],
+  [
+    'intact records after corruption',
+    log(0, timed(0, 2), corrupt(timed(2, 5))),
+    { endOffset: 5n, corruptTailOffset: null },
+  ],
+  [
+    'the next record after garbage',
+    log(0, timed(0, 2), Buffer.alloc(50, 7), timed(2, 3)),
+    { endOffset: 3n, corruptTailOffset: null },
+  ],
+  [
+    'an earlier record after corruption',
+    log(0, timed(0, 3), corrupt(timed(3, 4)), timed(0, 1)),
+    { endOffset: 3n, corruptTailOffset: 3n },
+  ],
+  [
+    'a corrupt first record',
+    log(0, corrupt(timed(0, 3))),
+    { firstTimestamp: null, firstIntactTimestamp: 1001n },
+  ],
+  [
+    'two files that start with corruption',
+    { ...sealedLog(0, corrupt(timed(0, 1))), ...log(1, corrupt(timed(1, 3))) },
+    { firstTimestamp: null, firstIntactTimestamp: 1002n },
+  ],
+];
+
+describe('a local copy', () => {
+  test.each(COPIES)('has the expected facts with %s', (_, files, expected) => {
+    expect(factsOf(probeCopy(nodeDisk, N1, writeCopy(files)))).toMatchObject(expected);
+  });
+
+  test('counts a malformed record that has a valid checksum', () => {
+    const directory = writeCopy(log(0, frames(0, 2), malformedRecord(2), PADDING));
+    expect(factsOf(probeCopy(nodeDisk, N1, directory))).toMatchObject({
+      endOffset: 3n,
+      recordBytes: FRAMES_BYTES,
+    });
+  });
+
+  test('has no offsets without a log file', () => {
+    const sizes = { fencedBytes: 0n, logicalBytes: 0n, recordBytes: 0n };
+    expect(factsOf(probeCopy(nodeDisk, N1, writeCopy(FENCE)))).toEqual({ ...UNKNOWN, ...sizes });
+  });
+
+  test('has unknown facts if it cannot be read', () => {
+    expect(factsOf(probeCopy(nodeDisk, N1, join(tempDirectory(), S0)))).toEqual(UNKNOWN);
+  });
+});
+
+test('a copy on another host has unknown facts', () => {
+  expect(factsOf(probeCopy(nodeDisk, N1, null))).toEqual(UNKNOWN);
+});
+
+describe('a copy in an inventory', () => {
+  test.each(COPIES)('has the expected facts with %s', async (_, copy, expected) => {
+    const cluster = smallCluster([activeJson(0)], { [S0]: [copy] });
+    const { files } = await reviewMetadata(cluster, await byInventory(cluster));
+    expect(factsOf(files.copiesOf(S0)[0])).toMatchObject(expected);
+  });
+});
