@@ -3,7 +3,7 @@ import { sumOf, itemAt } from '../../basics/lists.js';
 import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { readSmallFile, requireUnchanged, type FileSource } from '../../disk/file-source.js';
-import { RefusedError, unlessMissing } from '../../errors.js';
+import { RefusedError, isExpected, orNull, unlessMissing } from '../../errors.js';
 import { FORMATS } from '../../format/frame-format.js';
 import type { FrameKernel } from '../../format/kernel/frame-kernel.js';
 import {
@@ -40,6 +40,7 @@ import {
 } from '../../engine/copies/copy-directory.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
 import { requireNotInterrupted } from '../../engine/copies/copy-targets.js';
+import { readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import { probeFile } from '../../engine/reading/probe.js';
 import { readSettlingMarker, entryInMarker } from '../../engine/commit/intent-markers.js';
 import { scannedOf, withLogFile } from '../../engine/reading/scan-log-file.js';
@@ -130,6 +131,7 @@ export function* planSealSteps(
     seal,
     withBytes(disk, directory, presentFiles),
     (at, sizeBytes) => expectedSidecars(itemAt(files, at), sizeBytes),
+    filesPlannedIn(disk, marker?.quarantine),
   );
   // Skip the size check if the copy needs no change or an interrupted settle is being resumed.
   const isResuming =
@@ -149,6 +151,12 @@ export function* planSealSteps(
     changes,
     noted: hasIntentMarker,
   };
+}
+
+/** The files that an interrupted settle was going to leave, according to its quarantine entry. */
+function filesPlannedIn(disk: Disk, entry: string | null | undefined): string[] {
+  const manifest = entry ? orNull(() => readManifest(disk, entry), isExpected) : null;
+  return manifest?.files.flatMap(({ name, after }) => (after ? name : [])) ?? [];
 }
 
 interface FileToSeal extends ScannedLogFile {

@@ -32,12 +32,15 @@ const EMPTY = new Uint8Array(0);
  * Returns the file changes that implement a decision. Empty if the copy already matches it.
  *
  * @param sidecarsOf returns the expected sidecars for the file at index `at` with the given size.
+ * @param plannedFiles the files that an interrupted settle was going to leave. Releases up to 0.6.0 sealed an
+ *   empty file, and their backup can only be restored if the resumed change does so too.
  */
 export function sealChanges(
   decision: SealDecision,
   seal: Seal,
   presentFiles: PresentNames,
   sidecarsOf: (at: number, sizeBytes: number) => ExpectedSidecars,
+  plannedFiles: readonly string[] = [],
 ): FileChange[] {
   const changes: FileChange[] = [];
   const write = (name: string, bytes: Uint8Array): void => {
@@ -64,7 +67,9 @@ export function sealChanges(
   for (const [at, { file, sizeBytes }] of decision.keep.entries()) {
     const stem = fileStem(file.baseOffset);
     // A node refills a short copy in the file that is named after the copy's end. It must not be sealed.
-    if (decision.outcome === 'short' && sizeBytes === 0 && at === decision.keep.length - 1) {
+    const isRefilled =
+      decision.outcome === 'short' && sizeBytes === 0 && at === decision.keep.length - 1;
+    if (isRefilled && !plannedFiles.includes(stem + SEALED_SUFFIX)) {
       for (const name of [SIDECAR_SUFFIX, SEALED_SUFFIX, MANIFEST_SUFFIX].map(
         (suffix) => stem + suffix,
       ))

@@ -14,7 +14,12 @@ const rot = { classification: 'rot' } as const;
 type Others = Record<string, string | null | true>;
 
 /** Each expected sidecar states the position and the size of its log file. */
-function changesOf(files: ScannedLogFile[], others: Others, hasManifests = false): string[] {
+function changesOf(
+  files: ScannedLogFile[],
+  others: Others,
+  hasManifests = false,
+  plannedFiles: string[] = [],
+): string[] {
   const logs = files.map(({ name }) => [name, true] as const);
   const present = [...logs, ...Object.entries(others)].map(([short, text]) => {
     const name = short.replace(/^\d+/, (offset) => fileStem(BigInt(offset)));
@@ -29,6 +34,7 @@ function changesOf(files: ScannedLogFile[], others: Others, hasManifests = false
       index: Buffer.from(`${at}:${size}`),
       manifest: hasManifests ? Buffer.from(`m${size}`) : null,
     }),
+    plannedFiles,
   );
   return changes.map((change) => {
     const text = `${change.kind} ${change.name.replace(/^0+/, '')}`;
@@ -131,6 +137,13 @@ test('rewrites an expected manifest only if it differs', () => {
     changesOf([file(2, 8)], { ...FENCED, '2.manifest': text }, true);
   expect(changesWith('m369')).toEqual(['write 2.manifest m328']);
   expect(changesWith('m328')).toEqual([]);
+});
+
+test('seals an empty file if the interrupted settle of an earlier release was going to', () => {
+  expect(changesOf([file(2, 0)], { '2.idx': '0:0' }, false, [`${fileStem(2n)}.sealed`])).toEqual([
+    'write 2.sealed',
+    'write SEALED',
+  ]);
 });
 
 const MARKER = 'end_offset=10\nrecords=8\nbyte_size=328';
