@@ -11,7 +11,8 @@ const names = readdirSync(import.meta.dirname).filter((name) => name.endsWith('.
 test.each(names)('%s shows what the commands print', async (name) => {
   // Line wrapping depends on the length of this path, so TMPDIR is not used.
   const present = withCurrentOutput(read(name), tempDirectory('/tmp'));
-  await expect(present).toMatchFileSnapshot(name);
+  // Only a node that does not run as root needs its new directory handed over.
+  await expect(present.replace(/ && chown -R \d+:\d+ \S+/, '')).toMatchFileSnapshot(name);
 });
 
 test.each([

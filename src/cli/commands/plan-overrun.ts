@@ -42,7 +42,7 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'every measured copy matches its sealed size',
-    1: 'unsettled or short copies, orphaned fences',
+    1: 'unsettled or short copies, orphaned fences, fenced followers',
     2: 'invalid input',
     3: 'a copy could not be measured, or a host could not be reached',
     4: 'unknown log directory format',

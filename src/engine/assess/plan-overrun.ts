@@ -342,6 +342,7 @@ export function needsAttention(batch: OverrunPlanResult): boolean {
     batch.unsettled > 0 ||
     batch.short.length > 0 ||
     batch.orphanedFences.length > 0 ||
+    batch.fencedFollowers !== undefined ||
     batch.unreached.length > 0 ||
     measuredNothing(batch)
   );

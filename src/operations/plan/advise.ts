@@ -82,7 +82,7 @@ export function withAdvice(
   services: Services,
   diagnosis: Diagnosis,
   request: PlanInvocation,
-  outcome: Pick<NextFacts, 'after' | 'planned' | 'decisions'>,
+  outcome: Pick<NextFacts, 'after' | 'planned' | 'decisions' | 'preventsLoss'>,
 ): Diagnosis {
   const { steps, running, without, inventoryRoots } = diagnosis;
   const inventoried = request.inventories?.length ? (inventoryRoots ?? []) : [];

@@ -135,17 +135,21 @@ function afterPlan(
   open: Pick<PlanOutcome, 'openSteps' | 'doubted'>,
 ): Diagnosis {
   const changed = plan.nodes.filter((node) => countChanges(node) > 0);
+  const changedSegments = new Set(changed.flatMap(changedCopies).map(segmentOf));
   const steps = stepsWithPlan(diagnosis.steps, planCommands(request, plan), {
     ...open,
     changedNodes: changed.map(({ node }) => node),
-    changedSegments: [...new Set(changed.flatMap(changedCopies).map(segmentOf))],
+    changedSegments: [...changedSegments],
   });
   const { alternatives = [], decisions = [] } = plan;
   const planned = [
     ...(changed.length > 0 ? [applying(plan, applyCall(request, plan))] : []),
     ...alternatives.map((choice) => keeping(choice, keepingCall(request, choice))),
   ];
-  const outcome = { after: 'plan', planned, decisions } as const;
+  const preventsLoss = diagnosis.segments.some(
+    ({ segment, atRisk }) => atRisk.length > 0 && changedSegments.has(segment),
+  );
+  const outcome = { after: 'plan', planned, decisions, preventsLoss } as const;
   const summary = { ...diagnosis.summary, isHealthy: steps.length === 0 };
   return withAdvice(controller, { ...diagnosis, steps, summary }, request, outcome);
 }

@@ -59,6 +59,9 @@ function verdictOf(batch: OverrunPlanResult, { chalk }: Style): string {
     ...(orphanedFences.length > 0
       ? [chalk.red(count(orphanedFences.length, 'orphaned fence'))]
       : []),
+    ...(batch.fencedFollowers
+      ? [chalk.red(count(batch.fencedFollowers.length, 'fenced follower'))]
+      : []),
   ];
   const isClear =
     measured > 0 && !doubtsMetadata(batch) && skippedOverruns + batch.confirmed.length === 0;
@@ -73,7 +76,7 @@ function verdictOf(batch: OverrunPlanResult, { chalk }: Style): string {
   ].join(' ');
 }
 
-/** Only an action has offsets, and an orphaned fence has no sizes either. */
+/** Only an action has offsets, and a fence has no sizes either. */
 type ListedCopy = CopyName & Partial<PlannedAction>;
 
 function renderCopies(batch: OverrunPlanResult, style: Style): string {
@@ -94,6 +97,7 @@ function renderCopies(batch: OverrunPlanResult, style: Style): string {
     ...rowsOf(batch.refused ?? [], 'refused'),
     ...rowsOf(batch.short, 'short'),
     ...rowsOf(batch.orphanedFences, 'orphaned fence'),
+    ...rowsOf(batch.fencedFollowers ?? [], 'fenced follower'),
   ];
   if (rows.length === 0) return '';
   const rest = rows.length - SHOWN_ROWS;
@@ -108,6 +112,8 @@ const SHORT =
   'settle cannot fix short copies. Before starting any node, run malachi diagnose on all volumes with --plan-out plan.json.';
 const ORPHANED =
   'A fenced primary rejects every append until the control plane seals its segment. Only then can its copies be settled.';
+const BLOCKED =
+  'Fenced followers block every write to their range, unless a failover is in progress or the metadata is stale. To repair that, stop the nodes and run malachi diagnose on all volumes with --plan-out plan.json.';
 
 function exceptionsOf(batch: OverrunPlanResult, { call }: RunView): string[] {
   const { actions, short, unreached, orphanedFences, measured } = batch;
@@ -127,6 +133,7 @@ function exceptionsOf(batch: OverrunPlanResult, { call }: RunView): string[] {
     ...wrapAroundSentences(batch),
     ...(short.some(({ segment }) => !lostSegments.has(segment)) ? [SHORT] : []),
     ...(orphanedFences.length > 0 ? [ORPHANED] : []),
+    ...(batch.fencedFollowers ? [BLOCKED] : []),
     ...confirmedSentences(batch.confirmed.length),
     ...skippedSentences(batch, call),
     ...(skipped.size > 0 ? [`The skips concern ${shortList([...skipped], SHOWN_SKIPS)}.`] : []),

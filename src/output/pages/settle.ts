@@ -20,7 +20,6 @@ import { applyText, beforeStartText, noBackupWarning, waitText } from './change-
 import {
   LAST_BATCH,
   SEAL_COLUMNS,
-  SEAL_LEGEND,
   confirmedSentences,
   singleRunText,
   skippedSentences,
@@ -35,7 +34,6 @@ const COLUMNS: readonly Column[] = [
   { group: 'REMOVED', head: 'RECORDS', align: 'right' },
   { group: 'REMOVED', head: 'BYTES', align: 'right' },
 ];
-const LEGEND = `${SEAL_LEGEND} RECORDS counts intact records.`;
 
 /** The other outcomes are findings. */
 const SETTLED_OUTCOMES: readonly SealOutcome[] = ['trimmed', 'fenced', 'confirmed'];
@@ -50,10 +48,7 @@ export function renderSettling(result: SettleResult, runView: RunView): string {
   return renderResult(
     {
       verdict: [changesSentence(result, view), ...remainderSentences(result, view)].join(' '),
-      rows:
-        rows.length === 0
-          ? ''
-          : renderTable(COLUMNS, rows, view.style) + paragraph(LEGEND, view.style),
+      rows: rows.length === 0 ? '' : renderTable(COLUMNS, rows, view.style),
       exceptions: exceptionsText(result, view),
       undo: result.run,
       next: nextText(result, view),
@@ -217,7 +212,9 @@ function elsewhereSentences({ elsewhere }: SettleResult): string[] {
 function sizesSentences({ measured, results }: SettleResult): string[] {
   if (measured === null || measured <= results.length) return [];
   return [
-    `The ${results.length === 0 ? '' : 'other '}copies were checked by size only, so they can still be corrupt.`,
+    results.length === 0
+      ? 'The copies were checked by size only, so they can still be corrupt.'
+      : 'Copies without an overrun were checked by size only, so they can be corrupt.',
   ];
 }
 

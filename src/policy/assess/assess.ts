@@ -253,8 +253,12 @@ function refuseAll<V, Copy>(
 function withUnread(question: AssessmentRequest): AssessmentRequest {
   const counts = (node: string): boolean => !question.without.includes(node);
   const unread = question.unread.filter(({ name }) => counts(name));
-  const replicas = unread.flatMap(({ name, role }) => (role === 'replica' ? name : []));
-  return { ...question, unread, absent: [...question.absent.filter(counts), ...replicas] };
+  const unavailable = [
+    ...question.absent,
+    ...question.unread.flatMap(({ name, role }) => (role === 'replica' ? name : [])),
+  ];
+  const lost = unavailable.filter((node) => !counts(node));
+  return { ...question, unread, absent: unavailable.filter(counts), lost };
 }
 
 /**

@@ -79,8 +79,8 @@ export function diagnoseSegment(compared: ComparedFacts, preview: RepairPreview)
   const unowned = facts.unowned ? recordsAmong(facts.unowned, facts.copies) : [];
   const lacksTail = endBeforeCommit !== undefined && containsOffset(lost, endBeforeCommit);
   const copies = [...facts.copies.keys(), ...notSupplied].map((node): CopyDiagnosis => {
-    const ownState = stateOf(facts, node);
     const copyPreview = preview.copies.get(node) ?? null;
+    const ownState = replicaStateOf(facts, node, copyPreview);
     const standing = facts.seal?.copies.get(node);
     const unfinished = facts.unfinished.get(node) ?? null;
     const swept = facts.unlisted && ownState !== 'missing';
@@ -144,6 +144,17 @@ export function diagnoseSegment(compared: ComparedFacts, preview: RepairPreview)
     ...(fencedFollowers && { fencedFollowers }),
     ...(conflictCause && { conflictCause }),
   };
+}
+
+/** A primary that was fenced before the first write has no log file, but it lacks nothing. */
+function replicaStateOf(
+  facts: ComparedFacts,
+  node: string,
+  preview: CopyRepairPreview | null,
+): ReplicaState {
+  const state = stateOf(facts, node);
+  const lacksNothing = state === 'missing' && preview?.outcome === 'whole';
+  return lacksNothing && isOrphanedFence(facts, node) ? 'orphaned_fence' : state;
 }
 
 /** A leftover has none of this segment's records, so no other copy is behind it. */

@@ -6,7 +6,8 @@
  * Example: n2 and n3 are fenced at offset 15, and the primary n1 ends at 17. The repair copies offsets
  * 15 and 16 to the followers, and fences n1. After the start, the server seals the segment at 17.
  */
-import type { CopyToAssess, SegmentTarget } from '../model/assessment-request.js';
+import { outlookOf } from '../common/failover.js';
+import type { AssessmentRequest, CopyToAssess } from '../model/assessment-request.js';
 import type { Outline } from '../model/outline.js';
 
 /**
@@ -16,10 +17,17 @@ import type { Outline } from '../model/outline.js';
  */
 export function blockingFollowers(
   fenced: readonly string[],
-  { activeFrom, primary, replicas }: Pick<SegmentTarget, 'activeFrom' | 'primary' | 'replicas'>,
+  {
+    activeFrom,
+    primary,
+    replicas,
+    absent,
+    lost = [],
+  }: Pick<AssessmentRequest, 'activeFrom' | 'primary' | 'replicas' | 'absent' | 'lost'>,
 ): readonly string[] {
   if (activeFrom === null || !primary || replicas === undefined) return [];
-  return 2 * fenced.length >= replicas && !fenced.includes(primary) ? fenced : [];
+  const states = { replicas, primary, isPrimaryKnown: !absent.includes(primary), fenced, lost };
+  return outlookOf(states) === 'blocked' ? fenced : [];
 }
 
 /** A repair removes the fence of a copy whose entire history is rejected, because it would seal the chosen one. */

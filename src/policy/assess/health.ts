@@ -1,13 +1,14 @@
 import { segmentVerdictOf, passes, type CompareVerdict } from '../model/compare-verdict.js';
 import { isMeasured, readableRangesOf, type CopyHolding } from '../model/copy-holding.js';
 import type { RepairPreview } from './repair-preview.js';
-import { hasLogFile, stateOf, type ComparedFacts } from './copy-state.js';
+import { hasLogFile, stateOf, type ComparedFacts, isOrphanedFence } from './copy-state.js';
 import { needOfStray } from './stray-copies.js';
 
 /** Whether no copy of the segment needs any action. */
 export function isHealthy(facts: ComparedFacts, preview: RepairPreview): boolean {
   const { copies, notSupplied, offSeal, seal, unlisted } = facts;
   if (preview.endBeforeCommit !== undefined) return false;
+  if (facts.primary !== null && isOrphanedFence(facts, facts.primary)) return false;
   const needsRepair = [...preview.copies.values()].some(({ outcome }) => outcome === 'mended');
   if (facts.control?.state === 'active' && needsRepair) return false;
   return (

@@ -50,7 +50,7 @@ export const fencedFollowers: SegmentFinding = {
   term: 'fenced followers',
   aliases: ['fenced_followers'],
   summary: 'an interrupted failover blocks writes to a range',
-  what: 'At least half the replicas of an active segment have a SEALED marker, but its primary does not.',
+  what: 'At least half the replicas of an active segment have a SEALED marker or are lost, but its primary has none.',
   node: 'No write reaches a majority. The server seals the segment only if the primary is fenced or down.',
   next: 'Stop the nodes and run the repair that "malachi diagnose" prints. It resyncs the copies and fences the primary. The server seals the segment after the start.',
   describe: (segments) =>

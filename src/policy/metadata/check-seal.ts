@@ -9,10 +9,11 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, segmentName } from '../../format/layout/names.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 import type { Seal } from '../seal/seal-decision.js';
-import { mayEndAt, recordSizesOf, type CopyProbe } from './cluster-files.js';
+import { recordSizesOf, type CopyProbe } from './cluster-files.js';
 import { ownEntryOf, type OwnState } from './contradictions.js';
 import type { Doubt } from './staleness.js';
 import { isMajority } from '../../basics/majority.js';
+import { earliestFailoverEnd } from '../common/failover.js';
 
 const CLOCK_SKEW_MS = 60_000n;
 
@@ -213,28 +214,21 @@ function newerCopies(context: SealContext, copiesOf: CopiesOf) {
 }
 
 /**
- * A failover fences the followers and seals at their end. Example: a snapshot lists the segment as
- * active, n2 and n3 are fenced at offset 15, and n1 ends at 17. If the seal was committed since, offsets
- * 15 and 16 are an overrun, and a resync would spread it. Of two replicas, only one is a follower, so
- * followers need only be half the replica set. A fence on the primary alone shows no failover.
+ * Detects a failover that the metadata lacks. Example: a snapshot lists the segment as active, n2 and n3
+ * are fenced at offsets 15 and 14, and n1 ends at 17. If the seal was committed since, offsets 15 and 16
+ * are an overrun, and a resync would spread it.
  */
 export function checkFences(
   { name, primary, replicaSet, startOffset }: ListedSegment,
   copiesOf: CopiesOf,
 ): Doubt | null {
   const replicas = copiesOf(name).filter(({ node }) => replicaSet.includes(node));
-  const fenced = replicas.filter((copy) => copy.fencedBytes() !== null);
-  // A replica that was fenced before its first record has no log file.
-  const endOf = (copy: CopyProbe): bigint => copy.endOffset() ?? startOffset;
-  const showsSeal = (end: bigint): boolean => {
-    const fences = fenced.filter((copy) => endOf(copy) === end || mayEndAt(copy, end));
-    const followers = fences.filter(({ node }) => node !== primary);
-    return 2 * fences.length > replicaSet.length || 2 * followers.length >= replicaSet.length;
-  };
-  const ends = fenced.map(endOf).filter(showsSeal);
-  if (ends.length === 0) return null;
-  // A corrupt tail can fit several ends. The earliest counts, whatever the order of the nodes.
-  const end = ends.reduce(smaller);
+  const fences = replicas
+    .filter((copy) => copy.fencedBytes() !== null)
+    // A replica that was fenced before its first record has no log file. A corrupt tail only makes the end earlier.
+    .map((copy) => ({ end: copy.endOffset() ?? startOffset, isPrimary: copy.node === primary }));
+  const end = earliestFailoverEnd(fences, replicaSet.length);
+  if (end === null) return null;
   const longer = replicas.find((copy) => exceeds(copy.endOffset(), end));
   return longer
     ? { reason: 'fenced', detail: `${longer.node} has records from offset ${end} onward` }

@@ -28,7 +28,7 @@ export const OMIT_METADATA =
 export const STALENESS_TEXT: Readonly<Record<StalenessReason, string>> = {
   rolled: 'may have been sealed since the metadata was saved (a newer segment exists on disk)',
   fenced:
-    'may have been sealed since the metadata was saved (at least half the replicas are fenced at one offset)',
+    'may have been sealed since the metadata was saved (at least half the replicas are fenced)',
   expired:
     'may have expired since the metadata was saved (oldest in the range, and missing on most or all replicas)',
   reused:

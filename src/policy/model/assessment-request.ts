@@ -56,6 +56,8 @@ export function isCommittedBeyond({ positions = [] }: SegmentTarget, end: bigint
 export interface AssessmentRequest extends SegmentTarget {
   /** Supplied sources that could not be read. They may contain additional records. */
   readonly unread: readonly Source[];
+  /** The replicas that are unavailable and listed in `without`. The assessment derives them. */
+  readonly lost?: readonly string[];
   /** The source that wins conflicts; `null` for none. */
   readonly prefer: string | null;
   readonly reconstruction: ReconstructionOptions;

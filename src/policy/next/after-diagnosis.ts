@@ -32,6 +32,8 @@ export interface NextFacts {
   readonly after: 'diagnose' | 'plan' | 'apply';
   /** The commands that apply the plan that was just written, or write one that keeps other records. */
   readonly planned: readonly Candidate[];
+  /** The plan that was just written saves records that a start would lose. */
+  readonly preventsLoss?: boolean;
   /** What the last plan could not resolve. If there are any, planning again without one would change nothing. */
   readonly decisions: readonly Remedy[];
   readonly running: readonly string[];
@@ -122,7 +124,11 @@ function waysOn(facts: NextFacts): Candidate[] {
     ...planned,
     ...(offers.length > 0 ? [] : [...replacingLostNodes(facts), ...discarding(facts)]),
   ];
-  const fetches = fetching(facts);
+  // Fetching needs a running node, so a plan that prevents a loss at the start comes first.
+  const fetches = fetching(facts).flatMap((fetch) => [
+    ...(facts.preventsLoss ? planned : []),
+    fetch,
+  ]);
   // A rebuild or salvage replaces the supplied metadata. If only the operator knows the host, the steps say what to do.
   if (steps.some(doubtsSnapshot) && offers.length === 0 && !isForbidden(steps))
     return fetches.length > 0 ? [...fetches, ...candidates] : [];
@@ -328,6 +334,8 @@ function uncoveredSteps({ steps, after, inventoried }: NextFacts, isFetched: boo
     (kind === 'check' && !isStaged);
   const keepsChoices = ({ kind, action }: Step): boolean =>
     action === 'keep_stopped' || (kind === 'diagnose' && !isUnreachable(steps));
+  const isShownAsNext = (step: Step): boolean =>
+    correctionOf(step) !== undefined || (isFetched && step.kind === 'diagnose');
   const withoutFetch = <T extends Step | Choice>(one: T): T =>
     isFetched && one.commands.some(isFetch) ? { ...one, commands: [] } : one;
   return steps
@@ -335,7 +343,7 @@ function uncoveredSteps({ steps, after, inventoried }: NextFacts, isFetched: boo
     .map((step) => ({
       ...withoutFetch(step),
       ...(isFetched && step.commands.some(isFetch) && { isFetchNext: true as const }),
-      ...((correctionOf(step) ?? (isFetched && step.kind === 'diagnose')) && { commands: [] }),
+      ...(isShownAsNext(step) && { commands: [] }),
       choices: keepsChoices(step) ? (step.choices ?? []).map(withoutFetch) : [],
     }));
 }

@@ -1,5 +1,6 @@
 import type { NodeCopies } from '../../control-plane/inventory.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
+import { fencesWithOutlook } from './fence-outlook.js';
 
 export interface CopyName {
   readonly replica: string;
@@ -15,11 +16,7 @@ export function findOrphanedFences(
   snapshot: Snapshot,
   nodes: ReadonlyMap<string, NodeCopies>,
 ): CopyName[] {
-  const fences: CopyName[] = [];
-  for (const { state, name, primary } of snapshot.segments) {
-    if (state !== 'active') continue;
-    const copy = nodes.get(primary)?.copies.get(name);
-    if (copy?.fenced === true) fences.push({ replica: primary, segment: name });
-  }
-  return fences;
+  return fencesWithOutlook(snapshot, nodes, 'finishes_seal').flatMap(({ isPrimary, ...copy }) =>
+    isPrimary ? copy : [],
+  );
 }

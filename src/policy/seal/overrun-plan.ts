@@ -11,6 +11,7 @@ import { plan, type SealAction } from './sealed-overrun.js';
 import type { UnreachedSegment } from './seal-standing.js';
 import { findUnreached } from './unreached-segments.js';
 import { countSkips, listSkipped, type SkipCounts, type SkippedCopy } from './skipped-copies.js';
+import { fencesWithOutlook } from './fence-outlook.js';
 
 export interface ShortCopy extends CopyName {
   readonly recordedBytes: bigint;
@@ -40,6 +41,8 @@ export interface OverrunPlan {
   /** Copies above the sealed size in segments that `skipped` excludes from every batch. */
   readonly skippedOverruns: number;
   readonly orphanedFences: readonly CopyName[];
+  /** The followers whose fences block writes to an active segment. Absent if there are none. */
+  readonly fencedFollowers?: readonly CopyName[];
   /** Segments for which every supplied copy is below the sealed size. */
   readonly unreached: readonly UnreachedSegment[];
 }
@@ -95,6 +98,9 @@ export function planOverrun(
   const skipped = listSkipped(snapshot, nodeCopies, probe.skipped);
   const isComplete = probe.skipped.every(({ reason }) => reason === 'active');
   const everyCopy = { replicationFactor: null, partial: true, failed: options.failed };
+  const fencedFollowers = fencesWithOutlook(snapshot, nodes, 'blocked').map(
+    ({ replica, segment }) => ({ replica, segment }),
+  );
   const overruns = isComplete ? probe : probeIntegrity(snapshot, nodes, everyCopy);
   return {
     batchSize,
@@ -117,6 +123,7 @@ export function planOverrun(
     skippedOverruns:
       overruns.unsettled.filter(isSelected).length - probe.unsettled.filter(isSelected).length,
     orphanedFences: findOrphanedFences(snapshot, nodes),
+    ...(fencedFollowers.length > 0 && { fencedFollowers }),
     unreached: findUnreached(snapshot, nodes),
   };
 }

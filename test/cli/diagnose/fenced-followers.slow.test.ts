@@ -119,3 +119,23 @@ test('repair fences the primary only if every replica is given', () => {
   });
   expect(isFenced).toEqual([false, true]);
 });
+
+test.each([15, 17])(
+  'fences a primary that ends at %i, if one follower is fenced and the other lost',
+  (end) => {
+    const site = interruptedFailover([end, 15, 15]);
+    site.remove('v/n2');
+    expect(site.run('diagnose v --without malachi@n2 --plan-out plan.json').status).toBe(1);
+    site.run('apply plan.json v --apply');
+    expect(existsSync(site.at(fenceOf('n1')))).toBe(true);
+    for (const host of ['n1', 'n3']) expect(logsOf(site, host)).toEqual(frames(10, end));
+  },
+);
+
+test('spreads no overrun to followers that are fenced at different ends', () => {
+  const site = interruptedFailover([17, 15, 14]);
+  site.writeMetadata([OLDER, ACTIVE]);
+  for (const host of site.hosts) site.remove(site.raDir(host));
+  expect(site.run(`repair v ${METADATA} --apply`).status).toBe(4);
+  expect([logsOf(site, 'n2'), logsOf(site, 'n3')]).toEqual([frames(10, 15), frames(10, 14)]);
+});

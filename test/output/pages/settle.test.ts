@@ -188,7 +188,7 @@ describe('settle output', () => {
       'Skipped 2 copies on a node that was not checked. Their segments wait: add or',
       'reach that node, or use --partial (replica_not_supplied).',
       '1 skipped copy is overrun.',
-      'The other copies were checked by size only, so they can still be corrupt.',
+      'Copies without an overrun were checked by size only, so they can be corrupt.',
       'Each batch reads the entire cluster again. To avoid that, use settle --all.',
       'Next batch:',
       "  malachi settle --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --apply --no-wrap --after events-r0-s1/malachi@n3",

@@ -10,11 +10,13 @@ test.each([
   [['n2', 'n3'], 4, true],
   [['n2', 'n3'], 5, false],
 ])('fences on %j of %i replicas block the open primary n1: %s', (fenced, replicas, blocks) => {
-  expect(blockingFollowers(fenced, { activeFrom: 0n, primary: 'n1', replicas })).toEqual(
-    blocks ? fenced : [],
-  );
+  expect(
+    blockingFollowers(fenced, { activeFrom: 0n, primary: 'n1', absent: [], replicas }),
+  ).toEqual(blocks ? fenced : []);
 });
 
 test('fences block nothing in a sealed segment', () => {
-  expect(blockingFollowers(['n2'], { activeFrom: null, primary: 'n1', replicas: 2 })).toEqual([]);
+  expect(
+    blockingFollowers(['n2'], { activeFrom: null, primary: 'n1', absent: [], replicas: 2 }),
+  ).toEqual([]);
 });

@@ -438,7 +438,12 @@ describe('fences on an active segment', () => {
       true,
     ],
     ['no replica is longer', { copies: [{ end: 3n }, fence(N2), fence(N3)] }, false],
-    ['they are at different offsets', { copies: [{ end: 4n }, fence(N2), fence(N3, 2n)] }, false],
+    ['they are at different offsets', { copies: [{ end: 4n }, fence(N2), fence(N3, 2n)] }, true],
+    [
+      'the longer one ends with the primary',
+      { copies: [{ end: 3n }, fence(N2), fence(N3, 2n)] },
+      false,
+    ],
     ['one replica has a fence', { copies: [{ end: 4n }, fence(N2), { node: N3, end: 3n }] }, false],
     [
       'one of two replicas has a fence',
@@ -571,7 +576,16 @@ describe('corruption lifts no refusal', () => {
       },
       'fenced',
     ],
-    ['control: a fenced copy that is longer', failover(fenced(N3, 6n, { corrupt: 'tail' })), null],
+    [
+      'a longer fenced copy with a corrupt tail',
+      failover(fenced(N3, 6n, { corrupt: 'tail' })),
+      'fenced',
+    ],
+    [
+      'control: a fenced copy that is as long as the primary',
+      failover(fenced(N3, 7n, { corrupt: 'tail' })),
+      null,
+    ],
   ])('%s', (_, situation, reason) => {
     expect(reasonOf(situation)).toBe(reason);
   });

@@ -226,6 +226,18 @@ test.each<[string, Draft[], Partial<NextFacts>, string[]]>([
   ['missing metadata, if no node may start', [ban(), REFRESH, AGAIN], {}, []],
   ['missing metadata of unknown hosts', [{ ...REFRESH, commands: [metadataCall()] }], {}, []],
   ['a fetch whose result the diagnosis reads', [REFRESH, REREAD], {}, [`${FETCH} --metadata m`]],
+  [
+    'a plan beside stale metadata',
+    [REFRESH],
+    { planned: [apply(false)] },
+    [FETCH, 'malachi apply'],
+  ],
+  [
+    'such a plan that prevents a loss at the start',
+    [REFRESH],
+    { planned: [apply(false)], preventsLoss: true },
+    ['malachi apply', FETCH],
+  ],
   ['a repair beside running nodes', [REFRESH, CREATE], { running: ['n1'] }, [FETCH, PLAN]],
   [
     'metadata that no node serves',

@@ -1,0 +1,68 @@
+/* `diagnose` and `plan-overrun` on every state of an active segment with 1 to 5 replicas. */
+import { expect, test } from 'vitest';
+import {
+  isFenced,
+  replicaSets,
+  serverOutlook,
+  type ReplicaState,
+} from '../../helpers/clusters/replica-states.js';
+import { frames, nodeOf, type Segment } from '../../helpers/gate/metadata.js';
+import { copyPath, logPath, METADATA, Site } from '../../helpers/gate/site.js';
+import { casesOfTier } from '../../helpers/tier.js';
+
+const OLDER: Segment = { seq: 0, start: 0, length: 10 };
+const ACTIVE: Segment = { seq: 1, start: 10, length: null };
+
+/** The order of the followers makes no difference. */
+const STATES = [1, 2, 3, 4, 5]
+  .flatMap(replicaSets)
+  .filter(([, ...followers]) => followers.join() === followers.toSorted().join())
+  .filter((states) => states.some((state) => state !== 'lost'));
+
+interface Result {
+  readonly orphaned_fences: readonly unknown[];
+  readonly fenced_followers?: readonly unknown[];
+  readonly segments: readonly {
+    readonly fenced_followers?: readonly string[];
+    readonly copies: readonly { readonly orphaned_fence: boolean }[];
+  }[];
+}
+
+function siteWith(states: readonly ReplicaState[]): Site {
+  const site = new Site(states.map((_, at) => `n${at + 1}`));
+  site.writeMetadata([OLDER, ACTIVE]);
+  for (const [at, state] of states.entries()) {
+    const host = `n${at + 1}`;
+    site.write(logPath(host, OLDER), frames(0, 10));
+    if (!state.endsWith('empty')) site.write(logPath(host, ACTIVE), frames(10, 15));
+    if (isFenced(state)) site.write(`${copyPath(host, ACTIVE)}/SEALED`, '');
+    if (state === 'lost') site.remove(`v/${host}`);
+  }
+  return site;
+}
+
+test.each(casesOfTier(STATES).map((states) => [states]))(
+  'both follow the server for %j',
+  (states) => {
+    const site = siteWith(states);
+    const run = (command: string) => {
+      const { status, stdout } = site.run(`${command} ${METADATA} v --json`);
+      const result = JSON.parse(stdout) as Result;
+      const { segments = [], orphaned_fences: orphans = [] } = result;
+      const isOrphaned =
+        orphans.length > 0 ||
+        segments.some(({ copies }) => copies.some((copy) => copy.orphaned_fence));
+      const isBlocked = [result, ...segments].some((one) => one.fenced_followers);
+      if (isOrphaned || isBlocked) expect(status).toBe(1);
+      return { isOrphaned, isBlocked };
+    };
+    const outlook = serverOutlook(states);
+    const expected = { isOrphaned: outlook === 'finishes_seal', isBlocked: outlook === 'blocked' };
+    const without = states.flatMap((state, at) =>
+      state === 'lost' ? ` --without ${nodeOf(`n${at + 1}`)}` : [],
+    );
+    expect(run(`diagnose${without.join('')}`)).toEqual(expected);
+    // Only diagnose can be told that a node is lost.
+    expect(run('plan-overrun')).toEqual(without.length > 0 ? run('diagnose') : expected);
+  },
+);
