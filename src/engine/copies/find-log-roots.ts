@@ -8,6 +8,7 @@ import {
   raftDirectories,
   raftNodes,
   type Listing,
+  hasRaftState,
 } from '../../policy/naming/classify-directory.js';
 import { isUsed, layoutOf } from '../../policy/naming/layout.js';
 import { toProblem, type Problem } from '../runtime/problem.js';
@@ -27,10 +28,11 @@ export function findLogRoots(target: Listing) {
     if (doubt !== null && directory === target) throw new InvalidInputError(doubt);
     const [live, rival] = otherRoots.filter((one) => !isNamedLikeBackup(one));
     const lacksLog = raftDirectories(directory).some(({ isListed }) => isListed) && !root.isListed;
+    const isMoved = otherRoots.length > 0 && (directory === target || hasRaftState(directory));
     if (doubt !== null) skipped.push(toProblem(directory.path, new InvalidInputError(doubt)));
     else if (hasLog) roots.push(...(root === target ? [] : [root.path]));
     else if (lacksLog && live && !rival) roots.push(live.path);
-    else if (lacksLog || (live && !isNamedLikeBackup(directory)))
+    else if (lacksLog || isMoved || (live && !isNamedLikeBackup(directory)))
       skipped.push(
         skippedVolume(
           directory.path,

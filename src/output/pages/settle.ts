@@ -209,8 +209,9 @@ function elsewhereSentences({ elsewhere }: SettleResult): string[] {
   ];
 }
 
-function sizesSentences({ measured, results }: SettleResult): string[] {
-  if (measured === null || measured <= results.length) return [];
+function sizesSentences({ measured, results, run, remaining }: SettleResult): string[] {
+  // The last change ends with its undo and the command that verifies every copy.
+  if (measured === null || measured <= results.length || (run && remaining === 0)) return [];
   return [
     results.length === 0
       ? 'The copies were checked by size only, so they can still be corrupt.'

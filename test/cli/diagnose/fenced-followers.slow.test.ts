@@ -136,6 +136,7 @@ test('spreads no overrun to followers that are fenced at different ends', () => 
   const site = interruptedFailover([17, 15, 14]);
   site.writeMetadata([OLDER, ACTIVE]);
   for (const host of site.hosts) site.remove(site.raDir(host));
-  expect(site.run(`repair v ${METADATA} --apply`).status).toBe(4);
+  const { status, stdout, stderr } = site.run(`repair v ${METADATA} --apply`);
+  expect([status, stdout + stderr]).toEqual([1, expect.stringMatching(/replicas\s+are\s+fenced/)]);
   expect([logsOf(site, 'n2'), logsOf(site, 'n3')]).toEqual([frames(10, 15), frames(10, 14)]);
 });
