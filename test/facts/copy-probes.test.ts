@@ -64,6 +64,11 @@ const COPIES: [string, Files, Facts][] = [
       recordBytes: 3n * RECORD,
     },
   ],
+  [
+    'a corrupt file before one intact record',
+    { ...sealedLog(0, corrupt(timed(0, 1))), ...log(1, timed(1, 2)) },
+    { firstTimestamp: null, firstIntactTimestamp: 1001n },
+  ],
   ['a single record', log(0, timed(0, 1)), { firstTimestamp: 1000n, endOffset: 1n }],
   [
     'a fenced and padded copy',

@@ -101,6 +101,9 @@ function withRecords<T>(
 function timestampAfterCorruption(disk: Disk, files: readonly LogFile[]): bigint | null {
   for (const file of files) {
     const timestamp = withRecords(disk, file, (records) => {
+      // The corruption may be in an earlier file.
+      const first = timestampAt(records, 0);
+      if (first !== null) return first;
       const position = runToEnd(
         withKernel(function* (kernel) {
           for (const frame of findFramesAfterCorruption(records, 0, file.baseOffset, kernel)) {
