@@ -362,6 +362,7 @@ const copyEvidence: v.GenericSchema<unknown, CopyEvidence> = v.object({
   offsets: v.array(v.object({ first: u64, last: u64 })),
   extents: v.array(extent),
   earliest: v.nullable(u64),
+  firstTimestamp: v.nullable(u64),
   keys: v.nullable(v.object({ lowest: size, highest: size })),
 });
 

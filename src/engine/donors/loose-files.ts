@@ -32,7 +32,7 @@ function firstRecordOf(disk: Disk, { path, baseOffset }: FileToRead): FirstRecor
       const head = readFrameHead(records, 0);
       if (head === null || !frameChecksumMatches(records, head)) return null;
       const front = readBytes(records, 0, Math.min(PLACEHOLDER_PREFIX_BYTES, head.end));
-      return isPlaceholderFrame(front) ? null : head;
+      return isPlaceholderFrame(front) ? null : { offset: head.offset, identity: head.checksum };
     });
   return orNull(read, isStorageError);
 }

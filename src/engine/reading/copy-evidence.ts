@@ -77,10 +77,19 @@ export function* readCopyEvidence(
   return tally.evidence();
 }
 
-function readFront(source: ByteSource): Pick<CopyEvidence, 'isBatch' | 'earliest'> {
+function readFront(
+  source: ByteSource,
+): Pick<CopyEvidence, 'isBatch' | 'earliest' | 'firstTimestamp'> {
   const head = readFrameHead(source, 0);
   const earliest = head && frameChecksumMatches(source, head) ? timestampAt(source, 0) : null;
-  return { isBatch: formatOf(source).name === 'batch', earliest };
+  const firstTimestamp = earliest !== null && isPlaceholderAt(source, 0) ? null : earliest;
+  return { isBatch: formatOf(source).name === 'batch', earliest, firstTimestamp };
+}
+
+/** A placeholder has the timestamp of a neighbouring record. */
+function isPlaceholderAt(source: ByteSource, position: number): boolean {
+  const length = Math.min(PLACEHOLDER_PREFIX_BYTES, source.size - position);
+  return isPlaceholderFrame(readBytes(source, position, length));
 }
 
 function timestampAt(source: ByteSource, position: number): bigint {
@@ -120,7 +129,10 @@ function* readFile(
       0,
       position + Number(run.firstOffset - next) * MIN_FRAME_BYTES - run.position,
     );
-    tally.addTime(timestampAt(view, run.position));
+    const timestamp = timestampAt(view, run.position);
+    tally.addTime(timestamp);
+    if (tally.startsAt(run.firstOffset) && !isPlaceholderAt(view, run.position))
+      tally.firstTimestamp = timestamp;
     position = run.position + run.bytes;
     next = run.firstOffset + BigInt(run.records);
     if (tally.needsEachRecord(run.firstOffset, next))
@@ -158,6 +170,7 @@ function* walkRun(view: ByteSource, run: Run, before: number, tally: Tally): Int
 class Tally {
   /** The size of the corruption after the last record of the previous file. */
   unassignedBytes = 0;
+  firstTimestamp: bigint | null = null;
   readonly #query: CopyQuery;
   readonly #start: bigint;
   /** The probes that no record has reached, the lowest last. */
@@ -180,6 +193,10 @@ class Tally {
 
   get needsKeys(): boolean {
     return this.#query.keyBits !== null;
+  }
+
+  startsAt(offset: bigint): boolean {
+    return offset === this.#start;
   }
 
   needsEachRecord(first: bigint, end: bigint): boolean {
@@ -233,6 +250,7 @@ class Tally {
       offsets: this.#offsets,
       extents: this.#isBatch ? [] : this.#extents,
       earliest: this.#earliest,
+      firstTimestamp: this.firstTimestamp,
       keys: this.#highest < 0 ? null : { lowest: this.#lowest, highest: this.#highest },
     };
   }

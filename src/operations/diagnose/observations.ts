@@ -1,3 +1,4 @@
+import { foreignKindOf } from '../../policy/assess/repair-preview.js';
 import { join } from 'node:path';
 import { larger } from '../../basics/bigints.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
@@ -25,7 +26,8 @@ export function factsOf(
   const sizes = () =>
     [...copies.values()].map(({ bytes }) => (bytes === null ? null : BigInt(bytes)));
   const isStray = (node: string): boolean =>
-    !copies.has(node) && !repairPreview.leftovers.includes(node);
+    !copies.has(node) &&
+    (!repairPreview.leftovers.includes(node) || foreignKindOf(repairPreview, node) !== null);
   return {
     ...withoutReplicas(segment, without),
     strays: new Map(

@@ -3,7 +3,7 @@ import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import { unrecoverableIn } from '../../policy/assess/diagnose-segment.js';
-import { EMPTY_REPAIR_PREVIEW } from '../../policy/assess/repair-preview.js';
+import { EMPTY_REPAIR_PREVIEW, foreignKindOf } from '../../policy/assess/repair-preview.js';
 import {
   countOffsets,
   intersectRanges,
@@ -32,6 +32,7 @@ export interface StagedDiagnosis {
 type CopyEffect = Pick<CopyPlan, 'action' | 'copiedRecords' | 'overrunRecords'>;
 
 const REWRITTEN = ['mended', 'healed', 'spliced', 'filled'];
+const FOREIGN = 'this node is not a replica of the segment, and its copy has another history';
 export const NO_EFFECT: CopyEffect = { action: 'none', copiedRecords: 0n, overrunRecords: 0n };
 
 /** Records what the staged repairs did to the records, which a list of files cannot show. */
@@ -47,6 +48,8 @@ export class Effects {
   readonly #notReconstructed = new Map<string, readonly OffsetRange[]>();
   /** Copies that lose records through the operator's choice, with the reason. */
   readonly #rejected = new Map<string, string | null>();
+  /** Removed copies of another history. No seal applies to their records. */
+  readonly #foreign = new Set<string>();
   /** Reasons for which the engine left segments unchanged. */
   readonly problems: Problem[] = [];
   readonly #losses: PlannedLoss[] = [];
@@ -98,6 +101,10 @@ export class Effects {
     const doubt = whyOverrunIsLoss(origin, longer.length);
     for (const [node, discarded] of byNode) {
       const place = { segment, nodes: [node] };
+      if (this.#foreign.has(`${segment}/${node}`)) {
+        this.#losses.push({ ...place, kind: 'discarded', offsets: discarded, reason: FOREIGN });
+        continue;
+      }
       const overrun = intersectRanges(discarded, { first: end, last: MAX_U64 });
       const offsets = subtractRanges(discarded, overrun);
       const reason = this.#rejected.get(`${segment}/${node}`);
@@ -139,7 +146,14 @@ export class Effects {
     this.#rejected.set(`${segment}/${node}`, 'the segment stays unlisted');
   }
 
-  addRemoval(segment: string, node: string): void {
+  addRemoval(segment: string, node: string, { examination }: StagedDiagnosis): void {
+    const preview = examination.cluster.repairPreviews.get(segment) ?? EMPTY_REPAIR_PREVIEW;
+    const kind = foreignKindOf(preview, node);
+    if (kind === 'expired') return;
+    if (kind !== null) {
+      this.#foreign.add(`${segment}/${node}`);
+      return;
+    }
     const reason = 'the copy is removed, because this node is not a replica of the segment';
     this.#losses.push({ segment, kind: 'removed', nodes: [node], offsets: [], reason });
   }

@@ -204,6 +204,7 @@ async function infer(
         consumers,
         traces,
         snapshot,
+        prefer: request.choices.prefer,
         evidence: new Map([...answers, [DONOR, await readDonors(controller, request, unheld)]]),
         now,
       }),

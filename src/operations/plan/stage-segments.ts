@@ -13,6 +13,7 @@ import { autoRunner } from '../../engine/runtime/auto-runner.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { RefusedError } from '../../errors.js';
 import { isCopyName } from '../../format/layout/names.js';
+import { EMPTY_REPAIR_PREVIEW, foreignKindOf } from '../../policy/assess/repair-preview.js';
 import { isPurged } from '../../policy/metadata/check-metadata.js';
 import { batchesOf, stagingBytes } from '../../policy/plan/batches.js';
 import {
@@ -275,8 +276,10 @@ async function saveDiscarded(
 ): Promise<void> {
   for (const segment of segments) {
     // Deleted and purged records must not be offered for a replay.
-    const { leftovers = [] } = examination.cluster.repairPreviews.get(segment) ?? {};
-    const copies = staging.copiesOf(segment).filter(({ node }) => !leftovers.includes(node));
+    const preview = examination.cluster.repairPreviews.get(segment) ?? EMPTY_REPAIR_PREVIEW;
+    const isDeleted = (node: string): boolean =>
+      preview.leftovers.includes(node) && foreignKindOf(preview, node) !== 'outvoted';
+    const copies = staging.copiesOf(segment).filter(({ node }) => !isDeleted(node));
     if (copies.every(({ superseded }) => superseded === null)) continue;
     const entry = examination.snapshot?.byName.get(segment);
     const from = isPurged(entry) ? entry?.logicalStart : undefined;

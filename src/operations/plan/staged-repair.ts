@@ -143,7 +143,8 @@ async function perform(
   before: StagedDiagnosis,
   effects: Effects,
 ): Promise<number> {
-  if (action.kind === 'remove') return removeStrays(run.staging, action.directories, effects);
+  if (action.kind === 'remove')
+    return removeStrays(run.staging, action.directories, before, effects);
   const { call } = action;
   let { segments } = action;
   if (call.name === 'settle') return effects.addSettling(await runSettle(run, call, segments));
@@ -221,7 +222,12 @@ export async function runRepair(
   return result;
 }
 
-function removeStrays(staging: Staging, directories: readonly string[], effects: Effects): number {
+function removeStrays(
+  staging: Staging,
+  directories: readonly string[],
+  before: StagedDiagnosis,
+  effects: Effects,
+): number {
   const strays = directories.flatMap((directory) => {
     const owner = staging.nodes.find(({ root }) => directory.startsWith(`${root}/`));
     const isWritable = owner?.copies.get(basename(directory))?.access === 'writable';
@@ -229,7 +235,7 @@ function removeStrays(staging: Staging, directories: readonly string[], effects:
   });
   for (const { directory, node } of strays) {
     removeTree(staging.disk, directory);
-    effects.addRemoval(basename(directory), node);
+    effects.addRemoval(basename(directory), node, before);
   }
   return strays.length;
 }

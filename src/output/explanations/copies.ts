@@ -179,7 +179,7 @@ export const SKIP_TERMS = {
     term: 'not_a_replica',
     summary: 'a copy on a node outside the replica set',
     what: 'The cluster does not use this copy, so it is not compared with the seal.',
-    node: 'The node deletes directories that the control plane does not assign to it.',
+    node: 'The node keeps the copy while the segment name is listed, and healing can adopt it.',
   },
 } satisfies Record<string, Explanation>;
 

@@ -3,7 +3,12 @@ import type { Interruptible } from '../../basics/interruptible.js';
 import { itemAt } from '../../basics/lists.js';
 import { classifyRuns } from '../membership/classify-runs.js';
 import { chooseHistory } from '../membership/histories.js';
-import { findSuspects, findLeftovers } from '../membership/reused-names.js';
+import {
+  findForeignCopies,
+  findSuspects,
+  findLeftovers,
+  type ForeignCopy,
+} from '../membership/reused-names.js';
 import {
   isCommittedBeyond,
   type CopyToAssess,
@@ -49,6 +54,7 @@ export interface Assessment<V, Copy> {
   readonly fencedFollowers: readonly string[];
   /** If there is a conflict: the choices that resolve it. */
   readonly resolutions: readonly Resolution[];
+  readonly foreignCopies: readonly ForeignCopy[];
 }
 
 export type CopyAssessment<V, Copy> = CopyOutcome<V> & CopyReason & { readonly copy: Copy };
@@ -73,11 +79,13 @@ export function* assess<
   request: AssessmentRequest,
 ): Interruptible<Assessment<V, Copy>> {
   const question = withUnread(request);
-  const evidence = withoutLeftovers(allSources, copies, question);
+  const leftovers = findLeftovers(allSources, copies, question);
+  const foreignCopies = findForeignCopies(allSources, leftovers, question);
+  const evidence = withoutLeftovers(allSources, leftovers, question);
   const reason = describeStartMismatch(evidence.outline, question);
   if (reason !== null) return refuseAll(copies, reason, evidence.outline, question);
   const history = yield* chooseRecords(evidence, copies, question);
-  const result = compareCopies(history, copies, question);
+  const result = { ...compareCopies(history, copies, question), foreignCopies };
   if (result.spans.every(({ kind }) => kind !== 'conflict')) return { ...result, resolutions: [] };
   const names = [
     ...copies.map(({ node }) => node),
@@ -112,11 +120,10 @@ export function* assess<
 /** A leftover supplies no records, whichever source the operator prefers. */
 function withoutLeftovers<V extends VersionOutline>(
   evidence: Evidence<V>,
-  copies: readonly CopyToAssess[],
+  leftovers: ReadonlySet<number>,
   question: AssessmentRequest,
 ): Evidence<V> {
   const { outline } = evidence;
-  const leftovers = findLeftovers(evidence, copies, question);
   const rejectedFrom = question.seal?.startOffset ?? question.activeFrom;
   if (leftovers.size === 0 || rejectedFrom === null) return evidence;
   return evidence.withRuns({
@@ -179,7 +186,7 @@ function compareCopies<
   { evidence, outline, spans: chosenSpans, ranges, suspects }: ChosenRecords<V>,
   copies: readonly Copy[],
   question: AssessmentRequest,
-): Omit<Assessment<V, Copy>, 'resolutions'> {
+): Omit<Assessment<V, Copy>, 'resolutions' | 'foreignCopies'> {
   const { fillLost = false } = allowedReconstruction(question);
   const tail = committedTail(evidence, chosenSpans, boundsOf(ranges), question, fillLost);
   const padding = tail.span?.kind === 'known' && { end: tail.span.end };
@@ -246,6 +253,7 @@ function refuseAll<V, Copy>(
     unproven: [],
     fencedFollowers: [],
     resolutions: [],
+    foreignCopies: [],
   };
 }
 

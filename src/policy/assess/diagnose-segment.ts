@@ -177,7 +177,14 @@ function diagnoseStrays(
     const need =
       preview.conflictRecords > 0n ? 'keep' : needOfStray([node, copy], facts, offsets, preview);
     const directory = preview.copies.get(node)?.directory ?? null;
-    return { ...baseDiagnosis(node, copy, 'stray', need), swept: true, directory };
+    const isLeftover = preview.leftovers.includes(node);
+    return {
+      ...baseDiagnosis(node, copy, 'stray', need),
+      // A leftover has none of this segment's records, so a start cannot lose any.
+      ...(isLeftover && { readable: [], behindDamage: [] }),
+      swept: true,
+      directory,
+    };
   });
 }
 

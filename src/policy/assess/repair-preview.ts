@@ -6,6 +6,7 @@ import {
   type OffsetRange,
 } from '../common/offset-ranges.js';
 import type { ReasonCode, SegmentLosses } from '../findings/segment-facts.js';
+import type { ForeignCopy } from '../membership/reused-names.js';
 import { offsetsOf, versionsOf, type VersionOutline, type ConflictCause } from '../model/choice.js';
 import { remainderOf } from '../model/evidence.js';
 import type { ExportedRange } from '../model/exported-range.js';
@@ -38,6 +39,8 @@ export interface RepairPreview extends SegmentLosses {
   readonly suspects: readonly string[];
   /** The sources that are left over from a deleted segment of the same name. */
   readonly leftovers: readonly string[];
+  /** The copies outside the replica set that have another history. */
+  readonly foreignCopies: readonly ForeignCopy[];
   /** Extra options for a local repair: earlier backups as donors, or the node to prefer. */
   readonly options: readonly GivenOption[];
   /** Ranges to export from one host for the repair on another. */
@@ -77,10 +80,18 @@ export const EMPTY_REPAIR_PREVIEW: RepairPreview = {
   resolutions: [],
   suspects: [],
   leftovers: [],
+  foreignCopies: [],
   options: [],
   pieces: [],
   needsAllCopies: false,
 };
+
+export function foreignKindOf(
+  { foreignCopies }: RepairPreview,
+  node: string,
+): ForeignCopy['kind'] | null {
+  return foreignCopies.find((copy) => copy.node === node)?.kind ?? null;
+}
 
 /** A supplied copy, whether or not it was assessed. */
 interface GivenCopy extends Pick<CopyRepairPreview, 'directory' | 'from'> {
@@ -98,6 +109,7 @@ export function repairPreviewOf(
     endBeforeCommit,
     fencedFollowers,
     resolutions,
+    foreignCopies,
     unproven,
     copies: assessments,
   }: Assessment<VersionOutline, { readonly node: string }>,
@@ -105,9 +117,7 @@ export function repairPreviewOf(
 ): RepairPreview {
   const conflicts = spans.filter((span) => span.kind === 'conflict');
   const rivals = conflicts.flatMap(({ versions }) => (versions.length > 1 ? versions : []));
-  const diverged = new Set(
-    rivals.flatMap(({ holders }) => holders.map(({ run }) => ownerOf(outline, run).name)),
-  );
+  const diverged = new Set(rivals.flatMap((one) => namesOf(outline, one)));
   const ofCopy = ({ node, directory, from, skipped, refusal }: GivenCopy): CopyRepairPreview => {
     const ownOffsets = (runs: readonly RunOutline[] = []): OffsetRange[] =>
       mergeRanges(runs.filter((run) => ownerOf(outline, run).name === node).map(rangeOfRun));
@@ -143,7 +153,9 @@ export function repairPreviewOf(
   const differing = offsetsOf(conflicts);
   const versions = conflicts.flatMap(versionsOf);
   const suspects =
-    rivals.length > 0 || causes.some(Boolean) ? [] : versions.flatMap(({ holders }) => holders);
+    rivals.length > 0 || causes.some(Boolean)
+      ? []
+      : versions.flatMap((one) => namesOf(outline, one));
   const holes = offsetsOf(spans.filter(({ kind }) => kind === 'missing'));
   return {
     ...EMPTY_REPAIR_PREVIEW,
@@ -158,8 +170,18 @@ export function repairPreviewOf(
     conflictCause: causes.includes(undefined) ? undefined : causes[0],
     resolutions,
     leftovers: outline.sources.flatMap(({ name, isLeftover }) => (isLeftover ? name : [])),
-    suspects: [...new Set(suspects.map(({ run }) => ownerOf(outline, run).name))],
+    foreignCopies: foreignCopies.filter((copy) => isConfirmed(copy, diverged)),
+    suspects: [...new Set(suspects)],
   };
+}
+
+function namesOf(outline: Outline, { holders }: VersionOutline): string[] {
+  return holders.map(({ run }) => ownerOf(outline, run).name);
+}
+
+/** A placeholder also changes the first record, but causes no conflict. */
+function isConfirmed({ node, kind }: ForeignCopy, diverged: ReadonlySet<string>): boolean {
+  return kind !== 'disputed' || diverged.has(node);
 }
 
 /** What truncating the corrupt tails gives up, apart from the `holes`. */

@@ -7,11 +7,11 @@ import {
   type OffsetRange,
 } from '../common/offset-ranges.js';
 import type { Need } from '../model/need.js';
-import type { RepairPreview } from './repair-preview.js';
+import { foreignKindOf, type RepairPreview } from './repair-preview.js';
 
 /**
- * The action needed for a copy outside the replica set. Its node deletes the copy once started, so
- * it must be backed up if it has records that no replica has.
+ * The action needed for a copy outside the replica set. No node serves the copy, so it must be backed
+ * up if it has records that no replica has. A copy with another history must leave the log directory.
  *
  * @param offsets the offsets readable from the replica set after repair.
  */
@@ -21,6 +21,7 @@ export function needOfStray(
   offsets: readonly OffsetRange[],
   preview: RepairPreview,
 ): Need {
+  if (foreignKindOf(preview, node) !== null) return 'keep';
   const others = mergeRanges(offsets);
   const isWanted = (range: OffsetRange): boolean => subtractFromRange(range, others).length > 0;
   const seal = control?.state === 'sealed' ? control : null;

@@ -188,12 +188,12 @@ function endsBeforeAnother({ copy, copies }: UnsealedCopy): boolean {
 export const strayCopy: Omit<CopyFinding, 'appliesToCopy'> = {
   term: 'stray',
   summary: 'a copy on a node outside the replica set',
-  what: 'A stray copy does not affect the verdict. If it has records that the replicas lack, repair uses them and diagnose adds a backup step.',
-  node: 'The node deletes directories that the control plane does not assign to it.',
+  what: 'No node serves a stray copy. If it has records that the replicas lack, repair uses them and diagnose adds a backup step. If it starts with another record than the replicas, a plan moves it to the quarantine.',
+  node: 'The node keeps the copy while the segment name is listed, and healing can adopt it.',
   tone: 'work',
-  meaning: 'The node is not in the replica set and will delete this copy.',
+  meaning: 'The node is not in the replica set and does not serve this copy.',
   describeCopy: (records) =>
-    `${records}; the node is not in the replica set and will delete this copy`,
+    `${records}; the node is not in the replica set and does not serve this copy`,
 };
 
 export const goodAfterSettleCopy: CopyFinding = {

@@ -1,3 +1,4 @@
+import { larger } from '../../basics/bigints.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
 import type {
   CopyToAssess,
@@ -6,7 +7,8 @@ import type {
 } from '../model/assessment-request.js';
 import type { Span, VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
-import { endOf, filesOf, sourceOf, type FileOutline } from '../model/outline.js';
+import { endOf, filesOf, sourceOf, type FileOutline, type Source } from '../model/outline.js';
+import { groupByHistory } from './first-records.js';
 import { sourcesOf } from './histories.js';
 import { isMajority } from '../../basics/majority.js';
 
@@ -27,58 +29,122 @@ export function predates(timestamp: bigint | null = null, openedAt: bigint | nul
  * would replace 10 live records with expired ones. But if n3 has 6 records that it wrote as the primary
  * of the new s0, calling them a leftover would drop them uncounted. A doubtful copy therefore stays a
  * conflict: the operator chooses, and the plan saves and counts what it discards.
- *
- * Sources whose first records have different timestamps share no history. A copy's `allies` are the
- * replicas with its history, and its `rivals` those with another one at the live segment's start.
  */
 export function findLeftovers(
-  evidence: Pick<Evidence<VersionOutline>, 'outline' | 'firstTimestamp'>,
+  evidence: FirstRecords,
   copies: readonly CopyToAssess[],
   { earlier, seal, activeFrom, primary, absent, openedAt = null }: SegmentTarget,
 ): Set<number> {
   const liveStart = seal?.startOffset ?? activeFrom;
   if (earlier?.length === 0 || liveStart === null) return new Set();
-  const holders = evidence.outline.sources.flatMap(({ name, role }, source) => {
-    const files = filesOf(evidence.outline.files, source);
-    const [start, time] = [files[0]?.baseOffset, evidence.firstTimestamp(source)];
-    if (start === undefined || time === null || files[0]?.records === 0) return [];
-    const bytes = BigInt(sumOf(files, ({ validBytes }) => validBytes));
-    return { source, name, role, start, time, bytes, isWhole: isWhole(files, seal) };
-  });
-  const replicas = holders.filter(({ role }) => role === 'replica');
   const areMost = (count: number): boolean => isMajority(count, copies.length + absent.length);
-  const isLeftover = ({ source, name, role, start, time, bytes }: (typeof holders)[number]) => {
-    const entries = (earlier ?? []).filter(({ startOffset }) => startOffset === start);
-    const allies = replicas.filter((other) => other.start === start && other.time === time);
-    const rivals = replicas.filter((other) => other.start === liveStart && !allies.includes(other));
-    // Without a Raft log, only a copy that the nodes would ignore and delete is judged.
+  const isLeftover = ({ source, name, role, start, time, bytes, allies, rivals }: Holder) => {
+    // The first write opens a segment, so a live copy can be older than `openedAt`.
+    const isNewer = rivals.some((rival) => time > rival.time);
+    // Without a Raft log, only a copy outside the replica set is judged.
     if (!earlier) {
+      if (role !== 'stray' || allies.length > 0 || isNewer) return false;
       // A copy that starts later may have lost its first file, and have what the replicas lack.
-      const witnesses = rivals.filter((rival) => start <= liveStart || rival.isWhole);
-      return role === 'stray' && allies.length === 0 && areMost(witnesses.length);
+      return areMost(rivals.filter((rival) => start <= liveStart || rival.isWhole).length);
     }
+    const entries = earlier.filter(({ startOffset }) => startOffset === start);
     if (entries.length === 0 || areMost(allies.length + absent.length)) return false;
     // A restart serves the primary's records, and a roll seals at their end.
     if (allies.some((ally) => ally.name === primary) && (seal?.byteSize ?? bytes) === bytes)
       return false;
     if (start < liveStart) return true;
+    // A producer's wrong clock can only cause a needless question here, and discards nothing.
+    if (isNewer) return false;
     // Neither its size nor its age ties this copy to the deleted entry, so it may be a second history.
-    // A producer's fast clock can only cause a needless question here, and discards nothing.
     const isRecent = openedAt !== null && time >= openedAt;
     if (isRecent && entries.every(({ byteSize }) => byteSize !== bytes)) return false;
     if (areMost(rivals.length)) return true;
     // Without a majority, the copy itself must show that it belongs to the deleted entry.
+    if (allies.some((ally) => ally.source !== source)) return false;
+    if (role === 'stray' && !seal) return entries.some((entry) => entry.replicaSet.includes(name));
+    const hasDeletedSize =
+      bytes !== seal?.byteSize && entries.some(({ byteSize }) => byteSize === bytes);
     const isFenced = copies.some((copy) => copy.source === source && copy.fenced);
-    return (
-      allies.every((ally) => ally.source === source) &&
-      entries.some((entry) =>
-        role === 'stray' && !seal
-          ? entry.replicaSet.includes(name)
-          : entry.byteSize === bytes && seal?.byteSize !== bytes && (isFenced || rivals.length > 0),
-      )
-    );
+    return hasDeletedSize && (isFenced || rivals.length > 0);
   };
-  return new Set(holders.filter(isLeftover).map(({ source }) => source));
+  const leftovers = holdersOf(evidence, liveStart, seal).filter(isLeftover);
+  return new Set(leftovers.map(({ source }) => source));
+}
+
+/**
+ * A copy outside the replica set whose history is not the segment's. Its node keeps it while the name is
+ * listed. If healing adds that node to the replica set, the node serves this copy in place of the live records.
+ *
+ * - `expired`: the Raft log deletes the segment that the copy belongs to
+ * - `outvoted`: no Raft log is available, but most replicas have another history that is no older
+ * - `disputed`: the copy is no leftover, so it may have the live records
+ */
+export interface ForeignCopy {
+  readonly node: string;
+  readonly kind: 'expired' | 'outvoted' | 'disputed';
+}
+
+/** @param leftovers the result of `findLeftovers`. */
+export function findForeignCopies(
+  evidence: FirstRecords,
+  leftovers: ReadonlySet<number>,
+  { earlier, seal, activeFrom }: SegmentTarget,
+): ForeignCopy[] {
+  const { sources, files } = evidence.outline;
+  const liveStart = seal?.startOffset ?? activeFrom;
+  if (liveStart === null || sources.every(({ role }) => role !== 'stray')) return [];
+  const startsLiveFile = (offset: bigint): boolean =>
+    files.some((file) => file.baseOffset === offset && sources[file.source]?.role === 'replica');
+  const kindOf = ({ source, start, allies, rivals }: Holder): ForeignCopy['kind'] | null => {
+    if (!leftovers.has(source))
+      return start === liveStart && allies.length === 0 && rivals.length > 0 ? 'disputed' : null;
+    if (earlier?.every(({ isUncommitted }) => !isUncommitted)) return 'expired';
+    // A former replica may have lost only its first files.
+    return start > liveStart && startsLiveFile(start) ? null : 'outvoted';
+  };
+  return holdersOf(evidence, liveStart, seal).flatMap((holder) => {
+    const kind = holder.role === 'stray' ? kindOf(holder) : null;
+    return kind ? { node: holder.name, kind } : [];
+  });
+}
+
+type FirstRecords = Pick<Evidence<VersionOutline>, 'outline' | 'firstTimestamp'>;
+
+/** A source whose first record is intact. */
+interface KnownSource extends Pick<Source, 'name' | 'role'> {
+  readonly source: number;
+  readonly start: bigint;
+  readonly time: bigint;
+  readonly bytes: bigint;
+  readonly isWhole: boolean;
+}
+
+interface Holder extends KnownSource {
+  /** The replicas with this history. */
+  readonly allies: readonly KnownSource[];
+  /** The replicas with another history, at the live segment's start. */
+  readonly rivals: readonly KnownSource[];
+}
+
+function holdersOf(
+  evidence: FirstRecords,
+  liveStart: bigint,
+  seal: SegmentTarget['seal'],
+): Holder[] {
+  const known = evidence.outline.sources.flatMap(({ name, role }, source) => {
+    const files = filesOf(evidence.outline.files, source);
+    const [start, time] = [files[0]?.baseOffset ?? null, evidence.firstTimestamp(source)];
+    if (start === null || time === null || files[0]?.records === 0) return [];
+    const bytes = BigInt(sumOf(files, ({ validBytes }) => validBytes));
+    const first = { offset: start, identity: time };
+    return { source, name, role, start, time, first, bytes, isWhole: isWhole(files, seal) };
+  });
+  const replicas = known.filter(({ role }) => role === 'replica');
+  return groupByHistory(known).flatMap((history) => {
+    const allies = replicas.filter((one) => history.includes(one));
+    const rivals = replicas.filter((one) => one.start === liveStart && !history.includes(one));
+    return history.map((one) => ({ ...one, allies, rivals }));
+  });
 }
 
 /** Whether each file reaches the next one, and the last one reaches the seal or is not corrupt. */
@@ -93,7 +159,7 @@ function isWhole(files: readonly FileOutline[], seal: SegmentTarget['seal']): bo
 /**
  * Finds copies that may belong to an earlier segment of the same name. Such a copy shares no record
  * with a trusted source, and either its records predate the segment, or it is a fenced follower of
- * an active segment that no other replica has written to.
+ * an active segment that no other replica has written to, or `findDetached` returns it.
  * Example: a new s0 is still empty on n1 and n2, and n3 has a fenced s0 with offsets 0 to 99. Without this
  * question, a resync would copy 100 expired records into the live segment.
  */
@@ -130,12 +196,14 @@ export function findSuspects<V extends VersionOutline>(
   const mayBeEarlier = (source: number): boolean =>
     earlier?.length !== 0 || itemAt(outline.sources, source).role === 'donor';
   // An exported range is passed on purpose, and is too short to share records with anything.
-  const suspects = holders
-    .filter(mayBeEarlier)
-    .filter(
-      (source) =>
-        filesOf(outline.files, source).length > 0 && (isOld(source) || isLoneFence(source)),
-    );
+  const detached = findDetached(evidence, copies, request);
+  const suspects = holders.filter(
+    (source) =>
+      detached.includes(source) ||
+      (mayBeEarlier(source) &&
+        filesOf(outline.files, source).length > 0 &&
+        (isOld(source) || isLoneFence(source))),
+  );
   const isSuspect = (source: number | null): boolean => suspects.some((one) => one === source);
   const isConfirmed =
     groups.some((group) => group.some(isSuspect) && !group.every(isSuspect)) ||
@@ -146,4 +214,35 @@ export function findSuspects<V extends VersionOutline>(
     copies.some(({ source }) => !isSuspect(source)) ||
     (prefer !== null && without.includes(prefer));
   return new Set(isConfirmed || !hasAlternative ? [] : suspects);
+}
+
+/**
+ * Finds the replicas of an active segment that start beyond the end of the history that a majority has intact.
+ * Example: n1 and n2 have s1 with offsets 3 and 4, and n3 has an expired s1 from offset 6. That copy
+ * does not prove that offset 5 existed.
+ */
+function findDetached(
+  evidence: FirstRecords,
+  copies: readonly CopyToAssess[],
+  { activeFrom, absent }: SegmentTarget,
+): number[] {
+  const { outline } = evidence;
+  if (activeFrom === null) return [];
+  const startOf = (source: number | null) =>
+    filesOf(outline.files, source)[0]?.baseOffset ?? activeFrom;
+  const later = copies.flatMap(({ source }) =>
+    source !== null && startOf(source) > activeFrom ? source : [],
+  );
+  if (later.length === 0) return [];
+  const shared = holdersOf(evidence, activeFrom, null).find(
+    ({ start, allies }) =>
+      start === activeFrom &&
+      isMajority(allies.filter((ally) => ally.isWhole).length, copies.length + absent.length),
+  );
+  if (!shared) return [];
+  const end = outline.runs
+    .filter((run) => !later.includes(sourceOf(outline, run)))
+    .map(endOf)
+    .reduce(larger, activeFrom);
+  return later.filter((source) => startOf(source) > end);
 }

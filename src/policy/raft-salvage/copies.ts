@@ -4,7 +4,13 @@ import { addTo } from '../../basics/lists.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import type { Term } from '../../format/raft/term.js';
 import { countOffsets, intersectRanges, mergeRanges } from '../common/offset-ranges.js';
+import {
+  groupByHistory,
+  startsAnotherHistory,
+  type FirstRecord,
+} from '../membership/first-records.js';
 import { UNKNOWN_FACTS, type ClusterFiles } from '../metadata/cluster-files.js';
+import type { HistoryChoice } from '../plan/plan.js';
 import { DONOR, type ByNode, type CopyEvidence, type Extent } from './evidence.js';
 import type { RangeFacts } from './range-history.js';
 import type { RangeTrace, SegmentTrace } from './traces.js';
@@ -16,7 +22,11 @@ const USUAL_REPLICAS = 3;
 
 const replicaOf = (node: string): Term => ({ tuple: [REPLICA_SERVER, node] });
 
-type NodeCopy = CopyEvidence & { readonly node: string };
+type NodeCopy = CopyEvidence & { readonly node: string; readonly first: FirstRecord | null };
+
+function firstRecordOf({ start, firstTimestamp }: CopyEvidence): FirstRecord | null {
+  return firstTimestamp === null ? null : { offset: start, identity: firstTimestamp };
+}
 
 export class Copies {
   readonly lostVolumes: number;
@@ -24,15 +34,17 @@ export class Copies {
   readonly #nodes: readonly string[];
   readonly #stocked: readonly string[];
   readonly #usualReplicas: number;
+  readonly #prefer: readonly HistoryChoice[];
 
   /** @param evidence has an entry for every node whose volume was read. */
-  constructor(evidence: ByNode<CopyEvidence>) {
+  constructor(evidence: ByNode<CopyEvidence>, prefer: readonly HistoryChoice[] = []) {
+    this.#prefer = prefer;
     this.#nodes = [...evidence.keys()].filter((node) => node !== DONOR).sort();
     this.#stocked = this.#nodes.filter((node) => evidence.get(node)?.length);
     this.lostVolumes = this.#nodes.length - this.#stocked.length;
     for (const node of [...this.#nodes, DONOR])
       for (const copy of evidence.get(node) ?? [])
-        addTo(this.#bySegment, copy.segment, { ...copy, node });
+        addTo(this.#bySegment, copy.segment, { ...copy, node, first: firstRecordOf(copy) });
     const most = [...this.#bySegment.values()].reduce(
       (max, { length }) => Math.max(max, length),
       0,
@@ -45,6 +57,53 @@ export class Copies {
     return diskStart === null ? [] : (this.#bySegment.get(name) ?? []);
   }
 
+  /**
+   * The copies that define a segment's seal and primary. Omits those that contradict the history that the
+   * operator prefers, or else the one that most copies share. Example: n1 and n2 have three records, and n3
+   * has six of an expired segment of that name. A seal from the longest copy would rule out the live records.
+   *
+   * @param members the listed replicas, which decide a tie.
+   */
+  #live(segment: SegmentTrace, members: readonly string[] = []): readonly NodeCopy[] {
+    const copies = this.#of(segment);
+    const histories = groupByHistory(copies.filter(({ start }) => start === segment.diskStart));
+    if (histories.length < 2) return copies;
+    const heldBy = (some: readonly NodeCopy[][], nodes: readonly string[]) =>
+      some.filter((history) => history.some(({ node }) => nodes.includes(node)));
+    const preferred = this.#preferred(segment);
+    const largest = histories.filter(({ length }) => length === histories[0]?.length);
+    const chosen =
+      [heldBy(histories, preferred), heldBy(largest, members)].find(({ length }) => length > 0) ??
+      largest;
+    const firstRecords = chosen.flat().flatMap(({ first }) => first ?? []);
+    return copies.filter(({ first }) => !first || !startsAnotherHistory(first, firstRecords));
+  }
+
+  /** The history that a majority of a segment's copies share, if any. */
+  #shared(segment: SegmentTrace): readonly NodeCopy[] {
+    const copies = this.#of(segment);
+    const [largest = []] = groupByHistory(copies);
+    return isMajority(largest.length, copies.length) ? largest : [];
+  }
+
+  sharedStart(segment: SegmentTrace): bigint | null {
+    return this.#shared(segment)[0]?.start ?? null;
+  }
+
+  /** Also omits a minority's copies that start before the segment, or beyond the majority's end. */
+  #continuous(segment: SegmentTrace, members: readonly string[] = []): readonly NodeCopy[] {
+    const [shared, preferred] = [this.#shared(segment), this.#preferred(segment)];
+    const continues = ({ start }: NodeCopy): boolean =>
+      start >= (segment.diskStart ?? start) && shared.some(({ end }) => start <= end);
+    return this.#live(segment, members).filter(
+      (copy) => shared.length === 0 || preferred.includes(copy.node) || continues(copy),
+    );
+  }
+
+  #preferred({ name }: SegmentTrace): string[] {
+    return this.#prefer.flatMap(({ segment, node }) => (segment === name ? node : []));
+  }
+
   isBatch(segment: SegmentTrace): boolean {
     return this.#of(segment).some(({ isBatch }) => isBatch);
   }
@@ -55,7 +114,7 @@ export class Copies {
   }
 
   longestEnd(segment: SegmentTrace): bigint | null {
-    const ends = this.#of(segment).map(({ end }) => end);
+    const ends = this.#continuous(segment).map(({ end }) => end);
     return ends.length > 0 ? ends.reduce(larger) : null;
   }
 
@@ -75,7 +134,11 @@ export class Copies {
 
   /** Whether the copies may be those of different segments of one name. Times are only compared for equality. */
   mayDiverge(segment: SegmentTrace): boolean {
-    return new Set(this.#of(segment).flatMap(({ earliest }) => earliest ?? [])).size > 1;
+    // If the first record is corrupt, the next intact one stands for it.
+    const copies = this.#of(segment).map(({ first, start, earliest }) => ({
+      first: first ?? (earliest === null ? null : { offset: start, identity: earliest }),
+    }));
+    return groupByHistory(copies).length > 1;
   }
 
   /** Whether a copy that reaches the offset has that size there, or no copy reaches it. */
@@ -90,7 +153,7 @@ export class Copies {
   extentBelow(segment: SegmentTrace, start: bigint, end: bigint): Extent {
     const isFurther = (a: Extent, b: Extent): boolean =>
       a.end === b.end ? a.bytes > b.bytes : a.end > b.end;
-    return this.#of(segment)
+    return this.#live(segment)
       .flatMap((copy) => (copy.start === start ? copy.extents : []))
       .reduce((best, one) => (one.end <= end && isFurther(one, best) ? one : best), {
         end: start,
@@ -168,12 +231,12 @@ export class Copies {
   replicasOf(segment: SegmentTrace, size: number | null): Term[] {
     const saved = segment.saved?.replicaSet;
     if (saved?.every((node) => this.#nodes.includes(node))) return saved.map(replicaOf);
-    return this.#ranked(segment, this.#nodes, size ?? this.#usualReplicas);
+    return this.#ranked(segment, null, size ?? this.#usualReplicas);
   }
 
   /** Returns `null` if the members have every record below `end` that any node has. */
   betterReplicas(segment: SegmentTrace, members: readonly string[], end: bigint): Term[] | null {
-    const copies = this.#of(segment).filter(({ node }) => node !== DONOR);
+    const copies = this.#live(segment, members).filter(({ node }) => node !== DONOR);
     const countOn = (some: readonly NodeCopy[]): bigint => {
       const offsets = mergeRanges(some.flatMap((copy) => copy.offsets));
       return countOffsets(intersectRanges(offsets, { first: 0n, last: end - 1n }));
@@ -183,13 +246,15 @@ export class Copies {
     return this.#ranked(segment, members, members.length);
   }
 
-  /** Every node with a log file, the fullest first. Nodes with a directory, and then others, fill the set to `size`. */
-  #ranked(segment: SegmentTrace, others: readonly string[], size: number): Term[] {
+  /** Every node with a log file, the fullest live copy first. Nodes with a directory, and then others, fill the set to `size`. */
+  #ranked(segment: SegmentTrace, members: readonly string[] | null, size: number): Term[] {
+    const live = this.#continuous(segment, members ?? []);
     const holders = this.#of(segment)
       .filter(({ node }) => node !== DONOR)
       .toSorted((a, b) => Number(countOffsets(b.offsets) - countOffsets(a.offsets)))
+      .toSorted((a, b) => Number(live.includes(b)) - Number(live.includes(a)))
       .map(({ node }) => node);
-    return [...new Set([...holders, ...segment.holders, ...others])]
+    return [...new Set([...holders, ...segment.holders, ...(members ?? this.#nodes)])]
       .slice(0, Math.max(size, holders.length))
       .map(replicaOf);
   }

@@ -41,6 +41,8 @@ export interface CopyEvidence extends SegmentDirectory {
   readonly extents: readonly Extent[];
   /** The earliest timestamp of an intact record; `null` if there is none, or if an unread copy's first is corrupt. */
   readonly earliest: bigint | null;
+  /** The timestamp of the record at `start`; `null` if that record is corrupt, missing or a placeholder. */
+  readonly firstTimestamp: bigint | null;
   /** The bounds of the key positions, without placeholders; `null` if there are none or they were not requested. */
   readonly keys: { readonly lowest: number; readonly highest: number } | null;
 }

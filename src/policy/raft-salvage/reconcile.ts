@@ -48,8 +48,10 @@ export function reconcile(
       segment.isSpared = true;
       traces.omit(segment, ({ name }) => name === 'delete_segment');
     }
+    correctStarts(range, copies);
     dropLeftovers(range, copies);
     dropExpiredPrefix(range, copies);
+    dropDetachedSuffix(range, copies);
     for (const { name, saved } of dropContradicted(range, copies))
       findings.push({ kind: saved ? 'saved' : 'donor', topic, subject: name });
     gaps.push(...joinOlderSegments(range, losses));
@@ -69,6 +71,18 @@ function unconfirmedDeletions({ proven }: RangeTrace, copies: Copies): SegmentTr
   const deleted = proven.filter((segment) => deletionsOf(segment).length > 0);
   const lastConfirmed = deleted.findLastIndex((segment) => copies.isMostlyGone(segment));
   return deleted.slice(lastConfirmed + 1);
+}
+
+/**
+ * A leftover can start before the live segment of its name. Example: n1 and n2 have s0 up to offset 2 and s1 from
+ * offset 3, and n3 has an expired s1 from offset 2. Its start would seal s0 at 2, and truncate an acknowledged record.
+ */
+function correctStarts({ proven }: RangeTrace, copies: Copies): void {
+  for (const [at, segment] of proven.entries()) {
+    const [previous, start] = [proven[at - 1], copies.sharedStart(segment)];
+    if (previous && start !== null && start === copies.longestEnd(previous))
+      segment.diskStart = start;
+  }
 }
 
 /**
@@ -114,6 +128,31 @@ function dropExpiredPrefix(range: RangeTrace, copies: Copies): void {
     if (mayBeLive(segment)) break;
     if (itemAt(proven, at + 1).seq > segment.seq + 1)
       for (const older of proven.slice(0, at + 1)) older.isStray = true;
+  }
+  rankSegments(range);
+}
+
+/**
+ * A directory on a minority does not prove that the records before it existed. Example: the range has begun
+ * again, and n1 and n2 have s0 with offsets 0 to 2. Only n3 has an s2 from offset 12. Listing s2 would report
+ * offsets 3 to 11 as lost. It stays unlisted, and the plan saves its records.
+ */
+function dropDetachedSuffix(range: RangeTrace, copies: Copies): void {
+  const { proven } = range;
+  for (const [at, previous] of [...proven.entries()].reverse()) {
+    const later = proven.slice(at + 1).filter(({ isStray }) => !isStray);
+    const [start, end] = [later[0]?.diskStart ?? null, copies.longestEnd(previous)];
+    if (start === null || end === null || start <= end) continue;
+    // A fenced predecessor may itself be the leftover, so then a smaller number of copies is not enough.
+    const isMinority = (segment: SegmentTrace): boolean =>
+      segment.holders.length + copies.lostVolumes < previous.holders.length &&
+      (!previous.isFenced || copies.isMostlyGone(segment));
+    const isUnconfirmed = (segment: SegmentTrace): boolean =>
+      segment.commands.length === 0 &&
+      segment.saved === null &&
+      segment.holders.length > 0 &&
+      isMinority(segment);
+    if (later.every(isUnconfirmed)) for (const segment of later) segment.isStray = true;
   }
   rankSegments(range);
 }

@@ -6,7 +6,7 @@ import { itemAt } from '../../basics/lists.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { pairsOf, unsignedOf } from '../../format/raft/term-access.js';
 import { UnlistedSegments } from '../metadata/unlisted.js';
-import type { SalvageFinding } from '../plan/plan.js';
+import type { HistoryChoice, SalvageFinding } from '../plan/plan.js';
 import { checkResult } from './check-result.js';
 import { Copies } from './copies.js';
 import { DraftLog, type Insertion } from './draft.js';
@@ -41,6 +41,7 @@ export interface SalvageInputs extends Losses, Pick<Sources, 'versions'> {
   readonly evidence: ByNode<CopyEvidence>;
   /** The saved metadata, if any. */
   readonly snapshot?: Snapshot | null;
+  readonly prefer?: readonly HistoryChoice[];
   /** The time of the insertions at the end, in epoch milliseconds. */
   readonly now: bigint;
 }
@@ -62,7 +63,7 @@ export interface MetadataEdits {
  * @throws RefusedError `ERAFT` if that fails too.
  */
 export function salvageMetadata(inputs: SalvageInputs): MetadataEdits {
-  const copies = new Copies(inputs.evidence);
+  const copies = new Copies(inputs.evidence, inputs.prefer);
   const leftovers = leftoversOf(inputs, copies);
   const contradicted = new Set<string>();
   const emptied = new Set<string | null>();

@@ -5,11 +5,8 @@ import type { NextCommand } from '../../basics/next-command.js';
 import { parseSegmentName } from '../../format/layout/names.js';
 import type { Command } from '../common/command-call.js';
 import { rank, type Candidate } from '../next/candidates.js';
-import { BACKUP_DIRECTORY, copyAsideCommands } from '../runbook/backups.js';
+import { BACKUP_DIRECTORY, SET_ASIDE, copyAsideCommands } from '../runbook/backups.js';
 import { topicOf, type Obstacle } from './refusal.js';
-
-/** One level below the backups, which a diagnosis would offer to restore. */
-const SET_ASIDE = 'set-aside';
 
 export interface SetAsideFacts {
   readonly volumes: readonly {

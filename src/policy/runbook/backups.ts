@@ -10,6 +10,8 @@ import type { TargetCopy } from './target-copies.js';
 
 /** Backups go in `malachi-kept/RUN/NODE/SEGMENT`, where RUN identifies the diagnosis. */
 export const BACKUP_DIRECTORY = 'malachi-kept';
+/** Copies that must not return go one level below the backups, which a diagnosis would offer to restore. */
+export const SET_ASIDE = 'set-aside';
 
 /**
  * Selects the copies to back up: those with unrecoverable or conflicting records, and those that

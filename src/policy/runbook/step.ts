@@ -40,7 +40,7 @@ export const ACTIONS_OF = {
   copy: ['copy'],
   unpack: ['unpack'],
   heal: ['heal'],
-  repair: ['repair', 'apply_plan', 'plan_trust'],
+  repair: ['repair', 'move_foreign_copies', 'apply_plan', 'plan_trust'],
   decide: ['decide', 'plan_prefer'],
   settle: ['settle'],
   fill: ['fill', 'plan_fill'],
@@ -181,6 +181,8 @@ interface Details {
     /** The records that it truncates in corrupt batches. */
     readonly lostRecords?: bigint;
   };
+  /** The details are set unless the Raft state shows that the copies had expired. */
+  readonly move_foreign_copies: { readonly removesData?: true; readonly lostRecords?: bigint };
   readonly decide: Conflict;
   readonly plan_prefer: Conflict;
   readonly settle: { readonly cause?: 'unowned' };

@@ -15,6 +15,7 @@ import { addRepairSteps, addRewindStep, convergingSegments } from './repair-step
 import { requiresNewerMetadata } from '../metadata/staleness.js';
 import type { Need } from '../model/need.js';
 import { startLosses } from '../start/start-losses.js';
+import { addForeignCopySteps, foreignCopiesToMove } from './foreign-copy-steps.js';
 import { guardStep, markUnknownRules } from './guard-steps.js';
 import {
   byHost,
@@ -114,6 +115,7 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
   let segments = diagnoses.filter((diagnosis) => !isDeferred(diagnosis));
   if (
     requiresStop(segments, inputs) ||
+    foreignCopiesToMove(segments, inputs).some(({ copy }) => inputs.running.includes(copy.node)) ||
     inputs.misplaced.some(({ node }) => inputs.running.includes(node))
   ) {
     steps.add({
@@ -166,9 +168,11 @@ function addRecovery(
 
   const unions = new Set(convergingSegments(segments, inputs));
   const loses = startLosses(segments, unions);
-  const endangeredCopies = copiesToBackUp(segments, loses, unions).filter(
-    ({ copy }) => copy.directory === null || !inputs.alreadyBackedUp.has(copy.directory),
-  );
+  const foreignCopies = foreignCopiesToMove(segments, inputs);
+  const moved = new Set(foreignCopies.map(({ copy }) => copy));
+  const endangeredCopies = copiesToBackUp(segments, loses, unions)
+    .filter(({ copy }) => !moved.has(copy))
+    .filter(({ copy }) => copy.directory === null || !inputs.alreadyBackedUp.has(copy.directory));
   for (const [host, targets] of byHost(endangeredCopies, inputs)) {
     steps.addFor(targets, {
       action: 'back_up_copies',
@@ -177,6 +181,7 @@ function addRecovery(
     });
   }
   const repairable = segments.filter((one) => !awaitsStrayFile(one, inputs));
+  addForeignCopySteps(steps, foreignCopies, inputs);
   addRepairSteps(steps, repairable, inputs);
 
   // Starting is only known to be safe once every segment and copy has been checked.

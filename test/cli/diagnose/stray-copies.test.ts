@@ -59,8 +59,9 @@ test('recovers the lost tail of an active segment from a stray copy', () => {
 test.each([
   ['is the start of the replicas', [180n], undefined],
   ['has another record', [180n, 182n], 'keep'],
-  ['is a leftover, whose first record a majority contradicts', [181n], undefined],
-])('backs up a stray copy of an active segment only if needed: it %s', (_, times, need) => {
+  ['is a leftover, whose first record a majority contradicts', [179n], 'keep'],
+  ['is newer than the replicas', [181n], 'keep'],
+])('acts on a stray copy of an active segment only if needed: it %s', (_, times, need) => {
   const cwd = tempCopy(join(fixtures, 'incident'));
   const frame = (offset: bigint, time = offset) =>
     encodeFrame({ offset, timestamp: time, key: null, value: Buffer.from('v'), headers: [] });

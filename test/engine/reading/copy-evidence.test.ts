@@ -65,7 +65,7 @@ describe('the records of a copy', () => {
       { 10: joined(framesOf(10, 12), frameAt(900), framesOf(13, 15)) },
       15,
     ],
-  ])('are counted with %s', (_, files, end, bytes = 5 * SIZE) => {
+  ])('are counted with %s', (state, files, end, bytes = 5 * SIZE) => {
     expect(evidenceOf(files)).toEqual({
       segment: 'orders-r0-s0',
       start: 10n,
@@ -74,6 +74,7 @@ describe('the records of a copy', () => {
       offsets: offsets([10, end - 1]),
       extents: [extent(end, bytes)],
       earliest: TIMESTAMP,
+      firstTimestamp: state === 'a corrupt first record' ? null : TIMESTAMP,
       keys: null,
     });
   });
@@ -107,6 +108,7 @@ describe('the records of a copy', () => {
       end: 10n,
       offsets: [],
       earliest: null,
+      firstTimestamp: null,
     });
   });
 });
@@ -136,6 +138,7 @@ describe('key positions', () => {
       end: 4n,
       extents: [],
       earliest: TIMESTAMP,
+      firstTimestamp: TIMESTAMP,
       keys,
     });
   });
@@ -150,6 +153,7 @@ describe('a copy with the size of its seal', () => {
       offsets: offsets([10, 14]),
       extents: [seal],
       earliest: TIMESTAMP,
+      firstTimestamp: TIMESTAMP,
     });
   });
 

@@ -140,6 +140,7 @@ export function evidenceOf(copies: string): Map<string, CopyEvidence[]> {
         bytes: BigInt((n + 1) * RECORD_BYTES),
       })),
       earliest: time === undefined ? null : BigInt(time),
+      firstTimestamp: time === undefined ? null : BigInt(time),
       keys: lowest === undefined || highest === undefined ? null : { lowest, highest },
     };
     const nodes = item.includes('donor') ? [DONOR] : item.match(/n\d/g);

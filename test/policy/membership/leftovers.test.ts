@@ -58,10 +58,23 @@ test.each<[string, Record<string, Copy>, Partial<SegmentTarget>, string]>([
   ['most replicas have other records', { a: LIVE, b: LIVE, c: SHORT, y: OLD }, {}, 'c,y'],
   [
     'a snapshot records no deletions',
-    { a: LIVE, b: LIVE, c: SHORT, y: { ...OLD, time: 3n } },
+    { a: LIVE, b: LIVE, c: SHORT, y: { ...OLD, time: 0n } },
     { earlier: undefined },
     'y',
   ],
+  [
+    'a stray copy is newer than the replicas',
+    { a: OLD, b: OLD, y: LIVE },
+    { earlier: undefined },
+    '',
+  ],
+  [
+    'a minority is newer, but predates the opening',
+    { a: OLD, b: OLD, c: LIVE },
+    { openedAt: 3n },
+    '',
+  ],
+  ['a newer minority has the deleted size', { a: OLD, b: OLD, c: { ...OLD, time: 2n } }, {}, ''],
   [
     'a minority of another size predates the opening',
     { a: LIVE, b: LIVE, c: SHORT },
