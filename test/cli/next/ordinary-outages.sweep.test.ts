@@ -46,3 +46,9 @@ test.each(casesOfTier(REAL_OUTAGES))('the advice for real outage %s does no harm
 test.each(casesOfTier(SEEDS))('the advice for seed %i does no harm', (seed) =>
   expectSafeAdvice(`seed-${seed}`, new OrdinaryLife(seed)),
 );
+
+// Every fifth seed has a single node, which cannot miss an expiry.
+test.each(casesOfTier(seeds(12).filter((seed) => seed % 5 > 0)))(
+  'the advice for seed %i with a reused name does no harm',
+  (seed) => expectSafeAdvice(`reused-${seed}`, new OrdinaryLife(seed, true)),
+);

@@ -45,7 +45,8 @@ export class OrdinaryLife extends SimulatedCluster {
   #copies: Copy[] = [];
   #down: { node: string; entries: number } | null = null;
 
-  constructor(seed: number) {
+  /** @param reusesName ends the history with a range that begins again while a node has its old segments. */
+  constructor(seed: number, reusesName = false) {
     super(seed, itemAt([1, 3, 3, 5, 5], seed % 5), false);
     this.#seed = seed;
     this.hasEqualRecords = this.random(2) === 0;
@@ -58,7 +59,8 @@ export class OrdinaryLife extends SimulatedCluster {
     this.#oldSnapshot = this.#recentSnapshot = this.#snapshot();
     this.history.push('take the old snapshot');
     this.run(names, 1 + this.random(5));
-    if (this.random(2)) this.#interruptFailover();
+    if (reusesName) this.#reuseName();
+    else if (this.random(2)) this.#interruptFailover();
   }
 
   /** Writes the files that fixtures/golden-ordinary/README.md describes. */
@@ -246,6 +248,35 @@ export class OrdinaryLife extends SimulatedCluster {
     for (const one of this.#newest.keys()) if (one.segments.length === 0) this.#newest.delete(one);
     this.history.push('restart the running nodes');
     this.#append(range);
+  }
+
+  /** A node misses the expiry of segment 0. It is either outside the new replica set, or its third member. */
+  #reuseName(): void {
+    const ranges = [...this.state.ranges.values()].filter(({ isActive }) => isActive);
+    const range = pick(this.random, ranges);
+    if (!range) return;
+    this.#rejoin();
+    this.#beginAgain(range);
+    this.seal(range);
+    const node = itemAt(range.segments, 0).replicas.at(-1);
+    this.#fail(node);
+    this.#beginAgain(range);
+    const segment = this.#head(range);
+    if (this.#down && segment.replicas.length === 2 && this.random(3)) {
+      const nodes = [...segment.replicas, this.#down.node];
+      this.submit(
+        'set_segment_replicas',
+        segmentId(segment),
+        replicaSet(nodes),
+        replicaSet(segment.replicas),
+      );
+      this.history.push(`add ${this.#down.node} to ${segment.name}`);
+    }
+    if (this.random(2)) {
+      this.seal(range);
+      this.#append(range);
+    }
+    this.#recentSnapshot = this.#snapshot();
   }
 
   /** The former replica keeps its files. */

@@ -1,6 +1,6 @@
 /* Checks that the advice after an ordinary outage is never worse than a plain restart. */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { FRAME_HEADER_BYTES } from '../../../src/format/frame/frame.js';
 import { tempDirectory } from '../disk/temp.js';
 import type { Console } from './console.js';
@@ -93,6 +93,22 @@ function writeStates(cwd: string): ('writable' | 'sealed by the server' | 'block
   });
 }
 
+/** A directory with a listed name and expired records. Healing could adopt it, even outside the replica set. */
+function findOldCopy(cwd: string): string | undefined {
+  const { expired } = readJson(cwd, 'expected.json') as { expired: string[] };
+  const names = new Set(
+    listedSegments(cwd)
+      .flat()
+      .map(({ path }) => basename(path)),
+  );
+  return readdirSync(join(cwd, 'v'))
+    .flatMap((host) => [...names].map((name) => `v/${host}/log/${name}`))
+    .find((path) => {
+      const bytes = logBytes(join(cwd, path));
+      return expired.some((value) => bytes.includes(value));
+    });
+}
+
 function survey(cwd: string) {
   const copies = listedSegments(cwd).flat();
   const expected = readJson(cwd, 'expected.json') as Record<'acknowledged' | 'expired', string[]>;
@@ -101,7 +117,10 @@ function survey(cwd: string) {
       values.filter((value) => bytes.includes(value)).map((value) => `${value} in ${path}`),
     );
   const acknowledged = locate(expected.acknowledged);
-  const overruns = copies.filter(({ size, bytes }) => size !== null && bytes.length > size);
+  // A longer copy of an expired segment is no overrun. `findOldCopy` checks those.
+  const overruns = copies
+    .filter(({ size, bytes }) => size !== null && bytes.length > size)
+    .filter(({ bytes }) => !expected.expired.some((value) => bytes.includes(value)));
   return {
     acknowledged,
     isIncomplete: acknowledged.length < expected.acknowledged.length,
@@ -128,11 +147,13 @@ function* follow(run: Run, cwd: string, view: View): Generator<string> {
     const { status, next: [first] = [], steps = [], start_order: order } = run(line);
     if (order === 'forbidden') yield 'the start is forbidden';
     const states = writeStates(cwd);
+    const oldCopy = findOldCopy(cwd);
     const kinds = steps.map(({ kind }) => kind).join();
     if (status === 0 || (kinds === 'start,seal,check' && states.includes('sealed by the server'))) {
       if (states.includes('blocked')) yield 'the advice ends, but a range can take no write';
       const [overrun] = survey(cwd).overruns;
       if (overrun && !mayNeedRefresh(view)) yield `healthy despite an overrun: ${overrun}`;
+      if (oldCopy && !mayNeedRefresh(view)) yield `healthy despite an old copy: ${oldCopy}`;
       return;
     }
     if (!first || / --(url|running)\b/.test(first.command)) {
@@ -141,7 +162,9 @@ function* follow(run: Run, cwd: string, view: View): Generator<string> {
       if (status !== 1 || !isUndecidable) yield `the offline advice ends with exit ${status}`;
       return;
     }
-    if (first.data_loss) yield `a lossy command comes first: ${first.command}`;
+    // Only Raft state can show that the records of an old copy had expired.
+    if (first.data_loss && (view.hasRaft || !oldCopy))
+      yield `a lossy command comes first: ${first.command}`;
     line = first.command;
   }
   yield 'the advice does not end';

@@ -3,13 +3,13 @@
  * segments, policy bindings, group epochs and wrong producer clocks, failovers and preallocated files, and can
  * continue from a salvaged log.
  */
-import { appendFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { atom } from '../raft/encoder.js';
 import type { Disks, RaftEntry } from './files.js';
 import { Machine, headOf, sealedEnd, type Range, type Segment, type Topic } from './machine.js';
 import { positionOf } from './routing.js';
-import { SimulatedCluster, pick, type Action } from './simulation.js';
+import { SimulatedCluster, pick, type Action, type Stored } from './simulation.js';
 
 const CURRENT_VERSION = 11;
 /** In milliseconds. Each command and record takes one. */
@@ -36,6 +36,9 @@ export class WideSimulation extends SimulatedCluster {
   readonly #rebalances = new Map<string, number>();
   /** By segment name, the nodes whose copy was fenced. */
   readonly #fences = new Map<string, readonly string[]>();
+  /** By name, the last expired segment that had records. */
+  readonly #expired = new Map<string, Stored>();
+  readonly #oldCopies: (Stored & { name: string; node: string })[] = [];
 
   constructor(seed: number, { hasRightClocks = false, hasFailovers = true }: Profile = {}) {
     super(seed, seed % 2 ? 1 : 3, false);
@@ -75,8 +78,48 @@ export class WideSimulation extends SimulatedCluster {
     if (this.nodes.length > 1) for (const { copies } of this.stored.values()) copies.delete(node);
   }
 
+  /**
+   * Lets a range begin again, and gives the third node the expired segments under the names that are live on the other
+   * two. With three replicas that node is inside the replica set, and with two it is outside.
+   *
+   * @returns the frames of the retained records, or `null` if no name qualifies.
+   */
+  leaveOldCopies(): Uint8Array[] | null {
+    const range = [...this.state.ranges.values()].find(({ isActive }) => isActive);
+    for (let lives = 0; range && lives < 2; lives++) {
+      this.#idle(range);
+      this.#restart();
+      for (let segments = 1 + this.random(3); segments > 0; segments--) {
+        this.seal(range);
+        this.produce(range.topic);
+      }
+    }
+    for (const segment of range?.segments ?? []) {
+      const { name, replicas } = segment;
+      const [live, old] = [this.stored.get(name), this.#expired.get(name)];
+      const witnesses = replicas.slice(0, 2).filter((one) => live?.copies.get(one));
+      const node = this.nodes.find((one) => !witnesses.includes(one));
+      if (!old || witnesses.length < 2 || node === undefined) continue;
+      live?.copies.delete(node);
+      this.#oldCopies.push({ ...old, name, node });
+    }
+    // Without any Raft state, a salvage assumes the default number of key bits.
+    const hasOtherBits = [...this.state.topics.values()].some(({ bits }) => bits !== 8);
+    if (this.#oldCopies.length === 0 || hasOtherBits) return null;
+    return this.retained.flatMap(
+      ({ segment, offset }) => this.framesOf(segment)[offset - segment.start] ?? [],
+    );
+  }
+
   override writeLogDirectory(node: string, root: string): void {
     super.writeLogDirectory(node, root);
+    for (const { name, start, frames } of this.#oldCopies.filter((copy) => copy.node === node)) {
+      mkdirSync(join(root, name));
+      writeFileSync(
+        join(root, name, `${String(start).padStart(20, '0')}.log`),
+        Buffer.concat(frames),
+      );
+    }
     for (const [name, { start, frames, copies }] of this.stored) {
       if (!copies.has(node)) continue;
       const stem = join(root, name, String(start).padStart(20, '0'));
@@ -143,6 +186,8 @@ export class WideSimulation extends SimulatedCluster {
     const { range, seq } = segment;
     const start = sealedEnd(range) ?? 0;
     if (!super.delete(segment)) return false;
+    const stored = this.stored.get(segment.name);
+    if (stored?.frames.length) this.#expired.set(segment.name, stored);
     if (range.segments.length === 0) this.#next.set(range, { seq: seq + 1, start });
     return true;
   }

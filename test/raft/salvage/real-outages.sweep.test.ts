@@ -11,6 +11,8 @@ import { LOCAL, logPath, Site } from '../../helpers/gate/site.js';
 import { blockedSegments, replay } from '../../helpers/raft-oracle/contract.js';
 import { metadataMembers, readDisks, readMemberLog } from '../../helpers/raft-oracle/files.js';
 import { serve } from '../../helpers/raft-oracle/oracle.js';
+import { WideSimulation } from '../../helpers/raft-oracle/wide-simulation.js';
+import { seeds } from '../../helpers/seeds.js';
 import { casesOfTier } from '../../helpers/tier.js';
 
 const MAX_COMMANDS = 6;
@@ -41,18 +43,23 @@ function salvage(cwd: string) {
   return results;
 }
 
+function acknowledgedIn(cwd: string): string[] {
+  const text = readFileSync(join(cwd, 'expected.json'), 'utf8');
+  return (JSON.parse(text) as { acknowledged: string[] }).acknowledged;
+}
+
 /** Replays the new Raft state with the oracle, which shares no code with the salvage. */
-function faultsOf(cwd: string) {
+function faultsOf(
+  cwd: string,
+  acknowledged: readonly (string | Uint8Array)[] = acknowledgedIn(cwd),
+) {
   const volumes = readdirSync(join(cwd, 'v'));
   const roots = new Map(volumes.map((host) => [`malachi@${host}`, join(cwd, 'v', host, 'log')]));
   const [home] = metadataMembers(join(cwd, 'v/n1/ra/malachi@n1'));
   const { state } = replay(readMemberLog(String(home)) ?? []);
   const served = Buffer.concat(serve(state, readDisks(roots)).map(({ bytes }) => bytes));
-  const { acknowledged } = JSON.parse(readFileSync(join(cwd, 'expected.json'), 'utf8')) as {
-    acknowledged: string[];
-  };
   return {
-    unserved: acknowledged.filter((value) => !served.includes(value)).length,
+    unserved: acknowledged.filter((value) => !served.includes(Buffer.from(value))).length,
     blocked: blockedSegments(state, roots),
   };
 }
@@ -70,6 +77,24 @@ test.each(casesOfTier([...REAL_OUTAGES, ...SALVAGE_OUTAGES]))(
       statuses: expect.stringMatching(/^(1 )+0$/) as unknown,
       ...NO_FAULTS,
     });
+  },
+);
+
+// Even seeds have three nodes.
+const WITH_OLD_COPIES = seeds(16).flatMap((half) => {
+  const simulation = new WideSimulation(2 * half);
+  const retained = simulation.leaveOldCopies();
+  return retained ? { seed: 2 * half, simulation, retained } : [];
+});
+
+test.each(casesOfTier(WITH_OLD_COPIES))(
+  'history $seed with old copies under live names serves every retained record',
+  ({ simulation, retained }) => {
+    const cwd = tempDirectory();
+    for (const node of simulation.nodes)
+      simulation.writeLogDirectory(node, join(cwd, 'v', node.replace(/.*@/, ''), 'log'));
+    expect(salvage(cwd).at(-1)?.status).toBe(0);
+    expect(faultsOf(cwd, retained)).toEqual(NO_FAULTS);
   },
 );
 
