@@ -10,6 +10,7 @@ import {
   type CommandCall,
   type GivenOption,
 } from '../policy/common/command-call.js';
+import { carriedInputs } from '../policy/common/carried-inputs.js';
 
 /** The generic command for fetching metadata, used when no node name is known. */
 export const METADATA_LINE = renderCommand(metadataCall());
@@ -45,13 +46,9 @@ export function settleCommandLine(call: CommandCall): string | null {
   if (hasOption(call, '--inventory')) return null;
   return renderCommand({
     name: 'settle',
-    options: inputsOf(call, [
-      ...INPUTS,
-      '--trust-metadata',
-      '--batch-size',
-      '--no-wrap',
-      '--after',
-    ]),
+    options: carriedInputs(
+      inputsOf(call, [...INPUTS, '--trust-metadata', '--batch-size', '--no-wrap', '--after']),
+    ),
   });
 }
 
@@ -69,9 +66,9 @@ const INPUTS = [
 const PLAN_OUT = { flag: '--plan-out', value: 'plan.json' };
 
 /** Returns the command that plans a repair of the call's nodes; `null` if a plan cannot reach them. */
-export function planCommandLine(call: CommandCall): string | null {
+export function planCommandLine(call: CommandCall, isSnapshotStale = false): string | null {
   const isReachable = hasOption(call, '--node') && !hasOption(call, '--inventory');
-  return isReachable ? diagnoseCommandLine(call, [PLAN_OUT]) : null;
+  return isReachable ? diagnoseCommandLine(call, [PLAN_OUT], isSnapshotStale) : null;
 }
 
 /** Like `planCommandLine`, for a call whose operands are volumes or log directories. */
@@ -127,8 +124,12 @@ export function withDonors(call: CommandCall, nodes: readonly string[]): Command
 export function diagnoseCommandLine(
   call: CommandCall,
   options: readonly GivenOption[] = [],
+  isSnapshotStale = false,
 ): string {
-  return renderCommand({ name: 'diagnose', options: [...inputsOf(call), ...options] });
+  return renderCommand({
+    name: 'diagnose',
+    options: [...carriedInputs(inputsOf(call), isSnapshotStale), ...options],
+  });
 }
 
 /**

@@ -21,6 +21,8 @@ export interface Cluster {
   readonly metadata: readonly string[];
   /** `volumes`: no option named the Raft directories in `metadata`. */
   readonly metadataSource: 'given' | 'ra-dir' | 'volumes';
+  /** The metadata files are in use, although the Raft state on the volumes is newer. */
+  readonly isMetadataStale?: boolean;
   /** Set if finding the metadata took a replay, which the command then reuses. */
   readonly replays?: RaftReplays;
   /** The local nodes of the cluster file, even if the command takes paths instead of nodes. */
@@ -70,7 +72,9 @@ export function clusterInputs(options: readonly GivenOption[], cluster: Cluster)
     }));
     return named.length > 0 ? named : [{ flag: '--node', target }];
   });
-  if (metadataSource === 'given') return [...options, ...ofTargets];
+  const marked = (one: GivenOption): GivenOption =>
+    one.flag === '--metadata' && cluster.isMetadataStale ? { ...one, isStale: true } : one;
+  if (metadataSource === 'given') return [...options.map(marked), ...ofTargets];
   const sources =
     metadataSource === 'ra-dir'
       ? options.flatMap((one) => (one.flag === '--ra-dir' ? { ...one, spelling: one.flag } : []))

@@ -25,7 +25,7 @@ export interface MetadataSearch {
 }
 
 type Services = Pick<Controller, 'disk' | 'note'> & { readonly replays: RaftReplays };
-type Source = Pick<Cluster, 'metadata' | 'metadataSource'>;
+type Source = Pick<Cluster, 'metadata' | 'metadataSource' | 'isMetadataStale'>;
 
 const COMPARISON: Readonly<Record<Exclude<NewerSource, 'neither'>, string>> = {
   raft: 'The Raft state on disk is newer than the metadata file.',
@@ -94,7 +94,7 @@ export function chooseMetadata(
     if (newer !== 'neither') note(COMPARISON[newer] + action);
     if (usesFile) {
       for (const { message } of faults) note(`Cannot use the Raft state: ${message}`);
-      return cluster;
+      return { ...cluster, isMetadataStale: newer === 'raft' };
     }
   }
   const places =

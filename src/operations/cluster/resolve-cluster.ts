@@ -111,6 +111,7 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
     hasOnlyUnusedCopies: given.nodes.length === 0 && hasOnlyUnusedCopies(volumes),
     metadata,
     metadataSource,
+    isMetadataStale: source.isMetadataStale === true,
     replays,
   };
 }

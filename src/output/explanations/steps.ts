@@ -133,8 +133,8 @@ export const steps: ExplanationGroup = {
         'If a minority has lost it, set MALACHI_RETENTION_ORPHAN_SWEEP=report on every node until ' +
         'the cluster is verified. Start the other nodes together and wait until they are ready. ' +
         'Then start each remaining node once with MALACHI_ADOPT_ORPHANED_LOG_DIR=true.\n' +
-        'If all nodes have lost it, or the only node has, start none. To get a salvage, diagnose ' +
-        'without --metadata. Each log directory must be named log, as on a volume.',
+        'If all nodes have lost it, or the only node has, start none. Plan with --salvage-raft, and ' +
+        'keep --metadata if you have a recent snapshot. Each log directory must be named log, as on a volume.',
     },
     {
       term: 'seal',

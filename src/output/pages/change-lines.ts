@@ -1,6 +1,6 @@
 import { count } from '../../basics/counting.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
-import { countBlockingProblems, type Problem } from '../../engine/runtime/problem.js';
+import { countBlockingProblems, type Problem, adviceOf } from '../../engine/runtime/problem.js';
 import { hasOption } from '../../policy/common/command-call.js';
 import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
 import { applyCommandLine, diagnoseCommandLine, planCommandLine } from '../command-line.js';
@@ -60,12 +60,13 @@ export function noBackupWarning(loss: string): string {
  * Suggests running `diagnose`. Even after a successful change, starting a node can lose records in
  * other segments or in copies that were skipped.
  */
-export function beforeStartText({ call, style }: RunView): string {
+export function beforeStartText({ call, style }: RunView, errors: readonly Problem[] = []): string {
+  const isStale = errors.some((problem) => adviceOf(problem)?.wayOut === 'own_state');
   const hasOnlyBatch = hasOption(call, '--plan') && !hasOption(call, '--metadata');
   const hint = hasOnlyBatch ? '. Without Raft state, add the --metadata of the batch' : '';
   return suggestCommand(
     `Before starting any node, check for remaining problems${hint}`,
-    planCommandLine(call) ?? diagnoseCommandLine(call),
+    planCommandLine(call, isStale) ?? diagnoseCommandLine(call),
     style,
   );
 }

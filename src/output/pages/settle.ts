@@ -228,7 +228,7 @@ function nextText(result: SettleResult, view: ChangeView): string {
   const singleRun = hasNext && !hasOption(call, '--all') ? singleRunText(view) : '';
   if (!applied && results.some(({ changedFiles }) => changedFiles > 0))
     return singleRun + applyText(view, true, result.errors);
-  if (!hasNext) return beforeStartText(view);
+  if (!hasNext) return beforeStartText(view, result.errors);
   const nextBatch =
     measured === null
       ? `For the next batch, plan again with --no-wrap --after ${shellWord(nextAfter)}.\n`

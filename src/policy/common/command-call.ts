@@ -12,6 +12,8 @@ export interface GivenOption {
   readonly hostOptions?: readonly GivenOption[];
   /** The input was piped, and `value` is the name under which the operator is asked to save it. */
   readonly isPiped?: true;
+  /** The output has called this snapshot older than the Raft state. */
+  readonly isStale?: true;
   /** The flag to print instead; `null` for a default that the next command will find again. */
   readonly spelling?: string | null;
 }

@@ -12,6 +12,7 @@ import {
 } from '../start/offer-rebuild.js';
 import type { StepInputs } from './step-inputs.js';
 import { does, type Choice, type Step } from './step.js';
+import { carriedInputs } from '../common/carried-inputs.js';
 
 const SALVAGE: GivenOption = { flag: '--salvage-raft' };
 
@@ -104,9 +105,14 @@ function unlistedSegments({ boot, start }: StepInputs): string[] {
   return [...boot.unlisted].flatMap(([name, why]) => (why !== 'older' || isDoubtful ? name : []));
 }
 
-function planChoice(flags: readonly GivenOption[], { inputOptions, without }: StepInputs) {
+function planChoice(flags: readonly GivenOption[], inputs: StepInputs) {
+  const { inputOptions, without, prefersOwnState, staleness, backfill } = inputs;
+  // A salvage would impose a doubted seal of the snapshot again.
+  const isStale = prefersOwnState || [...staleness.values()].some(doubtsSeal);
   const options = [
-    ...inputOptions.filter(({ flag }) => flag !== '--metadata'),
+    // Neither a rebuild nor a salvage accepts --ra-dir.
+    ...carriedInputs(inputOptions, isStale).filter(({ spelling }) => spelling !== '--ra-dir'),
+    ...(backfill ? [{ flag: '--backfill' }] : []),
     ...optionsOf('--without', without),
     { flag: '--plan-out', value: 'plan.json' },
     ...flags,

@@ -3,6 +3,9 @@ import { chownSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, test } from 'vitest';
 import { pathsBelow, realVolumes, remove } from '../../helpers/raft/real-volumes.js';
+import { unpackOutage } from '../../helpers/advice/real-outages.js';
+import { malachi } from '../../helpers/cli/cli.js';
+import { tempDirectory } from '../../helpers/disk/temp.js';
 
 const SALVAGE = 'malachi diagnose v --plan-out plan.json --salvage-raft';
 
@@ -58,5 +61,19 @@ test.runIf(process.getuid?.() === 0)(
     expect(commandsOf(run('diagnose v --json'))).toEqual([line]);
     expect(commandsOf(run(`diagnose ${rebuild} --json`))).toEqual([line]);
     expect(diagnose(rebuild).steps.map(({ kind }) => kind)).toEqual(['volume', 'diagnose']);
+  },
+);
+
+test.each(['settle', 'plan-overrun'])(
+  '%s does not advise a snapshot that it has called stale',
+  (command) => {
+    const cwd = tempDirectory();
+    unpackOutage('108-1', cwd, true);
+    const advised = (snapshot: string) => {
+      const { stdout, stderr } = malachi([command, 'v', '--metadata', snapshot], { cwd });
+      return (stdout + stderr).match(/^ +malachi .*/gm)?.map((line) => line.includes(snapshot));
+    };
+    expect(new Set(advised('old.json'))).toEqual(new Set([false]));
+    expect(new Set(advised('current.json'))).toEqual(new Set([true]));
   },
 );

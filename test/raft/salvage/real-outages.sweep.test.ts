@@ -14,6 +14,7 @@ import { serve } from '../../helpers/raft-oracle/oracle.js';
 import { WideSimulation } from '../../helpers/raft-oracle/wide-simulation.js';
 import { seeds } from '../../helpers/seeds.js';
 import { casesOfTier } from '../../helpers/tier.js';
+import { readTree } from '../../helpers/disk/tree.js';
 
 const MAX_COMMANDS = 6;
 
@@ -32,9 +33,9 @@ function outage(name: string, hasRaft = false): string {
 }
 
 /** Follows the first advice until none is left. Returns the result of each command. */
-function salvage(cwd: string) {
+function salvage(cwd: string, first = 'malachi diagnose v --plan-out plan.json --salvage-raft') {
   const results: (Result & { readonly status: number })[] = [];
-  let line: string | undefined = 'malachi diagnose v --plan-out plan.json --salvage-raft';
+  let line: string | undefined = first;
   while (line !== undefined && results.length < MAX_COMMANDS) {
     const { status, stdout } = shell.runAny(`${line.replaceAll(' --json', '')} --json`, cwd);
     results.push({ status, ...(JSON.parse(stdout) as Result) });
@@ -95,6 +96,27 @@ test.each(casesOfTier(WITH_OLD_COPIES))(
       simulation.writeLogDirectory(node, join(cwd, 'v', node.replace(/.*@/, ''), 'log'));
     expect(salvage(cwd).at(-1)?.status).toBe(0);
     expect(faultsOf(cwd, retained)).toEqual(NO_FAULTS);
+  },
+);
+
+test.each(
+  casesOfTier(REAL_OUTAGES.flatMap((name) => ['current', 'old'].map((age) => [name, age]))),
+)(
+  'on %s with the %s snapshot, the advised salvage stores the same records as adding --salvage-raft',
+  (name, age) => {
+    const [advised, added] = ['', ' --salvage-raft'].map((option) => {
+      const cwd = outage(name);
+      // An empty ra/ shows that the Raft state is lost, and that the volumes are no copies.
+      for (const host of readdirSync(join(cwd, 'v'))) mkdirSync(join(cwd, 'v', host, 'ra'));
+      const { status } =
+        salvage(cwd, `malachi diagnose v --metadata ${age}.json --plan-out plan.json${option}`).at(
+          -1,
+        ) ?? {};
+      const logs = [...readTree(join(cwd, 'v'))].filter(([path]) => /\/log\/.*\.log$/.test(path));
+      return { status, logs, ...faultsOf(cwd) };
+    });
+    expect(advised).toEqual(added);
+    expect(advised).toMatchObject(NO_FAULTS);
   },
 );
 
