@@ -192,7 +192,7 @@ function* targetsBelow(
   else if (kind === 'log' || hasCopies || hasUnlistedCopy) {
     const interrupted = interruptedPlanOn(disk, { root: path });
     if (interrupted) problems.push(interrupted);
-    problems.push(...skipped.filter(({ exitCode }) => exitCode === 2));
+    problems.push(...skipped);
   } else {
     const strays = listCopyFiles(disk, path, entries);
     if (

@@ -11,7 +11,7 @@ import {
   hasRaftState,
 } from '../../policy/naming/classify-directory.js';
 import { isUsed, layoutOf } from '../../policy/naming/layout.js';
-import { toProblem, type Problem } from '../runtime/problem.js';
+import type { Problem } from '../runtime/problem.js';
 import { findVolumes, listingOf } from './find-volumes.js';
 
 /**
@@ -29,7 +29,8 @@ export function findLogRoots(target: Listing) {
     const [live, rival] = otherRoots.filter((one) => !isNamedLikeBackup(one));
     const lacksLog = raftDirectories(directory).some(({ isListed }) => isListed) && !root.isListed;
     const isMoved = otherRoots.length > 0 && (directory === target || hasRaftState(directory));
-    if (doubt !== null) skipped.push(toProblem(directory.path, new InvalidInputError(doubt)));
+    if (doubt !== null)
+      skipped.push({ path: directory.path, code: 'ENOVOLUMELOG', message: doubt, exitCode: 1 });
     else if (hasLog) roots.push(...(root === target ? [] : [root.path]));
     else if (lacksLog && live && !rival) roots.push(live.path);
     else if (lacksLog || isMoved || (live && !isNamedLikeBackup(directory)))

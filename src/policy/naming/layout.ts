@@ -98,14 +98,28 @@ function volumesIn(parent: Listing): VolumePlace[] {
   const blanks = children.filter((one) => !used.includes(one));
   return all
     .filter(({ directory }) => live.includes(directory) || blanks.includes(directory))
-    .map((place) => {
-      const { directory } = place;
-      const home =
-        live.includes(directory) && blanks.find((one) => wasMovedFrom(directory, one, live));
-      if (!home) return place;
-      const doubt = `${directory.path}: this volume seems to have been moved aside, because ${home.path} has no data. A node that starts on an empty volume can delete segments. Move the data back, or name each volume that the nodes will use`;
-      return { ...place, doubt };
-    });
+    .map((place) => ({
+      ...place,
+      doubt: place.doubt ?? misplacement(place.directory, live, blanks),
+    }));
+}
+
+const EMPTY_START = 'A node that starts on an empty volume can delete segments';
+
+/** Describes a subdirectory whose data is not where its node will look; `null` for any other. */
+function misplacement(directory: Listing, live: readonly Listing[], blanks: readonly Listing[]) {
+  if (live.includes(directory)) {
+    const home = blanks.find((one) => wasMovedFrom(directory, one, live));
+    return home
+      ? `${directory.path}: this volume seems to have been moved aside, because ${home.path} has no data. ${EMPTY_START}. Move the data back, or name each volume that the nodes will use`
+      : null;
+  }
+  const isPeer = live.some(({ name }) => isSameSeries(name, directory.name));
+  const inner =
+    isPeer && subdirectories(directory).find((one) => hasSegments(one.child(LOG_DIRECTORY)));
+  return inner && inner.name !== LOG_DIRECTORY
+    ? `${directory.path}: expected a volume like those beside it, found one inside, in ${inner.path}. ${EMPTY_START}. Move the data up, or name each volume that the nodes will use`
+    : null;
 }
 
 /** Names that say nothing about a node. */
@@ -117,9 +131,15 @@ function isBackupOf(one: Listing, other: Listing): boolean {
   const isNamedSo = isNamedLikeBackup(one) && !isNamedLikeBackup(other);
   if (nodes.length > 0 && otherNodes.length > 0)
     return nodes.join() === otherNodes.join() && (isNamedSo || extendsName(one, other));
-  if (nodes.length > 0) return false;
-  const isPlain = PLAIN_BACKUP.test(one.name) && otherNodes.length > 0;
-  return isPlain || (isNamedLikeBackup(one) && extendsName(one, other));
+  // The live volume may be the one that has lost its Raft state.
+  const isDerived =
+    extendsName(one, other) && (isNamedLikeBackup(one) || isNamedAfter(other, nodes));
+  return isDerived || (PLAIN_BACKUP.test(one.name) && otherNodes.length > 0);
+}
+
+/** Whether a directory has the host name of one of these nodes. */
+function isNamedAfter({ name }: Pick<Listing, 'name'>, nodes: readonly string[]): boolean {
+  return namesakes(name, nodes)[1]?.length === 1;
 }
 
 /** After `mv n3 n3.old; mkdir n3`, the node starts on the empty `n3`, whatever `n3.old` contains. */
@@ -130,7 +150,7 @@ function wasMovedFrom(volume: Listing, blank: Listing, live: readonly Listing[])
   // `data` beside `data-1` and `data-2` is not the origin of either.
   if (extendsName(volume, blank)) return !peers.some((one) => extendsName(one, blank));
   if (!blank.entries.every(({ name }) => isOwn(name))) return false;
-  const isNamesake = ({ name }: Listing) => namesakes(name, raftNodes(volume))[1]?.length === 1;
+  const isNamesake = (one: Listing) => isNamedAfter(one, raftNodes(volume));
   const isInSeries = ({ name }: Listing) => peers.some((one) => isSameSeries(one.name, name));
   return (
     (isNamesake(blank) && !isNamesake(volume)) ||
@@ -209,7 +229,7 @@ export function findTooDeep(places: readonly TargetPlace[]): string | null {
   const peers = places.flatMap(({ path, isNested }) => (isNested ? [] : volumePathOf(path)));
   const fits = (path: string, owner: string | null) =>
     peers.some((peer) => isSameSeries(basename(peer), basename(path))) ||
-    namesakes(basename(path), owner === null ? [] : [owner])[1]?.length === 1;
+    (owner !== null && isNamedAfter({ name: basename(path) }, [owner]));
   const volume = descendedInto(places).find(
     ({ target, path, owner }) => peers.length > 0 && (!fits(path, owner) || fits(target, owner)),
   );

@@ -132,6 +132,24 @@ describe('layoutOf', () => {
     );
   });
 
+  test.each(['n3.bak', 'n3-20261230'])(
+    'prefers a volume without Raft state to its backup %s',
+    (name) => {
+      const paths = [...two('n#'), ...within('n3', LOG), ...within(name, volume(3))];
+      const { volumes, ignored } = layoutOf(memoryListing('v', paths));
+      expect([volumes.map(({ root }) => root.path), ignored]).toEqual([LIVE, [`v/${name}`]]);
+    },
+  );
+
+  test.each([
+    ['n3/data', 1],
+    ['n3/before-restore', 0],
+    ['keep/n3', 0],
+  ])('has doubts about a volume in %s: %i', (path, doubts) => {
+    const { volumes } = layoutOf(memoryListing('v', [...two('n#'), ...within(path, volume(3))]));
+    expect(volumes.filter(({ doubt }) => doubt?.includes(`v/${path}`))).toHaveLength(doubts);
+  });
+
   test('keeps two candidates for one node if no name chooses between them', () => {
     const paths = [...within('a', volume(1)), ...within('b', volume(1))];
     expect(layoutOf(memoryListing('v', paths)).volumes.filter(isUsed)).toHaveLength(2);
