@@ -151,11 +151,7 @@ export function repairPreviewOf(
   };
   const causes = conflicts.map(({ cause }) => cause);
   const differing = offsetsOf(conflicts);
-  const versions = conflicts.flatMap(versionsOf);
-  const suspects =
-    rivals.length > 0 || causes.some(Boolean)
-      ? []
-      : versions.flatMap((one) => namesOf(outline, one));
+  const suspects = rivals.length > 0 || causes.some(Boolean) ? [] : conflicts.flatMap(versionsOf);
   const holes = offsetsOf(spans.filter(({ kind }) => kind === 'missing'));
   return {
     ...EMPTY_REPAIR_PREVIEW,
@@ -171,7 +167,7 @@ export function repairPreviewOf(
     resolutions,
     leftovers: outline.sources.flatMap(({ name, isLeftover }) => (isLeftover ? name : [])),
     foreignCopies: foreignCopies.filter((copy) => isConfirmed(copy, diverged)),
-    suspects: [...new Set(suspects)],
+    suspects: [...new Set(suspects.flatMap((one) => namesOf(outline, one)))],
   };
 }
 
