@@ -31,7 +31,7 @@ export interface DiagnoseOptions
 
 export interface Diagnosis extends Omit<
   inner.Diagnosis,
-  'steps' | 'operatorSteps' | 'inventoryRoots'
+  'steps' | 'operatorSteps' | 'templates' | 'inventoryRoots'
 > {
   readonly steps: readonly DiagnosisStep[];
   /** Whether and how the nodes may start. Absent if only some segments were selected. */
@@ -85,7 +85,7 @@ async function diagnoseCluster(
   return withNextCommands(controller, result, request);
 }
 
-const INTERNAL_KEYS: readonly string[] = ['operatorSteps', 'inventoryRoots'];
+const INTERNAL_KEYS: readonly string[] = ['operatorSteps', 'templates', 'inventoryRoots'];
 
 export async function withStepTexts(result: inner.Diagnosis): Promise<WithNext<Diagnosis>> {
   const { flatStep } = await import('../output/diagnosis/step-document.js');

@@ -194,3 +194,9 @@ export const FILE_COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', flexible: true, title: true },
   { head: 'BASE OFFSET', align: 'right' },
 ];
+
+/** The records that a node can read: those before the first corruption. */
+export const READABLE_RECORDS: Column = { head: 'READABLE RECORDS', align: 'right' };
+
+/** The readable records, and the sealed length if there is one, such as `33/30`. */
+export const READABLE_OF_SEALED: Column = { head: 'READABLE/SEALED', align: 'right' };

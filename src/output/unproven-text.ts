@@ -1,9 +1,10 @@
 /* Lists unproven records, for `repair`, `diagnose` and plans. */
 import { count, number, offsetRangesText, sentenceList } from '../basics/counting.js';
 import { itemAt } from '../basics/lists.js';
+import type { SegmentDiagnosis } from '../policy/assess/diagnose-segment.js';
 import { renderCommand, withOptions } from '../policy/common/command-call.js';
 import { countOffsets } from '../policy/common/offset-ranges.js';
-import type { SegmentUnproven } from '../policy/model/unproven.js';
+import { unprovenBefore, unprovenOf, type SegmentUnproven } from '../policy/model/unproven.js';
 import { exportRecordsCommand } from '../policy/runbook/backups.js';
 import { indented, paragraphs } from './prose.js';
 import type { Style } from './style.js';
@@ -22,6 +23,16 @@ export interface UnprovenView {
   readonly placeOf: (entry: SegmentUnproven, node: string) => RecordsPlace | null;
   /** List every entry. */
   readonly showsAll?: boolean;
+}
+
+/** The entries that the text lists. JSON output also has those in an overrun. */
+export function unprovenWithinSeal(segment: SegmentDiagnosis): SegmentUnproven[] {
+  const { control } = segment;
+  const length = control?.length ?? null;
+  return unprovenBefore(
+    unprovenOf(segment),
+    control && length !== null ? control.startOffset + length : null,
+  );
 }
 
 /** Describes each entry, with a command that prints its records. Empty if there are none. */

@@ -20,7 +20,8 @@ import { planDocument } from '../../output/plan/plan-run-page.js';
 import { renderRaftReview } from '../../output/plan/raft-review.js';
 import { paragraphs } from '../../output/prose.js';
 import type { Style } from '../../output/style.js';
-import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
+import { unprovenWithinSeal } from '../../output/unproven-text.js';
+import type { SegmentUnproven } from '../../policy/model/unproven.js';
 import { countChanges } from '../../policy/plan/copy-files.js';
 import type { PlanChoices } from '../../policy/plan/plan.js';
 import type { Context } from '../context.js';
@@ -161,7 +162,9 @@ function renderPlan(
   const view = { style, copies: false, path: out };
   const isKept = ({ segment, kept }: SegmentUnproven): boolean =>
     kept && plan.options.discardUnproven?.includes(segment) !== true;
-  const undecided = open.flatMap(unprovenOf).map((entry) => ({ ...entry, kept: isKept(entry) }));
+  const undecided = open
+    .flatMap(unprovenWithinSeal)
+    .map((entry) => ({ ...entry, kept: isKept(entry) }));
   const doubts = renderPlanUnproven({ ...plan, unproven: [...unproven, ...undecided] }, view);
   return (
     paragraphs(lines, style) +

@@ -37,6 +37,7 @@ import { withoutPurged } from '../../policy/metadata/purges.js';
 import type { RangeGap } from '../../policy/metadata/range-gaps.js';
 import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
 import { neededStrayFiles, type LocatedStrayFile } from '../../policy/model/stray-file.js';
+import type { Templates } from '../../policy/next/templates.js';
 import {
   RepairCounter,
   nodesPastLimit,
@@ -120,6 +121,8 @@ export interface Diagnosis extends ClusterNotices {
   readonly next?: readonly NextCommand[];
   /** With `next`: the steps that no next command covers. */
   readonly operatorSteps?: readonly Step[];
+  /** With `next`: the lossless alternatives that the operator has to complete. */
+  readonly templates?: Templates;
   /** The log directories that the inventory files describe. */
   readonly inventoryRoots?: readonly NodeRoot[];
   readonly summary: DiagnosisSummary;

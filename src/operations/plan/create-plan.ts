@@ -19,6 +19,7 @@ import {
 } from '../../policy/plan/plan-steps.js';
 import type { ClusterPlan, PlanChoices } from '../../policy/plan/plan.js';
 import { segmentOptions } from '../../policy/plan/segment-options.js';
+import { segmentsToBackUp } from '../../policy/plan/segment-outcome.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { BlockWriter } from './block-file.js';
 import { applying, keeping } from '../../policy/next/after-apply.js';
@@ -140,6 +141,7 @@ function afterPlan(
     ...open,
     changedNodes: changed.map(({ node }) => node),
     changedSegments: [...changedSegments],
+    toBackUp: segmentsToBackUp(diagnosis.segments, plan),
   });
   const { alternatives = [], decisions = [] } = plan;
   const planned = [

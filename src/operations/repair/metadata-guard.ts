@@ -88,7 +88,7 @@ function reportOutOfSync(pending: PendingSegment): PendingSegment {
   if (isReported || new Set(counts).size < 2) return pending;
   return withProblem(
     pending,
-    `${segment}: the copies have different lengths (${counts.join(', ')} records). Add --metadata to resync them`,
+    `${segment}: the copies have different lengths (${counts.join(', ')} records, including any that a repair restores). Add --metadata to resync them`,
   );
 }
 

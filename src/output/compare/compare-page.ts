@@ -29,7 +29,7 @@ import { unreachedText } from '../pages/seal-lines.js';
 import { instructions, listEntry, suggestCommand, type Instruction } from '../prose.js';
 import { renderStreamEnd } from '../result-page.js';
 import { safeText } from '../../basics/safe-text.js';
-import { BufferedTable, Table, type Column } from '../table.js';
+import { BufferedTable, READABLE_RECORDS, Table, type Column } from '../table.js';
 import { NeedsTable } from './needs-table.js';
 import { compareRemarks, compareVerdict, paintVerdict, SegmentNotes } from './compare-summary.js';
 import type { Style } from '../style.js';
@@ -46,7 +46,7 @@ import {
 const SEGMENT_COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', title: true },
   { head: 'METADATA' },
-  { head: 'RECORDS', align: 'right' },
+  READABLE_RECORDS,
   { head: 'VERDICT' },
   { head: 'NODES', flexible: true, nodes: true },
 ];

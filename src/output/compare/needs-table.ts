@@ -6,14 +6,14 @@ import { NEED_TEXT, paintNeed } from '../diagnosis/needs.js';
 import { listEntry } from '../prose.js';
 import type { Style } from '../style.js';
 import type { Column } from '../table-layout.js';
-import { BufferedTable } from '../table.js';
+import { BufferedTable, READABLE_OF_SEALED } from '../table.js';
 import { recordsOfSeal } from '../words.js';
 import { labelOf } from '../labels.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'SEGMENT', title: true },
   { head: 'NODE', flexible: true, nodes: true },
-  { head: 'RECORDS', align: 'right' },
+  READABLE_OF_SEALED,
   { head: 'STATE' },
   { head: 'NEEDS', nodes: true },
 ];

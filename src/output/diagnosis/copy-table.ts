@@ -1,26 +1,32 @@
 import { groupBy, itemAt } from '../../basics/lists.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { shownState, type ShownState } from '../../policy/assess/copy-state.js';
-import type { CopyDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import type { CopyDiagnosis, SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { displayName } from '../../policy/findings/finding.js';
 import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
 import {
+  needsOwnBackup,
   segmentOutcome,
   type PlanEffects,
-  type SegmentOutcome,
 } from '../../policy/plan/segment-outcome.js';
 import { does } from '../../policy/runbook/step.js';
 import type { Style } from '../style.js';
-import { renderTable, type Column, type Row } from '../table.js';
+import {
+  READABLE_OF_SEALED,
+  READABLE_RECORDS,
+  renderTable,
+  type Column,
+  type Row,
+} from '../table.js';
 import { number, recordsOfSeal } from '../words.js';
 import { NEED_TEXT, paintNeed } from './needs.js';
 import { canFetch } from './metadata-text.js';
 import { usesPlan } from './plan-steps.js';
 
-const COLUMNS: readonly Column[] = [
+const columnsOf = (hasSeals: boolean): Column[] => [
   { head: 'SEGMENT', flexible: true, title: true },
   { head: 'COPY', nodes: true },
-  { head: 'RECORDS', align: 'right' },
+  hasSeals ? READABLE_OF_SEALED : READABLE_RECORDS,
   { head: 'STATE' },
   { head: 'TO DO', nodes: true },
 ];
@@ -61,7 +67,7 @@ export function renderCopies(
   const rows = [...(isListed ? bySegment : byNode.values())].map((group) =>
     rowOf(group, showAll, style),
   );
-  return renderTable(COLUMNS, rows, style);
+  return renderTable(columnsOf(copies.some(({ records }) => records.includes('/'))), rows, style);
 }
 
 function groupedBySegment(copies: readonly AffectedCopy[], { segments }: Diagnosis) {
@@ -116,9 +122,7 @@ export function affectedCopies(
         action:
           isOwnStateWrong && copy.need === 'retake'
             ? 'correct Raft state'
-            : actionOf(copy, hasPlan && lost.length > 0, () =>
-                segmentOutcome({ segment, lost }, plan),
-              ),
+            : actionOf(copy, { segment, lost }, hasPlan, plan),
       })),
   );
 }
@@ -129,21 +133,14 @@ export function stateLabel(state: ShownState, isUncertain: boolean): string {
   return `${isUncertain && finding.dependsOnSeal ? 'possibly ' : ''}${displayName(finding)}`;
 }
 
-const LOSS_ACTIONS: Readonly<Record<SegmentOutcome, string>> = {
-  resolved: NEED_TEXT.repair.label,
-  loss_open: 'decide on loss',
-  unresolved: NEED_TEXT.keep.label,
-};
-
-/**
- * A plan backs up whatever it changes, so only the decision about lost records remains. If the plan
- * resolves the segment or recovers those records, nothing is left to decide.
- */
+/** @param hasPlan the steps use a plan. `plan` is null until it is written. */
 function actionOf(
-  { need, swept }: CopyDiagnosis,
-  hasLossToPlan: boolean,
-  outcome: () => SegmentOutcome,
+  copy: CopyDiagnosis,
+  segment: Pick<SegmentDiagnosis, 'segment' | 'lost'>,
+  hasPlan: boolean,
+  plan: PlanEffects | null,
 ): string {
-  if (!hasLossToPlan || need !== 'keep' || swept) return NEED_TEXT[need].label;
-  return LOSS_ACTIONS[outcome()];
+  if (!hasPlan || copy.need !== 'keep' || needsOwnBackup(copy, segment, plan))
+    return NEED_TEXT[copy.need].label;
+  return segmentOutcome(segment, plan) === 'resolved' ? NEED_TEXT.repair.label : 'decide on loss';
 }

@@ -3,14 +3,14 @@ import { safeText } from '../../basics/safe-text.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import { lacksPrimary } from '../../policy/findings/segments.js';
-import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
+import type { SegmentUnproven } from '../../policy/model/unproven.js';
 import { segmentOutcome, type PlanEffects } from '../../policy/plan/segment-outcome.js';
 import { offeredBan } from '../../policy/runbook/rebuild-offer.js';
 import { does, takesInventory, type Choice, type Step } from '../../policy/runbook/step.js';
 import { indented, joinSections, listEntry, paragraph, paragraphs } from '../prose.js';
 import { renderResult, type ResultParts } from '../result-page.js';
 import type { Style } from '../style.js';
-import { renderUnproven } from '../unproven-text.js';
+import { renderUnproven, unprovenWithinSeal } from '../unproven-text.js';
 import { renderCopies } from './copy-table.js';
 import { headlineOf } from './headline.js';
 import { renderNext } from './next-text.js';
@@ -18,6 +18,7 @@ import { remarksOf, ageSentence, lossSentences } from './remarks.js';
 import { healthyStartSentences, startBan } from './start-text.js';
 import { stepDocument } from './step-document.js';
 import { shownStep, stepsTitle, withPrerequisites } from './step-text.js';
+import { nextWithTemplates, stepsWithTemplates } from './template-text.js';
 
 export interface DiagnosisView {
   /** Show one row per copy instead of grouping similar copies. */
@@ -70,10 +71,14 @@ export function diagnosisParts(
     next:
       (start && paragraphs([start], style)) +
       (isLocked || showsSteps === true || !next
-        ? renderSteps(steps, style)
+        ? renderSteps(stepsWithTemplates(diagnosis), style)
         : joinSections([
             renderOperatorSteps(diagnosis, style) + paragraphs(stagedStartHints(diagnosis), style),
-            renderNext(next, style, diagnosis.operatorSteps?.some(does('rejoin'))),
+            renderNext(
+              nextWithTemplates(diagnosis),
+              style,
+              diagnosis.operatorSteps?.some(does('rejoin')),
+            ),
           ])),
   };
 }
@@ -134,7 +139,7 @@ function renderOwnUnproven({ segments }: Diagnosis, style: Style): string {
       ?.copies.find((copy) => copy.node === node)?.directory;
     return path ? { path, isRemote: false } : null;
   };
-  const text = renderUnproven(segments.flatMap(unprovenOf), { style, placeOf });
+  const text = renderUnproven(segments.flatMap(unprovenWithinSeal), { style, placeOf });
   return text === '' ? '' : `${text}\n`;
 }
 

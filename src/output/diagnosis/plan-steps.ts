@@ -32,9 +32,9 @@ export const PLAN_STEP_TEXT = {
   plan_fill: ({ lostRecords, keptRecords, purgedRecords, ...step }, { segments }) =>
     `The plan leaves ${segments} unresolved: ` +
     (lostRecords || !purgedRecords
-      ? `${lostRecords ? count(lostRecords, 'record is', 'records are') : 'records are'} not intact on any replica. If you have a backup, repeat this diagnosis with --donor BACKUP. `
+      ? `${lostRecords ? count(lostRecords, 'record is', 'records are') : 'records are'} not intact on any replica. `
       : 'purged records are corrupt on every replica. ') +
-    `${lostRecords || !purgedRecords ? 'Otherwise' : 'Planning again with'} --fill-lost inserts empty placeholders${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.${unprovenRemark(step)}`,
+    `${lostRecords || !purgedRecords ? 'Unless --donor supplies them from a backup,' : 'Planning again with'} --fill-lost inserts empty placeholders${keptRecords ? `, so that ${count(keptRecords, 'later record becomes', 'later records become')} readable` : ''}.${unprovenRemark(step)}`,
   plan_trust: (_, { segments }) =>
     `The plan leaves ${segments} unchanged: the metadata may be stale.`,
   finish_plan: () => 'Finish the interrupted plan, with the nodes stopped.',

@@ -15,7 +15,7 @@ import { reportStepsTitle, workingDirectoryNotes } from './overview.js';
 /** Maximum number of copies in the table. The rest are summarized as a count. */
 const SHOWN_COPIES = 50;
 const TABLE_HEAD = [
-  '| Segment | Copy | Records | State | To do |',
+  '| Segment | Copy | Readable/sealed records | State | To do |',
   '| --- | --- | --: | --- | --- |',
 ];
 

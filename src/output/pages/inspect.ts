@@ -31,8 +31,8 @@ import { RootTables } from './root-tables.js';
 const COLUMNS: readonly Column[] = [
   ...FILE_COLUMNS,
   { head: 'STATE' },
-  { head: 'RECORDS', align: 'right' },
-  { head: 'VALID BYTES', align: 'right' },
+  { group: 'READABLE', head: 'RECORDS', align: 'right' },
+  { group: 'READABLE', head: 'VALID BYTES', align: 'right' },
   { head: 'TAIL BYTES', align: 'right' },
 ];
 

@@ -5,9 +5,9 @@ import { groupBy, itemAt, sumOf } from '../../basics/lists.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
 import { safeText } from '../../basics/safe-text.js';
 import { compareUtf8 } from '../../control-plane/utf8-order.js';
-import { countOffsets } from '../../policy/common/offset-ranges.js';
+import { countOffsets, mergeRanges } from '../../policy/common/offset-ranges.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';
-import type { SegmentUnproven } from '../../policy/model/unproven.js';
+import { outsideOverrun, type SegmentUnproven } from '../../policy/model/unproven.js';
 import {
   changedCopies,
   countChangedCopies,
@@ -134,21 +134,29 @@ function discardSentences(
   ];
 }
 
-export function renderPlanUnproven(
-  { unproven = [], nodes }: ClusterPlan,
-  { style, copies }: ReviewView,
-): string {
+/** The unproven records that the plan does not already list as overruns. */
+function listedUnproven({ unproven = [], overruns = [] }: ClusterPlan): SegmentUnproven[] {
+  const bySegment = groupBy(overruns, ({ segment }) => segment);
+  return unproven.flatMap((entry) =>
+    outsideOverrun(
+      entry,
+      mergeRanges((bySegment.get(entry.segment) ?? []).flatMap(({ offsets }) => offsets)),
+    ),
+  );
+}
+
+export function renderPlanUnproven(plan: ClusterPlan, { style, copies }: ReviewView): string {
   const placeOf = ({ segment }: SegmentUnproven, name: string): RecordsPlace | null => {
-    const node = nodes.find((one) => one.node === name);
+    const node = plan.nodes.find((one) => one.node === name);
     const copy = node?.copies.find((one) => segmentOf(one) === segment);
     return node && copy ? { path: join(node.root, copy.path), isRemote: node.remote } : null;
   };
-  return renderUnproven(unproven, { style, placeOf, showsAll: copies });
+  return renderUnproven(listedUnproven(plan), { style, placeOf, showsAll: copies });
 }
 
 /** Recalls what the review listed, once the plan is applied. */
-export function unprovenSentences({ unproven = [] }: ClusterPlan): string[] {
-  return [...groupBy(unproven, ({ kept }) => kept)].map(([kept, entries]) => {
+export function unprovenSentences(plan: ClusterPlan): string[] {
+  return [...groupBy(listedUnproven(plan), ({ kept }) => kept)].map(([kept, entries]) => {
     const places = entries.map(
       ({ segment, offsets }) => `${offsetRangesText(offsets)} of ${segment}`,
     );

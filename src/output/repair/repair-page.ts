@@ -13,7 +13,7 @@ import {
 } from '../../operations/repair/repair-result.js';
 import { nodeToPrefer } from '../../policy/assess/copy-reason.js';
 import { placeholderLines } from '../../policy/findings/placeholders.js';
-import { unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
+import { unprovenBefore, unprovenOf, type SegmentUnproven } from '../../policy/model/unproven.js';
 import { changesFiles, outcomeLabel } from '../labels.js';
 import type { ChangeView } from '../page.js';
 import { indented, joinSections, paragraphs } from '../prose.js';
@@ -38,8 +38,8 @@ import { nextText, remarksText, verdictOf, type RepairTally } from './repair-sum
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
   { head: 'OUTCOME' },
-  { head: 'RECORDS', align: 'right' },
-  { head: 'BYTES', align: 'right' },
+  { group: 'KEPT', head: 'RECORDS', align: 'right' },
+  { group: 'KEPT', head: 'BYTES', align: 'right' },
   { head: 'COPIED', align: 'right' },
   { head: 'FROM', nodes: true },
 ];
@@ -89,7 +89,8 @@ export class RepairPage {
       }
     }
     this.#findings.push(findingsText(segment, applied, style));
-    this.#unproven.push(...unprovenOf(segment));
+    const end = segment.control?.state === 'sealed' ? segment.endOffset : null;
+    this.#unproven.push(...unprovenBefore(unprovenOf(segment), end));
     if (segment.unproven) this.#copies.set(segment.segment, segment.copies);
     return '';
   }

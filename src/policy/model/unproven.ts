@@ -1,4 +1,5 @@
-import type { OffsetRange } from '../common/offset-ranges.js';
+import { MAX_U64 } from '../../basics/bigints.js';
+import { subtractRanges, type OffsetRange } from '../common/offset-ranges.js';
 
 /** Intact records after corruption, without proof that they belong to the segment. */
 export interface UnprovenRecords {
@@ -39,4 +40,22 @@ export function unprovenOf({
   readonly unproven?: readonly UnprovenRecords[];
 }): SegmentUnproven[] {
   return unproven.map((entry) => ({ segment, ...entry }));
+}
+
+/** Omits the dropped records that are in an overrun. The seal excludes them, whichever segment they belong to. */
+export function outsideOverrun(
+  entry: SegmentUnproven,
+  overrun: readonly OffsetRange[],
+): SegmentUnproven[] {
+  const offsets = entry.kept ? entry.offsets : subtractRanges(entry.offsets, overrun);
+  return offsets.length > 0 ? [{ ...entry, offsets }] : [];
+}
+
+/** @param end the offset after the last sealed record; `null` if the segment is not sealed. */
+export function unprovenBefore(
+  entries: readonly SegmentUnproven[],
+  end: bigint | null,
+): SegmentUnproven[] {
+  const overrun = end === null ? [] : [{ first: end, last: MAX_U64 }];
+  return entries.flatMap((entry) => outsideOverrun(entry, overrun));
 }

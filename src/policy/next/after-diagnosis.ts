@@ -23,6 +23,13 @@ import { does, takesInventory, type Choice, type Step, type StepAction } from '.
 import { renumbered } from '../runbook/step-list.js';
 import { rank, type Candidate } from './candidates.js';
 import { addingTargets, includingNodes, type GuessedTargets } from './missing-nodes.js';
+import {
+  acceptsLoss,
+  donorTemplate,
+  metadataTemplate,
+  suppliesMetadata,
+  type Templates,
+} from './templates.js';
 
 export interface NextFacts {
   /** As `stepsWithPlan` returns them. */
@@ -50,12 +57,14 @@ export interface Advice {
   readonly next: readonly NextCommand[];
   /** The steps that `next` does not cover. */
   readonly operatorSteps: readonly Step[];
+  readonly templates?: Templates;
 }
 
 export function adviseAfterDiagnosis(facts: NextFacts): Advice {
   const { steps, commands, after } = facts;
   const absent = steps.filter(asksForNode).flatMap(({ nodes }) => nodes);
-  const candidates = blockedBy(absent, facts) ?? waysOn(facts);
+  const unblocking = blockedBy(absent, facts);
+  const candidates = unblocking ?? waysOn(facts);
   const next = rank(candidates, after === 'plan' ? commands.diagnose([]) : null);
   if (next.length === 0) return { next, operatorSteps: steps };
   const isFetched = candidates.some(({ commands }) => commands.some(isFetch));
@@ -63,7 +72,16 @@ export function adviseAfterDiagnosis(facts: NextFacts): Advice {
     absent.length > 0
       ? [...steps.filter(does('keep_stopped')), { action: 'add_nodes' as const, nodes: absent }]
       : uncoveredSteps(facts, isFetched);
-  return { next, operatorSteps: renumbered(remaining) };
+  const operatorSteps = renumbered(remaining);
+  return { next, operatorSteps, ...(!unblocking && { templates: templatesOf(facts) }) };
+}
+
+function templatesOf({ steps, commands, planned, decisions }: NextFacts): Templates {
+  const lacksMetadata = planned.length + decisions.length > 0 && steps.some(suppliesMetadata);
+  return {
+    ...(lacksMetadata && { metadata: metadataTemplate(commands) }),
+    ...(decisions.some(acceptsLoss) && { donor: donorTemplate(commands) }),
+  };
 }
 
 /** For a rebuild that was refused. */

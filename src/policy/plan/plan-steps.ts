@@ -1,6 +1,6 @@
 /*
- * Rewrites the recovery steps for an operator who uses a plan. One `apply` replaces every backup,
- * transfer and repair. Each remaining decision becomes an option of the next `diagnose`.
+ * Rewrites the recovery steps for an operator who uses a plan. One `apply` replaces every transfer and
+ * repair, and their backups. Each remaining decision becomes an option of the next `diagnose`.
  */
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { count } from '../../basics/counting.js';
@@ -46,6 +46,8 @@ export interface PlanOutcome {
   readonly openSteps: readonly Step[];
   /** Segments that are left unchanged until their metadata is refreshed or trusted. */
   readonly doubted: readonly string[];
+  /** Segments with copies that the operator has to back up, because the plan does not secure their records. */
+  readonly toBackUp?: readonly string[];
 }
 
 const CHANGES: readonly StepKind[] = ['repair', 'decide', 'settle', 'fill'];
@@ -119,7 +121,11 @@ export function stepsWithPlan(
   // The quarantine backs up whatever a plan changes.
   const replaced = [...CHANGES, ...TRANSFERS, ...CLOSING, ...(isPending ? ['keep'] : [])];
   const list = new StepList();
-  for (const step of steps.filter((one) => concernsRaft(one) || !replaced.includes(one.kind)))
+  const remains = (step: Step): boolean =>
+    concernsRaft(step) ||
+    !replaced.includes(step.kind) ||
+    (does('back_up_copies')(step) && step.segments.some((one) => outcome?.toBackUp?.includes(one)));
+  for (const step of steps.filter(remains))
     if (!awaitsDonation(step, commands, outcome)) list.add(withPlanChoices(step, commands));
   const closing = steps.filter(({ kind }) => CLOSING.includes(kind));
   const again = closing.find(does('diagnose'));

@@ -1,4 +1,5 @@
 import { mergeRanges, subtractRanges, type OffsetRange } from '../common/offset-ranges.js';
+import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import type { SegmentOffsets } from './plan.js';
 
 /**
@@ -33,4 +34,26 @@ export function segmentOutcome(
     .filter((one) => one.segment === segment)
     .flatMap(({ offsets }) => offsets);
   return subtractRanges(lost, mergeRanges(recovered)).length > 0 ? 'loss_open' : 'unresolved';
+}
+
+/**
+ * Whether the operator has to back up a copy although a plan is used. A plan backs up whatever it changes,
+ * so lost records need only a decision, or nothing if the plan resolves the segment.
+ */
+export function needsOwnBackup(
+  { need, swept }: CopyDiagnosis,
+  segment: DiagnosedSegment,
+  plan: PlanEffects | null,
+): boolean {
+  if (need !== 'keep') return false;
+  return swept || segment.lost.length === 0 || segmentOutcome(segment, plan) === 'unresolved';
+}
+
+export function segmentsToBackUp(
+  segments: readonly SegmentDiagnosis[],
+  plan: PlanEffects,
+): string[] {
+  return segments
+    .filter((one) => one.copies.some((copy) => needsOwnBackup(copy, one, plan)))
+    .map(({ segment }) => segment);
 }

@@ -24,7 +24,7 @@ export function FindingTable({ overview }: { readonly overview: Overview }): JSX
           <tr>
             <th scope="col">Segment</th>
             <th scope="col">Status</th>
-            <th scope="col">Records</th>
+            <th scope="col">Readable/sealed records</th>
             {nodes.map(({ name }) => (
               <th key={name} scope="col">
                 {name}

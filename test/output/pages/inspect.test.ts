@@ -89,9 +89,9 @@ test('notes index and sequence findings in the row and counts the file as clean'
 test('wraps prose at 80 columns without a terminal, but never commands or rows', async () => {
   const text = await render([goldenRoot], { hex: true }, Infinity);
   const long = text.split('\n').filter((line) => line.length > 80);
-  expect(long.filter((line) => !/^ {2}malachi |^\S+ {2,}\d+ |^SEGMENT|\.log$/.test(line))).toEqual(
-    [],
-  );
+  expect(long.filter((line) => !/^ {2}malachi |^\S+ {2,}\d+ |^SEGMENT|\.log$/.test(line))).toEqual([
+    expect.stringMatching(/^ +READABLE -+$/),
+  ]);
   expect(text).not.toMatch(/malachi salvage \S+$/m);
 });
 
