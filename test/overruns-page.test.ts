@@ -15,7 +15,7 @@ function blocksOf(language: string): string[] {
 }
 
 const [makeDemo = '', settling = '', savedBatch = ''] = blocksOf('sh');
-const [snapshot = '', testCase = ''] = blocksOf('json');
+const [snapshot = '', testCase = '', spec = ''] = blocksOf('json');
 const [loop = ''] = blocksOf('bash');
 
 function withDemo(): string {
@@ -69,4 +69,13 @@ test('the CI case passes and leaves its fixture unchanged', () => {
   const { status, stdout } = malachi(['check', 'demo'], { cwd });
   expect([status, stdout]).toEqual([0, '1 case: 1 passed.\n']);
   expect(planOverrun(cwd).status).toBe(1);
+});
+
+test('the spec generates one overrun', () => {
+  const cwd = tempDirectory();
+  writeFileSync(join(cwd, 'spec.json'), spec);
+  expect(malachi(['fixture', 'spec.json', '--out', 'demo'], { cwd }).status).toBe(0);
+  expect(JSON.parse(planOverrun(cwd).stdout)).toMatchObject({
+    actions: [{ replica: 'malachi@n2', segment: 'orders-r0-s0', start_offset: 0, end_offset: 20 }],
+  });
 });

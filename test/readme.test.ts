@@ -25,6 +25,9 @@ test.each(pages)('%s shows what the commands print', async (path) => {
 test('includes the examples of the recovery runbook', () => {
   const runbook = readFileSync(join(root, 'docs', 'recovery.md'), 'utf8');
   expect(runbook.match(/(?<=^\$ malachi )\S+/gm)).toEqual([
+    'fixture',
+    'diagnose',
+    'apply',
     'explain',
     'diagnose',
     'apply',

@@ -16,7 +16,7 @@ export const tails: ExplanationGroup = {
       aliases: ['blank tail', 'preallocation', 'prealloc'],
       summary: 'only zeros follow the last intact record',
       what:
-        'With preallocation, a node creates each file at full size. The unused space (two or ' +
+        'With preallocation, a node extends each file before it writes. The unused space (two or ' +
         'more zero bytes up to the end of the file) is a blank tail. This is not corruption.',
       node: 'A restart keeps the blank tail. Sealing or closing the file truncates it.',
       next:
