@@ -1,13 +1,22 @@
-import { cpSync, existsSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { hostname } from 'node:os';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { encodeFrame } from '../../src/format/frame/frame.js';
 import { malachi, parseResult } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { recordAt, snapshotTree, writeLog } from '../helpers/clusters/log-files.js';
 import { readReport } from '../helpers/cli/report-file.js';
-import { tempDirectory } from '../helpers/disk/temp.js';
+import { tempCopy, tempDirectory } from '../helpers/disk/temp.js';
+import { goldenCase } from '../helpers/raft/volumes.js';
 
 const incident = join(fixtures, 'incident');
 const inputs = [
@@ -209,4 +218,15 @@ test.each([
   expect(readReport(readFileSync(join(cwd, 'report.html'), 'utf8')).overview.headline).toBe(
     headline,
   );
+});
+
+test('does not date Raft state by its directory', () => {
+  const volumes = tempCopy(goldenCase('lagging'));
+  for (const path of readdirSync(volumes, { recursive: true, encoding: 'utf8' }).filter(
+    (name) => basename(dirname(name)) === 'ra',
+  ))
+    utimesSync(join(volumes, path), 981_173_106, 981_173_106);
+  const { stdout } = malachi(['report', volumes, '--out', '-']);
+  expect(stdout).toContain('read for this report from the Raft state of 3 nodes');
+  expect(stdout).not.toContain('2001-02-03');
 });

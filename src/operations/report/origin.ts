@@ -4,6 +4,7 @@ import type { Disk } from '../../disk/disk.js';
 import { withNamedFile, metadataTakenAt } from '../../engine/cluster/metadata.js';
 import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { compareClusters } from '../../engine/cluster/one-cluster.js';
+import { isRaftDirectory } from '../../engine/raft/raft-sources.js';
 import type { DiagnoseRequest } from '../diagnose/diagnose.js';
 
 /** The report's inputs, for readers who did not see the command line. */
@@ -29,9 +30,9 @@ export interface MetadataOrigin {
   readonly path: string;
   /** Fetch time, if the file records it. Files written by `malachi metadata` do. */
   readonly takenAt: bigint | null;
-  /** Modification time in epoch milliseconds; `null` for piped input and remote paths. */
+  /** Modification time in epoch milliseconds; `null` for piped input and Raft directories. */
   readonly writtenAt: bigint | null;
-  /** The path is a Raft directory that a host's agent read for this report. */
+  /** The path is a Raft directory that its host read for this report. Its modification time does not date its state. */
   readonly readByAgent?: true;
 }
 
@@ -42,7 +43,8 @@ export function metadataOrigins(
 ): MetadataOrigin[] {
   const onHosts = [...(hosts?.raftNodes.values() ?? [])].map(({ directory }) => directory);
   return metadata.map((path) => {
-    if (onHosts.includes(path)) return { path, takenAt: null, writtenAt: null, readByAgent: true };
+    if (onHosts.includes(path) || isRaftDirectory(disk, path))
+      return { path, takenAt: null, writtenAt: null, readByAgent: true };
     const { mtimeNs, linkCount } = withNamedFile(path, () => disk.stat(path));
     // Piped input is spooled to an unlinked file.
     const writtenAt = linkCount === 0 ? null : mtimeNs / 1_000_000n;

@@ -17,9 +17,14 @@ export function originFacts({ cluster, nodes, metadata }: Origin, now: number): 
   ];
 }
 
-function metadataText(files: readonly MetadataOrigin[], now: number): string {
-  if (files.some(({ readByAgent }) => readByAgent))
-    return `read for this report from the Raft state of ${count(files.length, 'node')}`;
+function metadataText(sources: readonly MetadataOrigin[], now: number): string {
+  const files = sources.filter(({ readByAgent }) => !readByAgent);
+  if (files.length === sources.length) return filesText(files, now);
+  const raft = `read for this report from the Raft state of ${count(sources.length - files.length, 'node')}`;
+  return files.length > 0 ? `${raft}; ${filesText(files, now)}` : raft;
+}
+
+function filesText(files: readonly MetadataOrigin[], now: number): string {
   const timeOf = ({ takenAt, writtenAt }: MetadataOrigin): bigint | null => takenAt ?? writtenAt;
   if (files.some((file) => timeOf(file) === null)) return 'age unknown (read from a pipe)';
   const [oldest] = files.toSorted((a, b) => Number(timeOf(a)) - Number(timeOf(b)));
