@@ -124,7 +124,7 @@ export function reportProblems(
   }
 }
 
-/** Like `reportProblems`, for a command that the write gate can refuse. With `--json`, each error stays one line. */
+/** Like `reportProblems`, for a command that the write gate can refuse. With `--json`, each error stays one message. */
 export async function reportProblemsAndRefusals(
   context: Context,
   options: OutputOptions,

@@ -73,7 +73,8 @@ async function assemble(context: Context, names: readonly string[]): Promise<Com
   for (const command of [program, ...program.commands]) {
     const next = command === program ? 'malachi help' : `malachi help ${command.name()}`;
     command.exitOverride().configureOutput({
-      outputError: (text, write) => write(`${errorLine(text, hintFor(command, text) ?? next)}\n`),
+      outputError: (text, write) =>
+        write(`${context.output.fitMessage(errorLine(text, hintFor(command, text) ?? next))}\n`),
     });
   }
   return program;

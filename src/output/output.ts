@@ -2,7 +2,7 @@ import { safeText } from '../basics/safe-text.js';
 import { nextEventLoopTurn } from '../engine/runtime/event-loop.js';
 import { StorageError } from '../errors.js';
 import { proseColumns } from './style.js';
-import { wrap } from './words.js';
+import { wrapMessage } from './words.js';
 
 /** Writes a command's result to stdout, and its notes and errors to stderr. */
 export class Output {
@@ -60,18 +60,24 @@ export class Output {
     const line = [safeText(text), ...commands].join(' ');
     if (this.#quiet || this.#notes.has(line)) return;
     this.#notes.add(line);
-    const { isTTY, columns } = this.#stderr;
-    const width = proseColumns({ columns: columns || Infinity });
     const lines =
-      isTTY && !text.startsWith(' ')
-        ? [...wrap(safeText(text), width), ...commands.map((words) => `  ${words}`)]
+      this.#stderr.isTTY && !text.startsWith(' ')
+        ? [this.fitMessage(safeText(text)), ...commands.map((words) => `  ${words}`)]
         : [line];
     this.aroundMessage(() => this.#stderr.write(`${lines.join('\n')}\n`));
   }
 
-  /** Prints an escaped one-line error to stderr. */
+  /** Prints an escaped error to stderr. It is wrapped on a terminal, and is otherwise one line. */
   error(text: string): void {
-    this.aroundMessage(() => this.#stderr.write(`malachi: ${safeText(text)}\n`));
+    const message = this.fitMessage(`malachi: ${safeText(text)}`);
+    this.aroundMessage(() => this.#stderr.write(`${message}\n`));
+  }
+
+  /** Wraps an escaped message if stderr is a terminal. */
+  fitMessage(text: string): string {
+    const { isTTY, columns } = this.#stderr;
+    if (!isTTY) return text;
+    return wrapMessage(text, proseColumns({ columns: columns || Infinity })).join('\n');
   }
 
   /** Prints rendered errors to stderr. The caller must have escaped them. */

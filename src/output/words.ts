@@ -21,10 +21,34 @@ export function abbreviateDistinct(texts: Iterable<string>, width: number): Map<
 
 /** Wraps text at spaces to `width` columns, ignoring colour codes. Long words are not split. */
 export function wrap(text: string, width: number): string[] {
+  return fillLines(text.split(' '), width);
+}
+
+const QUOTED = String.raw`"[^"]*"|'[^']*'`;
+/** A placeholder in capitals, a path, a file name or a `NAME=VALUE` pair. */
+const ARGUMENT = String.raw`(?:${QUOTED}|[A-Z_]{2,}\b|[^ ]*[/=.][^ ])[^ ]*`;
+const OPTION = String.raw`--[a-z][a-z-]*(?: ${ARGUMENT})?`;
+const UNBREAKABLE = new RegExp(
+  `(?:${[
+    // A message starts with the path that it concerns, which may contain spaces.
+    String.raw`(?<=^|^malachi: )[^ :]*/[^:]*:`,
+    String.raw`\(?(?:${QUOTED})`,
+    String.raw`malachi (?:(?:help|explain|quarantine) )?[\w-]+(?: (?:${OPTION}|${ARGUMENT}))*`,
+    OPTION,
+  ].join('|')})[^ ]*|[^ ]+`,
+  'g',
+);
+
+/** Wraps a note or an error. Commands, options with their values and quoted text stay on one line. */
+export function wrapMessage(text: string, width: number): string[] {
+  return fillLines(text.match(UNBREAKABLE) ?? [], width);
+}
+
+function fillLines(words: readonly string[], width: number): string[] {
   const lines: string[] = [];
   let line = '';
   let columns = 0;
-  for (const word of text.split(' ')) {
+  for (const word of words) {
     const wordColumns = stripVTControlCharacters(word).length;
     if (line !== '' && columns + 1 + wordColumns > width) {
       lines.push(line);
