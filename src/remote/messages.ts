@@ -466,6 +466,8 @@ export const RESPONSES = {
     segments: v.array(v.string()),
     /** A change of the plan was made, but its backup is not in this quarantine. */
     lacksBackups: v.boolean(),
+    /** For an undo: the quarantine records an earlier undo of the plan. */
+    wasUndone: v.optional(v.boolean()),
     /** The file systems that the remaining changes write to. */
     space: v.array(
       v.object({

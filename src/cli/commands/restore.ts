@@ -65,7 +65,7 @@ export const restoreCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'restored, or already in the original state',
-    1: 'a dry run found entries to restore',
+    1: 'a dry run found entries to restore, or a later diagnosis replaced the applied plan',
     2: 'no quarantine entry or no such run was found',
     3: 'I/O or system error, or a host could not be reached',
     4:
@@ -89,6 +89,7 @@ async function runRestore(context: Context, options: Options): Promise<void> {
     throw remoteNodesError('restore ENTRY', 'the cluster file', options.cluster.hosts);
   const { restoreEntries } = await import('../../operations/restore/restore-entries.js');
   const { renderRestoration } = await import('../../output/pages/restore.js');
+  const { diagnosisAfterRestore } = await import('../../operations/restore/next-diagnosis.js');
   const { disk, output } = context;
   const request = {
     nodes: options.nodes,
@@ -119,7 +120,14 @@ async function runRestore(context: Context, options: Options): Promise<void> {
     return quarantines.restore({ runs, assumeUnused, ignoreFormat, record, apply }, preview);
   };
   const result = await confirmAndRun(context, options, {
-    run: async (apply, preview) => completeResult(await restore(apply, preview), renderRestoration),
+    run: async (apply, preview) =>
+      completeResult(await restore(apply, preview), (restored, view) =>
+        renderRestoration(
+          restored,
+          view,
+          apply ? diagnosisAfterRestore(disk, context.call, restored.results, isCluster) : null,
+        ),
+      ),
     changes: ({ results }) => results.filter(({ files }) => files.length > 0).length,
     question: () => 'The node must be stopped. Restore these backups?',
   });

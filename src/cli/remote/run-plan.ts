@@ -1,7 +1,13 @@
 /* The parts that `apply` and `restore PLAN` share. */
 import { RaftReplays } from '../../engine/raft/raft-replays.js';
 import { wasFinishedHere } from '../../operations/apply/check-hosts.js';
-import { planRunInputs, runPlan, type PlanRun } from '../../operations/apply/run-plan.js';
+import {
+  diagnosisAfter,
+  planRunInputs,
+  runPlan,
+  type PlanRun,
+} from '../../operations/apply/run-plan.js';
+import { findApplied, findAppliedEarlier } from '../../operations/apply/undo-advice.js';
 import { requireAllHosts, type Cluster } from '../../operations/cluster/cluster.js';
 import { keptPlans, readPlanFile } from '../../operations/plan/plan-file.js';
 import { inputsOf } from '../../output/command-line.js';
@@ -12,6 +18,7 @@ import {
   renderPlanRun,
   changesText,
 } from '../../output/plan/plan-run-page.js';
+import { REPLACED_PLAN } from '../../policy/common/plan-defaults.js';
 import { losesData } from '../../policy/plan/copy-files.js';
 import { legalHoldWarner } from '../change-warnings.js';
 import { confirmAndRun } from '../confirm-and-run.js';
@@ -82,12 +89,16 @@ export async function runPlanCommand(
             runId: record.id,
             wasFinished: (stored) => wasFinishedHere(context.disk, request, stored),
             replacedPlans: () => keptPlans(context.disk, path),
+            appliedPlan: () => findApplied(context.disk, request, { path, plan }),
+            appliedEarlier: () => findAppliedEarlier(context.disk, request),
+            diagnosisAfter: () => diagnosisAfter(controller, request),
           }),
         (result) => planRunDocument(result, { goal, call: context.call, runId: record.id }, path),
       ),
-    errorsBesideText: ({ diagnosis, errors }) => (diagnosis ? errorsBesidePage(diagnosis) : errors),
+    errorsBesideText: (result) =>
+      result.diagnosis ? errorsBesidePage(result.diagnosis) : failures(result),
     // A failed check must not skip the prompt, because the next check may pass.
-    changes: (result) => countPending(result) + result.errors.length,
+    changes: (result) => countPending(result) + failures(result).length,
     question: (_, result) => {
       const loss = goal === 'apply' && losesData(plan) ? 'DATA LOSS is listed above. ' : '';
       const action = goal === 'apply' ? 'Apply' : 'Undo';
@@ -95,4 +106,9 @@ export async function runPlanCommand(
     },
   });
   if (run?.diagnosis?.summary.isHealthy === false) context.raise(1);
+}
+
+/** A replaced plan is a finding, which the page reports. */
+function failures({ errors }: PlanRun): PlanRun['errors'] {
+  return errors.filter(({ code }) => code !== REPLACED_PLAN);
 }

@@ -33,6 +33,10 @@ export function isUndoFileName(name: string): boolean {
   return /^restored\.[\w-]+(\..+)?\.json$/.test(name);
 }
 
+export function hasUndoRecord(disk: Disk, directory: string): boolean {
+  return disk.readDirectory(directory).some(({ name }) => isUndoFileName(name));
+}
+
 /**
  * A full or read-only quarantine must not block an undo, so storage errors are ignored.
  *

@@ -194,8 +194,6 @@ export async function checkHosts(
     if (errors.length === 0) errors.push(...unconfirmedVolumes(request, hosts));
     if (errors.length === 0) errors.push(...splitBackups(controller, request, hosts));
   }
-  if (goal === 'undo' && errors.some(({ code }) => code === 'ENOCOPY'))
-    noteQuarantines(controller, request);
   return { cluster, metadata, checks, hosts, permits, errors };
 }
 
@@ -228,7 +226,10 @@ export function plannedClusterOf(request: Omit<PlanRunRequest, 'apply'>): Cluste
 }
 
 /** If the plan took its metadata from the volumes, the volumes that it is applied to supply it. */
-export function metadataPaths({ disk }: Controller, request: PlanRunRequest): readonly string[] {
+export function metadataPaths(
+  { disk }: Controller,
+  request: Omit<PlanRunRequest, 'apply'>,
+): readonly string[] {
   const { plan, metadata, hasExplicitMetadata } = request;
   if (plan.raftGroups) return [];
   const { paths, explicit } = plan.metadata;
@@ -313,7 +314,7 @@ export function appliedPlaceOf(
   return { node, via: viaOf(request, node), root, quarantine };
 }
 
-function viaOf(request: Omit<PlanRunRequest, 'apply'>, node: string): string[] {
+export function viaOf(request: Omit<PlanRunRequest, 'apply'>, node: string): string[] {
   const access = plannedClusterOf(request).hosts.get(node);
   return !access ? [] : 'ssh' in access ? [access.ssh] : [...access.exec];
 }
@@ -322,8 +323,17 @@ function viaOf(request: Omit<PlanRunRequest, 'apply'>, node: string): string[] {
 export function wasFinishedHere(
   disk: Disk,
   request: Omit<PlanRunRequest, 'apply'>,
-  { path, plan }: Pick<PlanRunRequest, 'path' | 'plan'>,
+  stored: Pick<PlanRunRequest, 'path' | 'plan'>,
 ): boolean {
+  return isFinished(placesHere(disk, request, stored));
+}
+
+/** The volumes of this run to which a plan was applied and not undone, according to the record beside it. */
+export function placesHere(
+  disk: Disk,
+  request: Omit<PlanRunRequest, 'apply'>,
+  { path, plan }: Pick<PlanRunRequest, 'path' | 'plan'>,
+): AppliedPlace[] {
   const { nodes } = plannedClusterOf(request);
   const isHere = (place: AppliedPlace): boolean => {
     const via = viaOf(request, place.node);
@@ -337,7 +347,7 @@ export function wasFinishedHere(
       }),
     );
   };
-  return isFinished(readAppliedPlaces(disk, path, plan.id)?.filter(isHere) ?? null);
+  return readAppliedPlaces(disk, path, plan.id)?.filter(isHere) ?? [];
 }
 
 /** An undo reads one quarantine, so a plan must not be resumed with another. */
@@ -362,12 +372,6 @@ function splitBackups(
       const message = `${node}: refused, the plan is partly applied, but its backups are not in ${quarantine}, so it could not be undone. ${advice}. If the backups are gone, create a new plan`;
       return { path: quarantine, code: 'ENOCOPY', message, exitCode: 4 };
     });
-}
-
-function noteQuarantines({ disk, note }: Controller, { path, plan }: PlanRunRequest): void {
-  const places = readAppliedPlaces(disk, path, plan.id) ?? [];
-  for (const quarantine of new Set(places.map((place) => dirname(place.quarantine))))
-    note(`The plan was applied with the quarantine ${quarantine}.`);
 }
 
 function unconfirmedVolumes(

@@ -18,6 +18,7 @@ import {
   optionsOf,
   withOptions,
   withoutOptions,
+  type CommandCall,
   type GivenOption,
 } from '../../policy/common/command-call.js';
 import { countChanges } from '../../policy/plan/copy-files.js';
@@ -37,6 +38,7 @@ import {
   metadataPaths,
   lostLocks,
   releaseLocks,
+  wasFinishedHere,
   withPlanHosts,
   type CheckedCluster,
   type CheckedHost,
@@ -50,6 +52,7 @@ import { count } from '../../basics/counting.js';
 import { installProcedure, undoProcedure } from '../../remote/agent/handlers.js';
 import { oldNamesOf } from '../../policy/raft-merge/rename-nodes.js';
 import { withKeys, withNames } from '../cluster/node-names.js';
+import { checkReplacedPlan } from './undo-advice.js';
 import { markVolumes, unmarkVolumes } from './plan-markers.js';
 
 export interface PlanRun {
@@ -102,7 +105,34 @@ function nextWithoutDiagnosis(
     hasPendingChanges: nodes.some(({ pendingCopies }) => pendingCopies !== 0),
     apply: withOptions(repeated, [...confirmations(plan), { flag: '--apply' }]),
     replan: planCommands(invocation).diagnose([]),
+    // An unfinished plan for the Raft state has left markers, which only `apply` removes.
+    check:
+      !plan.raftGroups || wasFinishedHere(controller.disk, request, request)
+        ? diagnosisAfter(controller, request)
+        : null,
   });
+}
+
+/** The command that diagnoses the cluster once the run has reached its goal. It writes no plan. */
+export function diagnosisAfter(
+  controller: Controller,
+  request: Omit<PlanRunRequest, 'apply'>,
+): CommandCall {
+  const { plan, goal } = request;
+  const renamedNodes = goal === 'apply' ? (plan.renamedNodes ?? []) : [];
+  const newName = (node: string): string => newNameOf(renamedNodes, node);
+  const planned = plannedClusterOf(request);
+  const cluster = { ...planned, ...withNames(planned, newName) };
+  const metadata = metadataPaths(controller, request);
+  const renamed = { ...request, plan: { ...plan, renamedNodes } };
+  return {
+    name: 'diagnose',
+    options: [
+      ...inputsOf(controller, renamed, { cluster, metadata }),
+      ...optionsOf('--without', plan.options.without.map(newName)),
+      ...(plan.options.backfill ? [{ flag: '--backfill' }] : []),
+    ],
+  };
 }
 
 async function runOnHosts(
@@ -121,6 +151,8 @@ async function runOnHosts(
   // A connection that ended meanwhile is noticed only on the event loop.
   await nextEventLoopTurn();
   const errors = [...checked.errors, ...(request.apply ? lostLocks(planHosts) : [])];
+  if (errors.length === 0 && goal === 'undo')
+    errors.push(...checkReplacedPlan(controller.disk, request, hosts));
   if (errors.length === 0 && request.apply)
     errors.push(...(await markVolumes(controller, request, hosts)));
   if (errors.length > 0 || !request.apply)
@@ -287,7 +319,7 @@ function nodeRun(
 /** The options of the run, completed with the locations that came from the plan. */
 function inputsOf(
   controller: Controller,
-  request: PlanRunRequest,
+  request: Omit<PlanRunRequest, 'apply'>,
   { cluster, metadata }: Pick<CheckedCluster, 'cluster' | 'metadata'>,
 ): GivenOption[] {
   const ofFlag = (name: string) => request.inputs?.filter(({ flag }) => flag === name) ?? [];
@@ -317,7 +349,7 @@ function metadataToName(
 /** A cluster file with old names is replaced by `--node` options, unless only the file can reach its nodes. */
 function withNewNames(
   { note }: Controller,
-  { plan: { renamedNodes = [] }, nodes, hosts }: PlanRunRequest,
+  { plan: { renamedNodes = [] }, nodes, hosts }: Omit<PlanRunRequest, 'apply'>,
   options: readonly GivenOption[],
 ): readonly GivenOption[] {
   const oldNames = oldNamesOf(

@@ -36,7 +36,7 @@ import { isPlanDirectory } from '../../engine/quarantine/quarantine-name.js';
 import { RAFT_LABEL, raftBackupsIn } from '../../engine/quarantine/raft-backup.js';
 import { restoreEntry, type Restoration } from '../../engine/quarantine/restore-entry.js';
 import type { RunRecord } from '../../engine/quarantine/run-record.js';
-import { isUndoFileName, recordUndo, undoneChangeOf } from '../../engine/quarantine/undo-record.js';
+import { hasUndoRecord, recordUndo, undoneChangeOf } from '../../engine/quarantine/undo-record.js';
 import { yieldToEventLoop } from '../../engine/runtime/event-loop.js';
 import { orProblem, type Problem } from '../../engine/runtime/problem.js';
 import { withProgress, type Progress } from '../../engine/runtime/progress.js';
@@ -165,10 +165,6 @@ function restoreCopy(
     view = restoredView(view, entry, manifest, names);
   }
   return results;
-}
-
-function hasUndoRecord(disk: Disk, directory: string): boolean {
-  return disk.readDirectory(directory).some(({ name }) => isUndoFileName(name));
 }
 
 /** Expands a quarantine to its entries. Any other path is returned as is. */

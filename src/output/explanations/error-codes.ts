@@ -123,6 +123,12 @@ export const errorCodes: ExplanationGroup = {
         'because it could lose records.',
     ),
     code(
+      'EREPLACED',
+      'the plan to undo was replaced by a later diagnosis',
+      'Nothing was undone. The applied plan is kept beside the new one, as NAME.PLAN_ID.json. ' +
+        'Run "malachi restore" with that file.',
+    ),
+    code(
       'ESOURCE',
       'a replica that the plan copies from is unreadable',
       'The message gives the host, the file and the bytes. The receiving copy was not changed. ' +

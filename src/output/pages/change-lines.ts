@@ -1,7 +1,7 @@
 import { count } from '../../basics/counting.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
 import { countBlockingProblems, type Problem, adviceOf } from '../../engine/runtime/problem.js';
-import { hasOption } from '../../policy/common/command-call.js';
+import { hasOption, renderCommand, type CommandCall } from '../../policy/common/command-call.js';
 import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
 import { applyCommandLine, diagnoseCommandLine, planCommandLine } from '../command-line.js';
 import { labelOf } from '../labels.js';
@@ -71,4 +71,13 @@ export function beforeStartText({ call, style }: RunView, errors: readonly Probl
   );
 }
 
-export const AFTER_RESTORE = 'Run malachi diagnose on all volumes before starting any node.';
+/** @param diagnosis `null` if the cluster's volumes are unknown. */
+export function afterRestoreText(diagnosis: CommandCall | null, { style }: RunView): string {
+  return diagnosis
+    ? suggestCommand(
+        'Before starting any node, diagnose the cluster',
+        renderCommand(diagnosis),
+        style,
+      )
+    : paragraph('Run malachi diagnose on all volumes before starting any node.', style);
+}

@@ -1,12 +1,13 @@
 import { sumOf } from '../../basics/lists.js';
 import type { Restoration } from '../../engine/quarantine/restore-entry.js';
 import type { RestoreResult } from '../../operations/restore/restore-entries.js';
+import type { CommandCall } from '../../policy/common/command-call.js';
 import type { RunView } from '../page.js';
-import { paragraph, paragraphs } from '../prose.js';
+import { paragraphs } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import { renderTable, type Column } from '../table.js';
 import { count, number } from '../words.js';
-import { AFTER_RESTORE, applyText } from './change-lines.js';
+import { afterRestoreText, applyText } from './change-lines.js';
 
 const COLUMNS: readonly Column[] = [
   { head: 'COPY', flexible: true, title: true },
@@ -16,7 +17,11 @@ const COLUMNS: readonly Column[] = [
 ];
 
 /** Text output of `restore`, with one row for each quarantine entry. */
-export function renderRestoration(result: RestoreResult, runView: RunView): string {
+export function renderRestoration(
+  result: RestoreResult,
+  runView: RunView,
+  diagnosis: CommandCall | null = null,
+): string {
   const { applied, results, errors } = result;
   const view = { ...runView, applied };
   const hasChanges = results.some(({ files }) => files.length > 0);
@@ -26,13 +31,15 @@ export function renderRestoration(result: RestoreResult, runView: RunView): stri
     number(files.length),
     number(restoredBytes),
   ]);
-  const diagnose = paragraph(AFTER_RESTORE, view.style);
   return renderResult(
     {
       verdict: verdictOf(result),
       rows: rows.length > 0 ? renderTable(COLUMNS, rows, view.style) : '',
       exceptions: paragraphs(results.flatMap(badSectorSentences), view.style),
-      next: applied && hasChanges ? diagnose : applyText(view, hasChanges, errors),
+      next:
+        applied && hasChanges
+          ? afterRestoreText(diagnosis, view)
+          : applyText(view, hasChanges, errors),
     },
     view,
   );

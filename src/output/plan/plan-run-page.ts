@@ -1,5 +1,5 @@
 /* The output of `apply`, and of `restore` with a plan. */
-import { count, number } from '../../basics/counting.js';
+import { count, number, sentenceList } from '../../basics/counting.js';
 import { schemaOf } from '../../basics/json-output.js';
 import { itemAt, sumOf } from '../../basics/lists.js';
 import { DATA_LOSS } from '../../basics/next-command.js';
@@ -8,7 +8,16 @@ import { isHeldLock } from '../../engine/copies/held-locks.js';
 import type { UndoableRun } from '../../engine/quarantine/current-run.js';
 import { isUnanswered } from '../../engine/runtime/problem.js';
 import type { PlanRun } from '../../operations/apply/run-plan.js';
-import { commandArgv, renderCommand, withoutOptions } from '../../policy/common/command-call.js';
+import type { AppliedPlan } from '../../operations/apply/undo-advice.js';
+import {
+  commandArgv,
+  optionsOf,
+  renderCommand,
+  withOptions,
+  withoutOptions,
+  type CommandCall,
+} from '../../policy/common/command-call.js';
+import { REPLACED_PLAN } from '../../policy/common/plan-defaults.js';
 import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
 import {
   changedCopies,
@@ -28,7 +37,7 @@ import { diagnosisDocument, diagnosisParts } from '../diagnosis/diagnosis-page.j
 import { renderNext } from '../diagnosis/next-text.js';
 import { healthyStartSentences } from '../diagnosis/start-text.js';
 import type { ChangeView } from '../page.js';
-import { AFTER_RESTORE } from '../pages/change-lines.js';
+import { afterRestoreText } from '../pages/change-lines.js';
 import { instructions, paragraphs, suggestCommand } from '../prose.js';
 import { renderResult, type ResultParts } from '../result-page.js';
 import { renderTable, type Column } from '../table.js';
@@ -53,6 +62,11 @@ export interface PlanRunView extends ChangeView {
   /** Whether the record beside a plan shows that an earlier run has applied it completely to these volumes. */
   readonly wasFinished: (stored: PlanAtPath) => boolean;
   readonly replacedPlans: () => readonly PlanAtPath[];
+  /** This plan, if it is recorded as applied to these volumes. */
+  readonly appliedPlan: () => AppliedPlan | null;
+  /** The replaced plans that are still applied, newest first. */
+  readonly appliedEarlier: () => readonly AppliedPlan[];
+  readonly diagnosisAfter: () => CommandCall;
 }
 
 const RESUME =
@@ -72,6 +86,14 @@ export function changesText({ raftGroups }: ClusterPlan, changes: number): strin
 }
 
 export function renderPlanRun(run: PlanRun, view: PlanRunView): string {
+  if (run.errors.some(({ code }) => code === REPLACED_PLAN))
+    return renderResult(
+      nothingUndone(
+        `Nothing was undone: a later diagnosis replaced ${safeText(view.path)}, and its new plan was not applied.`,
+        view,
+      ),
+      view,
+    );
   if (view.goal === 'undo' && sumOf(run.plan.nodes, countChanges) === 0)
     return renderResult(
       nothingUndone('This plan changes nothing, so nothing was undone.', view),
@@ -84,7 +106,7 @@ export function renderPlanRun(run: PlanRun, view: PlanRunView): string {
       view.goal === 'apply' ? appliedParts(run, view) : undoneParts(run, view),
       after,
     );
-  const advice = paragraphs(run.errors.length > 0 ? undoAdvice(run, view) : [], view.style);
+  const advice = run.errors.length > 0 ? undoAdvice(run, view) : '';
   const next = advice + renderNext(run.next, view.style);
   return view.applied
     ? renderResult({ verdict: 'Nothing was changed.', next }, after)
@@ -92,14 +114,41 @@ export function renderPlanRun(run: PlanRun, view: PlanRunView): string {
 }
 
 /** After `apply`, the next command has the advice. */
-function undoAdvice({ errors }: PlanRun, { goal }: PlanRunView): string[] {
-  if (goal === 'apply') return [];
-  if (errors.some(isHeldLock)) return [`${WAIT_FOR_LOCK} Then run this command again.`];
-  return errors.some(({ code }) => code === 'EOUTDATED')
-    ? [
+function undoAdvice({ errors }: PlanRun, view: PlanRunView): string {
+  const { goal, style } = view;
+  if (goal === 'apply') return '';
+  if (errors.some(isHeldLock))
+    return paragraphs([`${WAIT_FOR_LOCK} Then run this command again.`], style);
+  if (errors.some(({ code }) => code === 'EOUTDATED'))
+    return paragraphs(
+      [
         'The cluster has changed since the plan was applied, so an undo could lose records. Undo any later plan first. To restore the copies that have not changed, run malachi restore with the quarantine on each host.',
-      ]
-    : ['Fix the errors below, then run the same command again.'];
+      ],
+      style,
+    );
+  const applied = errors.some(({ code }) => code === 'ENOCOPY') ? view.appliedPlan() : null;
+  return applied?.otherQuarantines.length
+    ? undoOffer('The plan was applied with another quarantine', applied, view)
+    : paragraphs(['Fix the errors below, then run the same command again.'], style);
+}
+
+/** Repeats the current command for an applied plan, with the quarantine that has its backups. */
+function undoOffer(finding: string, applied: AppliedPlan, { call, style }: PlanRunView): string {
+  const { path, otherQuarantines, quarantineOption } = applied;
+  const [, ...targets] = call.operands ?? [];
+  const repeated = { ...call, operands: [path, ...targets] };
+  const command =
+    quarantineOption === null
+      ? repeated
+      : withOptions(withoutOptions(repeated, ['--quarantine', '--apply']), [
+          ...optionsOf('--quarantine', [quarantineOption]),
+          ...inputsOf(call, ['--apply']),
+        ]);
+  const purpose =
+    quarantineOption === null && otherQuarantines.length > 0
+      ? `Its backups are in ${safeText(sentenceList(otherQuarantines))}. To undo it, use the working directory and the --quarantine of apply`
+      : 'To undo it';
+  return suggestCommand(`${finding}. ${purpose}`, renderCommand(command), style);
 }
 
 function dryRunParts(run: PlanRun, view: PlanRunView, next: string): ResultParts {
@@ -266,18 +315,16 @@ function undoableRun(run: PlanRun, { goal, call, runId }: RunIdentity): Undoable
   return { id: runId, undo: commandArgv({ ...call, name: 'restore', options }) };
 }
 
-/** Offers to undo the plans that this one replaced, newest first. */
-function nothingUndone(reason: string, { replacedPlans, call, style }: PlanRunView): ResultParts {
-  const offers = replacedPlans()
-    .toSorted((a, b) => Date.parse(b.plan.createdAt) - Date.parse(a.plan.createdAt))
-    .map(({ path, plan }) =>
-      suggestCommand(
-        `To undo the earlier plan ${plan.id}, which this file replaced`,
-        renderCommand({ ...call, operands: [path] }),
-        style,
-      ),
-    );
-  return { verdict: reason, next: offers.join('') };
+/** Offers only the newest, because plans are undone in reverse order. */
+function earlierUndoOffer(view: PlanRunView): string {
+  const [newest, ...older] = view.appliedEarlier();
+  if (!newest) return '';
+  const others = older.length > 0 ? `, after ${count(older.length, 'other plan')}` : '';
+  return undoOffer(`The earlier plan ${newest.plan.id} is still applied${others}`, newest, view);
+}
+
+function nothingUndone(reason: string, view: PlanRunView): ResultParts {
+  return { verdict: reason, next: earlierUndoOffer(view) };
 }
 
 function undoneParts(run: PlanRun, view: PlanRunView): ResultParts {
@@ -293,7 +340,9 @@ function undoneParts(run: PlanRun, view: PlanRunView): ResultParts {
       ? `Undid plan ${plan.id}. The copies${rebuiltNodes(plan).length > 0 ? ' and the Raft state' : ''} are as they were before this plan, and their backups were removed.`
       : incompleteText(run, 'undone'),
     rows: isComplete && view.previewText ? '' : nodeTable(run, 'RESTORED', view),
-    next: paragraphs([isComplete ? AFTER_RESTORE : RESUME], view.style),
+    next: isComplete
+      ? earlierUndoOffer(view) + afterRestoreText(view.diagnosisAfter(), view)
+      : paragraphs([RESUME], view.style),
   };
 }
 

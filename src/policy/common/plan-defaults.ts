@@ -5,6 +5,9 @@ export const DEFAULT_STAGING_GIB = 1;
 export const DEFAULT_QUARANTINE = './malachi-quarantine';
 export const DEFAULT_PLAN = 'plan.json';
 
+/** The problem code for an undo of a plan file that no longer has the applied plan. */
+export const REPLACED_PLAN = 'EREPLACED';
+
 /** The record of where a plan was applied. */
 export function appliedFileOf(planPath: string): string {
   return `${planPath}.applied`;

@@ -45,6 +45,8 @@ export interface RunFacts {
   readonly apply: CommandCall;
   /** Writes the plan again. */
   readonly replan: CommandCall;
+  /** Diagnoses the repaired cluster; `null` if an interrupted run must first be completed. */
+  readonly check: CommandCall | null;
 }
 
 /** For a run that ended without a diagnosis. */
@@ -53,7 +55,7 @@ export function adviseAfterRun(facts: RunFacts): NextCommand[] {
 }
 
 function candidateAfter(facts: RunFacts): Candidate {
-  const { plan, codes, isBegun, hasPendingChanges, apply, replan } = facts;
+  const { plan, codes, isBegun, hasPendingChanges, apply, replan, check } = facts;
   const candidate = applying(plan, apply);
   const replanning = { commands: [replan], dataLoss: hasLossyChoices(choicesOfPlan(plan)) };
   if (codes.includes('ELOCKED'))
@@ -76,10 +78,11 @@ function candidateAfter(facts: RunFacts): Candidate {
   if (codes.length === 0 && hasPendingChanges) return { ...candidate, reason: applyReason(plan) };
   if (codes.length === 0)
     return {
-      commands: [apply],
+      commands: [check ?? apply],
       dataLoss: false,
-      reason:
-        'Nothing is left to apply. To check whether the nodes may start, add --apply, which diagnoses the cluster again.',
+      reason: check
+        ? 'Nothing is left to apply. Check whether the nodes may start.'
+        : 'Every change was made, but the run may have been interrupted. Complete it before any node starts.',
     };
   const reason = codes.every((code) => code === 'EWANTSYES')
     ? 'Check that the right volumes are mounted, and then apply the plan.'

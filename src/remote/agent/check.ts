@@ -2,6 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import type { Disk } from '../../disk/disk.js';
+import { pathExists } from '../../disk/durable.js';
+import { hasUndoRecord } from '../../engine/quarantine/undo-record.js';
 import {
   existingAncestor,
   volatileQuarantine,
@@ -91,6 +93,7 @@ export async function checkPlan(
       segments: planned.segments,
       raftProgress: raft?.progress,
       lacksBackups: lacksBackups || raft?.lacksBackup === true,
+      wasUndone: goal === 'undo' && pathExists(disk, quarantine) && hasUndoRecord(disk, quarantine),
       states: copies.map(({ state }) => state),
       space,
       quarantine,

@@ -54,18 +54,18 @@ test.each<[string, Partial<RunFacts>, string, boolean, string]>([
   ['a review', {}, 'apply', false, 'Apply the plan before any node starts.'],
   ['a review with losses', { plan: LOSSY }, 'apply', true, 'with the losses'],
   [
-    'a review with nothing to apply',
+    'an unfinished run that made every change',
     { hasPendingChanges: false },
     'apply',
     false,
-    'diagnoses the cluster again',
+    'Complete it before any node starts',
   ],
   [
-    'an applied, lossy plan',
+    'the same with a lossy plan',
     { hasPendingChanges: false, plan: LOSSY },
     'apply',
     false,
-    'diagnoses the cluster again',
+    'Complete it before any node starts',
   ],
   ['a stale plan', stale(planOf()), 'diagnose', false, 'Create a new plan'],
   ['a change during the run', { codes: ['EOUTDATED'], isBegun: true }, 'apply', false, 'resumes'],
@@ -84,6 +84,12 @@ test.each<[string, Partial<RunFacts>, string, boolean, string]>([
   expect(next[0]?.reason).toContain(advice);
 });
 
+test('offers a diagnosis, and no change, for a finished plan', () => {
+  const next = advise({ hasPendingChanges: false, check: { name: 'diagnose', operands: ['v'] } });
+  expect(next).toMatchObject([{ command: 'malachi diagnose v', dataLoss: false }]);
+  expect(next[0]?.reason).not.toContain('--apply');
+});
+
 function advise(facts: Partial<RunFacts>) {
   return adviseAfterRun({
     plan: planOf(),
@@ -92,6 +98,7 @@ function advise(facts: Partial<RunFacts>) {
     hasPendingChanges: true,
     apply: APPLY,
     replan: { name: 'diagnose' },
+    check: null,
     ...facts,
   });
 }
