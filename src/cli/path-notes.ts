@@ -1,4 +1,4 @@
-/* What the commands that take paths say about their local operands before they read them. */
+/* Checks the local operands of the commands that take paths instead of nodes. */
 import { surveyPaths } from '../engine/copies/find-log-roots.js';
 import { InvalidInputError } from '../errors.js';
 import { descentNote, ignoredNotes } from '../policy/naming/layout-notes.js';

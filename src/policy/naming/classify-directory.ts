@@ -68,7 +68,11 @@ function ownKind(directory: Listing): Exclude<DirectoryKind, 'parent'> {
   return live === 'here' ? 'copy' : 'other';
 }
 
-/** Whether a directory's own files and segments are live, or were saved from the log directories below it. */
+/**
+ * Whether a directory's own files and segments are live, or were saved from the log directories below it.
+ * Both readings can have the same shape: `v/s0` beside `v/n1/s0` and `v/n1/s1` is a saved segment, but
+ * `n1/s0` and `n1/s1` beside `n1/keep/s0` is a log directory with a backup. The strongest evidence comes first.
+ */
 function findLiveData(directory: Listing): 'here' | 'below' | 'either' {
   const below = subdirectories(directory).filter(
     (one) => hasSegments(one) || hasSegments(one.child(LOG_DIRECTORY)) || hasRaftState(one),
@@ -79,17 +83,19 @@ function findLiveData(directory: Listing): 'here' | 'below' | 'either' {
   const nodes = new Set(below.flatMap(raftNodes)).size;
   const log = directory.child(LOG_DIRECTORY);
   const isMarked = hasMarker(directory);
+  // No log directory contains its own volume's log/ and ra/, or the volumes of several nodes.
   if ((log.isListed && hasRaftState(directory)) || nodes > 1) return 'below';
   if (!isMarked && (hasSegments(log) || hasMarker(log))) return 'below';
   if (below.length === 0) return 'here';
 
   const own = segmentNames(directory);
   const isOneBackup = below.length === 1 && likely.length + nodes === 0;
+  // Loose files never hide the only log directory. A marker can belong to an empty one.
   if (own.length === 0) return isMarked && isOneBackup ? 'here' : 'below';
   // A node's directory has a format marker or Raft state. A few saved segments have neither.
-  const isNodes = (one: Listing) =>
+  const isWrittenByNode = (one: Listing) =>
     hasRaftState(one) || hasMarker(one) || hasMarker(one.child(LOG_DIRECTORY));
-  if (!isMarked && likely.some(isNodes)) return 'below';
+  if (!isMarked && likely.some(isWrittenByNode)) return 'below';
   // Saved segments are some of those below. A live log directory has all those of its backup, or newer ones.
   const all = new Set(roots.flatMap(segmentNames));
   const isSaved = own.length < all.size && own.every((name) => all.has(name));

@@ -1,4 +1,4 @@
-/* Tells the operator which directories a command reads, and which it passes over. */
+/* Reports which directories a command reads, and which it passes over. */
 import { basename, dirname } from 'node:path';
 import { sentenceList } from '../../basics/counting.js';
 import { isNamedLikeBackup } from './classify-directory.js';
