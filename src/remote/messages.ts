@@ -41,6 +41,7 @@ const deletedSegment = v.object({
   name: v.string(),
   startOffset: u64,
   replicaSet: names,
+  endOffset: v.exactOptional(u64),
   byteSize: v.nullable(u64),
   index: size,
 });

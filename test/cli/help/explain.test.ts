@@ -95,7 +95,7 @@ test('explains how to start nodes whose Raft state was not checked', () => {
   const text = malachi(['explain', 'start']).stdout.replace(/\s+/g, ' ');
   expect(text).toContain('start all nodes together');
   expect(text).toMatch(/SWEEP=report .* wait until they are ready.*_ORPHANED_LOG_DIR=true/);
-  expect(text).toMatch(/start none.* without --metadata.* must be named log/);
+  expect(text).toMatch(/start none.* --salvage-raft.* keep --metadata.* must be named log/);
 });
 
 test('exits 2 for an unknown term and suggests a close match', () => {

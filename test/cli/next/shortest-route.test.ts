@@ -32,9 +32,8 @@ test('verifies a plan that is already applied, although its options no longer wo
   const { run } = realVolumes('single-hostname-changed');
   run('diagnose v --plan-out plan.json --rename-node malachi@n1=malachi@3f9c2a7b1d04');
   expect(run('apply plan.json v --apply').status).toBe(0);
-  expect(commandsOf(run('apply plan.json v --json'))).toEqual([
-    'malachi apply plan.json v --apply',
-  ]);
+  expect(commandsOf(run('apply plan.json v --json'))).toEqual(['malachi diagnose v']);
+  expect(run('diagnose v').status).toBe(0);
   expect(run('apply plan.json v --apply').status).toBe(0);
 });
 
