@@ -1,4 +1,4 @@
-import { basename, extname } from 'node:path';
+import { basename, extname, resolve } from 'node:path';
 import { Argument } from 'commander';
 import { InvalidInputError } from '../../errors.js';
 import { completeResult } from '../print-result.js';
@@ -17,6 +17,7 @@ import { hostQuarantines, namesNodes } from '../quarantine/host-quarantines.js';
 import { startRun } from '../quarantine/start-run.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
 import type { Preview } from '../../engine/commit/preview.js';
+import { remoteTargetOf } from '../../operations/cluster/remote-target.js';
 
 const OPTIONS = {
   runs: listOption(
@@ -119,13 +120,15 @@ async function runRestore(context: Context, options: Options): Promise<void> {
     const quarantines = await hostQuarantines(context, { ...options, cluster }, entries);
     return quarantines.restore({ runs, assumeUnused, ignoreFormat, record, apply }, preview);
   };
+  const targets = isCluster ? (context.call.operands ?? []) : [];
+  const targetPaths = targets.map((text) => remoteTargetOf(disk, text)?.path ?? resolve(text));
   const result = await confirmAndRun(context, options, {
     run: async (apply, preview) =>
       completeResult(await restore(apply, preview), (restored, view) =>
         renderRestoration(
           restored,
           view,
-          apply ? diagnosisAfterRestore(disk, context.call, restored.results, isCluster) : null,
+          apply ? diagnosisAfterRestore(disk, context.call, restored.results, targetPaths) : null,
         ),
       ),
     changes: ({ results }) => results.filter(({ files }) => files.length > 0).length,

@@ -15,23 +15,22 @@ import {
   type GivenOption,
   hasOption,
 } from '../../policy/common/command-call.js';
-import { remoteTargetOf } from '../cluster/remote-target.js';
 
 const INPUTS = ['--node', '--metadata', '--ignore-format', '--sudo', '--remote-program'];
 
 /**
- * @param takesTargets the operands of `call` may be volumes. Otherwise they are quarantines or entries.
+ * @param targetPaths if the operands of `call` may be volumes, the path of each on its host. Empty if they are quarantines or entries.
  * @returns `null` if the volumes are unknown.
  */
 export function diagnosisAfterRestore(
   disk: Disk,
   call: CommandCall,
   results: readonly Restoration[],
-  takesTargets: boolean,
+  targetPaths: readonly string[],
 ): CommandCall | null {
   const restored = results.filter(({ files }) => files.length > 0);
-  const operands = takesTargets ? (call.operands ?? []) : [];
-  if (operands.some((operand) => isQuarantine(disk, operand, restored))) return null;
+  const operands = targetPaths.length > 0 ? (call.operands ?? []) : [];
+  if (targetPaths.some((path) => isQuarantine(path, restored))) return null;
   const hasNodes = operands.length > 0 || hasOption(call, '--node');
   const recorded = recordedInputs(disk, restored).filter(({ flag }) =>
     flag === '--node' ? !hasNodes : !hasOption(call, flag),
@@ -42,8 +41,8 @@ export function diagnosisAfterRestore(
 }
 
 /** A quarantine contains backups, but not their copies. */
-function isQuarantine(disk: Disk, operand: string, restored: readonly Restoration[]): boolean {
-  const path = join(remoteTargetOf(disk, operand)?.path ?? resolve(operand), '/');
+function isQuarantine(targetPath: string, restored: readonly Restoration[]): boolean {
+  const path = join(targetPath, '/');
   return restored.some(({ entry, directory }) => entry.includes(path) && !directory.includes(path));
 }
 

@@ -69,13 +69,18 @@ test('no output of a salvage, and no plan, has a password hash', () => {
 });
 
 test('offers a salvage if a current metadata file lacks a segment', () => {
-  const { cwd, page } = realVolumes('hot-backup-unlisted');
+  const { cwd, page, run, find } = realVolumes('hot-backup-unlisted');
   const expected = readFileSync(fixturePath('golden-raft/hot-backup-unlisted/expected.json'));
   const { topics } = JSON.parse(expected.toString()) as { topics: unknown };
   writeFileSync(join(cwd, 'metadata.json'), JSON.stringify(topics));
   const text = page('v --metadata metadata.json');
-  expect(text).toMatch(/does not list bills-r1-s3.* v --plan-out plan.json --salvage-raft $/);
+  const salvage = 'diagnose v --metadata metadata.json --plan-out plan.json --salvage-raft';
+  expect(text).toMatch(new RegExp(`does not list bills-r1-s3.* ${salvage} $`));
   expect(text).not.toContain('Refresh the metadata');
+  run(salvage);
+  expect(run('apply plan.json v --apply').status).toBe(0);
+  expect(page()).toMatch(/^Healthy/);
+  expect(find(/n1\/log\/bills-r1-s3\/.*\.log$/)).toContain('bills-r1-s3');
 });
 
 test('the offer in the steps of a plan keeps its path and choices', () => {
