@@ -147,3 +147,16 @@ test.each([
     expect(offer.reason).toMatch(text);
   },
 );
+
+test('undoes a Raft plan before planning again without an unreadable source', () => {
+  const options = ['--confirm-volume', '--copies', '--metadata', '--apply'].map((flag) => ({
+    flag,
+  }));
+  const apply = { name: 'apply', operands: ['p'], options };
+  const commandFor = (plan: RunFacts['plan']) =>
+    advise({ codes: ['ESOURCE'], apply, plan })[0]?.command;
+  expect(commandFor(planOf())).toBe('malachi diagnose');
+  expect(commandFor({ ...planOf(), raftGroups: [] })).toBe(
+    'malachi restore p --apply && malachi diagnose',
+  );
+});

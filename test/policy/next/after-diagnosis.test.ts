@@ -475,3 +475,43 @@ test.each([
   const { next } = advise([CHECK, step], given({ flag: '--metadata', value: 'm' }));
   expect(next).toEqual([{ command: PLAN, dataLoss: false, reason }]);
 });
+
+const FETCH_ALL: Draft = { ...REFRESH, action: 'fetch_metadata' };
+const WITH_FILE = `${PLAN} --metadata FILE`;
+const PREFER = { ...FILL, options: [{ flag: '--prefer', value: 's=n1' }] };
+const PLANNED = { planned: [apply(false)] };
+
+test.each<[string, Draft[], Partial<NextFacts>, Record<string, string>]>([
+  ['a plan without metadata', [FETCH_ALL], PLANNED, { metadata: WITH_FILE }],
+  ['such a plan among other steps', [START, FETCH_ALL], PLANNED, { metadata: WITH_FILE }],
+  [
+    'an unusable snapshot',
+    [FETCH_ALL],
+    { ...PLANNED, ...given({ flag: '--metadata', value: 'm' }) },
+    { metadata: WITH_FILE },
+  ],
+  [
+    'a decision without metadata',
+    [FETCH_ALL],
+    { ...PLANNED, decisions: [PREFER] },
+    { metadata: WITH_FILE },
+  ],
+  ['no plan', [FETCH_ALL, CREATE], {}, {}],
+  ['a fetch for some segments', [{ ...FETCH_ALL, segments: ['s'] }], PLANNED, {}],
+  ['a fetch without a command', [{ action: 'fetch_metadata' }], PLANNED, {}],
+  ['a refresh', [REFRESH], PLANNED, {}],
+  ['a loss', [START], { decisions: [PREFER, FILL] }, { donor: `${PLAN} --donor BACKUP` }],
+  [
+    'a loss and a conflict',
+    [START],
+    { decisions: [{ ...FILL, options: [...PREFER.options, ...FILL.options] }] },
+    { donor: `${PLAN} --donor BACKUP` },
+  ],
+  ['a conflict', [START], { decisions: [PREFER] }, {}],
+  ['placeholders that lose nothing', [START], { decisions: [{ ...FILL, dataLoss: false }] }, {}],
+  ['a loss while a node is missing', [ADD_N2], { decisions: [FILL] }, {}],
+])('the commands with a placeholder after %s', (_, drafts, facts, expected) => {
+  const { metadata, donor } = advise(drafts, facts).templates ?? {};
+  const lineOf = (call: CommandCall | undefined) => call && commandArgv(call).join(' ');
+  expect({ metadata: lineOf(metadata), donor: lineOf(donor) }).toEqual(expected);
+});
