@@ -1,9 +1,18 @@
 // Replays the command lines in `fixtures/released/COMMIT/lines.txt`. Each group of lines starts
 // from a fresh copy of the fixtures.
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { root } from '../source.mjs';
 
 /**
@@ -75,7 +84,10 @@ function prepare([what, path, ...words], place, run) {
 
 export function unpack(archive, directory) {
   mkdirSync(directory, { recursive: true });
-  execFileSync('tar', ['-xzf', archive, '--no-same-owner'], { cwd: directory });
+  const decompress = archive.endsWith('.br') ? brotliDecompressSync : gunzipSync;
+  const input = decompress(readFileSync(archive));
+  // Without --ignore-zeros, tar may close the pipe before it has read the archive's padding.
+  execFileSync('tar', ['-xf', '-', '--ignore-zeros', '--no-same-owner'], { cwd: directory, input });
 }
 
 /** Lists each JSON path with its value types, such as `files[].records: number`. */

@@ -37,6 +37,10 @@ async function recordDocuments() {
   await save('inventory.json', 'inventory', ...nodes);
   await save('records.json', 'inventory', '--records', ...nodes);
   await save('plan.json', 'plan-overrun', '--json', ...metadata, ...nodes);
+  // The open copy of the active segment becomes the primary's, so both followers are fenced.
+  cpSync(join(cwd, 'n1'), join(cwd, 'fenced'), { recursive: true });
+  const blocked = ['n1=n2', 'n2=n1', 'n3=fenced'].flatMap((node) => ['--node', `malachi@${node}`]);
+  await save('blocked-plan.json', 'plan-overrun', '--json', ...metadata, ...blocked);
   await run('scrub', '--node', 'malachi@n2=n2', ...metadata, '--state', 'state');
   cpSync(join(cwd, 'state'), documentPath('scrub.state'));
 }

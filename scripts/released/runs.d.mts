@@ -7,6 +7,7 @@ export interface Run {
 type RunName =
   | 'byte-ranges'
   | 'fenced-followers'
+  | 'old-copy'
   | 'raft-rebuild'
   | 'raft-salvage'
   | 'raft-rename'

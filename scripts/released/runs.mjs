@@ -1,5 +1,13 @@
 // The writing runs whose stored state is recorded in `fixtures/released/COMMIT/runs`.
-import { cpSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../source.mjs';
 import { unpack } from './lines.mjs';
@@ -64,6 +72,20 @@ export const RUNS = {
     isHalfApplied: (paths, sizeOf) =>
       count(paths, /^n1\/orders-r0-s7\/SEALED$/) === 0 &&
       sizeOf('n1/orders-r0-s7') === sizeOf('n2/orders-r0-s7'),
+  },
+  // The plan removes an expired copy that has the name of a live segment.
+  'old-copy': {
+    prepare(cwd) {
+      unpack(fixture('golden-ordinary/reused-and-fenced/adopted-leftover.tar.br'), cwd);
+      for (const node of NODES) renameSync(join(cwd, 'v', node), join(cwd, node));
+    },
+    plan: ['diagnose', ...NODES, '--plan-out', 'plan.json'],
+    apply: ['apply', 'plan.json', ...NODES],
+    undo: ['restore', 'plan.json', ...NODES],
+    // The copy has lost its log file, but still has its intent marker.
+    isHalfApplied: (paths) =>
+      count(paths, /^n3\/log\/rolled-r0-s0\/REPAIRING$/) > 0 &&
+      count(paths, /^n3\/log\/rolled-r0-s0\/\d+\.log$/) === 0,
   },
   'raft-rebuild': {
     prepare: (cwd) => unpack(fixture('golden-raft/raft-wal-corrupt/volumes.tar.gz'), cwd),

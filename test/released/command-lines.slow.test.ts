@@ -37,6 +37,7 @@ const COMMITS = [
   '2dad2622',
   '4bbea59b',
   'd0677d24',
+  'ac6370ce',
 ];
 
 test.each(COMMITS)('supports every command and flag of %s', (commit) => {

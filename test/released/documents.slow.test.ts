@@ -18,6 +18,7 @@ const SIZES = [
   '2dad2622',
   '4bbea59b',
   'd0677d24',
+  'ac6370ce',
 ];
 const RECORDS = [
   '964bf3d',
@@ -29,6 +30,7 @@ const RECORDS = [
   '2dad2622',
   '4bbea59b',
   'd0677d24',
+  'ac6370ce',
 ];
 const STATES = [
   ['f1a6d56', '2026-12-19T00:34'],
@@ -40,6 +42,7 @@ const STATES = [
   ['2dad2622', '2026-12-29T05'],
   ['4bbea59b', '2026-12-29T18'],
   ['d0677d24', '2026-12-31T01'],
+  ['ac6370ce', '2026-12-31T08'],
 ];
 
 const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
@@ -78,6 +81,17 @@ test.each(SIZES)('applies a plan saved by %s', (commit) => {
   ]);
 });
 
+test('applies a batch with fenced followers, saved by ac6370ce', () => {
+  const cwd = prepareCluster();
+  const batch = 'ac6370ce-blocked-plan.json';
+  expect(JSON.parse(readFileSync(join(cwd, batch), 'utf8'))).toHaveProperty('fenced_followers');
+  const exchanged = ['--node', 'malachi@n1=n2', '--node', 'malachi@n2=n1'];
+  expect(runJson(cwd, 'settle', '--plan', batch, ...exchanged, '--apply', '--yes')).toMatchObject({
+    results: [{ segment: 'orders-r0-s3', outcome: 'fenced' }],
+    errors: [],
+  });
+});
+
 test.each(RECORDS)('compares a record inventory of %s like the log directories', (commit) => {
   const cwd = prepareCluster();
   const verdicts = (...given: string[]) =>
@@ -112,6 +126,7 @@ const SINCE_METADATA = [
   '2dad2622',
   '4bbea59b',
   'd0677d24',
+  'ac6370ce',
 ];
 
 test.each(SINCE_METADATA)('reads a metadata file saved by %s', (commit) => {

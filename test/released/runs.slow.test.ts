@@ -29,6 +29,7 @@ const RECORDED = [
   ['raft-salvage', '2dad2622'],
   ['raft-salvage', '4bbea59b'],
   ['fenced-followers', 'd0677d24'],
+  ['old-copy', 'ac6370ce'],
 ] as const;
 
 const LOCK = 'malachi-toolkit.lock.1';
@@ -56,7 +57,7 @@ describe.each(RECORDED)('a %s run of %s', (name, commit) => {
   function stored(state: State): string {
     const cwd = unpackRun(commit, name, state);
     // The lock of another host is never taken over.
-    for (const logDir of ['n1/log', 'n1', 'n2', 'n3'])
+    for (const logDir of ['n1/log', 'n2/log', 'n3/log', 'n1', 'n2', 'n3'])
       rmSync(join(cwd, logDir, LOCK), { force: true });
     return cwd;
   }
