@@ -1,8 +1,9 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { isStorageError, orNull, unlessMissing } from '../errors.js';
-import { isShardName, RAFT_DIRECTORY_NAMES } from '../format/layout/names.js';
+import { isShardName } from '../format/layout/names.js';
 import type { Disk, FileStat, OpenFileCheck } from './disk.js';
 import type { WatchedFiles } from './watched-files.js';
+import { RAFT_DIRECTORY_NAMES } from '../format/layout/volume-names.js';
 
 /*
  * An idle node can have every file of its log directory closed, but it always has its Raft

@@ -330,7 +330,7 @@ const foundVolume: v.GenericSchema<unknown, FoundVolume> = v.object({
   directoryNames: v.pipe(v.array(nodeName), v.maxLength(4)),
   hostname: nodeName,
   ...v.entriesFromList(
-    ['otherRoots', 'otherRaft', 'ignored'],
+    ['directories', 'otherRoots', 'otherRaft', 'ignored'],
     v.exactOptional(v.array(v.string())),
   ),
   obstacle: v.nullable(v.string()),

@@ -4,17 +4,24 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { isNodeName } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, hasCode, isStorageError, orNull, unlessMissing } from '../../errors.js';
-import { LOG_DIRECTORY, RAFT_DIRECTORY_NAMES } from '../../format/layout/names.js';
 import type { FoundVolume } from '../../policy/naming/name-volumes.js';
 import { requireNoArchive } from '../archive/archive-kind.js';
-import { findVolumes, hasLogName, namesIn, kindAt } from '../copies/find-volumes.js';
+import {
+  findVolumes,
+  hasLogName,
+  namesIn,
+  kindAt,
+  logRootOn,
+  raftParentsOf,
+} from '../copies/find-volumes.js';
 import { interruptedPlanOn, raftEntriesAt, readPlanMarker } from '../copies/plan-traces.js';
 import { readNode } from '../raft/node-directory.js';
 import { reportRaftNode } from '../raft/node-report.js';
 import { describeMembers, marksIn } from '../raft/sibling-directories.js';
-import { nodeOfVolume, raftDirectoriesOn } from './volumes.js';
+import { nodeBeside, nodeDirectoriesBeside } from './volumes.js';
 import { BEFORE_RESTORE } from '../../policy/naming/classify-directory.js';
 import { NO_VOLUME, otherRaftDirectories } from '../../policy/naming/layout.js';
+import { isLogDirectoryName, VOLUME_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 
 /** @throws InvalidInputError if the target is not a directory, or a node's directory is in doubt. */
 export function describeTarget(disk: Disk, target: string): FoundVolume[] {
@@ -31,7 +38,7 @@ export function describeTarget(disk: Disk, target: string): FoundVolume[] {
     );
     // Log directories side by side cannot all belong to the node whose Raft state is beside them.
     const { planned, ...interrupted } = interruptionAt(disk, root);
-    const owner = planned ?? (isNested && isBare ? null : nodeOfVolume(disk, join(root, '..')));
+    const owner = planned ?? (isNested && isBare ? null : nodeBeside(disk, root));
     const isBlank = !hasLog && owner === null;
     return {
       path,
@@ -39,22 +46,28 @@ export function describeTarget(disk: Disk, target: string): FoundVolume[] {
       owner,
       ...interrupted,
       marks: hasLogName(root)
-        ? RAFT_DIRECTORY_NAMES.flatMap((name) => marksIn(disk, join(root, '..', name)))
+        ? raftParentsOf(disk, root).flatMap((parent) => marksIn(disk, parent))
         : [],
       isNested,
       isBlank,
       isDenied: isBlank && [path, root].some((one) => isDenied(disk, one)),
       directoryNames: [...new Set(names)].filter(
-        (name) => name !== LOG_DIRECTORY && isNodeName(name),
+        (name) => !isLogDirectoryName(name) && isNodeName(name),
       ),
       hostname: hostname(),
       hasLog,
+      directories: hasLogName(root) ? volumeDirectoriesBeside(disk, root) : [],
       otherRoots: volume.otherRoots.map((one) => one.path),
       otherRaft: otherRaftDirectories(volume).map((one) => one.path),
       ignored: at === 0 ? ignored : [],
       obstacle: hasLog ? null : obstacleOf(disk, root, owner, isNested),
     };
   });
+}
+
+function volumeDirectoriesBeside(disk: Disk, root: string): string[] {
+  const exists = (path: string) => orNull(() => disk.lstat(path), isStorageError) !== null;
+  return VOLUME_DIRECTORY_NAMES.filter((name) => exists(join(root, '..', name)));
 }
 
 /** During a plan, the names in `ra/` do not identify the node. Its marker or its old directory does. */
@@ -107,7 +120,7 @@ function obstacleOf(
   const outer = enclosingVolume(disk, volume);
   if (outer !== null)
     return `${volume}: expected a volume, found a directory inside the volume ${outer}. Name that volume instead`;
-  const own = [LOG_DIRECTORY, BEFORE_RESTORE, ...RAFT_DIRECTORY_NAMES];
+  const own = [BEFORE_RESTORE, ...VOLUME_DIRECTORY_NAMES];
   const entries = [...new Set([volume, root])].flatMap((directory) =>
     (namesIn(disk, directory) ?? [])
       .filter((name) => !NO_VOLUME.test(name) && (directory === root || !own.includes(name)))
@@ -129,15 +142,15 @@ function enclosingVolume(disk: Disk, path: string): string | null {
   const real = orNull(() => disk.realPath(path), isStorageError) ?? resolve(path);
   for (let child = real; child !== dirname(child); child = dirname(child)) {
     const parent = dirname(child);
-    if (nodeOfVolume(disk, parent) !== null || kindAt(disk, join(parent, LOG_DIRECTORY)) === 'log')
-      return parent;
+    const root = logRootOn(disk, parent);
+    if (nodeBeside(disk, root) !== null || kindAt(disk, root) === 'log') return parent;
   }
   return null;
 }
 
 /** The nodes that the Raft state beside a log directory knows. Takes a replay, because `config` misses membership changes. */
 export function knownNodes(disk: Disk, root: string): string[] {
-  const reports = raftDirectoriesOn(disk, join(root, '..')).map((directory) =>
+  const reports = nodeDirectoriesBeside(disk, root).map((directory) =>
     reportRaftNode(disk, readNode(disk, directory)),
   );
   const voters = reports.flatMap(({ state }) => state.members).flatMap((member) => member.voters);

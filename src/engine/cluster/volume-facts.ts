@@ -11,7 +11,6 @@ import {
   parseCopyFileName,
   parseSegmentName,
   rangeKey,
-  RAFT_DIRECTORY_NAMES,
 } from '../../format/layout/names.js';
 import {
   ROOT_USER,
@@ -24,6 +23,7 @@ import { holdsCopy } from '../copies/root-listing.js';
 import { ownRaftDirectories } from '../raft/raft-sources.js';
 import type { NodeRoot } from './nodes.js';
 import { readClusterIdentity } from './one-cluster.js';
+import { RAFT_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 
 /**
  * @param onHost set if the node's own host describes the volume. `elsewhere` lists the node's Raft directories, if the

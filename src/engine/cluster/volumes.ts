@@ -1,26 +1,26 @@
 /* Finds the node that a volume's Raft directory names. */
-import { basename, join } from 'node:path';
+import { basename } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { nodeDirectoriesIn } from '../raft/sibling-directories.js';
 import type { NodeRoot } from './nodes.js';
-import { findVolumes, hasLogName } from '../copies/find-volumes.js';
+import { findVolumes, hasLogName, raftParentsOf } from '../copies/find-volumes.js';
 import { InvalidInputError } from '../../errors.js';
-import { RAFT_DIRECTORY_NAMES } from '../../format/layout/names.js';
 import { isUsed } from '../../policy/naming/layout.js';
 
-export function raftDirectoriesOn(disk: Disk, volume: string): string[] {
-  return RAFT_DIRECTORY_NAMES.flatMap((name) => nodeDirectoriesIn(disk, join(volume, name)).nodes);
+/** Unlike `raftDirectoriesBeside`, includes empty and unreadable directories, which still name their node. */
+export function nodeDirectoriesBeside(disk: Disk, root: string): string[] {
+  return raftParentsOf(disk, root).flatMap((parent) => nodeDirectoriesIn(disk, parent).nodes);
 }
 
-/** The node that a volume belongs to; `null` unless its Raft directory names exactly one. */
-export function nodeOfVolume(disk: Disk, volume: string): string | null {
-  const [path, ...others] = raftDirectoriesOn(disk, volume);
+/** The node that the Raft directory beside a path names; `null` unless it names exactly one. */
+export function nodeBeside(disk: Disk, root: string): string | null {
+  const [path, ...others] = nodeDirectoriesBeside(disk, root);
   return path !== undefined && others.length === 0 ? basename(path) : null;
 }
 
-/** The node that the Raft directory beside a log directory names; `null` if that is unknown. */
+/** Like `nodeBeside`, but only for the log directory of a volume. */
 export function ownerOfRoot(disk: Disk, root: string): string | null {
-  return hasLogName(root) ? nodeOfVolume(disk, join(root, '..')) : null;
+  return hasLogName(root) ? nodeBeside(disk, root) : null;
 }
 
 /** Any other name is a label that the operator chose, because every Erlang node name has an `@`. */

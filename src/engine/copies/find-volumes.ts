@@ -2,13 +2,18 @@
 import { basename, join, resolve } from 'node:path';
 import type { DirectoryEntry, Disk } from '../../disk/disk.js';
 import { isStorageError, orNull } from '../../errors.js';
-import { LOG_DIRECTORY } from '../../format/layout/names.js';
 import {
   classifyDirectory,
+  logIn,
   type DirectoryKind,
   type Listing,
 } from '../../policy/naming/classify-directory.js';
 import { layoutOf, type Layout } from '../../policy/naming/layout.js';
+import {
+  isLogDirectoryName,
+  pairedRaftName,
+  RAFT_DIRECTORY_NAMES,
+} from '../../format/layout/volume-names.js';
 
 /**
  * Reads each directory on first use, and only once. An unreadable directory counts as empty here:
@@ -67,7 +72,26 @@ export function findVolumes(disk: Disk, path: string): Layout {
 
 /** Whether a log directory is named like the one on a volume. */
 export function hasLogName(root: string): boolean {
-  return basename(resolve(root)) === LOG_DIRECTORY;
+  return isLogDirectoryName(basename(resolve(root)));
+}
+
+/** The log directory of a volume. It does not have to exist. */
+export function logRootOn(disk: Disk, volume: string): string {
+  return logIn(listingOf(disk, volume)).path;
+}
+
+/**
+ * The paths beside a log directory that can be its Raft directory, with that of its own pair first. If that
+ * one is in use, it is the only one: the other pair's state describes the other pair's segments.
+ */
+export function raftParentsOf(disk: Disk, root: string): string[] {
+  const all = RAFT_DIRECTORY_NAMES.map((name) => join(root, '..', name));
+  const ownName = pairedRaftName(basename(resolve(root)));
+  if (ownName === undefined) return all;
+  const own = join(root, '..', ownName);
+  // While a plan swaps a node's directory, only the old and the new one exist.
+  const isInUse = namesIn(disk, own)?.some((name) => /@|^\.malachi-(new|old)-/.test(name));
+  return isInUse ? [own] : [own, ...all.filter((path) => path !== own)];
 }
 
 /** The names in a directory; `null` if it cannot be listed. */

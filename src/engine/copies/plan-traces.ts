@@ -10,7 +10,7 @@ import { oneOf } from '../runtime/json-fields.js';
 import type { Problem } from '../runtime/problem.js';
 import { schemaOf } from '../../basics/json-output.js';
 import { heldLocks } from './held-locks.js';
-import { RAFT_DIRECTORY_NAMES } from '../../format/layout/names.js';
+import { RAFT_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 
 /** In the log directory, where a node ignores it. */
 export const PLAN_MARKER = '.malachi-plan';

@@ -3,7 +3,7 @@ import type { Disk } from '../../disk/disk.js';
 import { pathExists, realDirectory } from '../../disk/durable.js';
 import { InvalidInputError, RefusedError, StorageError, hasCode, orNull } from '../../errors.js';
 import { enclosingLogRoot } from '../copies/log-root.js';
-import { RAFT_DIRECTORY_NAMES } from '../../format/layout/names.js';
+import { RAFT_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 
 /** What to do about a quarantine that cannot be used. */
 export const QUARANTINE_ADVICE = 'choose another location with --quarantine DIR';

@@ -6,7 +6,7 @@ import { isStorageError, orNull, unlessMissing } from '../../errors.js';
 import type { NodeRoot } from '../cluster/nodes.js';
 import type { Problem } from '../runtime/problem.js';
 import { raftNodeDirectories, type RaftMetadata } from './read-raft.js';
-import { RAFT_DIRECTORY_NAMES } from '../../format/layout/names.js';
+import { raftParentsOf } from '../copies/find-volumes.js';
 
 /** Whether a path is a Raft directory, or the directory of one node in it. */
 export function isRaftDirectory(disk: Disk, path: string): boolean {
@@ -21,7 +21,7 @@ function nodeDirectoriesAt(disk: Disk, path: string): string[] {
 
 /** Finds the Raft directories of any node beside a log directory. */
 export function raftDirectoriesBeside(disk: Disk, root: string): string[] {
-  return RAFT_DIRECTORY_NAMES.flatMap((name) => nodeDirectoriesAt(disk, join(root, '..', name)));
+  return raftParentsOf(disk, root).flatMap((parent) => nodeDirectoriesAt(disk, parent));
 }
 
 /** Finds `ra/<node>` beside each node's log directory. */
@@ -49,12 +49,12 @@ export function withRaftDirectories(
 
 /** Finds the directories that a node would boot from, including one that cannot be listed. */
 export function ownRaftDirectories(disk: Disk, entry: NodeRoot): string[] {
-  const denied = RAFT_DIRECTORY_NAMES.map((name) =>
-    join(entry.root, '..', name, entry.node),
-  ).filter(
-    (path) =>
-      orNull(() => unlessMissing(() => disk.someNames(path, 1)) ?? [], isStorageError) === null,
-  );
+  const denied = raftParentsOf(disk, entry.root)
+    .map((parent) => join(parent, entry.node))
+    .filter(
+      (path) =>
+        orNull(() => unlessMissing(() => disk.someNames(path, 1)) ?? [], isStorageError) === null,
+    );
   return [...findRaftDirectories(disk, [entry]), ...denied];
 }
 

@@ -13,6 +13,7 @@ import { readNode } from './node-directory.js';
 import { replayGroups } from './replay-members.js';
 import { nodeDirectoriesIn } from './sibling-directories.js';
 import { larger } from '../../basics/bigints.js';
+import { RAFT_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 
 export type { RaftGroup, RaftMetadata, RaftState, RaftUncertainty } from './combine-members.js';
 
@@ -24,8 +25,12 @@ export function raftNodeDirectories(disk: Disk, path: string): string[] {
   const entries = unlessMissing(() => disk.readDirectory(path)) ?? [];
   const names = entries.map(({ name }) => name);
   if (names.some((name) => /\.(wal|dets)$/.test(name))) return [path];
-  if (names.includes('ra') && basename(path) !== 'ra')
-    return raftNodeDirectories(disk, join(path, 'ra'));
+  for (const name of RAFT_DIRECTORY_NAMES) {
+    // No node reads ra/ra, which is a directory that was copied into itself.
+    if (!names.includes(name) || name === basename(path)) continue;
+    const directories = raftNodeDirectories(disk, join(path, name));
+    if (directories.length > 0) return directories;
+  }
   return [...nodeDirectoriesIn(disk, path).nodes];
 }
 

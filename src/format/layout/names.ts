@@ -27,10 +27,6 @@ export const INTENT_MARKERS: ReadonlyMap<string, string> = new Map([
   [RECOVERING_MARKER, 'recover'],
   [REPAIRING_MARKER, 'repair'],
 ]);
-/** The name of the log directory on a volume. */
-export const LOG_DIRECTORY = 'log';
-/** The name of the Raft directory in the server's deployment templates, and its default name. */
-export const RAFT_DIRECTORY_NAMES = ['ra', 'malachi_ra'];
 export const FORMAT_MARKER = 'malachi.format';
 export const CLUSTER_MARKER = 'malachi.cluster';
 export const INCARNATION_MARKER = 'malachi.incarnation';

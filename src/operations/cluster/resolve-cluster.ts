@@ -29,6 +29,7 @@ import {
 } from '../../engine/copies/plan-traces.js';
 import { RefusedError } from '../../errors.js';
 import { layoutNotes, hasOnlyUnusedCopies } from '../../policy/naming/layout-notes.js';
+import { withPeerDirectory } from '../../policy/naming/peer-directories.js';
 
 export interface ClusterSpec {
   /** The nodes, hosts and metadata that the options and the cluster file name. */
@@ -66,7 +67,9 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
     .flatMap((target) =>
       describeTarget(disk, target).map((one) => ({ ...one, target, host: null })),
     );
-  const volumes: Volume[] = [...remote.volumes, ...local].map((one) => withPlannedOwner(one, plan));
+  const found: Volume[] = [...remote.volumes, ...local];
+  const peers = [...given.nodes, ...found.filter(({ hasLog }) => hasLog)];
+  const volumes = found.map((volume) => withPlannedOwner(withPeerDirectory(volume, peers), plan));
   layoutNotes(volumes).forEach(resolver.note);
   const search = usableSearch(disk, spec, volumes);
   const marked = volumes.find(({ planNodes }) => planNodes?.length);

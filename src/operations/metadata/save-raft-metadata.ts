@@ -15,10 +15,10 @@ import {
 } from '../../engine/raft/read-raft.js';
 import type { OnInterrupt } from '../../engine/runtime/interrupt.js';
 import { InvalidInputError } from '../../errors.js';
-import { LOG_DIRECTORY } from '../../format/layout/names.js';
 import { raftFindingsOf } from '../../policy/start/decide-start.js';
 import type { MetadataResult } from './save-metadata.js';
 import { writeMetadata } from './write-metadata.js';
+import { logRootOn } from '../../engine/copies/find-volumes.js';
 
 export interface RaftMetadataResult
   extends Omit<MetadataResult, 'url'>, Pick<RaftMetadata, 'groups' | 'uncertainties'> {
@@ -61,7 +61,7 @@ export async function saveRaftMetadata(
     ({ name }) => selection.length === 0 || selection.includes(name),
   );
   const interrupted = raft.nodes.flatMap(({ directory }) => {
-    const place = { root: join(directory, '../..', LOG_DIRECTORY), raftDirectories: [directory] };
+    const place = { root: logRootOn(disk, join(directory, '../..')), raftDirectories: [directory] };
     return interruptedPlanOn(disk, place) ?? [];
   });
   const takenAt = Date.now();

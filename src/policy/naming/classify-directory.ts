@@ -3,7 +3,7 @@
  *
  *   copy        orders-r0-s3/00000000000000000000.log
  *   log         log/orders-r0-s3/, log/shard_0/, log/malachi.format
- *   volume      n1/log/, n1/ra/malachi@n1/
+ *   volume      n1/log/ and n1/ra/malachi@n1/, or n1/malachi_log/ and n1/malachi_ra/malachi@n1/
  *   parent      v/n1/, v/n2/, each a volume or a log directory
  *   ambiguous   segment directories that may be live, beside a log directory that may be live too
  *
@@ -17,11 +17,15 @@ import {
   isForeignName,
   isSegmentName,
   isShardName,
-  LOG_DIRECTORY,
   mayHoldCopies,
   parseLogName,
-  RAFT_DIRECTORY_NAMES,
 } from '../../format/layout/names.js';
+import {
+  DIRECTORY_PAIRS,
+  isLogDirectoryName,
+  RAFT_DIRECTORY_NAMES,
+  TEMPLATE_PAIR,
+} from '../../format/layout/volume-names.js';
 
 /** A directory tree. It may be read on demand, so no rule visits the copies in a log directory. */
 export interface Listing {
@@ -47,10 +51,31 @@ export function classifyDirectory(directory: Listing): DirectoryKind {
 /** The directory itself or its `log/`, which need not exist; `null` if it cannot belong to one node. */
 export function logDirectoryOf(directory: Listing): Listing | null {
   const kind = ownKind(directory);
-  if (kind === 'volume') return directory.child(LOG_DIRECTORY);
+  if (kind === 'volume') return logIn(directory);
   // A format marker beside a log file is an empty log directory with a saved file, or the reverse.
   const isMarkedCopy = kind === 'copy' && hasMarker(directory) && !isSegmentName(directory.name);
   return kind === 'log' || kind === 'ambiguous' || isMarkedCopy ? directory : null;
+}
+
+/**
+ * The log directory of a volume, which need not exist. The first pair of directories that has data is the
+ * live one: `malachi_log/` beside `log/` is left from a start without configuration.
+ */
+export function logIn(volume: Listing): Listing {
+  const pairs = DIRECTORY_PAIRS.map(({ log, raft }) => ({
+    log: volume.child(log),
+    raft: volume.child(raft),
+  }));
+  const live =
+    pairs.find(
+      ({ log, raft }) => hasSegments(log) || hasMarker(log) || nodeNames(raft).length > 0,
+    ) ?? pairs.find(({ log, raft }) => hasEntry(volume, log.name) || raft.isListed);
+  const usual = volume.child(TEMPLATE_PAIR.log);
+  if (!live) return usual;
+  // The two directories are configured separately, so an empty log/ can belong to malachi_ra/.
+  const isMixed =
+    !hasEntry(volume, live.log.name) && hasEntry(volume, usual.name) && usual.entries.length === 0;
+  return isMixed ? usual : live.log;
 }
 
 function ownKind(directory: Listing): Exclude<DirectoryKind, 'parent'> {
@@ -59,8 +84,8 @@ function ownKind(directory: Listing): Exclude<DirectoryKind, 'parent'> {
   if (isSegmentName(name) && !(hasCopies && hasMarker(directory))) return 'copy';
   if (isForeignName(name) && directory.isListed && entries.length === 0) return 'copy';
   const hasFiles = hasLogFiles(directory);
-  const isLog = hasCopies || (hasMarker(directory) && (name === LOG_DIRECTORY || !hasFiles));
-  if (isLog && name === LOG_DIRECTORY && !hasRaftState(directory)) return 'log';
+  const isLog = hasCopies || (hasMarker(directory) && (isLogDirectoryName(name) || !hasFiles));
+  if (isLog && isLogDirectoryName(name) && !hasRaftState(directory)) return 'log';
   const live = isLog || hasFiles ? findLiveData(directory) : 'below';
   if (live === 'either') return 'ambiguous';
   if (live === 'here' && isLog) return 'log';
@@ -75,13 +100,13 @@ function ownKind(directory: Listing): Exclude<DirectoryKind, 'parent'> {
  */
 function findLiveData(directory: Listing): 'here' | 'below' | 'either' {
   const below = subdirectories(directory).filter(
-    (one) => hasSegments(one) || hasSegments(one.child(LOG_DIRECTORY)) || hasRaftState(one),
+    (one) => hasSegments(one) || hasSegments(logIn(one)) || hasRaftState(one),
   );
-  const volumes = below.filter((one) => !hasSegments(one) || hasSegments(one.child(LOG_DIRECTORY)));
-  const roots = below.map((one) => (volumes.includes(one) ? one.child(LOG_DIRECTORY) : one));
+  const volumes = below.filter((one) => !hasSegments(one) || hasSegments(logIn(one)));
+  const roots = below.map((one) => (volumes.includes(one) ? logIn(one) : one));
   const likely = below.filter((one) => !isNamedLikeBackup(one));
   const nodes = new Set(below.flatMap(raftNodes)).size;
-  const log = directory.child(LOG_DIRECTORY);
+  const log = logIn(directory);
   const isMarked = hasMarker(directory);
   // No log directory contains its own volume's log/ and ra/, or the volumes of several nodes.
   if ((log.isListed && hasRaftState(directory)) || nodes > 1) return 'below';
@@ -94,7 +119,7 @@ function findLiveData(directory: Listing): 'here' | 'below' | 'either' {
   if (own.length === 0) return isMarked && isOneBackup ? 'here' : 'below';
   // A node's directory has a format marker or Raft state. A few saved segments have neither.
   const isWrittenByNode = (one: Listing) =>
-    hasRaftState(one) || hasMarker(one) || hasMarker(one.child(LOG_DIRECTORY));
+    hasRaftState(one) || hasMarker(one) || hasMarker(logIn(one));
   if (!isMarked && likely.some(isWrittenByNode)) return 'below';
   // Saved segments are some of those below. A live log directory has all those of its backup, or newer ones.
   const all = new Set(roots.flatMap(segmentNames));
@@ -107,8 +132,8 @@ function findLiveData(directory: Listing): 'here' | 'below' | 'either' {
 
 /** Other programs have a `log/` too, and several log directories can share the `ra/` beside them. */
 function isVolume(directory: Listing): boolean {
-  const log = directory.child(LOG_DIRECTORY);
-  const raft = raftDirectories(directory).find(({ isListed }) => isListed);
+  const log = logIn(directory);
+  const raft = raftIn(directory);
   const others = () => subdirectories(directory).filter((one) => one !== log && one !== raft);
   // Without Raft state of its own, a log/ beside the volumes of several nodes was saved from one of them.
   if (!raft && new Set(others().flatMap(raftNodes)).size > 1) return false;
@@ -133,7 +158,7 @@ export function subdirectories(directory: Listing): Listing[] {
 
 /** A hint that chooses between two candidates for one node. `snap1` can also be a live volume. */
 export function isNamedLikeBackup({ name }: Pick<Listing, 'name'>): boolean {
-  return /^\.|^log[^a-z]|~$|bak|backup|cop(y|ies)|(^|[^a-z]|log|data)old|orig|prev|restore|sav|snap/i.test(
+  return /^\.|^(malachi_)?log[^a-z]|~$|bak|backup|cop(y|ies)|(^|[^a-z]|log|data)old|orig|prev|restore|sav|snap/i.test(
     name,
   );
 }
@@ -152,8 +177,13 @@ export function hasSegments({ entries }: Entries): boolean {
   return entries.some(isSegmentEntry);
 }
 
-export function hasMarker({ entries }: Entries): boolean {
-  return entries.some(({ name }) => name === FORMAT_MARKER);
+/** A dangling link counts too. */
+export function hasEntry({ entries }: Entries, name: string): boolean {
+  return entries.some((entry) => entry.name === name);
+}
+
+export function hasMarker(directory: Entries): boolean {
+  return hasEntry(directory, FORMAT_MARKER);
 }
 
 export function hasLogFiles({ entries }: Entries): boolean {
@@ -164,13 +194,20 @@ export function raftDirectories(volume: Listing): Listing[] {
   return RAFT_DIRECTORY_NAMES.map((name) => volume.child(name));
 }
 
+/** The first of a volume's Raft directories that has a node's state, or else the first that exists. */
+export function raftIn(volume: Listing): Listing | undefined {
+  const existing = raftDirectories(volume).filter(({ isListed }) => isListed);
+  return existing.find((raft) => nodeNames(raft).length > 0) ?? existing[0];
+}
+
 /** The nodes that have a directory in a Raft directory. */
 export function nodeNames({ entries }: Entries): string[] {
   return entries.flatMap(({ name, kind }) => (kind !== 'file' && name.includes('@') ? name : []));
 }
 
 export function raftNodes(volume: Listing): string[] {
-  return raftDirectories(volume).flatMap(nodeNames);
+  const raft = raftIn(volume);
+  return raft ? nodeNames(raft) : [];
 }
 
 export function hasRaftState(volume: Listing): boolean {

@@ -1,6 +1,6 @@
 /* Divides the directories below a target into the nodes' live data and everything that is passed over. */
 import { basename } from 'node:path';
-import { LOG_DIRECTORY, parseLogName } from '../../format/layout/names.js';
+import { parseLogName } from '../../format/layout/names.js';
 import {
   BEFORE_RESTORE,
   classifyDirectory,
@@ -9,6 +9,7 @@ import {
   hasSegments,
   isNamedLikeBackup,
   logDirectoryOf,
+  logIn,
   nodeNames,
   raftDirectories,
   raftNodes,
@@ -19,6 +20,7 @@ import {
 } from './classify-directory.js';
 import { namesakes } from './host-names.js';
 import { volumePathOf } from './other-volumes.js';
+import { isLogDirectoryName, VOLUME_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 
 export interface VolumePlace {
   /** The target itself or, in a parent of volumes, one of its subdirectories. */
@@ -49,7 +51,7 @@ const OWN_OUTPUT = /malachi-(quarantine|kept|pieces|report|staging|new|old)/;
 export function layoutOf(target: Listing): Layout {
   const kind = classifyDirectory(target);
   const volumes =
-    kind === 'parent' ? volumesIn(target) : [placeAt(target, target.name !== LOG_DIRECTORY)];
+    kind === 'parent' ? volumesIn(target) : [placeAt(target, !isLogDirectoryName(target.name))];
   if (kind === 'copy' || kind === 'other') return { kind, volumes, ignored: [] };
   const used = volumes.filter(isUsed);
   const ignored = used.flatMap(({ directory, root }) => [
@@ -71,8 +73,7 @@ export function isUsed({ directory, root, hasLog }: VolumePlace): boolean {
 }
 
 function placeAt(directory: Listing, isBlankVolume: boolean): VolumePlace {
-  const root =
-    logDirectoryOf(directory) ?? (isBlankVolume ? directory.child(LOG_DIRECTORY) : directory);
+  const root = logDirectoryOf(directory) ?? (isBlankVolume ? logIn(directory) : directory);
   const hasLog = logDirectoryOf(root) === root;
   const candidates = () => [...subdirectories(directory), root.child(root.name)];
   const otherRoots = hasLog ? [] : candidates().filter((one) => logDirectoryOf(one) === one);
@@ -115,9 +116,8 @@ function misplacement(directory: Listing, live: readonly Listing[], blanks: read
       : null;
   }
   const isPeer = live.some(({ name }) => isSameSeries(name, directory.name));
-  const inner =
-    isPeer && subdirectories(directory).find((one) => hasSegments(one.child(LOG_DIRECTORY)));
-  return inner && inner.name !== LOG_DIRECTORY
+  const inner = isPeer && subdirectories(directory).find((one) => hasSegments(logIn(one)));
+  return inner && !isLogDirectoryName(inner.name)
     ? `${directory.path}: expected a volume like those beside it, found one inside, in ${inner.path}. ${EMPTY_START}. Move the data up, or name each volume that the nodes will use`
     : null;
 }
@@ -144,7 +144,7 @@ function isNamedAfter({ name }: Pick<Listing, 'name'>, nodes: readonly string[])
 
 /** After `mv n3 n3.old; mkdir n3`, the node starts on the empty `n3`, whatever `n3.old` contains. */
 function wasMovedFrom(volume: Listing, blank: Listing, live: readonly Listing[]): boolean {
-  const isOwn = (name: string) => name === LOG_DIRECTORY || name === 'ra' || NO_VOLUME.test(name);
+  const isOwn = (name: string) => VOLUME_DIRECTORY_NAMES.includes(name) || NO_VOLUME.test(name);
   if (NO_VOLUME.test(blank.name)) return false;
   const peers = live.filter((one) => one !== volume);
   // `data` beside `data-1` and `data-2` is not the origin of either.
@@ -179,8 +179,7 @@ function savedIn(directory: Listing, live: readonly Listing[], withCopies: boole
 
 /** The copies, log directories and volumes in a directory, or in a folder in it. */
 function dataIn(directory: Listing, except: readonly Listing[] = []): Listing[] {
-  const hasData = (one: Listing) =>
-    hasSegments(one) || hasLogFiles(one) || hasSegments(one.child(LOG_DIRECTORY));
+  const hasData = (one: Listing) => hasSegments(one) || hasLogFiles(one) || hasSegments(logIn(one));
   return [...subdirectories(directory), directory.child(BEFORE_RESTORE)]
     .filter((one) => !except.includes(one) && !OWN_OUTPUT.test(one.name))
     .flatMap((one) => (hasData(one) ? one : subdirectories(one).filter(hasData)));

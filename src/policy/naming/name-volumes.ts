@@ -29,6 +29,8 @@ export interface FoundVolume {
   readonly hostname: string;
   /** `root` has copies or a format marker. */
   readonly hasLog?: boolean;
+  /** Those of `log`, `ra`, `malachi_log` and `malachi_ra` that the volume has. */
+  readonly directories?: readonly string[];
   /** If `root` has no copies, the other log directories on the volume. They may be backups. */
   readonly otherRoots?: readonly string[];
   /** If the node has no Raft state, the directories on the volume that have some. */

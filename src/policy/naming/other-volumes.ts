@@ -1,6 +1,7 @@
 /* Guesses where the volumes of the nodes that were not given are, so that a command can name them. */
 import { basename, dirname } from 'node:path';
 import { hostOf } from '../common/command-call.js';
+import { isLogDirectoryName } from '../../format/layout/volume-names.js';
 
 /** A node whose log directory is known. */
 export interface KnownVolume {
@@ -27,7 +28,7 @@ function directoryNames(node: string): string[] {
 
 /** The directory that has `log/` and `ra/`, or else the log directory itself. */
 export function volumePathOf(root: string): string {
-  return basename(root) === 'log' ? dirname(root) : root;
+  return isLogDirectoryName(basename(root)) ? dirname(root) : root;
 }
 
 /**

@@ -1,5 +1,6 @@
 /* Compares the volumes of a cluster. Each is described on its own host, so local and remote ones get the same findings. */
 import type { LogFacts } from './boot-checks.js';
+import { isLogDirectoryName } from '../../format/layout/volume-names.js';
 
 export interface Owner {
   readonly ownerId: number;
@@ -12,7 +13,7 @@ export interface Mode extends Owner {
 
 export interface VolumeFacts extends LogFacts {
   readonly root: string;
-  /** The log directory's own name. It is `log` on a volume. */
+  /** The log directory's own name. It is `log` or `malachi_log` on a volume. */
   readonly rootName: string;
   /** `absent`: the volume exists, but has no log directory. `blank`: it has no copy and no marker. */
   readonly log: 'used' | 'blank' | 'absent';
@@ -83,18 +84,22 @@ export function nodesWithoutRaftState(volumes: readonly NodeVolume[]): string[] 
     if (raft !== 'absent') return raft === 'empty';
     return volumes.some(
       (peer) =>
-        (peer.raft === 'present' && (isRemote || peer.rootName === rootName)) ||
+        (peer.raft === 'present' && (isRemote || isSameKind(peer.rootName, rootName))) ||
         (peer.hasIncarnation && !hasIncarnation),
     );
   };
   return volumes.filter(isLost).map(({ node }) => node);
 }
 
+function isSameKind(rootName: string, otherName: string): boolean {
+  return rootName === otherName || (isLogDirectoryName(rootName) && isLogDirectoryName(otherName));
+}
+
 /** Finds log directories that do not exist yet, and log and Raft directories with paths that their node cannot write. */
 export function volumeFixes(volumes: readonly NodeVolume[]): VolumeFix[] {
   const usualUser = volumes.find(({ logOwner }) => logOwner)?.logOwner ?? null;
   return volumes.flatMap(({ node, root, raftDirectory, ...volume }): VolumeFix[] => {
-    if (volume.rootName !== 'log' && !volume.isRemote) return [];
+    if (!isLogDirectoryName(volume.rootName) && !volume.isRemote) return [];
     // A replaced disk has no file that shows the node's user.
     const user = volume.user ?? (volume.raft === 'present' ? null : usualUser);
     const owner = user && `${user.ownerId}:${user.groupId}`;

@@ -11,6 +11,7 @@ import type { NodeVolume } from './assess-volumes.js';
 import { combineLogFacts } from './boot-checks.js';
 import { nodesIn, type StartDecision } from './decide-start.js';
 import { overlapsEveryMajority } from '../../basics/majority.js';
+import { isLogDirectoryName } from '../../format/layout/volume-names.js';
 
 /** Why a plain rebuild would be refused, or would not help. */
 export type SalvageReason =
@@ -119,7 +120,7 @@ function hasLostAllState({ start, volumes, hasMetadata }: OfferFacts): boolean {
   if (!combineLogFacts(volumes).hasSegments) return false;
   return (
     nodesIn(start, 'unchecked').length === 0 ||
-    (!hasMetadata && volumes.every(({ rootName }) => rootName === 'log'))
+    (!hasMetadata && volumes.every(({ rootName }) => isLogDirectoryName(rootName)))
   );
 }
 

@@ -14,7 +14,7 @@ import { readTree, treeDigest } from '../../engine/raft/raft-tree.js';
 import { encodeJson } from '../transport/frames.js';
 import { volumeOf, type Agent } from './agent.js';
 import { raftDirectoriesOf } from './inventory.js';
-import { RAFT_DIRECTORY_NAMES } from '../../format/layout/names.js';
+import { raftParentsOf } from '../../engine/copies/find-volumes.js';
 
 export interface RaftPlace {
   /** `ra/<node>`. Neither it nor its parent has to exist. */
@@ -27,7 +27,7 @@ export interface RaftPlace {
 /** @param newName a plan may already have moved the node's state to a directory of this name. */
 export function raftPlaceOf(agent: Agent, newName?: string): RaftPlace {
   const { disk, target } = agent;
-  const parents = RAFT_DIRECTORY_NAMES.map((name) => resolve(target.root, '..', name));
+  const parents = raftParentsOf(disk, target.root);
   const parent =
     target.raDir ?? parents.find((path) => pathExists(disk, path)) ?? String(parents[0]);
   const usual = basename(parent) === target.node ? parent : join(parent, target.node);
