@@ -53,7 +53,7 @@ export interface CommandSpec<Table extends OptionTable = OptionTable> extends Gu
 }
 
 const LOCAL_TARGET =
-  'a volume (with log/ and ra/), a log directory, or a directory with one of these per node';
+  'a volume (with log/ and ra/, or malachi_log/ and malachi_ra/), a log directory, or a directory with one of these per node';
 
 /** Omits the default of a repeatable option, which is always the empty list. */
 function describeOption(option: Option): string {

@@ -109,10 +109,10 @@ export function leftoversText(segments: readonly string[]): string {
 
 const MAX_IGNORED_FILES = 3;
 
-/** Reports the stray files that have no needed records. */
+/** Reports saved copies, and the stray files that have no needed records. */
 export function ignoredFilesRemarks(paths: readonly string[] = []): string[] {
   return paths.length > 0
-    ? [`Ignored files that no node reads: ${shortList(paths, MAX_IGNORED_FILES)}.`]
+    ? [`Found but not read as live data: ${shortList(paths, MAX_IGNORED_FILES)}.`]
     : [];
 }
 

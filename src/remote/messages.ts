@@ -327,6 +327,7 @@ const foundVolume: v.GenericSchema<unknown, FoundVolume> = v.object({
   marks: v.exactOptional(names),
   planNodes: v.exactOptional(v.array(nodeName)),
   interruption: v.exactOptional(v.string()),
+  innerVolume: v.exactOptional(v.string()),
   directoryNames: v.pipe(v.array(nodeName), v.maxLength(4)),
   hostname: nodeName,
   ...v.entriesFromList(
@@ -342,6 +343,7 @@ const volumeFacts: v.GenericSchema<unknown, VolumeFacts> = v.object({
   rootName: v.string(),
   log: v.picklist(['used', 'blank', 'absent']),
   otherLog: v.exactOptional(v.string()),
+  containsRaft: v.exactOptional(v.boolean()),
   raft: v.picklist(['present', 'empty', 'absent']),
   hasIncarnation: v.boolean(),
   hasShards: v.boolean(),

@@ -191,6 +191,6 @@ test('diagnose reports a log directory with another name on a host', () => {
   const { run, at } = volumes();
   renameSync(at('n3/log'), at('n3/data'));
   expect(run('diagnose', ...REMOTE).stderr).toMatch(
-    /n3:\S+ has no copies, and \S+data is not used/,
+    /n3:\S+ has no copies, and \S+data was not read/,
   );
 });

@@ -22,13 +22,15 @@ import { nodeBeside, nodeDirectoriesBeside } from './volumes.js';
 import { BEFORE_RESTORE } from '../../policy/naming/classify-directory.js';
 import { NO_VOLUME, otherRaftDirectories } from '../../policy/naming/layout.js';
 import { isLogDirectoryName, VOLUME_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
+import { isSegmentName } from '../../format/layout/names.js';
+import { logRootOfCopy } from '../copies/log-root.js';
 
 /** @throws InvalidInputError if the target is not a directory, or a node's directory is in doubt. */
 export function describeTarget(disk: Disk, target: string): FoundVolume[] {
   requireDirectory(disk, target);
   const { volumes, ignored } = findVolumes(disk, target);
   return volumes.map((volume, at) => {
-    const { hasLog, doubt } = volume;
+    const { hasLog, doubt, innerVolume } = volume;
     if (doubt !== null) throw new InvalidInputError(doubt);
     const [path, root] = [volume.directory.path, volume.root.path];
     const [isNested, isBare] = [path !== target, path === root];
@@ -60,6 +62,7 @@ export function describeTarget(disk: Disk, target: string): FoundVolume[] {
       otherRoots: volume.otherRoots.map((one) => one.path),
       otherRaft: otherRaftDirectories(volume).map((one) => one.path),
       ignored: at === 0 ? ignored : [],
+      ...(innerVolume !== null && { innerVolume }),
       obstacle: hasLog ? null : obstacleOf(disk, root, owner, isNested),
     };
   });
@@ -117,6 +120,7 @@ function obstacleOf(
     return `${root}: no such file or directory. It is a link to ${disk.readLink(root)}: mount that disk, or remove the link if the disk is lost`;
   if (owner !== null) return null;
   const volume = hasLogName(root) ? join(root, '..') : root;
+  if (isSegmentName(basename(resolve(volume)))) return segmentTargetText(volume);
   const outer = enclosingVolume(disk, volume);
   if (outer !== null)
     return `${volume}: expected a volume, found a directory inside the volume ${outer}. Name that volume instead`;
@@ -131,6 +135,11 @@ function obstacleOf(
   return foreign === undefined
     ? null
     : `${volume}: expected a Malachi volume or an empty disk, found other data, such as ${foreign}. Check the path. To use this directory anyway, name it with --node or in a cluster file`;
+}
+
+function segmentTargetText(copy: string): string {
+  const root = logRootOfCopy(isSegmentName(basename(copy)) ? copy : resolve(copy));
+  return `${copy}: expected a volume or a log directory, found one segment. Give ${root} as the target, and select the segment with --segment ${basename(resolve(copy))}`;
 }
 
 function isEmptyFile(disk: Disk, path: string): boolean {

@@ -47,9 +47,14 @@ export function volumeFacts(
     isUsed || !hasLogName(root)
       ? []
       : findVolumes(disk, join(root, '..')).volumes.flatMap((one) => one.otherRoots);
+  const containsRaft =
+    raftDirectory === null &&
+    !entry.raftDirectories?.length &&
+    RAFT_DIRECTORY_NAMES.some((name) => names.includes(name) && has(join(name, entry.node)));
   return {
     root,
     ...(other && { otherLog: other.path }),
+    ...(containsRaft && { containsRaft }),
     rootName: basename(resolve(root)),
     log: lacksLog(disk, root) ? 'absent' : isUsed ? 'used' : 'blank',
     raft: raftDirectory !== null ? 'present' : (elsewhere ?? hasParent) ? 'empty' : 'absent',

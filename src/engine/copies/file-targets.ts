@@ -32,7 +32,7 @@ import { readSettled } from './settled-marker.js';
 import { checkStrayFiles, strayFileProblems } from './stray-files.js';
 import { listingOf } from './find-volumes.js';
 import { findLogRoots, skippedVolume } from './find-log-roots.js';
-import { findLogFiles } from '../../policy/naming/layout.js';
+import { findLogFiles } from '../../policy/naming/other-data.js';
 
 /** A log file without sidecars and markers. */
 export const NO_SIDECARS = { sealed: false, indexed: false, manifested: false };
@@ -158,7 +158,7 @@ function* targetsBelow(
   const entries = disk.readDirectory(path);
   const absolute = resolve(path);
   const name = basename(absolute);
-  const { kind, roots, skipped, ignored } = findLogRoots(listingOf(disk, path, entries));
+  const { kind, roots, skipped, ignored, linked } = findLogRoots(listingOf(disk, path, entries));
   if (kind === 'copy') {
     if (!ignoreFormat) checkFormat(disk, logRootOfCopy(absolute));
     yield* targetsOf(disk, listCopyFiles(disk, path, entries), name, problems);
@@ -166,7 +166,7 @@ function* targetsBelow(
   }
   if (!ignoreFormat) checkFormat(disk, isShardName(name) ? dirname(absolute) : path);
   const problemsBefore = problems.length;
-  const elsewhere = new Set([...roots, ...ignored]);
+  const elsewhere = new Set([...roots, ...ignored, ...linked]);
   const ownEntries =
     elsewhere.size > 0 ? entries.filter((one) => !elsewhere.has(join(path, one.name))) : entries;
   for (const one of ignored) passedOver.add(one);

@@ -21,10 +21,12 @@ import { findVolumes, listingOf } from './find-volumes.js';
  * @throws InvalidInputError if the target is ambiguous.
  */
 export function findLogRoots(target: Listing) {
-  const { kind, volumes, ignored } = layoutOf(target);
+  const { kind, volumes, ignored, linked } = layoutOf(target);
   const roots: string[] = [];
   const skipped: Problem[] = [];
-  for (const { directory, root, hasLog, otherRoots, doubt } of volumes) {
+  for (const volume of volumes) {
+    const { directory, root, hasLog, otherRoots } = volume;
+    const doubt = volume.doubt ?? volume.innerVolume;
     if (doubt !== null && directory === target) throw new InvalidInputError(doubt);
     const [live, rival] = otherRoots.filter((one) => !isNamedLikeBackup(one));
     const lacksLog = raftDirectories(directory).some(({ isListed }) => isListed) && !root.isListed;
@@ -42,7 +44,7 @@ export function findLogRoots(target: Listing) {
         ),
       );
   }
-  return { kind, roots, skipped, ignored: ignored.filter((path) => !roots.includes(path)) };
+  return { kind, roots, skipped, linked, ignored: ignored.filter((path) => !roots.includes(path)) };
 }
 
 export function skippedVolume(volume: string, root: string, others: readonly string[]): Problem {

@@ -48,6 +48,7 @@ export function listingOf(
     get entries() {
       return list() ?? [];
     },
+    realPath: () => orNull(() => disk.realPath(path), isStorageError) ?? resolve(path),
     child(name) {
       const child =
         children.get(name) ?? listingOf(disk, join(path, name), lacks(name) ? null : undefined);

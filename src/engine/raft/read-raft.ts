@@ -5,7 +5,7 @@
  * replays the most up-to-date intact member of each metadata group. Both passes stream, so memory
  * depends on the number of segments, including the deleted ones, and not on the length of the log. Files are opened read-only.
  */
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
 import { InvalidInputError, isStorageError, orNull, unlessMissing } from '../../errors.js';
 import { combineMembers, type RaftMetadata, type RaftState } from './combine-members.js';
@@ -31,7 +31,12 @@ export function raftNodeDirectories(disk: Disk, path: string): string[] {
     const directories = raftNodeDirectories(disk, join(path, name));
     if (directories.length > 0) return directories;
   }
-  return [...nodeDirectoriesIn(disk, path).nodes];
+  const { nodes } = nodeDirectoriesIn(disk, path);
+  if (nodes.length > 0 || names.length === 0) return [...nodes];
+  // A node's directory that has lost its files still has the directories of its members.
+  const isOfNode =
+    basename(path).includes('@') && RAFT_DIRECTORY_NAMES.includes(basename(dirname(path)));
+  return isOfNode ? [path] : [];
 }
 
 /**

@@ -24,6 +24,7 @@ import { withoutPurged } from '../../policy/metadata/purges.js';
 import { BACKUP_DIRECTORY, type BackupRecords } from '../../policy/runbook/backups.js';
 import {
   lacksLogDirectory,
+  requireSegmentsInPlace,
   volumeFixes,
   type VolumeFix,
 } from '../../policy/start/assess-volumes.js';
@@ -78,6 +79,7 @@ export async function examine(
   const volumes =
     request.hosts?.volumes ??
     request.nodes.map((entry) => ({ ...entry, ...volumeFacts(disk, entry), isRemote: false }));
+  requireSegmentsInPlace(volumes);
   const fixes = volumeFixes(volumes);
   const nodes = request.nodes.filter(
     ({ node }) => !fixes.some((fix) => fix.node === node && lacksLogDirectory(fix)),

@@ -42,7 +42,7 @@ export interface InspectionEnd {
   readonly gaps: readonly SegmentGap[];
   /** Paths that could not be inspected. */
   readonly errors: readonly Problem[];
-  /** Stray files without other records, and saved copies that no node reads; absent if there are none. */
+  /** Stray files without other records, and saved copies that were not read; absent if there are none. */
   readonly ignoredFiles?: readonly string[] | undefined;
   /** Present only with `byTopic`. */
   readonly topics?: readonly TopicTotal[];

@@ -12,7 +12,7 @@ const SHOWN_FAULTS = 5;
 const ADOPT = 'MALACHI_ADOPT_ORPHANED_LOG_DIR';
 const SWEEP = 'MALACHI_RETENTION_ORPHAN_SWEEP=report';
 const SALVAGE_HINT =
-  'plan with --salvage-raft, and keep --metadata if the snapshot is recent. Each log directory must be named log, as on a volume.';
+  'plan with --salvage-raft, and keep --metadata if the snapshot is recent. Each log directory must be named log or malachi_log, as on a volume.';
 const TOGETHER = 'together. Do not wait for one node to become ready before starting the next.';
 
 const namesOf = (names: readonly string[]): string => shortList(names, SHOWN);

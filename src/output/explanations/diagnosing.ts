@@ -109,7 +109,7 @@ export const needs: ExplanationGroup = {
     {
       term: 'target',
       summary: 'a path that names the files of one or more nodes',
-      what: 'A target is a log directory, a volume (with log/ and ra/), or a directory of volumes.',
+      what: 'A target is a log directory, a volume (with log/ and ra/, or malachi_log/ and malachi_ra/), or a directory of volumes.',
       next: 'Prefix it with [USER@]HOST: to reach it through SSH.',
     },
     {

@@ -35,6 +35,8 @@ export interface Listing {
   readonly isListed: boolean;
   readonly entries: readonly { name: string; kind: string; utf8: boolean }[];
   child(name: string): Listing;
+  /** Resolves links. Two listings of one directory have the same real path. */
+  realPath(): string;
 }
 
 export type DirectoryKind = 'copy' | 'log' | 'volume' | 'parent' | 'ambiguous' | 'other';
@@ -156,7 +158,7 @@ export function subdirectories(directory: Listing): Listing[] {
     .filter((one) => !mayHoldCopies(one.name) || !hasSegments(directory));
 }
 
-/** A hint that chooses between two candidates for one node. `snap1` can also be a live volume. */
+/** A weak hint, which never chooses between two volumes. `snap1` can also be a live volume. */
 export function isNamedLikeBackup({ name }: Pick<Listing, 'name'>): boolean {
   return /^\.|^(malachi_)?log[^a-z]|~$|bak|backup|cop(y|ies)|(^|[^a-z]|log|data)old|orig|prev|restore|sav|snap/i.test(
     name,

@@ -10,7 +10,7 @@ const MAX_LISTED = 5;
 export function ignoredNotes(paths: readonly string[]): string[] {
   const rest = paths.length - MAX_LISTED;
   const listed = rest > 1 ? [...paths.slice(0, MAX_LISTED), `${rest} more`] : paths;
-  return paths.length > 0 ? [`Ignored data that no node reads: ${sentenceList(listed)}.`] : [];
+  return paths.length > 0 ? [`Found but not read: ${sentenceList(listed)}.`] : [];
 }
 
 export function descentNote({ target, path }: Pick<TargetPlace, 'target' | 'path'>): string {
@@ -26,11 +26,11 @@ export function layoutNotes(volumes: readonly TargetVolume[]): string[] {
     return [
       ...otherRoots.map(
         (other) =>
-          `Warning: ${on(volume, root)} has no copies, and ${other} is not used. ${remedy(other, "If that is the node's log directory, name it as the target.")}`,
+          `Warning: ${on(volume, root)} has no copies, and ${other} was not read. ${remedy(other, "If that is the node's log directory, name it as the target.")}`,
       ),
       ...otherRaft.map(
         (other) =>
-          `Warning: ${on(volume, path)} has no Raft state where its node will look, and ${other} is not used. ${remedy(other, 'If that state is current, move it back before you rebuild anything.')}`,
+          `Warning: ${on(volume, path)} has no Raft state where its node will look, and ${other} was not read. ${remedy(other, 'If that state is current, move it back before you rebuild anything.')}`,
       ),
     ];
   });

@@ -1,24 +1,27 @@
 /* Divides the directories below a target into the nodes' live data and everything that is passed over. */
 import { basename } from 'node:path';
-import { parseLogName } from '../../format/layout/names.js';
 import {
   BEFORE_RESTORE,
   classifyDirectory,
-  hasLogFiles,
   hasRaftState,
   hasSegments,
-  isNamedLikeBackup,
   logDirectoryOf,
   logIn,
   nodeNames,
   raftDirectories,
   raftNodes,
-  segmentNames,
   subdirectories,
   type DirectoryKind,
   type Listing,
 } from './classify-directory.js';
-import { namesakes } from './host-names.js';
+import {
+  backupMark,
+  extendsName,
+  isNamedAfter,
+  isPlainBackup,
+  isSameSeries,
+} from './directory-names.js';
+import { dataIn, linkDestinations, segmentsIn } from './other-data.js';
 import { volumePathOf } from './other-volumes.js';
 import { isLogDirectoryName, VOLUME_DIRECTORY_NAMES } from '../../format/layout/volume-names.js';
 
@@ -33,6 +36,8 @@ export interface VolumePlace {
   readonly otherRoots: readonly Listing[];
   /** If there are two readings of the node's directory, a message that names both. */
   readonly doubt: string | null;
+  /** If a node's volume may lie one level too deep in this directory, a message that names it. */
+  readonly innerVolume: string | null;
 }
 
 export interface Layout {
@@ -41,30 +46,45 @@ export interface Layout {
   readonly volumes: readonly VolumePlace[];
   /** The directories with copies or log files that belong to no live log directory. */
   readonly ignored: readonly string[];
+  /** The directories that are read through a link of a live log directory. */
+  readonly linked: readonly string[];
 }
 
 /** What a new file system, this program or its manual leaves in an otherwise empty directory. */
 export const NO_VOLUME =
   /^(\..*|lost\+found|HOLD|malachi(-(quarantine|kept|pieces|report|toolkit\.lock\.\d+)|\..*))$/s;
-const OWN_OUTPUT = /malachi-(quarantine|kept|pieces|report|staging|new|old)/;
 
 export function layoutOf(target: Listing): Layout {
   const kind = classifyDirectory(target);
   const volumes =
     kind === 'parent' ? volumesIn(target) : [placeAt(target, !isLogDirectoryName(target.name))];
-  if (kind === 'copy' || kind === 'other') return { kind, volumes, ignored: [] };
+  if (kind === 'copy' || kind === 'other') return { kind, volumes, ignored: [], linked: [] };
   const used = volumes.filter(isUsed);
-  const ignored = used.flatMap(({ directory, root }) => [
+  const others = used.flatMap(({ directory, root }) => [
     ...(directory === root ? [] : savedIn(directory, [root], true)),
-    ...dataIn(root).filter((one) => classifyDirectory(one) !== 'copy'),
+    // A folder of log files in a log directory is read like a copy.
+    ...dataIn(root).filter((data) => !isCopyIn(root, data)),
   ]);
   if (kind === 'parent') {
     // Beside bare log directories, a folder of log files is one more input for the commands that take files.
     const hasVolumes = used.some(({ directory, root }) => directory !== root);
     const live = used.map(({ directory }) => directory);
-    ignored.push(...savedIn(target, live, hasVolumes));
+    others.push(...savedIn(target, live, hasVolumes));
   }
-  return { kind, volumes, ignored: ignored.map(({ path }) => path).sort() };
+  const linked = linkDestinations(
+    others,
+    used.map(({ root }) => root),
+  );
+  const unlinked = (directories: readonly Listing[]) =>
+    directories.filter((data) => !linked.includes(data));
+  return {
+    kind,
+    volumes: volumes.map((volume) => ({ ...volume, otherRoots: unlinked(volume.otherRoots) })),
+    ignored: unlinked(others)
+      .map(({ path }) => path)
+      .sort(),
+    linked: linked.map(({ path }) => path),
+  };
 }
 
 /** Whether a place has a node's files, unlike a replaced disk or an unrelated directory. */
@@ -87,7 +107,14 @@ function placeAt(directory: Listing, isBlankVolume: boolean): VolumePlace {
             ' and ',
           )}. Move the saved copies elsewhere, or name the live log directory with --node`
       : null;
-  return { directory, root, hasLog, otherRoots: [...new Set(otherRoots)], doubt };
+  return {
+    directory,
+    root,
+    hasLog,
+    otherRoots: [...new Set(otherRoots)],
+    doubt,
+    innerVolume: null,
+  };
 }
 
 function volumesIn(parent: Listing): VolumePlace[] {
@@ -95,94 +122,109 @@ function volumesIn(parent: Listing): VolumePlace[] {
   const areVolumes = children.some((one) => classifyDirectory(one) === 'volume');
   const all = children.map((one) => placeAt(one, areVolumes));
   const used = all.filter(isUsed).map(({ directory }) => directory);
-  const live = used.filter((one) => !used.some((other) => isBackupOf(one, other)));
+  const live = used.filter(
+    (volume) => !used.some((other) => isBackupOf(volume, other) || isAliasOf(volume, other)),
+  );
   const blanks = children.filter((one) => !used.includes(one));
   return all
     .filter(({ directory }) => live.includes(directory) || blanks.includes(directory))
-    .map((place) => ({
-      ...place,
-      doubt: place.doubt ?? misplacement(place.directory, live, blanks),
-    }));
+    .map((place) =>
+      live.includes(place.directory)
+        ? { ...place, doubt: place.doubt ?? describeMove(place.directory, live, blanks) }
+        : { ...place, innerVolume: describeInnerVolume(place.directory, live) },
+    );
 }
 
 const EMPTY_START = 'A node that starts on an empty volume can delete segments';
 
-/** Describes a subdirectory whose data is not where its node will look; `null` for any other. */
-function misplacement(directory: Listing, live: readonly Listing[], blanks: readonly Listing[]) {
-  if (live.includes(directory)) {
-    const home = blanks.find((one) => wasMovedFrom(directory, one, live));
-    return home
-      ? `${directory.path}: this volume seems to have been moved aside, because ${home.path} has no data. ${EMPTY_START}. Move the data back, or name each volume that the nodes will use`
-      : null;
-  }
-  const isPeer = live.some(({ name }) => isSameSeries(name, directory.name));
-  const inner = isPeer && subdirectories(directory).find((one) => hasSegments(logIn(one)));
-  return inner && !isLogDirectoryName(inner.name)
-    ? `${directory.path}: expected a volume like those beside it, found one inside, in ${inner.path}. ${EMPTY_START}. Move the data up, or name each volume that the nodes will use`
-    : null;
+function describeMove(
+  volume: Listing,
+  live: readonly Listing[],
+  blanks: readonly Listing[],
+): string | null {
+  const home = blanks.find((blank) => wasMovedFrom(volume, blank, live));
+  if (!home) return null;
+  return `${volume.path}: this volume seems to have been moved aside, because ${home.path} has no data. ${EMPTY_START}. Move the data back, or name each volume that the nodes will use`;
 }
 
-/** Names that say nothing about a node. */
-const PLAIN_BACKUP = /^(log|((log|data)[-._])?(bak|backup|copy|old|orig|saved))$/i;
-
-/** Of two candidates for one node, `n3.bak` is the backup of `n3`. Two nodes' volumes are never compared. */
-function isBackupOf(one: Listing, other: Listing): boolean {
-  const [nodes, otherNodes] = [raftNodes(one), raftNodes(other)];
-  const isNamedSo = isNamedLikeBackup(one) && !isNamedLikeBackup(other);
-  if (nodes.length > 0 && otherNodes.length > 0)
-    return nodes.join() === otherNodes.join() && (isNamedSo || extendsName(one, other));
-  // The live volume may be the one that has lost its Raft state.
-  const isDerived =
-    extendsName(one, other) && (isNamedLikeBackup(one) || isNamedAfter(other, nodes));
-  return isDerived || (PLAIN_BACKUP.test(one.name) && otherNodes.length > 0);
+/** `disk4/backup` raises no doubt if its node has another volume. */
+function describeInnerVolume(blank: Listing, live: readonly Listing[]): string | null {
+  if (!live.some(({ name }) => isSameSeries(name, blank.name))) return null;
+  const liveNodes = live.flatMap(raftNodes);
+  const inner = subdirectories(blank).find(
+    (child) =>
+      hasSegments(logIn(child)) && !raftNodes(child).some((node) => liveNodes.includes(node)),
+  );
+  if (!inner || isLogDirectoryName(inner.name)) return null;
+  return `${blank.path}: expected a volume like those beside it, found one inside, in ${inner.path}. ${EMPTY_START}. Move the data up, or name each volume that the nodes will use`;
 }
 
-/** Whether a directory has the host name of one of these nodes. */
-function isNamedAfter({ name }: Pick<Listing, 'name'>, nodes: readonly string[]): boolean {
-  return namesakes(name, nodes)[1]?.length === 1;
-}
-
-/** After `mv n3 n3.old; mkdir n3`, the node starts on the empty `n3`, whatever `n3.old` contains. */
-function wasMovedFrom(volume: Listing, blank: Listing, live: readonly Listing[]): boolean {
-  const isOwn = (name: string) => VOLUME_DIRECTORY_NAMES.includes(name) || NO_VOLUME.test(name);
-  if (NO_VOLUME.test(blank.name)) return false;
-  const peers = live.filter((one) => one !== volume);
-  // `data` beside `data-1` and `data-2` is not the origin of either.
-  if (extendsName(volume, blank)) return !peers.some((one) => extendsName(one, blank));
-  if (!blank.entries.every(({ name }) => isOwn(name))) return false;
-  const isNamesake = (one: Listing) => isNamedAfter(one, raftNodes(volume));
-  const isInSeries = ({ name }: Listing) => peers.some((one) => isSameSeries(one.name, name));
+function areDifferentNodes(volume: Listing, other: Listing): boolean {
   return (
-    (isNamesake(blank) && !isNamesake(volume)) ||
-    (isNamedLikeBackup(volume) && isInSeries(blank) && !isInSeries(volume))
+    hasRaftState(volume) &&
+    hasRaftState(other) &&
+    raftNodes(volume).join() !== raftNodes(other).join()
   );
 }
 
-/** `n3.old` and `old-n3` extend `n3`, but `n30` does not. */
-function extendsName({ name }: Listing, base: Listing): boolean {
-  const words = (text: string) => ` ${text.replace(/[^a-z\d]+/gi, ' ')} `;
-  return name.length > base.name.length && words(name).includes(words(base.name));
+/**
+ * Of two candidates for one node, `n3.bak` is the backup of `n3`. A name that can mean anything else
+ * decides nothing: taking `n1-restored` for a backup would make `settle` truncate `n1-failed`.
+ */
+function isBackupOf(volume: Listing, other: Listing): boolean {
+  if (volume === other || areDifferentNodes(volume, other)) return false;
+  const nodes = raftNodes(volume);
+  const mark = backupMark(volume.name, other.name);
+  if (mark === 'word') return true;
+  if (nodes.length === 0)
+    return hasRaftState(other) && (isPlainBackup(volume.name) || isLogDirectoryName(volume.name));
+  // The live volume may be the one that has lost its Raft state.
+  if (mark === 'date') return hasRaftState(other) || isNamedAfter(other.name, nodes);
+  return isPlainBackup(volume.name) && hasRaftState(other) && isNamedAfter(other.name, nodes);
 }
 
-/** Whether two names differ only in numbers. */
-export function isSameSeries(a: string, b: string): boolean {
-  return a.replace(/\d+/g, '0') === b.replace(/\d+/g, '0');
+/** With the link `n3 -> n3-ssd`, both names lead to one log directory. */
+function isAliasOf(volume: Listing, other: Listing): boolean {
+  return (
+    extendsName(volume.name, other.name) &&
+    !areDifferentNodes(volume, other) &&
+    logDirectoryOf(volume)?.realPath() === logDirectoryOf(other)?.realPath()
+  );
+}
+
+/**
+ * After `mv n3 n3.old; mkdir n3`, the node starts on the empty `n3`, whatever `n3.old` contains.
+ * A namesake with other files has another purpose: `n3` can have the configuration for `n3-data`.
+ */
+function wasMovedFrom(volume: Listing, blank: Listing, live: readonly Listing[]): boolean {
+  if (NO_VOLUME.test(blank.name) || !isEmptyVolume(blank)) return false;
+  const peers = live.filter((other) => other !== volume);
+  const extendsBlank = ({ name }: Listing) => extendsName(name, blank.name);
+  // `data` beside `data-1` and `data-2` is not the origin of either.
+  if (extendsBlank(volume)) return !peers.some(extendsBlank);
+  const isNamesake = ({ name }: Listing) => isNamedAfter(name, raftNodes(volume));
+  if (isNamesake(blank)) return !isNamesake(volume);
+  return isPlainBackup(volume.name) && peers.some(({ name }) => isSameSeries(name, blank.name));
+}
+
+function isEmptyVolume(directory: Listing): boolean {
+  // On a volume, malachi.conf or malachi.env is the operator's file.
+  const isTrace = (name: string) => NO_VOLUME.test(name) && !name.startsWith('malachi.');
+  return directory.entries.every(({ name }) =>
+    VOLUME_DIRECTORY_NAMES.includes(name)
+      ? directory.child(name).entries.every((entry) => NO_VOLUME.test(entry.name))
+      : isTrace(name) || name === BEFORE_RESTORE,
+  );
 }
 
 /** The saved segments and backups beside live directories. */
 function savedIn(directory: Listing, live: readonly Listing[], withCopies: boolean): Listing[] {
-  const others = dataIn(directory, live).filter(
-    (one) => withCopies || classifyDirectory(one) !== 'copy',
-  );
-  return [...segmentNames(directory).map((name) => directory.child(name)), ...others];
+  const others = dataIn(directory, live).filter((data) => withCopies || !isCopyIn(directory, data));
+  return [...segmentsIn(directory), ...others];
 }
 
-/** The copies, log directories and volumes in a directory, or in a folder in it. */
-function dataIn(directory: Listing, except: readonly Listing[] = []): Listing[] {
-  const hasData = (one: Listing) => hasSegments(one) || hasLogFiles(one) || hasSegments(logIn(one));
-  return [...subdirectories(directory), directory.child(BEFORE_RESTORE)]
-    .filter((one) => !except.includes(one) && !OWN_OUTPUT.test(one.name))
-    .flatMap((one) => (hasData(one) ? one : subdirectories(one).filter(hasData)));
+function isCopyIn(parent: Listing, data: Listing): boolean {
+  return parent.child(data.name) === data && classifyDirectory(data) === 'copy';
 }
 
 /** If a volume has no Raft state where its node will look, the directories that do, such as `ra/ra`. */
@@ -190,17 +232,6 @@ export function otherRaftDirectories({ directory, root }: VolumePlace): Listing[
   if (directory === root || hasRaftState(directory)) return [];
   const nested = raftDirectories(directory).flatMap(subdirectories);
   return [...subdirectories(directory), ...nested].filter((one) => nodeNames(one).length > 0);
-}
-
-/** Any directory with a log file, at any depth. Follows no link, and passes over this program's backups. */
-export function findLogFiles(directory: Listing): Listing | null {
-  if (directory.entries.some(({ name }) => parseLogName(name) !== null)) return directory;
-  for (const { name, kind } of directory.entries) {
-    const match =
-      kind === 'directory' && !OWN_OUTPUT.test(name) && findLogFiles(directory.child(name));
-    if (match) return match;
-  }
-  return null;
 }
 
 /** A volume with data, and the target in which it was found. */
@@ -228,7 +259,7 @@ export function findTooDeep(places: readonly TargetPlace[]): string | null {
   const peers = places.flatMap(({ path, isNested }) => (isNested ? [] : volumePathOf(path)));
   const fits = (path: string, owner: string | null) =>
     peers.some((peer) => isSameSeries(basename(peer), basename(path))) ||
-    (owner !== null && isNamedAfter({ name: basename(path) }, [owner]));
+    (owner !== null && isNamedAfter(basename(path), [owner]));
   const volume = descendedInto(places).find(
     ({ target, path, owner }) => peers.length > 0 && (!fits(path, owner) || fits(target, owner)),
   );

@@ -3,7 +3,8 @@ import { basename } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import { InvalidInputError } from '../../errors.js';
 import { namesakes } from './host-names.js';
-import { findTooDeep, isSameSeries, NO_VOLUME } from './layout.js';
+import { extendsName, isSameSeries } from './directory-names.js';
+import { findTooDeep, NO_VOLUME } from './layout.js';
 
 /** A volume as its host describes it. */
 export interface FoundVolume {
@@ -37,6 +38,8 @@ export interface FoundVolume {
   readonly otherRaft?: readonly string[];
   /** The saved copies and backups in the target. Only its first volume lists them. */
   readonly ignored?: readonly string[];
+  /** If a node's volume may lie one level too deep in this directory, the message for the operator. */
+  readonly innerVolume?: string;
   /** Why the volume cannot be used. */
   readonly obstacle: string | null;
 }
@@ -77,9 +80,11 @@ export function nameVolumes<Volume extends TargetVolume>(
   const tooDeep = findTooDeep(volumes.filter(({ isBlank }) => !isBlank));
   if (tooDeep !== null) throw new InvalidInputError(tooDeep);
   const names = matchNames(volumes, facts);
+  requireNoInnerVolume(volumes, names, facts);
   const named = volumes.flatMap((volume) => {
     const node =
       names.get(volume) ??
+      ownerOfNamesake(volume, volumes) ??
       omittedMember(volume, names, facts) ??
       fallbackName(volume, volumes, facts);
     if (volume.obstacle !== null && (node !== null || !volume.isNested))
@@ -90,9 +95,35 @@ export function nameVolumes<Volume extends TargetVolume>(
   for (const [node, [first, second]] of groupBy(named, (one) => one.node))
     if (first && second)
       throw new InvalidInputError(
-        `expected one volume of ${node}, found ${first.owner && second.owner ? 'its Raft directory on' : 'the volumes'} ${shown(first)} and ${shown(second)}. Move the copy aside, or name each node with --node or in a cluster file`,
+        `expected one volume of ${node}, found ${first.owner && second.owner ? 'its Raft directory on' : 'the volumes'} ${shown(first)} and ${shown(second)}. Give only the volumes that the nodes will use, or move the other one elsewhere`,
       );
   return named;
+}
+
+/** A directory with a volume inside is only a spare disk if every node has its data elsewhere. */
+function requireNoInnerVolume(
+  volumes: readonly TargetVolume[],
+  names: ReadonlyMap<TargetVolume, string>,
+  { known, taken }: NamingFacts,
+): void {
+  const placed = volumes.filter(({ isBlank }) => !isBlank).map((volume) => names.get(volume));
+  if (known.length > 0 && known.every((node) => placed.includes(node) || taken.includes(node)))
+    return;
+  for (const volume of volumes)
+    if (volume.innerVolume !== undefined)
+      throw new InvalidInputError(located(volume, volume.innerVolume));
+}
+
+/** If `n3` has copies but no Raft state, and `n3-failed` has both, they are two volumes of one node. */
+function ownerOfNamesake(volume: TargetVolume, volumes: readonly TargetVolume[]): string | null {
+  if (!volume.isNested || volume.isBlank) return null;
+  const [namesake, rival] = volumes.filter(
+    ({ target, path, owner }) =>
+      owner !== null &&
+      target === volume.target &&
+      extendsName(basename(path), basename(volume.path)),
+  );
+  return namesake && !rival ? namesake.owner : null;
 }
 
 function matchNames(

@@ -1,4 +1,6 @@
 /* Compares the volumes of a cluster. Each is described on its own host, so local and remote ones get the same findings. */
+import { join } from 'node:path';
+import { InvalidInputError } from '../../errors.js';
 import type { LogFacts } from './boot-checks.js';
 import { isLogDirectoryName } from '../../format/layout/volume-names.js';
 
@@ -19,6 +21,8 @@ export interface VolumeFacts extends LogFacts {
   readonly log: 'used' | 'blank' | 'absent';
   /** If the log directory is not `used`, another one on the volume, such as `log.old`. */
   readonly otherLog?: string;
+  /** The node's only Raft directory is inside `root`, and the operator has not named it. */
+  readonly containsRaft?: boolean;
   /** `empty`: there is a Raft directory, but no state of this node in it. */
   readonly raft: 'present' | 'empty' | 'absent';
   readonly hasIncarnation: boolean;
@@ -68,6 +72,27 @@ export function movedLogFindings(
     otherLog === undefined
       ? []
       : `${node} would start on an empty log directory, although ${otherLog} has copies. Move them back, or move that directory off the volume`,
+  );
+}
+
+/**
+ * `rsync -a backup/log/ n3/` puts the segments beside `ra/`. If the peers have theirs in `log/`, the node
+ * would start without any, and a rebuild would write its Raft state outside the volume.
+ *
+ * @throws InvalidInputError for such a volume.
+ */
+export function requireSegmentsInPlace(
+  volumes: readonly Pick<NodeVolume, 'node' | 'root' | 'rootName' | 'containsRaft'>[],
+): void {
+  const peer = volumes.find(({ rootName }) => isLogDirectoryName(rootName));
+  const displaced = volumes.find(
+    ({ containsRaft, rootName }) => containsRaft && !isLogDirectoryName(rootName),
+  );
+  if (!peer || !displaced) return;
+  throw new InvalidInputError(
+    `${displaced.root}: expected the segments of ${displaced.node} in ${peer.rootName}/, as on ${peer.node}, found them beside its Raft directory. ` +
+      `Before the node starts, move them and the malachi.* files to ${join(displaced.root, peer.rootName)}. ` +
+      "If the node is configured this way, name each node's Raft directory with --ra-dir or in a cluster file",
   );
 }
 

@@ -37,7 +37,7 @@ test('diagnose reports such a directory, and uses it once it is the target', () 
   const { run } = arranged('cp -r v/n1/log/orders-r0-s5 v/n3/log && mv v/n3/log v/n3/data');
   const { status, stderr } = run('diagnose v');
   expect(status).toBe(1);
-  expect(stderr).toContain('v/n3/log has no copies, and v/n3/data is not used');
+  expect(stderr).toContain('v/n3/log has no copies, and v/n3/data was not read');
   expect(run('diagnose v/n1 v/n2 v/n3/data').stdout).toMatch(/^Healthy/);
 });
 
@@ -156,6 +156,6 @@ test.each(['recover', 'reindex', 'dump --limit 1', 'plan-overrun'])(
   '%s names a backup that it passes over',
   (command) => {
     const { run } = arranged('cp -r v/n3 v/n3.bak');
-    expect(run(`${command} v`).stderr).toContain('Ignored data that no node reads: v/n3.bak.');
+    expect(run(`${command} v`).stderr).toContain('Found but not read: v/n3.bak.');
   },
 );

@@ -18,6 +18,7 @@ export function memoryListing(path: string, paths: readonly string[] | null): Li
       kind: first.endsWith('/') ? 'directory' : 'file',
       utf8: true,
     })),
+    realPath: () => path,
     child(name) {
       const below = paths?.flatMap((one) =>
         one.startsWith(`${name}/`) ? one.slice(name.length + 1) : [],

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { classifyDirectory, type Listing } from '../../../src/policy/naming/classify-directory.js';
 import {
-  findLogFiles,
   findTooDeep,
   isUsed,
   layoutOf,
   otherRaftDirectories,
 } from '../../../src/policy/naming/layout.js';
+import { findLogFiles } from '../../../src/policy/naming/other-data.js';
 import { memoryListing } from '../../helpers/disk/listing.js';
 
 const FILE = '00000000000000000000.log';
@@ -147,7 +147,9 @@ describe('layoutOf', () => {
     ['keep/n3', 0],
   ])('has doubts about a volume in %s: %i', (path, doubts) => {
     const { volumes } = layoutOf(memoryListing('v', [...two('n#'), ...within(path, volume(3))]));
-    expect(volumes.filter(({ doubt }) => doubt?.includes(`v/${path}`))).toHaveLength(doubts);
+    expect(volumes.filter(({ innerVolume }) => innerVolume?.includes(`v/${path}`))).toHaveLength(
+      doubts,
+    );
   });
 
   test('keeps two candidates for one node if no name chooses between them', () => {
