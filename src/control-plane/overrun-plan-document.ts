@@ -62,6 +62,8 @@ export interface SavedOverrunPlan {
   /** The nodes of the metadata. Empty in plans from earlier releases. */
   readonly nodes: readonly string[];
   readonly refused: readonly SavedRefusal[];
+  readonly exceededSeals: readonly string[];
+  readonly unverifiedCopies: readonly Pick<PlannedAction, 'replica' | 'segment'>[];
   /** Every unsettled copy, including this batch. Absent in plans from earlier releases. */
   readonly overruns?: readonly SavedOverrun[];
   /** Total number of unsettled copies, including this batch. */
@@ -99,6 +101,10 @@ export function parseOverrunPlan({ name, text }: SourceText): SavedOverrunPlan {
     isLast: root.field('is_last').value === true || remaining === 0n,
     nodes: list('nodes').map((node) => node.text('the name of a node')),
     refused: list('refused').map(readRefusal),
+    exceededSeals: list('exceeded_seals').map((node) => node.text("a segment's name")),
+    unverifiedCopies: list('unverified_copies').map((node) =>
+      readCopy(node.object('a copy, an object')),
+    ),
     ...(root.has('overruns') && { overruns: list('overruns').map(readOverrun) }),
   };
 }

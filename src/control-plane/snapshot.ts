@@ -31,6 +31,8 @@ export interface Snapshot {
    * `false`: an unlisted segment may still exist in the control plane.
    */
   readonly isCurrent?: boolean;
+  /** Read or saved from too few Raft members to include every committed seal. */
+  readonly isFromMinority?: true;
   /** The keys of the ranges that a split or merge has replaced. Absent if there are none. */
   readonly retiredRanges?: ReadonlySet<string>;
   /** The listed ranges that have no segment. Absent if there are none. */
@@ -66,12 +68,14 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
   const emptyRanges: RangeId[] = [];
   let isExcerpt = false;
   let isIncomplete = false;
+  let isFromMinority = false;
   for (const { name, text } of sources) {
     const parsed = readTopics(
       topicsOf(name, typeof text === 'string' ? Buffer.from(text) : text),
       replicaSets,
     );
     isIncomplete ||= parsed.isIncomplete === true;
+    isFromMinority ||= parsed.isFromMinority === true;
     isExcerpt ||= parsed.nodes.length > 0;
     for (const node of parsed.nodes) nodes.add(node);
     for (const position of parsed.positions) positions.push(position);
@@ -98,6 +102,7 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
     foreign: [...foreign.values()],
     nodes,
     ...(isIncomplete && { isCurrent: false }),
+    ...(isFromMinority && { isFromMinority }),
     ...(isExcerpt && { isExcerpt }),
     ...(retiredRanges.size > 0 && { retiredRanges }),
     ...(emptyRanges.length > 0 && { emptyRanges }),

@@ -27,6 +27,7 @@ export interface ParsedTopics {
   readonly positions: PlacedPosition[];
   /** The Raft state that the topics were saved from may have omitted segments. */
   isIncomplete?: true;
+  isFromMinority?: true;
 }
 
 /** Interned replica sets, keyed by their node names. Many segments share a few sets. */
@@ -52,6 +53,7 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
     .field('name')
     .text("the topic's name");
   if (node.field('incomplete').value === true) parsed.isIncomplete = true;
+  if (node.field('from_minority').value === true) parsed.isFromMinority = true;
   if (node.has('known_nodes')) {
     for (const element of node.field('known_nodes').elements('an array of node names')) {
       parsed.nodes.push(element.text('the name of a node'));

@@ -3,6 +3,7 @@ import { InvalidInputError } from '../../errors.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
+import { missingTargets } from '../missing-targets.js';
 import { PROGRESS_OPTIONS } from '../options/common.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { listOption } from '../options/kinds.js';
@@ -42,7 +43,7 @@ export const planOverrunCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'every measured copy matches its sealed size',
-    1: 'unsettled or short copies, orphaned fences, fenced followers',
+    1: 'unsettled or short copies, orphaned fences, fenced followers, or copies for which a Raft minority has no seal',
     2: 'invalid input',
     3: 'a copy could not be measured, or a host could not be reached',
     4: 'unknown log directory format',
@@ -63,7 +64,11 @@ async function runPlanOverrun(context: Context, options: Options): Promise<void>
   const keepUp = options.down.length > 0 ? await requiredNodes(snapshot, options.down) : undefined;
   warnOfEmptyLogDirs(context, options.cluster);
   if (needsAttention(answer)) context.raise(1);
-  await printResult(context, options, completeResult({ ...answer, keepUp }, renderOverrunPlan));
+  const peers = await missingTargets(context, options.cluster, answer);
+  const result = completeResult({ ...answer, keepUp }, (batch, view) =>
+    renderOverrunPlan(batch, { ...view, peers }),
+  );
+  await printResult(context, options, result);
   await reportProblemsAndRefusals(context, options, answer.errors);
   if (keepUp && !options.json) output.note(keepUpText(keepUp));
   const { unmatchedOptions } = await import('../../policy/metadata/unmatched-options.js');

@@ -9,6 +9,7 @@ import { listenerFor } from '../change-warnings.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import type { Context } from '../context.js';
+import { missingTargets } from '../missing-targets.js';
 import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/changing.js';
 import { RUNNER_OPTIONS } from '../options/common.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
@@ -68,7 +69,7 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'no listed segment is overrun on the given nodes',
-    1: 'short or corrupt copies, orphaned fences, copies still to settle, or skipped overruns',
+    1: 'short or corrupt copies, orphaned fences, copies still to settle, skipped overruns, or copies for which a Raft minority has no seal',
     2: 'invalid input',
     3: 'I/O or system error, or a host could not be reached',
     4: 'refused: a file is open, the log directory is locked, or the batch or metadata is stale',
@@ -106,7 +107,8 @@ async function runSettle(context: Context, options: Options): Promise<void> {
     currentRun,
     run: async (apply, preview) => {
       const result = await settleAnywhere(context, options, { ...request, apply, preview });
-      return completeResult(result, renderSettling);
+      const peers = await missingTargets(context, options.cluster, result);
+      return completeResult(result, (_, view) => renderSettling(result, { ...view, peers }));
     },
     changes: ({ results }) => results.filter(({ changedFiles }) => changedFiles > 0).length,
     question: (copies) =>

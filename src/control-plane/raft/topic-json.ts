@@ -1,7 +1,9 @@
 import type { RaftTopic } from './topics.js';
 
 /** Serializes a topic as it appears in a metadata file: snake_case keys and exact integers. */
-export function topicJson(topic: RaftTopic & { readonly incomplete?: true }): string {
+export function topicJson(
+  topic: RaftTopic & { readonly incomplete?: true; readonly fromMinority?: true },
+): string {
   return serialize(topic);
 }
 

@@ -20,6 +20,11 @@ import {
   type SealEvidence,
   type Refusal,
 } from '../../policy/metadata/authorize.js';
+import {
+  batchFindings,
+  segmentsOf,
+  type BatchFindings,
+} from '../../policy/metadata/batch-findings.js';
 import { sealContextOf, withConfirmation } from '../../policy/metadata/check-seal.js';
 import { hiddenBySnapshot } from '../../policy/metadata/hidden-findings.js';
 import { adviceAbout, refusalText, type StalenessReason } from '../../policy/metadata/staleness.js';
@@ -31,11 +36,7 @@ import {
   type OverrunPlanOptions,
 } from '../../policy/seal/overrun-plan.js';
 import type { SettlingCopy } from '../../policy/seal/select-copies.js';
-import {
-  blockedByUncertainty,
-  type SkippedCopy,
-  type SkipReason,
-} from '../../policy/seal/skipped-copies.js';
+import { blockedByUncertainty, type SkippedCopy } from '../../policy/seal/skipped-copies.js';
 import {
   metadataProblem,
   withLocalFiles,
@@ -89,7 +90,7 @@ export interface RefusedCopy extends CopyName, Partial<Omit<PlannedAction, keyof
   readonly message: string;
 }
 
-export interface OverrunPlanResult extends OverrunPlan {
+export interface OverrunPlanResult extends OverrunPlan, BatchFindings {
   /** Every unsettled copy, so that `settle --plan` can check which of them remain. */
   readonly overruns?: readonly SavedOverrun[];
   /** One entry per segment with an action. */
@@ -98,8 +99,6 @@ export interface OverrunPlanResult extends OverrunPlan {
   readonly nodes?: readonly string[];
   /** Copies of this batch that `settle` would refuse; absent if there are none. */
   readonly refused?: readonly RefusedCopy[];
-  /** The segments in `skipped` that have expired or were deleted; absent if there are none. */
-  readonly leftovers?: readonly string[];
   /** Measurement failures, both local and recorded in inventories. */
   readonly errors: readonly Problem[];
 }
@@ -134,8 +133,8 @@ export async function overrunPlanFromInputs(
   const overruns: SavedOverrun[] = [];
   const batch = planMeasured(measures, { ...inputs, onUnsettled: (copy) => overruns.push(copy) });
   const { metadata } = measures;
-  const segments = [...new Set(batch.actions.map(({ segment }) => segment))];
-  const { refusals, seals, doubts, leftovers } = await judge(disk, inputs, measures, (evidence) => {
+  const segments = segmentsOf(batch.actions);
+  const { refusals, seals, doubts, findings } = await judge(disk, inputs, measures, (evidence) => {
     const { copiesOf } = evidence.files;
     const refusals = refusalsOf(evidence, segments);
     const seals = segments.flatMap((name) => {
@@ -145,7 +144,7 @@ export async function overrunPlanFromInputs(
       // A batch does not record --trust-metadata.
       return evidence.trusted.includes(name) ? context : withConfirmation(context, copiesOf);
     });
-    return { refusals, seals, ...reviewSkipped(evidence, batch.skipped, ['rolled']) };
+    return { refusals, seals, ...reviewBatch(evidence, measures, batch, ['rolled']) };
   });
   const refused = batch.actions.flatMap((action) => {
     const refusal = refusals.get(action.segment);
@@ -159,7 +158,7 @@ export async function overrunPlanFromInputs(
     overruns,
     nodes: [...metadata.nodes].sort(compareUtf8),
     ...(refused.length > 0 && { refused }),
-    ...(leftovers.length > 0 && { leftovers }),
+    ...findings,
   };
   return { ...measures, answer };
 }
@@ -183,21 +182,24 @@ function refusalProblems(refusals: ReadonlyMap<string, Refusal>): Problem[] {
   );
 }
 
-/** Finds the skipped segments that are leftovers, and those that may have been sealed since the metadata was saved. */
-export function reviewSkipped(
+export interface BatchReview {
+  readonly findings: BatchFindings;
+  /** The active segments that may have been sealed since the metadata was saved. */
+  readonly doubts: readonly Problem[];
+}
+
+/** Derives the findings that settling cannot fix, for `plan-overrun` and `settle`. */
+export function reviewBatch(
   evidence: SealEvidence,
-  skipped: readonly SkippedCopy[],
+  { snapshot, supplied }: Measured,
+  { actions, skipped }: OverrunPlan,
   ignores: readonly StalenessReason[] = [],
-): { readonly doubts: Problem[]; readonly leftovers: string[] } {
-  const skippedAs = (cause: SkipReason): string[] => [
-    ...new Set(skipped.flatMap(({ segment, reason }) => (reason === cause ? segment : []))),
-  ];
+): BatchReview {
+  const active = segmentsOf(skipped.filter(({ reason }) => reason === 'active'));
   return {
+    findings: batchFindings(evidence, { snapshot, supplied, actions, skipped }),
     doubts: refusalProblems(
-      refusalsOf(evidence, skippedAs('active'), [...ignores, 'uncertain', 'contradicted']),
-    ),
-    leftovers: skippedAs('not_in_metadata').filter(
-      (name) => evidence.check?.classify(name) === 'leftover',
+      refusalsOf(evidence, active, [...ignores, 'uncertain', 'contradicted']),
     ),
   };
 }
@@ -343,6 +345,7 @@ export function needsAttention(batch: OverrunPlanResult): boolean {
     batch.short.length > 0 ||
     batch.orphanedFences.length > 0 ||
     batch.fencedFollowers !== undefined ||
+    batch.unverifiedCopies !== undefined ||
     batch.unreached.length > 0 ||
     measuredNothing(batch)
   );

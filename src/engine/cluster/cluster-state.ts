@@ -12,7 +12,7 @@ import { completeMetadata } from '../../policy/metadata/complete-metadata.js';
 import { storedElsewhere } from '../../policy/start/stored-elsewhere.js';
 import { RaftReplays } from '../raft/raft-replays.js';
 import { findRaftDirectories } from '../raft/raft-sources.js';
-import { groupsWithoutMajority, realPathOf, type RaftState } from '../raft/read-raft.js';
+import { isMinority, realPathOf, type RaftState } from '../raft/read-raft.js';
 import { readSupplied, snapshotOf } from './metadata.js';
 import type { NodeRoot } from './nodes.js';
 
@@ -100,5 +100,5 @@ export function withOwnState(
 
 function ownStateOf(raft: RaftState | null, snapshot: Snapshot | null): OwnState {
   if (!raft || !snapshot) return { kind: 'absent' };
-  return { kind: groupsWithoutMajority(raft).length === 0 ? 'majority' : 'minority', snapshot };
+  return { kind: isMinority(raft) ? 'minority' : 'majority', snapshot };
 }

@@ -6,7 +6,7 @@ import { readSmallFile } from '../../disk/file-source.js';
 import { InvalidInputError, StorageError, isMissing } from '../../errors.js';
 import { topicJson } from '../../control-plane/raft/topic-json.js';
 import { isRaftDirectory } from '../raft/raft-sources.js';
-import { isComplete, lastRaftChangeOf, type RaftState } from '../raft/read-raft.js';
+import { isComplete, isMinority, lastRaftChangeOf, type RaftState } from '../raft/read-raft.js';
 import { RaftReplays } from '../raft/raft-replays.js';
 import { groupBy } from '../../basics/lists.js';
 
@@ -49,6 +49,7 @@ export function snapshotOf(disk: Disk, files: readonly string[], raft: RaftState
     ...snapshot,
     nodes: new Set([...snapshot.nodes, ...raft.groups.flatMap(({ voters }) => voters)]),
     isCurrent: isComplete(raft),
+    ...(isMinority(raft) && { isFromMinority: true }),
     changedAt: lastRaftChangeOf(raft),
     deleted: groupBy(raft.deleted, ({ name }) => name),
   };

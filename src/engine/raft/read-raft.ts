@@ -91,3 +91,8 @@ export function groupsWithoutMajority({ groups, uncertainties }: RaftMetadata): 
   for (const { name, hasMajority } of groups) if (hasMajority) names.delete(name);
   return [...names];
 }
+
+/** Whether the members that were read can lack committed entries. A cluster of one node is its own majority. */
+export function isMinority(raft: RaftMetadata): boolean {
+  return groupsWithoutMajority(raft).length > 0;
+}

@@ -33,7 +33,7 @@ import {
   type HostOutcome,
 } from '../../remote/transport/hosts.js';
 import { inputsOfRequest, type Diagnosis } from '../diagnose/diagnose.js';
-import { NO_CHOICES, commandOnNode, guessTargets } from '../plan/advise.js';
+import { NO_CHOICES, commandOnNode } from '../plan/advise.js';
 import { isFinished, readAppliedPlaces } from '../plan/applied-file.js';
 import { confirmations, planCommands } from '../plan/plan-commands.js';
 import { readPlanFile } from '../plan/plan-file.js';
@@ -43,6 +43,7 @@ import { plannedClusterOf } from './check-hosts.js';
 import { does } from '../../policy/runbook/step.js';
 import { unlessLocked } from '../diagnose/locked-cluster.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
+import { guessTargets } from '../cluster/guess-targets.js';
 
 /** A rerun can get past a system error or a running node. It gets past no other refusal, and no invalid input. */
 function isTemporary({ code, exitCode }: Problem): boolean {

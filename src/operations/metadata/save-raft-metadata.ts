@@ -9,6 +9,7 @@ import { checkOutputPlace } from '../../engine/output-files/output-place.js';
 import { faultProblems } from '../../engine/raft/raft-sources.js';
 import {
   isComplete,
+  isMinority,
   readRaft,
   type RaftMetadata,
   type RaftState,
@@ -65,10 +66,14 @@ export async function saveRaftMetadata(
     return interruptedPlanOn(disk, place) ?? [];
   });
   const takenAt = Date.now();
+  const limits = {
+    ...(!isComplete(raft) && { incomplete: true as const }),
+    ...(isMinority(raft) && { fromMinority: true as const }),
+  };
   const texts = topics.map((topic) =>
     topicText(topic.name, {
       source: `Raft state of ${topic.name}`,
-      body: Buffer.from(topicJson(isComplete(raft) ? topic : { ...topic, incomplete: true })),
+      body: Buffer.from(topicJson({ ...topic, ...limits })),
       takenAt,
       nodeName: null,
     }),

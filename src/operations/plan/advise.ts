@@ -1,18 +1,13 @@
 /* Gathers the facts from which `policy/next` decides the next command. */
-import { basename, dirname, resolve } from 'node:path';
 import type { Disk } from '../../disk/disk.js';
-import { pathExists } from '../../disk/durable.js';
-import { describeTarget } from '../../engine/cluster/describe-target.js';
-import { RefusedError, isExpected, orNull } from '../../errors.js';
+import { RefusedError } from '../../errors.js';
 import { commandArgv, type Command } from '../../policy/common/command-call.js';
 import { DEFAULT_PLAN } from '../../policy/common/plan-defaults.js';
-import { hostTarget, likelyRoot, volumePathOf } from '../../policy/naming/other-volumes.js';
 import {
   adviseAfterDiagnosis,
   adviseAfterRefusal,
   type NextFacts,
 } from '../../policy/next/after-diagnosis.js';
-import type { GuessedTargets } from '../../policy/next/missing-nodes.js';
 import { isChangeStep, stepsWithPlan } from '../../policy/plan/plan-steps.js';
 import type { PlanChoices } from '../../policy/plan/plan.js';
 import { RebuildRefusal } from '../../policy/raft-merge/histories.js';
@@ -22,7 +17,7 @@ import { planCommands, type PlanInvocation } from './plan-commands.js';
 import type { ClusterRequest } from '../hosts/survey-hosts.js';
 import { takesInventory } from '../../policy/runbook/step.js';
 import { unlessLocked } from '../diagnose/locked-cluster.js';
-import { NO_VOLUME } from '../../policy/naming/layout.js';
+import { guessTargets } from '../cluster/guess-targets.js';
 
 type Services = RemoteDefaults & { readonly disk: Disk };
 type AnyCluster = Omit<ClusterRequest, 'hosts'> & Partial<Pick<ClusterRequest, 'hosts'>>;
@@ -121,48 +116,4 @@ export function withWaysOn({ disk }: Services, request: PlanInvocation, error: u
     targets: guessTargets(disk, request, absent, []),
   });
   return Object.assign(new RefusedError(error.code, error.message), { next });
-}
-
-/** @param inventoried nodes whose log directories are known, but which are no targets. */
-export function guessTargets(
-  disk: Disk,
-  { nodes: volumes, hosts }: ClusterRequest,
-  nodes: readonly string[],
-  inventoried: ClusterRequest['nodes'],
-): GuessedTargets {
-  const [model] = [...volumes, ...inventoried];
-  if (!model) return { local: null, remote: null };
-  const access = hosts.get(model.node);
-  const isLocal = !access && volumes.includes(model);
-  const guesses = nodes.map(
-    (node) =>
-      inventoried.find((one) => one.node === node) ?? { node, root: likelyRoot(node, model) },
-  );
-  const destination = access && 'ssh' in access ? access.ssh : '';
-  const remote = guesses.flatMap(
-    ({ node, root }) =>
-      hostTarget({ node, root: isLocal ? resolve(root) : root }, destination) ?? [],
-  );
-  const local = guesses
-    .filter(({ root }) => isLocal && root !== model.root && pathExists(disk, volumePathOf(root)))
-    .map(({ root }) => volumePathOf(root));
-  if (isLocal && local.length === 0 && nodes.length === 1)
-    local.push(...blankSiblings(disk, volumes));
-  const ifComplete = (targets: string[]) => (targets.length === nodes.length ? targets : null);
-  // A command prefix cannot be derived for another node.
-  const isDerivable = !access || 'ssh' in access;
-  return { local: ifComplete(local), remote: isDerivable ? ifComplete(remote) : null };
-}
-
-/** Lists the empty directories in the common parent of the volumes. Each may be a replaced disk. */
-function blankSiblings(disk: Disk, nodes: ClusterRequest['nodes']): string[] {
-  const volumes = nodes.map(({ root }) => volumePathOf(root));
-  const [parent, other] = new Set(volumes.map((path) => dirname(path)));
-  if (parent === undefined || other !== undefined || volumes.length < 2) return [];
-  return (orNull(() => describeTarget(disk, parent), isExpected) ?? []).flatMap(
-    ({ path, isBlank, obstacle }) =>
-      isBlank && obstacle === null && !NO_VOLUME.test(basename(path)) && !volumes.includes(path)
-        ? path
-        : [],
-  );
 }

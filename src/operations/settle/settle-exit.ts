@@ -27,13 +27,15 @@ const SEALED_SKIPS: readonly SkipReason[] = [
 /** Remaining work, including the changes planned by a dry run, yields exit code 1. */
 export function settleExitCodes(result: SettleResult): ExitCode[] {
   const { applied, results, remaining, measured, skipped, skippedOverruns, errors } = result;
-  const { shortCopies, orphanedFences, unreached } = result;
+  const { shortCopies, orphanedFences, unreached, unverifiedCopies } = result;
   const hasPendingChanges = !applied && results.some(({ changedFiles }) => changedFiles > 0);
   const measuredNothing =
     measured === 0 && skipped.some(({ reason }) => SEALED_SKIPS.includes(reason));
   const isWorkLeft = hasPendingChanges || remaining > 0 || skippedOverruns > 0 || measuredNothing;
+  // Fenced followers are only reported: exit code 0 means that no overrun remains.
+  const findings = [shortCopies, orphanedFences, unreached?.length, unverifiedCopies?.length];
   return [
-    isWorkLeft || [shortCopies, orphanedFences, unreached?.length].some(Boolean) ? 1 : 0,
+    isWorkLeft || findings.some(Boolean) ? 1 : 0,
     ...results.map(({ outcome }) => CODE_OF[outcome]),
     ...errors.map(({ exitCode }) => exitCode),
   ];

@@ -29,13 +29,16 @@ import {
   measureInputs,
   measureNode,
   planMeasured,
+  reviewBatch,
+  type BatchReview,
   type OverrunPlanResult,
   type OverrunInputs,
   type Measured,
 } from '../../engine/assess/plan-overrun.js';
 import type { Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import type { Permit, SavedSeal } from '../../policy/metadata/authorize.js';
+import { savedFindings } from '../../policy/metadata/batch-findings.js';
+import type { Permit, SavedSeal, SealEvidence } from '../../policy/metadata/authorize.js';
 import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
 import type { SkipCounts, SkippedCopy } from '../../policy/seal/skipped-copies.js';
 
@@ -72,7 +75,7 @@ export interface BatchCounts {
   /** Cursor for the next batch; `null` if this batch is empty. */
   readonly nextAfter: string | null;
   /** The batch reaches the end of the list. */
-  readonly isLast?: true;
+  readonly isLast: boolean;
   /** Number of copies left for later batches. */
   readonly remaining: number;
   /** Number of copies compared with their seal; `null` with a saved plan. */
@@ -92,6 +95,7 @@ export interface SettleWork extends Pick<Measured, 'state' | 'listings'> {
   readonly copies: readonly SelectedCopy[];
   readonly counts: BatchCounts;
   readonly findings: OverrunFindings;
+  readonly review: (evidence: SealEvidence) => BatchReview;
   /** Lists the segments in which no copy reaches the sealed length; `null` with a saved plan. */
   readonly unreached: ((results: readonly SealResult[]) => UnreachedSegment[]) | null;
   /** Errors that prevented copies from being planned. */
@@ -141,6 +145,7 @@ export async function workFromOverrunPlan(
       `--batch-size ${limit}: ${planPath} has ${changes} copies for these nodes. Plan again with that batch size, or omit the option`,
     );
   const { nextAfter, isLast } = batch;
+  const selected = copies.map(({ copy }) => copy);
   const contexts = new Map(batch.seals?.map((context) => [context.segment, context]));
   const refusals = withoutSeal.map(({ segment, message }) => ({
     path: segment,
@@ -154,13 +159,7 @@ export async function workFromOverrunPlan(
     })),
     state,
     listings,
-    counts: {
-      nextAfter,
-      ...(isLast && { isLast }),
-      remaining,
-      measured: null,
-      waiting: 0,
-    },
+    counts: { nextAfter, isLast, remaining, measured: null, waiting: 0 },
     findings: {
       shortCopies: null,
       orphanedFences: null,
@@ -169,6 +168,7 @@ export async function workFromOverrunPlan(
       skippedOverruns: refusals.length,
       elsewhere,
     },
+    review: () => ({ findings: savedFindings(batch, selected, isGiven), doubts: [] }),
     unreached: null,
     errors: [...(inputs.measured?.errors ?? []), ...refusals],
   };
@@ -235,7 +235,7 @@ export async function workFromInputs(
     listings: measurement.listings,
     counts: {
       nextAfter,
-      ...(isLast && { isLast }),
+      isLast,
       remaining: result.remaining,
       measured: result.measured,
       waiting: inputs.partial ? 0 : waitingSegments(result),
@@ -249,6 +249,7 @@ export async function workFromInputs(
       skippedOverruns,
       elsewhere: [],
     },
+    review: (evidence) => reviewBatch(evidence, measurement, result),
     unreached: (results) => {
       const nodes = new Map(supplied.map((copies) => [copies.node, copies]));
       return findUnreached(snapshot, nodes, settledStates(snapshot, results));

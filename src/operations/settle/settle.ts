@@ -6,12 +6,7 @@
 import { countsOf } from '../../basics/lists.js';
 import { copyName } from '../../control-plane/copy-key.js';
 import type { Disk } from '../../disk/disk.js';
-import {
-  judge,
-  reviewSkipped,
-  type OverrunInputs,
-  type OverrunPlanResult,
-} from '../../engine/assess/plan-overrun.js';
+import { judge, type OverrunInputs } from '../../engine/assess/plan-overrun.js';
 import { refusalOf } from '../../engine/cluster/cluster-files.js';
 import { checkNodeRoots } from '../../engine/cluster/nodes.js';
 import type { Previewed } from '../../engine/commit/preview.js';
@@ -21,6 +16,7 @@ import { resolveNewQuarantine } from '../../engine/quarantine/quarantine-place.j
 import { toProblem, withAdvice, type Problem } from '../../engine/runtime/problem.js';
 import type { OffsetRange } from '../../policy/common/offset-ranges.js';
 import { authorize, type SealEvidence } from '../../policy/metadata/authorize.js';
+import type { BatchFindings } from '../../policy/metadata/batch-findings.js';
 import { unownedAfter } from '../../policy/metadata/check-seal.js';
 import { recordSizesOf } from '../../policy/metadata/cluster-files.js';
 import { SEAL_OUTCOMES, type SealOutcome } from '../../policy/seal/seal-decision.js';
@@ -50,8 +46,7 @@ export interface SettleRequest extends SealCopiesOptions, Previewed {
   readonly all: boolean;
 }
 
-export interface SettleResult
-  extends OverrunFindings, BatchCounts, Pick<OverrunPlanResult, 'leftovers'> {
+export interface SettleResult extends OverrunFindings, BatchCounts, BatchFindings {
   readonly applied: boolean;
   readonly results: readonly SealResult[];
   /** Offsets after a segment's sealed end that the metadata assigns to no other segment. */
@@ -132,14 +127,14 @@ export async function settleCluster(
     plan === null
       ? await workFromInputs(disk, inputs, cluster.nodes, { all, dropRot, progress, note })
       : await workFromOverrunPlan(disk, plan, inputs, cluster.nodes, request.planLimit);
-  const { verdicts, unowned, doubts, leftovers } = await judge(disk, inputs, work, (evidence) => ({
+  const { verdicts, unowned, doubts, findings } = await judge(disk, inputs, work, (evidence) => ({
     verdicts: work.copies.map(({ copy, saved, refusal }) => ({
       copy,
       refusal,
       verdict: authorize(evidence, { segment: copy.segment, saved }),
     })),
     unowned: unownedIn(evidence),
-    ...reviewSkipped(evidence, work.findings.skipped),
+    ...work.review(evidence),
   }));
   const items = verdicts.map(({ copy, verdict, refusal }): WorkItem => {
     if (verdict.kind === 'refused')
@@ -165,7 +160,7 @@ export async function settleCluster(
     ...work.counts,
     ...work.findings,
     unowned,
-    ...(leftovers.length > 0 && { leftovers }),
+    ...findings,
     unreached: work.unreached?.(results) ?? null,
     summary: countsOf(SEAL_OUTCOMES, outcomes),
     errors: [...work.errors, ...doubts, ...errors],

@@ -28,7 +28,7 @@ export const NEED_TEXT: Readonly<Record<Need, NeedText>> = {
     meaning: 'No copy is complete. Back up every copy: each may contain records that no other has.',
     advice: () => 'Back up this copy. It may contain the only surviving version of some records.',
     atSeal:
-      'no single copy is complete. Run malachi diagnose to check whether the copies together have every record.',
+      'no copy that was read is complete. Run malachi diagnose to check whether the copies together have every record.',
   },
   decide: {
     tone: 'bad',

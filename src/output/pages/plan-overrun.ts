@@ -12,7 +12,7 @@ import { paragraph, paragraphs, suggestCommand } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';
 import { renderTable, COPY_COLUMN, type Column, type Row } from '../table.js';
-import { count, number, sentenceList, shortList } from '../words.js';
+import { count, number, sentenceList } from '../words.js';
 import {
   LAST_BATCH,
   SEAL_COLUMNS,
@@ -22,10 +22,15 @@ import {
   skippedSentences,
   unreachedText,
 } from './seal-lines.js';
+import {
+  findingSentences,
+  missingInputText,
+  unverifiedSentences,
+  type BatchView,
+} from './batch-findings.js';
 
 /** Row limit for text output. JSON output lists every row. */
 const SHOWN_ROWS = 1000;
-const SHOWN_SKIPS = 5;
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
@@ -36,7 +41,7 @@ const COLUMNS: readonly Column[] = [
 ];
 
 /** Text output of `plan-overrun`. */
-export function renderOverrunPlan(batch: OverrunPlanResult, view: RunView): string {
+export function renderOverrunPlan(batch: OverrunPlanResult, view: BatchView): string {
   const { style } = view;
   return renderResult(
     {
@@ -64,7 +69,10 @@ function verdictOf(batch: OverrunPlanResult, { chalk }: Style): string {
       : []),
   ];
   const isClear =
-    measured > 0 && !doubtsMetadata(batch) && skippedOverruns + batch.confirmed.length === 0;
+    measured > 0 &&
+    !doubtsMetadata(batch) &&
+    !batch.unverifiedCopies &&
+    skippedOverruns + batch.confirmed.length === 0;
   const outcome =
     findings.length > 0 ? `: ${sentenceList(findings)}` : isClear ? ': none overrun' : '';
   const failures = paths > 0 ? `; ${count(paths, 'path')} could not be measured` : '';
@@ -72,6 +80,7 @@ function verdictOf(batch: OverrunPlanResult, { chalk }: Style): string {
   return [
     `${count(measured, 'copy', 'copies')} compared with the sealed size${outcome}${failures}.`,
     ...(remaining > 0 ? [size, ...(batch.isLast ? [LAST_BATCH] : [])] : []),
+    ...unverifiedSentences(batch),
     ...(doubtsMetadata(batch) ? ['The metadata is in doubt: see below.'] : []),
   ].join(' ');
 }
@@ -106,37 +115,29 @@ function renderCopies(batch: OverrunPlanResult, style: Style): string {
   return renderTable(COLUMNS, rows.slice(0, SHOWN_ROWS), style) + more + legend;
 }
 
-const NOTHING_MEASURED =
-  'Nothing was measured. Add the other nodes or their inventories, or use --partial. Check that the metadata belongs to this cluster.';
+const NOTHING_MEASURED = 'Nothing was measured. Check that the metadata belongs to this cluster.';
 const SHORT =
   'settle cannot fix short copies. Before starting any node, run malachi diagnose on all volumes with --plan-out plan.json.';
 const ORPHANED =
   'A fenced primary rejects every append until the control plane seals its segment. Only then can its copies be settled.';
-const BLOCKED =
-  'Fenced followers block every write to their range, unless a failover is in progress or the metadata is stale. To repair that, stop the nodes and run malachi diagnose on all volumes with --plan-out plan.json.';
 
 function exceptionsOf(batch: OverrunPlanResult, { call }: RunView): string[] {
   const { actions, short, unreached, orphanedFences, measured } = batch;
   const lostSegments = new Set(unreached.map(({ segment }) => segment));
-  const leftovers = new Set(batch.leftovers);
-  const skipped = new Set(
-    batch.skipped.flatMap(({ segment, reason }) =>
-      reason === 'active' || leftovers.has(segment) ? [] : segment,
-    ),
-  );
   const interrupted = actions.filter(({ surplusBytes }) => surplusBytes === 0n).map(copyName);
   return [
-    ...(measuredNothing(batch) ? [NOTHING_MEASURED] : []),
+    ...(measuredNothing(batch) && !batch.skippedByReason.replica_not_supplied
+      ? [NOTHING_MEASURED]
+      : []),
     ...interrupted.map(
       (name) => `${name}: settle was interrupted after truncating the copy but before fencing it.`,
     ),
     ...wrapAroundSentences(batch),
     ...(short.some(({ segment }) => !lostSegments.has(segment)) ? [SHORT] : []),
     ...(orphanedFences.length > 0 ? [ORPHANED] : []),
-    ...(batch.fencedFollowers ? [BLOCKED] : []),
+    ...findingSentences(batch),
     ...confirmedSentences(batch.confirmed.length),
     ...skippedSentences(batch, call),
-    ...(skipped.size > 0 ? [`The skips concern ${shortList([...skipped], SHOWN_SKIPS)}.`] : []),
     ...(measured > 0
       ? ['The copies were checked by size only, so they can still be corrupt.']
       : []),
@@ -156,20 +157,16 @@ function wrapAroundSentences({ after, actions }: OverrunPlanResult): string[] {
   ];
 }
 
-function nextText(batch: OverrunPlanResult, view: RunView): string {
+function nextText(batch: OverrunPlanResult, view: BatchView): string {
   const { remaining, isLast, nextAfter } = batch;
-  const hasNext = remaining > 0 && !isLast && nextAfter !== null;
-  return (
-    (hasNext
-      ? singleRunText(view) +
-        suggestCommand('Next batch', nextBatchLine(view.call, nextAfter), view.style)
-      : '') +
-    (batch.measured === 0
-      ? ''
-      : batch.actions.length > 0
-        ? settlingText(view)
-        : verifyingText(view))
-  );
+  const missingInput = missingInputText(batch, view);
+  let text = missingInput;
+  if (remaining > 0 && !isLast && nextAfter !== null)
+    text +=
+      singleRunText(view) +
+      suggestCommand('Next batch', nextBatchLine(view.call, nextAfter), view.style);
+  if (batch.actions.length > 0) return text + settlingText(view);
+  return batch.measured === 0 || missingInput !== '' ? text : text + verifyingText(view);
 }
 
 function settlingText({ call, style }: RunView): string {

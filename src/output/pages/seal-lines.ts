@@ -1,19 +1,51 @@
+import { groupBy } from '../../basics/lists.js';
 import type { OverrunPlanResult } from '../../engine/assess/plan-overrun.js';
 import { hasOption, type CommandCall } from '../../policy/common/command-call.js';
+import { segmentsOf } from '../../policy/metadata/batch-findings.js';
 import type { UnreachedSegment } from '../../policy/seal/seal-standing.js';
-import { countSkips, type SkipReason } from '../../policy/seal/skipped-copies.js';
+import type { SkippedCopy, SkipReason } from '../../policy/seal/skipped-copies.js';
 import type { RunView } from '../page.js';
 import { paragraph, paragraphs } from '../prose.js';
 import { type Style } from '../style.js';
 import type { Column } from '../table.js';
-import { count, number, firstOf, numberOr, leftoversText } from '../words.js';
+import {
+  count,
+  number,
+  firstOf,
+  numberOr,
+  leftoversText,
+  sentenceList,
+  shortList,
+} from '../words.js';
 
 /** Limit for text output. JSON output lists every segment. */
 const SHOWN = 10;
+const SHOWN_SKIPS = 5;
 const ALARM = 'NO COMPLETE COPY';
 
-/** Warns about segments where no copy reaches the sealed length. Empty if there are none. */
+/**
+ * Describes the segments in which no copy that was read reaches the sealed length. A replica that was not
+ * read may be complete, so only the other segments raise the alarm.
+ */
 export function unreachedText(segments: readonly UnreachedSegment[], style: Style): string {
+  const lost = segments.filter(isIncompleteEverywhere);
+  const undecided = segments.filter((segment) => !isIncompleteEverywhere(segment));
+  return alarmText(lost, style) + paragraphs(undecidedSentences(undecided), style);
+}
+
+function isIncompleteEverywhere({ unknown }: UnreachedSegment): boolean {
+  return unknown.length === 0;
+}
+
+function undecidedSentences(segments: readonly UnreachedSegment[]): string[] {
+  if (segments.length === 0) return [];
+  const nodes = [...new Set(segments.flatMap(({ unknown }) => unknown))].sort();
+  return [
+    `Incomplete on the nodes that were read: ${shortList(segmentsOf(segments), SHOWN_SKIPS)}. ${sentenceList(nodes)} may have every record.`,
+  ];
+}
+
+function alarmText(segments: readonly UnreachedSegment[], style: Style): string {
   if (segments.length === 0) return '';
   const heads = firstOf(
     segments.map(headOf),
@@ -28,10 +60,11 @@ export function unreachedText(segments: readonly UnreachedSegment[], style: Styl
 }
 
 const SKIP_TEXTS: Readonly<
-  Record<Exclude<SkipReason, 'active'>, (amount: number, isPartial: boolean) => string>
+  Record<
+    Exclude<SkipReason, 'active' | 'replica_not_supplied'>,
+    (amount: number, isPartial: boolean) => string
+  >
 > = {
-  replica_not_supplied: (amount, isPartial) =>
-    `${copies(amount)} on a node that was not checked${isPartial ? '' : '. Their segments wait: add or reach that node, or use --partial'}`,
   unreadable: (amount, isPartial) =>
     `${copies(amount)} that could not be measured${isPartial ? '' : '. Their segments wait: use --partial for the other copies'}`,
   failed: (amount) => `${copies(amount)} that --failed excludes`,
@@ -85,26 +118,38 @@ export function skippedSentences(
   call: CommandCall,
 ): string[] {
   const expired = new Set(leftovers);
-  const counts = countSkips(skipped.filter(({ segment }) => !expired.has(segment)));
-  const overruns = `${count(skippedOverruns, 'skipped copy is', 'skipped copies are')} overrun.`;
-  return [
-    ...(Object.entries(counts) as [SkipReason, number][]).flatMap(([reason, amount]) =>
-      reason === 'active'
-        ? []
-        : `Skipped ${SKIP_TEXTS[reason](amount, hasOption(call, '--partial'))} (${reason}).`,
-    ),
-    ...(skippedOverruns > 0 ? [overruns] : []),
-    ...(leftovers.length > 0 ? [leftoversText(leftovers)] : []),
-  ];
+  const groups = groupBy(
+    skipped.filter(({ segment }) => !expired.has(segment)),
+    ({ reason }) => reason,
+  );
+  const isPartial = hasOption(call, '--partial');
+  const sentences: string[] = [];
+  for (const [reason, skips] of groups) {
+    if (reason === 'active') continue;
+    if (reason === 'replica_not_supplied') sentences.push(unreadNodesSentence(skips, isPartial));
+    else
+      sentences.push(
+        `Skipped ${SKIP_TEXTS[reason](skips.length, isPartial)} (${reason}): ${shortList(segmentsOf(skips), SHOWN_SKIPS)}.`,
+      );
+  }
+  if (skippedOverruns > 0)
+    sentences.push(`${count(skippedOverruns, 'skipped copy is', 'skipped copies are')} overrun.`);
+  if (leftovers.length > 0) sentences.push(leftoversText(leftovers));
+  return sentences;
 }
 
-function headOf({ segment, length, byteSize, best, unknown }: UnreachedSegment): string {
+function unreadNodesSentence(skips: readonly SkippedCopy[], isPartial: boolean): string {
+  const nodes = [...new Set(skips.flatMap(({ replica }) => replica ?? []))].sort();
+  const amount = isPartial ? copies(skips.length) : count(segmentsOf(skips).length, 'segment');
+  return `Skipped ${amount}, because ${sentenceList(nodes)} ${nodes.length === 1 ? 'was' : 'were'} not read (replica_not_supplied).`;
+}
+
+function headOf({ segment, length, byteSize, best }: UnreachedSegment): string {
   const has =
     best === null
       ? 'no copy matches the seal'
       : best.records === null
         ? `the best copy, on ${best.replica}, has at most ${numberOr('?', best.bytes)} of ${number(byteSize)} bytes`
         : `the best copy, on ${best.replica}, has ${number(best.records)} of ${count(length, 'record')}`;
-  const others = unknown.length > 0 ? ` (not checked: ${unknown.join(', ')})` : '';
-  return `${ALARM} of ${segment}: ${has}${others}.`;
+  return `${ALARM} of ${segment}: ${has}.`;
 }

@@ -10,7 +10,7 @@ import { hasOption } from '../../policy/common/command-call.js';
 import type { SealOutcome } from '../../policy/seal/seal-decision.js';
 import { nextBatchLine } from '../command-line.js';
 import { outcomeLabel } from '../labels.js';
-import type { ChangeView, RunView } from '../page.js';
+import type { ChangeView } from '../page.js';
 import { paragraph, paragraphs, suggestCommand } from '../prose.js';
 import { renderResult } from '../result-page.js';
 import type { Style } from '../style.js';
@@ -25,6 +25,12 @@ import {
   skippedSentences,
   unreachedText,
 } from './seal-lines.js';
+import {
+  findingSentences,
+  missingInputText,
+  unverifiedSentences,
+  type BatchView,
+} from './batch-findings.js';
 
 const COLUMNS: readonly Column[] = [
   COPY_COLUMN,
@@ -42,7 +48,7 @@ const isSettled = ({ outcome }: SealResult): boolean => SETTLED_OUTCOMES.include
 const copies = (amount: number): string => count(amount, 'copy', 'copies');
 
 /** Text output of `settle`. */
-export function renderSettling(result: SettleResult, runView: RunView): string {
+export function renderSettling(result: SettleResult, runView: BatchView): string {
   const view = { ...runView, applied: result.applied };
   const rows = result.results.map((copy) => rowOf(copy, view));
   return renderResult(
@@ -122,9 +128,9 @@ function changesSentence(result: SettleResult, { applied, call }: ChangeView): s
   return `Nothing to settle: ${copies(result.measured)} compared with the sealed size, none overrun.`;
 }
 
-/** Everything that makes the exit code non-zero, besides the changes of a dry run. */
+/** Everything that makes the exit code non-zero, besides the changes of a dry run, and any fenced followers. */
 function remainderSentences(result: SettleResult, { call }: ChangeView): string[] {
-  const { results, remaining, isLast, measured, errors } = result;
+  const { results, remaining, isLast, measured, errors, fencedFollowers } = result;
   const open =
     results.filter((copy) => !isSettled(copy)).length +
     Number(result.shortCopies) +
@@ -134,6 +140,8 @@ function remainderSentences(result: SettleResult, { call }: ChangeView): string[
   const place = !isLast ? '' : measured === null ? ' outside it' : ' before --after';
   return [
     ...(open > 0 ? [`${count(open, 'copy needs', 'copies need')} attention.`] : []),
+    ...unverifiedSentences(result),
+    ...(fencedFollowers ? [`Found ${count(fencedFollowers.length, 'fenced follower')}.`] : []),
     ...(endsLoop ? [LAST_BATCH] : []),
     ...(remaining > 0
       ? [
@@ -157,6 +165,7 @@ function exceptionsText(result: SettleResult, view: ChangeView): string {
         ...results.flatMap((copy) => copySentences(copy, view)),
         ...confirmedSentences(confirmedCopies),
         ...unfixableSentences(result),
+        ...findingSentences(result),
         ...skippedSentences(result, view.call),
         ...elsewhereSentences(result),
         ...sizesSentences(result),
@@ -169,9 +178,7 @@ function exceptionsText(result: SettleResult, view: ChangeView): string {
 function copySentences(copy: SealResult, { applied }: ChangeView): string[] {
   const { outcome, reason, fenced, changedFiles, cut } = copy;
   if (outcome === 'confirmed')
-    return [
-      `${copyName(copy)} keeps rot after the seal, which diagnose reports as an overrun. To truncate it, add --drop-rot.`,
-    ];
+    return [`${copyName(copy)} keeps rot after the seal. To truncate it, add --drop-rot.`];
   if (reason === null) return [];
   const effect = `The copy ${applied ? 'was' : 'would be'} fenced, ${cut ? 'and its tail truncated' : 'but not truncated'}.`;
   return [`${copyName(copy)}: ${reason}.${fenced && changedFiles > 0 ? ` ${effect}` : ''}`];
@@ -219,16 +226,17 @@ function sizesSentences({ measured, results, run, remaining }: SettleResult): st
   ];
 }
 
-function nextText(result: SettleResult, view: ChangeView): string {
+function nextText(result: SettleResult, view: ChangeView & BatchView): string {
   const { applied, results, measured, remaining, nextAfter, isLast } = result;
   const { call, style } = view;
   const wait = waitText(result.errors, view);
   if (wait !== null) return wait;
+  const missingInput = missingInputText(result, view);
   const hasNext = remaining > 0 && !isLast && nextAfter !== null;
   const singleRun = hasNext && !hasOption(call, '--all') ? singleRunText(view) : '';
   if (!applied && results.some(({ changedFiles }) => changedFiles > 0))
-    return singleRun + applyText(view, true, result.errors);
-  if (!hasNext) return beforeStartText(view, result.errors);
+    return missingInput + singleRun + applyText(view, true, result.errors);
+  if (!hasNext) return missingInput || beforeStartText(view, result.errors);
   const nextBatch =
     measured === null
       ? `For the next batch, plan again with --no-wrap --after ${shellWord(nextAfter)}.\n`

@@ -9,7 +9,7 @@ import type { NodeCopies } from '../../control-plane/inventory.js';
 import { probeIntegrity } from '../seal/integrity-probe.js';
 import { findOrphanedFences } from '../seal/orphaned-fence.js';
 import { blockedByUncertainty } from '../seal/skipped-copies.js';
-import { fencesWithOutlook } from '../seal/fence-outlook.js';
+import { blockingFollowers } from './blocking-followers.js';
 
 /**
  * Returns the segments that the nodes' Raft state lists differently from the supplied metadata. A
@@ -58,10 +58,7 @@ export function hiddenBySnapshot(
       replicationFactor: null,
       partial: true,
     });
-    const fences = [
-      ...findOrphanedFences(part, nodes),
-      ...fencesWithOutlook(part, nodes, 'blocked'),
-    ];
+    const fences = [...findOrphanedFences(part, nodes), ...blockingFollowers(part, nodes, own)];
     return [
       ...[...unsettled, ...short, ...fences].map(({ replica }) => replica),
       ...blockedByUncertainty(part, supplied, failed),

@@ -11,7 +11,6 @@ import { plan, type SealAction } from './sealed-overrun.js';
 import type { UnreachedSegment } from './seal-standing.js';
 import { findUnreached } from './unreached-segments.js';
 import { countSkips, listSkipped, type SkipCounts, type SkippedCopy } from './skipped-copies.js';
-import { fencesWithOutlook } from './fence-outlook.js';
 
 export interface ShortCopy extends CopyName {
   readonly recordedBytes: bigint;
@@ -27,7 +26,7 @@ export interface OverrunPlan {
   /** The key of the last action; `null` if there is none. */
   readonly nextAfter: string | null;
   /** The batch reaches the end of the list. */
-  readonly isLast?: true;
+  readonly isLast: boolean;
   /** Number of copies compared with their seal. */
   readonly measured: number;
   /** Number of copies above the sealed size, including this batch. */
@@ -41,8 +40,6 @@ export interface OverrunPlan {
   /** Copies above the sealed size in segments that `skipped` excludes from every batch. */
   readonly skippedOverruns: number;
   readonly orphanedFences: readonly CopyName[];
-  /** The followers whose fences block writes to an active segment. Absent if there are none. */
-  readonly fencedFollowers?: readonly CopyName[];
   /** Segments for which every supplied copy is below the sealed size. */
   readonly unreached: readonly UnreachedSegment[];
 }
@@ -98,16 +95,13 @@ export function planOverrun(
   const skipped = listSkipped(snapshot, nodeCopies, probe.skipped);
   const isComplete = probe.skipped.every(({ reason }) => reason === 'active');
   const everyCopy = { replicationFactor: null, partial: true, failed: options.failed };
-  const fencedFollowers = fencesWithOutlook(snapshot, nodes, 'blocked').map(
-    ({ replica, segment }) => ({ replica, segment }),
-  );
   const overruns = isComplete ? probe : probeIntegrity(snapshot, nodes, everyCopy);
   return {
     batchSize,
     after: after && renderCopyKey(after),
     actions: batch.map((action) => describeAction(action, nodes)),
     nextAfter: last ? renderCopyKey(last) : null,
-    ...(later.length <= batchSize && { isLast: true }),
+    isLast: later.length <= batchSize,
     measured: probe.measured,
     unsettled: probe.unsettled.length,
     remaining: candidates.length - batch.length,
@@ -123,7 +117,6 @@ export function planOverrun(
     skippedOverruns:
       overruns.unsettled.filter(isSelected).length - probe.unsettled.filter(isSelected).length,
     orphanedFences: findOrphanedFences(snapshot, nodes),
-    ...(fencedFollowers.length > 0 && { fencedFollowers }),
     unreached: findUnreached(snapshot, nodes),
   };
 }

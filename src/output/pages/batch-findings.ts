@@ -1,0 +1,127 @@
+/* The findings that `plan-overrun` and `settle` share, and the commands that supply what was not read. */
+import { listOrCount } from '../../basics/counting.js';
+import {
+  hasOption,
+  metadataCall,
+  optionsOf,
+  renderCommand,
+  valuesOf,
+  withOptions,
+  withoutOptions,
+  type CommandCall,
+} from '../../policy/common/command-call.js';
+import { segmentsOf, type BatchFindings } from '../../policy/metadata/batch-findings.js';
+import { addingTargets, type GuessedTargets } from '../../policy/next/missing-nodes.js';
+import type { SkippedCopy } from '../../policy/seal/skipped-copies.js';
+import { commandWithOptions } from '../command-line.js';
+import type { RunView } from '../page.js';
+import { indented, paragraphs, suggestCommand, suggestCommands } from '../prose.js';
+import { count, sentenceList, shortList } from '../words.js';
+
+export type BatchView = RunView & { readonly peers?: GuessedTargets | undefined };
+type Findings = BatchFindings & { readonly skipped: readonly SkippedCopy[] };
+
+const SHOWN_SEGMENTS = 5;
+
+/** The part of the verdict that limits what it claims. */
+export function unverifiedSentences({ unverifiedCopies }: BatchFindings): string[] {
+  if (!unverifiedCopies) return [];
+  return [
+    `${count(unverifiedCopies.length, 'copy has', 'copies have')} no known seal, and may be overrun.`,
+  ];
+}
+
+export function findingSentences(findings: Findings): string[] {
+  const { exceededSeals, unverifiedCopies, fencedFollowers, fencesUnconfirmed } = findings;
+  const sentences: string[] = [];
+  if (exceededSeals)
+    sentences.push(
+      `WARNING: every replica of ${shortList(exceededSeals, SHOWN_SEGMENTS)} exceeds the seal. A failover leaves at least one at the sealed length, so the extra records may have been acknowledged. Check that the metadata is current and correct.`,
+    );
+  if (unverifiedCopies)
+    sentences.push(
+      `The metadata comes from a Raft minority, which can have missed a failover. It has no seal for ${shortList(segmentsOf(unverifiedCopies), SHOWN_SEGMENTS)}.`,
+    );
+  if (fencedFollowers) {
+    const segments = listOrCount(segmentsOf(fencedFollowers), 'segment');
+    sentences.push(
+      fencesUnconfirmed
+        ? `The followers of ${segments} are fenced. That is normal if a failover has finished since the metadata was saved, so first check with a newer snapshot. If the finding remains, writes are blocked. ${REPAIR_FENCES}`
+        : `Fenced followers block every write to ${segments}, unless a failover is in progress. ${REPAIR_FENCES}`,
+    );
+  }
+  return sentences;
+}
+
+const REPAIR_FENCES =
+  'To repair that, stop the nodes and run malachi diagnose on all volumes with --plan-out plan.json.';
+
+/** The commands that complete the result. Empty if it needs no further input. */
+export function missingInputText(findings: Findings, view: BatchView): string {
+  const { missingNodes = [], unverifiedCopies, fencedFollowers = [], skipped } = findings;
+  const { style } = view;
+  // Other inputs show other copies, so these commands are dry runs that start at the first batch.
+  const call = withoutOptions(view.call, ['--apply', '--yes', '--after']);
+  if (unverifiedCopies && hasOption(call, '--plan'))
+    return paragraphs(
+      ['Run plan-overrun again, with all nodes or with a current snapshot.'],
+      style,
+    );
+  if (unverifiedCopies && missingNodes.length > 0) {
+    const partial = withOptions(withoutOptions(call, ['--partial']), [PARTIAL]);
+    return (
+      includingText(withoutOptions(call, ['--metadata', '--ra-dir']), missingNodes, view) +
+      suggestCommands(
+        'Or use a current snapshot from a running node',
+        snapshotLines(partial, missingNodes),
+        style,
+      )
+    );
+  }
+  if (findings.fencesUnconfirmed) {
+    const followers = fencedFollowers.map(({ replica }) => replica);
+    return suggestCommands(
+      'To check with a newer snapshot, if a node is running',
+      snapshotLines(call, followers),
+      style,
+    );
+  }
+  const isWaiting = skipped.some(({ reason }) => reason === 'replica_not_supplied');
+  if (!isWaiting || hasOption(call, '--partial')) return '';
+  return (
+    includingText(call, missingNodes, view) +
+    suggestCommand(
+      'Or check only the nodes that were read',
+      commandWithOptions(call, [PARTIAL]),
+      style,
+    )
+  );
+}
+
+const PARTIAL = { flag: '--partial' };
+
+function includingText(
+  call: CommandCall,
+  nodes: readonly string[],
+  { peers, style }: BatchView,
+): string {
+  const names = sentenceList(nodes);
+  const complete = withoutOptions(call, ['--partial']);
+  const [candidate] = peers ? addingTargets(complete, peers, `Include ${names}.`) : [];
+  if (!candidate) return paragraphs([`Add or reach ${names}, and run this command again.`], style);
+  return paragraphs([candidate.reason], style) + indented(candidate.commands.map(renderCommand));
+}
+
+/** Fetches a snapshot from one of `nodes`, and repeats the call with it. */
+function snapshotLines(call: CommandCall, nodes: readonly string[]): string[] {
+  const fetch = metadataCall(nodes);
+  // A named Raft directory also shows whether its node is running.
+  const options = call.options?.filter(
+    ({ flag, spelling }) => flag !== '--metadata' || spelling === '--ra-dir',
+  );
+  const repeated = withOptions(
+    { ...call, ...(options && { options }) },
+    optionsOf('--metadata', valuesOf(fetch, '--out')),
+  );
+  return [fetch, repeated].map(renderCommand);
+}

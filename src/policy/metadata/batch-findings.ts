@@ -1,0 +1,122 @@
+/* What `plan-overrun` and `settle` report besides the copies to settle. Both commands derive it here. */
+import type { NodeCopies } from '../../control-plane/inventory.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import { compareUtf8 } from '../../control-plane/utf8-order.js';
+import type { CopyName } from '../seal/orphaned-fence.js';
+import { sealOf } from '../seal/seal-decision.js';
+import type { SkippedCopy } from '../seal/skipped-copies.js';
+import type { SealEvidence } from './authorize.js';
+import { mayExceed } from './check-seal.js';
+import { blockingFollowers } from './blocking-followers.js';
+
+/** Each key is absent if it would be empty or false. */
+export interface BatchFindings {
+  /** The skipped segments that have expired or were deleted. */
+  readonly leftovers?: readonly string[];
+  /** The followers whose fences block writes to an active segment. */
+  readonly fencedFollowers?: readonly CopyName[];
+  /** No Raft majority was read, so those fences may belong to a failover that has finished. */
+  readonly fencesUnconfirmed?: true;
+  /** The segments of the batch in which every replica has records beyond the seal. */
+  readonly exceededSeals?: readonly string[];
+  /** The nodes of the metadata that were not given, or did not answer. */
+  readonly missingNodes?: readonly string[];
+  readonly metadataFromMinority?: true;
+  /** The copies for which that minority may lack a seal. They can be overrun. */
+  readonly unverifiedCopies?: readonly CopyName[];
+}
+
+export interface BatchFacts {
+  /** Has only the selected segments. */
+  readonly snapshot: Snapshot;
+  readonly supplied: readonly NodeCopies[];
+  readonly actions: readonly CopyName[];
+  readonly skipped: readonly SkippedCopy[];
+}
+
+export function batchFindings(evidence: SealEvidence, facts: BatchFacts): BatchFindings {
+  const { own, check } = evidence;
+  const { snapshot, supplied, actions, skipped } = facts;
+  const nodes = new Map(supplied.map((copies) => [copies.node, copies]));
+  const unlisted = segmentsOf(skipped.filter(({ reason }) => reason === 'not_in_metadata'));
+  const leftovers = unlisted.filter((segment) => check?.classify(segment) === 'leftover');
+  const fencedFollowers = blockingFollowers(snapshot, nodes, own);
+  const exceededSeals = segmentsOf(actions).filter((segment) =>
+    isExceeded(segment, nodes, evidence),
+  );
+  const missingNodes = [...snapshot.nodes].filter((node) => !nodes.has(node)).sort(compareUtf8);
+  const metadataFromMinority = evidence.snapshot?.isFromMinority === true;
+  // A majority on the volumes checks the metadata by itself. If every node was read, a failover shows in
+  // its fences or in its next segment.
+  const mayLackSeals =
+    metadataFromMinority &&
+    own.kind !== 'majority' &&
+    (missingNodes.length > 0 || unlisted.length > leftovers.length);
+  const unverifiedCopies = mayLackSeals ? copiesWithoutSeal(facts, new Set(leftovers)) : [];
+  return {
+    ...(leftovers.length > 0 && { leftovers }),
+    ...(fencedFollowers.length > 0 && { fencedFollowers }),
+    ...(fencedFollowers.length > 0 && own.kind !== 'majority' && { fencesUnconfirmed: true }),
+    ...(exceededSeals.length > 0 && { exceededSeals }),
+    ...(missingNodes.length > 0 && { missingNodes }),
+    ...(metadataFromMinority && { metadataFromMinority }),
+    ...(unverifiedCopies.length > 0 && { unverifiedCopies }),
+  };
+}
+
+/** The findings of a saved batch that still concern the given nodes. */
+export function savedFindings(
+  saved: Required<Pick<BatchFindings, 'exceededSeals' | 'unverifiedCopies'>>,
+  selected: readonly CopyName[],
+  isGiven: (copy: CopyName) => boolean,
+): BatchFindings {
+  const exceededSeals = segmentsOf(selected).filter((segment) =>
+    saved.exceededSeals.includes(segment),
+  );
+  const unverifiedCopies = saved.unverifiedCopies.filter(isGiven);
+  return {
+    ...(exceededSeals.length > 0 && { exceededSeals }),
+    ...(unverifiedCopies.length > 0 && { metadataFromMinority: true, unverifiedCopies }),
+  };
+}
+
+/** The distinct segments, in order. */
+export function segmentsOf(copies: readonly Pick<CopyName, 'segment'>[]): string[] {
+  return [...new Set(copies.map(({ segment }) => segment))];
+}
+
+/**
+ * A failed node's Raft state ends before its failover. Example: n1 dies with offsets 0 to 46, and n2 and n3
+ * seal the segment at 44. The state of n1 still lists it as active, so it shows no overrun.
+ */
+function copiesWithoutSeal(
+  { skipped, supplied }: BatchFacts,
+  leftovers: ReadonlySet<string>,
+): CopyName[] {
+  const unsealed = skipped.filter(
+    ({ reason }) => reason === 'active' || reason === 'not_in_metadata',
+  );
+  return segmentsOf(unsealed)
+    .filter((segment) => !leftovers.has(segment))
+    .flatMap((segment) =>
+      supplied
+        .filter(({ copies }) => copies.has(segment))
+        .map(({ node }) => ({ replica: node, segment })),
+    );
+}
+
+/** Preallocated space does not count, except in an inventory, which has only sizes. */
+function isExceeded(
+  segment: string,
+  nodes: ReadonlyMap<string, NodeCopies>,
+  { snapshot, files }: SealEvidence,
+): boolean {
+  const entry = snapshot?.byName.get(segment);
+  if (entry?.state !== 'sealed') return false;
+  const copies = entry.replicaSet.map((node) => nodes.get(node)?.copies.get(segment));
+  if (!copies.every((copy) => copy && copy.storedBytes > entry.byteSize)) return false;
+  return files
+    .copiesOf(segment)
+    .filter(({ node }) => entry.replicaSet.includes(node))
+    .every((copy) => mayExceed(copy, sealOf(entry)));
+}
