@@ -25,6 +25,7 @@ import { MemoryHosts } from '../helpers/remote/memory-hosts.js';
 import { casesOfTier } from '../helpers/tier.js';
 import { flatStep } from '../../src/output/diagnosis/step-document.js';
 import { FIRST_SEED, seedCount } from '../helpers/seeds.js';
+import { withPairs } from '../helpers/disk/directory-pairs.js';
 
 const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
 
@@ -119,14 +120,15 @@ const layouts = fc.record({
 });
 const numRuns = seedCount(80);
 
-test.each(casesOfTier(fc.sample(layouts, { seed: FIRST_SEED, numRuns })))(
-  '%j',
-  async ({ cluster, form, changes }) => {
+test.each(casesOfTier(withPairs(fc.sample(layouts, { seed: FIRST_SEED, numRuns }))))(
+  '%j with %s',
+  async ({ cluster, form, changes }, _, pair) => {
     const root = CLUSTERS[cluster]();
     const volumes = readdirSync(root).flatMap((name) =>
       name.endsWith('.json') ? [] : join(root, name),
     );
     for (const [at, volume] of volumes.entries()) CHANGES[changes[at] ?? 'none'](volume);
+    pair.renameIn(root);
     const paths = form === 'parent' ? [root] : volumes;
     const hostOf = (path: string): string =>
       form === 'one host' && paths.length > 1 ? 'box' : basename(path);

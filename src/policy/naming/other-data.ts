@@ -1,5 +1,5 @@
 /* Finds the copies and log files that lie outside the live log directories. */
-import { mayHoldCopies, parseLogName } from '../../format/layout/names.js';
+import { isSegmentName, mayHoldCopies, parseLogName } from '../../format/layout/names.js';
 import {
   BEFORE_RESTORE,
   hasLogFiles,
@@ -67,10 +67,11 @@ export function linkDestinations(
   const isLive = (directory: Listing) => live.has(directory.realPath());
   const hasLiveSegment = (directory: Listing) =>
     linkedSegments.length > 0 && segmentsIn(directory).some(isLive);
+  const isRead = (directory: Listing) => isLive(directory) || hasLiveSegment(directory);
   return candidates.filter((candidate) =>
-    [candidate, logIn(candidate)].some(
-      (directory) => isLive(directory) || hasLiveSegment(directory),
-    ),
+    isSegmentName(candidate.name)
+      ? isLive(candidate)
+      : isRead(candidate) || isRead(logIn(candidate)),
   );
 }
 

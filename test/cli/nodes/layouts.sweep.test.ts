@@ -13,24 +13,26 @@ import { randomFrom } from '../../helpers/records/random.js';
 import { seeds } from '../../helpers/seeds.js';
 import { casesOfTier } from '../../helpers/tier.js';
 import { pathsBelow } from '../../helpers/raft/real-volumes.js';
+import { withPairs, type Pair } from '../../helpers/disk/directory-pairs.js';
 
 const MARKER = 'format=1\nwritten_by=0.28.4\nrequires=0.12.0\n';
 const VOLUME_NAMES = ['n#', 'data-malachi-#', 'pvc-0#', 'cold#', 'snap-0#', 'restored#', 'log#'];
 const BACKUP_NAMES = ['#.bak', '#.old', '#-20261230', '#2', 'keep', 'tmp', 'incident-4711'];
 
 /** The seed's bits choose Raft state, format markers and the kind of target, so every combination occurs. */
-function arrange(seed: number, outage: string) {
+function arrange(seed: number, outage: string, pair: Pair) {
   const random = randomFrom(seed);
   const pick = <T>(items: readonly T[]): T => itemAt(items, random(items.length));
   const [hasRaft, hasMarker, isRemote] = [seed & 1, seed & 2, seed & 4].map(Boolean);
   const site = new Site([]);
   unpackOutage(outage, site.cwd, hasRaft === true);
+  pair.renameIn(site.at('v'));
   // Without Raft state, the directories name the nodes.
   const pattern = hasRaft ? pick(VOLUME_NAMES) : 'n#';
   const volumes = ['1', '2', '3'].map((n) => `v/${pattern.replace('#', n)}`);
   for (const [at, volume] of volumes.entries()) {
     site.move(`v/n${at + 1}`, volume);
-    if (hasMarker) site.write(`${volume}/log/malachi.format`, MARKER);
+    if (hasMarker) site.write(`${volume}/${pair.log}/malachi.format`, MARKER);
   }
   const paths = pick([['v'], volumes]);
   const hosts = paths.map((path, at) => `n${at + 1}:${site.at(path)}`);
@@ -41,9 +43,14 @@ function arrange(seed: number, outage: string) {
   };
   const backupName = (name: string) => pick(BACKUP_NAMES).replace('#', name);
   const logOf = (volume: string) =>
-    pick(pathsBelow(site.at(`${volume}/log`), /\.log$/).map((path) => relative(site.cwd, path)));
+    pick(
+      pathsBelow(site.at(`${volume}/${pair.log}`), /\.log$/).map((path) =>
+        relative(site.cwd, path),
+      ),
+    );
   return {
     site,
+    pair,
     pick,
     hasRaft,
     volumes,
@@ -58,20 +65,20 @@ function arrange(seed: number, outage: string) {
 
 type Cluster = ReturnType<typeof arrange>;
 
-function addClutter({ site, pick, volumes, copy, backupName, logOf }: Cluster): void {
+function addClutter({ site, pair, pick, volumes, copy, backupName, logOf }: Cluster): void {
   const volume = pick(volumes);
   const [place, log] = [pick(['v', volume]), logOf(volume)];
   const segment = dirname(log);
   const saveVolume = (to: string) => {
-    for (const part of ['log', 'ra']) copy(`${volume}/${part}`, `${to}/${part}`);
+    for (const part of [pair.log, pair.ra]) copy(`${volume}/${part}`, `${to}/${part}`);
   };
   pick([
     () => copy(log, `${place}/${basename(log)}`),
     () => copy(segment, `${place}/${basename(segment)}`),
     () => copy(segment, `${place}/saved-files`),
     () => site.write(`${place}/malachi.format`, MARKER),
-    () => copy(`${volume}/log`, `${volume}/${backupName('log')}`),
-    () => copy(`${volume}/ra`, `${volume}/${backupName('ra')}`),
+    () => copy(`${volume}/${pair.log}`, `${volume}/${backupName(pair.log)}`),
+    () => copy(`${volume}/${pair.ra}`, `${volume}/${backupName(pair.ra)}`),
     () => saveVolume(`${volume}/${backupName('data')}`),
     () => saveVolume(`${volume}${pick(['.bak', '.old', '_backup'])}`),
     () => saveVolume(`v/backups/${basename(volume)}`),
@@ -79,8 +86,8 @@ function addClutter({ site, pick, volumes, copy, backupName, logOf }: Cluster): 
 }
 
 /** Runs the core commands on a cluster with overruns, rot and a torn write. */
-function resultsOf(seed: number, clutter: number) {
-  const cluster = arrange(seed, '108-1');
+function resultsOf(seed: number, clutter: number, pair: Pair) {
+  const cluster = arrange(seed, '108-1', pair);
   const { site, volumes, paths, targets, inputs, logOf } = cluster;
   const rotten = logOf(itemAt(volumes, 1));
   site.write(rotten, site.read(rotten).fill('X', 20, 24));
@@ -88,7 +95,7 @@ function resultsOf(seed: number, clutter: number) {
   site.write(torn, Buffer.concat([site.read(torn), site.read(torn).subarray(0, 12)]));
   for (let n = 0; n < clutter; n++) addClutter(cluster);
   const isLive = ([path]: [string, string]) =>
-    volumes.some((volume) => `v/${path}`.startsWith(`${volume}/log/`));
+    volumes.some((volume) => `v/${path}`.startsWith(`${volume}/${pair.log}/`));
   // A remote command keeps its backups on the volume.
   const isSaved = (entry: [string, string]) => !isLive(entry) && !entry[0].includes('quarantine');
   const tree = () => [...readTree(site.at('v'))];
@@ -107,44 +114,51 @@ function resultsOf(seed: number, clutter: number) {
   return { results, logs: tree().filter((entry) => isLive(entry) && entry[0].endsWith('.log')) };
 }
 
-test.each(casesOfTier(seeds(32)))(
-  'saved data changes no finding and no write (seed %i)',
-  (seed) => {
-    const expected = resultsOf(seed, 0);
+test.each(casesOfTier(withPairs(seeds(32))))(
+  'saved data changes no finding and no write (seed %i, %s)',
+  (seed, _, pair) => {
+    const expected = resultsOf(seed, 0, pair);
     expect(expected.results.slice(0, 3).map(({ status }) => status)).toEqual([1, 1, 1]);
-    expect(resultsOf(seed, 4)).toEqual(expected);
+    expect(resultsOf(seed, 4, pair)).toEqual(expected);
   },
 );
 
-test.each(casesOfTier(seeds(64)))('data that was moved away allows no start (seed %i)', (seed) => {
-  const { site, pick, hasRaft, volumes, paths, inputs, backupName } = arrange(seed, '108-0');
-  expect(site.run(`diagnose ${inputs}`).status).toBe(0);
-  const volume = pick(volumes);
-  const part = hasRaft ? pick(['log', 'ra']) : 'log';
-  const pushDown = (directory: string, name: string): string => {
-    site.move(directory, 'moving');
-    site.move('moving', `${directory}/${name}`);
-    return `${directory}/${name}`;
-  };
-  const rename = (from: string, to: string): string => {
-    site.move(from, to);
-    return to;
-  };
-  const moved = pick([
-    () => pushDown(volume, backupName('data')),
-    () => pushDown(`${volume}/${part}`, part),
-    () => rename(`${volume}/${part}`, `${volume}/${backupName(part)}`),
-    () => {
-      const aside = rename(volume, `${volume}${pick(['.old', '-20261230', '_failed'])}`);
-      site.write(`${volume}/lost+found/#1`, '');
-      return aside;
-    },
-  ])();
-  const before = readTree(site.at(moved));
-  const { status, stdout, stderr } = site.run(`diagnose ${inputs}`);
-  expect([1, 2], stdout + stderr).toContain(status);
-  if (paths.some((path) => moved.startsWith(`${path}/`)))
-    expect((stdout + stderr).replace(/\s/g, '')).toContain(moved);
-  site.run(`settle ${inputs} --apply --yes`);
-  expect(readTree(site.at(moved))).toEqual(before);
-});
+test.each(casesOfTier(withPairs(seeds(64))))(
+  'data that was moved away allows no start (seed %i, %s)',
+  (seed, _, pair) => {
+    const { site, pick, hasRaft, volumes, paths, inputs, backupName } = arrange(
+      seed,
+      '108-0',
+      pair,
+    );
+    expect(site.run(`diagnose ${inputs}`).status).toBe(0);
+    const volume = pick(volumes);
+    const part = hasRaft ? pick([pair.log, pair.ra]) : pair.log;
+    const pushDown = (directory: string, name: string): string => {
+      site.move(directory, 'moving');
+      site.move('moving', `${directory}/${name}`);
+      return `${directory}/${name}`;
+    };
+    const rename = (from: string, to: string): string => {
+      site.move(from, to);
+      return to;
+    };
+    const moved = pick([
+      () => pushDown(volume, backupName('data')),
+      () => pushDown(`${volume}/${part}`, part),
+      () => rename(`${volume}/${part}`, `${volume}/${backupName(part)}`),
+      () => {
+        const aside = rename(volume, `${volume}${pick(['.old', '-20261230', '_failed'])}`);
+        site.write(`${volume}/lost+found/#1`, '');
+        return aside;
+      },
+    ])();
+    const before = readTree(site.at(moved));
+    const { status, stdout, stderr } = site.run(`diagnose ${inputs}`);
+    expect([1, 2], stdout + stderr).toContain(status);
+    if (paths.some((path) => moved.startsWith(`${path}/`)))
+      expect((stdout + stderr).replace(/\s/g, '')).toContain(moved);
+    site.run(`settle ${inputs} --apply --yes`);
+    expect(readTree(site.at(moved))).toEqual(before);
+  },
+);

@@ -8,6 +8,7 @@ import {
 } from '../../../src/policy/naming/layout.js';
 import { findLogFiles } from '../../../src/policy/naming/other-data.js';
 import { memoryListing } from '../../helpers/disk/listing.js';
+import { PAIRS } from '../../helpers/disk/directory-pairs.js';
 
 const FILE = '00000000000000000000.log';
 const MARKER = 'malachi.format';
@@ -22,7 +23,9 @@ const volume = (node: number) => [...LOG, `ra/malachi@n${node}/names.dets`];
 const three = (pattern: string, contents: (node: number) => string[] = volume) =>
   [1, 2, 3].flatMap((node) => within(pattern.replace('#', String(node)), contents(node)));
 
-describe('classifyDirectory', () => {
+describe.each(PAIRS)('classifyDirectory with $log', ({ named }) => {
+  const listing = (name: string, paths: string[]) => memoryListing(named(name), paths.map(named));
+
   test.each<[string, string, string, string[]]>([
     ['a segment name', 'copy', 't-r0-s0', []],
     ['log files under any name', 'copy', 'd', [FILE]],
@@ -87,13 +90,15 @@ describe('classifyDirectory', () => {
     ["another program's log/", 'other', 'd', ['log/syslog']],
     ['volumes two levels down', 'other', 'd', within('a', three('n#'))],
   ])('%s: %s', (_, kind, name, paths) => {
-    expect(classifyDirectory(memoryListing(name, paths))).toBe(kind);
+    expect(classifyDirectory(listing(name, paths))).toBe(kind);
   });
 });
 
-describe('layoutOf', () => {
+describe.each(PAIRS)('layoutOf with $log', ({ named }) => {
+  const listing = (name: string, paths: string[]) => memoryListing(named(name), paths.map(named));
+
   const two = (pattern: string) => three(pattern).filter((path) => !/^[^/]*3\//.test(path));
-  const LIVE = ['v/n1/log', 'v/n2/log', 'v/n3/log'];
+  const LIVE = ['v/n1/log', 'v/n2/log', 'v/n3/log'].map(named);
 
   test.each<[string, string[], string[]]>([
     ['nothing else', [], []],
@@ -107,13 +112,18 @@ describe('layoutOf', () => {
     ['a dated backup of a volume', within('n3-20261230', volume(3)), ['v/n3-20261230']],
     ['a saved log/', LOG, ['v/log']],
     ['a folder of backups', within('keep', three('n#')), ['v/keep/n1', 'v/keep/n2', 'v/keep/n3']],
+    ['a volume that is called backup', within('backup', volume(3)), ['v/backup']],
+    ['a backup on a spare disk', within('n4/backup', volume(1)), ['v/n4/backup']],
+    ['a volume deep in a folder', within('a/var/lib/malachi', volume(1)), ['v/a/var/lib/malachi']],
     ['a quarantine', [`malachi-quarantine/entry/${FILE}`], []],
     ['unrelated directories', ['lost+found/', 'notes/todo', 'n4/'], []],
   ])('reads the volumes beside %s', (_, extra, ignored) => {
-    const layout = layoutOf(memoryListing('v', [...three('n#'), ...extra]));
+    const layout = layoutOf(listing('v', [...three('n#'), ...extra]));
     expect(layout.volumes.filter(isUsed).map(({ root }) => root.path)).toEqual(LIVE);
-    expect(layout.volumes.flatMap(({ doubt }) => doubt ?? [])).toEqual([]);
-    expect(layout.ignored).toEqual(ignored);
+    expect(layout.volumes.flatMap(({ doubt, innerVolume }) => doubt ?? innerVolume ?? [])).toEqual(
+      [],
+    );
+    expect(layout.ignored).toEqual(ignored.map(named));
   });
 
   test.each<[string, string[], string | null]>([
@@ -121,12 +131,17 @@ describe('layoutOf', () => {
     ['old-pvc-3', [...two('pvc-#'), 'pvc-3/lost+found/'], 'pvc-3'],
     ['broken', [...two('n#'), 'n3/log/'], 'n3'],
     ['saved', [...two('pvc-#'), 'pvc-3/'], 'pvc-3'],
+    ['n3.old', [...two('n#'), 'n3/log/lost+found/', 'n3/ra/', 'n3/.keep'], 'n3'],
+    ['n3-data', [...two('n#-data'), 'n3/vm.args'], null],
+    ['n3-data', [...two('n#-data'), 'n3/malachi.env'], null],
+    ['n3-data', [...two('n#-data'), 'n3/log/erlang.1'], null],
+    ['n3-restored', [...two('n#'), 'n4/'], null],
     ['n3.old', two('n#'), null],
     ['n30', [...two('n#'), 'n3/notes'], null],
     ['data-3', [...two('data-#'), 'data/'], null],
     ['snap3', [...two('snap#'), 'snap4/'], null],
   ])('decides whether %s was moved aside (%#)', (name, others, home) => {
-    const { volumes } = layoutOf(memoryListing('v', [...others, ...within(name, volume(3))]));
+    const { volumes } = layoutOf(listing('v', [...others, ...within(name, volume(3))]));
     expect(volumes.flatMap(({ doubt }) => doubt ?? [])).toEqual(
       home === null ? [] : [expect.stringMatching(`^v/${name}: .* v/${home} has no data`)],
     );
@@ -136,7 +151,7 @@ describe('layoutOf', () => {
     'prefers a volume without Raft state to its backup %s',
     (name) => {
       const paths = [...two('n#'), ...within('n3', LOG), ...within(name, volume(3))];
-      const { volumes, ignored } = layoutOf(memoryListing('v', paths));
+      const { volumes, ignored } = layoutOf(listing('v', paths));
       expect([volumes.map(({ root }) => root.path), ignored]).toEqual([LIVE, [`v/${name}`]]);
     },
   );
@@ -146,15 +161,22 @@ describe('layoutOf', () => {
     ['n3/before-restore', 0],
     ['keep/n3', 0],
   ])('has doubts about a volume in %s: %i', (path, doubts) => {
-    const { volumes } = layoutOf(memoryListing('v', [...two('n#'), ...within(path, volume(3))]));
+    const { volumes } = layoutOf(listing('v', [...two('n#'), ...within(path, volume(3))]));
     expect(volumes.filter(({ innerVolume }) => innerVolume?.includes(`v/${path}`))).toHaveLength(
       doubts,
     );
   });
 
-  test('keeps two candidates for one node if no name chooses between them', () => {
-    const paths = [...within('a', volume(1)), ...within('b', volume(1))];
-    expect(layoutOf(memoryListing('v', paths)).volumes.filter(isUsed)).toHaveLength(2);
+  test.each([
+    ['a', 'b'],
+    ['n1-failed', 'n1-restored'],
+    ['n1', 'n1-new'],
+    ['n1', 'n1-failed'],
+    ['node', 'node-compacted'],
+    ['old', 'new'],
+  ])('keeps both %s and %s as candidates for one node', (first, second) => {
+    const paths = [...within(first, volume(1)), ...within(second, volume(1))];
+    expect(layoutOf(listing('v', paths)).volumes.filter(isUsed)).toHaveLength(2);
   });
 
   test.each([
@@ -163,10 +185,10 @@ describe('layoutOf', () => {
     ['before-restore/ra/malachi@n1/', []],
   ])('finds Raft state in %s', (path, expected) => {
     const found = (paths: string[]) =>
-      layoutOf(memoryListing('n1', paths))
+      layoutOf(listing('n1', paths))
         .volumes.flatMap(otherRaftDirectories)
         .map((one) => one.path);
-    expect(found([...LOG, path])).toEqual(expected);
+    expect(found([...LOG, path])).toEqual(expected.map(named));
     expect(found([...volume(1), path])).toEqual([]);
   });
 
@@ -185,8 +207,8 @@ describe('layoutOf', () => {
       watched.set(listing, spy);
       return spy;
     };
-    layoutOf(watch(memoryListing('v', [...three('n#'), SAVED, ...within('n1/log2', SEGMENTS)])));
-    expect(listed).toContain('log');
+    layoutOf(watch(listing('v', [...three('n#'), SAVED, ...within('n1/log2', SEGMENTS)])));
+    expect(listed).toContain(named('log'));
     expect([...listed].filter((name) => name.startsWith('t-r0'))).toEqual([]);
   });
 });
@@ -220,4 +242,17 @@ test.each<[string, boolean]>([
     owner: `malachi@n${at + 1}`,
   }));
   expect(findTooDeep(places) !== null).toBe(isTooDeep);
+});
+
+test.each<[string, string[], string]>([
+  ['both pairs have data', [...volume(1), `malachi_log/${SAVED}`, 'malachi_ra/malachi@n1/'], 'log'],
+  ['only ra/ is left of the first pair', ['ra/malachi@n1/', `malachi_log/${SAVED}`], 'log'],
+  ['the first pair is empty', ['log/', 'ra/', `malachi_log/${SAVED}`], 'malachi_log'],
+  ['log/ belongs to another program', ['log/syslog', 'malachi_ra/malachi@n1/'], 'malachi_log'],
+  ['the names are mixed', [...LOG, 'malachi_ra/malachi@n1/'], 'log'],
+  ['they are mixed, and log/ is empty', ['log/', 'malachi_ra/malachi@n1/'], 'log'],
+  ['there is only an empty malachi_ra/', ['malachi_ra/'], 'malachi_log'],
+  ['the volume is blank', [], 'log'],
+])('chooses the log directory if %s', (_, paths, name) => {
+  expect(layoutOf(memoryListing('n1', paths)).volumes.map(({ root }) => root.name)).toEqual([name]);
 });

@@ -1,0 +1,59 @@
+/* A plan writes where the node will look, with either pair of directory names. */
+import { execSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { unpackOutage } from '../../helpers/advice/real-outages.js';
+import { withPairs } from '../../helpers/disk/directory-pairs.js';
+import { readTree } from '../../helpers/disk/tree.js';
+import { Site } from '../../helpers/gate/site.js';
+
+const HOSTS = ['n1', 'n2', 'n3'];
+
+function healthyCluster(): Site {
+  const site = new Site([]);
+  unpackOutage('108-0', site.cwd, true);
+  return site;
+}
+
+function repair(site: Site, targets: string, option: string): void {
+  site.run(`diagnose ${targets} --plan-out plan.json ${option}`);
+  const { status, stderr } = site.run(`apply plan.json ${targets} --apply --yes`);
+  expect(status, stderr).toBe(0);
+}
+
+describe.each(withPairs(['local', 'remote']))('%s volumes with %s', (access, _, pair) => {
+  test.each([
+    ['rm -r v/n3/ra', '--rebuild-raft'],
+    ['rm -r v/n3/log', '--rebuild-raft'],
+    ['rm -r v/n3/*', '--rebuild-raft'],
+    ['find v/n3 -type f -delete', '--rebuild-raft'],
+    ['rm -r v/*/ra', '--salvage-raft'],
+  ])('keep their names after %s, and the plan can be undone', (script, option) => {
+    const site = healthyCluster();
+    pair.renameIn(site.at('v'));
+    execSync(pair.named(script), { cwd: site.cwd });
+    const targets =
+      access === 'local' ? 'v' : HOSTS.map((host) => `${host}:${site.at(`v/${host}`)}`).join(' ');
+    const names = () =>
+      readdirSync(site.at('v/n3')).filter((name) => name !== 'malachi-quarantine');
+    const before = names();
+    expect(site.run(`diagnose ${targets}`).stdout).toContain(option);
+    repair(site, targets, option);
+    expect(names()).toEqual([pair.log, pair.ra]);
+    expect(site.run(`diagnose ${targets}`).status).toBe(0);
+    expect(site.run(`restore plan.json ${targets} --apply --yes`).status).toBe(0);
+    expect(names()).toEqual(before);
+  });
+});
+
+test('leaves the default directories alone if both pairs have data', () => {
+  const site = healthyCluster();
+  execSync('cp -r log malachi_log && cp -r ra malachi_ra && rm ra/*/*.dets', {
+    cwd: site.at('v/n3'),
+  });
+  const unused = () => ['log', 'ra'].map((name) => readTree(site.at(`v/n3/malachi_${name}`)));
+  const before = unused();
+  repair(site, 'v', '--rebuild-raft');
+  expect(site.run('diagnose v').stderr).toContain('not read: v/n3/malachi_log');
+  expect(unused()).toEqual(before);
+});

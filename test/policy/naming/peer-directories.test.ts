@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest';
+import { withPeerDirectory } from '../../../src/policy/naming/peer-directories.js';
+
+const peer = (log: string, raft: string) => ({ root: `n1/${log}`, directories: [log, raft] });
+const TEMPLATE = peer('log', 'ra');
+const DEFAULT = peer('malachi_log', 'malachi_ra');
+const BLANK = { path: 'n3', root: 'n3/log', directories: [], obstacle: null };
+
+test.each([
+  ['a blank volume follows its peers', BLANK, [DEFAULT, DEFAULT], 'n3/malachi_log'],
+  ['without peers, it gets log/', BLANK, [], 'n3/log'],
+  ['a custom name is not followed', BLANK, [peer('data', 'ra')], 'n3/log'],
+  ['a bare log directory stays', { ...BLANK, root: 'n3' }, [DEFAULT], 'n3'],
+  ['an existing log directory stays', { ...BLANK, directories: ['log'] }, [DEFAULT], 'n3/log'],
+  ['a Raft directory keeps its pair', { ...BLANK, directories: ['ra'] }, [DEFAULT], 'n3/log'],
+  [
+    'peers with mixed names are followed',
+    { ...BLANK, root: 'n3/malachi_log', directories: ['malachi_ra'] },
+    [peer('log', 'malachi_ra')],
+    'n3/log',
+  ],
+])('%s', (_, volume, peers, root) => {
+  expect(withPeerDirectory(volume, peers)).toEqual({ ...volume, root });
+});
+
+test('asks for the directory if the peers differ', () => {
+  expect(withPeerDirectory(BLANK, [TEMPLATE, DEFAULT]).obstacle).toContain('log/ or malachi_log/');
+});
