@@ -6,6 +6,10 @@ export const MODULES = {
     source: 'src/policy/metadata/{authorize,check-seal,contradictions}.ts',
     tests: 'test/policy/metadata/authorize.test.ts',
   },
+  findings: {
+    source: 'src/policy/metadata/{batch-findings,blocking-followers}.ts',
+    tests: 'test/policy/metadata/batch-findings.test.ts',
+  },
   facts: {
     source: 'src/**/{probe-copy,examine-file,plan-copy,settle-work,metadata-review}.ts',
     tests: 'test/facts/',

@@ -60,6 +60,8 @@ const COMPARE = [
   'operations/compare/compare',
   'operations/compare/compare-copies',
   'engine/inventory/entry-texts',
+  'operations/cluster/guess-targets',
+  'policy/next/missing-nodes',
   'policy/model/need',
   'policy/plan/segment-options',
   'policy/metadata/consumer-gaps',

@@ -48,6 +48,8 @@ test('parses a saved plan without losing integer precision', () => {
     isLast: false,
     nodes: [],
     refused: [],
+    exceededSeals: [],
+    unverifiedCopies: [],
     unsettled: 2n,
     remaining: 1n,
   });

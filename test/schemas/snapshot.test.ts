@@ -38,6 +38,7 @@ const topic = {
   taken_at: 1,
   legal_hold: true,
   incomplete: true,
+  from_minority: true,
   known_nodes: ['malachi@n1'],
   consumer_positions: [{ group: 'billing', range: 0, offset: 2, inherited: true }],
 };

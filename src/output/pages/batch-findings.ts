@@ -31,7 +31,7 @@ export function unverifiedSentences({ unverifiedCopies }: BatchFindings): string
   ];
 }
 
-export function findingSentences(findings: Findings): string[] {
+export function findingSentences(findings: Findings, call: CommandCall): string[] {
   const { exceededSeals, unverifiedCopies, fencedFollowers, fencesUnconfirmed } = findings;
   const sentences: string[] = [];
   if (exceededSeals)
@@ -42,6 +42,10 @@ export function findingSentences(findings: Findings): string[] {
     sentences.push(
       `The metadata comes from a Raft minority, which can have missed a failover. It has no seal for ${shortList(segmentsOf(unverifiedCopies), SHOWN_SEGMENTS)}.`,
     );
+  else if (reliesOnSnapshot(findings, call))
+    sentences.push(
+      'Active segments were not compared. A snapshot from before a failover hides its overruns.',
+    );
   if (fencedFollowers) {
     const segments = listOrCount(segmentsOf(fencedFollowers), 'segment');
     sentences.push(
@@ -51,6 +55,18 @@ export function findingSentences(findings: Findings): string[] {
     );
   }
   return sentences;
+}
+
+/** Without the peers, neither their fences nor their newer segments can show that a snapshot is old. */
+function reliesOnSnapshot({ missingNodes, skipped }: Findings, call: CommandCall): boolean {
+  const hasSnapshot = call.options?.some(
+    ({ flag, spelling }) => flag === '--metadata' && spelling === undefined,
+  );
+  return (
+    hasSnapshot === true &&
+    missingNodes !== undefined &&
+    skipped.some(({ reason }) => reason === 'active')
+  );
 }
 
 const REPAIR_FENCES =

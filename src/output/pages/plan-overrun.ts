@@ -135,7 +135,7 @@ function exceptionsOf(batch: OverrunPlanResult, { call }: RunView): string[] {
     ...wrapAroundSentences(batch),
     ...(short.some(({ segment }) => !lostSegments.has(segment)) ? [SHORT] : []),
     ...(orphanedFences.length > 0 ? [ORPHANED] : []),
-    ...findingSentences(batch),
+    ...findingSentences(batch, call),
     ...confirmedSentences(batch.confirmed.length),
     ...skippedSentences(batch, call),
     ...(measured > 0

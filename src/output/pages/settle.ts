@@ -165,7 +165,7 @@ function exceptionsText(result: SettleResult, view: ChangeView): string {
         ...results.flatMap((copy) => copySentences(copy, view)),
         ...confirmedSentences(confirmedCopies),
         ...unfixableSentences(result),
-        ...findingSentences(result),
+        ...findingSentences(result, view.call),
         ...skippedSentences(result, view.call),
         ...elsewhereSentences(result),
         ...sizesSentences(result),

@@ -1,4 +1,4 @@
-/* `diagnose` and `plan-overrun` on every state of an active segment with 1 to 5 replicas. */
+/* `diagnose`, `plan-overrun` and `settle` on every state of an active segment with 1 to 5 replicas. */
 import { expect, test } from 'vitest';
 import {
   isFenced,
@@ -20,7 +20,8 @@ const STATES = [1, 2, 3, 4, 5]
   .filter((states) => states.some((state) => state !== 'lost'));
 
 interface Result {
-  readonly orphaned_fences: readonly unknown[];
+  readonly errors: readonly { readonly code: string }[];
+  readonly orphaned_fences: readonly unknown[] | number;
   readonly fenced_followers?: readonly unknown[];
   readonly segments: readonly {
     readonly fenced_followers?: readonly string[];
@@ -42,7 +43,7 @@ function siteWith(states: readonly ReplicaState[]): Site {
 }
 
 test.each(casesOfTier(STATES).map((states) => [states]))(
-  'both follow the server for %j',
+  'all follow the server for %j',
   (states) => {
     const site = siteWith(states);
     const run = (command: string) => {
@@ -50,10 +51,13 @@ test.each(casesOfTier(STATES).map((states) => [states]))(
       const result = JSON.parse(stdout) as Result;
       const { segments = [], orphaned_fences: orphans = [] } = result;
       const isOrphaned =
-        orphans.length > 0 ||
+        (typeof orphans === 'number' ? orphans : orphans.length) > 0 ||
         segments.some(({ copies }) => copies.some((copy) => copy.orphaned_fence));
       const isBlocked = [result, ...segments].some((one) => one.fenced_followers);
-      if (isOrphaned || isBlocked) expect(status).toBe(1);
+      // Records beyond the fences may be an overrun, so they put the snapshot in doubt.
+      const isDoubted = result.errors.some(({ code }) => code === 'EMETADATA');
+      if (command.startsWith('settle')) expect(status).toBe(isOrphaned || isDoubted ? 1 : 0);
+      else if (isOrphaned || isBlocked) expect(status).toBe(1);
       return { isOrphaned, isBlocked };
     };
     const outlook = serverOutlook(states);
@@ -64,5 +68,6 @@ test.each(casesOfTier(STATES).map((states) => [states]))(
     expect(run(`diagnose${without.join('')}`)).toEqual(expected);
     // Only diagnose can be told that a node is lost.
     expect(run('plan-overrun')).toEqual(without.length > 0 ? run('diagnose') : expected);
+    expect(run('settle --partial')).toEqual(run('plan-overrun'));
   },
 );

@@ -61,6 +61,7 @@ describe('settle', () => {
   const answer = (outcome: SealResult['outcome']): SettleResult => ({
     applied: true,
     nextAfter: null,
+    isLast: true,
     remaining: 0,
     measured: 1,
     waiting: 0,

@@ -40,9 +40,11 @@ describe('settle reports what it skips', () => {
       skipped_overruns: 1,
     });
     const { stdout } = await runInProcess(['settle', ...inputs]);
-    expect(stdout).toMatch(/No copy would be settled\.[^]*--partial[^]*1 skipped copy is overrun/);
+    expect(stdout).toMatch(
+      /No copy would be settled\.[^]*malachi@n4[^]*1 skipped copy is overrun[^]*--partial\n$/,
+    );
     expect((await runInProcess(['settle', ...inputs, '--partial'])).stdout).toContain(
-      'Skipped 1 copy on a node that was not checked (replica_not_supplied).',
+      'Skipped 1 copy, because malachi@n4 was not read (replica_not_supplied).',
     );
     const partial = await runBatch(['settle', ...inputs, ...cluster.apply, '--partial']);
     expect([partial.exitCode, copiesOf(partial.batch)]).toEqual([0, [`t-r0-s1/${N3}`]]);

@@ -16,6 +16,7 @@ const nothing: OverrunPlanResult = {
   after: null,
   actions: [],
   nextAfter: null,
+  isLast: false,
   measured: 0,
   unsettled: 0,
   remaining: 0,
@@ -127,7 +128,9 @@ test('counts the skips by reason, except for active segments', () => {
   }));
   const skippedByReason = { active: 2, failed: 1 };
   const text = renderOverrunPlan({ ...nothing, skipped, skippedByReason }, { call, style });
-  expect(text.match(/^Skipped.*/gm)).toEqual(['Skipped 1 copy that --failed excludes (failed).']);
+  expect(text.match(/^Skipped.*/gm)).toEqual([
+    'Skipped 1 copy that --failed excludes (failed): a-r0-s1.',
+  ]);
 });
 
 test('prints the first 1,000 rows and counts the rest', () => {

@@ -42,6 +42,7 @@ function resultWith(results: SealResult[], more: Partial<SettleResult> = {}): Se
     applied: false,
     results,
     nextAfter: 'events-r0-s1/malachi@n3',
+    isLast: false,
     remaining: 0,
     measured: 3,
     waiting: 0,
@@ -76,21 +77,25 @@ describe('settle output', () => {
       ...lost,
       segment: 'a-r0-s0',
       best: { ...best, records: null },
-      unknown: ['n9'],
     };
-    const text = renderSettling(resultWith([], { unreached: [lost, bySize] }), { call, style });
-    expect(text.split('\n').slice(0, 11)).toEqual([
+    const unread = { ...lost, segment: 'b-r0-s0', unknown: ['n9'] };
+    const text = renderSettling(resultWith([], { unreached: [lost, bySize, unread] }), {
+      call,
+      style,
+    });
+    expect(text.split('\n').slice(0, 12)).toEqual([
       'No copy would be settled.',
       'Dry run: nothing was changed.',
       'NO COMPLETE COPY of events-r0-s3: the best copy, on malachi@n1, has 7 of 8',
       'records.',
       'NO COMPLETE COPY of a-r0-s0: the best copy, on malachi@n1, has at most 70 of 80',
-      'bytes (not checked: n9).',
+      'bytes.',
       'Backfill needs a complete copy, so it cannot fix this. Back up every copy. Do',
       'not start the nodes: they may discard the remaining records. Run malachi',
       'diagnose --plan-out to see whether the copies together contain every record. If',
       'the snapshot was written by hand, first check its topic name, length and',
       'byte_size.',
+      'Incomplete on the nodes that were read: b-r0-s0. n9 may have every record.',
     ]);
   });
 
@@ -185,8 +190,7 @@ describe('settle output', () => {
       /^Truncated 1 copy \(1 intact record\)\. 1 copy needs attention\. 7 other copies are\snot settled yet\.\n/,
     );
     const wanted = [
-      'Skipped 2 copies on a node that was not checked. Their segments wait: add or',
-      'reach that node, or use --partial (replica_not_supplied).',
+      'Skipped 1 segment, because n4 and n5 were not read (replica_not_supplied).',
       '1 skipped copy is overrun.',
       'Copies without an overrun were checked by size only, so they can be corrupt.',
       'Each batch reads the entire cluster again. To avoid that, use settle --all.',

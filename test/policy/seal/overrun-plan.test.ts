@@ -73,9 +73,9 @@ test('an empty batch has no cursor and is the last', () => {
   expect(batch).toMatchObject({ nextAfter: null, actions: [], isLast: true });
 });
 
-test.each<[string | null, number, string[], true | undefined]>([
-  [null, 2, ['n1', 'n2'], undefined],
-  [n1, 1, ['n2'], undefined],
+test.each<[string | null, number, string[], boolean]>([
+  [null, 2, ['n1', 'n2'], false],
+  [n1, 1, ['n2'], false],
   [n1, 2, ['n2', 'n3'], true],
   [n2, 2, ['n3', 'n1'], true],
   [n2, 3, ['n3', 'n1', 'n2'], true],
