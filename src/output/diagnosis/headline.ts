@@ -18,8 +18,9 @@ export interface Headline {
 const MAX_LISTED_HOSTS = 3;
 
 export function headlineOf(diagnosis: Diagnosis): Headline {
-  const { summary, segments } = diagnosis;
-  const total = count(summary.segments, 'segment');
+  const { summary, segments, leftovers = [] } = diagnosis;
+  // Nothing is checked in a segment that is presumed expired.
+  const total = count(summary.segments - leftovers.length, 'segment');
   if (diagnosis.steps.some(does('wait')))
     return {
       tone: 'unknown',

@@ -108,8 +108,7 @@ function filelessRemarks({ activeWithoutFiles = [], consumerGroups = [] }: Diagn
   );
   return [
     `No replica has a log file for ${sentenceList(firstOf(names, MAX_LISTED_RANGES, (rest) => `${rest} more (see --json)`))}. ` +
-      'This is normal for an active segment that has received no records. ' +
-      'Unless a backup restores them, any records produced since the segment was opened are lost, and the nodes will reuse their offsets.',
+      'This is normal before the first write. If such a segment had records, restore them with --donor before the start, or the nodes will reuse their offsets.',
   ];
 }
 

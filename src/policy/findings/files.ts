@@ -85,7 +85,9 @@ export const torn: FileFinding = {
   holds: ({ classification }) => classification === 'torn',
   describe: (file) => [...describeCorruption(file), ...describeRestart(file)],
   remedy: (file) =>
-    hasRecordsAfterCorruption(file) || (file.sealed && !file.settled) ? 'repair' : null,
+    hasRecordsAfterCorruption(file) || (file.sealed ? !file.settled : file.mayBeRecord)
+      ? 'repair'
+      : null,
   spoilsFrames: true,
   flaws: (facts) => (torn.holds(facts.file) ? damageFlaws(facts).slice(0, 1) : []),
 };
