@@ -1,4 +1,5 @@
 import { LosslessNumber } from 'lossless-json';
+import { sentenceList } from '../basics/counting.js';
 import { itemAt } from '../basics/lists.js';
 import { MAX_U64 } from '../basics/bigints.js';
 import { similarNames } from '../basics/nearest.js';
@@ -81,9 +82,25 @@ export class JsonNode {
 
   #describe(): string {
     if (this.value !== undefined) return describe(this.value);
-    const similar = this.#parent?.keysLike(String(this.#key)) ?? [];
-    if (similar.length === 0) return 'nothing';
-    return `nothing (is ${similar.map(describe).join(' or ')} a misspelling of "${this.#key}"?)`;
+    return this.#parent ? `nothing${this.#parent.#spellingHint(String(this.#key))}` : 'nothing';
+  }
+
+  #spellingHint(name: string): string {
+    const similar = this.keysLike(name);
+    if (similar.length === 0) return '';
+    return ` (is ${similar.map(describe).join(' or ')} a misspelling of "${name}"?)`;
+  }
+
+  /**
+   * Reports several missing keys in one error. The error for a single key comes from reading it, and gives its type.
+   *
+   * @param subject such as "the segment".
+   */
+  rejectMissingKeys(subject: string, names: readonly string[]): void {
+    const missing = names.filter((name) => !this.has(name));
+    if (missing.length < 2 || !isObject(this.value)) return;
+    const keys = missing.map((name) => `"${name}"${this.#spellingHint(name)}`);
+    throw new InvalidInputError(`${this.place}: ${subject} lacks ${sentenceList(keys)}`);
   }
 
   /** The keys of an object; empty for any other value. */

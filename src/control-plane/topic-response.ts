@@ -48,6 +48,7 @@ export function readTopics(topics: Iterable<JsonNode>, replicaSets: ReplicaSets)
 }
 
 function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSets): void {
+  node.rejectMissingKeys('the topic', ['name', 'ranges']);
   const topic = node
     .object('a /topic response, an object with "name" and "ranges"')
     .field('name')
@@ -62,7 +63,10 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
   for (const position of readPositions(node, topic)) parsed.positions.push(position);
   const labels = new Set<string>();
   const ranges = [...node.field('ranges').elements('an array of ranges')];
+  // If a node's response lacks keys, `currentField` blames its release.
+  const isFromNode = looksUnedited(ranges);
   for (const range of ranges) {
+    if (!isFromNode) range.rejectMissingKeys('the range', ['seq', 'segments']);
     const rangeSeq = readSeq(range.object('a range, an object'), ranges);
     const logicalStart = range.has('logical_start')
       ? range.field('logical_start').nullable((start) => start.u64())
@@ -70,6 +74,7 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
     const legalHold = Boolean(node.field('legal_hold').value);
     const segmentsBefore = labels.size;
     for (const segment of range.field('segments').elements('an array of segments')) {
+      if (!isFromNode) segment.rejectMissingKeys('the segment', requiredKeys(segment));
       readSegment(segment, {
         topic,
         ranges,
@@ -86,6 +91,20 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
     if (range.field('state').value === 'sealed') parsed.retiredRanges.push(id);
     if (labels.size === segmentsBefore) parsed.emptyRanges.push(id);
   }
+}
+
+const SEGMENT_KEYS = ['seq', 'state', 'start_offset', 'replica_set'];
+const SEALED_KEYS = [...SEGMENT_KEYS, 'length', 'byte_size'];
+
+function requiredKeys(segment: JsonNode): readonly string[] {
+  const isSealed = segment.has('state')
+    ? segment.field('state').value === 'sealed'
+    : segment.has('length');
+  return isSealed ? SEALED_KEYS : SEGMENT_KEYS;
+}
+
+function looksUnedited(ranges: readonly JsonNode[]): boolean {
+  return ranges.every((range) => range.has('key_start'));
 }
 
 interface SegmentContext {
@@ -258,7 +277,7 @@ const RESPONSE_KEYS = [
  * everywhere, and no unknown key takes its place.
  */
 function currentField(node: JsonNode, name: string, ranges: readonly JsonNode[]): JsonNode {
-  if (node.has(name) || !ranges.every((range) => range.has('key_start'))) return node.field(name);
+  if (node.has(name) || !looksUnedited(ranges)) return node.field(name);
   const peers = ranges.includes(node)
     ? ranges
     : ranges.flatMap((range) => [...range.field('segments').elements('an array of segments')]);

@@ -61,6 +61,7 @@ function* topicsIn(part: Part): Generator<JsonNode, void> {
     const topics = root.isArray() ? root : root.field('topics');
     yield* topics.elements('an array of /topic responses');
   } else {
+    root.rejectMissingKeys('the snapshot', ['name', 'ranges']);
     throw root.error(
       'a /topic response (an object with "name" and "ranges"), an array of them, or {"topics": […]}',
     );

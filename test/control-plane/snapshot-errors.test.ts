@@ -118,9 +118,16 @@ test.each<[unknown, string]>([
     null,
     'expected a /topic response (an object with "name" and "ranges"), an array of them, or {"topics": […]}, found null',
   ],
+  [{ error: 'not_found' }, 'the snapshot lacks "name" and "ranges"'],
+  [[{}], '/0: the topic lacks "name" and "ranges"'],
+  [{ name: 'a', ranges: [{}] }, '/ranges/0: the range lacks "seq" and "segments"'],
   [
-    { error: 'not_found' },
-    'expected a /topic response (an object with "name" and "ranges"), an array of them, or {"topics": […]}, found an object',
+    { name: 'a', ranges: [{ seq: 0, segments: [{ length: 3, replicas: ['n1'] }] }] },
+    '/ranges/0/segments/0: the segment lacks "seq", "state", "start_offset", "replica_set" (is "replicas" a misspelling of "replica_set"?) and "byte_size"',
+  ],
+  [
+    { name: 'a', ranges: [{ seq: 0, segments: [{ seq: 0, state: 'active' }] }] },
+    '/ranges/0/segments/0: the segment lacks "start_offset" and "replica_set"',
   ],
   [{ topics: {} }, '/topics: expected an array of /topic responses, found an object'],
   [[7], '/0: expected a /topic response, an object with "name" and "ranges", found 7'],

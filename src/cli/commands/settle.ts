@@ -14,7 +14,6 @@ import { QUARANTINE_OPTIONS, applyOptions, describeBackup } from '../options/cha
 import { RUNNER_OPTIONS } from '../options/common.js';
 import { HOST_OPTIONS } from '../options/hosts.js';
 import { flagOption, textOption } from '../options/kinds.js';
-import { requireNodes } from '../options/nodes.js';
 import { OVERRUN_OPTIONS } from '../options/overrun.js';
 import { completeResult, reportProblemsAndRefusals } from '../print-result.js';
 import { startRun } from '../quarantine/start-run.js';
@@ -78,7 +77,10 @@ export const settleCommand: CommandSpec<typeof OPTIONS> = {
 };
 
 async function runSettle(context: Context, options: Options): Promise<void> {
-  requireNodes(options.nodes);
+  if (options.nodes.length === 0)
+    throw new InvalidInputError(
+      'missing target: give the volumes to settle, as in "malachi settle /var/lib/malachi"',
+    );
   const [planning] = inputsOf(context.call, PLANNING);
   if (planning && options.plan !== null) {
     throw new InvalidInputError(

@@ -238,16 +238,14 @@ export async function measureInputs(
   progress?: Progress,
 ): Promise<Measured> {
   const { measured = { nodes: [], clusters: [], errors: [] } } = inputs;
+  if (inputs.nodes.length + inputs.inventories.length + measured.nodes.length === 0) {
+    throw new InvalidInputError('missing target: give a volume, a log directory or an --inventory');
+  }
   const state = inputs.metadata.length > 0 ? readClusterState(disk, inputs, inputs.nodes) : null;
   if (!state?.snapshot) {
     throw new InvalidInputError(
       'the sealed lengths are unknown: pass a snapshot with --metadata FILE (see: malachi explain snapshot), ' +
         'or volumes with usable Raft state. To check the Raft state, run malachi diagnose',
-    );
-  }
-  if (inputs.nodes.length + inputs.inventories.length + measured.nodes.length === 0) {
-    throw new InvalidInputError(
-      'no copies were given: pass a log directory, --node or --inventory',
     );
   }
   const metadata = state.snapshot;

@@ -43,7 +43,8 @@ export function snapshotOf(disk: Disk, files: readonly string[], raft: RaftState
     const reason = raft.faults[0]?.message ?? 'no Raft group stores topics';
     throw new InvalidInputError(`cannot read the metadata from the Raft state: ${reason}`, 'ERAFT');
   }
-  const snapshot = readSnapshot(textsOf(disk, files, raft));
+  const read = () => readSnapshot(textsOf(disk, files, raft));
+  const snapshot = files.length > 0 ? withFormatAdvice(read) : read();
   if (!raft) return snapshot;
   return {
     ...snapshot,
@@ -53,6 +54,15 @@ export function snapshotOf(disk: Disk, files: readonly string[], raft: RaftState
     changedAt: lastRaftChangeOf(raft),
     deleted: groupBy(raft.deleted, ({ name }) => name),
   };
+}
+
+function withFormatAdvice(read: () => Snapshot): Snapshot {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof InvalidInputError) || error.code !== 'EINVALID') throw error;
+    throw new InvalidInputError(`${error.message}. For the format, run "malachi explain snapshot"`);
+  }
 }
 
 /** Returns the earliest fetch time of any topic in Unix milliseconds; `null` if one is unknown. */

@@ -2,7 +2,7 @@ import type { Explanation } from '../../policy/findings/finding.js';
 import type { ExplanationGroup } from '../explanations/explanation.js';
 import { jsonValuesOf } from '../labels.js';
 import type { RunView } from '../page.js';
-import { listEntry, paragraph } from '../prose.js';
+import { indented, listEntry, paragraph } from '../prose.js';
 import { proseColumns } from '../style.js';
 import { wrap } from '../words.js';
 
@@ -25,7 +25,7 @@ function jsonSpelling({ term, label, aliases = [] }: Explanation): string | unde
 
 /** Renders the full explanation of a term, wrapped to the terminal width. */
 export function renderExplanation(explanation: Explanation, { style }: RunView): string {
-  const { summary, ...texts } = explanation;
+  const { summary, example, ...texts } = explanation;
   const title = titleOf(explanation);
   const { bold, dim } = style.chalk;
   const body = (text: string): string =>
@@ -38,6 +38,7 @@ export function renderExplanation(explanation: Explanation, { style }: RunView):
   return (
     `${bold(title)}: ${wrap(summary, proseColumns(style) - title.length - 2).join(`\n${INDENT}`)}\n\n` +
     body(texts.what) +
+    (example === undefined ? '' : `\n${dim('Example')}\n${indented(example.split('\n'))}`) +
     part('What a node does', texts.node) +
     part('What to do', texts.next) +
     part('In JSON', jsonSpelling(explanation))
@@ -61,8 +62,8 @@ export function renderTerms(groups: readonly ExplanationGroup[], { style }: RunV
 /** JSON output of `explain`. Copies only the text fields, since findings have other members too. */
 export function termsDocument(explanations: readonly Explanation[]): object {
   const terms = explanations.map(
-    ({ term, jsonTerm = term, aliases, summary, what, node, next }) => {
-      return { term: jsonTerm, aliases, summary, what, node, next };
+    ({ term, jsonTerm = term, aliases, summary, what, example, node, next }) => {
+      return { term: jsonTerm, aliases, summary, what, example, node, next };
     },
   );
   return { terms };

@@ -15,6 +15,8 @@ export interface Explanation {
   readonly summary: string;
   /** The full description. */
   readonly what: string;
+  /** A complete file, which is never wrapped. */
+  readonly example?: string;
   /** How the Malachi server behaves in this situation. */
   readonly node?: string;
   /** The recommended action. */

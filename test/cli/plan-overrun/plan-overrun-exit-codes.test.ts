@@ -73,7 +73,7 @@ describe('exit codes', () => {
     [
       'no copies',
       metadata,
-      /^malachi: no copies were given: pass a log directory, --node or --inventory$/,
+      /^malachi: missing target: give a volume, a log directory or an --inventory$/,
     ],
     [
       'no such snapshot',
@@ -177,7 +177,7 @@ describe('exit codes', () => {
     const { status, stderr } = malachi(['plan-overrun', ...args]);
     expect(status).toBe(2);
     expect(stderr).toBe(
-      `malachi: ${root}/metadata.json: /0/ranges/0/segments/0/length: expected a whole number of 0 or more for a sealed segment, found null\n`,
+      `malachi: ${root}/metadata.json: /0/ranges/0/segments/0/length: expected a whole number of 0 or more for a sealed segment, found null. For the format, run "malachi explain snapshot"\n`,
     );
   });
 
