@@ -14,7 +14,7 @@ function blocksOf(language: string): string[] {
   return [...blocks].map(([, text = '']) => text);
 }
 
-const [makeDemo = '', settling = '', savedBatch = ''] = blocksOf('sh');
+const [makeDemo = '', settling = '', , savedBatch = ''] = blocksOf('sh');
 const [snapshot = '', testCase = '', spec = ''] = blocksOf('json');
 const [loop = ''] = blocksOf('bash');
 
