@@ -68,8 +68,13 @@ export async function resolveCluster(resolver: Resolver, spec: ClusterSpec): Pro
       describeTarget(disk, target).map((one) => ({ ...one, target, host: null })),
     );
   const found: Volume[] = [...remote.volumes, ...local];
-  const peers = [...given.nodes, ...found.filter(({ hasLog }) => hasLog)];
-  const volumes = found.map((volume) => withPlannedOwner(withPeerDirectory(volume, peers), plan));
+  const peersOf = (volume: Volume) => [
+    ...given.nodes,
+    ...found.filter((other) => other !== volume && other.hasLog),
+  ];
+  const volumes = found.map((volume) =>
+    withPlannedOwner(withPeerDirectory(volume, peersOf(volume)), plan),
+  );
   layoutNotes(volumes).forEach(resolver.note);
   const search = usableSearch(disk, spec, volumes);
   const marked = volumes.find(({ planNodes }) => planNodes?.length);

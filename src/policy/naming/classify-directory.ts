@@ -68,11 +68,17 @@ export function logIn(volume: Listing): Listing {
     log: volume.child(log),
     raft: volume.child(raft),
   }));
+  const usual = volume.child(TEMPLATE_PAIR.log);
+  // A log/ that is unreadable, or a link to an unmounted disk, may have data.
+  if (
+    !usual.isListed &&
+    volume.entries.some(({ name, kind }) => name === usual.name && kind !== 'file')
+  )
+    return usual;
   const live =
     pairs.find(
       ({ log, raft }) => hasSegments(log) || hasMarker(log) || nodeNames(raft).length > 0,
     ) ?? pairs.find(({ log, raft }) => hasEntry(volume, log.name) || raft.isListed);
-  const usual = volume.child(TEMPLATE_PAIR.log);
   if (!live) return usual;
   // The two directories are configured separately, so an empty log/ can belong to malachi_ra/.
   const isMixed =
@@ -180,7 +186,7 @@ export function hasSegments({ entries }: Entries): boolean {
 }
 
 /** A dangling link counts too. */
-export function hasEntry({ entries }: Entries, name: string): boolean {
+function hasEntry({ entries }: Entries, name: string): boolean {
   return entries.some((entry) => entry.name === name);
 }
 
@@ -197,7 +203,7 @@ export function raftDirectories(volume: Listing): Listing[] {
 }
 
 /** The first of a volume's Raft directories that has a node's state, or else the first that exists. */
-export function raftIn(volume: Listing): Listing | undefined {
+function raftIn(volume: Listing): Listing | undefined {
   const existing = raftDirectories(volume).filter(({ isListed }) => isListed);
   return existing.find((raft) => nodeNames(raft).length > 0) ?? existing[0];
 }

@@ -3,6 +3,8 @@ import { namesakes } from './host-names.js';
 
 /** Only words that always mean a backup. `new`, `restored` and `failed` can describe either volume. */
 const BACKUP_WORD = /^(bak|bkp|backups?|copy|old|orig|prev|previous|saved?|~)$/i;
+/** A suffix such as `.bak-dec30`, unless its label suggests that the backup is in use. */
+const LABELLED_BACKUP = /^[-_.](bak|bkp|backup)[-_.](?!.*(new|restor|fail|live))/i;
 /** With an optional time of day. */
 const DATE = /(?<!\d)20\d\d[-_.]?[01]\d[-_.]?[0-3]\d(T[\d:-]+Z?)?/i;
 
@@ -13,6 +15,7 @@ export function backupMark(name: string, base: string): 'word' | 'date' | null {
   const [before, after] = [name.slice(0, at), name.slice(at + base.length)];
   // n30.bak is no backup of n3.
   if (/\d$/.test(before) || /^\d/.test(after)) return null;
+  if (before === '' && LABELLED_BACKUP.test(after)) return 'word';
   return markIn(`${before} ${after}`);
 }
 
@@ -21,6 +24,10 @@ export function isPlainBackup(name: string): boolean {
   // old1 and old2 can be the volumes of two nodes.
   const rest = name.replace(/^((malachi_)?log|data)/i, '').replace(DATE, '');
   return markIn(rest) === 'word' && !/\d/.test(rest);
+}
+
+export function hasBackupWord(name: string): boolean {
+  return name.split(/\P{L}+/u).some((word) => BACKUP_WORD.test(word));
 }
 
 function markIn(text: string): 'word' | 'date' | null {

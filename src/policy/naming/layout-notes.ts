@@ -40,7 +40,12 @@ export function layoutNotes(volumes: readonly TargetVolume[]): string[] {
   );
   // A name never hides the only candidate, but the node may not find its data there.
   const nested = used.filter(({ isNested }) => isNested);
-  const suspects = nested.filter(({ path }) => isNamedLikeBackup({ name: basename(path) }));
+  const hasRival = (volume: TargetVolume) =>
+    volume.owner !== null &&
+    nested.some((other) => other !== volume && other.owner === volume.owner);
+  const suspects = nested.filter(
+    (volume) => isNamedLikeBackup({ name: basename(volume.path) }) && !hasRival(volume),
+  );
   return [
     ...descendedInto(used).map((one) => descentNote({ ...one, path: on(one, one.path) })),
     ...(suspects.length < nested.length ? suspects : []).map(

@@ -17,6 +17,7 @@ import {
 import {
   backupMark,
   extendsName,
+  hasBackupWord,
   isNamedAfter,
   isPlainBackup,
   isSameSeries,
@@ -177,7 +178,10 @@ function isBackupOf(volume: Listing, other: Listing): boolean {
   const mark = backupMark(volume.name, other.name);
   if (mark === 'word') return true;
   if (nodes.length === 0)
-    return hasRaftState(other) && (isPlainBackup(volume.name) || isLogDirectoryName(volume.name));
+    return (
+      hasRaftState(other) &&
+      (mark === 'date' || isPlainBackup(volume.name) || isLogDirectoryName(volume.name))
+    );
   // The live volume may be the one that has lost its Raft state.
   if (mark === 'date') return hasRaftState(other) || isNamedAfter(other.name, nodes);
   return isPlainBackup(volume.name) && hasRaftState(other) && isNamedAfter(other.name, nodes);
@@ -192,19 +196,30 @@ function isAliasOf(volume: Listing, other: Listing): boolean {
   );
 }
 
-/**
- * After `mv n3 n3.old; mkdir n3`, the node starts on the empty `n3`, whatever `n3.old` contains.
- * A namesake with other files has another purpose: `n3` can have the configuration for `n3-data`.
- */
+/** After `mv n3 n3.old; mkdir n3`, the node starts on the empty `n3`, whatever `n3.old` contains. */
 function wasMovedFrom(volume: Listing, blank: Listing, live: readonly Listing[]): boolean {
-  if (NO_VOLUME.test(blank.name) || !isEmptyVolume(blank)) return false;
+  if (NO_VOLUME.test(blank.name)) return false;
   const peers = live.filter((other) => other !== volume);
   const extendsBlank = ({ name }: Listing) => extendsName(name, blank.name);
   // `data` beside `data-1` and `data-2` is not the origin of either.
-  if (extendsBlank(volume)) return !peers.some(extendsBlank);
+  if (extendsBlank(volume)) return !peers.some(extendsBlank) && isVacated(blank, volume);
+  if (!isEmptyVolume(blank)) return false;
   const isNamesake = ({ name }: Listing) => isNamedAfter(name, raftNodes(volume));
   if (isNamesake(blank)) return !isNamesake(volume);
-  return isPlainBackup(volume.name) && peers.some(({ name }) => isSameSeries(name, blank.name));
+  const isInSeries = ({ name }: Listing) => peers.some((peer) => isSameSeries(peer.name, name));
+  return hasBackupWord(volume.name) && isInSeries(blank) && !isInSeries(volume);
+}
+
+/**
+ * A namesake with other files has another purpose: `n3` can have the configuration for `n3-data`.
+ * That explains neither the name `n3.old`, nor a volume that was restored one level too deep into `n3`.
+ */
+function isVacated(namesake: Listing, volume: Listing): boolean {
+  return (
+    isEmptyVolume(namesake) ||
+    backupMark(volume.name, namesake.name) === 'word' ||
+    subdirectories(namesake).some((child) => hasSegments(logIn(child)))
+  );
 }
 
 function isEmptyVolume(directory: Listing): boolean {

@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import { InvalidInputError } from '../../errors.js';
-import { namesakes } from './host-names.js';
+import { namesakes, shortName } from './host-names.js';
 import { extendsName, isSameSeries } from './directory-names.js';
 import { findTooDeep, NO_VOLUME } from './layout.js';
 
@@ -114,14 +114,15 @@ function requireNoInnerVolume(
       throw new InvalidInputError(located(volume, volume.innerVolume));
 }
 
-/** If `n3` has copies but no Raft state, and `n3-failed` has both, they are two volumes of one node. */
+/** If `n3` or `n3-restored` has only copies, and `n3-failed` has Raft state too, they are two volumes of one node. */
 function ownerOfNamesake(volume: TargetVolume, volumes: readonly TargetVolume[]): string | null {
   if (!volume.isNested || volume.isBlank) return null;
+  const name = basename(volume.path);
   const [namesake, rival] = volumes.filter(
     ({ target, path, owner }) =>
       owner !== null &&
       target === volume.target &&
-      extendsName(basename(path), basename(volume.path)),
+      (extendsName(basename(path), name) || extendsName(name, shortName(owner))),
   );
   return namesake && !rival ? namesake.owner : null;
 }

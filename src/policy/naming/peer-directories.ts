@@ -1,27 +1,90 @@
-/* Chooses the name of a log directory that does not exist yet. */
-import { basename, join } from 'node:path';
-import { isLogDirectoryName } from '../../format/layout/volume-names.js';
+/* Compares the names of a volume's directories with those of its peers, so that a plan writes where the node will look. */
+import { basename, dirname, join } from 'node:path';
+import {
+  isLogDirectoryName,
+  RAFT_DIRECTORY_NAMES,
+  TEMPLATE_PAIR,
+} from '../../format/layout/volume-names.js';
 import type { FoundVolume } from './name-volumes.js';
 
+/** A node that was given with `--node` has no `directories`. */
 type Peer = Pick<FoundVolume, 'root' | 'directories'>;
-type Volume = Peer & Pick<FoundVolume, 'path' | 'obstacle'>;
+type Volume = Peer & Pick<FoundVolume, 'path' | 'obstacle' | 'hasLog' | 'otherRoots'>;
 
 /**
  * Gives a volume without a log directory that of its peers. A node that is configured like them would not
- * find the `log/` that a plan had filled if they use `malachi_log/`. If the volume still has its Raft
- * directory, only the peers with a Raft directory of that name count.
+ * find the `log/` that a plan had filled if they use `malachi_log/`. Conflicting signs become an obstacle.
+ *
+ * @param peers the other volumes that have data.
  */
 export function withPeerDirectory<T extends Volume>(volume: T, peers: readonly Peer[]): T {
-  const { path, root, directories = [] } = volume;
-  if (path === root || directories.some(isLogDirectoryName)) return volume;
+  const { path, root, hasLog, directories = [], otherRoots = [] } = volume;
+  if (path === root) return volume;
+  const own = basename(root);
+  const inDoubt = (reason: string): T => ({
+    ...volume,
+    obstacle:
+      volume.obstacle ??
+      `${path}: cannot tell whether its node uses log/ and ra/, or malachi_log/ and malachi_ra/, because ${reason}. Check the mounts. Then correct the names of the directories, or give the node's log directory as the target`,
+  });
+  if (
+    otherRoots.some(
+      (other) => other === join(path, basename(other)) && isLogDirectoryName(basename(other)),
+    )
+  )
+    return inDoubt('its Raft state is in one pair, and its copies are in the other');
+  if (hasLog) {
+    // An empty log/ can be a mount point, beside the data of a start without configuration.
+    const [usual, rival] = logNamesOf(peers);
+    const isShadowed =
+      usual === TEMPLATE_PAIR.log && !rival && own !== usual && directories.includes(usual);
+    return isShadowed
+      ? inDoubt(`the other volumes use ${usual}/, which has no copies here`)
+      : volume;
+  }
+  // A volume that still has its Raft directory follows only the peers with one of that name.
+  const raftNames = directories.filter((name) => RAFT_DIRECTORY_NAMES.includes(name));
+  const names = logNamesOf(
+    peers.filter((peer) => raftNames.every((name) => peer.directories?.includes(name) !== false)),
+  );
+  const [name, rival] = names;
+  if (name === undefined || (names.includes(own) && directories.length > 0)) return volume;
+  if (rival !== undefined) return inDoubt('it has neither, and the other volumes differ');
+  if (directories.includes(own) && !directories.includes(name))
+    return inDoubt(`it has an empty ${own}/, and the other volumes use ${name}/`);
+  return { ...volume, root: join(path, name) };
+}
+
+function logNamesOf(peers: readonly Peer[]): string[] {
+  return [...new Set(peers.map(({ root }) => basename(root)).filter(isLogDirectoryName))];
+}
+
+interface RaftLocation {
+  readonly root: string;
+  /** `ra/<node>`, where a rebuild would write. */
+  readonly directory: string;
+  readonly hasParent: boolean;
+}
+
+/**
+ * A rebuild creates the Raft directory that is paired with the log directory, unless the peers mix the
+ * names: with `log/` and `malachi_ra/` on n1 and n2, n3 would not find a new `ra/`.
+ */
+export function withPeerRaftName<T extends RaftLocation>(
+  location: T,
+  peers: readonly RaftLocation[],
+): T & { readonly parentName?: string } {
+  const { root, directory, hasParent } = location;
+  const nameOf = (place: RaftLocation) => basename(dirname(place.directory));
   const names = peers
-    .filter((peer) => directories.every((name) => peer.directories?.includes(name)))
-    .map((peer) => basename(peer.root))
-    .filter(isLogDirectoryName);
-  const [name, rival] = new Set(names);
-  if (name === undefined) return volume;
-  if (rival === undefined) return { ...volume, root: join(path, name) };
-  if (directories.length > 0) return volume;
-  const obstacle = `${path}: cannot tell whether its node uses ${name}/ or ${rival}/, because the other volumes differ. Create that directory in it`;
-  return { ...volume, obstacle: volume.obstacle ?? obstacle };
+    .filter((peer) => peer.hasParent && basename(peer.root) === basename(root))
+    .map(nameOf)
+    .filter((name) => RAFT_DIRECTORY_NAMES.includes(name));
+  const [parentName] = names;
+  if (hasParent || parentName === undefined || names.includes(nameOf(location))) return location;
+  return {
+    ...location,
+    parentName,
+    directory: join(directory, '../..', parentName, basename(directory)),
+  };
 }

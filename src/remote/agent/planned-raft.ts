@@ -45,7 +45,7 @@ export function compareRaft(
   if (!plan) return undefined;
   const { disk, target } = agent;
   const { before, after, newName, leftovers = [] } = plan;
-  const own = raftPlaceOf(agent, newName);
+  const own = raftPlaceOf(agent, plan);
   const swapOf = (name: string, change: Pick<RaftPlan, 'before' | 'after'>): PlannedSwap => {
     const isOwn = name === target.node;
     const place = isOwn ? own : siblingPlace(own, target.node, name);

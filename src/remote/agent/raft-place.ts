@@ -6,7 +6,7 @@ import { runningNodes } from '../../engine/cluster/running-nodes.js';
 import { requireNoInterruptedPlan } from '../../engine/copies/plan-traces.js';
 import { describeSiblings, swapMark } from '../../engine/raft/sibling-directories.js';
 import { InvalidInputError, RefusedError, unlessMissing } from '../../errors.js';
-import { BLOCK_BYTES } from '../../policy/plan/plan.js';
+import { BLOCK_BYTES, type RaftPlan } from '../../policy/plan/plan.js';
 import { blocksOf } from '../../policy/plan/copy-files.js';
 import { readableParts } from '../readable-parts.js';
 import type { Requests, Responses } from '../messages.js';
@@ -24,12 +24,15 @@ export interface RaftPlace {
   readonly superseded: string;
 }
 
-/** @param newName a plan may already have moved the node's state to a directory of this name. */
-export function raftPlaceOf(agent: Agent, newName?: string): RaftPlace {
+/** A plan may already have moved the node's state to the directory `newName`. */
+export function raftPlaceOf(
+  agent: Agent,
+  { newName, parentName }: Pick<RaftPlan, 'newName' | 'parentName'> = {},
+): RaftPlace {
   const { disk, target } = agent;
   const parents = raftParentsOf(disk, target.root);
-  const parent =
-    target.raDir ?? parents.find((path) => pathExists(disk, path)) ?? String(parents[0]);
+  const toCreate = parents.find((path) => basename(path) === parentName) ?? String(parents[0]);
+  const parent = target.raDir ?? parents.find((path) => pathExists(disk, path)) ?? toCreate;
   const usual = basename(parent) === target.node ? parent : join(parent, target.node);
   const [renamed] =
     newName === undefined

@@ -57,3 +57,34 @@ test('leaves the default directories alone if both pairs have data', () => {
   expect(site.run('diagnose v').stderr).toContain('not read: v/n3/malachi_log');
   expect(unused()).toEqual(before);
 });
+
+test.each([
+  ['mv ra malachi_ra && ln -s unmounted log', 'mount that disk'],
+  ['mv ra malachi_ra && mkdir log ra', 'Check the mounts'],
+  ['true', 'its Raft state is in one pair'],
+])('allows no start from a doubtful malachi_log/: %s', (script, advice) => {
+  const site = healthyCluster();
+  execSync(`mv log malachi_log && ${script}`, { cwd: site.at('v/n3') });
+  const { status, stderr } = site.run('diagnose v');
+  expect([status, stderr]).toEqual([2, expect.stringContaining(advice)]);
+});
+
+test.each([
+  ['log', 'malachi_ra'],
+  ['malachi_log', 'ra'],
+])(
+  'with %s and %s, a rebuild gives the lost Raft directory the name that the peers use',
+  (log, ra) => {
+    const site = healthyCluster();
+    for (const host of HOSTS) {
+      site.move(`v/${host}/log`, `v/${host}/${log}`);
+      site.move(`v/${host}/ra`, `v/${host}/${ra}`);
+    }
+    site.remove(`v/n3/${ra}`);
+    const targets = HOSTS.map((host) => `v/${host}/${log}`).join(' ');
+    repair(site, targets, '--rebuild-raft');
+    expect(readdirSync(site.at(`v/n3/${ra}`))).toEqual(['malachi@n3']);
+    expect(site.run(`restore plan.json ${targets} --apply --yes`).status).toBe(0);
+    expect(readdirSync(site.at('v/n3'))).not.toContain(ra);
+  },
+);

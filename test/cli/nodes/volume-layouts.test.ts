@@ -170,6 +170,10 @@ describe.each(PAIRS)('volumes with $log', ({ log, named, renameIn }) => {
 
   test.each([
     ['cp -r v/n1 v/n1-restored && mv v/n1 v/n1-failed', 'n1-failed and n1-restored'],
+    [
+      'mkdir v/n1-restored && cp -r v/n1/log v/n1-restored && mv v/n1 v/n1-failed',
+      'n1-failed and n1-restored',
+    ],
     ['cp -r v/n1 v/n1-new', 'n1 and n1-new'],
     ['cp -r v/n1 v/n1-failed && rm -r v/n1/ra', 'n1 and n1-failed'],
   ])('after %s, inspect reads both volumes and settle names them', (script, names) => {

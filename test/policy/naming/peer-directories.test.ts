@@ -5,13 +5,21 @@ const peer = (log: string, raft: string) => ({ root: `n1/${log}`, directories: [
 const TEMPLATE = peer('log', 'ra');
 const DEFAULT = peer('malachi_log', 'malachi_ra');
 const BLANK = { path: 'n3', root: 'n3/log', directories: [], obstacle: null };
+const USED = { ...BLANK, ...DEFAULT, root: 'n3/malachi_log', hasLog: true };
 
 test.each([
   ['a blank volume follows its peers', BLANK, [DEFAULT, DEFAULT], 'n3/malachi_log'],
+  ['a named node is a peer too', BLANK, [{ root: 'n1/malachi_log' }], 'n3/malachi_log'],
+  ['a volume with data keeps its pair', USED, [TEMPLATE], 'n3/malachi_log'],
   ['without peers, it gets log/', BLANK, [], 'n3/log'],
   ['a custom name is not followed', BLANK, [peer('data', 'ra')], 'n3/log'],
   ['a bare log directory stays', { ...BLANK, root: 'n3' }, [DEFAULT], 'n3'],
-  ['an existing log directory stays', { ...BLANK, directories: ['log'] }, [DEFAULT], 'n3/log'],
+  [
+    'an existing log directory stays',
+    { ...BLANK, directories: ['log'] },
+    [DEFAULT, TEMPLATE],
+    'n3/log',
+  ],
   ['a Raft directory keeps its pair', { ...BLANK, directories: ['ra'] }, [DEFAULT], 'n3/log'],
   [
     'peers with mixed names are followed',
@@ -23,6 +31,15 @@ test.each([
   expect(withPeerDirectory(volume, peers)).toEqual({ ...volume, root });
 });
 
-test('asks for the directory if the peers differ', () => {
-  expect(withPeerDirectory(BLANK, [TEMPLATE, DEFAULT]).obstacle).toContain('log/ or malachi_log/');
+test.each([
+  ['the other volumes differ', BLANK, [TEMPLATE, DEFAULT]],
+  ['it has an empty log/', { ...BLANK, directories: ['log'] }, [DEFAULT]],
+  [
+    'its Raft state is in one pair',
+    { ...BLANK, directories: ['malachi_log', 'ra'], otherRoots: ['n3/malachi_log'] },
+    [],
+  ],
+  ['the other volumes use log/', { ...USED, directories: ['log', 'malachi_log'] }, [TEMPLATE]],
+])('does not choose if %s', (reason, volume, peers) => {
+  expect(withPeerDirectory(volume, peers).obstacle).toContain(reason);
 });

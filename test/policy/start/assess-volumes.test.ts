@@ -3,6 +3,7 @@ import {
   isBlank,
   lacksLogDirectory,
   nodesWithoutRaftState,
+  requireSegmentsInPlace,
   volumeFixes,
   type Mode,
   type NodeVolume,
@@ -112,5 +113,35 @@ describe('volume fixes', () => {
   test('create a directory only if it is absent', () => {
     const fixes = [fix('no_log_directory', 'log'), LOG, RAFT];
     expect(fixes.map(lacksLogDirectory)).toEqual([true, false, false]);
+  });
+});
+
+test.each([
+  ['log', 'malachi_log'],
+  ['data', 'data'],
+])(
+  'a peer with %s and Raft state shows that a volume with %s has lost its own',
+  (peerName, rootName) => {
+    const specs: Spec[] = [{ rootName: peerName }, { rootName, raft: 'absent' }];
+    expect(nodesWithoutRaftState(specs.map(volume))).toEqual(['n2']);
+  },
+);
+
+describe('segments beside the Raft directory', () => {
+  const FLAT = { root: 'v/n2', rootName: 'n2', containsRaft: true };
+  const check = (specs: Spec[]) => () => requireSegmentsInPlace(specs.map(volume));
+
+  test.each(['log', 'malachi_log'])('are refused if a peer has %s', (rootName) => {
+    expect(check([{ rootName }, FLAT])).toThrow(
+      new RegExp(`^v/n2: .* files to v/n2/${rootName}\\. .*--ra-dir`),
+    );
+  });
+
+  test.each<[string, Spec[]]>([
+    ['every node has that layout', [FLAT, FLAT]],
+    ['the directory has no Raft state', [{}, { ...FLAT, containsRaft: false }]],
+    ['they are in log/', [{}, { containsRaft: true }]],
+  ])('are accepted if %s', (_, specs) => {
+    expect(check(specs)).not.toThrow();
   });
 });
