@@ -62,6 +62,7 @@ export interface SavedOverrunPlan {
   /** The nodes of the metadata. Empty in plans from earlier releases. */
   readonly nodes: readonly string[];
   readonly refused: readonly SavedRefusal[];
+  readonly fencedFollowers: readonly Pick<PlannedAction, 'replica' | 'segment'>[];
   readonly exceededSeals: readonly string[];
   readonly unverifiedCopies: readonly Pick<PlannedAction, 'replica' | 'segment'>[];
   /** Every unsettled copy, including this batch. Absent in plans from earlier releases. */
@@ -86,6 +87,8 @@ export function parseOverrunPlan({ name, text }: SourceText): SavedOverrunPlan {
   if (batchSize.u64() === 0n) throw batchSize.error('a whole number of 1 or more');
   const list = (key: string): JsonNode[] =>
     root.has(key) ? [...root.field(key).elements('an array')] : [];
+  const copies = (key: string) =>
+    list(key).map((node) => readCopy(node.object('a copy, an object')));
   const remaining = root.field('remaining').u64();
   return {
     batchSize: batchSize.u64(),
@@ -102,9 +105,8 @@ export function parseOverrunPlan({ name, text }: SourceText): SavedOverrunPlan {
     nodes: list('nodes').map((node) => node.text('the name of a node')),
     refused: list('refused').map(readRefusal),
     exceededSeals: list('exceeded_seals').map((node) => node.text("a segment's name")),
-    unverifiedCopies: list('unverified_copies').map((node) =>
-      readCopy(node.object('a copy, an object')),
-    ),
+    unverifiedCopies: copies('unverified_copies'),
+    fencedFollowers: copies('fenced_followers'),
     ...(root.has('overruns') && { overruns: list('overruns').map(readOverrun) }),
   };
 }

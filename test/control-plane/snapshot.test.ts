@@ -168,3 +168,10 @@ test.each<[string, Record<string, unknown>, object]>([
   expect(read(jsonText(topic), jsonText(events))).toMatchObject(expected);
   expect(read(jsonText(events), jsonText(topic))).toMatchObject(expected);
 });
+
+test('is from a minority if any of its files is', () => {
+  const complete = jsonText(topicJson('a', []));
+  const partial = jsonText({ ...topicJson('b', []), from_minority: true });
+  expect(read(partial, complete).isFromMinority).toBe(true);
+  expect(read(complete)).not.toHaveProperty('isFromMinority');
+});

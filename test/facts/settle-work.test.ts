@@ -31,6 +31,7 @@ import {
   type SmallCluster,
 } from '../helpers/clusters/small-cluster.js';
 import { activeJson, jsonText } from '../helpers/clusters/snapshots.js';
+import { evidenceOf } from '../../src/policy/metadata/authorize.js';
 
 const SEAL = { startOffset: 0n, endOffset: 3n, byteSize: BigInt(frames(0, 3).length) };
 const [SHORT, GOOD, OVERRUN] = [log(0, frames(0, 2)), log(0, frames(0, 3)), log(0, frames(0, 5))];
@@ -183,6 +184,14 @@ describe('following a saved batch', () => {
     const inputs = { ...cluster.inputs, metadata: [], nodes, ...options };
     return workFromOverrunPlan(nodeDisk, path, inputs, access, limit);
   }
+
+  test('repeats the warning for a seal that every replica exceeds', async () => {
+    const { review, state } = await work({ actions: [action(N1)], exceeded_seals: [S0] });
+    expect(review(evidenceOf(state, NO_FILES))).toEqual({
+      findings: { exceededSeals: [S0] },
+      doubts: [],
+    });
+  });
 
   test('selects the copies of the given nodes and counts the others', async () => {
     const seals = [{ segment: S0, sealed_at: 7, gap_follows: true }];

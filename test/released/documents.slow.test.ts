@@ -88,6 +88,7 @@ test('applies a batch with fenced followers, saved by ac6370ce', () => {
   const exchanged = ['--node', 'malachi@n1=n2', '--node', 'malachi@n2=n1'];
   expect(runJson(cwd, 'settle', '--plan', batch, ...exchanged, '--apply', '--yes')).toMatchObject({
     results: [{ segment: 'orders-r0-s3', outcome: 'fenced' }],
+    fenced_followers: [{ replica: 'malachi@n2', segment: 'orders-r0-s7' }],
     errors: [],
   });
 });

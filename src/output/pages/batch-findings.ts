@@ -11,11 +11,14 @@ import {
   type CommandCall,
 } from '../../policy/common/command-call.js';
 import { segmentsOf, type BatchFindings } from '../../policy/metadata/batch-findings.js';
+import { carriedInputs } from '../../policy/common/carried-inputs.js';
+import type { Candidate } from '../../policy/next/candidates.js';
 import { addingTargets, type GuessedTargets } from '../../policy/next/missing-nodes.js';
 import type { SkippedCopy } from '../../policy/seal/skipped-copies.js';
-import { commandWithOptions } from '../command-line.js';
+import { commandWithOptions, inputsOf } from '../command-line.js';
 import type { RunView } from '../page.js';
 import { indented, paragraphs, suggestCommand, suggestCommands } from '../prose.js';
+import type { Style } from '../style.js';
 import { count, sentenceList, shortList } from '../words.js';
 
 export type BatchView = RunView & { readonly peers?: GuessedTargets | undefined };
@@ -40,7 +43,7 @@ export function findingSentences(findings: Findings, call: CommandCall): string[
     );
   if (unverifiedCopies)
     sentences.push(
-      `The metadata comes from a Raft minority, which can have missed a failover. It has no seal for ${shortList(segmentsOf(unverifiedCopies), SHOWN_SEGMENTS)}.`,
+      `The metadata comes from a Raft minority, which may have missed a failover. It has no seal for ${shortList(segmentsOf(unverifiedCopies), SHOWN_SEGMENTS)}.`,
     );
   else if (reliesOnSnapshot(findings, call))
     sentences.push(
@@ -76,17 +79,13 @@ const REPAIR_FENCES =
 export function missingInputText(findings: Findings, view: BatchView): string {
   const { missingNodes = [], unverifiedCopies, fencedFollowers = [], skipped } = findings;
   const { style } = view;
-  // Other inputs show other copies, so these commands are dry runs that start at the first batch.
-  const call = withoutOptions(view.call, ['--apply', '--yes', '--after']);
-  if (unverifiedCopies && hasOption(call, '--plan'))
-    return paragraphs(
-      ['Run plan-overrun again, with all nodes or with a current snapshot.'],
-      style,
-    );
+  // Other inputs show other copies, so these commands are dry runs from the first batch, without overrides.
+  const call = withoutOptions(view.call, ['--apply', '--yes', '--after', '--trust-metadata']);
+  if (hasOption(call, '--plan')) return unverifiedCopies ? paragraphs([PLAN_AGAIN], style) : '';
   if (unverifiedCopies && missingNodes.length > 0) {
     const partial = withOptions(withoutOptions(call, ['--partial']), [PARTIAL]);
     return (
-      includingText(withoutOptions(call, ['--metadata', '--ra-dir']), missingNodes, view) +
+      includingRaftText(call, missingNodes, view) +
       suggestCommands(
         'Or use a current snapshot from a running node',
         snapshotLines(partial, missingNodes),
@@ -114,6 +113,7 @@ export function missingInputText(findings: Findings, view: BatchView): string {
   );
 }
 
+const PLAN_AGAIN = 'Run plan-overrun again, with all nodes or with a current snapshot.';
 const PARTIAL = { flag: '--partial' };
 
 function includingText(
@@ -124,8 +124,48 @@ function includingText(
   const names = sentenceList(nodes);
   const complete = withoutOptions(call, ['--partial']);
   const [candidate] = peers ? addingTargets(complete, peers, `Include ${names}.`) : [];
-  if (!candidate) return paragraphs([`Add or reach ${names}, and run this command again.`], style);
-  return paragraphs([candidate.reason], style) + indented(candidate.commands.map(renderCommand));
+  const place = call.options?.some(({ flag, cluster }) => flag === '--node' && cluster)
+    ? 'in the cluster file'
+    : 'among the inputs';
+  if (!candidate)
+    return paragraphs(
+      [
+        `Run this command again once ${names} ${nodes.length === 1 ? 'is' : 'are'} ${place} and reachable.`,
+      ],
+      style,
+    );
+  return candidateText(candidate, style);
+}
+
+/** If the operator had to name the metadata, the peers' volumes may have no Raft state either. */
+function includingRaftText(call: CommandCall, nodes: readonly string[], view: BatchView): string {
+  const isNamed = call.options?.some(
+    ({ flag, spelling }) => flag === '--metadata' && spelling !== null,
+  );
+  if (!isNamed) return includingText(call, nodes, view);
+  return paragraphs(
+    [
+      `Include ${sentenceList(nodes)}, and use the Raft state of every node: give one --ra-dir for each, or omit --ra-dir and --metadata if the state is on the volumes.`,
+    ],
+    view.style,
+  );
+}
+
+/** One volume cannot show whether its node may start. Empty unless the peers' targets can be guessed. */
+export function diagnosingPeersText(
+  { missingNodes }: BatchFindings,
+  { call, peers, style }: BatchView,
+): string {
+  if (!missingNodes || !peers) return '';
+  const diagnose = { name: 'diagnose', options: carriedInputs(inputsOf(call)) };
+  const purpose = `Before starting a stopped node, check it together with ${sentenceList(missingNodes)}.`;
+  return addingTargets(diagnose, peers, purpose)
+    .map((candidate) => candidateText(candidate, style))
+    .join('');
+}
+
+function candidateText({ reason, commands }: Candidate, style: Style): string {
+  return paragraphs([reason], style) + indented(commands.map(renderCommand));
 }
 
 /** Fetches a snapshot from one of `nodes`, and repeats the call with it. */

@@ -23,6 +23,7 @@ import {
   unreachedText,
 } from './seal-lines.js';
 import {
+  diagnosingPeersText,
   findingSentences,
   missingInputText,
   unverifiedSentences,
@@ -166,7 +167,8 @@ function nextText(batch: OverrunPlanResult, view: BatchView): string {
       singleRunText(view) +
       suggestCommand('Next batch', nextBatchLine(view.call, nextAfter), view.style);
   if (batch.actions.length > 0) return text + settlingText(view);
-  return batch.measured === 0 || missingInput !== '' ? text : text + verifyingText(view);
+  if (batch.measured === 0 || missingInput !== '') return text;
+  return text + (diagnosingPeersText(batch, view) || verifyingText(view));
 }
 
 function settlingText({ call, style }: RunView): string {

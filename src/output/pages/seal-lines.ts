@@ -129,7 +129,7 @@ export function skippedSentences(
     if (reason === 'replica_not_supplied') sentences.push(unreadNodesSentence(skips, isPartial));
     else
       sentences.push(
-        `Skipped ${SKIP_TEXTS[reason](skips.length, isPartial)} (${reason}): ${shortList(segmentsOf(skips), SHOWN_SKIPS)}.`,
+        `Skipped ${SKIP_TEXTS[reason](skips.length, isPartial)} (${reason}). Affected: ${shortList(segmentsOf(skips), SHOWN_SKIPS)}.`,
       );
   }
   if (skippedOverruns > 0)
@@ -140,8 +140,10 @@ export function skippedSentences(
 
 function unreadNodesSentence(skips: readonly SkippedCopy[], isPartial: boolean): string {
   const nodes = [...new Set(skips.flatMap(({ replica }) => replica ?? []))].sort();
-  const amount = isPartial ? copies(skips.length) : count(segmentsOf(skips).length, 'segment');
-  return `Skipped ${amount}, because ${sentenceList(nodes)} ${nodes.length === 1 ? 'was' : 'were'} not read (replica_not_supplied).`;
+  const cause = `because ${sentenceList(nodes)} ${nodes.length === 1 ? 'was' : 'were'} not read (replica_not_supplied)`;
+  if (isPartial) return `Skipped ${copies(skips.length)}, ${cause}.`;
+  const segments = segmentsOf(skips);
+  return `Skipped ${count(segments.length, 'segment')}, ${cause}: ${shortList(segments, SHOWN_SKIPS)}.`;
 }
 
 function headOf({ segment, length, byteSize, best }: UnreachedSegment): string {

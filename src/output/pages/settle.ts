@@ -26,6 +26,7 @@ import {
   unreachedText,
 } from './seal-lines.js';
 import {
+  diagnosingPeersText,
   findingSentences,
   missingInputText,
   unverifiedSentences,
@@ -236,7 +237,10 @@ function nextText(result: SettleResult, view: ChangeView & BatchView): string {
   const singleRun = hasNext && !hasOption(call, '--all') ? singleRunText(view) : '';
   if (!applied && results.some(({ changedFiles }) => changedFiles > 0))
     return missingInput + singleRun + applyText(view, true, result.errors);
-  if (!hasNext) return missingInput || beforeStartText(view, result.errors);
+  if (!hasNext)
+    return (
+      missingInput || diagnosingPeersText(result, view) || beforeStartText(view, result.errors)
+    );
   const nextBatch =
     measured === null
       ? `For the next batch, plan again with --no-wrap --after ${shellWord(nextAfter)}.\n`

@@ -15,7 +15,7 @@ export interface BatchFindings {
   readonly leftovers?: readonly string[];
   /** The followers whose fences block writes to an active segment. */
   readonly fencedFollowers?: readonly CopyName[];
-  /** No Raft majority was read, so those fences may belong to a failover that has finished. */
+  /** Those fences were not compared with a Raft majority, so they may belong to a failover that has finished. */
   readonly fencesUnconfirmed?: true;
   /** The segments of the batch in which every replica has records beyond the seal. */
   readonly exceededSeals?: readonly string[];
@@ -66,7 +66,7 @@ export function batchFindings(evidence: SealEvidence, facts: BatchFacts): BatchF
 
 /** The findings of a saved batch that still concern the given nodes. */
 export function savedFindings(
-  saved: Required<Pick<BatchFindings, 'exceededSeals' | 'unverifiedCopies'>>,
+  saved: Required<Pick<BatchFindings, 'exceededSeals' | 'fencedFollowers' | 'unverifiedCopies'>>,
   selected: readonly CopyName[],
   isGiven: (copy: CopyName) => boolean,
 ): BatchFindings {
@@ -74,7 +74,9 @@ export function savedFindings(
     saved.exceededSeals.includes(segment),
   );
   const unverifiedCopies = saved.unverifiedCopies.filter(isGiven);
+  const fencedFollowers = saved.fencedFollowers.filter(isGiven);
   return {
+    ...(fencedFollowers.length > 0 && { fencedFollowers, fencesUnconfirmed: true }),
     ...(exceededSeals.length > 0 && { exceededSeals }),
     ...(unverifiedCopies.length > 0 && { metadataFromMinority: true, unverifiedCopies }),
   };

@@ -38,7 +38,12 @@ describe.each(['local', 'remote'])('a %s failed primary, given alone', (access) 
     site.move('current.json', 'metadata.json');
     const preview = site.run(String(route === 'peers' ? withPeers : withSnapshot)).stdout;
     expect(preview).not.toMatch(/NO COMPLETE COPY|Do\snot\sstart/);
-    expect(site.run(`${commandsIn(preview).at(-1)} --yes`).stdout).toMatch(/^Truncated 3 copies/);
+    const applied = site.run(`${commandsIn(preview).at(-1)} --yes`).stdout;
+    expect(applied).toMatch(/^Truncated 3 copies/);
+    expect(JSON.parse(site.run(`${commandsIn(applied).at(-1)} --json`).stdout)).toMatchObject({
+      raft_nodes: [{ state: 'intact' }, { state: 'intact' }, { state: 'intact' }],
+      summary: { lost_records: 0 },
+    });
     expect(JSON.parse(site.run('plan-overrun v --json').stdout)).toMatchObject({ unsettled: 0 });
   });
 });
@@ -66,4 +71,13 @@ test('a cluster of one node is its own majority', () => {
   site.write(logPath('n1', active), frames(0, 5));
   for (const command of ['plan-overrun', 'settle'])
     expect(site.run(`${command} v/n1`).status).toBe(0);
+});
+
+test('with Raft state elsewhere, prints only commands that work', () => {
+  const site = outage();
+  for (const host of ['n1', 'n2', 'n3']) site.move(`v/${host}/ra`, `raft/${host}`);
+  const commands = commandsIn(site.run('settle v/n1 --ra-dir raft/n1').stdout);
+  expect(commands).toHaveLength(2);
+  site.move('current.json', 'metadata.json');
+  expect(site.run(String(commands[1])).stdout).toMatch(/^Would truncate 3 copies/);
 });

@@ -129,7 +129,7 @@ test('counts the skips by reason, except for active segments', () => {
   const skippedByReason = { active: 2, failed: 1 };
   const text = renderOverrunPlan({ ...nothing, skipped, skippedByReason }, { call, style });
   expect(text.match(/^Skipped.*/gm)).toEqual([
-    'Skipped 1 copy that --failed excludes (failed): a-r0-s1.',
+    'Skipped 1 copy that --failed excludes (failed). Affected: a-r0-s1.',
   ]);
 });
 

@@ -190,7 +190,8 @@ describe('settle output', () => {
       /^Truncated 1 copy \(1 intact record\)\. 1 copy needs attention\. 7 other copies are\snot settled yet\.\n/,
     );
     const wanted = [
-      'Skipped 1 segment, because n4 and n5 were not read (replica_not_supplied).',
+      'Skipped 1 segment, because n4 and n5 were not read (replica_not_supplied):',
+      'events-r0-s2.',
       '1 skipped copy is overrun.',
       'Copies without an overrun were checked by size only, so they can be corrupt.',
       'Each batch reads the entire cluster again. To avoid that, use settle --all.',

@@ -43,13 +43,15 @@ function findingsOf(snapshot: Snapshot, copies: ProbedCopy[], own = ABSENT) {
   });
 }
 
-const on = (node: string, ...segments: string[]) =>
-  segments.map((segment) => ({ node, segment, base: 3n * BigInt(segment.slice(-1)) }));
+const on = (node: string, ...segments: string[]) => segments.map((segment) => ({ node, segment }));
 const everywhere = (...segments: string[]) => NODES.flatMap((node) => on(node, ...segments));
 
 describe('metadata from a minority', () => {
-  const current = listing(sealedJson(0), activeJson(1, { start_offset: 3 }));
-  const minority: Snapshot = { ...current, isFromMinority: true };
+  const current = listing(
+    sealedJson(0, { primary: N3, replica_set: [N3, N2, N1] }),
+    activeJson(1, { start_offset: 3 }),
+  );
+  const minority: Snapshot = { ...current, isCurrent: false, isFromMinority: true };
 
   test.each<[string, ProbedCopy[], string[] | undefined]>([
     ['an active copy', on(N1, S0, S1), [S1]],
@@ -134,6 +136,7 @@ describe('a seal that n1 exceeds', () => {
     ['has a corrupt record there', [{ node: N2, bytes: 164n, end: 3n, corrupt: 'tail' }], [S0]],
     ['has only blank space', [{ node: N2, bytes: 4096n, end: 3n }], undefined],
     ['has the sealed size', [{ node: N2, end: 3n }], undefined],
+    ['has more records in the sealed size', [{ node: N2, end: 4n }], undefined],
     ['was not read', [], undefined],
   ])('while the other replica %s', (_, others, expected) => {
     const snapshot = listing(sealedJson(0, { replica_set: [N1, N2] }));
@@ -145,9 +148,14 @@ describe('a seal that n1 exceeds', () => {
 
 test('a saved batch keeps the findings of its own copies and nodes', () => {
   const unverifiedCopies = [{ replica: N1, segment: S2 }];
-  const saved = { exceededSeals: [S0], unverifiedCopies };
+  const saved = {
+    exceededSeals: [S0],
+    unverifiedCopies,
+    fencedFollowers: [{ replica: N1, segment: S1 }],
+  };
   expect(savedFindings(saved, [{ replica: N1, segment: S0 }], () => true)).toEqual({
     ...saved,
+    fencesUnconfirmed: true,
     metadataFromMinority: true,
   });
   expect(savedFindings(saved, [{ replica: N2, segment: S1 }], () => false)).toEqual({});
