@@ -55,6 +55,12 @@ export const glossary: ExplanationGroup = {
         "a majority of its members. A node's members together are its Raft state, in ra/NODE.",
     },
     {
+      term: 'Raft directory',
+      aliases: ['ra', 'malachi_ra'],
+      summary: "the directory with a node's Raft state",
+      what: "It is ra/ beside log/ in the server's deployment templates, and malachi_ra/ beside malachi_log/ by default.",
+    },
+    {
       term: 'WAL',
       aliases: ['write-ahead log'],
       summary: 'the write-ahead log of the Raft state',
