@@ -158,6 +158,8 @@ export const permit = v.custom<Permit>((input) =>
 const planned = {
   id: planId,
   plan: nodePlan,
+  /** Chooses between `ra` and `malachi_ra`, if the volume has neither. */
+  raftName: v.optional(v.string()),
   /** A relative path starts at the parent of the log directory. */
   quarantine: v.string(),
   assumeUnused: v.boolean(),
@@ -461,6 +463,8 @@ export const RESPONSES = {
   check: v.object({
     /** The state of each copy that the plan changes, in the plan's order. */
     states: v.array(v.picklist(['before', 'after', 'interrupted'])),
+    /** Only if the plan covers the Raft state. */
+    directories: v.optional(v.object({ log: v.string(), raft: v.string(), hasRaft: v.boolean() })),
     /** Only if the plan replaces the Raft directory. */
     raftProgress: v.optional(raftProgress),
     /** The log directory, with symlinks resolved. */

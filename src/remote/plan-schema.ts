@@ -26,7 +26,6 @@ import {
   type PlanContents,
   type RaftTree,
 } from '../policy/plan/plan.js';
-import { RAFT_DIRECTORY_NAMES } from '../format/layout/volume-names.js';
 
 type Schema<T> = v.GenericSchema<unknown, T>;
 
@@ -156,7 +155,6 @@ export const nodePlan: Schema<NodePlan> = v.object({
       before: v.nullable(sha256),
       after: v.nullable(raftTree),
       hasParent: v.boolean(),
-      parentName: v.optional(v.picklist(RAFT_DIRECTORY_NAMES)),
       owner,
       newName: v.optional(raftDirectoryName),
       leftovers: v.optional(v.array(v.object({ name: raftDirectoryName, digest: sha256 }))),

@@ -43,6 +43,7 @@ import {
   type AppliedPlace,
 } from '../plan/applied-file.js';
 import { checkSpace } from './check-space.js';
+import { raftNameFor } from '../../policy/naming/peer-directories.js';
 
 export interface PlanRunRequest extends Omit<ClusterHosts, 'ignoreFormat'> {
   readonly goal: 'apply' | 'undo';
@@ -176,7 +177,7 @@ export async function checkHosts(
       return { ...response, host, body, unfinished, pending, untouched, hasBegun };
     },
   );
-  const hosts = valuesAmong(checks);
+  const hosts = withRaftNames(valuesAmong(checks));
   const spaces = hosts.map((host) => ({ ...host, ...appliedPlaceOf(request, host) }));
   const errors: Problem[] = [...problemsAmong(checks), ...checkSpace(spaces)];
   const permits: Permit[] = [];
@@ -195,6 +196,15 @@ export async function checkHosts(
     if (errors.length === 0) errors.push(...splitBackups(controller, request, hosts));
   }
   return { cluster, metadata, checks, hosts, permits, errors };
+}
+
+/** A plan does not record the name of a Raft directory that it creates, so the other volumes supply it. */
+function withRaftNames(hosts: readonly CheckedHost[]): CheckedHost[] {
+  const peers = hosts.flatMap(({ directories }) => directories ?? []);
+  return hosts.map((host) => {
+    const raftName = host.directories && raftNameFor(host.directories, peers);
+    return { ...host, body: { ...host.body, raftName } };
+  });
 }
 
 /** The plan supplies locations only for local nodes, and only if no cluster was given. */

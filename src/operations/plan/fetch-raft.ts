@@ -24,11 +24,9 @@ import { remainingFailures, type ClusterRequest } from '../hosts/survey-hosts.js
 import { sumOf } from '../../basics/lists.js';
 import { ROOT_USER } from '../../policy/start/assess-volumes.js';
 import { raftProcedure } from '../../remote/agent/handlers.js';
-import { withPeerRaftName } from '../../policy/naming/peer-directories.js';
 
 export type FetchedRaft = Responses['raft'] & {
   readonly node: string;
-  readonly parentName?: string;
   /** Where the controller can read the directory; `null` if the node has none. */
   readonly copy: string | null;
   readonly unreadable: readonly UnreadableFile[];
@@ -49,7 +47,7 @@ export async function fetchRaft(
     const parent = join(scratch, `raft-${items.findIndex((one) => one.host === host)}`);
     try {
       const read = host.isRemote ? download(controller, host, parent) : locate(controller, host);
-      return { node: host.target.node, root: host.target.root, ...(await read) };
+      return { node: host.target.node, ...(await read) };
     } catch (error) {
       if (!isMediaError(error) || error.path.startsWith(scratch)) throw error;
       const advice =
@@ -64,11 +62,9 @@ export async function fetchRaft(
       );
   // A replaced disk has no file that shows the node's user.
   const usual = fetched.find(({ digest }) => digest !== null)?.owner;
-  return fetched
-    .map((volume) => withPeerRaftName(volume, fetched))
-    .map((one) =>
-      usual && !one.hasRoot && one.owner.ownerId === ROOT_USER ? { ...one, owner: usual } : one,
-    );
+  return fetched.map((one) =>
+    usual && !one.hasRoot && one.owner.ownerId === ROOT_USER ? { ...one, owner: usual } : one,
+  );
 }
 
 async function locate({ disk }: Controller, host: Host) {

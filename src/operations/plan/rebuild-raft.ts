@@ -128,7 +128,6 @@ export async function rebuildRaft(
       before,
       after: final && stage.store(final.directory),
       hasParent,
-      ...(volume.parentName !== undefined && { parentName: volume.parentName }),
       owner,
       ...(newName !== node && { newName }),
       ...(moved.length > 0 && { leftovers: moved }),

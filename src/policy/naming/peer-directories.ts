@@ -1,5 +1,5 @@
 /* Compares the names of a volume's directories with those of its peers, so that a plan writes where the node will look. */
-import { basename, dirname, join } from 'node:path';
+import { basename, join } from 'node:path';
 import {
   isLogDirectoryName,
   RAFT_DIRECTORY_NAMES,
@@ -59,32 +59,22 @@ function logNamesOf(peers: readonly Peer[]): string[] {
   return [...new Set(peers.map(({ root }) => basename(root)).filter(isLogDirectoryName))];
 }
 
-interface RaftLocation {
-  readonly root: string;
-  /** `ra/<node>`, where a rebuild would write. */
-  readonly directory: string;
-  readonly hasParent: boolean;
+/** The names of a node's two directories. */
+export interface DirectoryNames {
+  readonly log: string;
+  /** Without `hasRaft`, the name that the node's own volume suggests. */
+  readonly raft: string;
+  readonly hasRaft: boolean;
 }
 
 /**
  * A rebuild creates the Raft directory that is paired with the log directory, unless the peers mix the
  * names: with `log/` and `malachi_ra/` on n1 and n2, n3 would not find a new `ra/`.
  */
-export function withPeerRaftName<T extends RaftLocation>(
-  location: T,
-  peers: readonly RaftLocation[],
-): T & { readonly parentName?: string } {
-  const { root, directory, hasParent } = location;
-  const nameOf = (place: RaftLocation) => basename(dirname(place.directory));
+export function raftNameFor(own: DirectoryNames, peers: readonly DirectoryNames[]): string {
   const names = peers
-    .filter((peer) => peer.hasParent && basename(peer.root) === basename(root))
-    .map(nameOf)
+    .filter(({ log, hasRaft }) => hasRaft && log === own.log)
+    .map(({ raft }) => raft)
     .filter((name) => RAFT_DIRECTORY_NAMES.includes(name));
-  const [parentName] = names;
-  if (hasParent || parentName === undefined || names.includes(nameOf(location))) return location;
-  return {
-    ...location,
-    parentName,
-    directory: join(directory, '../..', parentName, basename(directory)),
-  };
+  return own.hasRaft || names.includes(own.raft) ? own.raft : (names[0] ?? own.raft);
 }

@@ -76,8 +76,6 @@ export interface RaftPlan {
   readonly after: RaftTree | null;
   /** `ra/` exists before the plan is applied. */
   readonly hasParent: boolean;
-  /** The name under which to create it, if that is not the one paired with the log directory. */
-  readonly parentName?: string | undefined;
   /** For new files that replace no old ones. */
   readonly owner: { readonly ownerId: number; readonly groupId: number };
   /** `after` is installed under this name, and `ra/<node>` is moved aside. */

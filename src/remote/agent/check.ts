@@ -44,6 +44,7 @@ import type { LockedVolume } from '../../engine/commit/write-session.js';
 import { measureSpace, occupied, type SpaceNeed } from '../../engine/commit/space.js';
 import { spaceToInstall, spaceToResume } from './planned-space.js';
 import { markerPathIn } from '../../engine/copies/plan-traces.js';
+import { directoryNamesOf } from './raft-place.js';
 
 /** Finds every reason to refuse before any host is changed. */
 export async function checkPlan(
@@ -61,7 +62,7 @@ export async function checkPlan(
       if (goal === 'apply') needs.push(...spaceToResume(disk, copy, requireResumable(disk, copy)));
       else undoCopy(disk, null, copy, quarantine, needs);
     }
-    const raft = compareRaft(agent, request.plan.raft, planned);
+    const raft = compareRaft(agent, request, planned);
     const target = goal === 'apply' ? 'after' : 'before';
     const changesRaft = raft !== undefined && raft.progress !== target;
     // Even if nothing is left to do, the run takes the lock.
@@ -91,6 +92,7 @@ export async function checkPlan(
     return {
       root,
       segments: planned.segments,
+      directories: request.plan.raft && directoryNamesOf(agent, request.plan.raft),
       raftProgress: raft?.progress,
       lacksBackups: lacksBackups || raft?.lacksBackup === true,
       wasUndone: goal === 'undo' && pathExists(disk, quarantine) && hasUndoRecord(disk, quarantine),

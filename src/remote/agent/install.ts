@@ -37,7 +37,7 @@ export function install(agent: Agent, request: Requests['install']): Promise<Res
     const planned = await comparePlan(agent, request, 'apply', true);
     const { root, quarantine, copies } = planned;
     const waiting = copies.flatMap(({ state, plan }) => (state === 'before' ? plan.path : []));
-    const raft = compareRaft(agent, request.plan.raft, planned);
+    const raft = compareRaft(agent, request, planned);
     const raftProgress = raft?.progress;
     if (waiting.join() !== pending.join() || raftProgress !== request.raftProgress)
       throw stalePlan(root, 'another run has changed the files');

@@ -31,6 +31,7 @@ import type { RaftPlan, RaftTree } from '../../policy/plan/plan.js';
 import type { Agent } from './agent.js';
 import type { PlannedRoot } from './planned-root.js';
 import { raftPlaceOf, siblingPlace, type RaftPlace } from './raft-place.js';
+import type { Requests } from '../messages.js';
 
 /**
  * Returns `undefined` unless the plan changes `ra/`.
@@ -39,13 +40,13 @@ import { raftPlaceOf, siblingPlace, type RaftPlace } from './raft-place.js';
  */
 export function compareRaft(
   agent: Agent,
-  plan: RaftPlan | undefined,
+  { plan: { raft: plan }, raftName }: Requests['undo'],
   root: PlannedRoot,
 ): PlannedRaft | undefined {
   if (!plan) return undefined;
   const { disk, target } = agent;
   const { before, after, newName, leftovers = [] } = plan;
-  const own = raftPlaceOf(agent, plan);
+  const own = raftPlaceOf(agent, { newName, raftName });
   const swapOf = (name: string, change: Pick<RaftPlan, 'before' | 'after'>): PlannedSwap => {
     const isOwn = name === target.node;
     const place = isOwn ? own : siblingPlace(own, target.node, name);

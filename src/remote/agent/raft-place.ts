@@ -15,6 +15,7 @@ import { encodeJson } from '../transport/frames.js';
 import { volumeOf, type Agent } from './agent.js';
 import { raftDirectoriesOf } from './inventory.js';
 import { raftParentsOf } from '../../engine/copies/find-volumes.js';
+import type { DirectoryNames } from '../../policy/naming/peer-directories.js';
 
 export interface RaftPlace {
   /** `ra/<node>`. Neither it nor its parent has to exist. */
@@ -27,11 +28,11 @@ export interface RaftPlace {
 /** A plan may already have moved the node's state to the directory `newName`. */
 export function raftPlaceOf(
   agent: Agent,
-  { newName, parentName }: Pick<RaftPlan, 'newName' | 'parentName'> = {},
+  { newName, raftName }: Pick<RaftPlan, 'newName'> & Pick<Requests['undo'], 'raftName'> = {},
 ): RaftPlace {
   const { disk, target } = agent;
   const parents = raftParentsOf(disk, target.root);
-  const toCreate = parents.find((path) => basename(path) === parentName) ?? String(parents[0]);
+  const toCreate = parents.find((path) => basename(path) === raftName) ?? String(parents[0]);
   const parent = target.raDir ?? parents.find((path) => pathExists(disk, path)) ?? toCreate;
   const usual = basename(parent) === target.node ? parent : join(parent, target.node);
   const [renamed] =
@@ -40,6 +41,12 @@ export function raftPlaceOf(
       : raftDirectoriesOf({ ...agent, target: { ...target, node: newName } });
   const former = renamed === undefined ? usual : join(dirname(renamed), target.node);
   return placeAt(resolve(raftDirectoriesOf(agent)[0] ?? former), swapMark(target.node));
+}
+
+export function directoryNamesOf(agent: Agent, plan: RaftPlan): DirectoryNames {
+  const parent = dirname(raftPlaceOf(agent, plan).directory);
+  const hasRaft = pathExists(agent.disk, parent);
+  return { log: basename(agent.target.root), raft: basename(parent), hasRaft };
 }
 
 /** The place of another directory that the plan of `node` changes. */

@@ -45,7 +45,7 @@ export async function undo(agent: Agent, request: Requests['undo']): Promise<Res
   const result = await withLock(agent, assumeUnused, async (volume) => {
     const planned = await comparePlan(agent, request, 'undo');
     const { copies, quarantine } = planned;
-    const raft = compareRaft(agent, plan.raft, planned);
+    const raft = compareRaft(agent, request, planned);
     const restoresRaft = raft !== undefined && raft.progress !== 'before';
     raft?.check(null, 'undo');
     const raftEntry = restoresRaft ? raft.entry : null;

@@ -70,18 +70,22 @@ test.each([
 });
 
 test.each([
-  ['log', 'malachi_ra'],
-  ['malachi_log', 'ra'],
+  ['log', 'malachi_ra', 'local'],
+  ['log', 'malachi_ra', 'remote'],
+  ['malachi_log', 'ra', 'local'],
+  ['malachi_log', 'ra', 'remote'],
 ])(
-  'with %s and %s, a rebuild gives the lost Raft directory the name that the peers use',
-  (log, ra) => {
+  'with %s and %s, a %s rebuild gives the lost Raft directory the name that the peers use',
+  (log, ra, access) => {
     const site = healthyCluster();
     for (const host of HOSTS) {
       site.move(`v/${host}/log`, `v/${host}/${log}`);
       site.move(`v/${host}/ra`, `v/${host}/${ra}`);
     }
     site.remove(`v/n3/${ra}`);
-    const targets = HOSTS.map((host) => `v/${host}/${log}`).join(' ');
+    const targets = HOSTS.map((host) =>
+      access === 'local' ? `v/${host}/${log}` : `${host}:${site.at(`v/${host}/${log}`)}`,
+    ).join(' ');
     repair(site, targets, '--rebuild-raft');
     expect(readdirSync(site.at(`v/n3/${ra}`))).toEqual(['malachi@n3']);
     expect(site.run(`restore plan.json ${targets} --apply --yes`).status).toBe(0);

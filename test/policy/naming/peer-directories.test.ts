@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withPeerDirectory } from '../../../src/policy/naming/peer-directories.js';
+import { raftNameFor, withPeerDirectory } from '../../../src/policy/naming/peer-directories.js';
 
 const peer = (log: string, raft: string) => ({ root: `n1/${log}`, directories: [log, raft] });
 const TEMPLATE = peer('log', 'ra');
@@ -42,4 +42,18 @@ test.each([
   ['the other volumes use log/', { ...USED, directories: ['log', 'malachi_log'] }, [TEMPLATE]],
 ])('does not choose if %s', (reason, volume, peers) => {
   expect(withPeerDirectory(volume, peers).obstacle).toContain(reason);
+});
+
+const using = (raft: string, log = 'malachi_log') => ({ log, raft, hasRaft: true });
+const LOST = { ...using('malachi_ra'), hasRaft: false };
+
+test.each([
+  ['the peers mix the pairs', LOST, [LOST, using('ra')], 'ra'],
+  ['it exists', using('malachi_ra'), [using('ra')], 'malachi_ra'],
+  ['the peers differ', LOST, [using('ra'), using('malachi_ra')], 'malachi_ra'],
+  ['the peers use the other pair', LOST, [using('ra', 'log')], 'malachi_ra'],
+  ['the peers use a custom name', LOST, [using('raft')], 'malachi_ra'],
+  ['every node has lost it', LOST, [LOST, LOST], 'malachi_ra'],
+])('names the Raft directory if %s', (_, own, peers, name) => {
+  expect(raftNameFor(own, peers)).toBe(name);
 });
