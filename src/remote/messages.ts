@@ -158,7 +158,7 @@ export const permit = v.custom<Permit>((input) =>
 const planned = {
   id: planId,
   plan: nodePlan,
-  /** Chooses between `ra` and `malachi_ra`, if the volume has neither. */
+  /** Chooses between `ra` and `malachi_ra`, if the volume leaves that open. */
   raftName: v.optional(v.string()),
   /** A relative path starts at the parent of the log directory. */
   quarantine: v.string(),
@@ -464,7 +464,7 @@ export const RESPONSES = {
     /** The state of each copy that the plan changes, in the plan's order. */
     states: v.array(v.picklist(['before', 'after', 'interrupted'])),
     /** Only if the plan covers the Raft state. */
-    directories: v.optional(v.object({ log: v.string(), raft: v.string(), hasRaft: v.boolean() })),
+    directories: v.optional(v.object({ log: v.string(), raft: v.string(), isKnown: v.boolean() })),
     /** Only if the plan replaces the Raft directory. */
     raftProgress: v.optional(raftProgress),
     /** The log directory, with symlinks resolved. */

@@ -82,17 +82,22 @@ export function logRootOn(disk: Disk, volume: string): string {
 }
 
 /**
- * The paths beside a log directory that can be its Raft directory, with that of its own pair first. If that
- * one is in use, it is the only one: the other pair's state describes the other pair's segments.
+ * The paths beside a log directory that can be its Raft directory, in order of precedence. If that of its own
+ * pair is in use and the volume has both log directories, it is the only one: the other pair's state describes
+ * the other pair's segments. With one log directory, either state can be the live one.
  */
 export function raftParentsOf(disk: Disk, root: string): string[] {
   const all = RAFT_DIRECTORY_NAMES.map((name) => join(root, '..', name));
-  const ownName = pairedRaftName(basename(resolve(root)));
+  const logName = basename(resolve(root));
+  const ownName = pairedRaftName(logName);
   if (ownName === undefined) return all;
   const own = join(root, '..', ownName);
+  const hasOtherLog = namesIn(disk, join(root, '..'))?.some(
+    (name) => isLogDirectoryName(name) && name !== logName,
+  );
   // While a plan swaps a node's directory, only the old and the new one exist.
-  const isInUse = namesIn(disk, own)?.some((name) => /@|^\.malachi-(new|old)-/.test(name));
-  return isInUse ? [own] : [own, ...all.filter((path) => path !== own)];
+  const isInUse = () => namesIn(disk, own)?.some((name) => /@|^\.malachi-(new|old)-/.test(name));
+  return hasOtherLog && isInUse() ? [own] : all;
 }
 
 /** The names in a directory; `null` if it cannot be listed. */

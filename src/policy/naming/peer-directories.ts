@@ -62,9 +62,9 @@ function logNamesOf(peers: readonly Peer[]): string[] {
 /** The names of a node's two directories. */
 export interface DirectoryNames {
   readonly log: string;
-  /** Without `hasRaft`, the name that the node's own volume suggests. */
   readonly raft: string;
-  readonly hasRaft: boolean;
+  /** `false` if `raft` is only a default, because the volume has neither Raft directory, or two empty ones. */
+  readonly isKnown: boolean;
 }
 
 /**
@@ -73,8 +73,8 @@ export interface DirectoryNames {
  */
 export function raftNameFor(own: DirectoryNames, peers: readonly DirectoryNames[]): string {
   const names = peers
-    .filter(({ log, hasRaft }) => hasRaft && log === own.log)
+    .filter(({ log, isKnown }) => isKnown && log === own.log)
     .map(({ raft }) => raft)
     .filter((name) => RAFT_DIRECTORY_NAMES.includes(name));
-  return own.hasRaft || names.includes(own.raft) ? own.raft : (names[0] ?? own.raft);
+  return own.isKnown || names.includes(own.raft) ? own.raft : (names[0] ?? own.raft);
 }

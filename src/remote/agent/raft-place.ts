@@ -14,8 +14,10 @@ import { readTree, treeDigest } from '../../engine/raft/raft-tree.js';
 import { encodeJson } from '../transport/frames.js';
 import { volumeOf, type Agent } from './agent.js';
 import { raftDirectoriesOf } from './inventory.js';
-import { raftParentsOf } from '../../engine/copies/find-volumes.js';
+import { namesIn, raftParentsOf } from '../../engine/copies/find-volumes.js';
 import type { DirectoryNames } from '../../policy/naming/peer-directories.js';
+import { pairedRaftName } from '../../format/layout/volume-names.js';
+import { realPathOf } from '../../engine/raft/read-raft.js';
 
 export interface RaftPlace {
   /** `ra/<node>`. Neither it nor its parent has to exist. */
@@ -30,10 +32,10 @@ export function raftPlaceOf(
   agent: Agent,
   { newName, raftName }: Pick<RaftPlan, 'newName'> & Pick<Requests['undo'], 'raftName'> = {},
 ): RaftPlace {
-  const { disk, target } = agent;
-  const parents = raftParentsOf(disk, target.root);
-  const toCreate = parents.find((path) => basename(path) === raftName) ?? String(parents[0]);
-  const parent = target.raDir ?? parents.find((path) => pathExists(disk, path)) ?? toCreate;
+  const { target } = agent;
+  const parents = possibleParents(agent);
+  const name = raftName ?? pairedNameOf(agent);
+  const parent = parents.find((path) => basename(path) === name) ?? String(parents[0]);
   const usual = basename(parent) === target.node ? parent : join(parent, target.node);
   const [renamed] =
     newName === undefined
@@ -43,10 +45,39 @@ export function raftPlaceOf(
   return placeAt(resolve(raftDirectoriesOf(agent)[0] ?? former), swapMark(target.node));
 }
 
+function pairedNameOf({ target }: Agent): string | undefined {
+  return pairedRaftName(basename(resolve(target.root)));
+}
+
+/** Of two states, a plan changes the one in `ra/`. Beside `malachi_log/`, the other is as likely to be live. */
+function requireKnownState(agent: Agent): void {
+  const [first, other] = raftDirectoriesOf(agent);
+  if (!first || !other || basename(dirname(other)) !== pairedNameOf(agent)) return;
+  if (realPathOf(agent.disk, first) === realPathOf(agent.disk, other)) return;
+  throw new InvalidInputError(
+    `${first}: expected one Raft directory, found another at ${other}. Check the node's MALACHI_RA_DATA_DIR, and move the unused directory off the volume`,
+  );
+}
+
+/** Prefers the Raft directories that contain the node or its interrupted swap, and then those that exist. */
+function possibleParents({ disk, target }: Agent): string[] {
+  if (target.raDir !== null) return [target.raDir];
+  const all = raftParentsOf(disk, target.root);
+  const existing = all.filter((parent) => pathExists(disk, parent));
+  const used = existing.filter((parent) => {
+    const { directory, staged, superseded } = placeAt(
+      join(parent, target.node),
+      swapMark(target.node),
+    );
+    return [directory, staged, superseded].some((path) => namesIn(disk, path) !== null);
+  });
+  return [used, existing].find((parents) => parents.length > 0) ?? all;
+}
+
 export function directoryNamesOf(agent: Agent, plan: RaftPlan): DirectoryNames {
   const parent = dirname(raftPlaceOf(agent, plan).directory);
-  const hasRaft = pathExists(agent.disk, parent);
-  return { log: basename(agent.target.root), raft: basename(parent), hasRaft };
+  const isKnown = possibleParents(agent).length === 1;
+  return { log: basename(agent.target.root), raft: basename(parent), isKnown };
 }
 
 /** The place of another directory that the plan of `node` changes. */
@@ -72,6 +103,7 @@ export async function exportRaft(
       'ENOENT',
     );
   requireNoInterruptedPlan(disk, volumeOf(agent), 'cluster');
+  requireKnownState(agent);
   const { directory } = raftPlaceOf(agent);
   const root = unlessMissing(() => disk.stat(target.root));
   if (root && runningNodes(disk, [volumeOf(agent)]).length > 0)

@@ -15,6 +15,15 @@ function healthyCluster(): Site {
   return site;
 }
 
+function clusterWith(log: string, ra: string): Site {
+  const site = healthyCluster();
+  for (const host of HOSTS) {
+    site.move(`v/${host}/log`, `v/${host}/${log}`);
+    site.move(`v/${host}/ra`, `v/${host}/${ra}`);
+  }
+  return site;
+}
+
 function repair(site: Site, targets: string, option: string): void {
   site.run(`diagnose ${targets} --plan-out plan.json ${option}`);
   const { status, stderr } = site.run(`apply plan.json ${targets} --apply --yes`);
@@ -77,11 +86,7 @@ test.each([
 ])(
   'with %s and %s, a %s rebuild gives the lost Raft directory the name that the peers use',
   (log, ra, access) => {
-    const site = healthyCluster();
-    for (const host of HOSTS) {
-      site.move(`v/${host}/log`, `v/${host}/${log}`);
-      site.move(`v/${host}/ra`, `v/${host}/${ra}`);
-    }
+    const site = clusterWith(log, ra);
     site.remove(`v/n3/${ra}`);
     const targets = HOSTS.map((host) =>
       access === 'local' ? `v/${host}/${log}` : `${host}:${site.at(`v/${host}/${log}`)}`,
@@ -92,3 +97,47 @@ test.each([
     expect(readdirSync(site.at('v/n3'))).not.toContain(ra);
   },
 );
+
+describe.each([
+  ['log', 'ra', 'malachi_ra'],
+  ['log', 'malachi_ra', 'ra'],
+  ['malachi_log', 'ra', 'malachi_ra'],
+  ['malachi_log', 'malachi_ra', 'ra'],
+])('with %s, %s and a stray %s', (log, ra, stray) => {
+  const targets = HOSTS.map((host) => `v/${host}/${log}`).join(' ');
+
+  test.each([`rm -r ${ra}/*`, `rm -r ${ra}/*/*`])(
+    'a rebuild leaves the stray empty after %s',
+    (script) => {
+      const site = clusterWith(log, ra);
+      execSync(`${script} && mkdir ${stray}`, { cwd: site.at('v/n3') });
+      repair(site, targets, '--rebuild-raft');
+      expect([ra, stray].map((name) => readdirSync(site.at(`v/n3/${name}`)))).toEqual([
+        ['malachi@n3'],
+        [],
+      ]);
+      expect(site.run(`restore plan.json ${targets} --apply --yes`).status).toBe(0);
+    },
+  );
+
+  test('an intact stray does not hide corrupt Raft state', () => {
+    const site = clusterWith(log, ra);
+    execSync(`cp -r ${ra} ${stray} && rm ${ra}/*/*.dets`, { cwd: site.at('v/n3') });
+    const { status, stdout, stderr } = site.run(`diagnose ${targets}`);
+    expect(status).not.toBe(0);
+    for (const name of [ra, stray]) expect(stdout + stderr).toContain(`v/n3/${name}/malachi@n3`);
+  });
+});
+
+test.each([
+  ['ra', 'malachi_ra'],
+  ['malachi_ra', 'ra'],
+])('beside malachi_log, a rebuild of %s waits until a stray %s is moved away', (ra, stray) => {
+  const site = clusterWith('malachi_log', ra);
+  execSync(`cp -r ${ra} ${stray} && rm ${ra}/*/*.dets`, { cwd: site.at('v/n3') });
+  const targets = HOSTS.map((host) => `v/${host}/malachi_log`).join(' ');
+  const { status, stderr } = site.run(`diagnose ${targets} --plan-out plan.json --rebuild-raft`);
+  expect([status, stderr]).toEqual([2, expect.stringContaining('move the unused directory')]);
+  site.move(`v/n3/${stray}`, 'unused');
+  repair(site, targets, '--rebuild-raft');
+});

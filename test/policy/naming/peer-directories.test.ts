@@ -44,8 +44,8 @@ test.each([
   expect(withPeerDirectory(volume, peers).obstacle).toContain(reason);
 });
 
-const using = (raft: string, log = 'malachi_log') => ({ log, raft, hasRaft: true });
-const LOST = { ...using('malachi_ra'), hasRaft: false };
+const using = (raft: string, log = 'malachi_log') => ({ log, raft, isKnown: true });
+const LOST = { ...using('malachi_ra'), isKnown: false };
 
 test.each([
   ['the peers mix the pairs', LOST, [LOST, using('ra')], 'ra'],
