@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, renameSync, rmSync, truncateSync } from 'node:
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { LOG, volumes } from '../../helpers/remote/ssh-volumes.js';
+import { PAIRS, type Pair } from '../../helpers/disk/directory-pairs.js';
 
 const runbook = readFileSync(new URL('../../../docs/recovery.md', import.meta.url), 'utf8');
 
@@ -13,11 +14,12 @@ function commandsOf(heading: string): string[] {
 }
 
 /** Gives each host its own working directory, in which `volume` stands for `/var/lib/malachi`. */
-function hosts() {
+function hosts(pair: Pair) {
   const { cwd, script, at } = volumes();
   for (const host of ['n1', 'n2', 'n3']) {
     mkdirSync(join(cwd, 'hosts', host), { recursive: true });
     renameSync(at(host), join(cwd, 'hosts', host, 'volume'));
+    pair.renameIn(join(cwd, 'hosts', host));
   }
   script('ssh', `[ "$1" = -T ] && cd "${cwd}/hosts/$2" || exit 255\nshift 2\nexec sh -c "$*"`);
   const shell = (commands: string) => {
@@ -31,14 +33,14 @@ function hosts() {
   return {
     cwd,
     shell,
-    on: (host: string, path: string) => join(cwd, 'hosts', host, 'volume', path),
+    on: (host: string, path: string) => join(cwd, 'hosts', host, 'volume', pair.named(path)),
   };
 }
 
-test("the runbook's commands verify a backup and restore a cluster from it", () => {
+test.each(PAIRS)("the runbook's commands back up and restore a cluster with $log", (pair) => {
   const [backUp = '', verify = ''] = commandsOf('Verifying a backup');
   const [restore = ''] = commandsOf('Restoring a cluster from a backup');
-  const { cwd, shell, on } = hosts();
+  const { cwd, shell, on } = hosts(pair);
   const expectHealthy = (commands: string): void => {
     const { status, text } = shell(commands);
     expect(text).toContain('Healthy: 4 segments');
@@ -46,7 +48,7 @@ test("the runbook's commands verify a backup and restore a cluster from it", () 
     expect(status).toBe(0);
   };
 
-  expect(shell(backUp)).toEqual({ status: 0, text: '' });
+  expect(shell(pair.named(backUp))).toEqual({ status: 0, text: '' });
   expectHealthy(verify);
 
   // One volume is empty, one has lost its Raft state, and one has lost records.
@@ -67,7 +69,7 @@ test("the runbook's commands verify a backup and restore a cluster from it", () 
   // A backup that lacks records fails verification.
   truncateSync(on('n2', LOG), 100);
   rmSync(join(cwd, 'verify'), { recursive: true });
-  expect(shell(backUp).status).toBe(0);
+  expect(shell(pair.named(backUp)).status).toBe(0);
   const { status, text } = shell(verify);
   expect(text).toContain('1 of 4 segments needs attention');
   expect(status).toBe(1);
