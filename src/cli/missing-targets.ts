@@ -2,6 +2,7 @@ import type { Cluster } from '../operations/cluster/cluster.js';
 import type { BatchFindings } from '../policy/metadata/batch-findings.js';
 import type { GuessedTargets } from '../policy/next/missing-nodes.js';
 import type { Context } from './context.js';
+import { hasNodesFromClusterFile, hasOption } from '../policy/common/command-call.js';
 
 /** The likely targets of a batch's missing nodes; `undefined` if adding targets to the command would not help. */
 export async function missingTargets(
@@ -13,9 +14,7 @@ export async function missingTargets(
   const isUnreachable =
     cluster.failedHosts.length > 0 || cluster.nodes.some(({ node }) => missingNodes.includes(node));
   // A target would replace the nodes of a cluster file.
-  const hasOtherInputs = call.options?.some(
-    ({ flag, cluster: file }) => flag === '--inventory' || (flag === '--node' && file),
-  );
+  const hasOtherInputs = hasOption(call, '--inventory') || hasNodesFromClusterFile(call);
   if (isUnreachable || hasOtherInputs) return undefined;
   const { guessTargets } = await import('../operations/cluster/guess-targets.js');
   return guessTargets(disk, cluster, missingNodes, []);

@@ -63,7 +63,7 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
   for (const position of readPositions(node, topic)) parsed.positions.push(position);
   const labels = new Set<string>();
   const ranges = [...node.field('ranges').elements('an array of ranges')];
-  // If a node's response lacks keys, `currentField` blames its release.
+  // In an unedited response, a missing key indicates an older server. `currentField` reports that.
   const isFromNode = looksUnedited(ranges);
   for (const range of ranges) {
     if (!isFromNode) range.rejectMissingKeys('the range', ['seq', 'segments']);

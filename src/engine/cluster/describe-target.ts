@@ -11,6 +11,7 @@ import {
   hasLogName,
   namesIn,
   kindAt,
+  listingOf,
   logRootOn,
   raftParentsOf,
 } from '../copies/find-volumes.js';
@@ -34,7 +35,7 @@ export function describeTarget(disk: Disk, target: string): FoundVolume[] {
     if (doubt !== null) throw new InvalidInputError(doubt);
     const [path, root] = [volume.directory.path, volume.root.path];
     const [isNested, isBare] = [path !== target, path === root];
-    const real = orNull(() => disk.realPath(path), isStorageError) ?? resolve(path);
+    const real = volume.directory.realPath();
     const names = [resolve(path), real].flatMap((one) =>
       isBare && !isNested ? [basename(one), basename(dirname(one))] : basename(one),
     );
@@ -148,7 +149,7 @@ function isEmptyFile(disk: Disk, path: string): boolean {
 }
 
 function enclosingVolume(disk: Disk, path: string): string | null {
-  const real = orNull(() => disk.realPath(path), isStorageError) ?? resolve(path);
+  const real = listingOf(disk, path).realPath();
   for (let child = real; child !== dirname(child); child = dirname(child)) {
     const parent = dirname(child);
     const root = logRootOn(disk, parent);

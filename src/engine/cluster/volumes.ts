@@ -12,7 +12,7 @@ export function nodeDirectoriesBeside(disk: Disk, root: string): string[] {
   return raftParentsOf(disk, root).flatMap((parent) => nodeDirectoriesIn(disk, parent).nodes);
 }
 
-/** The node that the Raft directory beside a path names; `null` unless it names exactly one. */
+/** The node whose Raft state is stored beside `root`; `null` if there is none, or more than one. */
 export function nodeBeside(disk: Disk, root: string): string | null {
   const [path, ...others] = nodeDirectoriesBeside(disk, root);
   return path !== undefined && others.length === 0 ? basename(path) : null;

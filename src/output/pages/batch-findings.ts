@@ -1,6 +1,7 @@
 /* The findings that `plan-overrun` and `settle` share, and the commands that supply what was not read. */
 import { listOrCount } from '../../basics/counting.js';
 import {
+  hasNodesFromClusterFile,
   hasOption,
   metadataCall,
   optionsOf,
@@ -124,9 +125,7 @@ function includingText(
   const names = sentenceList(nodes);
   const complete = withoutOptions(call, ['--partial']);
   const [candidate] = peers ? addingTargets(complete, peers, `Include ${names}.`) : [];
-  const place = call.options?.some(({ flag, cluster }) => flag === '--node' && cluster)
-    ? 'in the cluster file'
-    : 'among the inputs';
+  const place = hasNodesFromClusterFile(call) ? 'in the cluster file' : 'among the inputs';
   if (!candidate)
     return paragraphs(
       [
@@ -137,7 +136,7 @@ function includingText(
   return candidateText(candidate, style);
 }
 
-/** If the operator had to name the metadata, the peers' volumes may have no Raft state either. */
+/** Asks for the peers' Raft state. With --ra-dir or --metadata, that state may not be on their volumes. */
 function includingRaftText(call: CommandCall, nodes: readonly string[], view: BatchView): string {
   const isNamed = call.options?.some(
     ({ flag, spelling }) => flag === '--metadata' && spelling !== null,

@@ -199,3 +199,7 @@ export function renderCommand(command: Command): string {
 
 /** The generic command for fetching metadata, quoted for use in a sentence. */
 export const FETCH_COMMAND = `"${renderCommand(metadataCall())}"`;
+
+export function hasNodesFromClusterFile({ options = [] }: CommandCall): boolean {
+  return options.some(({ flag, cluster }) => flag === '--node' && cluster);
+}

@@ -212,7 +212,7 @@ function wasMovedFrom(volume: Listing, blank: Listing, live: readonly Listing[])
 
 /**
  * A namesake with other files has another purpose: `n3` can have the configuration for `n3-data`.
- * That explains neither the name `n3.old`, nor a volume that was restored one level too deep into `n3`.
+ * It still counts as vacated if the volume is named like `n3.old`, or if `n3` contains a nested volume.
  */
 function isVacated(namesake: Listing, volume: Listing): boolean {
   return (

@@ -19,7 +19,7 @@ function hasData(directory: Listing): boolean {
   return hasSegments(directory) || hasLogFiles(directory) || hasSegments(logIn(directory));
 }
 
-/** The copies, log directories and volumes below a directory, at any depth. */
+/** The copies, log directories and volumes below a directory, within the search limit. */
 export function dataIn(directory: Listing, except: readonly Listing[] = []): Listing[] {
   return [...subdirectories(directory), directory.child(BEFORE_RESTORE)]
     .filter((child) => !except.includes(child) && !OWN_OUTPUT.test(child.name))

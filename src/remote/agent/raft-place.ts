@@ -27,7 +27,7 @@ export interface RaftPlace {
   readonly superseded: string;
 }
 
-/** A plan may already have moved the node's state to the directory `newName`. */
+/** Locates the node's Raft directory, even if a plan has already renamed it to `newName`. */
 export function raftPlaceOf(
   agent: Agent,
   { newName, raftName }: Pick<RaftPlan, 'newName'> & Pick<Requests['undo'], 'raftName'> = {},
@@ -49,7 +49,7 @@ function pairedNameOf({ target }: Agent): string | undefined {
   return pairedRaftName(basename(resolve(target.root)));
 }
 
-/** Of two states, a plan changes the one in `ra/`. Beside `malachi_log/`, the other is as likely to be live. */
+/** Refuses two Raft states beside `malachi_log/`. A plan would change `ra/`, but the node may use `malachi_ra/`. */
 function requireKnownState(agent: Agent): void {
   const [first, other] = raftDirectoriesOf(agent);
   if (!first || !other || basename(dirname(other)) !== pairedNameOf(agent)) return;
