@@ -13,6 +13,7 @@ const POLICY_LAYERS = [
   'repair',
   'metadata',
   'start',
+  'rejoin',
   'runbook',
   'plan',
   'next',

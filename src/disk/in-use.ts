@@ -5,10 +5,10 @@
  */
 import { join } from 'node:path';
 import { sleepMs } from '../basics/sleep.js';
-import { RefusedError } from '../errors.js';
+import { RefusedError, isStorageError, orNull } from '../errors.js';
 import type { Disk, OpenFileCheck } from './disk.js';
 import { findFileHolders, mayBeNode, type FileHolder, type NamedProcess } from './file-holders.js';
-import { checkRaftWals } from './raft-wal.js';
+import { checkRaftWals, raftWals } from './raft-wal.js';
 import { logFilesBelow, type WatchedFiles } from './watched-files.js';
 
 /** Processes that do not block a write but should be reported. */
@@ -104,14 +104,25 @@ function isLargeRoot(disk: Disk, watchedFiles: WatchedFiles): boolean {
   return true;
 }
 
-/** Whether there is evidence of a running node. `false` does not prove that the node is stopped. */
-export function isNodeRunning(disk: Disk, watchedFiles: WatchedFiles): boolean {
+export type Activity = 'running' | 'stopped' | 'unknown';
+
+/** Finds out whether a node has its Raft WAL or a file of its log directory open. */
+export function observeNode(disk: Disk, watchedFiles: WatchedFiles): Activity {
+  const listWals = () => orNull(() => raftWals(disk, watchedFiles).join(), isStorageError);
+  const wals = listWals();
+  const activity = activityOf(disk, watchedFiles);
+  // A node that rotates its WAL during the check seems to have none open.
+  return activity === 'running' || listWals() === wals ? activity : activityOf(disk, watchedFiles);
+}
+
+function activityOf(disk: Disk, watchedFiles: WatchedFiles): Activity {
   const { holders, unseen, visibilityLimit } = findFileHolders(disk, watchedFiles);
-  if (holders.some(({ role }) => role === 'node' || role === 'writer')) return true;
-  return (
-    (visibilityLimit !== null || unseen.length > 0) &&
-    checkRaftWals(disk, watchedFiles).kind === 'held'
-  );
+  if (holders.some(({ role }) => role === 'node' || role === 'writer')) return 'running';
+  if (visibilityLimit === null && unseen.length === 0) return 'stopped';
+  const { kind } = checkRaftWals(disk, watchedFiles);
+  if (kind === 'held') return 'running';
+  const mayBeHidden = visibilityLimit !== null || unseen.some(mayBeNode);
+  return kind === 'unknown' && mayBeHidden ? 'unknown' : 'stopped';
 }
 
 function whyUnseen(node: NamedProcess | undefined): string | null {

@@ -43,26 +43,30 @@ export function isRaftWal(
   });
 }
 
-/** Asks the kernel whether any process, visible or not, writes to a Raft WAL beside `root`. */
-export function checkRaftWals(disk: Disk, watched: WatchedFiles): OpenFileCheck {
+/** Lists the Raft WALs beside `root`. */
+export function raftWals(disk: Disk, watched: WatchedFiles): string[] {
   const { raftDirectories: known = [] } = watched;
   const list = (directory: string): string[] =>
     (unlessMissing(() => disk.readDirectory(directory)) ?? []).map(({ name }) =>
       join(directory, name),
     );
-  const directories = raftDirectories(disk, watched);
+  const wals = raftDirectories(disk, watched)
+    .flatMap(list)
+    .filter((nodeDirectory) => basename(nodeDirectory).includes('@'))
+    .concat(known)
+    .flatMap(list)
+    // Opening a pipe or a device can block.
+    .filter(
+      (path) => path.endsWith(WAL_SUFFIX) && unlessMissing(() => disk.stat(path))?.kind === 'file',
+    );
+  return [...new Set(wals)];
+}
+
+/** Asks the kernel whether any process, visible or not, writes to a Raft WAL beside `root`. */
+export function checkRaftWals(disk: Disk, watched: WatchedFiles): OpenFileCheck {
   try {
-    const wals = directories
-      .flatMap(list)
-      .filter((nodeDirectory) => basename(nodeDirectory).includes('@'))
-      .concat(known)
-      .flatMap(list)
-      // Opening a pipe or a device can block.
-      .filter(
-        (path) =>
-          path.endsWith(WAL_SUFFIX) && unlessMissing(() => disk.stat(path))?.kind === 'file',
-      );
-    return wals.length === 0 ? { kind: 'free' } : disk.whoHolds([...new Set(wals)], 'writers');
+    const wals = raftWals(disk, watched);
+    return wals.length === 0 ? { kind: 'free' } : disk.whoHolds(wals, 'writers');
   } catch (error) {
     // The Raft directory is often private to the node's user.
     if (!isStorageError(error) || error.code !== 'EACCES') throw error;

@@ -31,7 +31,7 @@ export interface DiagnoseOptions
 
 export interface Diagnosis extends Omit<
   inner.Diagnosis,
-  'steps' | 'operatorSteps' | 'templates' | 'inventoryRoots'
+  'steps' | 'operatorSteps' | 'templates' | 'inventoryRoots' | 'rejoin' | 'noVerdict' | 'finalCheck'
 > {
   readonly steps: readonly DiagnosisStep[];
   /** Whether and how the nodes may start. Absent if only some segments were selected. */
@@ -85,7 +85,14 @@ async function diagnoseCluster(
   return withNextCommands(controller, result, request);
 }
 
-const INTERNAL_KEYS: readonly string[] = ['operatorSteps', 'templates', 'inventoryRoots'];
+const INTERNAL_KEYS: readonly string[] = [
+  'operatorSteps',
+  'templates',
+  'inventoryRoots',
+  'rejoin',
+  'noVerdict',
+  'finalCheck',
+];
 
 export async function withStepTexts(result: inner.Diagnosis): Promise<WithNext<Diagnosis>> {
   const { flatStep } = await import('../output/diagnosis/step-document.js');

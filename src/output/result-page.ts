@@ -50,5 +50,5 @@ function closingText({ exceptions = '', undo, next = '' }: ResultParts, view: Re
 
 function undoText(run: UndoableRun | undefined, { style }: ResultView): string {
   if (!run) return '';
-  return suggestCommand('To undo, before any node starts', renderCommand(run.undo), style);
+  return suggestCommand('To undo, before you start a stopped node', renderCommand(run.undo), style);
 }

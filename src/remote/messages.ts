@@ -222,6 +222,10 @@ export const REQUESTS = {
     /** Limits the record inventory to these segments. */
     segments: v.optional(v.pipe(names, v.readonly())),
     except: v.optional(names),
+    /** The offsets that get one digest per record. Cannot be combined with `key`. */
+    exact: v.optional(
+      v.pipe(v.array(v.object({ segment: v.string(), first: u64, last: u64 })), v.readonly()),
+    ),
     /** Requests keyed digests instead of SHA-256 and MD5. */
     key: v.optional(v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/))),
   }),
@@ -393,7 +397,7 @@ export const RESPONSES = {
         }),
       ]),
     ),
-    running: v.boolean(),
+    activity: v.picklist(['running', 'stopped', 'unknown']),
     volume: volumeFacts,
     /** The host's own name. */
     hostname: v.string(),

@@ -2,7 +2,7 @@ import { closeSync, constants, mkdirSync, openSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { findFileHolders } from '../../src/disk/file-holders.js';
-import { isNodeRunning, requireUnused } from '../../src/disk/in-use.js';
+import { observeNode, requireUnused } from '../../src/disk/in-use.js';
 import { nodeDisk } from '../../src/disk/node-disk.js';
 import { overlay } from '../../src/disk/overlay.js';
 import { StorageError } from '../../src/errors.js';
@@ -55,7 +55,7 @@ test.each([
   const first = scan();
   expect(findFileHolders(first.disk, first).holders).toMatchObject([{ role: 'closed' }]);
   const second = scan();
-  expect(isNodeRunning(second.disk, second)).toBe(false);
+  expect(observeNode(second.disk, second)).toBe('stopped');
   const third = scan();
   expect(requireUnused(third.disk, third, true).reading).toEqual([]);
 });

@@ -28,6 +28,7 @@ import type { Context } from '../context.js';
 import type { RunnerOptions } from '../options/common.js';
 import type { HostOptions } from '../options/hosts.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
+import { keepsServing } from '../../operations/plan/advise.js';
 
 interface ClusterOptions extends Omit<ClusterRequest, 'hosts'>, HostOptions, RunnerOptions {
   readonly cluster: Cluster;
@@ -131,6 +132,8 @@ function renderPlan(
   out: string,
   style: Style,
 ): string {
+  if (keepsServing(diagnosis))
+    return paragraphs(['No plan was written: the running nodes would outdate it.'], style);
   if (!plan) {
     const reason =
       diagnosis.running.length > 0 && diagnosis.start?.order.kind !== 'forbidden'

@@ -56,6 +56,7 @@ import { problemsOf, type RootOptions, type RootListing } from '../copies/root-l
 import { ANY_FORMAT, measureRoot } from '../inventory/take-inventory.js';
 import { withAdvice, type Problem } from '../runtime/problem.js';
 import type { Progress } from '../runtime/progress.js';
+import type { Activities } from '../../policy/rejoin/serving-peers.js';
 
 export interface OverrunInputs extends RootOptions, StateSources {
   readonly nodes: readonly NodeRoot[];
@@ -76,6 +77,7 @@ export interface OverrunInputs extends RootOptions, StateSources {
     readonly nodes: readonly MeasuredNode[];
     readonly clusters: readonly ClusterInput[];
     readonly errors: readonly Problem[];
+    readonly activities?: Activities;
     readonly withFiles: WithFiles;
   };
 }

@@ -10,9 +10,7 @@ import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { entryInMarker } from '../../engine/commit/intent-markers.js';
-import { NO_START } from '../../engine/copies/boot-markers.js';
 import { listCopyFiles } from '../../engine/copies/copy-files.js';
-import { INTERRUPTED_PLAN } from '../../engine/copies/plan-traces.js';
 import { stampOf } from '../../engine/quarantine/quarantine-name.js';
 import { faultProblems } from '../../engine/raft/raft-sources.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
@@ -22,14 +20,9 @@ import type { Progress } from '../../engine/runtime/progress.js';
 import { StorageError } from '../../errors.js';
 import { RESTORING_MARKER } from '../../format/layout/names.js';
 import { readInChunks } from '../../format/scan/byte-source.js';
-import {
-  compareSeverity,
-  diagnoseSegment,
-  unrecoverableIn,
-  type SegmentDiagnosis,
-} from '../../policy/assess/diagnose-segment.js';
+import { unrecoverableIn, type SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
 import { EMPTY_REPAIR_PREVIEW } from '../../policy/assess/repair-preview.js';
-import type { GivenOption } from '../../policy/common/command-call.js';
+import type { CommandCall, GivenOption } from '../../policy/common/command-call.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import { consumerGaps } from '../../policy/metadata/consumer-gaps.js';
@@ -43,7 +36,6 @@ import {
   nodesPastLimit,
   countsAgainstLimit,
 } from '../../policy/repair/repair-limit.js';
-import { withBackfills } from '../../policy/runbook/backfills.js';
 import type { BackupRecords } from '../../policy/runbook/backups.js';
 import { mayBeScannedEarlier } from '../../policy/runbook/inventory-timing.js';
 import { offeredBan } from '../../policy/runbook/rebuild-offer.js';
@@ -64,6 +56,15 @@ import type { FilelessSegment } from './observations.js';
 import { shouldOmitMetadata } from './own-state-findings.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
 import { movedLogFindings } from '../../policy/start/assess-volumes.js';
+import {
+  stoppedNodesOf,
+  type Rejoin,
+  type StoppedNode,
+} from '../../policy/rejoin/decide-rejoin.js';
+import type { NoVerdict } from '../../policy/rejoin/serving-peers.js';
+import { rejoinSteps } from '../../policy/runbook/rejoin-steps.js';
+import { badMarkersIn, segmentFindings } from './segment-findings.js';
+import { isHeldLock } from '../../engine/copies/held-locks.js';
 
 export type { DiagnoseRequest } from './survey.js';
 
@@ -81,6 +82,12 @@ export interface Diagnosis extends ClusterNotices {
   /** The nodes that are known or assumed to run. `without` lists the nodes excluded with `--without`. */
   readonly running: readonly string[];
   readonly without: readonly string[];
+  /** Whether each stopped node can start. Present only while the other nodes are seen to serve. */
+  readonly stoppedNodes?: readonly StoppedNode[];
+  /** The findings behind `stoppedNodes`. */
+  readonly rejoin?: Rejoin;
+  /** Why `stoppedNodes` is absent, although only some nodes run. */
+  readonly noVerdict?: NoVerdict;
   /** The nodes in `running` for which there is no evidence; absent if there are none. */
   readonly assumedRunning?: readonly string[];
   /** Segments that changed state after the metadata was read. They count as healthy. */
@@ -123,6 +130,8 @@ export interface Diagnosis extends ClusterNotices {
   readonly operatorSteps?: readonly Step[];
   /** With `next`: the lossless alternatives that the operator has to complete. */
   readonly templates?: Templates;
+  /** With `next` and `rejoin`: the diagnosis to run once the stopped nodes have caught up. */
+  readonly finalCheck?: CommandCall;
   /** The log directories that the inventory files describe. */
   readonly inventoryRoots?: readonly NodeRoot[];
   readonly summary: DiagnosisSummary;
@@ -164,15 +173,12 @@ export function conclude(
   request: DiagnoseRequest,
   examination: Examination,
 ): Diagnosis {
-  const { without = [], backfill = false } = request;
-  const { snapshot, problems, cluster, unhealthy, lagging, failingOver, notKnown } = examination;
+  const { without = [] } = request;
+  const { snapshot, problems, cluster, lagging, failingOver, notKnown } = examination;
   const { assumedRunning, newerThanMetadata, backupRecords, earlierBackups } = examination;
-  const { leftovers, staleness } = examination.review;
+  const { staleness } = examination.review;
   const { comparison, repairPreviews, running } = cluster;
-  const diagnoses = unhealthy.map((facts) =>
-    diagnoseSegment(facts, repairPreviews.get(facts.segment) ?? EMPTY_REPAIR_PREVIEW),
-  );
-  const segments = (backfill ? diagnoses.map(withBackfills) : diagnoses).sort(compareSeverity);
+  const { segments, leftovers, rejoin } = segmentFindings(request, examination);
   const fileless = [...cluster.placement.fileless, ...examination.hidden.fileless];
   const failures = request.hosts?.failures ?? [];
   const errors = uniqueProblems([
@@ -185,14 +191,14 @@ export function conclude(
   const total = countSegments(request, comparison);
   const sizeOnly = request.unread?.sizeOnly ?? null;
   const consumerGroups = consumerGaps(snapshot, repairPreviews, staleness, request.segments);
-  const findings = { segments, errors, consumerGroups };
-  const steps = recoverySteps(segments, stepInputs(disk, request, examination, findings));
+  const inputs = stepInputs(disk, request, examination, { segments, errors, consumerGroups });
+  const steps = rejoin ? rejoinSteps(rejoin, inputs) : recoverySteps(segments, inputs);
   const start =
     examination.start && offeredBan(steps) ? forbidStart(examination.start) : examination.start;
   const reported = segments.map((one) =>
     deferIfMetadataStale(
       { ...one, lost: withoutPurged(one.lost, one.segment, snapshot) },
-      staleness.get(one.segment),
+      rejoin ? undefined : staleness.get(one.segment),
     ),
   );
   return unlessLocked({
@@ -202,6 +208,7 @@ export function conclude(
     segments: reported,
     running,
     ...(assumedRunning.length > 0 && { assumedRunning }),
+    ...(!errors.some(isHeldLock) && verdictFields(rejoin, examination)),
     without,
     lagging,
     ...(failingOver.length > 0 && { failingOver }),
@@ -212,7 +219,7 @@ export function conclude(
     filled: cluster.filled,
     kept: backupRecords,
     ...(comparison.strayFiles && { strayFiles: comparison.strayFiles }),
-    ...leftoverFields([...leftovers], snapshot),
+    ...leftoverFields(leftovers, snapshot),
     ...(earlierBackups.length > 0 && { earlierBackups }),
     ...clusterNotices(segments, snapshot, cluster.rangeGaps, start, request.segments),
     ...(consumerGroups.length > 0 && { consumerGroups }),
@@ -228,6 +235,14 @@ export function conclude(
     },
     errors,
   });
+}
+
+function verdictFields(
+  rejoin: Rejoin | null,
+  { service }: Examination,
+): Pick<Diagnosis, 'rejoin' | 'stoppedNodes' | 'noVerdict'> {
+  if (rejoin) return { rejoin, stoppedNodes: stoppedNodesOf(rejoin) };
+  return service.kind === 'serving' || service.kind === 'uniform' ? {} : { noVerdict: service };
 }
 
 function leftoverFields(
@@ -307,9 +322,9 @@ function stepInputs(
     swapped: request.segments ? [] : volumes.swapped(),
     strayFiles: neededStrayFiles(comparison),
     misplaced: shards.misplaced(),
-    badMarkers: comparison.errors.flatMap(({ code, message }) =>
-      code === NO_START || code === INTERRUPTED_PLAN ? message : [],
-    ),
+    badMarkers: badMarkersIn(cluster),
+    isQuick: typeof request.unread?.sizeOnly === 'number',
+    hasUnobservedNodes: examination.service.kind === 'unobserved',
     unverifiedEnds: unverifiedEnds(request, examination),
     badSectorFiles: comparison.errors.filter(isBadSector).map(({ path }) => path),
     alreadyBackedUp: isRemote ? new Set() : alreadyBackedUp(disk, backups, segments),
@@ -321,9 +336,10 @@ function stepInputs(
 function repairLimits({
   cluster,
   unhealthy,
+  catchingUp,
 }: Examination): Pick<StepInputs, 'overLimit' | 'mostlyDamagedNodes'> {
   const needs = new RepairCounter(cluster.bareNodes);
-  for (const facts of unhealthy) {
+  for (const facts of unhealthy.filter(({ segment }) => !catchingUp.has(segment))) {
     const preview = cluster.repairPreviews.get(facts.segment) ?? EMPTY_REPAIR_PREVIEW;
     for (const [node, { outcome }] of preview.copies) {
       const rebuild =

@@ -38,11 +38,18 @@ import { recordsOnlyInBackups } from './recheck.js';
 import { comparableWith } from './reread.js';
 import { confirmFindings, type RunningState } from './running-cluster.js';
 import { survey, type DiagnoseRequest, type Survey } from './survey.js';
+import { confirmWhileServing, type ServingContext } from './serving-cluster.js';
+import { observeNodes, serviceIn } from '../../engine/cluster/running-nodes.js';
+import type { LiveFindings } from '../../policy/rejoin/decide-rejoin.js';
+import { nodesThatAre, type Service } from '../../policy/rejoin/serving-peers.js';
 
 /** Everything that a diagnosis reads from the copies, the backups and the metadata. */
 export interface Examination extends RunningState, ClusterState {
   /** The local log directories that exist. */
   readonly nodes: readonly NodeRoot[];
+  readonly service: Service;
+  /** `null` unless some nodes are stopped while their peers serve. */
+  readonly live: LiveFindings | null;
   readonly fixes: readonly VolumeFix[];
   readonly boot: BootFindings;
   readonly hidden: HiddenFindings;
@@ -74,7 +81,7 @@ export async function examine(
   runner: JobRunner,
   progress?: Progress,
 ): Promise<Examination> {
-  const { metadata, without = [] } = request;
+  const { metadata } = request;
   for (const entry of request.nodes) requireNoInterruptedPlan(disk, entry, 'cluster');
   const volumes =
     request.hosts?.volumes ??
@@ -84,26 +91,18 @@ export async function examine(
   const nodes = request.nodes.filter(
     ({ node }) => !fixes.some((fix) => fix.node === node && lacksLogDirectory(fix)),
   );
-  const state = metadata.length > 0 ? readClusterState(disk, request, nodes) : NO_STATE;
-  const { snapshot, raft } = state;
+  const firstState = metadata.length > 0 ? readClusterState(disk, request, nodes) : NO_STATE;
   const outside = safeWorkingDirectory(disk, nodes);
   const roots = nodes.map(({ root }) => root);
-  const problems = [...heldLocks(disk, roots), ...faultProblems(raft?.faults ?? [])];
+  const problems = [...heldLocks(disk, roots), ...faultProblems(firstState.raft?.faults ?? [])];
   const backups = findBackups(disk, nodes, problems);
   const review = new MetadataReview();
-  const firstPass = await survey(disk, review.observe({ ...request, nodes }, state), {
-    snapshot: comparableWith(request, snapshot),
-    kept: backups,
-    runner,
-    progress,
-  });
-  requireLostNodes(without, snapshot, firstPass);
-
   const context = { disk, request: { ...request, nodes }, runner };
-  const { cluster, ...runningState } = await confirmFindings(
-    { ...context, snapshot, usesRaft: raft !== null, backups },
-    firstPass,
+  const { cluster, state, ...runningState } = await readCopies(
+    { disk, request, runner, review, backups },
+    { nodes, state: firstState, progress },
   );
+  const { snapshot } = state;
   // A command may have begun during the scan.
   problems.push(...heldLocks(disk, roots));
   const findings = review.findings(disk, state, cluster);
@@ -139,6 +138,52 @@ export async function examine(
     backupRecords,
     earlierBackups,
   };
+}
+
+/** Reads every copy, and confirms the findings on running nodes. Serving nodes can also replace `state`. */
+async function readCopies(
+  context: Omit<ServingContext, 'peers'>,
+  {
+    nodes,
+    state,
+    progress,
+  }: Pick<Examination, 'nodes'> & {
+    readonly state: ClusterState;
+    readonly progress: Progress | undefined;
+  },
+) {
+  const { disk, runner, review, backups } = context;
+  const request = { ...context.request, nodes };
+  const { snapshot, raft } = state;
+  const activities = request.hosts?.activities ?? observeNodes(disk, context.request.nodes);
+  const running = nodesThatAre('running', activities);
+  const service: Service = canClearNodes(request)
+    ? serviceIn(state, activities)
+    : { kind: 'uniform' };
+  const cluster = await survey(disk, review.observe(request, state), {
+    running,
+    stopped: service.kind === 'serving' ? service.stopped : [],
+    snapshot: comparableWith(request, snapshot),
+    kept: backups,
+    runner,
+    progress,
+  });
+  requireLostNodes(request.without ?? [], snapshot, cluster);
+  // A growing copy can show that a node runs after all.
+  if (service.kind === 'serving' && snapshot && cluster.running.length === running.length) {
+    const first = { cluster, state: { ...state, snapshot } };
+    return { service, ...(await confirmWhileServing({ ...context, peers: service }, first)) };
+  }
+  const confirmed = await confirmFindings(
+    { ...context, request, snapshot, usesRaft: raft !== null },
+    cluster,
+  );
+  return { service, state, live: null, ...confirmed };
+}
+
+/** A verdict on a stopped node needs every segment of every node, read now. Inventory files do not show who runs. */
+function canClearNodes({ running, segments, inventories = [], hosts }: DiagnoseRequest): boolean {
+  return running !== true && !segments && (hosts?.failures ?? inventories).length === 0;
 }
 
 function requireLostNodes(

@@ -31,7 +31,7 @@ export function comparableWith(
   { inventories = [], running, hosts }: DiagnoseRequest,
   snapshot: Snapshot | null,
 ): Snapshot | null {
-  const isRunning = running === true || Boolean(hosts?.running.length);
+  const isRunning = running === true || [...(hosts?.activities.values() ?? [])].includes('running');
   return inventories.length > 0 && isRunning ? withoutPositions(snapshot) : snapshot;
 }
 

@@ -10,15 +10,20 @@ import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import { SuspectRules, type SuspectVerdict } from '../../policy/metadata/suspects.js';
 import { reread, type RereadContext } from './reread.js';
 import type { Survey } from './survey.js';
+import { readingsOf, withoutProblemsOf } from './survey-updates.js';
+import { liveSegmentOf } from '../../policy/rejoin/live-segment.js';
+import { isCatchingUp } from '../../policy/rejoin/peer-faults.js';
 
 /** The pause before each later reading. Only nodes that are known to run get more than one. */
-const PAUSES_MS = [0, 100, 400, 1000];
+export const PAUSES_MS = [0, 100, 400, 1000];
 
 export interface RunningState {
   /** The nodes that count as running only because the request says so. */
   readonly assumedRunning: readonly string[];
   /** Active segments with normal replication lag. */
   readonly lagging: readonly string[];
+  /** With `--running`: the unhealthy segments that the server completes or trims by itself. */
+  readonly catchingUp: ReadonlySet<string>;
   /** Active segments whose followers are fenced, as they are during a failover. */
   readonly failingOver: readonly string[];
   /** Healthy segments that were opened, sealed or deleted after the metadata was read. */
@@ -46,16 +51,13 @@ export async function confirmFindings(
     verdicts.get(segment)?.kind === 'explained';
   const explained = survey.unhealthy.filter(isExplained);
   const names = explained.map(({ segment }) => segment);
-  const transient = new Set(names.flatMap((name) => survey.problemsBySegment.get(name) ?? []));
-  const { comparison, placement, backedUp } = survey;
+  const { placement, backedUp } = survey;
   const hasFilesNow = (segment: string): boolean =>
     [...(latest.get(segment)?.copies.values() ?? [])].some(hasLogFile);
   const cluster: Survey = {
-    ...survey,
+    ...withoutProblemsOf(survey, names),
     seenRunning,
     unhealthy: survey.unhealthy.filter((facts) => !isExplained(facts)),
-    comparison: { ...comparison, errors: comparison.errors.filter((one) => !transient.has(one)) },
-    problems: survey.problems.filter((one) => !transient.has(one)),
     placement: {
       ...placement,
       fileless: placement.fileless.filter(({ segment }) => !hasFilesNow(segment)),
@@ -77,6 +79,7 @@ export async function confirmFindings(
       const lags = control?.state === 'active' && ends.size > 1 && changeOf(segment) === null;
       return lags ? segment : [];
     }),
+    catchingUp: new Set(catchingUpIn(context, cluster, latest)),
     failingOver: [...verdicts].flatMap(([name, verdict]) =>
       verdict.kind === 'explained' && verdict.isFailingOver ? name : [],
     ),
@@ -86,6 +89,22 @@ export async function confirmFindings(
       one.kind === 'explained' ? one.notKnown : [],
     ),
   };
+}
+
+/** @param latest the segments that were read again. */
+function catchingUpIn(
+  { request, snapshot }: ConfirmContext,
+  cluster: Survey,
+  latest: ReadonlyMap<string, ComparedFacts>,
+): string[] {
+  if (!snapshot || request.running !== true || (request.inventories?.length && !request.hosts))
+    return [];
+  return readingsOf(cluster).flatMap((reading) => {
+    const { segment, primary, notSupplied } = reading.facts;
+    const live = notSupplied.length === 0 && liveSegmentOf(reading, snapshot, cluster.running);
+    const laterEnd = primary === null ? null : latest.get(segment)?.copies.get(primary)?.nextOffset;
+    return live && isCatchingUp(live, laterEnd ?? null) ? segment : [];
+  });
 }
 
 async function rereadSuspects(context: ConfirmContext, survey: Survey) {

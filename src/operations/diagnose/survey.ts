@@ -25,7 +25,7 @@ import { readAnswer } from '../../engine/runtime/stream.js';
 import type { LocatedSegment } from './recheck.js';
 import { Placement, factsOf, writingNodes } from './observations.js';
 import { RangeGaps, type RangeGap } from '../../policy/metadata/range-gaps.js';
-import { runningNodes } from '../../engine/cluster/running-nodes.js';
+import type { Activities } from '../../policy/rejoin/serving-peers.js';
 import type { ReconstructionOptions } from '../../policy/model/reconstructed-record.js';
 import type { NodeVolume } from '../../policy/start/assess-volumes.js';
 import type { StateSources } from '../../engine/cluster/cluster-state.js';
@@ -34,7 +34,7 @@ import type { StateSources } from '../../engine/cluster/cluster-state.js';
 export interface HostFacts {
   /** The hash algorithm of the inventories. */
   readonly algorithm: string;
-  readonly running: readonly string[];
+  readonly activities: Activities;
   readonly volumes: readonly NodeVolume[];
   /** Paths start with `NODE:`. */
   readonly raftNodes: ReadonlyMap<string, RaftNode>;
@@ -49,6 +49,17 @@ export interface UnreadSegments {
   readonly sizeOnly: number | null;
 }
 
+/** Limits a repeated survey of the hosts. */
+export interface SurveyScope {
+  readonly segments: readonly string[];
+  /** Whether the hosts also replay their Raft state again. */
+  readonly readsRaft: boolean;
+  /** `false` reads no segment. */
+  readonly records?: boolean;
+  /** The offsets that get one digest per record. */
+  readonly exact?: readonly SegmentOffsetRange[];
+}
+
 export interface DiagnoseRequest
   extends StateSources, Pick<ListOptions, 'onInventories' | 'drawn'> {
   readonly nodes: readonly NodeRoot[];
@@ -59,11 +70,9 @@ export interface DiagnoseRequest
   /**
    * Takes new inventories of some segments and runs `use` on the request that describes them. Without
    * this callback, inventories count as stored files that cannot be refreshed.
-   *
-   * @param readsRaft whether the hosts also replay their Raft state again.
    */
   readonly resurvey?: <T>(
-    scope: { readonly segments: readonly string[]; readonly readsRaft: boolean },
+    scope: SurveyScope,
     use: (request: DiagnoseRequest) => Promise<T>,
   ) => Promise<T>;
   /** By node, the Raft state to assume instead of that on disk, because a plan installs it. */
@@ -102,7 +111,14 @@ export interface DiagnoseRequest
 /** The result of comparing all copies. Retains almost no data for healthy segments. */
 export interface Survey extends Pick<
   StepInputs,
-  'nodes' | 'absent' | 'running' | 'emptyNodes' | 'isRemote' | 'repairPreviews' | 'rule'
+  | 'nodes'
+  | 'absent'
+  | 'running'
+  | 'emptyNodes'
+  | 'bareNodes'
+  | 'isRemote'
+  | 'repairPreviews'
+  | 'rule'
 > {
   /** When the first copy may have been read, in epoch milliseconds. */
   readonly startedAt: bigint;
@@ -112,8 +128,6 @@ export interface Survey extends Pick<
   readonly rangeGaps: readonly RangeGap[];
   readonly comparison: ComparisonEnd;
   readonly inventoryHeads: readonly InventoryHead[];
-  /** Nodes whose log directory contains no Malachi files. */
-  readonly bareNodes: readonly { readonly node: string }[];
   /** By node, the number of copies that it has or should have. */
   readonly copyCounts: ReadonlyMap<string, number>;
   readonly unhealthy: readonly LocatedSegment[];
@@ -129,6 +143,10 @@ export interface Survey extends Pick<
 }
 
 interface SurveyContext {
+  /** The nodes that were seen running before the survey. */
+  readonly running: readonly string[];
+  /** The nodes whose peers serve. Their stray copies are judged too, even if an offline repair would leave them. */
+  readonly stopped: readonly string[];
   readonly snapshot: Snapshot | null;
   readonly kept: ReadonlyMap<string, readonly string[]>;
   readonly runner: JobRunner;
@@ -139,10 +157,10 @@ interface SurveyContext {
 export async function survey(
   disk: Disk,
   request: DiagnoseRequest,
-  { snapshot, kept, runner, progress }: SurveyContext,
+  { running, stopped, snapshot, kept, runner, progress }: SurveyContext,
 ): Promise<Survey> {
   const { nodes: roots, inventories = [], without = [], segments } = request;
-  const seenRunning = new Set(request.hosts?.running ?? runningNodes(disk, roots));
+  const seenRunning = new Set(running);
   const heads: InventoryHead[] = [];
   const startedAt = Date.now();
   const placement = new Placement();
@@ -155,7 +173,8 @@ export async function survey(
     (examination) => {
       const { segment, repairPreview } = examination;
       const facts = factsOf(examination, snapshot, without);
-      const healthy = isHealthy(facts, repairPreview);
+      const healthy =
+        isHealthy(facts, repairPreview) && !stopped.some((node) => facts.strays.has(node));
       request.onCompared?.(examination, healthy);
       if (!snapshot && !segments) rangeGaps.add(segment);
       presence.add(facts, healthy);

@@ -4,7 +4,7 @@ import { diagnose, type Diagnosis } from '../diagnose/diagnose.js';
 import type { DiagnoseRequest } from '../diagnose/survey.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { withScratch } from '../plan/scratch.js';
-import { surveyHosts, type ClusterRequest } from './survey-hosts.js';
+import { surveyHosts, withResurvey, type ClusterRequest } from './survey-hosts.js';
 import { offeringPlan } from '../plan/advise.js';
 
 /**
@@ -23,25 +23,10 @@ export function withInventories<Result extends { readonly diagnosis: Diagnosis }
   return withScratch(controller, null, async (scratch) => {
     const { segments } = cluster;
     const scope = segments && { segments, readsRaft: cluster.hosts.size > 0 };
-    const { request, hosts } = await surveyHosts(controller, cluster, scratch, false, scope);
-    const nodes = hosts.map(({ host }) => host.target);
-    const resurvey = resurveyor(controller, { ...cluster, nodes, failedHosts: undefined });
-    const result = await operation(cluster.hosts.size > 0 ? { ...request, resurvey } : request);
+    const survey = await surveyHosts(controller, cluster, scratch, false, scope);
+    const result = await operation(withResurvey(controller, cluster, survey));
     return { ...result, diagnosis: offeringPlan(controller, result.diagnosis, cluster, out) };
   });
-}
-
-function resurveyor(
-  controller: Controller,
-  cluster: ClusterRequest,
-): NonNullable<DiagnoseRequest['resurvey']> {
-  // The first survey has already printed the notes about the metadata.
-  const silent = { ...controller, note: () => undefined };
-  return (scope, use) =>
-    withScratch(controller, null, async (scratch) => {
-      const withMetadata = { ...cluster, metadata: scope.readsRaft ? cluster.metadata : [] };
-      return use((await surveyHosts(silent, withMetadata, scratch, false, scope)).request);
-    });
 }
 
 export async function diagnoseHosts(

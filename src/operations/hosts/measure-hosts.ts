@@ -106,6 +106,7 @@ export async function measureHosts(
   const measured: OverrunInputs['measured'] = {
     nodes: hosts,
     clusters,
+    activities: new Map(values.map(({ node, activity }) => [node, activity])),
     withFiles: (check) => withHostFiles(controller, hosts, check),
     errors: [...request.failedHosts, ...failures].map(({ problem }) => problem),
   };

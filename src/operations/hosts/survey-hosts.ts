@@ -6,7 +6,7 @@ import type { Disk } from '../../disk/disk.js';
 import { writeFully } from '../../disk/durable.js';
 import { InvalidInputError, MultipleErrors } from '../../errors.js';
 import { newHashKey } from '../../format/digest/keyed-hash.js';
-import type { DiagnoseRequest, HostFacts } from '../diagnose/survey.js';
+import type { DiagnoseRequest, HostFacts, SurveyScope } from '../diagnose/survey.js';
 import { algorithmOf } from '../../policy/digests/range-hash.js';
 import type { Requests, Responses } from '../../remote/messages.js';
 import type { Controller, Host } from '../../remote/transport/host.js';
@@ -22,6 +22,7 @@ import { protocolError } from '../../remote/transport/frames.js';
 import { shortName } from '../../policy/naming/host-names.js';
 import { inventoryProcedure } from '../../remote/agent/handlers.js';
 import { INTERRUPTED_PLAN } from '../../engine/copies/plan-traces.js';
+import { withScratch } from '../plan/scratch.js';
 
 /** Like a request to `diagnose`, but the nodes in `hosts` are on other machines. */
 export interface ClusterRequest
@@ -59,7 +60,7 @@ export async function surveyHosts(
   { hosts: access, failedHosts, ...request }: ClusterRequest,
   scratch: string,
   stamps: boolean,
-  scope?: { readonly segments: readonly string[]; readonly readsRaft: boolean },
+  scope?: SurveyScope,
 ): Promise<HostSurvey> {
   const { disk } = controller;
   const isRemote = access.size > 0;
@@ -73,7 +74,7 @@ export async function surveyHosts(
     host,
     inventory: join(scratch, `inventory-${index}.json`),
   }));
-  const hashing = request.md5 === true ? {} : { key: newHashKey() };
+  const hashing = request.md5 === true || scope?.exact?.length ? {} : { key: newHashKey() };
   const failures = remainingFailures({ ...request, failedHosts });
   const survey = async (some: typeof items, body: Requests['inventory']) => {
     const phase = { label: body.records ? 'Scanning' : 'Listing' };
@@ -124,6 +125,25 @@ export async function surveyHosts(
     unread,
     request: { ...request, ...remote, unread, metadata: metadata.paths, state: metadata.state },
   };
+}
+
+/** Returns the survey's request, extended so that a diagnosis can read segments on other hosts again. */
+export function withResurvey(
+  controller: Controller,
+  cluster: ClusterRequest,
+  { request, hosts }: HostSurvey,
+): DiagnoseRequest {
+  if (cluster.hosts.size === 0) return request;
+  const nodes = hosts.map(({ host }) => host.target);
+  // The first survey has already printed the notes about the metadata.
+  const silent = { ...controller, note: () => undefined };
+  const resurvey: DiagnoseRequest['resurvey'] = (scope, use) =>
+    withScratch(controller, null, async (scratch) => {
+      const metadata = scope.readsRaft ? cluster.metadata : [];
+      const again = { ...cluster, nodes, failedHosts: undefined, metadata };
+      return use((await surveyHosts(silent, again, scratch, false, scope)).request);
+    });
+  return { ...request, resurvey };
 }
 
 /** An interrupted plan is no failure of one host, so it always ends the survey. */
@@ -196,7 +216,7 @@ function factsOf(
   { raftNodes }: ClusterMetadata,
 ): Omit<HostFacts, 'algorithm' | 'failures'> {
   return {
-    running: hosts.flatMap(({ host, running }) => (running ? host.target.node : [])),
+    activities: new Map(hosts.map(({ host, activity }) => [host.target.node, activity])),
     volumes: hosts.map(({ host, volume }) => ({
       ...volume,
       node: host.target.node,

@@ -18,6 +18,7 @@ import type { ClusterRequest } from '../hosts/survey-hosts.js';
 import { takesInventory } from '../../policy/runbook/step.js';
 import { unlessLocked } from '../diagnose/locked-cluster.js';
 import { guessTargets } from '../cluster/guess-targets.js';
+import { adviseRejoin } from '../../policy/next/after-rejoin.js';
 
 type Services = RemoteDefaults & { readonly disk: Disk };
 type AnyCluster = Omit<ClusterRequest, 'hosts'> & Partial<Pick<ClusterRequest, 'hosts'>>;
@@ -43,6 +44,16 @@ export function offeringPlan(
   out = DEFAULT_PLAN,
 ): Diagnosis {
   const request = { ...cluster, hosts: cluster.hosts ?? new Map(), out, choices: NO_CHOICES };
+  if (keepsServing(diagnosis)) {
+    const onHost: NextFacts['onHost'] = (node, command) =>
+      commandOnNode(services, request, node, command);
+    const finalCheck = planCommands({ ...request, running: true }).check;
+    return {
+      ...diagnosis,
+      ...adviseRejoin({ steps: diagnosis.steps, onHost }),
+      finalCheck,
+    };
+  }
   const steps = stepsWithPlan(diagnosis.steps, planCommands(request), null);
   const { applied } = cluster;
   const open = new Set(applied?.unresolved.map(({ segment }) => segment));
@@ -61,6 +72,11 @@ export function offeringPlan(
     return { ...advised, steps: diagnosis.steps, operatorSteps: diagnosis.steps };
   const isManual = request.hosts.size === 0 && diagnosis.steps.some(takesInventory);
   return isManual ? { ...advised, steps: diagnosis.steps } : advised;
+}
+
+/** Whether the steps bring stopped nodes back without a plan. */
+export function keepsServing({ rejoin }: Diagnosis): boolean {
+  return rejoin !== undefined && rejoin.verdict !== 'stop_cluster';
 }
 
 /** Like `offeringPlan`, but the steps remain the individual commands. */

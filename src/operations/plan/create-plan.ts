@@ -23,7 +23,7 @@ import { segmentsToBackUp } from '../../policy/plan/segment-outcome.js';
 import type { Controller } from '../../remote/transport/host.js';
 import { BlockWriter } from './block-file.js';
 import { applying, keeping } from '../../policy/next/after-apply.js';
-import { withAdvice, withWaysOn } from './advise.js';
+import { keepsServing, offeringPlan, withAdvice, withWaysOn } from './advise.js';
 import { keepingCall, planAdvice } from './plan-advice.js';
 import { applyCall, planCommands, type PlanInvocation } from './plan-commands.js';
 import { doubtedSegments, planContentsOf } from './plan-contents.js';
@@ -40,7 +40,7 @@ import {
 import { withScratch } from './scratch.js';
 import { stageSegments } from './stage-segments.js';
 import { dropTrustedDoubts } from './staged-repair.js';
-import { surveyHosts } from '../hosts/survey-hosts.js';
+import { surveyHosts, withResurvey } from '../hosts/survey-hosts.js';
 import { DiscardedRecords } from './discarded-records.js';
 import type { SegmentUnproven } from '../../policy/model/unproven.js';
 import { withDirectory } from '../../disk/empty-directories.js';
@@ -116,6 +116,9 @@ function withoutPlan(
   request: PlanRequest,
   outline: Diagnosis,
 ): PlannedDiagnosis {
+  const noPlan = { plan: null, previousPlan: null, unproven: [] };
+  if (keepsServing(outline))
+    return { ...noPlan, diagnosis: offeringPlan(controller, outline, request) };
   const steps = stepsWithPlan(
     withStop(outline.steps, outline.running),
     planCommands(request),
@@ -124,7 +127,7 @@ function withoutPlan(
   const outcome = { after: 'plan', planned: [], decisions: [] } as const;
   const summary = { ...outline.summary, isHealthy: false };
   const diagnosis = withAdvice(controller, { ...outline, steps, summary }, request, outcome);
-  return { diagnosis, plan: null, previousPlan: null, unproven: [] };
+  return { ...noPlan, diagnosis };
 }
 
 /** Replaces the steps with those that follow a plan, and adds the next commands. */
@@ -204,7 +207,9 @@ async function planSegments(
   const { disk, jobs, progress } = controller;
   const { choices, stagingBytes } = request;
   const survey = await surveyHosts(controller, request, scratch, true);
-  const examined = await examine(disk, survey.request, autoRunner(disk, jobs, progress), progress);
+  const isLive = survey.hosts.some(({ activity }) => activity === 'running');
+  const source = isLive ? withResurvey(controller, request, survey) : survey.request;
+  const examined = await examine(disk, source, autoRunner(disk, jobs, progress), progress);
   requireKnownChoices(choices, examined);
   if (rebuild) requireListedSegments(rebuild, examined);
   const removed =

@@ -41,6 +41,7 @@ import { savedFindings } from '../../policy/metadata/batch-findings.js';
 import type { Permit, SavedSeal, SealEvidence } from '../../policy/metadata/authorize.js';
 import { unmatchedOptions } from '../../policy/metadata/unmatched-options.js';
 import type { SkipCounts, SkippedCopy } from '../../policy/seal/skipped-copies.js';
+import { blankTailsOfPeers } from './blank-tails.js';
 
 /** A reason to reject a copy without reading it. */
 export type Blocker = Omit<Problem, 'path'>;
@@ -62,6 +63,8 @@ export interface OverrunFindings {
   readonly skippedByReason: SkipCounts;
   /** Overrun copies on the given nodes that no batch covers. */
   readonly skippedOverruns: number;
+  /** Those of them that are on serving nodes, and exceed the seal only by blank space. Absent if there are none. */
+  readonly blankTails?: readonly CopyName[];
   /** Per-node counts of a saved plan's copies on nodes that were not given. */
   readonly elsewhere: readonly CopiesOfNode[];
 }
@@ -218,12 +221,13 @@ export async function workFromInputs(
     accessible,
     new Set(inputs.failed.map(renderCopyKey)),
   );
-  const unfinishedKeys = new Set(unfinished.map(copyName));
+  const blankTails = await blankTailsOfPeers(disk, inputs, measurement);
+  const excluded = new Set([...unfinished, ...blankTails].map(copyName));
   const result = planMeasured(measurement, {
     ...inputs,
     batchSize: all ? Number.MAX_SAFE_INTEGER : inputs.batchSize,
     dropRot,
-    selects: (copy) => accessByNode.has(copy.replica) && !unfinishedKeys.has(copyName(copy)),
+    selects: (copy) => accessByNode.has(copy.replica) && !excluded.has(copyName(copy)),
   });
   const confirmed = dropRot
     ? []
@@ -246,7 +250,8 @@ export async function workFromInputs(
       ...(confirmed.length > 0 && { confirmedCopies: confirmed.length }),
       skipped,
       skippedByReason,
-      skippedOverruns,
+      skippedOverruns: skippedOverruns + blankTails.length,
+      ...(blankTails.length > 0 && { blankTails }),
       elsewhere: [],
     },
     review: (evidence) => reviewBatch(evidence, measurement, result),

@@ -22,6 +22,7 @@ import { number, recordsOfSeal } from '../words.js';
 import { NEED_TEXT, paintNeed } from './needs.js';
 import { canFetch } from './metadata-text.js';
 import { usesPlan } from './plan-steps.js';
+import { rejoinAction } from './rejoin-text.js';
 
 const columnsOf = (hasSeals: boolean): Column[] => [
   { head: 'SEGMENT', flexible: true, title: true },
@@ -58,12 +59,16 @@ export function renderCopies(
   style: Style,
   plan: PlanEffects | null = null,
 ): string {
-  const copies = affectedCopies(diagnosis, plan);
+  // A remark counts the copies that a returning node fetches by itself.
+  const copies = affectedCopies(diagnosis, plan).filter(
+    ({ copy }) => showAll || !diagnosis.rejoin || copy.need !== 'backfill',
+  );
   if (copies.length === 0) return '';
   const isShort = showAll || copies.length <= SHOWN_COPIES;
   const bySegment = isShort ? copies.map((one) => [one]) : groupedBySegment(copies, diagnosis);
   const byNode = groupBy(copies, ({ state, action, copy }) => `${action} ${state} ${copy.node}`);
-  const isListed = isShort || (bySegment.length <= SHOWN_ROWS && byNode.size > 1);
+  const isListed =
+    isShort || (!diagnosis.rejoin && bySegment.length <= SHOWN_ROWS && byNode.size > 1);
   const rows = [...(isListed ? bySegment : byNode.values())].map((group) =>
     rowOf(group, showAll, style),
   );
@@ -97,12 +102,18 @@ function rowOf(group: readonly AffectedCopy[], showAll: boolean, style: Style): 
 }
 
 export function affectedCopies(
-  { segments, uncertainSegments, steps }: Diagnosis,
+  { segments, uncertainSegments, steps, rejoin }: Diagnosis,
   plan: PlanEffects | null = null,
 ): AffectedCopy[] {
   const uncertain = new Set(uncertainSegments);
   const hasPlan = usesPlan(steps);
   const isOwnStateWrong = !steps.filter(does('refresh_metadata')).every(canFetch);
+  const verdicts = new Map(
+    rejoin?.obstacles.map(({ segment, node, cause }) => [
+      `${segment}/${node}`,
+      rejoinAction(cause),
+    ]),
+  );
   return segments.flatMap(({ segment, control, copies, lost }) =>
     copies
       .filter(({ need }) => need !== 'nothing')
@@ -120,9 +131,10 @@ export function affectedCopies(
             ? 'rot after seal'
             : stateLabel(shownState(copy), !control || uncertain.has(segment)),
         action:
-          isOwnStateWrong && copy.need === 'retake'
+          verdicts.get(`${segment}/${copy.node}`) ??
+          (isOwnStateWrong && copy.need === 'retake'
             ? 'correct Raft state'
-            : actionOf(copy, { segment, lost }, hasPlan, plan),
+            : actionOf(copy, { segment, lost }, hasPlan, plan)),
       })),
   );
 }

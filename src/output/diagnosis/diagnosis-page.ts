@@ -19,6 +19,10 @@ import { healthyStartSentences, startBan } from './start-text.js';
 import { stepDocument } from './step-document.js';
 import { shownStep, stepsTitle, withPrerequisites } from './step-text.js';
 import { nextWithTemplates, stepsWithTemplates } from './template-text.js';
+import { renderCommand } from '../../policy/common/command-call.js';
+import type { Rejoin } from '../../policy/rejoin/decide-rejoin.js';
+import { sentenceList } from '../words.js';
+import { CHECK_AFTER_START } from './rejoin-text.js';
 
 export interface DiagnosisView {
   /** Show one row per copy instead of grouping similar copies. */
@@ -69,18 +73,39 @@ export function diagnosisParts(
         : renderCopies(diagnosis, copies, style, plan?.effects),
     exceptions: age + (isLocked ? '' : renderFindings(diagnosis, style, plan)),
     next:
-      (start && paragraphs([start], style)) +
-      (isLocked || showsSteps === true || !next
-        ? renderSteps(stepsWithTemplates(diagnosis), style)
-        : joinSections([
-            renderOperatorSteps(diagnosis, style) + paragraphs(stagedStartHints(diagnosis), style),
-            renderNext(
-              nextWithTemplates(diagnosis),
-              style,
-              diagnosis.operatorSteps?.some(does('rejoin')),
-            ),
-          ])),
+      diagnosis.rejoin && diagnosis.rejoin.verdict !== 'stop_cluster'
+        ? renderRejoinSteps(diagnosis, diagnosis.rejoin, showsSteps === true, style)
+        : (start && paragraphs([start], style)) +
+          (isLocked || showsSteps === true || !next
+            ? renderSteps(stepsWithTemplates(diagnosis), style)
+            : joinSections([
+                renderOperatorSteps(diagnosis, style) +
+                  paragraphs(stagedStartHints(diagnosis), style),
+                renderNext(
+                  nextWithTemplates(diagnosis),
+                  style,
+                  diagnosis.operatorSteps?.some(does('rejoin')),
+                ),
+              ])),
   };
+}
+
+/** The next command with its undo, or the steps if the operator has more to do than to run it. */
+function renderRejoinSteps(
+  { steps, operatorSteps = steps, next = [], finalCheck }: Diagnosis,
+  { stopped }: Rejoin,
+  showsSteps: boolean,
+  style: Style,
+): string {
+  if (operatorSteps.every(does('start', 'check')) && finalCheck) {
+    const start = `Start ${sentenceList(stopped)}. ${CHECK_AFTER_START}:`;
+    return paragraphs([start], style) + indented([renderCommand(finalCheck)]);
+  }
+  if (showsSteps || next.length === 0) return renderSteps(operatorSteps, style);
+  const undos = operatorSteps
+    .flatMap((step) => shownStep(step).choices)
+    .map(({ text, commands }) => paragraphs([text], style) + indented(commands));
+  return renderNext(next, style) + undos.join('');
 }
 
 function renderFindings(diagnosis: Diagnosis, style: Style, plan?: PlanText): string {
@@ -217,6 +242,7 @@ export function diagnosisDocument(diagnosis: Diagnosis): object {
 export function clusterDocument({
   running,
   assumedRunning,
+  stoppedNodes,
   without,
   lagging,
   failingOver,
@@ -241,6 +267,7 @@ export function clusterDocument({
   return {
     running,
     ...(assumedRunning && { assumedRunning }),
+    ...(stoppedNodes && { stoppedNodes }),
     without,
     lagging,
     ...(failingOver && { failingOver }),

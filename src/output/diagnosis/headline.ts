@@ -6,6 +6,7 @@ import { scopeOfLoss } from '../../policy/findings/segments.js';
 import { raftVerdict, startWarning } from './start-text.js';
 import { shortList, upperFirst } from '../words.js';
 import { does, correctsLayout } from '../../policy/runbook/step.js';
+import { rejoinVerdict } from './rejoin-text.js';
 
 /** The summary line of a diagnosis or report. The sentences have no final period. */
 export interface Headline {
@@ -18,7 +19,7 @@ export interface Headline {
 const MAX_LISTED_HOSTS = 3;
 
 export function headlineOf(diagnosis: Diagnosis): Headline {
-  const { summary, segments, leftovers = [] } = diagnosis;
+  const { summary, segments, rejoin, leftovers = [] } = diagnosis;
   // Nothing is checked in a segment that is presumed expired.
   const total = count(summary.segments - leftovers.length, 'segment');
   if (diagnosis.steps.some(does('wait')))
@@ -28,11 +29,13 @@ export function headlineOf(diagnosis: Diagnosis): Headline {
     };
   if (diagnosis.interruptedPlan)
     return { tone: 'bad', verdict: 'A plan was interrupted, and no node may be started' };
-  if (segments.length === 0) return clusterHeadline(diagnosis, total);
-  const verdict = `${number(segments.length)} of ${total} ${segments.length === 1 ? 'needs' : 'need'} attention${failedHostsText(diagnosis) ?? startWarning(diagnosis)}`;
+  if (segments.length === 0 && !rejoin) return clusterHeadline(diagnosis, total);
+  const verdict = rejoin
+    ? rejoinVerdict(rejoin, diagnosis)
+    : `${number(segments.length)} of ${total} ${segments.length === 1 ? 'needs' : 'need'} attention${failedHostsText(diagnosis) ?? startWarning(diagnosis)}`;
   if (summary.lostRecords === 0n)
     return {
-      tone: 'bad',
+      tone: summary.isHealthy ? 'good' : rejoin?.verdict === 'start' ? 'work' : 'bad',
       verdict,
       ...(summary.uncountedLoss && { loss: 'An unknown number of records may be lost' }),
     };

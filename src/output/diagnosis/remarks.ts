@@ -22,6 +22,7 @@ import {
 import { usesPlan } from './plan-steps.js';
 import { raftSentences } from './start-text.js';
 import { excludedNodeWarnings } from './step-text.js';
+import { rejoinRemarks } from './rejoin-text.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
@@ -122,23 +123,24 @@ function tornRemarks({ tornTails }: Diagnosis): string[] {
 
 /** Reports the Raft state, uncertain metadata, running nodes, replication lag and nodes excluded with --without. */
 export function nodeRemarks(diagnosis: Diagnosis): string[] {
-  const { without, lagging, failingOver, newerThanMetadata, notKnown, steps } = diagnosis;
+  const { without, lagging, failingOver, newerThanMetadata, notKnown, steps, rejoin } = diagnosis;
   const remarks = [
     ...raftSentences(diagnosis),
     ...uncertaintySentences(diagnosis),
     ...filelessRemarks(diagnosis),
     ...tornRemarks(diagnosis),
   ];
-  remarks.push(...runningRemarks(diagnosis));
+  // The headline of a verdict names the running nodes.
+  remarks.push(...(rejoin ? [] : runningRemarks(diagnosis)), ...rejoinRemarks(diagnosis));
   if (lagging.length > 0)
     remarks.push(
       `The copies of ${count(lagging.length, 'active segment')} end at different offsets, which is normal while nodes are writing.`,
     );
-  if (failingOver)
+  if (failingOver && rejoin?.verdict !== 'wait')
     remarks.push(
       `The followers of ${shortList(failingOver, SHOWN_NAMES)} are fenced, which is normal during a failover. If they stay fenced, writes fail: stop the nodes and diagnose again.`,
     );
-  if (newerThanMetadata)
+  if (newerThanMetadata && !rejoin)
     remarks.push(
       `${count(newerThanMetadata.length, 'segment was', 'segments were')} opened, sealed or deleted after the metadata was read, which is normal while nodes are running. To check such segments against the metadata, diagnose again with current metadata.`,
     );

@@ -18,13 +18,13 @@ const TOGETHER = 'together. Do not wait for one node to become ready before star
 const namesOf = (names: readonly string[]): string => shortList(names, SHOWN);
 
 function startText(step: Step<'start'>): string {
-  const { nodes, cause, keepStopped, unseen = [] } = step;
+  const { nodes, cause, keepStopped, keepRunning, unseen = [] } = step;
   const who = sentenceList(nodes);
   const verb =
     cause === 'not_known'
       ? 'If diagnose lists new steps, follow those instead. Otherwise start'
       : 'Start';
-  const subject = keepStopped || unseen.length > 0 ? who : 'all nodes';
+  const subject = keepStopped || keepRunning || unseen.length > 0 ? who : 'all nodes';
   const action = nodes.length === 1 ? `${verb} ${who}.` : `${verb} ${subject} ${TOGETHER}`;
   return [action, ...startConditions(step)].join(' ');
 }
@@ -57,9 +57,11 @@ function assumption(unchecked: readonly string[], nodes: readonly string[]): str
 
 export const START_TEXT = {
   start: startText,
-  rejoin: ({ nodes, waitFor }) =>
-    `Wait until ${sentenceList(waitFor)} ${waitFor.length === 1 ? 'is' : 'are'} ready. ` +
-    `Then start ${sentenceList(nodes)} once with ${ADOPT}=true and ${SWEEP}. It copies the Raft state from its peers.`,
+  rejoin: ({ nodes, waitFor, keepRunning = [] }) =>
+    (waitFor.every((node) => keepRunning.includes(node))
+      ? 'Start '
+      : `Wait until ${sentenceList(waitFor)} ${waitFor.length === 1 ? 'is' : 'are'} ready. Then start `) +
+    `${sentenceList(nodes)} once with ${ADOPT}=true and ${SWEEP}. It copies the Raft state from its peers.`,
   grant_access: ({ nodes }) =>
     `Run malachi as root or as the node's user (over SSH, use --sudo): the Raft directory of ${namesOf(nodes)} cannot be read, so it is not known whether a start is safe.`,
   back_up_raft: ({ nodes }) =>
@@ -122,7 +124,7 @@ export function startWarning({ start }: Diagnosis): string {
 }
 
 /** Notes on the Raft state, which apply whether or not the steps include a start. */
-export function raftSentences({ start }: Diagnosis): string[] {
+export function raftSentences({ start, rejoin }: Diagnosis): string[] {
   if (!start) return [];
   const {
     order,
@@ -150,7 +152,7 @@ export function raftSentences({ start }: Diagnosis): string[] {
           `The cluster is sharded, and a node without Raft state never rejoins its vnode groups. Only a plan with --rebuild-raft brings back ${namesOf(stranded)}.`,
         ]
       : []),
-    ...(order.kind === 'staged'
+    ...(order.kind === 'staged' && !rejoin
       ? [
           `Starting ${namesOf(order.later)} before the other nodes are ready can erase the metadata. The nodes would then delete every segment.`,
         ]

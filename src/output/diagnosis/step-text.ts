@@ -32,6 +32,7 @@ import {
 import { DATA_LOSS } from '../../basics/next-command.js';
 import type { StepPhrases, StepTexts } from './step-phrases.js';
 import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
+import { CHECK_AFTER_START, REJOIN_TEXT } from './rejoin-text.js';
 
 const UNLESS_RECONSTRUCTED = 'Records that can be reconstructed are restored instead.';
 /** The number of list items to show in a sentence. JSON output has the full lists. */
@@ -41,8 +42,9 @@ const TEXT_OF: StepTexts = {
   ...METADATA_TEXT,
   ...PLAN_STEP_TEXT,
   ...START_TEXT,
-  stop: (_, { nodes }) =>
-    `Stop ${nodes} and all other running nodes. A copy cannot be changed while its node is running.`,
+  ...REJOIN_TEXT,
+  stop: ({ obstacles = ['A copy cannot be changed while its node is running'] }, { nodes }) =>
+    `Stop ${nodes} and all other running nodes. ${obstacles.join('. ')}.`,
   first_inventory: (step) =>
     `Take an inventory (adjust the log directory if necessary)${fetchText(step)}. ` +
     'This node may have the only copy of some records, which starting the nodes could discard.',
@@ -67,7 +69,7 @@ const TEXT_OF: StepTexts = {
   check_swapped: swappedText,
   create_log_directory: (_, { nodes }) =>
     `Check that the correct volume is mounted for ${nodes}: it has no log directory. ` +
-    'Do not start any node yet. If the disk was replaced, continue.',
+    'Start no stopped node yet. If the disk was replaced, continue.',
   chown_log_directory: (_, { nodes }) =>
     `Give the log directory of ${nodes} to the node's user. ` +
     'Root owns the directory or some of its contents, so the node could not write to them.',
@@ -120,17 +122,20 @@ const TEXT_OF: StepTexts = {
       ? `Replace ${count(step.purgedRecords, 'corrupt record')} of ${segments} with placeholders so that later records are readable. Only purged records are affected, so no data is lost.`
       : `${DATA_LOSS}${placeholderText(segments, step)}. ${UNLESS_RECONSTRUCTED}${unprovenRemark(step)}`,
   inventory: (step) => `Take a new inventory${fetchText(step)}.`,
-  diagnose: ({ keepStopped, choices }) =>
-    keepStopped && !choices
-      ? 'Diagnose again if you supply or change a Raft directory. Start no node until a diagnosis allows it.'
-      : 'Diagnose again before starting any node. It is not yet known whether starting a node would lose data.',
+  diagnose: ({ keepStopped, keepRunning, choices }) =>
+    keepStopped && keepRunning
+      ? `Diagnose again before you start ${sentenceList(keepStopped)}.`
+      : keepStopped && !choices
+        ? 'Diagnose again if you supply or change a Raft directory. Start no node until a diagnosis allows it.'
+        : 'Diagnose again before starting any node. It is not yet known whether starting a node would lose data.',
   seal: (step, { segments, nodes }) =>
     `Let the control plane seal ${segments}: ` +
     (step.segments.length === 1
       ? `its primary, ${nodes}, is fenced`
       : `the primary's copy of each, on ${nodes}, is fenced`) +
     ' and refuses writes. Sealing is automatic; see malachi explain seal.',
-  check: () => 'Verify that the cluster is healthy.',
+  check: ({ keepRunning }) =>
+    keepRunning ? `${CHECK_AFTER_START}.` : 'Verify that the cluster is healthy.',
 };
 
 function suspectText(segments: string, suspects: readonly string[], hasChoices: boolean): string {
@@ -272,6 +277,7 @@ export function withPrerequisites({ kind, after }: Step, text: string): string {
 
 /** The heading of the steps, which says how long the nodes must remain stopped. */
 export function stepsTitle(steps: readonly Step[]): string {
+  if (steps.some((step) => 'keepRunning' in step)) return 'Recovery steps';
   const start = steps.find(({ kind }) => kind === 'start');
   const needsRunningNode = ({ kind, commands }: Step): boolean =>
     kind === 'stop' ||

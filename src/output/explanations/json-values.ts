@@ -47,6 +47,10 @@ export const jsonValueMeanings: Readonly<Record<string, string>> = {
   rewound: 'A salvage moves a consumer group back, because it would skip new records.',
   remove: 'The plan moves the copy to the quarantine.',
   remove_stray_files: 'The step removes files that ra would mistake for its logs.',
+  set_aside:
+    'A copy must leave the log directory before its node starts. The running nodes then refill it.',
+  stop_cluster: 'The node cannot return while its peers run. The stop step gives the reason.',
+  wait: 'The node must not start until its running peers have sealed the segments of which it is the primary.',
   removed: 'The file is deleted. In a plan: bytes that may have been records are dropped.',
   replaced: 'The file is rewritten.',
   restore_name: 'The step gives a node the name under which it has the metadata.',

@@ -23,8 +23,8 @@ const TABLE_HEAD = [
 export function renderReportMarkdown({ diagnosis, origin }: Report, now: number): string {
   const { takenAt, segments, steps } = diagnosis;
   const rows = affectedCopies(diagnosis).map(
-    ({ segment, records, state, copy: { node, need } }) => {
-      const labels = [state, NEED_TEXT[need].label];
+    ({ segment, records, state, action, copy: { node, need } }) => {
+      const labels = [state, diagnosis.rejoin ? action : NEED_TEXT[need].label];
       return `| ${[code(segment), code(node), records, ...labels].join(' | ')} |`;
     },
   );

@@ -65,7 +65,7 @@ export function beforeStartText({ call, style }: RunView, errors: readonly Probl
   const hasOnlyBatch = hasOption(call, '--plan') && !hasOption(call, '--metadata');
   const hint = hasOnlyBatch ? '. Without Raft state, add the --metadata of the batch' : '';
   return suggestCommand(
-    `Before starting any node, check for remaining problems${hint}`,
+    `Before you start a stopped node, check for remaining problems${hint}`,
     planCommandLine(call, isStale) ?? diagnoseCommandLine(call),
     style,
   );
@@ -75,9 +75,9 @@ export function beforeStartText({ call, style }: RunView, errors: readonly Probl
 export function afterRestoreText(diagnosis: CommandCall | null, { style }: RunView): string {
   return diagnosis
     ? suggestCommand(
-        'Before starting any node, diagnose the cluster',
+        'Before you start a stopped node, diagnose the cluster',
         renderCommand(diagnosis),
         style,
       )
-    : paragraph('Run malachi diagnose on all volumes before starting any node.', style);
+    : paragraph('Run malachi diagnose on all volumes before you start a stopped node.', style);
 }

@@ -118,7 +118,7 @@ function renderCopies(batch: OverrunPlanResult, style: Style): string {
 
 const NOTHING_MEASURED = 'Nothing was measured. Check that the metadata belongs to this cluster.';
 const SHORT =
-  'settle cannot fix short copies. Before starting any node, run malachi diagnose on all volumes with --plan-out plan.json.';
+  'settle cannot fix short copies. Before you start a stopped node, run malachi diagnose on all volumes with --plan-out plan.json.';
 const ORPHANED =
   'A fenced primary rejects every append until the control plane seals its segment. Only then can its copies be settled.';
 

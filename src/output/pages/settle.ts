@@ -131,16 +131,21 @@ function changesSentence(result: SettleResult, { applied, call }: ChangeView): s
 
 /** Everything that makes the exit code non-zero, besides the changes of a dry run, and any fenced followers. */
 function remainderSentences(result: SettleResult, { call }: ChangeView): string[] {
-  const { results, remaining, isLast, measured, errors, fencedFollowers } = result;
+  const { results, remaining, isLast, measured, errors, fencedFollowers, blankTails = [] } = result;
   const open =
     results.filter((copy) => !isSettled(copy)).length +
     Number(result.shortCopies) +
     Number(result.orphanedFences) +
-    result.skippedOverruns;
+    openOverruns(result);
   const endsLoop = isLast && (remaining > 0 || hasOption(call, '--after')) && results.length > 0;
   const place = !isLast ? '' : measured === null ? ' outside it' : ' before --after';
   return [
     ...(open > 0 ? [`${count(open, 'copy needs', 'copies need')} attention.`] : []),
+    ...(blankTails.length > 0
+      ? [
+          `Skipped the blank space of ${copies(blankTails.length)} on running nodes, which the server trims later.`,
+        ]
+      : []),
     ...unverifiedSentences(result),
     ...(fencedFollowers ? [`Found ${count(fencedFollowers.length, 'fenced follower')}.`] : []),
     ...(endsLoop ? [LAST_BATCH] : []),
@@ -151,6 +156,11 @@ function remainderSentences(result: SettleResult, { call }: ChangeView): string[
       : []),
     ...(errors.length > 0 ? [`See the ${errors.length === 1 ? 'error' : 'errors'} below.`] : []),
   ];
+}
+
+/** The skipped overruns that the server does not remove by itself. */
+function openOverruns({ skippedOverruns, blankTails = [] }: SettleResult): number {
+  return skippedOverruns - blankTails.length;
 }
 
 function exceptionsText(result: SettleResult, view: ChangeView): string {
@@ -167,7 +177,7 @@ function exceptionsText(result: SettleResult, view: ChangeView): string {
         ...confirmedSentences(confirmedCopies),
         ...unfixableSentences(result),
         ...findingSentences(result, view.call),
-        ...skippedSentences(result, view.call),
+        ...skippedSentences({ ...result, skippedOverruns: openOverruns(result) }, view.call),
         ...elsewhereSentences(result),
         ...sizesSentences(result),
       ],

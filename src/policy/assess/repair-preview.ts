@@ -7,7 +7,13 @@ import {
 } from '../common/offset-ranges.js';
 import type { ReasonCode, SegmentLosses } from '../findings/segment-facts.js';
 import type { ForeignCopy } from '../membership/reused-names.js';
-import { offsetsOf, versionsOf, type VersionOutline, type ConflictCause } from '../model/choice.js';
+import {
+  offsetsOf,
+  versionsOf,
+  type Span,
+  type VersionOutline,
+  type ConflictCause,
+} from '../model/choice.js';
 import { remainderOf } from '../model/evidence.js';
 import type { ExportedRange } from '../model/exported-range.js';
 import { ownerOf, rangeOfRun, type Outline, type RunOutline } from '../model/outline.js';
@@ -58,6 +64,8 @@ export interface CopyRepairPreview {
   readonly unverified: readonly OffsetRange[];
   /** The copy has one of several versions of a record. */
   readonly isDiverged: boolean;
+  /** The sources that have another version. Absent if there are none. */
+  readonly rivals?: readonly string[];
   /** Sources that would supply records. */
   readonly from: readonly string[];
   /** The path on the copy's own host; `null` for a missing copy on another host. */
@@ -128,6 +136,7 @@ export function repairPreviewOf(
       intact: verified,
       unverified,
       isDiverged: diverged.has(node),
+      ...(diverged.has(node) && { rivals: rivalsOf(node, conflicts, outline) }),
       expected: [],
       from: [],
     };
@@ -173,6 +182,18 @@ export function repairPreviewOf(
 
 function namesOf(outline: Outline, { holders }: VersionOutline): string[] {
   return holders.map(({ run }) => ownerOf(outline, run).name);
+}
+
+function rivalsOf(
+  node: string,
+  conflicts: readonly Span<VersionOutline>[],
+  outline: Outline,
+): string[] {
+  const rivals = conflicts
+    .map(({ versions }) => versions.map((version) => namesOf(outline, version)))
+    .filter((sides) => sides.some((side) => side.includes(node)))
+    .flatMap((sides) => sides.filter((side) => !side.includes(node)).flat());
+  return [...new Set(rivals)];
 }
 
 /** A placeholder also changes the first record, but causes no conflict. */

@@ -40,6 +40,15 @@ export function outlookOf({
   return isMajority(alive - fenced.length, replicas) ? 'writable' : 'blocked';
 }
 
+/** A failover needs answers from enough copies to overlap every majority. */
+function answersToSeal(replicas: number): number {
+  return replicas - majorityOf(replicas) + 1;
+}
+
+export function canSeal(running: number, replicas: number): boolean {
+  return running >= answersToSeal(replicas);
+}
+
 export interface Fence {
   readonly end: bigint;
   readonly isPrimary: boolean;
@@ -48,13 +57,12 @@ export interface Fence {
 /**
  * The earliest offset at which a failover can have sealed; `null` if the fences show no failover.
  *
- * A failover needs answers from enough copies to overlap every majority. It fences each at its own end, and
+ * A failover fences each copy that answers at its own end, and
  * seals at the largest of those ends: fences at 14 and 15 on two of three replicas mean a seal at 15. Any further
  * fence may have come later. A fence on the primary alone is the first step of an ordinary seal.
  */
 export function earliestFailoverEnd(fences: readonly Fence[], replicas: number): bigint | null {
-  const answers = replicas - majorityOf(replicas) + 1;
-  const end = fences.map((fence) => fence.end).sort(compareBigints)[answers - 1];
+  const end = fences.map((fence) => fence.end).sort(compareBigints)[answersToSeal(replicas) - 1];
   const followerEnds = fences.flatMap((fence) => (fence.isPrimary ? [] : fence.end));
   if (end === undefined || followerEnds.length === 0) return null;
   return larger(end, followerEnds.reduce(smaller));

@@ -32,7 +32,10 @@ export const damagedCopy: CopyFinding = {
     facts.kind === 'unsealed' ? isDamaged(facts) : sealStatusOf(facts) === 'damaged',
 };
 
-function isDamaged({ copy, startOffset }: UnsealedCopy): boolean {
+export function isDamaged({
+  copy,
+  startOffset,
+}: Pick<UnsealedCopy, 'copy' | 'startOffset'>): boolean {
   const { status, unfinishedWrite, gaps, files, firstOffset } = copy;
   if (isDamage(status) && !unfinishedWrite) return true;
   if (gaps.length > 0 || files.some(hasInvalidFrames)) return true;

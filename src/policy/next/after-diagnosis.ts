@@ -197,7 +197,10 @@ function needsOffer(steps: readonly Step[]): boolean {
   return offers.length > 0 && (isForbidden(steps) || offers.every(({ loss }) => loss));
 }
 
-function runnable({ host, commands }: Pick<Step, 'host' | 'commands'>, { onHost }: NextFacts) {
+export function runnable(
+  { host, commands }: Pick<Step, 'host' | 'commands'>,
+  { onHost }: Pick<NextFacts, 'onHost'>,
+) {
   return commands.map((command) => (host === null ? command : onHost(host, command)));
 }
 
@@ -219,7 +222,7 @@ const CORRECTIONS: Readonly<Partial<Record<StepAction, string>>> = {
   create_log_directory: 'create the log directory on the correct volume',
 };
 
-function correctionOf(step: Step): string | undefined {
+export function correctionOf(step: Step): string | undefined {
   const isBlocked = step.action === 'resume' && step.obstacles !== undefined;
   return step.commands.length === 0 || isBlocked ? undefined : CORRECTIONS[step.action];
 }

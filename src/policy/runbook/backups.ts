@@ -77,13 +77,17 @@ export interface BackupLocation {
   readonly run: string;
 }
 
+export function backupDirectoryOf(node: string, { outside, run }: BackupLocation): string {
+  return join(outside, BACKUP_DIRECTORY, run, node);
+}
+
 /** -L copies the targets of symlinks. -n protects the backup if the command is rerun later. */
 const COPY_COMMAND = ['cp', '-a', '-L', '-n'];
 
 /** Builds the commands that copy or move copies to a backup. */
 export function copyAsideCommands(
   targets: readonly { readonly copy: Pick<TargetCopy['copy'], 'node' | 'directory'> }[],
-  { outside, run }: BackupLocation,
+  location: BackupLocation,
   method: 'copy' | 'move' = 'copy',
 ): Command[] {
   const places = targets.flatMap(({ copy: { node, directory } }) =>
@@ -91,7 +95,7 @@ export function copyAsideCommands(
   );
   if (places.length === 0) return [];
   const byNode = groupBy(places, ({ node }) => node);
-  const placeOf = (node: string): string => join(outside, BACKUP_DIRECTORY, run, node);
+  const placeOf = (node: string): string => backupDirectoryOf(node, location);
   return [
     ['mkdir', '-p', ...[...byNode.keys()].map(placeOf)],
     ...[...byNode].map(([node, copies]) => {

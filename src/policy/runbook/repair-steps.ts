@@ -221,7 +221,7 @@ function addSettleSteps(
   }
 }
 
-function settleCommands(
+export function settleCommands(
   host: string | null,
   copies: readonly TargetCopy[],
   listAll: boolean,

@@ -63,12 +63,16 @@ export interface StepInputs extends BackupLocation {
   readonly absent: readonly string[];
   readonly without: readonly string[];
   readonly running: readonly string[];
+  /** Some nodes run, and it is unknown whether the others do. */
+  readonly hasUnobservedNodes: boolean;
   /** Nodes that need more repairs than the default --max-mend allows. */
   readonly overLimit: readonly NodeRepairCount[];
   /** Nodes that exceed that limit even when their healthy copies are counted. */
   readonly mostlyDamagedNodes: readonly string[];
   /** Nodes that should have copies, and have none at all. */
   readonly emptyNodes: readonly string[];
+  /** Nodes whose log directory contains no Malachi files. */
+  readonly bareNodes: readonly { readonly node: string }[];
   readonly swapped: readonly SwappedVolume[];
   readonly misplaced: readonly MisplacedCopy[];
   /** A message for each marker file that prevents a node from starting. */
@@ -79,6 +83,8 @@ export interface StepInputs extends BackupLocation {
   readonly nonReplicaNodes: readonly string[];
   /** Only some segments were checked, so starting the nodes may be unsafe for the others. */
   readonly isPartial: boolean;
+  /** Old sealed segments were checked by size only. */
+  readonly isQuick: boolean;
   readonly unlisted: ReadonlyMap<string, Unlisted>;
   /** Segments that running nodes opened after the metadata was read. */
   readonly opened: ReadonlySet<string>;

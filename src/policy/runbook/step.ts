@@ -40,14 +40,14 @@ export const ACTIONS_OF = {
   copy: ['copy'],
   unpack: ['unpack'],
   heal: ['heal'],
-  repair: ['repair', 'move_foreign_copies', 'apply_plan', 'plan_trust'],
+  repair: ['repair', 'move_foreign_copies', 'set_aside', 'apply_plan', 'plan_trust'],
   decide: ['decide', 'plan_prefer'],
   settle: ['settle'],
   fill: ['fill', 'plan_fill'],
   inventory: ['inventory'],
   diagnose: ['diagnose', 'create_plan'],
   start: ['start', 'rejoin'],
-  seal: ['seal'],
+  seal: ['seal', 'await_seal'],
   check: ['check'],
 } as const;
 
@@ -132,6 +132,8 @@ interface Placeholders extends Tentative {
 export interface StartConditions {
   /** The nodes that must not start yet. */
   readonly keepStopped?: readonly string[];
+  /** The nodes that keep serving meanwhile. */
+  readonly keepRunning?: readonly string[];
   /** The nodes that only a rebuild can bring back. They are in `keepStopped`. */
   readonly needsRebuild?: readonly string[];
   /** The nodes whose Raft state was not checked. */
@@ -160,6 +162,8 @@ interface Details {
   };
   readonly first_inventory: Inventory;
   readonly inventory: Inventory;
+  /** The obstacles say why a stopped node cannot return to its running peers. */
+  readonly stop: Partial<Obstacles>;
   readonly wait: Obstacles;
   readonly fix_errors: Obstacles;
   readonly fix_markers: Obstacles;
@@ -183,6 +187,7 @@ interface Details {
   };
   /** The details are set unless the Raft state shows that the copies had expired. */
   readonly move_foreign_copies: { readonly removesData?: true; readonly lostRecords?: bigint };
+  readonly set_aside: Details['move_foreign_copies'];
   readonly decide: Conflict;
   readonly plan_prefer: Conflict;
   readonly settle: { readonly cause?: 'unowned' };
@@ -192,12 +197,13 @@ interface Details {
   readonly create_plan: StartConditions;
   readonly check: StartConditions;
   readonly start: StartConditions & StartRisks;
-  readonly rejoin: StartRisks & {
-    readonly withoutRaftState: readonly string[];
-    /** The nodes that must be ready first. */
-    readonly waitFor: readonly string[];
-    readonly reportOnlySweep: true;
-  };
+  readonly rejoin: StartRisks &
+    Pick<StartConditions, 'keepRunning'> & {
+      readonly withoutRaftState: readonly string[];
+      /** The nodes that must be ready first. */
+      readonly waitFor: readonly string[];
+      readonly reportOnlySweep: true;
+    };
 }
 
 type Action<A extends StepAction> = A extends keyof Details

@@ -17,33 +17,17 @@ import type { Need } from '../model/need.js';
 import { startLosses } from '../start/start-losses.js';
 import { addForeignCopySteps, foreignCopiesToMove } from './foreign-copy-steps.js';
 import { guardStep, markUnknownRules } from './guard-steps.js';
-import {
-  byHost,
-  rootOf,
-  optionsOn,
-  sharedOptions,
-  APPLY,
-  type StepInputs,
-  type InterruptedRestore,
-} from './step-inputs.js';
+import { byHost, type StepInputs } from './step-inputs.js';
 import { does, type Step } from './step.js';
 import { StepList } from './step-list.js';
-import {
-  copiesThatNeed,
-  copiesWhere,
-  obstaclesTo,
-  replicasOf,
-  type TargetCopy,
-} from './target-copies.js';
+import { copiesThatNeed, copiesWhere, obstaclesTo, replicasOf } from './target-copies.js';
 import { addReplaySteps, backupCommands } from './backup-steps.js';
 import { isRaftHealthy } from '../start/decide-start.js';
 import { addRaftSteps, addStartSteps, firstStart } from './start-steps.js';
 import { offerRebuild, offeredBan } from './rebuild-offer.js';
-import { addMountCheck, addVolumeFixes } from './volume-steps.js';
-import { join } from 'node:path';
+import { addMountCheck } from './volume-steps.js';
 import { smaller } from '../../basics/bigints.js';
-import { UNKNOWN_ROOT, metadataToCopy, stagingDirectoryOf } from '../digests/export-commands.js';
-import type { Command, GivenOption } from '../common/command-call.js';
+import { addCorrections, addMoves, addResumeSteps } from './correction-steps.js';
 import { lacksLogDirectory } from '../start/assess-volumes.js';
 import { addStrayFileSteps, awaitsStrayFile } from './stray-file-steps.js';
 
@@ -85,16 +69,13 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
     );
   };
   const runbook = { steps, inputs, diagnoses, deferred: new Set(diagnoses.filter(isDeferred)) };
-  const { swapped, badMarkers, failedHosts = [] } = inputs;
+  const { failedHosts = [] } = inputs;
   // Any other advice would rest on a part of the cluster.
   if (failedHosts.length > 0) {
     steps.add({ action: 'reach_hosts', nodes: failedHosts });
     return addDiagnosis(runbook, 'diagnose', runningFlags(inputs));
   }
-  if (swapped.length > 0)
-    steps.add({ action: 'check_swapped', nodes: swapped.map(({ node }) => node), swapped });
-  if (badMarkers.length > 0) steps.add({ action: 'fix_markers', obstacles: badMarkers });
-  addVolumeFixes(steps, inputs.volumeFixes, inputs.hasAgents);
+  addCorrections(steps, inputs);
   if (inputs.volumeFixes.some(lacksLogDirectory)) return addDiagnosis(runbook, 'diagnose');
   if (isForbidden(inputs)) {
     // The wrong volume also explains missing Raft state.
@@ -188,6 +169,7 @@ function addRecovery(
   const isAllSeen =
     mayStart(inputs) &&
     !inputs.isPartial &&
+    !inputs.hasUnobservedNodes &&
     inputs.metadata.length > 0 &&
     !savesRaftState &&
     !steps.has('look') &&
@@ -368,23 +350,6 @@ function isUnread({ need, status, swept }: CopyDiagnosis): boolean {
   return need === 'look' && (swept ? status === 'unreadable' : status !== null);
 }
 
-/** Adds the steps that move copies into their shards. Paths change, so a new diagnosis must follow. */
-function addMoves(steps: StepList, inputs: StepInputs): void {
-  for (const [node, copies] of groupBy(inputs.misplaced, (copy) => copy.node)) {
-    const root = rootOf(node, inputs) ?? UNKNOWN_ROOT;
-    steps.add({
-      action: 'move_copies',
-      host: inputs.isRemote ? node : null,
-      nodes: [node],
-      segments: copies.map(({ segment }) => segment),
-      commands: [...groupBy(copies, ({ shard }) => join(root, shard))].flatMap(([shard, group]) => [
-        ['mkdir', '-p', shard],
-        ...group.map(({ segment }) => ({ sources: [join(root, segment)], destination: shard })),
-      ]),
-    });
-  }
-}
-
 /** More records than a segment holds. */
 const REST_OF_SEGMENT = 1_000_000_000n;
 const LAST_OFFSET = 2n ** 64n - 1n;
@@ -400,56 +365,4 @@ function withExactEnds(inputs: StepInputs): StepInputs {
     last: smaller(first + REST_OF_SEGMENT, LAST_OFFSET),
   }));
   return { ...inputs, rule: { ...inputs.rule, exact: [...(inputs.rule.exact ?? []), ...ends] } };
-}
-
-/** Adds the steps that rerun interrupted commands on the affected hosts. */
-function addResumeSteps(steps: StepList, copies: readonly TargetCopy[], inputs: StepInputs): void {
-  const { restoring } = inputs;
-  for (const [host, group] of byHost(copies, inputs)) {
-    if (host !== null) {
-      const commands = [['mkdir', '-p', stagingDirectoryOf(rootOf(host, inputs))]];
-      steps.addFor(group, {
-        action: 'copy',
-        host,
-        commands,
-        files: metadataToCopy(sharedOptions(inputs)),
-      });
-    }
-    const options = optionsOn(host, inputs);
-    const commands = group.flatMap((one) => resumeCommands(one, options, restoring));
-    const distinct = new Map(commands.map((command) => [JSON.stringify(command), command]));
-    const obstacles = group.flatMap(({ copy }) => obstacleTo(restoring.get(copy)));
-    const blockers = obstacles.length > 0 ? { obstacles } : {};
-    steps.addFor(group, { action: 'resume', host, commands: [...distinct.values()], ...blockers });
-  }
-}
-
-function obstacleTo(restore: InterruptedRestore | undefined): string[] {
-  if (restore?.kind === 'unreadable') return [restore.reason];
-  if (restore?.kind !== 'gone') return [];
-  const { entry, note } = restore;
-  return [
-    `${note} refers to a missing quarantine entry${entry === '' ? '' : `, ${entry}`}. Put the entry back or remove this intent marker`,
-  ];
-}
-
-function resumeCommands(
-  { segment, copy }: TargetCopy,
-  inputOptions: readonly GivenOption[],
-  restoring: StepInputs['restoring'],
-): Command[] {
-  const { unfinished, directory } = copy;
-  const segmentOptions = [...inputOptions, { flag: '--segment', value: segment }];
-  if (unfinished === 'settle') {
-    return [{ name: 'settle', options: [...segmentOptions, { flag: '--all' }, APPLY] }];
-  }
-  if (unfinished === 'repair') {
-    return [{ name: 'repair', options: [...segmentOptions, APPLY] }];
-  }
-  const restore = restoring.get(copy);
-  if (restore?.kind === 'gone') return [['rm', restore.note]];
-  const entry = restore?.kind === 'there' ? restore.entry : undefined;
-  const operand = unfinished === 'restore' ? entry : directory;
-  if (unfinished === null || operand === undefined || operand === null) return [];
-  return [{ name: unfinished, operands: [operand], options: [APPLY] }];
 }

@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { pathExists } from '../../disk/durable.js';
 import { currentProcess } from '../../disk/process-identity.js';
 import { compareClusters } from '../../engine/cluster/one-cluster.js';
-import { takeRecords, type RecordsOptions } from '../../engine/inventory/take-records.js';
+import { takeRecords } from '../../engine/inventory/take-records.js';
 import { readRunningNode } from '../../engine/raft/node-directory.js';
 import { reportRaftNode, type NodeRaft } from '../../engine/raft/node-report.js';
 import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
@@ -16,7 +16,7 @@ import type { Requests, Responses } from '../messages.js';
 import { measureCopies } from './stamps.js';
 import { requireOwnTarget, volumeOf, type Agent } from './agent.js';
 import { RootState, resolveRoot } from './root-state.js';
-import { runningNodes } from '../../engine/cluster/running-nodes.js';
+import { activityOn } from '../../engine/cluster/running-nodes.js';
 import { withDirectory } from '../../disk/empty-directories.js';
 import { volumeFacts } from '../../engine/cluster/volume-facts.js';
 import { ROOT_USER, type VolumeFacts } from '../../policy/start/assess-volumes.js';
@@ -43,25 +43,26 @@ export function inventory(
 async function describe(
   agent: Agent,
   volume: VolumeFacts,
-  { records, readsRaft, stamps, measures, key, segments = [], except = [] }: Requests['inventory'],
+  request: Requests['inventory'],
 ): Promise<Responses['inventory']> {
+  const { records, readsRaft, stamps, measures } = request;
   const { disk } = agent;
   const root = resolveRoot(agent);
   requireOwnTarget(agent);
   const state = stamps ? await RootState.of(agent, root) : null;
   const { host, bootId } = currentProcess(disk);
-  const running = runningNodes(disk, [volumeOf(agent)]).length > 0;
+  const activity = activityOn(disk, volumeOf(agent));
   const response = {
     identity: `${host} ${bootId} ${disk.stat(root).identity}`,
     stamp: state && state.fingerprint(),
     changedAt: state && state.changedAt,
     measures: measures ? await measureCopies(agent) : [],
-    running,
+    activity,
     volume,
     hostname: hostname(),
-    raft: readsRaft ? readOwnRaft(agent, running) : [],
+    raft: readsRaft ? readOwnRaft(agent, activity === 'running') : [],
   };
-  if (records) await sendInventory(agent, root, key, { segments, except });
+  if (records) await sendInventory(agent, root, request);
   return response;
 }
 
@@ -91,16 +92,24 @@ export function readOwnRaft(agent: Agent, isRunning = false): NodeRaft[] {
 async function sendInventory(
   agent: Agent,
   root: string,
-  key: string | undefined,
-  selection: Pick<RecordsOptions, 'segments' | 'except'>,
+  { key, exact = [], segments = [], except = [] }: Requests['inventory'],
 ): Promise<void> {
   const { disk, target, version, runner } = agent;
   const nodes = [{ node: target.node, root }];
   const page = new InventoryPage();
   const { cluster } = compareClusters(disk, nodes);
-  const rule = { ...DEFAULT_RANGE_RULE, ...(key !== undefined && { key }) };
+  const rule = {
+    ...DEFAULT_RANGE_RULE,
+    ...(key !== undefined && { key }),
+    ...(exact.length > 0 && { exact }),
+  };
   let text = page.start({ takenAt: Date.now(), cluster, host: hostname(), version, ...rule });
-  for await (const part of takeRecords(disk, nodes, { ...target, rule, ...selection }, runner)) {
+  for await (const part of takeRecords(
+    disk,
+    nodes,
+    { ...target, rule, segments, except },
+    runner,
+  )) {
     text += page.part(part);
     if (text.length < BLOCK_BYTES) continue;
     await agent.send(Buffer.from(text));

@@ -1,7 +1,7 @@
 /* The procedures that mark a volume for the duration of a plan, and describe it after an interruption. */
 import { dirname, join, resolve } from 'node:path';
 import { TEMPORARY_SUFFIX, bestEffort, pathExists, realDirectory } from '../../disk/durable.js';
-import { runningNodes } from '../../engine/cluster/running-nodes.js';
+import { activityOn } from '../../engine/cluster/running-nodes.js';
 import { removePlanMarker, writePlanMarker } from '../../engine/commit/plan-marker.js';
 import { removeIfEmpty } from '../../engine/copies/copy-place.js';
 import {
@@ -58,7 +58,7 @@ export function traces(agent: Agent): Promise<Responses['traces']> {
     marker,
     entries,
     hasBackup: marker !== null && hasBackup(agent, marker),
-    isRunning: pathExists(disk, target.root) && runningNodes(disk, [volumeOf(agent)]).length > 0,
+    isRunning: activityOn(disk, volumeOf(agent)) === 'running',
   });
 }
 

@@ -2,7 +2,7 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathExists } from '../../disk/durable.js';
 import { withFile } from '../../disk/file-source.js';
-import { runningNodes } from '../../engine/cluster/running-nodes.js';
+import { activityOn } from '../../engine/cluster/running-nodes.js';
 import { requireNoInterruptedPlan } from '../../engine/copies/plan-traces.js';
 import { describeSiblings, swapMark } from '../../engine/raft/sibling-directories.js';
 import { InvalidInputError, RefusedError, unlessMissing } from '../../errors.js';
@@ -106,7 +106,7 @@ export async function exportRaft(
   requireKnownState(agent);
   const { directory } = raftPlaceOf(agent);
   const root = unlessMissing(() => disk.stat(target.root));
-  if (root && runningNodes(disk, [volumeOf(agent)]).length > 0)
+  if (root && activityOn(disk, volumeOf(agent)) === 'running')
     throw new RefusedError(
       'EINUSE',
       'refused, the node is running. Stop all nodes to rebuild the Raft state',

@@ -1,7 +1,7 @@
 import { closeSync, mkdirSync, openSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { isNodeRunning, requireUnused } from '../../../src/disk/in-use.js';
+import { observeNode, requireUnused } from '../../../src/disk/in-use.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { overlay } from '../../../src/disk/overlay.js';
 import { bin, malachi } from '../../helpers/cli/cli.js';
@@ -89,8 +89,8 @@ test('detects an idle node in another container', ({ skip }) => {
     readLink: (path) => (path === '/proc/self/ns/pid' ? 'pid:[1]' : nodeDisk.readLink(path)),
   });
   openWal(volume, 'r');
-  expect(isNodeRunning(disk, { root })).toBe(false);
+  expect(observeNode(disk, { root })).toBe('stopped');
   openWal(volume);
-  expect(isNodeRunning(disk, { root })).toBe(true);
+  expect(observeNode(disk, { root })).toBe('running');
   expect(() => requireUnused(disk, { root }, true)).toThrow(`${WAL} open: stop the node first`);
 });

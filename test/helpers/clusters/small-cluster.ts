@@ -139,6 +139,8 @@ export async function reviewMetadata(
   const request = { metadata: [], nodes: inputs.nodes, ignoreFormat: false, ...options };
   const result = await survey(disk, review.observe(request, state), {
     snapshot: state.snapshot,
+    running: [],
+    stopped: [],
     kept: new Map(),
     runner: inProcessRunner(disk),
     progress: undefined,

@@ -1,0 +1,82 @@
+/* Chooses the rules by which the examined segments are diagnosed: those for a stopped cluster, or for a serving one. */
+import { NO_START } from '../../engine/copies/boot-markers.js';
+import { INTERRUPTED_PLAN } from '../../engine/copies/plan-traces.js';
+import {
+  compareSeverity,
+  diagnoseSegment,
+  type SegmentDiagnosis,
+} from '../../policy/assess/diagnose-segment.js';
+import { decideRejoin, type Rejoin } from '../../policy/rejoin/decide-rejoin.js';
+import { NO_FINDINGS } from '../../policy/rejoin/judge-segment.js';
+import { diagnoseLiveSegment } from '../../policy/rejoin/live-diagnosis.js';
+import { withBackfills } from '../../policy/runbook/backfills.js';
+import { movedLogFindings } from '../../policy/start/assess-volumes.js';
+import { strandedNodes } from '../../policy/start/decide-start.js';
+import type { Examination } from './examine.js';
+import { readingsOf } from './survey-updates.js';
+import type { DiagnoseRequest, Survey } from './survey.js';
+
+export interface SegmentFindings {
+  /** Most severe first. */
+  readonly segments: readonly SegmentDiagnosis[];
+  readonly leftovers: readonly string[];
+  /** `null` unless some nodes are stopped while their peers serve. */
+  readonly rejoin: Rejoin | null;
+}
+
+export function segmentFindings(
+  request: DiagnoseRequest,
+  examination: Examination,
+): SegmentFindings {
+  const { cluster, unhealthy, catchingUp, review } = examination;
+  const rejoin = rejoinOf(examination);
+  if (rejoin) {
+    const leftovers = new Set([...review.leftovers, ...rejoin.leftovers]);
+    for (const { segment } of rejoin.segments) leftovers.delete(segment);
+    return {
+      segments: rejoin.segments.toSorted(compareSeverity),
+      leftovers: [...leftovers],
+      rejoin,
+    };
+  }
+  const segments = readingsOf({ ...cluster, unhealthy }).flatMap((reading) => {
+    if (catchingUp.has(reading.facts.segment))
+      return diagnoseLiveSegment(reading, NO_FINDINGS, cluster.running) ?? [];
+    const diagnosis = diagnoseSegment(reading.facts, reading.preview);
+    return request.backfill ? withBackfills(diagnosis) : diagnosis;
+  });
+  return { segments: segments.sort(compareSeverity), leftovers: [...review.leftovers], rejoin };
+}
+
+function rejoinOf({
+  live,
+  start,
+  cluster,
+  review,
+  fixes,
+  raftRemains,
+}: Examination): Rejoin | null {
+  if (!live || !start || start.order.kind === 'forbidden') return null;
+  const { volumes, shards } = cluster.placement;
+  const isStopped = ({ node }: { readonly node: string }): boolean => live.stopped.includes(node);
+  const volumeFaults = [
+    ...[...fixes, ...volumes.swapped(), ...shards.misplaced()].filter(isStopped),
+    ...movedLogFindings(raftRemains.volumes.filter(isStopped)),
+    ...badMarkersIn(cluster),
+    ...cluster.comparison.skipped,
+  ];
+  return decideRejoin({
+    ...live,
+    ...review,
+    readings: readingsOf(cluster),
+    hasVolumeFault: volumeFaults.length > 0,
+    stranded: strandedNodes(start),
+  });
+}
+
+/** A message for each marker file that prevents a node from starting. */
+export function badMarkersIn({ comparison }: Survey): string[] {
+  return comparison.errors.flatMap(({ code, message }) =>
+    code === NO_START || code === INTERRUPTED_PLAN ? message : [],
+  );
+}

@@ -1,0 +1,52 @@
+/* Corrects a survey with what later readings of running nodes have shown. */
+import { EMPTY_REPAIR_PREVIEW } from '../../policy/assess/repair-preview.js';
+import type { SegmentReading } from '../../policy/assess/running-copies.js';
+import type { Survey } from './survey.js';
+
+/** The unhealthy segments, or those of them that `names` has. */
+export function readingsOf(
+  {
+    unhealthy,
+    repairPreviews,
+  }: Pick<Survey, 'repairPreviews'> & { readonly unhealthy: readonly SegmentReading['facts'][] },
+  names?: ReadonlySet<string>,
+): SegmentReading[] {
+  return unhealthy
+    .filter(({ segment }) => names?.has(segment) !== false)
+    .map((facts) => ({
+      facts,
+      preview: repairPreviews.get(facts.segment) ?? EMPTY_REPAIR_PREVIEW,
+    }));
+}
+
+export function withoutProblemsOf(survey: Survey, segments: readonly string[]): Survey {
+  const { comparison, problems, problemsBySegment } = survey;
+  const transient = new Set(segments.flatMap((name) => problemsBySegment.get(name) ?? []));
+  return {
+    ...survey,
+    comparison: { ...comparison, errors: comparison.errors.filter((one) => !transient.has(one)) },
+    problems: problems.filter((one) => !transient.has(one)),
+  };
+}
+
+/** Replaces the findings on the segments that `later` has read again. */
+export function withLaterSurvey(
+  earlier: Survey,
+  later: Survey,
+  names: ReadonlySet<string>,
+): Survey {
+  const { comparison, problems } = withoutProblemsOf(earlier, [...names]);
+  const merged = <T>(old: ReadonlyMap<string, T>, current: ReadonlyMap<string, T>) =>
+    new Map([...[...old].filter(([segment]) => !names.has(segment)), ...current]);
+  return {
+    ...earlier,
+    comparison: { ...comparison, errors: [...comparison.errors, ...later.comparison.errors] },
+    problems: [...problems, ...later.problems],
+    unhealthy: [
+      ...earlier.unhealthy.filter(({ segment }) => !names.has(segment)),
+      ...later.unhealthy,
+    ],
+    repairPreviews: merged(earlier.repairPreviews, later.repairPreviews),
+    problemsBySegment: merged(earlier.problemsBySegment, later.problemsBySegment),
+  };
+}

@@ -1,0 +1,103 @@
+/* Everything that a diagnosis says about stopped nodes whose peers run. The decision is in policy/rejoin. */
+import { DATA_LOSS } from '../../basics/next-command.js';
+import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
+import { obstaclesWith, type Rejoin } from '../../policy/rejoin/decide-rejoin.js';
+import { reasonsFor } from '../../policy/rejoin/reasons.js';
+import type { NoVerdict } from '../../policy/rejoin/serving-peers.js';
+import { copiesThatNeed, copiesWhere } from '../../policy/runbook/target-copies.js';
+import { count, sentenceList, shortList } from '../words.js';
+import type { StepTexts } from './step-phrases.js';
+import { VERDICT_OF, type Cause, type Verdict } from '../../policy/rejoin/verdicts.js';
+
+const SHOWN = 3;
+const FULL_STOP = 'stop all nodes and diagnose with --plan-out';
+
+export const CHECK_AFTER_START = 'Once the copies have caught up, verify the cluster';
+
+export const REJOIN_TEXT = {
+  await_seal: (_, { segments }) =>
+    `Wait until the running nodes have sealed ${segments}, which normally takes seconds. If nothing changes for several minutes, ${FULL_STOP}.`,
+  set_aside: ({ lostRecords }, { segments, nodes }) =>
+    (lostRecords
+      ? `${DATA_LOSS}set aside ${segments} on ${nodes}, with up to ${count(lostRecords, 'record')} that the running nodes lack. `
+      : `Set aside ${segments} on ${nodes}. `) +
+    'The node fetches the live records after its start.',
+} satisfies Partial<StepTexts>;
+
+const ACTIONS: Readonly<Partial<Record<Verdict, string>>> = {
+  wait: 'wait for the seal',
+  stop_cluster: 'stop the cluster',
+  set_aside: 'set aside',
+};
+
+/** The entry in the table of copies, unless the copy's need describes it. */
+export function rejoinAction(cause: Cause): string | undefined {
+  return cause === 'changing' ? 'diagnose again' : ACTIONS[VERDICT_OF[cause]];
+}
+
+/** The headline, without a final period. */
+export function rejoinVerdict({ verdict, stopped, running }: Rejoin, { steps }: Diagnosis): string {
+  const nodes = shortList(stopped, SHOWN);
+  if (verdict === 'stop_cluster')
+    return `${nodes} cannot start without a stop of the whole cluster`;
+  const isReady = steps[0] === undefined || steps[0].action === 'start';
+  const answer =
+    verdict !== 'start'
+      ? 'cannot start yet'
+      : isReady
+        ? 'can start'
+        : 'can start only as described below';
+  return `${nodes} ${answer}. Keep ${shortList(running, SHOWN)} running`;
+}
+
+/** The reasons for the verdict, or for its absence, and the work that the running nodes have left. */
+export function rejoinRemarks(diagnosis: Diagnosis): string[] {
+  const { rejoin, noVerdict, segments, running } = diagnosis;
+  if (noVerdict)
+    return [
+      `It was not checked whether a node can start while the others keep running: ${causeOf(noVerdict)}.`,
+    ];
+  const lagging = copiesThatNeed(segments, 'backfill');
+  const nodes = shortList([...new Set(lagging.map(({ copy }) => copy.node))], SHOWN);
+  const records = `the records that ${count(lagging.length, 'copy lacks', 'copies lack')}`;
+  if (!rejoin)
+    return lagging.some(({ copy }) => running.includes(copy.node))
+      ? [
+          `The cluster has yet to send ${nodes} ${records}. This is normal after a start, and an active segment catches up only with the next write. If a copy stays behind despite new writes, ${FULL_STOP}.`,
+        ]
+      : [];
+  const { verdict } = rejoin;
+  // The step that stops the cluster has its own reasons.
+  if (verdict === 'stop_cluster') return [];
+  const faults = copiesWhere(
+    segments,
+    ({ node, need }) => need !== 'nothing' && running.includes(node),
+  );
+  return [
+    ...reasonsFor(obstaclesWith(verdict, rejoin)).map((reason) => `${reason}.`),
+    ...(verdict === 'unknown' && diagnosis.steps.length === 1
+      ? [`If the next diagnoses give the same result, ${FULL_STOP}.`]
+      : []),
+    ...(lagging.length > 0 ? [`Once started, ${nodes} will fetch ${records}.`] : []),
+    ...(faults.length > 0
+      ? [
+          `${count(faults.length, 'copy on a running node needs', 'copies on running nodes need')} attention too. Bring back ${shortList(rejoin.stopped, SHOWN)} first.`,
+        ]
+      : []),
+  ];
+}
+
+function causeOf(service: NoVerdict): string {
+  switch (service.kind) {
+    case 'unobserved':
+      return `the open files of ${sentenceList(service.nodes)} are not visible. Run malachi as root on the host (over SSH, use --sudo)`;
+    case 'not_given':
+      return `that also requires the volume of ${sentenceList(service.nodes)}`;
+    case 'no_raft_state':
+      return 'that requires the Raft directories of the running nodes';
+    case 'no_majority':
+      return 'the running nodes are no Raft majority';
+    case 'unknown_rules':
+      return 'the Raft log has commands that this malachi cannot replay exactly';
+  }
+}

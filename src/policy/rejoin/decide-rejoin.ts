@@ -1,0 +1,115 @@
+/* Combines the findings of a diagnosis into a verdict for each stopped node. */
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import type { SegmentReading } from '../assess/running-copies.js';
+import type { StalenessReason } from '../metadata/staleness.js';
+import type { Unlisted } from '../metadata/unlisted.js';
+import {
+  judgeAllAs,
+  judgeSegment,
+  stoppedHolders,
+  type LiveContext,
+  type SegmentJudgement,
+} from './judge-segment.js';
+import { diagnoseLiveSegment } from './live-diagnosis.js';
+import { futureNames, pendingFailovers } from './metadata-changes.js';
+import type { ServingPeers } from './serving-peers.js';
+import {
+  VERDICT_OF,
+  judgeUnlistedCopy,
+  verdictOf,
+  type Obstacle,
+  type Verdict,
+} from './verdicts.js';
+
+/** What the repeated readings of a serving cluster have established. */
+export interface LiveFindings extends LiveContext, Pick<ServingPeers, 'stopped'> {
+  readonly firstSnapshot: Snapshot;
+  /** The segments that looked different in every reading. */
+  readonly unconfirmed: ReadonlySet<string>;
+  /** Why no finding can be relied on, if that is so. */
+  readonly doubt: 'stale_metadata' | 'changing' | null;
+}
+
+export interface RejoinFacts extends LiveFindings {
+  /** The segments that are not plainly healthy. */
+  readonly readings: readonly SegmentReading[];
+  readonly staleness: ReadonlyMap<string, StalenessReason>;
+  /** Omits the leftovers. */
+  readonly unlisted: ReadonlyMap<string, Unlisted>;
+  /** A log directory must be corrected, or was not checked completely. */
+  readonly hasVolumeFault: boolean;
+  /** The nodes that have lost the Raft state of a vnode group. */
+  readonly stranded: readonly string[];
+}
+
+export interface Rejoin extends Pick<ServingPeers, 'running' | 'stopped'> {
+  /** The most severe verdict. The stopped nodes start only once each of them can. */
+  readonly verdict: Verdict;
+  readonly obstacles: readonly Obstacle[];
+  /** The segments that need attention. */
+  readonly segments: readonly SegmentDiagnosis[];
+  /** The unlisted segments that the stopped nodes delete after their start. */
+  readonly leftovers: readonly string[];
+}
+
+export function decideRejoin(facts: RejoinFacts): Rejoin {
+  const { running, stopped, doubt, snapshot } = facts;
+  const isFuture = futureNames(snapshot);
+  const obstacles = stopped.flatMap((node): Obstacle[] => {
+    const isStranded = facts.stranded.includes(node);
+    const cause = doubt ?? (facts.hasVolumeFault ? 'volume' : isStranded && 'vnode_member');
+    return cause ? [{ node, cause, segment: null }] : [];
+  });
+  if (!doubt) obstacles.push(...pendingFailovers(facts.firstSnapshot, snapshot, facts));
+  const segments: SegmentDiagnosis[] = [];
+  const leftovers: string[] = [];
+  for (const reading of facts.readings) {
+    const { segment } = reading.facts;
+    const listed = judgeListed(reading, facts);
+    const kind = facts.unlisted.get(segment) ?? 'leftover';
+    const cause = judgeUnlistedCopy({ kind, mayBeListedAgain: isFuture(segment) });
+    if (!listed && !cause) {
+      if (stoppedHolders(reading.facts, running).length > 0) leftovers.push(segment);
+      continue;
+    }
+    const judgement = listed ?? judgeAllAs(cause, reading.facts, running);
+    obstacles.push(...judgement.obstacles);
+    const diagnosis = diagnoseLiveSegment(reading, judgement, listed ? stopped : []);
+    if (diagnosis) segments.push(diagnosis);
+  }
+  return { running, stopped, verdict: verdictOf(obstacles), obstacles, segments, leftovers };
+}
+
+function judgeListed(reading: SegmentReading, facts: RejoinFacts): SegmentJudgement | null {
+  const { segment } = reading.facts;
+  if (facts.doubt || facts.unconfirmed.has(segment))
+    return judgeAllAs(facts.doubt ?? 'changing', reading.facts, facts.running);
+  const judgement = judgeSegment(reading, facts);
+  const doubt = facts.staleness.get(segment);
+  if (!judgement || !doubt || reading.facts.control?.state !== 'sealed') return judgement;
+  // `settle` would refuse the copy, and its node would truncate the overrun without a backup.
+  const isRefused = ({ cause }: Obstacle): boolean =>
+    cause === 'overrun' || (VERDICT_OF[cause] === 'set_aside' && doubt !== 'reused');
+  const obstacles = judgement.obstacles.map((one): Obstacle =>
+    isRefused(one) ? { ...one, cause: 'doubted_seal' } : one,
+  );
+  return { ...judgement, obstacles };
+}
+
+export interface StoppedNode {
+  readonly node: string;
+  readonly verdict: Verdict;
+}
+
+export function stoppedNodesOf({ stopped, obstacles }: Rejoin): StoppedNode[] {
+  return stopped.map((node) => ({
+    node,
+    verdict: verdictOf(obstacles.filter((one) => one.node === node)),
+  }));
+}
+
+/** The obstacles from which a verdict follows. */
+export function obstaclesWith(verdict: Verdict, { obstacles }: Rejoin): Obstacle[] {
+  return obstacles.filter(({ cause }) => VERDICT_OF[cause] === verdict);
+}

@@ -1,0 +1,72 @@
+/* Describes a segment as the running cluster treats it, instead of as an offline repair would. */
+import type { CopyState } from '../assess/copy-state.js';
+import {
+  compareCopySeverity,
+  diagnoseSegment,
+  type CopyDiagnosis,
+  type SegmentDiagnosis,
+} from '../assess/diagnose-segment.js';
+import type { RepairPreview } from '../assess/repair-preview.js';
+import type { SegmentReading } from '../assess/running-copies.js';
+import type { Need } from '../model/need.js';
+import type { SegmentJudgement } from './judge-segment.js';
+import { verdictOf, type Cause } from './verdicts.js';
+
+/** Without an obstacle, a copy is `damaged` only by a torn write. */
+const LAGGING: readonly CopyState[] = ['missing', 'short', 'behind', 'damaged'];
+
+/** Any other cause leaves the need that an offline repair has. */
+const NEED_OF: Readonly<Partial<Record<Cause, Need>>> = {
+  stale_metadata: 'retake',
+  changing: 'retake',
+  failover: 'seal',
+  overrun: 'settle',
+  expired: 'repair',
+  fenced: 'repair',
+  corrupt: 'repair',
+};
+
+/**
+ * Returns `null` if no copy needs attention.
+ *
+ * @param returning the nodes whose lag is reported.
+ */
+export function diagnoseLiveSegment(
+  { facts, preview }: SegmentReading,
+  judgement: SegmentJudgement,
+  returning: readonly string[],
+): SegmentDiagnosis | null {
+  const { obstacles, faulty } = judgement;
+  const isSerious = faulty.length > 0 || verdictOf(obstacles) === 'stop_cluster';
+  const diagnosis = diagnoseSegment(facts, relevantPart(preview, judgement, isSerious));
+  const needOf = ({ node, need, state }: CopyDiagnosis): Need => {
+    const obstacle = obstacles.find((one) => one.node === node);
+    if (obstacle) return NEED_OF[obstacle.cause] ?? (need === 'nothing' ? 'keep' : need);
+    if (faulty.includes(node) || state === 'bad_index') return need;
+    if (!returning.includes(node) || need === 'nothing' || facts.unlisted) return 'nothing';
+    return LAGGING.includes(state) ? 'backfill' : need === 'seal' ? need : 'nothing';
+  };
+  const copies = diagnosis.copies.map((copy) => ({ ...copy, need: needOf(copy) }));
+  if (copies.every(({ need }) => need === 'nothing')) return null;
+  return {
+    ...diagnosis,
+    copies: copies.sort(compareCopySeverity),
+    ...(!isSerious && { atRisk: [] }),
+  };
+}
+
+/** A peer has not diverged just because a stopped node differs from it, and no repair will truncate anything. */
+function relevantPart(
+  preview: RepairPreview,
+  { obstacles, diverged }: SegmentJudgement,
+  isSerious: boolean,
+): RepairPreview {
+  const suspects = [...diverged, ...obstacles.map(({ node }) => node)];
+  const copies = [...preview.copies].map(([node, { reasonCode, ...copy }]) => {
+    const isDiverged = copy.isDiverged && suspects.includes(node);
+    const reason = isSerious ? reasonCode && { reasonCode } : reasonCode && { reason: null };
+    return [node, { ...copy, isDiverged, ...reason }] as const;
+  });
+  const noLosses = { lost: [], truncated: [], unsure: [], unproven: [], hasUncountedLoss: false };
+  return { ...preview, copies: new Map(copies), notKnown: [], ...(!isSerious && noLosses) };
+}

@@ -1,0 +1,182 @@
+/* Reduces one reading of a segment to the facts that matter while some of its replicas run. */
+import { larger } from '../../basics/bigints.js';
+import { endOffset } from '../../control-plane/listed-segment.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
+import { hasLogFile, type ComparedFacts } from '../assess/copy-state.js';
+import type { SegmentReading } from '../assess/running-copies.js';
+import {
+  countOffsets,
+  intersectRanges,
+  mergeRanges,
+  subtractRanges,
+  type OffsetRange,
+} from '../common/offset-ranges.js';
+import { isDamaged } from '../findings/copies.js';
+import type { NotKnown } from '../findings/segment-facts.js';
+import { passes, type ControlFacts } from '../model/compare-verdict.js';
+import {
+  hasIntactLogs,
+  intactEndOf,
+  isMeasured,
+  readableRangesOf,
+  type CopyHolding,
+} from '../model/copy-holding.js';
+
+/**
+ * - `intact`: consecutive records from the segment's start, and at most a torn write that a start drops
+ * - `blank_tail`, `overrun`: every sealed record, followed by preallocated space or by other bytes
+ * - `expired`: the records of an earlier segment of this name, whose deletion is committed
+ * - `foreign`: records that belong to another segment, without that proof
+ * - `interrupted`: a command other than `settle` has not finished changing the copy
+ */
+export type Condition =
+  | 'missing'
+  | 'intact'
+  | 'blank_tail'
+  | 'overrun'
+  | 'corrupt'
+  | 'expired'
+  | 'foreign'
+  | 'interrupted'
+  | 'unreadable';
+
+export interface LiveCopy {
+  readonly node: string;
+  /** Every replica of a sealed segment is a `follower`. */
+  readonly role: 'primary' | 'follower' | 'stray';
+  readonly isRunning: boolean;
+  readonly condition: Condition;
+  /** The offset after the last intact record, even if that record follows corruption. */
+  readonly end: bigint;
+  readonly isFenced: boolean;
+  /** The nodes that have another version of one of the copy's records. */
+  readonly rivals: readonly string[];
+  /** Whether each record was compared with the other copies. */
+  readonly isCompared: boolean;
+}
+
+export interface LiveSegment {
+  /** `null` if the segment is active. */
+  readonly sealedEnd: bigint | null;
+  /** Some records are intact in no copy. */
+  readonly hasLoss: boolean;
+  readonly copies: readonly LiveCopy[];
+}
+
+/** Returns `null` unless the metadata listed the segment when it was read, and `snapshot` still does. */
+export function liveSegmentOf(
+  reading: SegmentReading,
+  snapshot: Snapshot,
+  running: readonly string[],
+): LiveSegment | null {
+  const { facts, preview } = reading;
+  const { segment, control } = facts;
+  if (!control || !snapshot.byName.has(segment)) return null;
+  const primary = control.state === 'active' ? facts.primary : null;
+  const wasAssessed = preview.copies.size > 0 || (passes(facts.verdict) && facts.strays.size === 0);
+  const leftover = hasExpired(segment, snapshot) ? 'expired' : 'foreign';
+  const copies = allCopiesOf(facts).map(([node, copy]): LiveCopy => ({
+    node,
+    role: facts.strays.has(node) ? 'stray' : node === primary ? 'primary' : 'follower',
+    isRunning: running.includes(node),
+    condition:
+      preview.leftovers.includes(node) && !facts.unfinished.has(node)
+        ? leftover
+        : conditionOf(node, copy, facts, control),
+    end: intactEndOf(copy) ?? control.startOffset,
+    isFenced: copy.fenced === true,
+    rivals: preview.copies.get(node)?.rivals ?? [],
+    isCompared: wasAssessed && questionsAbout(copy, reading).length === 0,
+  }));
+  const sealedEnd = control.state === 'sealed' ? endOffset(control) : null;
+  return { sealedEnd, hasLoss: preview.lost.length > 0, copies };
+}
+
+function hasExpired(segment: string, { deleted }: Snapshot): boolean {
+  return deleted?.get(segment)?.every(({ isUncommitted }) => !isUncommitted) === true;
+}
+
+/** By node, including the strays. */
+export function allCopiesOf({ copies, strays }: ComparedFacts): [string, CopyHolding][] {
+  return [...copies, ...strays];
+}
+
+function conditionOf(
+  node: string,
+  copy: CopyHolding,
+  facts: ComparedFacts,
+  control: ControlFacts,
+): Condition {
+  const command = facts.unfinished.get(node);
+  const standing = facts.seal?.copies.get(node)?.standing;
+  // Settling again resumes an interrupted settle.
+  if (command) return command === 'settle' && standing ? 'overrun' : 'interrupted';
+  if (copy.status === 'unreadable') return 'unreadable';
+  if (!isMeasured(copy) || !hasLogFile(copy)) return 'missing';
+  if (startsOutside(copy, control)) return 'foreign';
+  if (hidesRecords(copy, facts)) return 'corrupt';
+  if (standing === 'good') return 'intact';
+  const { startOffset, length, byteSize } = control;
+  if (standing === 'good_after_settle')
+    return hasIntactLogs(copy) && BigInt(copy.records) === length ? 'blank_tail' : 'overrun';
+  const isPrefix = copy.firstOffset === startOffset && !isDamaged({ copy, startOffset });
+  const fitsSeal = !standing || length === null || (copy.records < length && copy.bytes < byteSize);
+  return isPrefix && fitsSeal ? 'intact' : 'corrupt';
+}
+
+function startsOutside({ firstOffset }: CopyHolding, control: ControlFacts): boolean {
+  if (firstOffset === null || firstOffset === control.startOffset) return false;
+  const isAfterSeal = control.state === 'sealed' && firstOffset >= endOffset(control);
+  return firstOffset < control.startOffset || isAfterSeal;
+}
+
+/** Whether the copy has a placeholder for a record that another copy has. */
+function hidesRecords({ filled = [] }: CopyHolding, facts: ComparedFacts): boolean {
+  return filled.some((range) => allCopiesOf(facts).some(([, other]) => hasRecordIn(other, range)));
+}
+
+function recordsOf(copy: CopyHolding): OffsetRange[] {
+  const { behindDamage = [], filled = [] } = copy;
+  return subtractRanges(mergeRanges([...readableRangesOf(copy), ...behindDamage]), filled);
+}
+
+function hasRecordIn(copy: CopyHolding, range: OffsetRange): boolean {
+  return intersectRanges(recordsOf(copy), range).length > 0;
+}
+
+/** The offsets at which digests did not show whether the copy matches the others. */
+export function questionsAbout(copy: CopyHolding, { preview }: SegmentReading): NotKnown[] {
+  return preview.notKnown.filter((one) => one.what !== 'damaged_end' && hasRecordIn(copy, one));
+}
+
+/** The most records that a divergent or foreign copy can have and its peers lack. */
+export function countOtherRecords(
+  { node, condition }: LiveCopy,
+  { facts, preview }: SegmentReading,
+): bigint {
+  const copy = facts.copies.get(node) ?? facts.strays.get(node);
+  const [fork] = condition === 'foreign' ? [] : preview.differing;
+  const shared = fork && fork.first > 0n ? [{ first: 0n, last: fork.first - 1n }] : [];
+  return countOffsets(subtractRanges(copy ? recordsOf(copy) : [], shared));
+}
+
+export function replicasIn({ copies }: LiveSegment): LiveCopy[] {
+  return copies.filter(({ role }) => role !== 'stray');
+}
+
+export function peersIn(segment: LiveSegment): LiveCopy[] {
+  return replicasIn(segment).filter(({ isRunning }) => isRunning);
+}
+
+/** Whether the copy has every record from the segment's start to its own end. */
+export function isSound({ condition }: LiveCopy): boolean {
+  return ['missing', 'intact', 'blank_tail', 'overrun'].includes(condition);
+}
+
+export function differsFrom({ rivals }: LiveCopy, others: readonly LiveCopy[]): boolean {
+  return others.some(({ node }) => rivals.includes(node));
+}
+
+export function endOfLongest(copies: readonly LiveCopy[]): bigint {
+  return copies.map(({ end }) => end).reduce(larger, 0n);
+}

@@ -1,0 +1,71 @@
+/* What the metadata of a serving cluster means for its stopped nodes, and how it changes during a diagnosis. */
+import type { ListedSegment } from '../../control-plane/listed-segment.js';
+import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
+import { parseSegmentName, rangeKey } from '../../format/layout/names.js';
+import { canSeal } from '../common/failover.js';
+import type { KnownState } from '../metadata/authorize.js';
+import { differingSegments } from '../metadata/hidden-findings.js';
+import type { ServingPeers } from './serving-peers.js';
+import type { Obstacle } from './verdicts.js';
+
+/** Whether the supplied metadata differs from the Raft state of the running nodes. */
+export function isSuperseded(state: KnownState): boolean {
+  const { snapshot, own } = state;
+  if (!snapshot || own.kind === 'absent') return false;
+  return (
+    differingSegments(state, [], 'all').length > 0 ||
+    snapshot.segments.some(({ name }) => !own.snapshot.byName.has(name))
+  );
+}
+
+/** Returns a test for whether a later write or roll can open a segment of some name. */
+export function futureNames(snapshot: Snapshot): (segment: string) => boolean {
+  const { segments, emptyRanges = [], retiredRanges } = snapshot;
+  const nextNumbers = new Map(emptyRanges.map((range) => [rangeKey(range), 0n]));
+  for (const entry of segments) nextNumbers.set(rangeKey(entry), entry.segment + 1n);
+  return (segment) => {
+    const id = parseSegmentName(segment);
+    if (!id || retiredRanges?.has(rangeKey(id))) return false;
+    const next = nextNumbers.get(rangeKey(id));
+    return next !== undefined && id.segment >= next;
+  };
+}
+
+/** The segments that were opened or changed. A deletion counts only if the name can be used again. */
+export function changedSegments(before: Snapshot, after: Snapshot): string[] {
+  const isFuture = futureNames(after);
+  const hasChanged = (entry: ListedSegment): boolean => {
+    const earlier = before.byName.get(entry.name);
+    return !earlier || !isSameSegment(earlier, entry) || earlier.openedAt !== entry.openedAt;
+  };
+  return [
+    ...after.segments.filter(hasChanged),
+    ...before.segments.filter(({ name }) => isFuture(name)),
+  ].map(({ name }) => name);
+}
+
+/**
+ * Finds the failovers that have not finished. Only the metadata shows them, because the copies can be identical.
+ *
+ * @param first the metadata at the start of the diagnosis.
+ */
+export function pendingFailovers(
+  first: Snapshot,
+  latest: Snapshot,
+  { running }: Pick<ServingPeers, 'running'>,
+): Obstacle[] {
+  return latest.segments.flatMap(({ name, state, primary, replicaSet, uncertain }): Obstacle[] => {
+    const stopped = replicaSet.filter((node) => !running.includes(node));
+    if (state === 'active') {
+      const isPending =
+        stopped.includes(primary) && canSeal(replicaSet.length - stopped.length, replicaSet.length);
+      return isPending ? [{ node: primary, cause: 'failover', segment: name }] : [];
+    }
+    // An uncommitted seal may be that of a failover, unless the segment is known to have had a running primary.
+    const earlier = first.byName.get(name);
+    const isRoll = !earlier || (earlier.state === 'active' && running.includes(earlier.primary));
+    return uncertain && !isRoll
+      ? stopped.map((node) => ({ node, cause: 'changing', segment: name }))
+      : [];
+  });
+}

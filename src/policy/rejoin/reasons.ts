@@ -1,0 +1,52 @@
+/* Says why a stopped node cannot start yet. */
+import { listOrCount, sentenceList } from '../../basics/counting.js';
+import { groupBy } from '../../basics/lists.js';
+import type { Cause, Obstacle } from './verdicts.js';
+
+const REASONS: Readonly<Record<Cause, (nodes: string, segments: string) => string>> = {
+  stale_metadata: () => 'The supplied metadata differs from the Raft state of the running nodes',
+  changing: (_, segments) =>
+    segments === ''
+      ? 'A node started or stopped during the diagnosis, or its Raft state became unreadable'
+      : `The running nodes were changing ${segments} during the diagnosis`,
+  volume: () => 'A volume needs attention first',
+  unreadable: (_, segments) => `A copy of ${segments} could not be read`,
+  interrupted: (nodes, segments) => `A command was interrupted in ${segments} on ${nodes}`,
+  failover: (nodes, segments) =>
+    `The primary of ${segments} is still ${nodes}. A start would cancel the failover, which can block writes or lose acknowledged records`,
+  unfit_primary: (nodes, segments) =>
+    `Too few replicas of ${segments} run for a failover, and the primary, ${nodes}, lacks records or has fenced followers`,
+  ahead: (nodes, segments) =>
+    `The primary of ${segments} lacks records that are on ${nodes}. After a start, the next failover could lose acknowledged records`,
+  no_source: (nodes, segments) =>
+    `No running replica of ${segments} is complete and intact, so the cluster cannot restore the copy on ${nodes}`,
+  disagreement: (_, segments) =>
+    `The replicas of ${segments} have different records, and the running nodes do not show which are right`,
+  not_compared: (nodes, segments) =>
+    `Some records of ${segments} on ${nodes} could not be compared with the other replicas`,
+  doubted_seal: (nodes, segments) =>
+    `The files of ${segments} contradict the seal, which ${nodes} would enforce without a backup`,
+  unlisted: (nodes, segments) =>
+    `The metadata does not list ${segments} on ${nodes}, and nothing shows that these records have expired`,
+  vnode_member: (nodes) =>
+    `The Raft state of ${nodes} is unusable, and only a rebuild restores a member of a vnode group`,
+  diverged: (nodes, segments) =>
+    `Readers of ${segments} could get other records from ${nodes} than from the running nodes`,
+  corrupt: (nodes, segments) => `A start would leave the corruption in ${segments} on ${nodes}`,
+  expired: (nodes, segments) =>
+    `Readers could get the expired records of ${segments} from ${nodes}, because segment names are reused`,
+  fenced: (nodes, segments) => `A fence would keep ${nodes} from catching up in ${segments}`,
+  overrun: (nodes, segments) =>
+    `After a start, ${nodes} would truncate ${segments} without a backup`,
+};
+
+/** One text for each cause, without a final period. */
+export function reasonsFor(obstacles: readonly Obstacle[]): string[] {
+  return [...groupBy(obstacles, ({ cause }) => cause)].map(([cause, group]) => {
+    const nodes = [...new Set(group.map(({ node }) => node))];
+    const segments = group.some(({ segment }) => segment === null)
+      ? []
+      : [...new Set(group.flatMap(({ segment }) => segment ?? []))];
+    return REASONS[cause](sentenceList(nodes), listOrCount(segments, 'segment'));
+  });
+}

@@ -1,0 +1,98 @@
+/* The steps that correct a volume or finish an interrupted command. A new diagnosis must follow them. */
+import { join } from 'node:path';
+import { groupBy } from '../../basics/lists.js';
+import type { Command, GivenOption } from '../common/command-call.js';
+import { UNKNOWN_ROOT, metadataToCopy, stagingDirectoryOf } from '../digests/export-commands.js';
+import {
+  byHost,
+  rootOf,
+  optionsOn,
+  sharedOptions,
+  APPLY,
+  type StepInputs,
+  type InterruptedRestore,
+} from './step-inputs.js';
+import type { StepList } from './step-list.js';
+import type { TargetCopy } from './target-copies.js';
+import { addVolumeFixes } from './volume-steps.js';
+
+export function addCorrections(steps: StepList, inputs: StepInputs): void {
+  const { swapped, badMarkers } = inputs;
+  if (swapped.length > 0)
+    steps.add({ action: 'check_swapped', nodes: swapped.map(({ node }) => node), swapped });
+  if (badMarkers.length > 0) steps.add({ action: 'fix_markers', obstacles: badMarkers });
+  addVolumeFixes(steps, inputs.volumeFixes, inputs.hasAgents);
+}
+
+/** Adds the steps that move copies into their shards. */
+export function addMoves(steps: StepList, inputs: StepInputs): void {
+  for (const [node, copies] of groupBy(inputs.misplaced, (copy) => copy.node)) {
+    const root = rootOf(node, inputs) ?? UNKNOWN_ROOT;
+    steps.add({
+      action: 'move_copies',
+      host: inputs.isRemote ? node : null,
+      nodes: [node],
+      segments: copies.map(({ segment }) => segment),
+      commands: [...groupBy(copies, ({ shard }) => join(root, shard))].flatMap(([shard, group]) => [
+        ['mkdir', '-p', shard],
+        ...group.map(({ segment }) => ({ sources: [join(root, segment)], destination: shard })),
+      ]),
+    });
+  }
+}
+
+/** Adds the steps that rerun interrupted commands on the affected hosts. */
+export function addResumeSteps(
+  steps: StepList,
+  copies: readonly TargetCopy[],
+  inputs: StepInputs,
+): void {
+  const { restoring } = inputs;
+  for (const [host, group] of byHost(copies, inputs)) {
+    if (host !== null) {
+      const commands = [['mkdir', '-p', stagingDirectoryOf(rootOf(host, inputs))]];
+      steps.addFor(group, {
+        action: 'copy',
+        host,
+        commands,
+        files: metadataToCopy(sharedOptions(inputs)),
+      });
+    }
+    const options = optionsOn(host, inputs);
+    const commands = group.flatMap((one) => resumeCommands(one, options, restoring));
+    const distinct = new Map(commands.map((command) => [JSON.stringify(command), command]));
+    const obstacles = group.flatMap(({ copy }) => obstacleTo(restoring.get(copy)));
+    const blockers = obstacles.length > 0 ? { obstacles } : {};
+    steps.addFor(group, { action: 'resume', host, commands: [...distinct.values()], ...blockers });
+  }
+}
+
+function obstacleTo(restore: InterruptedRestore | undefined): string[] {
+  if (restore?.kind === 'unreadable') return [restore.reason];
+  if (restore?.kind !== 'gone') return [];
+  const { entry, note } = restore;
+  return [
+    `${note} refers to a missing quarantine entry${entry === '' ? '' : `, ${entry}`}. Put the entry back or remove this intent marker`,
+  ];
+}
+
+function resumeCommands(
+  { segment, copy }: TargetCopy,
+  inputOptions: readonly GivenOption[],
+  restoring: StepInputs['restoring'],
+): Command[] {
+  const { unfinished, directory } = copy;
+  const segmentOptions = [...inputOptions, { flag: '--segment', value: segment }];
+  if (unfinished === 'settle') {
+    return [{ name: 'settle', options: [...segmentOptions, { flag: '--all' }, APPLY] }];
+  }
+  if (unfinished === 'repair') {
+    return [{ name: 'repair', options: [...segmentOptions, APPLY] }];
+  }
+  const restore = restoring.get(copy);
+  if (restore?.kind === 'gone') return [['rm', restore.note]];
+  const entry = restore?.kind === 'there' ? restore.entry : undefined;
+  const operand = unfinished === 'restore' ? entry : directory;
+  if (unfinished === null || operand === undefined || operand === null) return [];
+  return [{ name: unfinished, operands: [operand], options: [APPLY] }];
+}

@@ -1,0 +1,147 @@
+/* The steps that bring stopped nodes back while their peers keep serving. No step changes a running node. */
+import { dirname, join } from 'node:path';
+import { groupBy } from '../../basics/lists.js';
+import { obstaclesWith, type Rejoin } from '../rejoin/decide-rejoin.js';
+import { reasonsFor } from '../rejoin/reasons.js';
+import type { Cause, Obstacle } from '../rejoin/verdicts.js';
+import { isRaftHealthy, type StartDecision } from '../start/decide-start.js';
+import { addReplaySteps } from './backup-steps.js';
+import { SET_ASIDE, backupDirectoryOf, copyAsideCommands } from './backups.js';
+import { addCorrections, addMoves, addResumeSteps } from './correction-steps.js';
+import { addRaftMetadataStep, diagnoseStep } from './input-steps.js';
+import { addRewindStep, settleCommands } from './repair-steps.js';
+import { addStartSteps } from './start-steps.js';
+import { backupLocationOn, type StepInputs } from './step-inputs.js';
+import { StepList } from './step-list.js';
+import { does, type Step } from './step.js';
+import { copiesWhere, obstaclesTo, type TargetCopy } from './target-copies.js';
+import { addMountCheck } from './volume-steps.js';
+
+/** Returns no steps if the cluster is healthy. */
+export function rejoinSteps(rejoin: Rejoin, inputs: StepInputs): Step[] {
+  const { verdict, running, stopped } = rejoin;
+  const steps = new StepList();
+  const obstacles = obstaclesWith(verdict, rejoin);
+  switch (verdict) {
+    case 'start':
+      return startingSteps(rejoin, inputs);
+    case 'stop_cluster':
+      steps.add({ action: 'stop', nodes: running, obstacles: reasonsFor(obstacles) });
+      steps.add({ action: 'diagnose', ...diagnoseStep(steps, [], inputs) });
+      return steps.all;
+    case 'unknown':
+      addClarifications(steps, rejoin, inputs);
+      break;
+    case 'wait':
+      steps.add({ action: 'await_seal', ...subjectsOf(obstacles) });
+      break;
+    case 'set_aside':
+    case 'settle':
+      addSetAsideSteps(steps, rejoin, inputs);
+      addSettleStep(steps, rejoin, inputs);
+  }
+  const flags = inputs.isQuick ? ['--quick'] : [];
+  // A node without a log directory counts as absent, although it was given.
+  const { commands } = diagnoseStep(steps, flags, { ...inputs, absent: [] });
+  steps.add({ action: 'diagnose', commands, keepStopped: stopped, keepRunning: running });
+  return steps.all;
+}
+
+function subjectsOf(obstacles: readonly Obstacle[]): Pick<Step, 'nodes' | 'segments'> {
+  return {
+    nodes: [...new Set(obstacles.map(({ node }) => node))],
+    segments: [...new Set(obstacles.flatMap(({ segment }) => segment ?? []))],
+  };
+}
+
+function copiesWith(obstacles: readonly Obstacle[], { segments }: Rejoin): TargetCopy[] {
+  const keys = new Set(obstacles.map(({ segment, node }) => `${segment}/${node}`));
+  return copiesWhere(segments, () => true).filter(({ segment, copy }) =>
+    keys.has(`${segment}/${copy.node}`),
+  );
+}
+
+/** Adds the steps without which no verdict is possible. */
+function addClarifications(steps: StepList, rejoin: Rejoin, inputs: StepInputs): void {
+  const having = (cause: Cause) => rejoin.obstacles.filter((one) => one.cause === cause);
+  if (having('stale_metadata').length > 0)
+    addRaftMetadataStep(steps, { ...inputs, prefersOwnState: true });
+  addCorrections(steps, inputs);
+  const misplaced = inputs.misplaced.filter(({ node }) => rejoin.stopped.includes(node));
+  addMoves(steps, { ...inputs, misplaced });
+  if (having('volume').length > 0 && steps.all.length === 0)
+    steps.add({ action: 'fix_errors', obstacles: inputs.otherFindings });
+  const unread = copiesWhere(rejoin.segments, ({ status }) => status === 'unreadable');
+  if (having('unreadable').length > 0)
+    steps.addFor(unread, { action: 'fix_errors', obstacles: obstaclesTo(unread) });
+  addResumeSteps(steps, copiesWith(having('interrupted'), rejoin), inputs);
+}
+
+/**
+ * A copy stays on its volume, so the move is atomic. `mv` never replaces a directory that has files, so
+ * neither a repeated move nor its reverse can overwrite a copy.
+ */
+function addSetAsideSteps(steps: StepList, rejoin: Rejoin, inputs: StepInputs): void {
+  for (const [node, obstacles] of groupBy(obstaclesWith('set_aside', rejoin), (one) => one.node)) {
+    const copies = copiesWith(obstacles, rejoin);
+    const host = inputs.isRemote ? node : null;
+    const location = { ...backupLocationOn(node, inputs), run: join(SET_ASIDE, inputs.run) };
+    const origins = copies.flatMap(({ segment, copy: { directory } }) =>
+      directory === null ? [] : { segment, parent: dirname(directory) },
+    );
+    const reverse = [...groupBy(origins, ({ parent }) => parent)].map(([parent, group]) => ({
+      sources: group.map(({ segment }) => join(backupDirectoryOf(node, location), segment)),
+      destination: `${parent}/`,
+    }));
+    const lostRecords = obstacles
+      .flatMap(({ records }) => records ?? [])
+      .reduce((a, b) => a + b, 0n);
+    steps.addFor(copies, {
+      action: 'set_aside',
+      host,
+      commands: copyAsideCommands(copies, location, 'move'),
+      choices: [{ when: `To undo the move, before ${node} starts`, host, commands: reverse }],
+      ...(lostRecords > 0n && { removesData: true, lostRecords }),
+    });
+  }
+}
+
+/** Names each segment, because `settle` refuses the overruns of running nodes. It needs every node for a Raft majority. */
+function addSettleStep(steps: StepList, rejoin: Rejoin, inputs: StepInputs): void {
+  const copies = copiesWith(obstaclesWith('settle', rejoin), rejoin);
+  const commands = settleCommands(null, copies, true, { ...inputs, nonReplicaNodes: [] });
+  steps.addFor(copies, { action: 'settle', commands });
+}
+
+function startingSteps({ running, stopped, segments }: Rejoin, inputs: StepInputs): Step[] {
+  const steps = new StepList();
+  const bare = inputs.bareNodes.map(({ node }) => node).filter((node) => stopped.includes(node));
+  const emptyNodes = inputs.emptyNodes.filter((node) => bare.includes(node));
+  addMountCheck(steps, { emptyNodes, mostlyDamagedNodes: [] });
+  addStartSteps(
+    steps,
+    { ...inputs, start: onlyNodes(inputs.start, stopped) },
+    { loses: [], unseen: [] },
+  );
+  addReplaySteps(steps, inputs);
+  addRewindStep(steps, inputs);
+  const hasFindings = segments.length + inputs.otherFindings.length > 0;
+  if (!hasFindings && isRaftHealthy(inputs.start) && steps.all.every(does('start'))) return [];
+  steps.add({ action: 'check', ...diagnoseStep(steps, ['--running'], inputs) });
+  return steps.all.map((step) =>
+    does('start', 'rejoin', 'check')(step) ? { ...step, keepRunning: running } : step,
+  );
+}
+
+/** Leaves out the Raft directories of the running nodes, which must be neither copied nor moved. */
+function onlyNodes(start: StartDecision, stopped: readonly string[]): StartDecision {
+  const isStopped = ({ node }: { readonly node: string }): boolean => stopped.includes(node);
+  const { order } = start;
+  const later = order.kind === 'staged' ? order.later.filter((node) => isStopped({ node })) : [];
+  return {
+    ...start,
+    order: order.kind === 'staged' && later.length > 0 ? { ...order, later } : { kind: 'together' },
+    nodes: start.nodes.filter(isStopped),
+    leftovers: start.leftovers.filter(isStopped),
+  };
+}
