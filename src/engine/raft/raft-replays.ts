@@ -8,6 +8,7 @@ import { readNode } from './node-directory.js';
 import { reportRaftNode, type NodeRaft } from './node-report.js';
 import { raftNodeDirectories, readRaft, realPathOf, type RaftState } from './read-raft.js';
 import { siblingsOf } from './sibling-directories.js';
+import type { RaftFault } from '../../control-plane/raft/node-state.js';
 
 type Stamped<T> = Map<string, { readonly stamp: string; readonly value: T }>;
 
@@ -22,15 +23,23 @@ export class RaftReplays {
       (path) => orNull(() => raftNodeDirectories(disk, path), isStorageError) ?? [path],
     );
     const realPaths = [...new Set(directories.map((path) => realPathOf(disk, path)))].sort();
-    return readIfChanged(disk, realPaths, this.#states, () => readRaft(disk, paths));
+    const hasFault = (state: RaftState) =>
+      [state, ...state.nodes].some(({ faults }) => faults.length > 0);
+    return readIfChanged(disk, realPaths, this.#states, () => readRaft(disk, paths), hasFault);
   }
 
-  /** Replays the directory of one stopped node, for a controller that combines the nodes. */
+  /** Replays the directory of one node, for a controller that combines the nodes. */
   report(disk: Disk, directory: string): NodeRaft {
     const read = (): NodeRaft => reportRaftNode(disk, readNode(disk, directory));
-    const report = readIfChanged(disk, [directory], this.#reports, read);
+    const report = readIfChanged(
+      disk,
+      [directory],
+      this.#reports,
+      read,
+      (one) => faultsOf(one).length > 0,
+    );
     // An I/O error or a missing permission can end without a change of the stamp.
-    if (hasStorageFault(report)) {
+    if (faultsOf(report).some(isStorageFault)) {
       this.#reports.delete(keyOf([directory]));
       return report;
     }
@@ -41,27 +50,33 @@ export class RaftReplays {
 
 const keyOf = (directories: readonly string[]): string => JSON.stringify(directories);
 
-function hasStorageFault(report: NodeRaft): boolean {
-  return [report, report.state, ...report.members].some(({ faults }) =>
-    faults.some(isStorageFault),
-  );
+function faultsOf(report: NodeRaft): RaftFault[] {
+  return [report, report.state, ...report.members].flatMap(({ faults }) => faults);
 }
 
-/** The stamp is taken first, so a change during `read` invalidates its result. */
+const MAX_READINGS = 3;
+
+/**
+ * The stamp is taken first, so a change during `read` invalidates its result. Such a change can also look
+ * like a fault: a running node moves entries from its WAL to other files, and replaces its snapshot.
+ */
 function readIfChanged<T>(
   disk: Disk,
   directories: readonly string[],
   cache: Stamped<T>,
   read: () => T,
+  hasFault: (value: T) => boolean,
 ): T {
   const key = keyOf(directories);
-  const stamp = raftStamp(disk, directories);
-  const latest = cache.get(key);
-  if (latest?.stamp === stamp) return latest.value;
-  cache.delete(key);
-  const value = read();
-  cache.set(key, { stamp, value });
-  return value;
+  for (let readings = 1; ; readings++) {
+    const stamp = raftStamp(disk, directories);
+    const latest = cache.get(key);
+    if (latest?.stamp === stamp) return latest.value;
+    cache.delete(key);
+    const value = read();
+    cache.set(key, { stamp, value });
+    if (!hasFault(value) || readings === MAX_READINGS) return value;
+  }
 }
 
 /** A digest of the names, inodes, sizes and times of the files below some directories. Opens no file. */

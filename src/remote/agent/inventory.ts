@@ -4,8 +4,7 @@ import { pathExists } from '../../disk/durable.js';
 import { currentProcess } from '../../disk/process-identity.js';
 import { compareClusters } from '../../engine/cluster/one-cluster.js';
 import { takeRecords } from '../../engine/inventory/take-records.js';
-import { readRunningNode } from '../../engine/raft/node-directory.js';
-import { reportRaftNode, type NodeRaft } from '../../engine/raft/node-report.js';
+import type { NodeRaft } from '../../engine/raft/node-report.js';
 import { ownRaftDirectories } from '../../engine/raft/raft-sources.js';
 import { raftNodeDirectories } from '../../engine/raft/read-raft.js';
 import { InvalidInputError } from '../../errors.js';
@@ -60,7 +59,7 @@ async function describe(
     activity,
     volume,
     hostname: hostname(),
-    raft: readsRaft ? readOwnRaft(agent, activity === 'running') : [],
+    raft: readsRaft ? readOwnRaft(agent) : [],
   };
   if (records) await sendInventory(agent, root, request);
   return response;
@@ -80,13 +79,11 @@ export function raftDirectoriesOf({ disk, target }: Agent): string[] {
 }
 
 /** Replays the groups that store topics. Entries of other groups never leave the host. */
-export function readOwnRaft(agent: Agent, isRunning = false): NodeRaft[] {
+export function readOwnRaft(agent: Agent): NodeRaft[] {
   const { disk, replays } = agent;
   const own = raftDirectoriesOf(agent);
   const directories = own.length > 0 ? own : (agent.target.raftDirectories ?? []);
-  return directories.map((path) =>
-    isRunning ? reportRaftNode(disk, readRunningNode(disk, path)) : replays.report(disk, path),
-  );
+  return directories.map((path) => replays.report(disk, path));
 }
 
 async function sendInventory(
