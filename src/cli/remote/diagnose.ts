@@ -29,6 +29,7 @@ import type { RunnerOptions } from '../options/common.js';
 import type { HostOptions } from '../options/hosts.js';
 import { controllerOf, hasExplicitMetadata } from './controller.js';
 import { keepsServing } from '../../operations/plan/advise.js';
+import { does } from '../../policy/runbook/step.js';
 
 interface ClusterOptions extends Omit<ClusterRequest, 'hosts'>, HostOptions, RunnerOptions {
   readonly cluster: Cluster;
@@ -136,7 +137,9 @@ function renderPlan(
     return paragraphs(['No plan was written: the running nodes would outdate it.'], style);
   if (!plan) {
     const reason =
-      diagnosis.running.length > 0 && diagnosis.start?.order.kind !== 'forbidden'
+      diagnosis.running.length > 0 &&
+      diagnosis.start?.order.kind !== 'forbidden' &&
+      !diagnosis.steps.some(does('reach_hosts', 'add_nodes', 'first_inventory'))
         ? 'stop all nodes first'
         : 'the findings below must be resolved first';
     return paragraphs([`No plan was written: ${reason}.`], style);

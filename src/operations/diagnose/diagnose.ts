@@ -201,6 +201,7 @@ export function conclude(
       rejoin ? undefined : staleness.get(one.segment),
     ),
   );
+  const reportedNames = new Set(segments.map(({ segment }) => segment));
   return unlessLocked({
     nodes: [...cluster.nodes.keys()],
     directory: disk.realPath('.'),
@@ -210,7 +211,7 @@ export function conclude(
     ...(assumedRunning.length > 0 && { assumedRunning }),
     ...(!errors.some(isHeldLock) && verdictFields(rejoin, examination)),
     without,
-    lagging,
+    lagging: lagging.filter((name) => !reportedNames.has(name)),
     ...(failingOver.length > 0 && { failingOver }),
     ...(newerThanMetadata.length > 0 && { newerThanMetadata }),
     ...(notKnown.length > 0 && { notKnown }),

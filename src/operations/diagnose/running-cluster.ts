@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { hasLogFile, type ComparedFacts } from '../../policy/assess/copy-state.js';
-import { hasGrownOn } from '../../policy/assess/running-copies.js';
+import { hasGrownOn, hasLag } from '../../policy/assess/running-copies.js';
 import type { SegmentNotKnown } from '../../policy/findings/segment-facts.js';
 import { SuspectRules, type SuspectVerdict } from '../../policy/metadata/suspects.js';
 import { reread, type RereadContext } from './reread.js';
@@ -74,11 +74,9 @@ export async function confirmFindings(
   return {
     cluster,
     assumedRunning: survey.running.filter((node) => !seenRunning.has(node)),
-    lagging: explained.flatMap(({ segment, control, copies }) => {
-      const ends = new Set([...copies.values()].map(({ nextOffset }) => nextOffset));
-      const lags = control?.state === 'active' && ends.size > 1 && changeOf(segment) === null;
-      return lags ? segment : [];
-    }),
+    lagging: explained.flatMap((facts) =>
+      hasLag(facts) && changeOf(facts.segment) === null ? facts.segment : [],
+    ),
     catchingUp: new Set(catchingUpIn(context, cluster, latest)),
     failingOver: [...verdicts].flatMap(([name, verdict]) =>
       verdict.kind === 'explained' && verdict.isFailingOver ? name : [],
@@ -97,8 +95,7 @@ function catchingUpIn(
   cluster: Survey,
   latest: ReadonlyMap<string, ComparedFacts>,
 ): string[] {
-  if (!snapshot || request.running !== true || (request.inventories?.length && !request.hosts))
-    return [];
+  if (!snapshot || request.running !== true) return [];
   return readingsOf(cluster).flatMap((reading) => {
     const { segment, primary, notSupplied } = reading.facts;
     const live = notSupplied.length === 0 && liveSegmentOf(reading, snapshot, cluster.running);

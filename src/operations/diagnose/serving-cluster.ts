@@ -8,7 +8,7 @@ import { jsonLine } from '../../basics/json-output.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { readClusterState, type ClusterState } from '../../engine/cluster/cluster-state.js';
 import { observeNodes, serviceIn } from '../../engine/cluster/running-nodes.js';
-import type { SegmentReading } from '../../policy/assess/running-copies.js';
+import { hasLag, type SegmentReading } from '../../policy/assess/running-copies.js';
 import type { SegmentOffsetRange } from '../../policy/common/offset-ranges.js';
 import type { LiveFindings } from '../../policy/rejoin/decide-rejoin.js';
 import {
@@ -165,7 +165,7 @@ function withoutNormalWork(
   return {
     cluster: withoutProblemsOf(cluster, changing),
     assumedRunning: [],
-    lagging: [],
+    lagging: cluster.unhealthy.filter(hasLag).map(({ segment }) => segment),
     catchingUp: new Set(),
     failingOver: readingsOf(cluster).flatMap(({ facts, preview }) =>
       preview.fencedFollowers ? facts.segment : [],

@@ -36,16 +36,20 @@ export function withLaterSurvey(
   names: ReadonlySet<string>,
 ): Survey {
   const { comparison, problems } = withoutProblemsOf(earlier, [...names]);
-  const merged = <T>(old: ReadonlyMap<string, T>, current: ReadonlyMap<string, T>) =>
-    new Map([...[...old].filter(([segment]) => !names.has(segment)), ...current]);
+  const current = new Set(later.unhealthy);
+  // A segment keeps its position.
+  const bySegment = new Map(
+    [...earlier.unhealthy, ...current].map((facts) => [facts.segment, facts]),
+  );
+  const merged = <T>(old: ReadonlyMap<string, T>, newer: ReadonlyMap<string, T>) =>
+    new Map([...[...old].filter(([segment]) => !names.has(segment)), ...newer]);
   return {
     ...earlier,
     comparison: { ...comparison, errors: [...comparison.errors, ...later.comparison.errors] },
     problems: [...problems, ...later.problems],
-    unhealthy: [
-      ...earlier.unhealthy.filter(({ segment }) => !names.has(segment)),
-      ...later.unhealthy,
-    ],
+    unhealthy: [...bySegment.values()].filter(
+      (facts) => !names.has(facts.segment) || current.has(facts),
+    ),
     repairPreviews: merged(earlier.repairPreviews, later.repairPreviews),
     problemsBySegment: merged(earlier.problemsBySegment, later.problemsBySegment),
   };

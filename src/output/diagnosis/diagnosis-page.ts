@@ -17,7 +17,7 @@ import { renderNext } from './next-text.js';
 import { remarksOf, ageSentence, lossSentences } from './remarks.js';
 import { healthyStartSentences, startBan } from './start-text.js';
 import { stepDocument } from './step-document.js';
-import { shownStep, stepsTitle, withPrerequisites } from './step-text.js';
+import { shownStep, stepText, stepsTitle, withPrerequisites } from './step-text.js';
 import { nextWithTemplates, stepsWithTemplates } from './template-text.js';
 import { renderCommand } from '../../policy/common/command-call.js';
 import type { Rejoin } from '../../policy/rejoin/decide-rejoin.js';
@@ -105,7 +105,10 @@ function renderRejoinSteps(
   const undos = operatorSteps
     .flatMap((step) => shownStep(step).choices)
     .map(({ text, commands }) => paragraphs([text], style) + indented(commands));
-  return renderNext(next, style) + undos.join('');
+  const corrections = operatorSteps.filter(
+    (step) => !does('set_aside', 'settle', 'diagnose')(step),
+  );
+  return paragraphs(corrections.map(stepText), style) + renderNext(next, style) + undos.join('');
 }
 
 function renderFindings(diagnosis: Diagnosis, style: Style, plan?: PlanText): string {

@@ -17,11 +17,10 @@ export const CHECK_AFTER_START = 'Once the copies have caught up, verify the clu
 export const REJOIN_TEXT = {
   await_seal: (_, { segments }) =>
     `Wait until the running nodes have sealed ${segments}, which normally takes seconds. If nothing changes for several minutes, ${FULL_STOP}.`,
-  set_aside: ({ lostRecords }, { segments, nodes }) =>
+  set_aside: ({ lostRecords }, { segments, at }) =>
     (lostRecords
-      ? `${DATA_LOSS}set aside ${segments} on ${nodes}, with up to ${count(lostRecords, 'record')} that the running nodes lack. `
-      : `Set aside ${segments} on ${nodes}. `) +
-    'The node fetches the live records after its start.',
+      ? `${DATA_LOSS}set aside ${segments}${at}, with up to ${count(lostRecords, 'record')} that the running nodes lack. `
+      : `Set aside ${segments}${at}. `) + 'The node fetches the live records after its start.',
 } satisfies Partial<StepTexts>;
 
 const ACTIONS: Readonly<Partial<Record<Verdict, string>>> = {
@@ -47,7 +46,7 @@ export function rejoinVerdict({ verdict, stopped, running }: Rejoin, { steps }: 
       : isReady
         ? 'can start'
         : 'can start only as described below';
-  return `${nodes} ${answer}. Keep ${shortList(running, SHOWN)} running`;
+  return `${nodes} ${answer}. Keep ${running.length > 2 ? `the other ${running.length} nodes` : sentenceList(running)} running`;
 }
 
 /** The reasons for the verdict, or for its absence, and the work that the running nodes have left. */
@@ -57,13 +56,13 @@ export function rejoinRemarks(diagnosis: Diagnosis): string[] {
     return [
       `It was not checked whether a node can start while the others keep running: ${causeOf(noVerdict)}.`,
     ];
-  const lagging = copiesThatNeed(segments, 'backfill');
-  const nodes = shortList([...new Set(lagging.map(({ copy }) => copy.node))], SHOWN);
-  const records = `the records that ${count(lagging.length, 'copy lacks', 'copies lack')}`;
+  const lagging = copiesThatNeed(segments, 'backfill').map(({ copy }) => copy.node);
+  const onRunning = lagging.filter((node) => running.includes(node));
+  const onStopped = lagging.filter((node) => !running.includes(node));
   if (!rejoin)
-    return lagging.some(({ copy }) => running.includes(copy.node))
+    return onRunning.length > 0
       ? [
-          `The cluster has yet to send ${nodes} ${records}. This is normal after a start, and an active segment catches up only with the next write. If a copy stays behind despite new writes, ${FULL_STOP}.`,
+          `${catchUpText(onRunning)}. This is normal after a start, and an active segment catches up only with the next write. If a copy stays behind despite new writes, ${FULL_STOP}.`,
         ]
       : [];
   const { verdict } = rejoin;
@@ -71,20 +70,26 @@ export function rejoinRemarks(diagnosis: Diagnosis): string[] {
   if (verdict === 'stop_cluster') return [];
   const faults = copiesWhere(
     segments,
-    ({ node, need }) => need !== 'nothing' && running.includes(node),
+    ({ node, need }) => need !== 'nothing' && need !== 'backfill' && running.includes(node),
   );
   return [
     ...reasonsFor(obstaclesWith(verdict, rejoin)).map((reason) => `${reason}.`),
     ...(verdict === 'unknown' && diagnosis.steps.length === 1
       ? [`If the next diagnoses give the same result, ${FULL_STOP}.`]
       : []),
-    ...(lagging.length > 0 ? [`Once started, ${nodes} will fetch ${records}.`] : []),
+    ...(onStopped.length > 0 ? [`Once started, ${catchUpText(onStopped)}.`] : []),
+    ...(onRunning.length > 0 ? [`${catchUpText(onRunning)}.`] : []),
     ...(faults.length > 0
       ? [
           `${count(faults.length, 'copy on a running node needs', 'copies on running nodes need')} attention too. Bring back ${shortList(rejoin.stopped, SHOWN)} first.`,
         ]
       : []),
   ];
+}
+
+/** @param nodes one entry for each lagging copy. */
+function catchUpText(nodes: readonly string[]): string {
+  return `${shortList([...new Set(nodes)], SHOWN)} will fetch the records that ${count(nodes.length, 'copy lacks', 'copies lack')}`;
 }
 
 function causeOf(service: NoVerdict): string {

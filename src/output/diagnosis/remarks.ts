@@ -132,11 +132,11 @@ export function nodeRemarks(diagnosis: Diagnosis): string[] {
   ];
   // The headline of a verdict names the running nodes.
   remarks.push(...(rejoin ? [] : runningRemarks(diagnosis)), ...rejoinRemarks(diagnosis));
-  if (lagging.length > 0)
+  if (lagging.length > 0 && !rejoin)
     remarks.push(
       `The copies of ${count(lagging.length, 'active segment')} end at different offsets, which is normal while nodes are writing.`,
     );
-  if (failingOver && rejoin?.verdict !== 'wait')
+  if (failingOver && rejoin?.verdict !== 'wait' && rejoin?.verdict !== 'unknown')
     remarks.push(
       `The followers of ${shortList(failingOver, SHOWN_NAMES)} are fenced, which is normal during a failover. If they stay fenced, writes fail: stop the nodes and diagnose again.`,
     );

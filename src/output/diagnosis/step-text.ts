@@ -43,8 +43,10 @@ const TEXT_OF: StepTexts = {
   ...PLAN_STEP_TEXT,
   ...START_TEXT,
   ...REJOIN_TEXT,
-  stop: ({ obstacles = ['A copy cannot be changed while its node is running'] }, { nodes }) =>
-    `Stop ${nodes} and all other running nodes. ${obstacles.join('. ')}.`,
+  stop: ({ obstacles }, { nodes }) =>
+    obstacles
+      ? `Stop all nodes. ${obstacles.join('. ')}.`
+      : `Stop ${nodes} and all other running nodes. A copy cannot be changed while its node is running.`,
   first_inventory: (step) =>
     `Take an inventory (adjust the log directory if necessary)${fetchText(step)}. ` +
     'This node may have the only copy of some records, which starting the nodes could discard.',
@@ -127,7 +129,7 @@ const TEXT_OF: StepTexts = {
       ? `Diagnose again before you start ${sentenceList(keepStopped)}.`
       : keepStopped && !choices
         ? 'Diagnose again if you supply or change a Raft directory. Start no node until a diagnosis allows it.'
-        : 'Diagnose again before starting any node. It is not yet known whether starting a node would lose data.',
+        : 'Diagnose again before you start a stopped node. It is not yet known whether starting a node would lose data.',
   seal: (step, { segments, nodes }) =>
     `Let the control plane seal ${segments}: ` +
     (step.segments.length === 1

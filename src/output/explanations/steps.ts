@@ -21,7 +21,8 @@ export const steps: ExplanationGroup = {
       summary: 'stop the nodes whose copies must be changed',
       what:
         'A copy cannot be changed while its node is running. Resyncing an active segment ' +
-        'requires stopping all its replicas.',
+        'requires stopping all its replicas. If only a minority of the nodes is down, diagnose ' +
+        'asks for a stop only if they cannot return otherwise, and gives the reason.',
       next:
         'If you use a metadata file, refresh it while a node is still running. Then stop the ' +
         'nodes and diagnose again.',
@@ -110,7 +111,7 @@ export const steps: ExplanationGroup = {
     },
     {
       term: 'diagnose',
-      summary: 'diagnose again before starting any node',
+      summary: 'diagnose again before you start a stopped node',
       what: 'An input was unavailable, or the result of earlier steps must be verified.',
       next: 'Follow any new steps. Start the nodes only when and as the diagnosis says.',
     },

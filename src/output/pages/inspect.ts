@@ -147,7 +147,7 @@ export class InspectionPage {
     if (!hasVolumes)
       return (
         paragraph(
-          `To repair ${segments} from intact records on other replicas, stop the nodes and inspect all their volumes.`,
+          `To repair ${segments} from intact records on other replicas, inspect the volumes of all nodes.`,
           style,
         ) +
         suggestCommands(
@@ -163,7 +163,7 @@ export class InspectionPage {
     const request = lacksMetadata
       ? 'Replace FILE with a snapshot, and add the volumes of any other nodes'
       : 'Add the volumes of any other nodes';
-    return suggestCommands(`${purpose}, stop the nodes. ${request}`, [line], style);
+    return suggestCommands(`${purpose}, diagnose the cluster. ${request}`, [line], style);
   }
 }
 

@@ -119,3 +119,9 @@ export function hasGrownOn(node: string, first: ComparedFacts, later: ComparedFa
   if (!before || before.status === 'unreadable' || !after || after.records === null) return false;
   return before.records === null ? after.records > 0 : after.records > before.records;
 }
+
+/** Whether the copies of an active segment end at different offsets. */
+export function hasLag({ control, copies }: ComparedFacts): boolean {
+  const ends = new Set([...copies.values()].map(({ nextOffset }) => nextOffset));
+  return control?.state === 'active' && ends.size > 1;
+}

@@ -122,7 +122,7 @@ export const rot: FileFinding = {
   what: 'Bytes changed after they were written: a checksum or a frame header is invalid. Earlier records are intact, and later records often are.',
   node: 'On restart, the node preserves the file, serves only the records before the corruption, and refuses appends (damaged_tail).',
   next:
-    'Stop the nodes, run "malachi diagnose TARGETS --plan-out plan.json" with all their volumes, and apply the plan. This works even if every replica ' +
+    'Run "malachi diagnose TARGETS --plan-out plan.json" with the volumes of all nodes, and follow its advice. A plan works even if every replica ' +
     'is corrupt at a different position. If there is no other copy, export the intact records with "malachi salvage" (see salvage).',
   holds: ({ classification }) => classification === 'rot',
   describe: (file) => [...describeCorruption(file), describePreservedTail(file)],

@@ -61,9 +61,12 @@ export function preventsPlanning(step: Step): boolean {
   return does('wait', 'reach_hosts', 'stop', 'resume')(step) || correctsLayout(step);
 }
 
-/** A plan requires every node to be stopped, even one whose copies need no change. */
+/**
+ * A plan requires every node to be stopped, even one whose copies need no change. While a host does not answer,
+ * it is unknown whether a plan is needed at all.
+ */
 export function withStop(steps: readonly Step[], running: readonly string[]): readonly Step[] {
-  const isDecided = steps.some(does('stop', 'keep_stopped'));
+  const isDecided = steps.some(does('stop', 'keep_stopped', 'reach_hosts'));
   if (running.length === 0 || steps.length === 0 || isDecided) return steps;
   const list = new StepList();
   list.add({ action: 'stop', nodes: running });

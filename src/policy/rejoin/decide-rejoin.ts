@@ -7,7 +7,6 @@ import type { Unlisted } from '../metadata/unlisted.js';
 import {
   judgeAllAs,
   judgeSegment,
-  stoppedHolders,
   type LiveContext,
   type SegmentJudgement,
 } from './judge-segment.js';
@@ -49,7 +48,7 @@ export interface Rejoin extends Pick<ServingPeers, 'running' | 'stopped'> {
   readonly obstacles: readonly Obstacle[];
   /** The segments that need attention. */
   readonly segments: readonly SegmentDiagnosis[];
-  /** The unlisted segments that the stopped nodes delete after their start. */
+  /** The unlisted segments that the nodes delete by themselves. */
   readonly leftovers: readonly string[];
 }
 
@@ -66,16 +65,14 @@ export function decideRejoin(facts: RejoinFacts): Rejoin {
   const leftovers: string[] = [];
   for (const reading of facts.readings) {
     const { segment } = reading.facts;
-    const listed = judgeListed(reading, facts);
-    const kind = facts.unlisted.get(segment) ?? 'leftover';
-    const cause = judgeUnlistedCopy({ kind, mayBeListedAgain: isFuture(segment) });
-    if (!listed && !cause) {
-      if (stoppedHolders(reading.facts, running).length > 0) leftovers.push(segment);
+    const judgement =
+      judgeListed(reading, facts) ?? judgeUnlisted(reading, facts, isFuture(segment));
+    if (!judgement) {
+      if (!snapshot.byName.has(segment)) leftovers.push(segment);
       continue;
     }
-    const judgement = listed ?? judgeAllAs(cause, reading.facts, running);
     obstacles.push(...judgement.obstacles);
-    const diagnosis = diagnoseLiveSegment(reading, judgement, listed ? stopped : []);
+    const diagnosis = diagnoseLiveSegment(reading, judgement, stopped);
     if (diagnosis) segments.push(diagnosis);
   }
   return { running, stopped, verdict: verdictOf(obstacles), obstacles, segments, leftovers };
@@ -95,6 +92,18 @@ function judgeListed(reading: SegmentReading, facts: RejoinFacts): SegmentJudgem
     isRefused(one) ? { ...one, cause: 'doubted_seal' } : one,
   );
   return { ...judgement, obstacles };
+}
+
+/** Returns `null` if the nodes delete their copies by themselves, or have only just opened the segment. */
+function judgeUnlisted(
+  { facts }: SegmentReading,
+  { unlisted, running }: RejoinFacts,
+  mayBeListedAgain: boolean,
+): SegmentJudgement | null {
+  const kind = unlisted.get(facts.segment) ?? 'leftover';
+  const judgement = judgeAllAs(judgeUnlistedCopy({ kind, mayBeListedAgain }), facts, running);
+  if (kind === 'newer' && facts.unlisted) return { ...judgement, faulty: running };
+  return judgement.obstacles.length > 0 ? judgement : null;
 }
 
 export interface StoppedNode {

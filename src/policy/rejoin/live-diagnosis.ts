@@ -6,7 +6,7 @@ import {
   type CopyDiagnosis,
   type SegmentDiagnosis,
 } from '../assess/diagnose-segment.js';
-import type { RepairPreview } from '../assess/repair-preview.js';
+import { EMPTY_REPAIR_PREVIEW, type RepairPreview } from '../assess/repair-preview.js';
 import type { SegmentReading } from '../assess/running-copies.js';
 import type { Need } from '../model/need.js';
 import type { SegmentJudgement } from './judge-segment.js';
@@ -29,7 +29,7 @@ const NEED_OF: Readonly<Partial<Record<Cause, Need>>> = {
 /**
  * Returns `null` if no copy needs attention.
  *
- * @param returning the nodes whose lag is reported.
+ * @param returning the nodes whose lag is reported. The others may lag in an active segment.
  */
 export function diagnoseLiveSegment(
   { facts, preview }: SegmentReading,
@@ -38,12 +38,14 @@ export function diagnoseLiveSegment(
 ): SegmentDiagnosis | null {
   const { obstacles, faulty } = judgement;
   const isSerious = faulty.length > 0 || verdictOf(obstacles) === 'stop_cluster';
-  const diagnosis = diagnoseSegment(facts, relevantPart(preview, judgement, isSerious));
+  const relevant = withOwnDivergence(isSerious ? preview : withoutLosses(preview), judgement);
+  const diagnosis = diagnoseSegment(facts, relevant);
   const needOf = ({ node, need, state }: CopyDiagnosis): Need => {
     const obstacle = obstacles.find((one) => one.node === node);
     if (obstacle) return NEED_OF[obstacle.cause] ?? (need === 'nothing' ? 'keep' : need);
     if (faulty.includes(node) || state === 'bad_index') return need;
-    if (!returning.includes(node) || need === 'nothing' || facts.unlisted) return 'nothing';
+    const mayLag = facts.control?.state === 'active' && !returning.includes(node);
+    if (mayLag || need === 'nothing' || facts.unlisted) return 'nothing';
     return LAGGING.includes(state) ? 'backfill' : need === 'seal' ? need : 'nothing';
   };
   const copies = diagnosis.copies.map((copy) => ({ ...copy, need: needOf(copy) }));
@@ -55,18 +57,32 @@ export function diagnoseLiveSegment(
   };
 }
 
-/** A peer has not diverged just because a stopped node differs from it, and no repair will truncate anything. */
-function relevantPart(
+/** A peer has not diverged just because a stopped node differs from it. */
+function withOwnDivergence(
   preview: RepairPreview,
   { obstacles, diverged }: SegmentJudgement,
-  isSerious: boolean,
 ): RepairPreview {
   const suspects = [...diverged, ...obstacles.map(({ node }) => node)];
-  const copies = [...preview.copies].map(([node, { reasonCode, ...copy }]) => {
-    const isDiverged = copy.isDiverged && suspects.includes(node);
-    const reason = isSerious ? reasonCode && { reasonCode } : reasonCode && { reason: null };
-    return [node, { ...copy, isDiverged, ...reason }] as const;
-  });
-  const noLosses = { lost: [], truncated: [], unsure: [], unproven: [], hasUncountedLoss: false };
-  return { ...preview, copies: new Map(copies), notKnown: [], ...(!isSerious && noLosses) };
+  const copies = [...preview.copies].map(
+    ([node, copy]) =>
+      [node, { ...copy, isDiverged: copy.isDiverged && suspects.includes(node) }] as const,
+  );
+  return { ...preview, copies: new Map(copies), notKnown: [] };
+}
+
+/** Keeps the comparison of the copies, and drops what an offline repair would truncate, fence or give up. */
+function withoutLosses(preview: RepairPreview): RepairPreview {
+  const { conflictRecords, differing, leftovers, foreignCopies } = preview;
+  const copies = [...preview.copies].map(
+    ([node, { reasonCode, ...copy }]) =>
+      [node, reasonCode ? { ...copy, reason: null } : copy] as const,
+  );
+  return {
+    ...EMPTY_REPAIR_PREVIEW,
+    conflictRecords,
+    differing,
+    leftovers,
+    foreignCopies,
+    copies: new Map(copies),
+  };
 }

@@ -61,10 +61,11 @@ export function pendingFailovers(
         stopped.includes(primary) && canSeal(replicaSet.length - stopped.length, replicaSet.length);
       return isPending ? [{ node: primary, cause: 'failover', segment: name }] : [];
     }
-    // An uncommitted seal may be that of a failover, unless the segment is known to have had a running primary.
+    // A start can still cancel a failover whose seal is not committed.
     const earlier = first.byName.get(name);
-    const isRoll = !earlier || (earlier.state === 'active' && running.includes(earlier.primary));
-    return uncertain && !isRoll
+    const mayBeFailover =
+      earlier?.state === 'active' ? !running.includes(earlier.primary) : earlier?.uncertain;
+    return uncertain && mayBeFailover
       ? stopped.map((node) => ({ node, cause: 'changing', segment: name }))
       : [];
   });

@@ -287,7 +287,11 @@ export function diagnoseStep(
     commands: commandsWithout([node]),
   }));
   // A running local node does not imply that the other nodes are running.
-  if (absentNodes.length > 0 && inputs.running.length > 0 && !steps.has('stop')) {
+  if (
+    absentNodes.length > 0 &&
+    inputs.running.length > 0 &&
+    !steps.all.some(does('stop', 'reach_hosts'))
+  ) {
     const commands = commandsWithout([]).map((call) => withOptions(call, [{ flag: '--running' }]));
     choices.unshift({ when: 'Instead, if all nodes are running', host: null, commands });
   }
