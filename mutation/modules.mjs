@@ -10,6 +10,10 @@ export const MODULES = {
     source: 'src/policy/metadata/{batch-findings,blocking-followers}.ts',
     tests: 'test/policy/metadata/batch-findings.test.ts',
   },
+  rejoin: {
+    source: 'src/policy/rejoin/{verdicts,peer-faults,serving-peers,metadata-changes}.ts',
+    tests: 'test/policy/rejoin/',
+  },
   facts: {
     source: 'src/**/{probe-copy,examine-file,plan-copy,settle-work,metadata-review}.ts',
     tests: 'test/facts/',

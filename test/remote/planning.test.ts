@@ -276,9 +276,9 @@ test('counts as discarded only the records that the chosen history does not shar
 test('writes no plan while any node is running, and says to stop it', async () => {
   const hosts = hostsOf(outage());
   hosts.fromHost = (chunk, { node }) =>
-    node === N3 && chunk.includes('"running":false')
+    node === N3 && chunk.includes('"activity":"stopped"')
       ? Buffer.from(
-          chunk.toString('latin1').replace('"running":false', '"running": true'),
+          chunk.toString('latin1').replace('"activity":"stopped"', '"activity":"running"'),
           'latin1',
         )
       : chunk;

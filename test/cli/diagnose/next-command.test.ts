@@ -48,7 +48,7 @@ test('truncates records that belong to no segment only on request, with a warnin
     'no segment in the metadata covers offsets 8 to 9, after t-r0-s0',
   );
   expect(cluster.text('settle', [...trusting, '--apply'])).toMatch(
-    /DATA LOSS: no segment.* Before starting any node.* malachi diagnose /,
+    /DATA LOSS: no segment.* Before you start a stopped node.* malachi diagnose /,
   );
 });
 

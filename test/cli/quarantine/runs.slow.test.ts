@@ -168,7 +168,7 @@ test("a plan's entries record the controller's run, and its undo leaves only a r
   const applied = run(apply);
   const { runs } = JSON.parse(run('quarantine list --json')) as { runs: { id: string }[] };
   expect(runs).toMatchObject([{ command: `malachi ${apply}`, plan: readdirSync(quarantine)[0] }]);
-  expect(applied).toContain(`To undo, before any node starts:\n  malachi ${restore}\n`);
+  expect(applied).toContain(`To undo, before you start a stopped node:\n  malachi ${restore}\n`);
   run(restore);
   const history = run('quarantine list --json');
   expect(schemaViolations(history)).toEqual([]);

@@ -108,7 +108,7 @@ describe('malachi repair', () => {
     expect([again.status, again.result.summary['whole']]).toEqual([0, 3]);
     // Whether a node can start safely also depends on the other segments.
     const { stdout } = malachi(['repair', ...args]);
-    expect(stdout).toMatch(/Before starting any node.*\n {2}malachi diagnose --node /);
+    expect(stdout).toMatch(/Before you start a stopped node.*\n {2}malachi diagnose --node /);
     expect(stdout).not.toMatch(/start (the|all) node/i);
   });
 

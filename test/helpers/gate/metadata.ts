@@ -9,6 +9,7 @@ import {
   sharedWalFile,
   TIME,
   tuple,
+  type Entry,
 } from '../raft/encoder.js';
 import { CREATE, HOLD, range, segment as segmentId } from '../raft/volumes.js';
 
@@ -90,6 +91,15 @@ export function raftFiles(
       : [command('seal_segment', segmentId(seq), length, length * FRAME_BYTES, sealedAt)]),
   ]);
   const log = numbered([noop(12), CREATE, ...(isHeld ? [HOLD] : []), ...commands]);
+  return raftFilesOf(host, hosts, log);
+}
+
+/** Like `raftFiles`, for any log of the metadata group. */
+export function raftFilesOf(
+  host: string,
+  hosts: readonly string[],
+  log: readonly Entry[],
+): [name: string, contents: string | Buffer][] {
   // A node whose log directory names its cluster does not start without the ring group.
   const members = [
     { uid: 'TOPICS', group: GROUP, machine: 'MetadataMachine', log },

@@ -54,7 +54,7 @@ test('fits the golden cluster in 80 columns', () => {
     /^Z-r1-s6\/n1\n +orphaned fence\nFull node names: malachi@NAME$/m,
   );
   expect(lines.join(' ')).toMatch(
-    /Before starting any node, run malachi diagnose on all volumes with --plan-out/,
+    /Before you start a stopped node, run malachi diagnose on all volumes with --plan-out/,
   );
 });
 

@@ -166,7 +166,7 @@ describe('settle output', () => {
     expect(renderSettling(resultWith([]), { call, style })).toBe(
       'Nothing to settle: 3 copies compared with the sealed size, none overrun.\nDry run: nothing was changed.\n' +
         'The copies were checked by size only, so they can still be corrupt.\n' +
-        'Before starting any node, check for remaining problems:\n' +
+        'Before you start a stopped node, check for remaining problems:\n' +
         "  malachi diagnose --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --plan-out plan.json\n",
     );
   });
@@ -246,7 +246,7 @@ describe('settle output', () => {
       '5 planned copies are on nodes that were not given: 4 on malachi@n1 and 1 on',
       'malachi@n3. Settle them on their hosts.',
       'The copies were checked by size only, so they can still be corrupt.',
-      'Before starting any node, check for remaining problems:',
+      'Before you start a stopped node, check for remaining problems:',
       "  malachi diagnose --metadata 'my topics.json' --node malachi@n1=/mnt/n1 --plan-out plan.json",
       '',
     ]);

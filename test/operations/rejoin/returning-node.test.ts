@@ -1,0 +1,277 @@
+import { describe, expect, test } from 'vitest';
+import { overlay } from '../../../src/disk/overlay.js';
+import { StorageError } from '../../../src/errors.js';
+import type { Diagnosis } from '../../../src/operations/diagnose/diagnose.js';
+import type { Cause } from '../../../src/policy/rejoin/verdicts.js';
+import { FRAME_BYTES, corrupt, frames } from '../../helpers/gate/metadata.js';
+import { HOSTS, copyPath, logPath } from '../../helpers/gate/site.js';
+import {
+  ACCESSES,
+  ACTIVE,
+  OLDEST,
+  PEERS,
+  SEALED,
+  ServingCluster,
+} from '../../helpers/operations/serving-cluster.js';
+import { flip, seal } from '../../helpers/raft/volumes.js';
+
+type Change = (cluster: ServingCluster) => void;
+
+const N3 = ['n3'];
+const BLANK = Buffer.alloc(4096);
+const UNLISTED = { seq: 3, start: 30, length: null };
+const RESTARTED = { ...OLDEST, length: null };
+const torn = (log: Buffer): Buffer => log.subarray(0, -9);
+const sealed =
+  (...parts: Buffer[]): Change =>
+  (cluster) =>
+    cluster.store(N3, SEALED, ...parts);
+const active =
+  (...parts: Buffer[]): Change =>
+  (cluster) =>
+    cluster.store(N3, ACTIVE, ...parts);
+const healed: Change = (cluster) => cluster.assign(SEALED, PEERS);
+const primary: Change = (cluster) => cluster.assign(ACTIVE, ['n3', ...PEERS]);
+const expired: Change = (cluster) => cluster.expireRange();
+const rottenPeers: Change = (cluster) =>
+  cluster.store(PEERS, SEALED, frames(10, 15), corrupt(frames(15, 20)));
+
+/** Calls `onOpen` before a file is opened. */
+function watch(cluster: ServingCluster, onOpen: (path: string) => void): void {
+  const { disk } = cluster;
+  cluster.disk = overlay(disk, {
+    open: (path, ...rest) => {
+      onOpen(path);
+      return disk.open(path, ...rest);
+    },
+  });
+}
+
+/** Makes a change once the diagnosis has reached the last copy of n3. */
+const duringScan =
+  (change: Change): Change =>
+  (cluster) => {
+    const pending = [change];
+    watch(cluster, (path) => path.endsWith(logPath('n3', ACTIVE)) && pending.pop()?.(cluster));
+  };
+
+const unreadable: Change = (cluster) =>
+  watch(cluster, (path) => {
+    if (path.endsWith(logPath('n3', SEALED))) throw new StorageError('EACCES', path, 'denied');
+  });
+
+function clusterWith(...changes: Change[]): ServingCluster {
+  const cluster = new ServingCluster();
+  for (const change of changes) change(cluster);
+  return cluster;
+}
+
+const actionsOf = ({ steps }: Diagnosis): string => steps.map(({ action }) => action).join(' ');
+
+const START = 'start check';
+const ASIDE = 'set_aside diagnose';
+const STOP = 'stop diagnose';
+
+const CASES: readonly [name: string, cause: Cause | null, actions: string, ...Change[]][] = [
+  ['identical copies', null, ''],
+  ['a blank tail on a peer', null, '', (cluster) => cluster.append(['n2'], SEALED, BLANK)],
+  ['a lagging peer', null, '', (cluster) => cluster.store(['n2'], ACTIVE, frames(20, 22))],
+  ['an expired segment', null, '', (cluster) => cluster.expire(OLDEST)],
+  ['a stray copy with an overrun', null, '', healed, sealed(frames(10, 23))],
+  ['a short copy', null, START, sealed(frames(10, 15))],
+  ['a short copy with blank space', null, START, sealed(frames(10, 15), BLANK)],
+  ['a torn copy', null, START, sealed(torn(frames(10, 20)))],
+  ['a missing copy', null, START, (cluster) => cluster.remove(copyPath('n3', SEALED))],
+  ['a torn follower', null, START, active(torn(frames(20, 25)))],
+  [
+    'a short sealed copy on a peer',
+    null,
+    START,
+    (cluster) => cluster.store(['n2'], SEALED, frames(10, 12)),
+  ],
+  [
+    'an unlisted segment on the peers',
+    null,
+    START,
+    (cluster) => cluster.store(PEERS, UNLISTED, frames(30, 32)),
+  ],
+  [
+    'a corrupt WAL',
+    null,
+    'back_up_raft move_raft_aside rejoin check',
+    (cluster) => cluster.roll(),
+    (cluster) => flip(cluster.walOf('n3'), 300),
+  ],
+  ['a missed roll', null, START, (cluster) => cluster.roll()],
+  ['the only intact copy', null, START, rottenPeers],
+  ['an overrun', 'overrun', 'settle diagnose', sealed(frames(10, 23))],
+  ['a blank tail', 'overrun', 'settle diagnose', sealed(frames(10, 20), BLANK)],
+  ['a corrupt sealed copy', 'corrupt', ASIDE, sealed(corrupt(frames(10, 20)))],
+  [
+    'a torn sealed file',
+    'corrupt',
+    ASIDE,
+    sealed(torn(frames(10, 20))),
+    (cluster) => cluster.write(logPath('n3', SEALED, '.sealed'), ''),
+  ],
+  ['a corrupt follower', 'corrupt', ASIDE, active(corrupt(frames(20, 25)))],
+  ['a corrupt stray copy', 'corrupt', ASIDE, healed, sealed(corrupt(frames(10, 20)))],
+  [
+    'a fenced follower',
+    'fenced',
+    ASIDE,
+    active(frames(20, 25)),
+    (cluster) => cluster.fence(N3, ACTIVE),
+  ],
+  ['other records', 'diverged', ASIDE, sealed(frames(10, 20, 'excess'))],
+  ['fewer other records', 'diverged', ASIDE, sealed(frames(10, 14), frames(14, 15, 'excess'))],
+  [
+    'other records before an overrun',
+    'diverged',
+    ASIDE,
+    sealed(frames(10, 19), frames(19, 23, 'excess')),
+  ],
+  [
+    'a stray copy that diverges late',
+    'diverged',
+    ASIDE,
+    healed,
+    sealed(frames(10, 14), frames(14, 15, 'excess')),
+  ],
+  ['a longer follower with other records', 'diverged', ASIDE, active(frames(20, 40, 'excess'))],
+  ['the copies of an empty range', 'expired', ASIDE, expired],
+  ['a range that expires during the scan', 'expired', ASIDE, duringScan(expired)],
+  [
+    'a range that has begun again',
+    'expired',
+    ASIDE,
+    expired,
+    (cluster) => cluster.fence(N3, OLDEST),
+    (cluster) => cluster.open(RESTARTED),
+  ],
+  ['a primary with identical copies', 'failover', 'await_seal diagnose', primary],
+  [
+    'a primary whose followers are fenced',
+    'failover',
+    'await_seal diagnose',
+    primary,
+    (cluster) => cluster.fence(PEERS, ACTIVE),
+  ],
+  [
+    'a failover whose seal is not committed',
+    'changing',
+    'diagnose',
+    primary,
+    (cluster) => cluster.propose(seal(ACTIVE.seq, 10, 10 * FRAME_BYTES)),
+  ],
+  ['a follower that is ahead', 'ahead', STOP, active(frames(20, 31))],
+  ['a corrupt follower that is ahead', 'ahead', STOP, active(corrupt(frames(20, 31)))],
+  ['the last source of a record', 'no_source', STOP, rottenPeers, sealed(corrupt(frames(10, 20)))],
+  [
+    'peers that disagree',
+    'disagreement',
+    STOP,
+    (cluster) => cluster.store(['n2'], SEALED, frames(10, 20, 'excess')),
+  ],
+  [
+    'a segment that was never listed',
+    'unlisted',
+    STOP,
+    (cluster) => cluster.store(N3, UNLISTED, frames(30, 32)),
+  ],
+  ['an unreadable copy', 'unreadable', 'fix_errors diagnose', unreadable],
+  [
+    'a node that starts during the scan',
+    'changing',
+    'diagnose',
+    sealed(corrupt(frames(10, 20))),
+    duringScan((cluster) => (cluster.running = [...HOSTS])),
+  ],
+  [
+    'a missing log directory',
+    'volume',
+    'create_log_directory diagnose',
+    (cluster) => cluster.remove('v/n3/log'),
+  ],
+  ['lost Raft state', null, 'rejoin check', (cluster) => cluster.remove(cluster.raftPath('n3'))],
+  [
+    'corrupt Raft state',
+    null,
+    'back_up_raft move_raft_aside rejoin check',
+    (cluster) => cluster.write(cluster.raftPath('n3', 'names.dets'), ''),
+  ],
+];
+
+describe.each(ACCESSES)('through %s', (access) => {
+  test.each(CASES)('judges %s', async (_, cause, actions, ...changes) => {
+    const diagnosis = await clusterWith(...changes).diagnose(access);
+    const { rejoin, steps, next, summary } = diagnosis;
+    expect(rejoin && [...new Set(rejoin.obstacles.map((one) => one.cause))]).toEqual(
+      cause ? [cause] : [],
+    );
+    expect(actionsOf(diagnosis)).toBe(actions);
+    expect(summary).toMatchObject({ lostRecords: 0n, isHealthy: actions === '' });
+    expect(next?.some(({ dataLoss }) => dataLoss)).toBe(cause === 'diverged');
+    const changed = steps.flatMap(({ nodes, commands }) => (commands.length > 0 ? nodes : []));
+    expect(changed.filter((node) => node !== 'malachi@n3')).toEqual([]);
+  });
+
+  test.each<[string, string, Change]>([
+    [
+      'corruption',
+      'malachi@n2',
+      (cluster) => cluster.store(['n2'], SEALED, corrupt(frames(10, 20))),
+    ],
+    ['an overrun', 'malachi@n2', (cluster) => cluster.append(['n2'], SEALED, frames(20, 21))],
+    [
+      'a primary that is behind',
+      'malachi@n1',
+      (cluster) => cluster.append(['n2'], ACTIVE, frames(30, 31)),
+    ],
+  ])('reports %s on a peer, and still clears the node', async (_, peer, change) => {
+    const diagnosis = await clusterWith(change).diagnose(access);
+    const copies = diagnosis.segments.flatMap((one) => one.copies);
+    expect(copies.filter(({ need }) => need === 'repair' || need === 'settle')).toMatchObject([
+      { node: peer },
+    ]);
+    expect(actionsOf(diagnosis)).toBe(START);
+  });
+
+  test('counts the records from the first difference as lost', async () => {
+    const cluster = clusterWith(active(frames(20, 23), frames(23, 25, 'excess')));
+    expect((await cluster.diagnose(access)).steps[0]).toMatchObject({ lostRecords: 2n });
+  });
+
+  test('clears no node whose open files cannot be seen', async () => {
+    const cluster = clusterWith(sealed(frames(10, 23)));
+    const { disk } = cluster;
+    cluster.disk = overlay(disk, {
+      whoHolds: (paths, by) =>
+        paths.includes(cluster.walOf('n3'))
+          ? { kind: 'unknown', reason: 'no lease' }
+          : disk.whoHolds(paths, by),
+    });
+    const diagnosis = await cluster.diagnose(access);
+    expect(diagnosis.noVerdict).toEqual({ kind: 'unobserved', nodes: ['malachi@n3'] });
+    expect(actionsOf(diagnosis)).toBe('create_plan');
+  });
+
+  test('does not read the copies of a peer again if nothing is doubtful', async () => {
+    const cluster = clusterWith(sealed(frames(10, 23)));
+    const opened: string[] = [];
+    watch(cluster, (path) => opened.push(path));
+    await cluster.diagnose(access);
+    expect(opened.filter((path) => path.endsWith(logPath('n1', OLDEST)))).toHaveLength(1);
+  });
+
+  test.each<[string, string, Change]>([
+    ['a blank tail', '', (cluster) => cluster.append(['n2'], SEALED, BLANK)],
+    ['lag after a roll', 'check', (cluster) => cluster.roll()],
+    ['corruption', 'refresh_metadata stop diagnose', sealed(corrupt(frames(10, 20)))],
+    ['a follower that is ahead', 'refresh_metadata stop diagnose', active(frames(20, 31))],
+  ])('checks the running cluster for %s', async (_, actions, change) => {
+    const cluster = clusterWith(change);
+    cluster.running = [...HOSTS];
+    expect(actionsOf(await cluster.diagnose(access, { running: true }))).toBe(actions);
+  });
+});
