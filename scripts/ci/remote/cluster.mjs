@@ -28,15 +28,20 @@ export class Cluster {
   constructor(name) {
     this.home = fs.mkdtempSync(join(tmpdir(), `${name}-`));
     this.env = { ...process.env, PATH: `${here}bin:${process.env.PATH}` };
-    // The fixture's node names are stored in its Raft log. They are the only edit to the file.
-    let text = fs.readFileSync(join(root, 'deploy/cluster', `${name}.json`), 'utf8');
-    Object.keys(JSON.parse(text).nodes).forEach((node, n) => {
-      text = text.replaceAll(`"${node}":`, `"${nodeOf(HOSTS[n])}":`);
-    });
-    fs.writeFileSync(join(this.home, 'cluster.json'), text);
+    this.name = name;
+    this.writeClusterFile(nodeOf);
     this.volumes = join(this.home, 'volumes');
     createVolumes(this.volumes);
     this.original = snapshot(this.volumes);
+  }
+
+  /** A fixture's node names are stored in its Raft log. They are the only edit to the file. */
+  writeClusterFile(nameOf) {
+    let text = fs.readFileSync(join(root, 'deploy/cluster', `${this.name}.json`), 'utf8');
+    Object.keys(JSON.parse(text).nodes).forEach((node, n) => {
+      text = text.replaceAll(`"${node}":`, `"${nameOf(HOSTS[n])}":`);
+    });
+    fs.writeFileSync(join(this.home, 'cluster.json'), text);
   }
 
   /** Runs the controller, asserts its exit code and returns its output as one line. */
@@ -132,7 +137,7 @@ function localRepair() {
 }
 
 /** Maps each path outside the quarantines to its owner, mode and content hash. */
-function snapshot(volumes) {
+export function snapshot(volumes) {
   const entries = fs
     .readdirSync(volumes, { recursive: true })
     .filter((name) => name.split('/')[1] !== QUARANTINE)

@@ -6,6 +6,7 @@ import { after, before, describe, test } from 'node:test';
 import { parse } from 'yaml';
 import { Cluster, must, root } from './cluster.mjs';
 import { buildImage, startContainer } from './image.mjs';
+import { describeRejoin } from './rejoin.mjs';
 
 const image = buildImage();
 const manifest = (name) =>
@@ -62,11 +63,16 @@ function deploy(name, containers) {
   };
   before(start);
   after(stop);
-  return { cluster, start, stop };
+  const transport = {
+    // A server runs outside the repair container, which therefore cannot see its process.
+    locate: (host) => ({ node: [process.execPath], volume: join(cluster.volumes, host) }),
+    accessFile: join(cluster.home, containers.find(({ host }) => host === 'n2').name),
+  };
+  return { cluster, start, stop, transport };
 }
 
 describe('Compose', () => {
-  const { cluster } = deploy('compose', composeContainers());
+  const { cluster, transport } = deploy('compose', composeContainers());
 
   test('runs as uid 1000 with a read-only root, a noexec /tmp and its own processes', () => {
     const script = `
@@ -101,10 +107,12 @@ describe('Compose', () => {
     cluster.undo();
     cluster.assertOriginal();
   });
+
+  describeRejoin(cluster, transport);
 });
 
 describe('Kubernetes', () => {
-  const { cluster, start, stop } = deploy('kubernetes', podContainers());
+  const { cluster, start, stop, transport } = deploy('kubernetes', podContainers());
 
   test('apply equals a local repair', () => {
     cluster.plan();
@@ -119,4 +127,6 @@ describe('Kubernetes', () => {
     cluster.undo();
     cluster.assertOriginal();
   });
+
+  describeRejoin(cluster, transport);
 });

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { here, must, root, waitFor } from './cluster.mjs';
 
-const BASE_TOOLS = 'sh env sleep mkfifo chmod chown ln mkdir perl'.split(' ');
+const BASE_TOOLS = 'sh env sleep mkfifo chmod chown ln mkdir mv perl'.split(' ');
 const NODE = '/usr/local/bin/node';
 
 /** Returns the image's root directory and its configuration. */

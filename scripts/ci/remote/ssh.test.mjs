@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { after, before, test } from 'node:test';
 import { Cluster, HOSTS, here, logFile, must, root, waitFor } from './cluster.mjs';
+import { describeRejoin } from './rejoin.mjs';
 
 const cluster = new Cluster('ssh');
 const at = (...names) => join(cluster.home, ...names);
@@ -18,6 +19,8 @@ async function startHost(host) {
     fs.mkdirSync(at(host, directory), { recursive: true });
   const files = {
     'bin/node': '',
+    // A stand-in that grants no privileges.
+    'bin/sudo': '#!/bin/sh\n[ "$1" = -n ] && shift && exec "$@"\n',
     passwd: 'root:x:0:0::/root:/bin/sh\nubuntu:x:1000:1000::/home/ubuntu:/bin/bash\n',
     'home/ubuntu/host-key': fs.readFileSync(at('host-key')),
     'home/ubuntu/authorized': fs.readFileSync(at('user-key.pub')),
@@ -37,6 +40,7 @@ async function startHost(host) {
     fs.cpSync(join(root, path), at(host, 'opt', path), { recursive: true });
   must('chmod', ['-R', 'a+rX', at(host)]);
   fs.chmodSync(at(host, 'home/ubuntu/host-key'), 0o600);
+  fs.chmodSync(at(host, 'bin/sudo'), 0o755);
   fs.symlinkSync('/opt/bin/malachi.js', at(host, 'bin/malachi'));
   must('chown', ['-R', '1000:1000', at(host, 'home/ubuntu')]);
 
@@ -199,4 +203,19 @@ test('on a terminal, each question of ssh stays visible and is asked once, one a
   );
   assert.equal(status, 1, screen);
   assert.ok(fs.existsSync(at('asked.json')));
+});
+
+describeRejoin(cluster, {
+  locate(host) {
+    const namespaces = `/proc/${servers.get(host).pid}/ns`;
+    const enter = `nsenter --mount=${namespaces}/mnt --pid=${namespaces}/pid_for_children`;
+    return {
+      node: `${enter} -S 1000 -G 1000 /usr/local/bin/node`.split(' '),
+      volume: '/var/lib/malachi',
+    };
+  },
+  accessFile: at('n2/home/ubuntu/authorized'),
+  otherInputs: {
+    'targets and --sudo': `${HOSTS.map((host) => `${destination(host)}:/var/lib/malachi`).join(' ')} --sudo`,
+  },
 });
