@@ -53,11 +53,11 @@ export function malachiAbreast(...calls) {
  * Runs a command and returns its `elapsed` and `cpu` time in seconds, and its `stderr`. The CPU time
  * includes child processes. Throws if the exit code is above `maxExitCode`.
  */
-export function timed(command, maxExitCode = 1) {
-  const script = 'TIMEFORMAT="%3R %3U %3S"; time "$@" >/dev/null';
-  const { status, stderr } = spawnSync('bash', ['-c', script, 'bash', ...command], {
+export function timed(command, maxExitCode = 1, { toFile = '/dev/null', env } = {}) {
+  const script = 'TIMEFORMAT="%3R %3U %3S"; time "${@:2}" >"$1"';
+  const { status, stderr } = spawnSync('bash', ['-c', script, 'bash', toFile, ...command], {
     encoding: 'utf8',
-    env: { ...process.env, LC_ALL: 'C' },
+    env: { ...process.env, ...env, LC_ALL: 'C' },
   });
   if (status === null || status > maxExitCode)
     throw new Error(`${command.join(' ')}: exit code ${status}: ${stderr}`);

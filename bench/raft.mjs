@@ -3,29 +3,32 @@
 // With `salvage`, compares `--salvage-raft` with a plain rebuild and with a full diagnosis.
 // With `holes`, compares rebuilds after 6 and 60 MiB of garbage in a log file with one after 4 KiB.
 import { randomBytes } from 'node:crypto';
-import {
-  appendFileSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { crc32 } from 'node:zlib';
-import ADLER32 from 'adler-32';
 import { encodeFrame } from '../dist/format/frame/frame.js';
 import { NODES, writeCluster } from './cluster.mjs';
 import { withDirectory } from './files.mjs';
 import { MACHINE, usageOf, usageOfNode } from './processes.mjs';
+import {
+  ELECTION,
+  TIME,
+  appendWal,
+  binary,
+  bytes,
+  command,
+  fileName,
+  integer,
+  map,
+  replicaSet,
+  tuple,
+  writeMember,
+  writeSegment,
+} from './raft-files.mjs';
 import { IS_TINY, sized } from './size.mjs';
 
 const BARE = fileURLToPath(new URL('bare-raft.mjs', import.meta.url));
-const SLOTS = 4096;
-const ENTRIES_PER_WAL = 256 * SLOTS;
 const ENTRIES_PER_ROLL = 200;
 const ROUNDS = sized(3, 1);
 const LOST_FILE = sized(10, 1);
@@ -33,30 +36,10 @@ const ENTRIES = sized(500_000, 20_000);
 const MANY_ENTRIES = sized(10 * ENTRIES, ENTRIES);
 const MODE = process.argv[2];
 const IS_REBUILD = ['rebuild', 'salvage', 'holes'].includes(MODE);
-const TIME = 1_800_000_000_000;
 
-const bytes = (...parts) => Buffer.concat(parts.map((part) => Buffer.from(part)));
-const atom = (name) => bytes([119, name.length], name);
-const binary = (text) => bytes([109, 0, 0, 0, text.length], text);
-const tuple = (...items) => bytes([104, items.length], ...items);
-const list = (...items) => bytes([108, 0, 0, 0, items.length], ...items, [106]);
-const map = (...items) => bytes([116, 0, 0, 0, items.length / 2], ...items);
-const integer = (value) =>
-  bytes([110, 6, 0], Buffer.from(value.toString(16).padStart(12, '0'), 'hex').reverse());
-
-const NODE = atom('malachi@n1');
-const CALLER = tuple(
-  bytes([88], NODE, Buffer.alloc(12)),
-  bytes([108, 0, 0, 0, 1], atom('alias'), [90, 0, 3], NODE, Buffer.alloc(16)),
-);
-const META = map(atom('ts'), integer(TIME), atom('from'), CALLER);
-const command = (name, ...args) =>
-  bytes([131], tuple(atom('$usr'), META, tuple(atom(name), ...args), atom('await_consensus')));
 const TOPIC = binary('orders');
 const RANGE = tuple(TOPIC, integer(0));
-const REPLICAS = list(
-  ...[1, 2, 3].map((n) => tuple(atom('Elixir.Malachi.LogReplication'), atom(`malachi@n${n}`))),
-);
+const REPLICAS = replicaSet(NODES.map((node) => `malachi@${node}`));
 const GROUPS = 50;
 /** No commit repeats the previous one of its group. */
 const COMMITS = Array.from({ length: 20 * GROUPS }, (_, n) =>
@@ -70,7 +53,7 @@ const COMMITS = Array.from({ length: 20 * GROUPS }, (_, n) =>
 );
 
 function entryAt(index) {
-  if (index === 1) return bytes([131], tuple(atom('noop'), META, integer(12)));
+  if (index === 1) return ELECTION;
   if (index === 2) return command('create_topic', TOPIC, integer(8));
   const step = index % ENTRIES_PER_ROLL;
   // A plan would also diagnose every listed segment, so a rebuild is measured without any.
@@ -82,60 +65,11 @@ function entryAt(index) {
     : command('seal_segment', id, integer(1000), integer(100_000), integer(TIME));
 }
 
-const fileName = (number, suffix) => `${String(Math.ceil(number)).padStart(16, '0')}.${suffix}`;
-
-function writeSegment(directory, first, entries) {
-  const table = bytes('RASG', [0, 2, SLOTS >> 8, 0], Buffer.alloc(32 * SLOTS));
-  let position = table.length;
-  entries.forEach((entry, n) => {
-    [0, first + n, 0, 1, 0, position, entry.length, crc32(entry)].forEach((word, at) =>
-      table.writeUInt32BE(word, 8 + 32 * n + 4 * at),
-    );
-    position += entry.length;
-  });
-  writeFileSync(
-    join(directory, 'UID', fileName(first / SLOTS, 'segment')),
-    Buffer.concat([table, ...entries]),
-  );
-}
-
-function appendWal(directory, first, entries) {
-  const known = Buffer.of(0x40, 0, 0);
-  const records = entries.flatMap((entry, n) => {
-    const header = Buffer.alloc(24);
-    [0, entry.length, 0, first + n, 0, 1].forEach((word, at) => header.writeUInt32BE(word, 4 * at));
-    header.writeInt32BE(ADLER32.buf(entry, ADLER32.buf(header.subarray(8))));
-    const startsFile = (first + n) % ENTRIES_PER_WAL === 1;
-    return [startsFile ? bytes('RAWA', [1, 0, 0, 0, 0, 3], 'UID') : known, header, entry];
-  });
-  appendFileSync(join(directory, fileName(first / ENTRIES_PER_WAL, 'wal')), Buffer.concat(records));
-}
-
-/** @param number the member's node in a group of three; by default, the group has one member. */
-function writeMember(directory, count, write, number) {
-  const members = (number ? [1, 2, 3] : [1]).map((n) => `{log,malachi@n${n}}`);
-  mkdirSync(join(directory, 'UID'), { recursive: true });
-  writeFileSync(
-    join(directory, 'UID/config'),
-    `#{id => {log,malachi@n${number ?? 1}}, initial_members => [${members}],
-       uid => <<"UID">>, cluster_name => log, log_init_args => #{uid => <<"UID">>},
-       machine => {module,'Elixir.Malachi.Cluster.MetadataMachine',#{}}}.`,
-  );
-  for (let first = 1; first <= count; first += SLOTS) {
-    const length = Math.min(SLOTS, count - first + 1);
-    write(
-      directory,
-      first,
-      Array.from({ length }, (_, n) => entryAt(first + n)),
-    );
-  }
-}
-
 function measure(count, write) {
   const root = mkdtempSync(join(tmpdir(), 'malachi-bench-'));
   const [ra, out] = [join(root, 'ra'), join(root, 'metadata.json')];
   try {
-    writeMember(join(ra, 'malachi@n1'), count, write);
+    writeMember(join(ra, 'malachi@n1'), { count, entryAt }, write);
     const result = { seconds: Infinity, bareSeconds: Infinity, peakMib: 0 };
     for (let round = 0; round < ROUNDS; round++) {
       rmSync(out, { force: true });
@@ -173,7 +107,7 @@ function measureRebuild(count, damage, option = '--rebuild-raft', write = writeS
         join(volume, 'log/malachi.format'),
         'format=1\nwritten_by=0.1.0\nrequires=0.1.0\n',
       );
-      writeMember(join(volume, `ra/malachi@n${at + 1}`), count, write, at + 1);
+      writeMember(join(volume, `ra/malachi@n${at + 1}`), { count, entryAt }, write, at + 1);
     }
     const directories = volumes.flatMap((volume) => ['--ra-dir', join(volume, 'ra')]);
     const reading = usageOf('metadata', ...directories, '--out', join(root, 'metadata.json'));

@@ -2,18 +2,19 @@
 //
 // npm run bench -- recovery [CASE...] [SEALED [SEALED_MIB [ACTIVE [ACTIVE_MIB]]]]   (16 64 4 32)
 //
-// CASE is power-cut, quick, replaced-disk or many-segments (default: all). The sizes do not apply to
-// many-segments.
+// CASE is power-cut, quick, replaced-disk, many-segments or one-node (default: all). The sizes do not
+// apply to many-segments. one-node measures other commands: see one-node.mjs.
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { encodeFrame } from '../dist/format/frame/frame.js';
 import { logName } from './cluster.mjs';
 import { MIB, noise, withDirectory } from './files.mjs';
+import { oneNodeReturns } from './one-node.mjs';
 import { MACHINE, bin, reporter, timed } from './processes.mjs';
 import { sized } from './size.mjs';
 
-const CASES = ['power-cut', 'quick', 'replaced-disk', 'many-segments'];
+const CASES = ['power-cut', 'quick', 'replaced-disk', 'many-segments', 'one-node'];
 const args = process.argv.slice(2);
 const named = args.filter((word) => CASES.includes(word));
 const sizes = args.filter((word) => !CASES.includes(word)).map(Number);
@@ -210,3 +211,7 @@ function manySegments(directory) {
 console.log(MACHINE);
 if (['power-cut', 'quick', 'replaced-disk'].some(isSelected)) withDirectory(largeSegments);
 if (isSelected('many-segments')) withDirectory(manySegments);
+if (isSelected('one-node')) {
+  const size = { sealed: SEALED, sealedMib: SEALED_MIB, active: ACTIVE, activeMib: ACTIVE_MIB };
+  withDirectory((directory) => oneNodeReturns(directory, size));
+}

@@ -17,6 +17,7 @@ const BENCHMARKS = {
   recovery: [
     'diagnose and apply through agents, beside cat and cp',
     'quick replaced-disk many-segments 1 0.1 1 0.1',
+    'one-node 6 0.2 2 0.1',
   ],
   remote: ['Traffic, calls and memory of a repair of 12 hosts', '80 40'],
   repair: ['repair of large copies, beside compare', '1'],
