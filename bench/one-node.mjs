@@ -115,9 +115,10 @@ function reportReads(step, counted, segments) {
     const isDiagnosis = step !== 'settle';
     // Every diagnosis reads the active copies.
     assert.ok(!isDiagnosis || bytes >= sizeOf(host, groups.active), 'the probe missed reads');
-    const target = isDiagnosis
-      ? `, target ${READ_TARGET}${ratio > READ_TARGET ? ' MISSED' : ''}`
-      : '';
+    const target =
+      isDiagnosis && STEPS.includes(step)
+        ? `, target ${READ_TARGET}${ratio > READ_TARGET ? ' MISSED' : ''}`
+        : '';
     const passes = Object.entries(groups).flatMap(([name, group]) => {
       const read = sum(group.map((segment) => readUnder(counted, logOf(host, segment))));
       return read > 0 ? `${name} ${(read / sizeOf(host, group)).toFixed(2)}` : [];

@@ -3,8 +3,7 @@ import type { Interruptible } from '../../basics/interruptible.js';
 import type { Disk } from '../../disk/disk.js';
 import { findFileHolders } from '../../disk/file-holders.js';
 import { withFileSteps } from '../../disk/file-source.js';
-import { FORMATS } from '../../format/frame-format.js';
-import { withKernel } from '../../format/kernel/kernel-pool.js';
+import { hasNextFrame } from '../../format/scan/next-frame.js';
 import type { ByteSource } from '../../format/scan/byte-source.js';
 import { isDamage } from '../../format/scan/tail.js';
 import type { ScannedLogFile } from '../../policy/seal/seal-decision.js';
@@ -17,18 +16,6 @@ export function* hasGrown(
   scanned: ScannedLogFile,
 ): Interruptible<boolean> {
   return yield* withFileSteps(disk, path, (source) => hasNextFrame(source, scanned));
-}
-
-function* hasNextFrame(source: ByteSource, scanned: ScannedLogFile): Interruptible<boolean> {
-  const next = {
-    baseOffset: scanned.baseOffset + BigInt(scanned.records),
-    from: scanned.validBytes,
-    parse: false,
-  };
-  const { validBytes } = yield* withKernel((kernel) =>
-    FORMATS[scanned.format].walk(source, kernel, next),
-  );
-  return validBytes > scanned.validBytes;
 }
 
 function hasWriter(disk: Disk, path: string): boolean {

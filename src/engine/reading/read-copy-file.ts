@@ -31,6 +31,8 @@ export interface CopyFileToRead {
   readonly manifested: boolean;
   /** The segment's sealed end offset, if known. */
   readonly endOffset: bigint | null;
+  /** A node may be appending to the file. */
+  readonly mayGrow?: boolean;
   /** The digests to compute; `null` for none. */
   readonly hashing: Hashing | null;
   /** The digest of the copy's preceding files; `null` for the first file. */
@@ -83,6 +85,7 @@ export function* readCopyFile(
     baseOffset,
     format,
     endOffset,
+    mayGrow: request.mayGrow === true,
     content,
     ...(sidecar && { sidecar }),
     onValidBytes: (bytes) => digester?.addStored(bytes),

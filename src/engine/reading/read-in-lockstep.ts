@@ -18,6 +18,7 @@ import { findIndex, type FoundIndex } from './check-index.js';
 import { findManifest, isBadManifest, endInManifest, describeManifest } from './check-manifest.js';
 import { withoutPendingAppend } from './live-file.js';
 import { readCopyFile, type CopyFileReading, type CopyFileToRead } from './read-copy-file.js';
+import { BlockDigests } from './block-digests.js';
 
 export interface FileToRead extends Omit<LogFile, 'baseOffset'> {
   /** `null` if the file name has no base offset. */
@@ -49,6 +50,11 @@ export interface LockstepOptions {
   readonly tolerant?: boolean;
   /** Build maps and hex dumps of corrupt files. */
   readonly drawn?: boolean;
+  /**
+   * Scan each file separately, and hash its blocks with this key. Files that differ are then read only once,
+   * because later comparisons skip the equal blocks.
+   */
+  readonly blockKey?: string;
 }
 
 interface OpenedFile extends FileReadRequest {
@@ -83,7 +89,7 @@ export function* readInLockstep(
     let queue = openFiles.toSorted((a, b) => Number(b.indexed) - Number(a.indexed));
     for (let lead; (lead = queue.shift());) {
       const { size } = lead.source;
-      const others = queue.filter(mayBeSameAs(lead));
+      const others = options.blockKey ? [] : queue.filter(mayBeSameAs(lead));
       const group = [lead];
       try {
         const steps = scanLead(disk, lead, others, options);
@@ -143,30 +149,34 @@ function* scanLead(
   disk: Disk,
   lead: OpenedFile,
   others: readonly OpenedFile[],
-  { endOffset, live = false, tolerant = false, drawn = false }: LockstepOptions,
+  { endOffset, live = false, tolerant = false, drawn = false, blockKey }: LockstepOptions,
 ): Interruptible<OpenedFile[]> {
   const { path, source } = lead;
   const tolerantSource = tolerant ? new TolerantSource(source) : null;
   // A lead that was a follower in an earlier pass has already been compared with the others.
   const followers = lead.diff ? [] : others.filter(({ diff }) => !diff);
   for (const file of [lead, ...followers]) file.diff ??= { family: lead.number, deviations: [] };
+  const blocks = blockKey ? new BlockDigests(blockKey) : null;
   const inStep = new TappedSource(
     tolerantSource ?? source,
-    followers.length > 0 ? 0 : source.size,
+    followers.length > 0 || blocks ? 0 : source.size,
     (bytes, position) => {
       for (const follower of followers) follow(follower, bytes, position);
+      blocks?.push(bytes);
     },
   );
   const onFrames = [lead, ...others].find((file) => file.onFrames)?.onFrames ?? null;
   const manifested = [lead, ...others].some(({ manifest }) => manifest !== null);
+  const mayGrow = live && endOffset === null && !lead.sealed;
   let reading: CopyFileReading | null = yield* withKernel((kernel) =>
-    readCopyFile(kernel, inStep, { ...lead, manifested, endOffset, drawn, onFrames }),
+    readCopyFile(kernel, inStep, { ...lead, manifested, endOffset, mayGrow, drawn, onFrames }),
   );
-  yield* inStep.finish();
+  if (blocks) lead.diff = { family: lead.number, deviations: [], blocks: blocks.digests };
+  else yield* inStep.finish();
   const asRead = reading;
   if (source.changed()) reading = live ? yield* withoutPendingAppend(disk, path, reading) : null;
   // Modification times are coarse, so a write into preallocated space may not have changed them.
-  else if (live && endOffset === null && !lead.sealed && !tolerantSource?.firstError)
+  else if (mayGrow && !tolerantSource?.firstError)
     reading = (yield* withoutPendingAppend(disk, path, reading, source)) ?? reading;
   if (!reading)
     throw new StorageError(

@@ -51,6 +51,8 @@ export interface CopiesToCompare extends Pick<CopiesToRead, 'cachedListings' | '
   readonly rule: RangeRule | null;
   /** See `ListOptions.md5`. */
   readonly md5: boolean;
+  /** See `ListOptions.readsOnce`. */
+  readonly readsOnce?: boolean;
   /**
    * Requests a repair preview. Copies on several hosts are always assessed, to determine which
    * ranges to export.
@@ -158,13 +160,18 @@ function* readLocalCopies(
   needsMd5: boolean,
 ): Interruptible<{ segmentRead: CopiesRead; labels: readonly string[] | null }> {
   const { copies, target, previewOptions, cachedListings } = request;
+  // Preallocation gives different copies one size, so only the sealed size suggests that they are identical.
+  const areApart =
+    request.readsOnce === true &&
+    cachedListings?.some((listing) => listing?.bytes !== Number(target.seal?.byteSize));
   const toRead = {
     ...request,
+    ...(areApart && { blockKey: newHashKey() }),
     paths: directoriesOf(copies),
     tolerant: previewOptions !== undefined,
     endOffset: target.seal && target.seal.endOffset,
   };
-  if (!needsMd5 && cachedListings && mayBeIdentical(cachedListings)) {
+  if (!needsMd5 && !areApart && cachedListings && mayBeIdentical(cachedListings)) {
     const segmentRead = yield* readCopiesSteps(disk, {
       ...toRead,
       hashing: { key: null, scope: 'nothing' },

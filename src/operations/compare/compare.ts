@@ -270,7 +270,7 @@ interface ChosenSegment {
 function* chooseSegments(
   nodes: ComparedNodes,
   snapshot: Snapshot | null,
-  { segments, except, previewOptions, drawn = false, md5 = true }: ListOptions,
+  { segments, except, previewOptions, drawn = false, md5 = true, readsOnce = false }: ListOptions,
   skip: (segment: UncomparedSegment) => void,
 ): Generator<ChosenSegment> {
   const selection = segments && new Set(segments);
@@ -305,6 +305,7 @@ function* chooseSegments(
       live: true,
       drawn,
       md5,
+      readsOnce,
       rule: nodes.rule && ruleFor(nodes.rule, segment, entry?.state !== 'sealed'),
       // A plain comparison does not plan to resync active segments: the nodes may be running.
       target: previewOptions ? target : { ...target, activeFrom: null },

@@ -144,6 +144,8 @@ export interface ListOptions {
    * labels, which are only comparable between the copies of one segment.
    */
   readonly md5?: boolean;
+  /** Spend more CPU time so that local copies that differ are read only once, because their nodes are serving. */
+  readonly readsOnce?: boolean;
 }
 
 /**

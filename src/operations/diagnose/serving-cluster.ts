@@ -26,6 +26,7 @@ import { comparableWith, type RereadContext } from './reread.js';
 import { PAUSES_MS, type RunningState } from './running-cluster.js';
 import { readingsOf, withLaterSurvey, withoutProblemsOf } from './survey-updates.js';
 import { survey, type DiagnoseRequest, type Survey } from './survey.js';
+import { spotCheck } from './spot-checks.js';
 
 export interface ServingContext extends RereadContext {
   readonly peers: ServingPeers;
@@ -45,15 +46,19 @@ export async function confirmWhileServing(
   first: ClusterReading,
 ): Promise<ClusterReading & RunningState & { readonly live: LiveFindings }> {
   const { running, stopped } = context.peers;
-  const earlierEnds = new Map<string, bigint>();
+  const { cluster, withCurrentPrimary } = await spotCheck(context, first.cluster, {
+    ...first.state,
+    running,
+  });
+  const requiredEnds = new Map(withCurrentPrimary.map((segment) => [segment, 0n]));
   const exact: SegmentOffsetRange[] = [];
   const liveContextOf = ({ state: { snapshot } }: ClusterReading) => ({
     snapshot,
     running,
-    earlierEnds,
+    requiredEnds,
   });
-  let latest = first;
-  let alarms = alarmsIn(first.cluster, liveContextOf(first));
+  let latest = { ...first, cluster };
+  let alarms = alarmsIn(cluster, liveContextOf(first));
   let doubtful = new Set(alarms.values());
   let hasServiceChanged = false;
   // The first round runs even without a doubt, because a node may have started during the scan.
@@ -62,7 +67,7 @@ export async function confirmWhileServing(
     if (pause > 0) await sleep(pause);
     for (const reading of readingsOf(latest.cluster, doubtful)) {
       const segment = liveSegmentOf(reading, latest.state.snapshot, running);
-      if (segment) earlierEnds.set(reading.facts.segment, endOfLongest(peersIn(segment)));
+      if (segment) requiredEnds.set(reading.facts.segment, endOfLongest(peersIn(segment)));
       exact.push(...offsetsToCompare(reading, running));
     }
     const later = await readAgain(context, latest.cluster, doubtful, exact);

@@ -10,7 +10,7 @@ import { passes } from '../../policy/model/compare-verdict.js';
 import type { ComparedFacts } from '../../policy/assess/copy-state.js';
 import { isHealthy } from '../../policy/assess/health.js';
 import type { SuppliedNode, StepInputs } from '../../policy/runbook/step-inputs.js';
-import { DEFAULT_RANGE_RULE } from '../../policy/model/digested-range.js';
+import { DEFAULT_RANGE_RULE, type ByteRange } from '../../policy/model/digested-range.js';
 import type { RepairPreview } from '../../policy/assess/repair-preview.js';
 import { examineStream, type ComparisonEnd, type ExaminedSegment } from '../compare/compare.js';
 import type { ListOptions } from '../compare/compared-nodes.js';
@@ -60,6 +60,11 @@ export interface SurveyScope {
   readonly exact?: readonly SegmentOffsetRange[];
 }
 
+export interface CopyBytes extends ByteRange {
+  readonly node: string;
+  readonly segment: string;
+}
+
 export interface DiagnoseRequest
   extends StateSources, Pick<ListOptions, 'onInventories' | 'drawn'> {
   readonly nodes: readonly NodeRoot[];
@@ -75,6 +80,8 @@ export interface DiagnoseRequest
     scope: SurveyScope,
     use: (request: DiagnoseRequest) => Promise<T>,
   ) => Promise<T>;
+  /** Hashes parts of remote copies. Set together with `resurvey`. */
+  readonly digestOnHosts?: (parts: readonly CopyBytes[]) => Promise<readonly (string | null)[]>;
   /** By node, the Raft state to assume instead of that on disk, because a plan installs it. */
   readonly plannedRaft?: ReadonlyMap<string, RaftNode>;
   /** `plannedRaft` is the result of a salvage. */
@@ -167,7 +174,7 @@ export async function survey(
   const rangeGaps = new RangeGaps();
   const presence = new Presence();
   const findings = new SegmentFindings(kept);
-  const options = { ...listOptions(request, heads, kept), progress };
+  const options = { ...listOptions(request, heads, kept), progress, readsOnce: stopped.length > 0 };
   const comparison = await readAnswer(
     examineStream(disk, roots, snapshot, options, runner),
     (examination) => {

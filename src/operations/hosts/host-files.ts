@@ -34,9 +34,14 @@ export const probeProcedure: Procedure<readonly Question[], readonly (bigint | n
   response: v.array(v.nullable(big)),
   run: async ({ disk, target }, questions) => {
     const listing = await RootListing.of(disk, target.root, ANY_FORMAT);
-    return questions.map(([segment, fact]) =>
-      probeCopy(disk, target.node, listing.directoryOf(segment))[fact](),
+    // A probe answers several questions from one read.
+    const probes = new Map(
+      questions.map(([segment]) => [
+        segment,
+        probeCopy(disk, target.node, listing.directoryOf(segment)),
+      ]),
     );
+    return questions.map(([segment, fact]) => probes.get(segment)?.[fact]() ?? null);
   },
 };
 

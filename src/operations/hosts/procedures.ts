@@ -1,5 +1,6 @@
 import type { Procedure } from '../../remote/agent/agent.js';
 import * as planProcedures from '../../remote/agent/handlers.js';
+import { digestProcedure } from './digest-hosts.js';
 import { dumpProcedure, selectProcedure } from './dump-hosts.js';
 import { inspectProcedure } from './inspect-hosts.js';
 import { probeProcedure } from './host-files.js';
@@ -20,6 +21,7 @@ const PROCEDURES: readonly Procedure[] = [
   dumpProcedure,
   measureProcedure,
   probeProcedure,
+  digestProcedure,
   sealProcedure,
   findProcedure,
   listRunsProcedure,

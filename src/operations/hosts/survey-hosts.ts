@@ -23,6 +23,7 @@ import { shortName } from '../../policy/naming/host-names.js';
 import { inventoryProcedure } from '../../remote/agent/handlers.js';
 import { INTERRUPTED_PLAN } from '../../engine/copies/plan-traces.js';
 import { withScratch } from '../plan/scratch.js';
+import { digestOnHosts } from './digest-hosts.js';
 
 /** Like a request to `diagnose`, but the nodes in `hosts` are on other machines. */
 export interface ClusterRequest
@@ -143,7 +144,11 @@ export function withResurvey(
       const again = { ...cluster, nodes, failedHosts: undefined, metadata };
       return use((await surveyHosts(silent, again, scratch, false, scope)).request);
     });
-  return { ...request, resurvey };
+  return {
+    ...request,
+    resurvey,
+    digestOnHosts: (parts) => digestOnHosts(controller, hosts, parts),
+  };
 }
 
 /** An interrupted plan is no failure of one host, so it always ends the survey. */

@@ -21,6 +21,7 @@ import type { UnprovenRecords } from '../model/unproven.js';
 import type { CopyOutcome } from './assess-copy.js';
 import type { Assessment } from './assess.js';
 import type { Resolution } from './resolutions.js';
+import type { ByteRange } from '../model/digested-range.js';
 
 /** The expected result of a repair: the part of an `Assessment` that a diagnosis retains. */
 export interface RepairPreview extends SegmentLosses {
@@ -66,6 +67,8 @@ export interface CopyRepairPreview {
   readonly isDiverged: boolean;
   /** The sources that have another version. Absent if there are none. */
   readonly rivals?: readonly string[];
+  /** Where the copy stores the offsets of `notKnown`. Set only for digests. */
+  readonly uncompared?: readonly ByteRange[];
   /** Sources that would supply records. */
   readonly from: readonly string[];
   /** The path on the copy's own host; `null` for a missing copy on another host. */

@@ -11,6 +11,7 @@ import { rangeOfRun } from '../model/outline.js';
 import { NO_RECONSTRUCTION } from '../model/reconstructed-record.js';
 import { digestEvidence, openRecords } from './digest-evidence.js';
 import { planExports, type ExportSource, type ExportTarget } from './plan-exports.js';
+import { sumOf } from '../../basics/lists.js';
 
 /** A supplied copy of a segment that has copies on other hosts. */
 export interface RemoteCopy extends CopyMarkers {
@@ -83,7 +84,11 @@ export function previewRepairFromDigests(
     ...mergeRanges([...(target.seal ? [] : exported), ...dropped]).map(openRecords),
   ];
   return {
-    ...repairPreviewOf(assessment.outline, assessment, givenCopies),
+    ...withPositions(
+      repairPreviewOf(assessment.outline, assessment, givenCopies),
+      suppliers,
+      uncertainties,
+    ),
     unsure: offsetsOf(spans.filter((span) => versionsOf(span).some(({ isSure }) => !isSure))),
     notKnown: spans.length === 0 ? [] : [...uncertainties, ...guesses],
     pieces,
@@ -98,4 +103,21 @@ export function previewRepairFromDigests(
       pieces.some(({ reason }) => reason === 'differs') ||
       (!target.seal && suppliers.some(({ holding }) => holding.files.some(hasInvalidFrames))),
   };
+}
+
+function withPositions(
+  preview: RepairPreview,
+  suppliers: readonly ExportSource[],
+  questions: readonly NotKnown[],
+): RepairPreview {
+  if (questions.length === 0) return preview;
+  const copies = [...preview.copies].map(([node, copy]) => {
+    const ranges = suppliers.find((one) => one.node === node)?.ranges ?? [];
+    const uncompared = questions.map(({ first, last }) => ({
+      from: sumOf(ranges, (range) => (range.last < first ? range.bytes : 0)),
+      to: sumOf(ranges, (range) => (range.first <= last ? range.bytes : 0)),
+    }));
+    return [node, { ...copy, uncompared }] as const;
+  });
+  return { ...preview, copies: new Map(copies) };
 }

@@ -17,6 +17,12 @@ export interface DigestedRange {
   readonly checksums?: string;
 }
 
+/** Positions in the concatenated record frames of a copy. `to` is exclusive. */
+export interface ByteRange {
+  readonly from: number;
+  readonly to: number;
+}
+
 /**
  * Defines range boundaries. They depend on offsets and record sizes but not on file boundaries, so
  * copies with the same records have the same ranges.

@@ -30,14 +30,14 @@ export interface LiveContext {
   /** The latest metadata. */
   readonly snapshot: Snapshot;
   readonly running: readonly string[];
-  /** By segment that was read again. See `faultyPeers`. */
-  readonly earlierEnds: ReadonlyMap<string, bigint>;
+  /** By segment that was checked again. See `faultyPeers`. */
+  readonly requiredEnds: ReadonlyMap<string, bigint>;
 }
 
 /** Returns `null` for a segment that is unlisted or purged. */
 export function judgeSegment(
   reading: SegmentReading,
-  { snapshot, running, earlierEnds }: LiveContext,
+  { snapshot, running, requiredEnds }: LiveContext,
 ): SegmentJudgement | null {
   const { segment } = reading.facts;
   const entry = snapshot.byName.get(segment);
@@ -52,7 +52,7 @@ export function judgeSegment(
   const peers = peersIn(live);
   return {
     obstacles,
-    faulty: faultyPeers(live, earlierEnds.get(segment)),
+    faulty: faultyPeers(live, requiredEnds.get(segment)),
     diverged: peers.filter((peer) => differsFrom(peer, peers)).map(({ node }) => node),
   };
 }

@@ -13,10 +13,10 @@ import {
  * Lists the running nodes whose copies have a fault. Lag is none, because the server refills a copy. Nor is
  * a blank tail, because the server trims no copy of a segment while one of its replicas is down.
  *
- * @param earlierEnd the end of the longest running copy in an earlier reading. A primary that is read before
- *   its followers seems to lag, so it has lost records only if it still lacks those of that reading.
+ * @param requiredEnd the end that the primary must have, such as that of its followers in an earlier reading.
+ *   Without it, a primary that was read before its followers seems to have lost records.
  */
-export function faultyPeers(segment: LiveSegment, earlierEnd?: bigint): string[] {
+export function faultyPeers(segment: LiveSegment, requiredEnd?: bigint): string[] {
   const peers = peersIn(segment);
   const end = endOfLongest(peers.filter(isSound));
   const isFaulty = (copy: LiveCopy): boolean => {
@@ -24,7 +24,7 @@ export function faultyPeers(segment: LiveSegment, earlierEnd?: bigint): string[]
     if (copy.role === 'stray') return copy.condition === 'expired' || copy.condition === 'foreign';
     if (!isSound(copy) || copy.condition === 'overrun') return true;
     if (segment.sealedEnd !== null) return segment.hasLoss;
-    return copy.role === 'primary' && copy.end < smaller(end, earlierEnd ?? end);
+    return copy.role === 'primary' && copy.end < smaller(end, requiredEnd ?? end);
   };
   return segment.copies.filter((copy) => copy.isRunning && isFaulty(copy)).map(({ node }) => node);
 }

@@ -15,6 +15,7 @@ import { mapPositions, type UnreadableFrame } from '../../format/scan/walk.js';
 import type { OffsetRange } from '../common/offset-ranges.js';
 import { RunCollector, type Mark, type Run } from './catalogue.js';
 import { isDamage } from '../../format/scan/tail.js';
+import { hasNextFrame } from '../../format/scan/next-frame.js';
 
 /** A file's verification result and its intact records. */
 export interface ScannedRuns {
@@ -41,6 +42,8 @@ export interface FileToScan extends Pick<
   /** `null` if the file name has no offset. The offsets stored in the records are then trusted. */
   readonly baseOffset: bigint | null;
   readonly format: FrameFormat;
+  /** A node may be appending to the file. */
+  readonly mayGrow?: boolean;
   /** Called once the valid prefix is known, before the rest of the file is searched. */
   readonly onWalked?: (stored: LogFileReading) => void;
   /** Receives the valid prefix as record frames, in ordered chunks. */
@@ -56,7 +59,7 @@ export interface FileToScan extends Pick<
 export function* scanRuns(
   source: ByteSource,
   kernel: FrameKernel,
-  { number: file, baseOffset, onRecords, onWalked, ...options }: FileToScan,
+  { number: file, baseOffset, mayGrow, onRecords, onWalked, ...options }: FileToScan,
 ): Interruptible<ScannedRuns> {
   const view = options.format.view(source, baseOffset);
   const isOwnView = view === source;
@@ -70,7 +73,7 @@ export function* scanRuns(
     options.onValidBytes?.(bytes);
     onRecords?.(bytes);
   };
-  const stored = yield* readLogFile(source, kernel, {
+  const walked = yield* readLogFile(source, kernel, {
     ...options,
     baseOffset: firstOffset,
     parse: false,
@@ -81,6 +84,7 @@ export function* scanRuns(
       onUnreadable: (frame) => void unparsedFrames.push(frame),
     }),
   });
+  const stored = mayGrow && isOwnView ? yield* beforeAppend(source, walked, firstOffset) : walked;
   onWalked?.(stored);
   let shown = stored;
   if (!isOwnView || unparsedFrames.length > 0) {
@@ -121,6 +125,18 @@ export function* scanRuns(
     unreadablePosition,
     filled: filled.ranges,
   };
+}
+
+/** An append during the walk looks like corruption, and the search for frames would read the blank tail several times. */
+function* beforeAppend(
+  source: ByteSource,
+  walked: LogFileReading,
+  baseOffset: bigint,
+): Interruptible<LogFileReading> {
+  const { format, state, validBytes, classification } = walked;
+  const prefix = { format: format.name, baseOffset, records: state.records, validBytes };
+  const hasGrown = isDamage(classification) && (yield* hasNextFrame(source, prefix));
+  return hasGrown ? { ...walked, halt: 'blank', classification: 'blank' } : walked;
 }
 
 /** Collects a valid prefix that has out-of-sequence frames, using each frame's stored offset. */

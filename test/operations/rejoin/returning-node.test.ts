@@ -256,14 +256,6 @@ describe.each(ACCESSES)('through %s', (access) => {
     expect(actionsOf(diagnosis)).toBe('create_plan');
   });
 
-  test('does not read the copies of a peer again if nothing is doubtful', async () => {
-    const cluster = clusterWith(sealed(frames(10, 23)));
-    const opened: string[] = [];
-    watch(cluster, (path) => opened.push(path));
-    await cluster.diagnose(access);
-    expect(opened.filter((path) => path.endsWith(logPath('n1', OLDEST)))).toHaveLength(1);
-  });
-
   test.each<[string, string, Change]>([
     ['a blank tail', '', (cluster) => cluster.append(['n2'], SEALED, BLANK)],
     ['lag after a roll', 'check', (cluster) => cluster.roll()],

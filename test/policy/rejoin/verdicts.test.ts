@@ -165,8 +165,8 @@ test.each<[string, string, bigint?]>([
   ['5 primary, 6', 'a'],
   ['5 primary, 7', '', 5n],
   ['5 primary, 7', 'a', 6n],
-])('the faulty peers of [%s] are "%s"', (text, nodes, earlierEnd) => {
-  expect(faultyPeers(segmentOf(text), earlierEnd).join('')).toBe(nodes);
+])('the faulty peers of [%s] are "%s"', (text, nodes, requiredEnd) => {
+  expect(faultyPeers(segmentOf(text), requiredEnd).join('')).toBe(nodes);
 });
 
 test.each<[string, boolean, bigint?]>([
