@@ -134,7 +134,7 @@ function renderPlan(
   style: Style,
 ): string {
   if (keepsServing(diagnosis))
-    return paragraphs(['No plan was written: the running nodes would outdate it.'], style);
+    return paragraphs(['No plan was written: these steps need none.'], style);
   if (!plan) {
     const reason =
       diagnosis.running.length > 0 &&

@@ -91,6 +91,11 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
     return inconclusive(
       `No corruption in ${total}; the copies agree, but replication lag is not known`,
     );
+  const { running, assumedRunning = running } = diagnosis;
+  if (summary.isHealthy && assumedRunning.length < running.length)
+    return inconclusive(
+      `Nothing to repair in ${total}, but ${shortList(assumedRunning, MAX_LISTED_HOSTS)} may not be running`,
+    );
   if (summary.isHealthy)
     return {
       tone: 'good',

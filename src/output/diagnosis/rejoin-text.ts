@@ -8,6 +8,10 @@ import { copiesThatNeed, copiesWhere } from '../../policy/runbook/target-copies.
 import { count, sentenceList, shortList } from '../words.js';
 import type { StepTexts } from './step-phrases.js';
 import { VERDICT_OF, type Cause, type Verdict } from '../../policy/rejoin/verdicts.js';
+import { isMajority } from '../../basics/majority.js';
+import type { CopyDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import { does } from '../../policy/runbook/step.js';
+import { nodesIn } from '../../policy/start/decide-start.js';
 
 const SHOWN = 3;
 const FULL_STOP = 'stop all nodes and diagnose with --plan-out';
@@ -51,7 +55,7 @@ export function rejoinVerdict({ verdict, stopped, running }: Rejoin, { steps }: 
 
 /** The reasons for the verdict, or for its absence, and the work that the running nodes have left. */
 export function rejoinRemarks(diagnosis: Diagnosis): string[] {
-  const { rejoin, noVerdict, segments, running } = diagnosis;
+  const { rejoin, noVerdict, segments, running, start } = diagnosis;
   if (noVerdict)
     return [
       `It was not checked whether a node can start while the others keep running: ${causeOf(noVerdict)}.`,
@@ -59,32 +63,63 @@ export function rejoinRemarks(diagnosis: Diagnosis): string[] {
   const lagging = copiesThatNeed(segments, 'backfill').map(({ copy }) => copy.node);
   const onRunning = lagging.filter((node) => running.includes(node));
   const onStopped = lagging.filter((node) => !running.includes(node));
-  if (!rejoin)
-    return onRunning.length > 0
-      ? [
-          `${catchUpText(onRunning)}. This is normal after a start, and an active segment catches up only with the next write. If a copy stays behind despite new writes, ${FULL_STOP}.`,
-        ]
-      : [];
+  if (!rejoin) return [...catchUpRemarks(onRunning), ...alternativesToStop(diagnosis)];
   const { verdict } = rejoin;
   // The step that stops the cluster has its own reasons.
   if (verdict === 'stop_cluster') return [];
-  const faults = copiesWhere(
-    segments,
-    ({ node, need }) => need !== 'nothing' && need !== 'backfill' && running.includes(node),
-  );
+  const fragile = start ? nodesIn(start, 'damaged').filter((node) => running.includes(node)) : [];
+  const faults = copiesWhere(segments, (copy) => isFault(copy) && running.includes(copy.node));
   return [
     ...reasonsFor(obstaclesWith(verdict, rejoin)).map((reason) => `${reason}.`),
     ...(verdict === 'unknown' && diagnosis.steps.length === 1
       ? [`If the next diagnoses give the same result, ${FULL_STOP}.`]
       : []),
     ...(onStopped.length > 0 ? [`Once started, ${catchUpText(onStopped)}.`] : []),
-    ...(onRunning.length > 0 ? [`${catchUpText(onRunning)}.`] : []),
+    ...(onRunning.length > 0 ? [`Of the running nodes, ${catchUpText(onRunning)}.`] : []),
+    ...(fragile.length > 0
+      ? [
+          `Do not restart ${sentenceList(fragile)} until a diagnosis allows it: the Raft state there is damaged.`,
+        ]
+      : []),
     ...(faults.length > 0
       ? [
           `${count(faults.length, 'copy on a running node needs', 'copies on running nodes need')} attention too. Bring back ${shortList(rejoin.stopped, SHOWN)} first.`,
         ]
       : []),
   ];
+}
+
+function catchUpRemarks(nodes: readonly string[]): string[] {
+  if (nodes.length === 0) return [];
+  return [
+    `${catchUpText(nodes)}. This is normal after a start, and an active segment catches up only with the next write. If a copy stays behind despite new writes, ${FULL_STOP}.`,
+  ];
+}
+
+/** For a cluster whose nodes all run. */
+function alternativesToStop({ steps, nodes, running, segments }: Diagnosis): string[] {
+  if (running.length < nodes.length || !steps.some(does('stop'))) return [];
+  const copies = copiesWhere(segments, isFault).map(({ copy }) => copy);
+  const mayLag =
+    segments.every(({ atRisk, lost }) => atRisk.length + lost.length === 0) &&
+    copies.some(({ state }) => state === 'missing' || state === 'short' || state === 'behind');
+  const [node, ...others] = new Set(copies.map((copy) => copy.node));
+  return [
+    ...(mayLag
+      ? [
+          'If a node has just started, stop nothing yet: diagnose with --running, which allows for lag.',
+        ]
+      : []),
+    ...(node && others.length === 0 && isMajority(nodes.length - 1, nodes.length)
+      ? [
+          `To try a repair without a full stop, stop only ${node}, and diagnose again without --running.`,
+        ]
+      : []),
+  ];
+}
+
+function isFault({ need }: CopyDiagnosis): boolean {
+  return need !== 'nothing' && need !== 'backfill';
 }
 
 /** @param nodes one entry for each lagging copy. */

@@ -31,11 +31,13 @@ function startText(step: Step<'start'>): string {
 
 /** What applies to the first nodes that start. */
 function startConditions(step: Step<'start'>): string[] {
-  const { keepStopped, reportOnlySweep, assumesRaftState } = step;
+  const { keepStopped, keepRunning, reportOnlySweep, assumesRaftState } = step;
   return [
     ...(keepStopped ? [`Keep ${sentenceList(keepStopped)} stopped.`] : []),
     ...(reportOnlySweep
-      ? [`Set ${SWEEP} on each node until the cluster is verified, so that none deletes a segment.`]
+      ? [
+          `Set ${SWEEP} on each ${keepRunning ? 'stopped ' : ''}node until the cluster is verified, so that none deletes a segment.`,
+        ]
       : []),
     ...(assumesRaftState ? [assumption(assumesRaftState, step.nodes)] : []),
   ];

@@ -161,7 +161,8 @@ export const steps: ExplanationGroup = {
         '--running assumes that the other nodes run too. Copies of an active segment may then end ' +
         'at different offsets, and segments may be newer than the metadata. diagnose rereads such ' +
         'segments. It reports a primary that is still behind, and a follower that has stalled or ' +
-        'lags by more than 4,096 records. Inventory files cannot be reread.',
+        'lags by more than 4,096 records. Lag alone leads to another check, not to a stop. ' +
+        'Inventory files cannot be reread.',
       next: 'If a node is only assumed to run, check that it does. Otherwise diagnose without --running.',
     },
   ],

@@ -113,7 +113,12 @@ function blockedBy(absent: readonly string[], facts: NextFacts): Candidate[] | n
   const plan = commands.diagnose([]);
   if (isUnreachable(steps))
     return [
-      lossless([plan], 'Once every host answers, plan the repair.'),
+      lossless(
+        [plan],
+        running.length > 0
+          ? 'Stop no node yet. Once every host answers, diagnose again.'
+          : 'Once every host answers, plan the repair.',
+      ),
       ...choicesOf(steps).map((choice) => ({ ...candidateOf(choice), dataLoss: true })),
     ];
   if (inventoried.length > 0) {

@@ -22,7 +22,10 @@ export function adviseRejoin(facts: Pick<NextFacts, 'steps' | 'onHost'>): Advice
   const settles = work.some(does('settle'));
   const commands = (settles ? work : operatorSteps).flatMap((step) => step.commands);
   const dataLoss = work.some((step) => step.action === 'set_aside' && step.removesData);
-  const reason = `First ${sentenceList([...new Set(actions)])}. Then diagnose again.`;
+  // Unlike `settle`, `mv` does not refuse a running node.
+  const unguarded = work.filter(does('set_aside')).flatMap(({ nodes }) => nodes);
+  const opening = unguarded.length > 0 ? `With ${sentenceList(unguarded)} still stopped,` : 'First';
+  const reason = `${opening} ${sentenceList([...new Set(actions)])}. Then diagnose again.`;
   return { next: rank([{ commands, dataLoss, reason }], null), operatorSteps };
 }
 

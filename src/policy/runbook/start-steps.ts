@@ -111,7 +111,12 @@ function addCleanup(steps: StepList, inputs: StepInputs): void {
 
 /** Offers to discard each conflicting log. The next diagnosis checks the remaining state. */
 function conflictChoices(conflicts: readonly RaftConflict[], inputs: StepInputs): Choice[] {
-  const groups = groupBy(conflicts, ({ kind, node }) => `${kind} ${node}`).values();
+  // Beside a stopped node with a conflict, the running nodes have the live state.
+  const stopped = conflicts.filter(({ node }) => !inputs.running.includes(node));
+  const groups = groupBy(
+    stopped.length > 0 ? stopped : conflicts,
+    ({ kind, node }) => `${kind} ${node}`,
+  ).values();
   return [...groups].flatMap((group) =>
     group.slice(0, 1).map(({ kind, node, path: location }): Choice => {
       const { host, path } = locate(node, location);

@@ -1,6 +1,6 @@
 /* Follows the printed commands in a shell, while a process holds the WAL of each peer open. */
 import { spawn } from 'node:child_process';
-import { chmodSync, closeSync, existsSync, openSync, readdirSync } from 'node:fs';
+import { chmodSync, closeSync, existsSync, openSync, readdirSync, renameSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { diagnose } from '../../../src/index.js';
 import { REAL_OUTAGES, unpackOutage } from '../../helpers/advice/real-outages.js';
@@ -161,6 +161,35 @@ test.each(['n2', 'n3'])('neither starts nor stops a node while %s is unreachable
     undefined,
     ['look', 'diagnose'],
   ]);
+});
+
+test('offers to move only the Raft state of a stopped node that belongs to another cluster', () => {
+  const [site, other] = [new Site([]), new Site([])];
+  unpackOutage('108-1', site.cwd, true);
+  unpackOutage('304-0', other.cwd, true);
+  site.remove('v/n1');
+  renameSync(other.at('v/n1'), site.at('v/n1'));
+  start(site, ['n2', 'n3']);
+  const moves = json(site, 'diagnose v').next.flatMap(
+    ({ command }) => command.match(/mv \S+/g) ?? [],
+  );
+  expect(moves).toEqual(['mv v/n1/ra/malachi@n1']);
+});
+
+test('does not call the cluster healthy if the node has failed to start', () => {
+  const cluster = new ServingCluster();
+  start(cluster, PEERS);
+  expect(cluster.run('diagnose v --running').stdout).toMatch(
+    /^Nothing to repair .* malachi@n3 may not be running/,
+  );
+});
+
+test('suggests a smaller step than a full stop once the node has restarted', () => {
+  const cluster = outage();
+  start(cluster, HOSTS);
+  const textOf = (line: string): string => cluster.run(line).stdout.replaceAll('\n', ' ');
+  expect(textOf('diagnose v')).toContain('stop nothing yet: diagnose with --running');
+  expect(textOf('diagnose v --running')).toContain('stop only malachi@n3');
 });
 
 test('gives the verdict through the library', async () => {
