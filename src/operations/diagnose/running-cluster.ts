@@ -13,6 +13,7 @@ import type { Survey } from './survey.js';
 import { readingsOf, withoutProblemsOf } from './survey-updates.js';
 import { liveSegmentOf } from '../../policy/rejoin/live-segment.js';
 import { isCatchingUp } from '../../policy/rejoin/peer-faults.js';
+import { spotCheck } from './spot-checks.js';
 
 /** The pause before each later reading. Only nodes that are known to run get more than one. */
 export const PAUSES_MS = [0, 100, 400, 1000];
@@ -77,7 +78,7 @@ export async function confirmFindings(
     lagging: explained.flatMap((facts) =>
       hasLag(facts) && changeOf(facts.segment) === null ? facts.segment : [],
     ),
-    catchingUp: new Set(catchingUpIn(context, cluster, latest)),
+    catchingUp: new Set(await catchingUpIn(context, cluster, latest)),
     failingOver: [...verdicts].flatMap(([name, verdict]) =>
       verdict.kind === 'explained' && verdict.isFailingOver ? name : [],
     ),
@@ -90,13 +91,16 @@ export async function confirmFindings(
 }
 
 /** @param latest the segments that were read again. */
-function catchingUpIn(
-  { request, snapshot }: ConfirmContext,
+async function catchingUpIn(
+  context: ConfirmContext,
   cluster: Survey,
   latest: ReadonlyMap<string, ComparedFacts>,
-): string[] {
+): Promise<string[]> {
+  const { request, snapshot } = context;
   if (!snapshot || request.running !== true) return [];
-  return readingsOf(cluster).flatMap((reading) => {
+  // Any node may have just returned, so every copy is compared like that of a stopped node.
+  const checked = await spotCheck(context, cluster, { snapshot, running: [] });
+  return readingsOf(checked.cluster).flatMap((reading) => {
     const { segment, primary, notSupplied } = reading.facts;
     const live = notSupplied.length === 0 && liveSegmentOf(reading, snapshot, cluster.running);
     const laterEnd = primary === null ? null : latest.get(segment)?.copies.get(primary)?.nextOffset;

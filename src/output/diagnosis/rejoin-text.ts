@@ -21,6 +21,8 @@ export const CHECK_AFTER_START = 'Once the copies have caught up, verify the clu
 export const REJOIN_TEXT = {
   await_seal: (_, { segments }) =>
     `Wait until the running nodes have sealed ${segments}, which normally takes seconds. If nothing changes for several minutes, ${FULL_STOP}.`,
+  review_unlisted: (_, { segments, nodes }) =>
+    `Review ${segments} on ${nodes} with malachi dump. If a directory was renamed, restore its name. If the metadata should list the records, ${FULL_STOP}.`,
   set_aside: ({ lostRecords }, { segments, at }) =>
     (lostRecords
       ? `${DATA_LOSS}set aside ${segments}${at}, with up to ${count(lostRecords, 'record')} that the running nodes lack. `

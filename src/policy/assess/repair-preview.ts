@@ -67,6 +67,8 @@ export interface CopyRepairPreview {
   readonly isDiverged: boolean;
   /** The sources that have another version. Absent if there are none. */
   readonly rivals?: readonly string[];
+  /** After corruption, the copy has records that differ from the chosen ones. */
+  readonly isOutvoted?: true;
   /** Where the copy stores the offsets of `notKnown`. Set only for digests. */
   readonly uncompared?: readonly ByteRange[];
   /** Sources that would supply records. */
@@ -129,6 +131,8 @@ export function repairPreviewOf(
   const conflicts = spans.filter((span) => span.kind === 'conflict');
   const rivals = conflicts.flatMap(({ versions }) => (versions.length > 1 ? versions : []));
   const diverged = new Set(rivals.flatMap((one) => namesOf(outline, one)));
+  const rejected = spans.flatMap((span) => (span.kind === 'known' ? (span.rivals ?? []) : []));
+  const outvoted = new Set(rejected.flatMap((one) => namesOf(outline, one)));
   const ofCopy = ({ node, directory, from, skipped, refusal }: GivenCopy): CopyRepairPreview => {
     const ownOffsets = (runs: readonly RunOutline[] = []): OffsetRange[] =>
       mergeRanges(runs.filter((run) => ownerOf(outline, run).name === node).map(rangeOfRun));
@@ -140,6 +144,7 @@ export function repairPreviewOf(
       unverified,
       isDiverged: diverged.has(node),
       ...(diverged.has(node) && { rivals: rivalsOf(node, conflicts, outline) }),
+      ...(outvoted.has(node) && { isOutvoted: true as const }),
       expected: [],
       from: [],
     };

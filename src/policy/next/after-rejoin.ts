@@ -3,6 +3,7 @@ import { count, sentenceList } from '../../basics/counting.js';
 import { does, type Choice, type Step } from '../runbook/step.js';
 import { correctionOf, runnable, type Advice, type NextFacts } from './after-diagnosis.js';
 import { rank } from './candidates.js';
+import { renumbered } from '../runbook/step-list.js';
 
 /** `operatorSteps` has every step, with commands that the operator can run on this host. */
 export function adviseRejoin(facts: Pick<NextFacts, 'steps' | 'onHost'>): Advice {
@@ -11,10 +12,10 @@ export function adviseRejoin(facts: Pick<NextFacts, 'steps' | 'onHost'>): Advice
     host: null,
     commands: runnable(one, facts),
   });
-  const operatorSteps = facts.steps
-    // A host needs no files from the controller, because it has its own Raft state.
-    .filter(({ action }) => action !== 'copy')
-    .map((step) => ({ ...here(step), choices: (step.choices ?? []).map(here) }));
+  // A host needs no files from the controller, because it has its own Raft state.
+  const operatorSteps = renumbered(facts.steps.filter(({ action }) => action !== 'copy')).map(
+    (step) => ({ ...here(step), choices: (step.choices ?? []).map(here) }),
+  );
   const work = operatorSteps.filter(({ kind }) => kind !== 'diagnose');
   const actions = work.flatMap((step) => actionOf(step) ?? []);
   if (work.length === 0 || actions.length < work.length) return { next: [], operatorSteps };

@@ -20,6 +20,7 @@ import {
   type Obstacle,
   type Verdict,
 } from './verdicts.js';
+import { parseSegmentName } from '../../format/layout/names.js';
 
 /** What the repeated readings of a serving cluster have established. */
 export interface LiveFindings extends LiveContext, Pick<ServingPeers, 'stopped'> {
@@ -100,9 +101,11 @@ function judgeUnlisted(
   { unlisted, running }: RejoinFacts,
   mayBeListedAgain: boolean,
 ): SegmentJudgement | null {
-  const kind = unlisted.get(facts.segment) ?? 'leftover';
-  const judgement = judgeAllAs(judgeUnlistedCopy({ kind, mayBeListedAgain }), facts, running);
-  if (kind === 'newer' && facts.unlisted) return { ...judgement, faulty: running };
+  const kind =
+    unlisted.get(facts.segment) ?? (parseSegmentName(facts.segment) ? 'leftover' : 'misnamed');
+  const cause = judgeUnlistedCopy({ kind, mayBeListedAgain });
+  const judgement = judgeAllAs(cause, facts, running);
+  if (cause === 'unlisted' && facts.unlisted) return { ...judgement, faulty: running };
   return judgement.obstacles.length > 0 ? judgement : null;
 }
 

@@ -72,7 +72,7 @@ export function judgeAllAs(
 
 export function stoppedHolders(facts: ComparedFacts, running: readonly string[]): string[] {
   return allCopiesOf(facts).flatMap(([node, copy]) =>
-    hasLogFile(copy) && !running.includes(node) ? node : [],
+    (hasLogFile(copy) || copy.fenced) && !running.includes(node) ? node : [],
   );
 }
 

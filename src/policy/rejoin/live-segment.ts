@@ -16,7 +16,6 @@ import type { NotKnown } from '../findings/segment-facts.js';
 import { passes, type ControlFacts } from '../model/compare-verdict.js';
 import {
   hasIntactLogs,
-  intactEndOf,
   isMeasured,
   readableRangesOf,
   type CopyHolding,
@@ -51,7 +50,7 @@ export interface LiveCopy {
   readonly isFenced: boolean;
   /** The nodes that have another version of one of the copy's records. */
   readonly rivals: readonly string[];
-  /** Whether each record was compared with the other copies. */
+  /** Whether `rivals` accounts for every record that has a valid checksum. */
   readonly isCompared: boolean;
 }
 
@@ -83,10 +82,13 @@ export function liveSegmentOf(
       preview.leftovers.includes(node) && !facts.unfinished.has(node)
         ? leftover
         : conditionOf(node, copy, facts, control),
-    end: intactEndOf(copy) ?? control.startOffset,
+    end: offsetsIn(copy).reduce((end, { last }) => larger(end, last + 1n), control.startOffset),
     isFenced: copy.fenced === true,
     rivals: preview.copies.get(node)?.rivals ?? [],
-    isCompared: wasAssessed && questionsAbout(copy, reading).length === 0,
+    isCompared:
+      wasAssessed &&
+      questionsAbout(copy, reading).length === 0 &&
+      !hasUnmatchedFrames(node, reading),
   }));
   const sealedEnd = control.state === 'sealed' ? endOffset(control) : null;
   return { sealedEnd, hasLoss: preview.lost.length > 0, copies };
@@ -135,9 +137,13 @@ function hidesRecords({ filled = [] }: CopyHolding, facts: ComparedFacts): boole
   return filled.some((range) => allCopiesOf(facts).some(([, other]) => hasRecordIn(other, range)));
 }
 
+function offsetsIn(copy: CopyHolding): OffsetRange[] {
+  return mergeRanges([...readableRangesOf(copy), ...(copy.behindDamage ?? [])]);
+}
+
+/** Omits the placeholders. */
 function recordsOf(copy: CopyHolding): OffsetRange[] {
-  const { behindDamage = [], filled = [] } = copy;
-  return subtractRanges(mergeRanges([...readableRangesOf(copy), ...behindDamage]), filled);
+  return subtractRanges(offsetsIn(copy), copy.filled ?? []);
 }
 
 function hasRecordIn(copy: CopyHolding, range: OffsetRange): boolean {
@@ -145,8 +151,23 @@ function hasRecordIn(copy: CopyHolding, range: OffsetRange): boolean {
 }
 
 /** The offsets at which digests did not show whether the copy matches the others. */
-export function questionsAbout(copy: CopyHolding, { preview }: SegmentReading): NotKnown[] {
-  return preview.notKnown.filter((one) => one.what !== 'damaged_end' && hasRecordIn(copy, one));
+export function questionsAbout(copy: CopyHolding, { facts, preview }: SegmentReading): NotKnown[] {
+  return preview.notKnown.filter(
+    (one) => one.what !== 'damaged_end' && !isOverrun(one, facts) && hasRecordIn(copy, one),
+  );
+}
+
+/**
+ * Frames after corruption can differ from the other copies without causing a conflict. Example: n3 has
+ * another history, and its first record is corrupt. A repair would discard the rest as misplaced data.
+ */
+function hasUnmatchedFrames(node: string, { facts, preview }: SegmentReading): boolean {
+  const { isOutvoted = false, unverified = [] } = preview.copies.get(node) ?? {};
+  return isOutvoted || unverified.some((range) => !isOverrun(range, facts));
+}
+
+function isOverrun({ first }: OffsetRange, { control }: ComparedFacts): boolean {
+  return control?.state === 'sealed' && first >= endOffset(control);
 }
 
 /** The most records that a divergent or foreign copy can have and its peers lack. */

@@ -39,7 +39,12 @@ export function isCatchingUp(segment: LiveSegment, laterEnd: bigint | null): boo
   const copies = segment.copies.map((copy) =>
     copy.role === 'primary' ? { ...copy, end: laterEnd ?? copy.end } : copy,
   );
-  if (hasLoss || faultyPeers({ ...segment, copies }).length > 0) return false;
+  if (
+    hasLoss ||
+    copies.some(({ isCompared }) => !isCompared) ||
+    faultyPeers({ ...segment, copies }).length > 0
+  )
+    return false;
   const peers = peersIn(segment);
   const end = sealedEnd ?? endOfLongest(segment.copies);
   // A fence keeps a copy of an active segment from growing.

@@ -27,7 +27,7 @@ const REASONS: Readonly<Record<Cause, (nodes: string, segments: string) => strin
   doubted_seal: (nodes, segments) =>
     `The files of ${segments} contradict the seal, which ${nodes} would enforce without a backup`,
   unlisted: (nodes, segments) =>
-    `The metadata does not list ${segments} on ${nodes}, and nothing shows that these records have expired`,
+    `The metadata does not list ${segments} on ${nodes}, so a start would delete the files. Nothing shows that their records have expired`,
   vnode_member: (nodes) =>
     `The Raft state of ${nodes} is unusable, and only a rebuild restores a member of a vnode group`,
   diverged: (nodes, segments) =>

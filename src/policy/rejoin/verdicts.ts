@@ -22,6 +22,7 @@ export const VERDICT_OF = {
   volume: 'unknown',
   unreadable: 'unknown',
   interrupted: 'unknown',
+  unlisted: 'unknown',
   failover: 'wait',
   unfit_primary: 'stop_cluster',
   ahead: 'stop_cluster',
@@ -29,7 +30,6 @@ export const VERDICT_OF = {
   disagreement: 'stop_cluster',
   not_compared: 'stop_cluster',
   doubted_seal: 'stop_cluster',
-  unlisted: 'stop_cluster',
   vnode_member: 'stop_cluster',
   diverged: 'set_aside',
   corrupt: 'set_aside',
@@ -59,19 +59,21 @@ export function judgeCopy(copy: LiveCopy, segment: LiveSegment): Cause | null {
   if (condition === 'unreadable' || condition === 'interrupted') return condition;
   if (role === 'primary') return judgePrimary(copy, segment);
   const peers = peersIn(segment);
-  if (condition === 'missing') return segment.hasLoss && peers.length === 0 ? 'no_source' : null;
+  const defect = defectOf(copy, segment);
+  if (condition === 'missing' && !defect)
+    return segment.hasLoss && peers.length === 0 ? 'no_source' : null;
   const source = peers.find((peer) => isSource(peer, segment));
   if (!source && peers.some((peer) => peer.condition === 'unreadable')) return 'unreadable';
-  const defect = defectOf(copy, segment);
   // A follower that is ahead acknowledges writes without storing them, and the next failover loses them.
   // Setting it aside would remove the only source of its last records.
   if (defect !== 'diverged' && defect !== 'expired' && isAhead(copy, segment)) return 'ahead';
   if (defect) {
     if (peers.some((peer) => differsFrom(peer, peers))) return 'disagreement';
-    return source ? defect : 'no_source';
+    if (!source) return 'no_source';
+    return defect === 'corrupt' && !copy.isCompared ? 'diverged' : defect;
   }
   if (!source && differsFrom(copy, replicasIn(segment))) return 'disagreement';
-  if (!copy.isCompared) return 'not_compared';
+  if (!copy.isCompared || (!source && peers.some(mayHideHistory))) return 'not_compared';
   if (condition !== 'intact') return 'overrun';
   const isStored = replicasIn(segment).some((replica) => isSource(replica, segment));
   return isStored || segment.sealedEnd === null ? null : 'no_source';
@@ -95,12 +97,17 @@ function judgePrimary(copy: LiveCopy, segment: LiveSegment): Cause | null {
   if (!isLongest || outlook === 'blocked') return 'unfit_primary';
   if (replicas.some(({ condition }) => condition === 'unreadable')) return 'unreadable';
   if (differsFrom(copy, replicas)) return 'disagreement';
-  return copy.isCompared ? null : 'not_compared';
+  return copy.isCompared && !replicas.some(mayHideHistory) ? null : 'not_compared';
 }
 
 /** Whether the server can refill another copy from this one. */
 function isSource(copy: LiveCopy, { sealedEnd }: LiveSegment): boolean {
   return isSound(copy) && (sealedEnd === null ? copy.role === 'primary' : copy.end >= sealedEnd);
+}
+
+/** Whether the records after the corruption may contradict the other copies. */
+function mayHideHistory({ condition, isCompared }: LiveCopy): boolean {
+  return condition === 'corrupt' && !isCompared;
 }
 
 function isAhead({ end }: LiveCopy, { copies }: LiveSegment): boolean {
@@ -119,7 +126,8 @@ function defectOf(copy: LiveCopy, segment: LiveSegment): Cause | null {
 }
 
 export interface UnlistedCopy {
-  readonly kind: Unlisted;
+  /** `misnamed`: the directory does not have the name of a segment. */
+  readonly kind: Unlisted | 'misnamed';
   /** The range has yet to reach the segment's number. */
   readonly mayBeListedAgain: boolean;
 }
@@ -130,7 +138,7 @@ export interface UnlistedCopy {
  * write lists s0 again, and n3 then serves the expired records.
  */
 export function judgeUnlistedCopy({ kind, mayBeListedAgain }: UnlistedCopy): Cause | null {
-  if (kind === 'newer') return 'unlisted';
+  if (kind !== 'leftover' && kind !== 'older') return 'unlisted';
   if (!mayBeListedAgain) return null;
   return kind === 'leftover' ? 'expired' : 'changing';
 }

@@ -1,5 +1,5 @@
 /* The steps that bring stopped nodes back while their peers keep serving. No step changes a running node. */
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
 import { obstaclesWith, type Rejoin } from '../rejoin/decide-rejoin.js';
 import { reasonsFor } from '../rejoin/reasons.js';
@@ -13,7 +13,7 @@ import { addRewindStep, settleCommands } from './repair-steps.js';
 import { addStartSteps } from './start-steps.js';
 import { backupLocationOn, type StepInputs } from './step-inputs.js';
 import { StepList } from './step-list.js';
-import { does, type Step } from './step.js';
+import { does, type Choice, type Step } from './step.js';
 import { copiesWhere, obstaclesTo, type TargetCopy } from './target-copies.js';
 import { addMountCheck } from './volume-steps.js';
 
@@ -75,32 +75,46 @@ function addClarifications(steps: StepList, rejoin: Rejoin, inputs: StepInputs):
   if (having('unreadable').length > 0)
     steps.addFor(unread, { action: 'fix_errors', obstacles: obstaclesTo(unread) });
   addResumeSteps(steps, copiesWith(having('interrupted'), rejoin), inputs);
+  const unlisted = copiesWith(having('unlisted'), rejoin);
+  const choices = [...groupBy(unlisted, ({ copy }) => copy.node)].flatMap(
+    ([node, copies]): Choice[] => {
+      const { move, reverse } = settingAside(node, copies, inputs);
+      const when = `Only if the cluster no longer needs the records on ${node}, set them aside`;
+      return [{ ...move, when, loss: 'certain' }, reverse];
+    },
+  );
+  steps.addFor(unlisted, { action: 'review_unlisted', choices });
 }
 
 /**
  * A copy stays on its volume, so the move is atomic. `mv` never replaces a directory that has files, so
  * neither a repeated move nor its reverse can overwrite a copy.
  */
+function settingAside(node: string, copies: readonly TargetCopy[], inputs: StepInputs) {
+  const host = inputs.isRemote ? node : null;
+  const location = { ...backupLocationOn(node, inputs), run: join(SET_ASIDE, inputs.run) };
+  const directories = copies.flatMap(({ copy }) => copy.directory ?? []);
+  const commands = [...groupBy(directories, (path) => dirname(path))].map(([parent, paths]) => ({
+    sources: paths.map((path) => join(backupDirectoryOf(node, location), basename(path))),
+    destination: `${parent}/`,
+  }));
+  return {
+    move: { host, commands: copyAsideCommands(copies, location, 'move') },
+    reverse: { host, commands, when: `To undo the move, before ${node} starts` },
+  };
+}
+
 function addSetAsideSteps(steps: StepList, rejoin: Rejoin, inputs: StepInputs): void {
   for (const [node, obstacles] of groupBy(obstaclesWith('set_aside', rejoin), (one) => one.node)) {
     const copies = copiesWith(obstacles, rejoin);
-    const host = inputs.isRemote ? node : null;
-    const location = { ...backupLocationOn(node, inputs), run: join(SET_ASIDE, inputs.run) };
-    const origins = copies.flatMap(({ segment, copy: { directory } }) =>
-      directory === null ? [] : { segment, parent: dirname(directory) },
-    );
-    const reverse = [...groupBy(origins, ({ parent }) => parent)].map(([parent, group]) => ({
-      sources: group.map(({ segment }) => join(backupDirectoryOf(node, location), segment)),
-      destination: `${parent}/`,
-    }));
+    const { move, reverse } = settingAside(node, copies, inputs);
     const lostRecords = obstacles
       .flatMap(({ records }) => records ?? [])
       .reduce((a, b) => a + b, 0n);
     steps.addFor(copies, {
       action: 'set_aside',
-      host,
-      commands: copyAsideCommands(copies, location, 'move'),
-      choices: [{ when: `To undo the move, before ${node} starts`, host, commands: reverse }],
+      ...move,
+      choices: [reverse],
       ...(lostRecords > 0n && { removesData: true, lostRecords }),
     });
   }

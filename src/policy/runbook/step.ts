@@ -18,6 +18,7 @@ export const ACTIONS_OF = {
     'reach_hosts',
     'fix_errors',
     'fix_markers',
+    'review_unlisted',
     'use_stray_files',
     'move_copies',
     'grant_access',

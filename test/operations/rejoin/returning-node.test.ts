@@ -22,6 +22,7 @@ const BLANK = Buffer.alloc(4096);
 const UNLISTED = { seq: 3, start: 30, length: null };
 const RESTARTED = { ...OLDEST, length: null };
 const torn = (log: Buffer): Buffer => log.subarray(0, -9);
+const corruptFirst = (log: Buffer): Buffer => log.fill(0xff, FRAME_BYTES - 6, FRAME_BYTES - 5);
 const sealed =
   (...parts: Buffer[]): Change =>
   (cluster) =>
@@ -176,8 +177,52 @@ const CASES: readonly [name: string, cause: Cause | null, actions: string, ...Ch
   [
     'a segment that was never listed',
     'unlisted',
-    STOP,
+    'review_unlisted diagnose',
     (cluster) => cluster.store(N3, UNLISTED, frames(30, 32)),
+  ],
+  [
+    'a renamed copy',
+    'unlisted',
+    'review_unlisted diagnose',
+    (cluster) => cluster.move(copyPath('n3', ACTIVE), `${copyPath('n3', ACTIVE)}.bak`),
+  ],
+  [
+    'an unknown topic',
+    'unlisted',
+    'review_unlisted diagnose',
+    (cluster) => cluster.move(copyPath('n3', OLDEST), 'v/n3/log/bills-r0-s0'),
+  ],
+  ['a corrupt first record', 'corrupt', ASIDE, sealed(corruptFirst(frames(10, 20)))],
+  [
+    'other records after a corrupt first record',
+    'diverged',
+    ASIDE,
+    sealed(corruptFirst(frames(10, 20, 'excess'))),
+  ],
+  [
+    'a fork after corruption',
+    'diverged',
+    ASIDE,
+    sealed(corrupt(frames(10, 15)), frames(15, 20, 'excess')),
+  ],
+  [
+    'corruption in an overrun',
+    'overrun',
+    'settle diagnose',
+    sealed(frames(10, 20), corrupt(frames(20, 24))),
+  ],
+  [
+    'a fence without a log file',
+    'fenced',
+    ASIDE,
+    (cluster) => cluster.remove(logPath('n3', ACTIVE)),
+    (cluster) => cluster.fence(N3, ACTIVE),
+  ],
+  [
+    'an empty file after the end',
+    'corrupt',
+    ASIDE,
+    (cluster) => cluster.store(N3, { ...ACTIVE, start: 500 }),
   ],
   ['an unreadable copy', 'unreadable', 'fix_errors diagnose', unreadable],
   [
@@ -237,6 +282,13 @@ describe.each(ACCESSES)('through %s', (access) => {
     expect(actionsOf(diagnosis)).toBe(START);
   });
 
+  test('does not clear other records if the only running copy has a corrupt first record', async () => {
+    const cluster = clusterWith(active(frames(20, 30, 'excess')));
+    cluster.store(['n1'], ACTIVE, corruptFirst(frames(20, 30)));
+    cluster.remove(copyPath('n2', ACTIVE));
+    expect(actionsOf(await cluster.diagnose(access))).toBe(STOP);
+  });
+
   test('counts the records from the first difference as lost', async () => {
     const cluster = clusterWith(active(frames(20, 23), frames(23, 25, 'excess')));
     expect((await cluster.diagnose(access)).steps[0]).toMatchObject({ lostRecords: 2n });
@@ -258,6 +310,7 @@ describe.each(ACCESSES)('through %s', (access) => {
 
   test.each<[string, string, Change]>([
     ['a blank tail', '', (cluster) => cluster.append(['n2'], SEALED, BLANK)],
+    ['fewer other records', 'refresh_metadata stop diagnose', sealed(frames(10, 17, 'excess'))],
     ['lag after a roll', 'check', (cluster) => cluster.roll()],
     ['corruption', 'refresh_metadata stop diagnose', sealed(corrupt(frames(10, 20)))],
     ['a follower that is ahead', 'refresh_metadata stop diagnose', active(frames(20, 31))],
