@@ -107,7 +107,7 @@ export function foreignKindOf(
 }
 
 /** A supplied copy, whether or not it was assessed. */
-interface GivenCopy extends Pick<CopyRepairPreview, 'directory' | 'from'> {
+interface GivenCopy extends Pick<CopyRepairPreview, 'directory' | 'from' | 'uncompared'> {
   readonly node: string;
   /** Why the copy serves only as a source, or `null`. */
   readonly skipped: string | null;
@@ -133,15 +133,12 @@ export function repairPreviewOf(
   const diverged = new Set(rivals.flatMap((one) => namesOf(outline, one)));
   const rejected = spans.flatMap((span) => (span.kind === 'known' ? (span.rivals ?? []) : []));
   const outvoted = new Set(rejected.flatMap((one) => namesOf(outline, one)));
-  const ofCopy = ({ node, directory, from, skipped, refusal }: GivenCopy): CopyRepairPreview => {
-    const ownOffsets = (runs: readonly RunOutline[] = []): OffsetRange[] =>
-      mergeRanges(runs.filter((run) => ownerOf(outline, run).name === node).map(rangeOfRun));
-    const verified = ownOffsets(outline.runs);
-    const unverified = subtractRanges(ownOffsets(outline.unverified), verified);
+  const ofCopy = (given: GivenCopy): CopyRepairPreview => {
+    const { node, directory, from, uncompared = [], skipped, refusal } = given;
     const basis = {
       directory,
-      intact: verified,
-      unverified,
+      ...offsetsOn(node, outline),
+      ...(uncompared.length > 0 && { uncompared }),
       isDiverged: diverged.has(node),
       ...(diverged.has(node) && { rivals: rivalsOf(node, conflicts, outline) }),
       ...(outvoted.has(node) && { isOutvoted: true as const }),
@@ -186,6 +183,16 @@ export function repairPreviewOf(
     foreignCopies: foreignCopies.filter((copy) => isConfirmed(copy, diverged)),
     suspects: [...new Set(suspects.flatMap((one) => namesOf(outline, one)))],
   };
+}
+
+function offsetsOn(
+  node: string,
+  outline: Outline,
+): Pick<CopyRepairPreview, 'intact' | 'unverified'> {
+  const ownOffsets = (runs: readonly RunOutline[] = []): OffsetRange[] =>
+    mergeRanges(runs.filter((run) => ownerOf(outline, run).name === node).map(rangeOfRun));
+  const intact = ownOffsets(outline.runs);
+  return { intact, unverified: subtractRanges(ownOffsets(outline.unverified), intact) };
 }
 
 function namesOf(outline: Outline, { holders }: VersionOutline): string[] {

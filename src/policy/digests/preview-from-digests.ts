@@ -11,7 +11,9 @@ import { rangeOfRun } from '../model/outline.js';
 import { NO_RECONSTRUCTION } from '../model/reconstructed-record.js';
 import { digestEvidence, openRecords } from './digest-evidence.js';
 import { planExports, type ExportSource, type ExportTarget } from './plan-exports.js';
-import { sumOf } from '../../basics/lists.js';
+import { itemAt } from '../../basics/lists.js';
+import { partitionPoint } from '../../basics/search.js';
+import type { ByteRange } from '../model/digested-range.js';
 
 /** A supplied copy of a segment that has copies on other hosts. */
 export interface RemoteCopy extends CopyMarkers {
@@ -55,6 +57,7 @@ export function previewRepairFromDigests(
     refusal,
     directory: typeof content === 'string' ? null : content.directory,
     from: pieces.flatMap((piece) => (piece.for === node ? piece.from : [])),
+    uncompared: typeof content === 'string' ? [] : positionsOf(evidence.notKnown, content),
   }));
   const { spans } = assessment;
   // The total size is irrelevant while records are missing or conflicting.
@@ -84,11 +87,7 @@ export function previewRepairFromDigests(
     ...mergeRanges([...(target.seal ? [] : exported), ...dropped]).map(openRecords),
   ];
   return {
-    ...withPositions(
-      repairPreviewOf(assessment.outline, assessment, givenCopies),
-      suppliers,
-      uncertainties,
-    ),
+    ...repairPreviewOf(assessment.outline, assessment, givenCopies),
     unsure: offsetsOf(spans.filter((span) => versionsOf(span).some(({ isSure }) => !isSure))),
     notKnown: spans.length === 0 ? [] : [...uncertainties, ...guesses],
     pieces,
@@ -105,19 +104,14 @@ export function previewRepairFromDigests(
   };
 }
 
-function withPositions(
-  preview: RepairPreview,
-  suppliers: readonly ExportSource[],
-  questions: readonly NotKnown[],
-): RepairPreview {
-  if (questions.length === 0) return preview;
-  const copies = [...preview.copies].map(([node, copy]) => {
-    const ranges = suppliers.find((one) => one.node === node)?.ranges ?? [];
-    const uncompared = questions.map(({ first, last }) => ({
-      from: sumOf(ranges, (range) => (range.last < first ? range.bytes : 0)),
-      to: sumOf(ranges, (range) => (range.first <= last ? range.bytes : 0)),
-    }));
-    return [node, { ...copy, uncompared }] as const;
-  });
-  return { ...preview, copies: new Map(copies) };
+/** Locates the digested ranges that contain the offsets of each question. */
+function positionsOf(questions: readonly NotKnown[], { ranges }: ExportSource): ByteRange[] {
+  const positions = [0];
+  for (const [at, { bytes }] of ranges.entries()) positions.push(itemAt(positions, at) + bytes);
+  const bytesWhile = (isBefore: (at: number) => boolean): number =>
+    itemAt(positions, partitionPoint(ranges.length, isBefore));
+  return questions.map(({ first, last }) => ({
+    from: bytesWhile((at) => itemAt(ranges, at).last < first),
+    to: bytesWhile((at) => itemAt(ranges, at).first <= last),
+  }));
 }

@@ -134,7 +134,9 @@ function startsOutside({ firstOffset }: CopyHolding, control: ControlFacts): boo
 
 /** Whether the copy has a placeholder for a record that another copy has. */
 function hidesRecords({ filled = [] }: CopyHolding, facts: ComparedFacts): boolean {
-  return filled.some((range) => allCopiesOf(facts).some(([, other]) => hasRecordIn(other, range)));
+  if (filled.length === 0) return false;
+  const records = mergeRanges(allCopiesOf(facts).flatMap(([, other]) => recordsOf(other)));
+  return filled.some((range) => overlaps(records, range));
 }
 
 function offsetsIn(copy: CopyHolding): OffsetRange[] {
@@ -146,14 +148,15 @@ function recordsOf(copy: CopyHolding): OffsetRange[] {
   return subtractRanges(offsetsIn(copy), copy.filled ?? []);
 }
 
-function hasRecordIn(copy: CopyHolding, range: OffsetRange): boolean {
-  return intersectRanges(recordsOf(copy), range).length > 0;
+function overlaps(ranges: readonly OffsetRange[], range: OffsetRange): boolean {
+  return intersectRanges(ranges, range).length > 0;
 }
 
 /** The offsets at which digests did not show whether the copy matches the others. */
 export function questionsAbout(copy: CopyHolding, { facts, preview }: SegmentReading): NotKnown[] {
+  const records = recordsOf(copy);
   return preview.notKnown.filter(
-    (one) => one.what !== 'damaged_end' && !isOverrun(one, facts) && hasRecordIn(copy, one),
+    (one) => one.what !== 'damaged_end' && !isOverrun(one, facts) && overlaps(records, one),
   );
 }
 
