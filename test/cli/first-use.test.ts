@@ -37,5 +37,5 @@ test('inspect asks to repair a corrupt last record, but not an interrupted write
   log.write('X', log.lastIndexOf('stored'));
   site.write(logPath('n1', FIRST), log);
   site.write(logPath('n1', SECOND), frames(10, 20).subarray(0, -Math.floor(FRAME_BYTES / 2)));
-  expect(site.run('inspect v/n1').stdout).toContain('To repair orders-r0-s0, stop');
+  expect(site.run('inspect v/n1').stdout).toContain('To repair orders-r0-s0, diagnose');
 });

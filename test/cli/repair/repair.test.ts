@@ -250,7 +250,7 @@ describe('malachi repair', () => {
     expect(malachi(['repair', ...args, '--out', out]).status).toBe(4);
     const { stdout } = malachi(['repair', ...args, '--out', join(place, 'again')]);
     expect(stdout).toContain('go to a separate log directory');
-    expect(stdout).not.toContain('starting any node');
+    expect(stdout).not.toContain('start a stopped node');
   });
 
   it('refuses to exceed --max-mend and suggests checking the volume', () => {

@@ -29,7 +29,8 @@ function rootsOf(...cases: string[][]): string[] {
   });
 }
 
-const REPAIR = /^To repair [^.]+\sfrom\sintact\srecords\son\sother\sreplicas,\sstop\sthe\snodes/gm;
+const REPAIR =
+  /^To repair [^.]+\sfrom\sintact\srecords\son\sother\sreplicas,\sinspect\sthe\svolumes/gm;
 
 describe('every finding has a next step', () => {
   test('suggests repair or salvage for records after the corruption', async () => {
