@@ -7,6 +7,7 @@ import { raftVerdict, startWarning } from './start-text.js';
 import { shortList, upperFirst } from '../words.js';
 import { does, correctsLayout } from '../../policy/runbook/step.js';
 import { rejoinVerdict } from './rejoin-text.js';
+import { nodesIn } from '../../policy/start/decide-start.js';
 
 /** The summary line of a diagnosis or report. The sentences have no final period. */
 export interface Headline {
@@ -91,10 +92,10 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
     return inconclusive(
       `No corruption in ${total}; the copies agree, but replication lag is not known`,
     );
-  const { running, assumedRunning = running } = diagnosis;
-  if (summary.isHealthy && assumedRunning.length < running.length)
+  const unseen = nodesWithClosedWal(diagnosis);
+  if (summary.isHealthy && unseen.length > 0)
     return inconclusive(
-      `Nothing to repair in ${total}, but ${shortList(assumedRunning, MAX_LISTED_HOSTS)} may not be running`,
+      `Nothing to repair in ${total}, but ${shortList(unseen, MAX_LISTED_HOSTS)} may not be running`,
     );
   if (summary.isHealthy)
     return {
@@ -114,6 +115,12 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
   if (errors.length === 0 && steps.length > 0)
     return inconclusive(`No corruption in ${total}; whether any records are missing is not known`);
   return inconclusive(`No problems found in ${total}${errorSuffix(errors)}`);
+}
+
+/** The nodes that are only assumed to run, although their Raft WAL was found and their peers are seen to run. */
+function nodesWithClosedWal({ running, assumedRunning = [], start }: Diagnosis): string[] {
+  if (!start || assumedRunning.length === running.length) return [];
+  return nodesIn(start, 'intact').filter((node) => assumedRunning.includes(node));
 }
 
 function failedHostsText({ steps }: Diagnosis): string | null {

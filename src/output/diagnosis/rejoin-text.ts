@@ -98,21 +98,23 @@ function catchUpRemarks(nodes: readonly string[]): string[] {
   ];
 }
 
-/** For a cluster whose nodes all run. */
-function alternativesToStop({ steps, nodes, running, segments }: Diagnosis): string[] {
-  if (running.length < nodes.length || !steps.some(does('stop'))) return [];
+/** For a cluster whose nodes are all seen to run. */
+function alternativesToStop(diagnosis: Diagnosis): string[] {
+  const { steps, nodes, running, assumedRunning, segments, start } = diagnosis;
+  if (assumedRunning || running.length < nodes.length || !steps.some(does('stop'))) return [];
   const copies = copiesWhere(segments, isFault).map(({ copy }) => copy);
   const mayLag =
     segments.every(({ atRisk, lost }) => atRisk.length + lost.length === 0) &&
     copies.some(({ state }) => state === 'missing' || state === 'short' || state === 'behind');
   const [node, ...others] = new Set(copies.map((copy) => copy.node));
+  const peers = start ? nodesIn(start, 'intact').filter((one) => one !== node) : [];
   return [
     ...(mayLag
       ? [
           'If a node has just started, stop nothing yet: diagnose with --running, which allows for lag.',
         ]
       : []),
-    ...(node && others.length === 0 && isMajority(nodes.length - 1, nodes.length)
+    ...(node && others.length === 0 && isMajority(peers.length, nodes.length)
       ? [
           `To try a repair without a full stop, stop only ${node}, and diagnose again without --running.`,
         ]
