@@ -62,6 +62,10 @@ export function decideRejoin(facts: RejoinFacts): Rejoin {
     return cause ? [{ node, cause, segment: null }] : [];
   });
   if (!doubt) obstacles.push(...pendingFailovers(facts.firstSnapshot, snapshot, facts));
+  // A healthy segment has no reading. It is unconfirmed if its entry changed in the last round.
+  const read = new Set(facts.readings.map((reading) => reading.facts.segment));
+  for (const segment of [...facts.unconfirmed].filter((name) => !read.has(name)))
+    obstacles.push(...stopped.map((node): Obstacle => ({ node, cause: 'changing', segment })));
   const segments: SegmentDiagnosis[] = [];
   const leftovers: string[] = [];
   for (const reading of facts.readings) {

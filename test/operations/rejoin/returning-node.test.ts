@@ -224,6 +224,17 @@ const CASES: readonly [name: string, cause: Cause | null, actions: string, ...Ch
     ASIDE,
     (cluster) => cluster.store(N3, { ...ACTIVE, start: 500 }),
   ],
+  [
+    'an overrun that no segment continues',
+    'doubted_seal',
+    STOP,
+    active(frames(20, 33)),
+    (cluster) => {
+      cluster.commit([seal(ACTIVE.seq, 10, 10 * FRAME_BYTES)]);
+      cluster.append(PEERS, ACTIVE, frames(30, 33));
+      cluster.open({ ...UNLISTED, start: 33 });
+    },
+  ],
   ['an unreadable copy', 'unreadable', 'fix_errors diagnose', unreadable],
   [
     'a node that starts during the scan',

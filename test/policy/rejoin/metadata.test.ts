@@ -9,6 +9,11 @@ import {
   pendingFailovers,
 } from '../../../src/policy/rejoin/metadata-changes.js';
 import { serviceOf } from '../../../src/policy/rejoin/serving-peers.js';
+import {
+  decideRejoin,
+  stoppedNodesOf,
+  type RejoinFacts,
+} from '../../../src/policy/rejoin/decide-rejoin.js';
 
 const RANGE = { topic: 't', range: 0n };
 
@@ -122,4 +127,34 @@ test.each([
   expect(pendingFailovers(listing(...first), listing(latest), { running: ['a', 'b'] })).toEqual(
     cause ? [{ node: 'c', cause, segment: 't-r0-s0' }] : [],
   );
+});
+
+test.each<[string, Partial<RejoinFacts>, string]>([
+  ['no finding', {}, 'start start'],
+  ['a pending failover', { snapshot: listing(active(0n, 'eab')) }, 'start wait'],
+  ['a vnode member without Raft state', { stranded: ['d'] }, 'stop_cluster start'],
+  ['a faulty volume', { hasVolumeFault: true }, 'unknown unknown'],
+  ['an entry that keeps changing', { unconfirmed: new Set(['t-r0-s0']) }, 'unknown unknown'],
+  ['stale metadata', { doubt: 'stale_metadata' }, 'unknown unknown'],
+])('gives each of two stopped nodes a verdict after %s', (_, findings, verdicts) => {
+  const rejoin = decideRejoin({
+    running: ['a', 'b', 'c'],
+    stopped: ['d', 'e'],
+    snapshot: listing(),
+    firstSnapshot: listing(),
+    requiredEnds: new Map(),
+    unconfirmed: new Set(),
+    doubt: null,
+    readings: [],
+    staleness: new Map(),
+    unlisted: new Map(),
+    hasVolumeFault: false,
+    stranded: [],
+    ...findings,
+  });
+  expect(
+    stoppedNodesOf(rejoin)
+      .map(({ verdict }) => verdict)
+      .join(' '),
+  ).toBe(verdicts);
 });
