@@ -163,7 +163,7 @@ test('escapes special characters in Markdown output', () => {
   expect(status).toBe(1);
   expect(stdout).toMatch(/^## 1 of 1 segment needs/u);
   expect(stdout).toContain('| `events-r0-s0` | `` `a`\\|<b>\\u202e `` | ? | missing |');
-  expect(stdout).toContain('diagnose again before you start a stopped node');
+  expect(stdout).toContain('diagnose again before starting any node');
   expect(stdout).not.toContain('\u202e');
 });
 

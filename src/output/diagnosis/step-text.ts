@@ -125,11 +125,11 @@ const TEXT_OF: StepTexts = {
       : `${DATA_LOSS}${placeholderText(segments, step)}. ${UNLESS_RECONSTRUCTED}${unprovenRemark(step)}`,
   inventory: (step) => `Take a new inventory${fetchText(step)}.`,
   diagnose: ({ keepStopped, keepRunning, choices }) =>
-    keepStopped && keepRunning
-      ? `Diagnose again before you start ${sentenceList(keepStopped)}.`
+    keepRunning
+      ? `Diagnose again before you start ${sentenceList(keepStopped ?? ['a stopped node'])}.`
       : keepStopped && !choices
         ? 'Diagnose again if you supply or change a Raft directory. Start no node until a diagnosis allows it.'
-        : 'Diagnose again before you start a stopped node. It is not yet known whether starting a node would lose data.',
+        : 'Diagnose again before starting any node. It is not yet known whether starting a node would lose data.',
   seal: (step, { segments, nodes }) =>
     `Let the control plane seal ${segments}: ` +
     (step.segments.length === 1

@@ -233,12 +233,15 @@ function addDiagnosis(
     !inputs.isPartial &&
     inputs.running.length === 0;
   if (isLastResort) addRaftSteps(steps, inputs);
+  const mayServe =
+    mayStart(inputs) && inputs.running.length > 0 && steps.all.some(does('reach_hosts'));
   const choices = isLastResort && mayStart(inputs) && startForMetadataChoices(unverified, inputs);
   steps.add({
     action,
     ...step,
     ...(choices && { ...firstStart(inputs), choices }),
     ...(!mayStart(inputs) && { keepStopped: [...inputs.nodes.keys()] }),
+    ...(mayServe && { keepRunning: inputs.running }),
   });
   return steps.all;
 }

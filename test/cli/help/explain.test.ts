@@ -125,7 +125,7 @@ test('shows the state of each copy of a segment and the recovery steps', () => {
   // The other segments were not checked, so the steps must not start a node.
   for (const { stdout } of [bad, malachi(['explain', 'orders-r0-s7', ...args], { cwd })]) {
     expect(stdout).not.toMatch(/\bstart (malachi@|all nodes)/i);
-    expect(stdout).toMatch(/before you start a stopped node.*\n.*\n +malachi diagnose --node /i);
+    expect(stdout).toMatch(/before starting any node.*\n.*\n +malachi diagnose --node /i);
   }
   const good = malachi(['explain', 'orders-r0-s0', ...args], { cwd });
   expect(good.status).toBe(0);
