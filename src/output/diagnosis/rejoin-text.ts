@@ -111,7 +111,7 @@ function alternativesToStop(diagnosis: Diagnosis): string[] {
   return [
     ...(mayLag
       ? [
-          'If a node has just started, stop nothing yet: diagnose with --running, which allows for lag.',
+          'If a node has just started and you have omitted --running, add that option first: it allows for lag.',
         ]
       : []),
     ...(node && others.length === 0 && isMajority(peers.length, nodes.length)

@@ -4,7 +4,14 @@
  */
 import type { SegmentReading } from '../assess/running-copies.js';
 import type { ByteRange } from '../model/digested-range.js';
-import { allCopiesOf, isSound, questionsAbout, type LiveSegment } from './live-segment.js';
+import {
+  allCopiesOf,
+  endOfLongest,
+  isSound,
+  peersIn,
+  questionsAbout,
+  type LiveSegment,
+} from './live-segment.js';
 
 /** Passes if both copies have the same bytes in the range. */
 export interface SpotCheck extends ByteRange {
@@ -23,9 +30,13 @@ export function prefixChecks(reading: SegmentReading, live: LiveSegment): SpotCh
   const isContiguous = copies.every(([, { files }]) =>
     files.slice(0, -1).every(({ size, valid }) => size === valid),
   );
-  const doubtful = copies.filter(([node]) =>
-    live.copies.some((copy) => copy.node === node && !copy.isRunning && !copy.isCompared),
+  // The checks answer every question about the segment, so they must also cover a peer that lags.
+  const peersEnd = endOfLongest(peersIn(live));
+  const uncompared = live.copies.filter(
+    ({ isCompared, isRunning, end }) => !isCompared && (!isRunning || end < peersEnd),
   );
+  if (uncompared.every(({ isRunning }) => isRunning)) return [];
+  const doubtful = copies.filter(([node]) => uncompared.some((copy) => copy.node === node));
   const questions = doubtful.flatMap(([, copy]) => questionsAbout(copy, reading));
   if (
     !isContiguous ||

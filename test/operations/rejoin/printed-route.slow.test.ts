@@ -188,7 +188,7 @@ test('suggests a smaller step than a full stop once the node has restarted', () 
   const cluster = outage();
   start(cluster, HOSTS);
   const textOf = (line: string): string => cluster.run(line).stdout.replaceAll('\n', ' ');
-  expect(textOf('diagnose v')).toContain('stop nothing yet: diagnose with --running');
+  expect(textOf('diagnose v')).toContain('omitted --running, add that option first');
   expect(textOf('diagnose v --running')).toContain('stop only malachi@n3');
 });
 

@@ -300,6 +300,12 @@ describe.each(ACCESSES)('through %s', (access) => {
     expect(actionsOf(await cluster.diagnose(access))).toBe(STOP);
   });
 
+  test('reports peers that diverge after the end of the stopped copy', async () => {
+    const cluster = clusterWith(sealed(frames(10, 13)));
+    cluster.store(['n2'], SEALED, frames(10, 15), frames(15, 18, 'excess'));
+    expect((await cluster.diagnose(access)).segments).toMatchObject([{ conflictRecords: 3n }]);
+  });
+
   test('counts the records from the first difference as lost', async () => {
     const cluster = clusterWith(active(frames(20, 23), frames(23, 25, 'excess')));
     expect((await cluster.diagnose(access)).steps[0]).toMatchObject({ lostRecords: 2n });
