@@ -86,17 +86,14 @@ test.each<[string, Buffer[], object[]]>([
   expect(positions(commands)).toEqual(expected);
 });
 
-const GENERATIONS = map([range(), 2 ** 33 + 5]);
+const FENCES = map(['b', { epoch: 2, generations: map([range(), 2 ** 33 + 5]) }]);
 
-test.each([
-  ['a tuple', tuple(2, GENERATIONS)],
-  ['a map', { epoch: 2, ranges: GENERATIONS }],
-])('a moved topic keeps its fences, exported as %s', (_, fence) => {
+test('a moved topic keeps its fences', () => {
   const offsetAfter = (generation: number, between: Buffer[] = [], format = 8) => {
     const insert = command('insert_topic', {
       ...EXPORT,
       export_format: format,
-      fences: map(['b', fence]),
+      fences: FENCES,
     });
     return positions([EXTRACT, insert, ...between, commit('b', 20, { generation })])[0]?.offset;
   };
@@ -106,6 +103,18 @@ test.each([
   expect(offsetAfter(2 ** 33 + 5, reopen)).toBe(9n);
   expect(offsetAfter(3 * 2 ** 32, reopen)).toBe(20n);
   expect(offsetAfter(1, [], 7)).toBe(20n);
+});
+
+test.each([
+  ['another key with the shape of fences', { quotas: FENCES }, 20n],
+  [
+    'a fence with a further key',
+    { fences: map(['b', { age: 0, epoch: 2, generations: map() }]) },
+    9n,
+  ],
+])('reads the fences of an export by name: %s', (_, fields, offset) => {
+  const insert = command('insert_topic', { ...EXPORT, export_format: 8, ...fields });
+  expect(positions([EXTRACT, insert, commit('b', 20, { generation: 1 })])[0]?.offset).toBe(offset);
 });
 
 test('generations are refused before machine version 8', () => {

@@ -122,22 +122,13 @@ export function loadPositions(state: MachineState, stored: MaybeTerm): void {
     load(fieldOf(fieldOf(stored, 'topic'), 'name'), group, offsets);
 }
 
-/**
- * Loads the fences in the export of a topic: for each group, an epoch and a generation for each range. The server's
- * field names are not known, so the fences are recognized by that shape.
- */
+/** Loads the fences in the export of a topic: for each group, an epoch and a generation for each range. */
 export function loadFences(state: MachineState, exported: MaybeTerm): void {
   const topic = nameOf(fieldOf(fieldOf(exported, 'topic'), 'name'));
-  for (const [key, fence] of pairsOf(exported)?.flatMap(([, field]) => pairsOf(field) ?? []) ??
-    []) {
-    const group = textOf(key);
-    const parts = pairsOf(fence)?.map(([, value]) => value) ?? elementsOf(fence);
-    const [epoch] = parts.flatMap((part) => unsignedOf(part) ?? []);
-    const generations = parts.map(pairsOf).find((pairs) => pairs !== null);
-    if (group === null || parts.length !== 2 || epoch === undefined || !generations) continue;
-    const consumer = groupState(state, topic, group);
-    consumer.opens = Number(epoch);
-    for (const [range, generation] of generations) {
+  for (const [group, fence] of pairsOf(fieldOf(exported, 'fences')) ?? []) {
+    const consumer = groupState(state, topic, nameOf(group));
+    consumer.opens = Number(unsignedOf(fieldOf(fence, 'epoch')) ?? consumer.opens);
+    for (const [range, generation] of pairsOf(fieldOf(fence, 'generations')) ?? []) {
       const position = consumer.positions.get(keyOf(range));
       if (position) position.generation = unsignedOf(generation) ?? position.generation;
     }
