@@ -1,14 +1,24 @@
 import { groupBy } from '../basics/lists.js';
-import { rangeKey } from '../format/layout/names.js';
+import { rangeKey, segmentName } from '../format/layout/names.js';
 import type { JsonNode } from './json-node.js';
-import type { ListedSegment } from './listed-segment.js';
+import type { ListedSegment, RangeId } from './listed-segment.js';
 
-/** The next offset that a consumer group reads in a range. All earlier records have existed. */
+/** The next offset that a consumer group reads in a range. */
 export interface ConsumerPosition {
   readonly group: string;
   readonly offset: bigint;
   /** The group committed this offset in a deleted topic of the same name. */
   readonly inherited?: true;
+  /** The records that the group had read have expired, and the range assigns their offsets again. */
+  readonly expired?: true;
+}
+
+/** Whether the range's current history has had every record before the position. */
+export function provesRecords({
+  inherited,
+  expired,
+}: Pick<ConsumerPosition, 'inherited' | 'expired'>): boolean {
+  return !inherited && !expired;
 }
 
 /** An element of a topic's `consumer_positions` in a metadata file. */
@@ -41,6 +51,7 @@ export function readPositions(node: JsonNode, topic: string): PlacedPosition[] {
       range,
       offset: element.field('offset').u64(),
       ...(element.field('inherited').value === true && { inherited: true }),
+      ...(element.field('expired').value === true && { expired: true }),
       ...(sealedRanges.has(String(range)) && { rangeSealed: true }),
     };
   });
@@ -48,24 +59,36 @@ export function readPositions(node: JsonNode, topic: string): PlacedPosition[] {
 
 /**
  * Assigns positions to the last segment of their range. A group that several sources list keeps its
- * furthest position. A range without segments has no known end, so its positions are dropped.
+ * furthest position. An active range without segments begins again at segment 0, so that name gets its positions.
  *
  * @param segments sorted by segment ID.
  */
 export function positionsBySegment(
   positions: readonly PlacedPosition[],
   segments: readonly ListedSegment[],
+  emptyRanges: readonly RangeId[],
 ): Map<string, PlacedPosition[]> {
   const byRange = groupBy(positions, rangeKey);
   const result = new Map<string, PlacedPosition[]>();
-  for (const [at, segment] of segments.entries()) {
-    const next = segments[at + 1];
-    if (next?.topic === segment.topic && next.range === segment.range) continue;
-    const byGroup = groupBy(byRange.get(rangeKey(segment)) ?? [], ({ group }) => group);
-    const furthest = [...byGroup.values()].map((rivals) =>
-      rivals.reduce((a, b) => (b.offset > a.offset ? b : a)),
-    );
-    if (furthest.length > 0) result.set(segment.name, furthest);
+  const lastSegments = new Map(segments.map((entry) => [rangeKey(entry), entry.name]));
+  for (const [range, name] of lastSegments) {
+    const placed = byRange.get(range);
+    if (placed) result.set(name, furthestByGroup(placed));
+  }
+  for (const range of emptyRanges.filter((id) => !lastSegments.has(rangeKey(id)))) {
+    const placed = (byRange.get(rangeKey(range)) ?? [])
+      .filter(({ rangeSealed }) => !rangeSealed)
+      .map((position): PlacedPosition =>
+        position.inherited ? position : { ...position, expired: true },
+      );
+    if (placed.length > 0)
+      result.set(segmentName({ ...range, segment: 0n }), furthestByGroup(placed));
   }
   return result;
+}
+
+function furthestByGroup(positions: readonly PlacedPosition[]): PlacedPosition[] {
+  return [...groupBy(positions, ({ group }) => group).values()].map((rivals) =>
+    rivals.reduce((a, b) => (b.offset > a.offset ? b : a)),
+  );
 }

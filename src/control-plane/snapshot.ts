@@ -22,7 +22,7 @@ export interface Snapshot {
   readonly nodes: ReadonlySet<string>;
   /** Offset gaps between segments, keyed by the preceding segment. Absent if there are no gaps. */
   readonly unowned?: ReturnType<typeof unownedOffsets>;
-  /** Consumer positions, keyed by the last segment of their range. Only Raft state records them. */
+  /** Consumer positions, keyed by the last segment of their range, or segment 0 of an empty one. Only Raft state records them. */
   readonly positions?: ReadonlyMap<string, readonly PlacedPosition[]>;
   /** Set for the output of `compare`, which lists only some segments of a topic. */
   readonly isExcerpt?: boolean;
@@ -107,7 +107,9 @@ export function readSnapshot(sources: Iterable<SourceText<string | Uint8Array>>)
     ...(retiredRanges.size > 0 && { retiredRanges }),
     ...(emptyRanges.length > 0 && { emptyRanges }),
     ...(gaps.size > 0 && { unowned: gaps }),
-    ...(positions.length > 0 && { positions: positionsBySegment(positions, segments) }),
+    ...(positions.length > 0 && {
+      positions: positionsBySegment(positions, segments, emptyRanges),
+    }),
   };
 }
 

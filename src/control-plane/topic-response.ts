@@ -68,9 +68,11 @@ function readTopic(node: JsonNode, parsed: ParsedTopics, replicaSets: ReplicaSet
   for (const range of ranges) {
     if (!isFromNode) range.rejectMissingKeys('the range', ['seq', 'segments']);
     const rangeSeq = readSeq(range.object('a range, an object'), ranges);
-    const logicalStart = range.has('logical_start')
-      ? range.field('logical_start').nullable((start) => start.u64())
-      : null;
+    // Nobody asked to purge the records of a new beginning, so they are checked and repaired like any others.
+    const logicalStart =
+      range.has('logical_start') && range.field('purge_expired').value !== true
+        ? range.field('logical_start').nullable((start) => start.u64())
+        : null;
     const legalHold = Boolean(node.field('legal_hold').value);
     const segmentsBefore = labels.size;
     for (const segment of range.field('segments').elements('an array of segments')) {

@@ -46,13 +46,16 @@ const deletedSegment = v.object({
   index: size,
 });
 
+const loggedOffsets = v.array(v.object({ offset: u64, index: size }));
+
 const range = v.object({
   seq: v.nullable(u64),
   keyStart: u64,
   keyEnd: u64,
   isActive: v.boolean(),
   parents: size,
-  purges: v.array(v.object({ offset: u64, index: size })),
+  purges: loggedOffsets,
+  beginnings: loggedOffsets,
   segments: v.array(segment),
 });
 
@@ -69,6 +72,7 @@ const topic = v.object({
       range: u64,
       offset: u64,
       inherited: v.exactOptional(v.literal(true)),
+      expired: v.exactOptional(v.literal(true)),
     }),
   ),
 });

@@ -218,6 +218,7 @@ export const planContents: Schema<PlanContents> = v.object({
         committed: u64,
         end: u64,
         inherited: v.exactOptional(v.literal(true)),
+        expired: v.exactOptional(v.literal(true)),
         rangeSealed: v.exactOptional(v.literal(true)),
         resolved: v.boolean(),
       }),

@@ -90,13 +90,20 @@ test('does not ask to stop a group whose range receives no more records', () => 
 });
 
 test('reports that a recreated topic inherited a position', () => {
-  const { run } = withLog(
+  const { run, diagnose } = withLog(
     commit('a', 5),
     command('delete_topic', 'orders'),
     CREATE,
     register(0, 0),
   );
-  expect(run('diagnose').stdout).toMatch(/offset 5 in a deleted topic of the\s+same\s+name/);
+  expect(run('diagnose').stdout.replaceAll('\n', ' ')).toContain(
+    'offset 5 in a deleted topic of the same name',
+  );
+  expect(diagnose()).toMatchObject({
+    status: 1,
+    summary: { lost_records: 0 },
+    kinds: ['rescue', 'start', 'check'],
+  });
 });
 
 test('pads a batch segment with identical batches', () => {

@@ -23,6 +23,7 @@ import {
   type SegmentState,
   type TopicState,
 } from './machine-state.js';
+import { recordBeginning } from './new-beginnings.js';
 
 export interface CommandContext {
   readonly state: MachineState;
@@ -133,7 +134,7 @@ function insertTopic({ state, version, index }: CommandContext, [exported]: Argu
   const format = fieldOf(exported, 'export_format');
   if (format === undefined || asUnsigned(format) <= version) {
     state.load(exported, index);
-    loadPositions(state, exported);
+    loadPositions(state, exported, index);
     if (format !== undefined && asUnsigned(format) >= FIRST_EXPORT_WITH_FENCES)
       loadFences(state, exported);
   }
@@ -223,6 +224,7 @@ function registerSegment(
   const startOffset = asUnsigned(start);
   const isNext = range.activeSegments === 0 && (range.sealedEnd ?? startOffset) === startOffset;
   if (!passesLaterRule(isNext, range.topic, allowsEarlyRule)) return;
+  recordBeginning(range, { offset: startOffset, index });
   state.putSegment({
     key,
     range,
@@ -258,6 +260,8 @@ function sealSegment({ state, index, allowsEarlyRule }: CommandContext, args: Ar
 function deleteSegment({ state, index }: CommandContext, [id]: Arguments): void {
   const segment = writableSegment(state, id);
   if (!segment?.seal || segment.range.topic.isHeld) return;
+  const { range, startOffset, seal } = segment;
+  range.expiredEnd = larger(range.expiredEnd, startOffset + seal.length);
   state.recordDeletion(segment, index);
   state.removeSegment(segment);
 }

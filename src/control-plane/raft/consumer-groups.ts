@@ -12,6 +12,7 @@ import {
 import type { TopicPosition } from '../consumer-positions.js';
 import { compareUtf8 } from '../utf8-order.js';
 import type { Cursor, GroupState, MachineState, TopicState } from './machine-state.js';
+import { predatesBeginning } from './new-beginnings.js';
 
 export interface RangeCursor<Key = string> {
   readonly key: Key;
@@ -62,19 +63,29 @@ export function commitOffsets(
   for (const { key, cursor } of cursors) {
     const position = positions.get(key);
     if (position) {
-      position.cursor = cursor;
       position.generation = generation ?? position.generation;
+      // A consumer that receives nothing can commit its old position again, which proves no new record.
+      if (isSameCursor(position.cursor, cursor)) continue;
+      position.cursor = cursor;
+      position.movedAt = lastChange;
       position.isInherited = false;
     } else if (isActiveRange(state, topic, key))
       positions.set(key, {
         cursor,
         generation: generation ?? LOWEST_GENERATION,
+        movedAt: lastChange,
         isInherited: false,
       });
   }
   if (consumer.prunedAt === lastChange) return;
   consumer.prunedAt = lastChange;
   for (const key of positions.keys()) if (!isActiveRange(state, topic, key)) positions.delete(key);
+}
+
+function isSameCursor(a: Cursor | null, b: Cursor | null): boolean {
+  if (!a || !b) return a === b;
+  // An offset is a number or a bigint, which `===` would tell apart.
+  return a.source === b.source && a.offset >= b.offset && a.offset <= b.offset;
 }
 
 function isFenced(
@@ -101,7 +112,7 @@ export function markInherited({ consumers }: MachineState, topic: string): void 
 }
 
 /** Loads the positions of a snapshot, or of the export of one topic. */
-export function loadPositions(state: MachineState, stored: MaybeTerm): void {
+export function loadPositions(state: MachineState, stored: MaybeTerm, index: number): void {
   const load = (topic: MaybeTerm, group: MaybeTerm, offsets: MaybeTerm): void => {
     const consumer = groupState(state, nameOf(topic), nameOf(group));
     consumer.positions.clear();
@@ -110,6 +121,7 @@ export function loadPositions(state: MachineState, stored: MaybeTerm): void {
       consumer.positions.set(keyOf(range), {
         cursor,
         generation: LOWEST_GENERATION,
+        movedAt: index,
         isInherited: false,
       });
     }
@@ -139,14 +151,22 @@ export function loadFences(state: MachineState, exported: MaybeTerm): void {
 export function positionsIn({ consumers }: MachineState, topic: TopicState): TopicPosition[] {
   const result = [...(consumers.get(topic.name) ?? [])].flatMap(([group, { positions }]) => {
     const furthest = new Map<bigint, TopicPosition>();
-    for (const [key, { cursor, isInherited }] of positions) {
+    for (const [key, { cursor, isInherited, movedAt }] of positions) {
       const parents = topic.ranges.get(key)?.parents;
       const source = cursor && parents && [...parents, key][cursor.source];
-      const range = source ? (topic.ranges.get(source)?.seq ?? null) : null;
-      if (!cursor || range === null) continue;
+      const state = source ? topic.ranges.get(source) : undefined;
+      if (!cursor || !state || state.seq === null) continue;
+      const range = state.seq;
       const offset = BigInt(cursor.offset);
-      if (offset >= (furthest.get(range)?.offset ?? offset))
-        furthest.set(range, { group, range, offset, ...(isInherited && { inherited: true }) });
+      if (offset < (furthest.get(range)?.offset ?? offset)) continue;
+      const isExpired = !isInherited && predatesBeginning({ offset, index: movedAt }, state);
+      furthest.set(range, {
+        group,
+        range,
+        offset,
+        ...(isInherited && { inherited: true }),
+        ...(isExpired && { expired: true }),
+      });
     }
     return [...furthest.values()];
   });

@@ -29,6 +29,12 @@ export interface TopicState {
   readonly ranges: Map<string, RangeState>;
 }
 
+/** An offset of a range, and the index of the entry that set it. */
+export interface LoggedOffset {
+  readonly offset: bigint;
+  readonly index: number;
+}
+
 export interface RangeState {
   readonly key: string;
   readonly topic: TopicState;
@@ -37,8 +43,12 @@ export interface RangeState {
   readonly keyEnd: bigint;
   readonly parents: readonly string[];
   isActive: boolean;
-  /** Records below `offset` are purged. `index` is the entry that set it. */
-  purges: { readonly offset: bigint; readonly index: number }[];
+  /** Records below `offset` are purged. */
+  purges: LoggedOffset[];
+  /** Where the range began, and began again. See `new-beginnings.ts`. */
+  readonly beginnings: LoggedOffset[];
+  /** The highest end of a segment that has expired since the last beginning. */
+  expiredEnd: bigint;
   readonly segments: Set<SegmentState>;
   /** Maintained with `segments`, so that a command takes constant time. */
   activeSegments: number;
@@ -74,6 +84,8 @@ interface Position {
   cursor: Cursor | null;
   generation: number | bigint;
   isInherited: boolean;
+  /** The value of `lastChange` when the cursor last moved. */
+  movedAt: number;
 }
 
 /** One group's state in one topic. */
@@ -143,6 +155,8 @@ export class MachineState {
       parents,
       isActive: true,
       purges: [],
+      beginnings: [],
+      expiredEnd: 0n,
       segments: new Set(),
       activeSegments: 0,
       sealedEnd: null,

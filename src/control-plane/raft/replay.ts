@@ -65,7 +65,7 @@ export class Replay implements EntrySink {
     this.version = machineVersion;
     const stored = decodeTerm(state);
     this.state.load(stored, index);
-    loadPositions(this.state, stored);
+    loadPositions(this.state, stored, index);
   }
 
   add(index: number, term: number, entry: EntryBytes): void {

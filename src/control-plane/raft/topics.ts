@@ -4,6 +4,7 @@ import { compareBigints, larger } from '../../basics/bigints.js';
 import { segmentName } from '../../format/layout/names.js';
 import type { TopicPosition } from '../consumer-positions.js';
 import type { RangeState, SegmentState, TopicState } from './machine-state.js';
+import { predatesBeginning } from './new-beginnings.js';
 
 /**
  * Why a segment's entry may differ after a restart:
@@ -37,6 +38,8 @@ export interface RaftRange {
   readonly parents: number;
   /** Records below this offset were purged. Only committed purges count. */
   readonly logicalStart?: bigint;
+  /** The range has begun again since that purge, so it has other records below `logicalStart`. */
+  readonly purgeExpired?: true;
   readonly segments: readonly RaftSegment[];
 }
 
@@ -56,7 +59,7 @@ export type ReplayedSegment = Omit<SegmentState, 'key' | 'range'>;
 
 export interface ReplayedRange extends Pick<
   RangeState,
-  'seq' | 'keyStart' | 'keyEnd' | 'isActive' | 'purges'
+  'seq' | 'keyStart' | 'keyEnd' | 'isActive' | 'purges' | 'beginnings'
 > {
   readonly parents: number;
   readonly segments: readonly ReplayedSegment[];
@@ -79,9 +82,18 @@ export function replayedTopic(
 ): ReplayedTopic {
   const { name, isHeld, releasedAt, isDisputed } = topic;
   const ranges = [...topic.ranges.values()].map((range) => {
-    const { seq, keyStart, keyEnd, isActive, purges } = range;
+    const { seq, keyStart, keyEnd, isActive, purges, beginnings } = range;
     const segments = [...range.segments].map(replayedSegment);
-    return { seq, keyStart, keyEnd, isActive, purges, parents: range.parents.length, segments };
+    return {
+      seq,
+      keyStart,
+      keyEnd,
+      isActive,
+      purges,
+      beginnings,
+      parents: range.parents.length,
+      segments,
+    };
   });
   return { name, isHeld, releasedAt, isDisputed, isMigrating, ranges, positions };
 }
@@ -116,6 +128,9 @@ export function describeTopic(
     const logicalStart = purges
       .flatMap(({ offset, index }) => (index <= committedIndex ? offset : []))
       .reduce(larger, 0n);
+    const isPurgeExpired = purges.some(
+      (purge) => purge.offset === logicalStart && predatesBeginning(purge, range),
+    );
     return {
       seq,
       keyStart,
@@ -123,6 +138,7 @@ export function describeTopic(
       state: isActive ? 'active' : 'sealed',
       parents,
       ...(logicalStart > 0n && { logicalStart }),
+      ...(isPurgeExpired && { purgeExpired: true }),
       segments: [...segments]
         .sort(bySeq)
         .map((segment) =>

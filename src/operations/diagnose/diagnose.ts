@@ -113,7 +113,7 @@ export interface Diagnosis extends ClusterNotices {
   readonly earlierBackups?: readonly string[];
   /** Files beside the log files that no node reads; absent if there are none. */
   readonly strayFiles?: readonly LocatedStrayFile[];
-  /** Consumer positions beyond the end of their range; absent if there are none. */
+  /** Consumer positions from which a group would skip records; absent if there are none. */
   readonly consumerGroups?: readonly ConsumerGap[];
   /** If this is set, no copy was checked. `id` and `file` are `null` if the plan is unknown or was not found. */
   readonly interruptedPlan?: {
@@ -190,7 +190,8 @@ export function conclude(
   ]);
   const total = countSegments(request, comparison);
   const sizeOnly = request.unread?.sizeOnly ?? null;
-  const consumerGroups = consumerGaps(snapshot, repairPreviews, staleness, request.segments);
+  const ends = { previews: repairPreviews, onDisk: cluster.placement.onDisk, staleness };
+  const consumerGroups = consumerGaps(snapshot, ends, request.segments);
   const inputs = stepInputs(disk, request, examination, { segments, errors, consumerGroups });
   const steps = rejoin ? rejoinSteps(rejoin, inputs) : recoverySteps(segments, inputs);
   const start =

@@ -17,6 +17,7 @@ import type { ConsumerGap } from '../../policy/model/consumer-gap.js';
 import type { StagedDiagnosis } from './effects.js';
 import { isBlank } from '../../policy/start/assess-volumes.js';
 import { does } from '../../policy/runbook/step.js';
+import { provesRecords } from '../../control-plane/consumer-positions.js';
 
 export function planContentsOf(
   request: PlanInvocation & { readonly hasExplicitMetadata: boolean },
@@ -111,7 +112,10 @@ function plannedConsumerGroups(
   const staged = new Set(batches.flatMap((batch) => batch.segments));
   const keyOf = ({ segment, group }: ConsumerGap): string => `${segment}/${group}`;
   const gaps = new Map(
-    consumerGroups.map((gap) => [keyOf(gap), { ...gap, resolved: staged.has(gap.segment) }]),
+    consumerGroups.map((gap) => [
+      keyOf(gap),
+      { ...gap, resolved: provesRecords(gap) && staged.has(gap.segment) },
+    ]),
   );
   // Choosing a shorter history can open a gap that the first diagnosis did not have.
   for (const gap of batches.flatMap(({ last }) => last.diagnosis.consumerGroups ?? []))

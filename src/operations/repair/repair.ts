@@ -64,6 +64,7 @@ import { forecastObstacles } from '../../engine/commit/forecast.js';
 import { checkAgainstMetadata, checkRequest, type RepairRequest } from './repair-request.js';
 import { taskDonors } from './task-donors.js';
 import { writeOut } from './write-out.js';
+import { provesRecords } from '../../control-plane/consumer-positions.js';
 
 /** Callbacks and services supplied by the caller. */
 export interface RepairListener extends SessionListener {
@@ -284,13 +285,18 @@ function refuseTooMany(nodes: ReturnType<typeof nodesPastLimit>): void {
 /** Reports the groups that are still beyond the end of an active segment after its repair. */
 function withConsumerGaps(
   pending: PendingSegment,
-  { segment, reconstruction }: RepairTask,
+  { segment, activeFrom, reconstruction }: RepairTask,
   snapshot: Snapshot | null,
 ): PendingSegment {
-  const { endBeforeCommit: end } = pending;
-  if (end === undefined || !snapshot) return pending;
-  const consumerGroups = gapsAfter(segment, end, snapshot);
+  const { endBeforeCommit } = pending;
+  const end = endBeforeCommit ?? pending.segment.endOffset;
+  if (end === null || activeFrom === null || !snapshot) return pending;
+  const consumerGroups = gapsAfter(segment, end, snapshot).filter(
+    (gap) => endBeforeCommit !== undefined || !provesRecords(gap),
+  );
+  if (consumerGroups.length === 0) return pending;
   const refusals = consumerGroups
+    .filter(provesRecords)
     .filter((gap) => reconstruction.fillLost === true && !isWithinPaddingLimit(gap))
     .map((gap) => toProblem(segment, paddingRefusal(gap)));
   return {

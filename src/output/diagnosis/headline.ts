@@ -8,6 +8,7 @@ import { shortList, upperFirst } from '../words.js';
 import { does, correctsLayout } from '../../policy/runbook/step.js';
 import { rejoinVerdict } from './rejoin-text.js';
 import { nodesIn } from '../../policy/start/decide-start.js';
+import { provesRecords } from '../../control-plane/consumer-positions.js';
 
 /** The summary line of a diagnosis or report. The sentences have no final period. */
 export interface Headline {
@@ -69,7 +70,7 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
       tone: 'bad',
       verdict: `No corruption in ${total}, but records are missing between them`,
     };
-  if (diagnosis.consumerGroups)
+  if (diagnosis.consumerGroups?.some(provesRecords) || steps.some(does('rewind_groups')))
     return {
       tone: 'bad',
       verdict: `No corruption in ${total}, but a consumer group is past the end of its range`,

@@ -23,6 +23,7 @@ import { usesPlan } from './plan-steps.js';
 import { raftSentences } from './start-text.js';
 import { excludedNodeWarnings } from './step-text.js';
 import { rejoinRemarks } from './rejoin-text.js';
+import { provesRecords } from '../../control-plane/consumer-positions.js';
 
 const MAX_LISTED_BACKUPS = 3;
 
@@ -101,7 +102,7 @@ export function pastLossRemarks({ filled, kept, steps }: Diagnosis): string[] {
 function filelessRemarks({ activeWithoutFiles = [], consumerGroups = [] }: Diagnosis): string[] {
   // A committed offset proves that the segment had records, which is reported as a loss.
   const unproven = activeWithoutFiles.filter(({ segment }) =>
-    consumerGroups.every((gap) => gap.segment !== segment),
+    consumerGroups.filter(provesRecords).every((gap) => gap.segment !== segment),
   );
   if (unproven.length === 0) return [];
   const names = unproven.map(({ segment, openedAt }) =>

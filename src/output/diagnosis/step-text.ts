@@ -33,6 +33,7 @@ import { DATA_LOSS } from '../../basics/next-command.js';
 import type { StepPhrases, StepTexts } from './step-phrases.js';
 import { WAIT_FOR_LOCK } from '../../policy/next/candidates.js';
 import { CHECK_AFTER_START, REJOIN_TEXT } from './rejoin-text.js';
+import { provesRecords } from '../../control-plane/consumer-positions.js';
 
 const UNLESS_RECONSTRUCTED = 'Records that can be reconstructed are restored instead.';
 /** The number of list items to show in a sentence. JSON output has the full lists. */
@@ -345,8 +346,8 @@ function list(texts: readonly string[]): string {
 
 /** The text of the step for positions that placeholders cannot reach. */
 function rewindText({ consumerGroups: gaps }: Step<'rewind_groups'>): string {
-  const open = gaps.filter(({ rangeSealed }) => !rangeSealed);
-  const sealed = gaps.filter(({ rangeSealed }) => rangeSealed);
+  const sealed = gaps.filter((gap) => gap.rangeSealed && provesRecords(gap));
+  const open = gaps.filter((gap) => !sealed.includes(gap));
   return [
     ...(open.length > 0 ? [openRangeText(open)] : []),
     ...(sealed.length > 0 ? [sealedRangeText(sealed)] : []),
@@ -356,16 +357,20 @@ function rewindText({ consumerGroups: gaps }: Step<'rewind_groups'>): string {
 
 function openRangeText(gaps: readonly ConsumerGap[]): string {
   const commits = gaps.map(
-    (gap) => `offset ${gap.end} for ${groupName(gap)} in range ${gap.range} of ${gap.topic}`,
+    (gap) =>
+      `offset ${provesRecords(gap) ? gap.end : 0n} for ${groupName(gap)} in range ${gap.range} of ${gap.topic}`,
   );
-  const reasons = gaps.map((gap) =>
-    isWithinPaddingLimit(gap)
-      ? 'cannot extend a sealed segment'
-      : `appends at most ${number(MAX_PADDING_RECORDS)} placeholders`,
-  );
+  const reasons = gaps
+    .filter(provesRecords)
+    .map((gap) =>
+      isWithinPaddingLimit(gap)
+        ? 'cannot extend a sealed segment'
+        : `appends at most ${number(MAX_PADDING_RECORDS)} placeholders`,
+    );
   return (
     `Stop the consumers of ${list(gaps.map(groupName))}. Once the nodes are running, use a client to commit ${list(commits)}, ` +
-    `and only then restart the consumers. Placeholders cannot close this gap: --fill-lost ${list(reasons)}.`
+    'and only then restart the consumers.' +
+    (reasons.length > 0 ? ` Placeholders cannot close this gap: --fill-lost ${list(reasons)}.` : '')
   );
 }
 

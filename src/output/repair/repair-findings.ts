@@ -15,6 +15,7 @@ import {
 } from '../../policy/repair/span-findings.js';
 import { CAUSE_TEXT } from '../diagnosis/plan-steps.js';
 import { count, number, offsetsText, sentenceList } from '../words.js';
+import { provesRecords } from '../../control-plane/consumer-positions.js';
 
 /** Limit for text output. JSON output lists every item. */
 const SHOWN = 10;
@@ -40,7 +41,10 @@ export function missingText(losses: readonly LostRecords[], allCopiesRead: boole
 export function consumerText(gaps: readonly ConsumerGap[] = []): string[] {
   const advice =
     'If no backup has the records, add --fill-lost to pad the segment with placeholders.';
-  return [...consumerSentences(gaps), ...(gaps.some(isWithinPaddingLimit) ? [advice] : [])];
+  return [
+    ...consumerSentences(gaps),
+    ...(gaps.filter(provesRecords).some(isWithinPaddingLimit) ? [advice] : []),
+  ];
 }
 
 /** Reports the segment's placeholders after a repair, including any from earlier repairs. */

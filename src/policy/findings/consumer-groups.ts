@@ -1,5 +1,6 @@
 import { count, number } from '../../basics/counting.js';
 import type { ConsumerGap } from '../model/consumer-gap.js';
+import { provesRecords } from '../../control-plane/consumer-positions.js';
 
 const SHOWN = 10;
 
@@ -7,19 +8,29 @@ export function groupName({ group }: Pick<ConsumerGap, 'group'>): string {
   return `group ${JSON.stringify(group)}`;
 }
 
+function oldPositionSentence(gap: ConsumerGap): string {
+  const { topic, range, committed, inherited } = gap;
+  const origin = inherited ? 'in a deleted topic of the same name' : 'before its records expired';
+  return (
+    `Range ${range} of ${topic} reuses its offsets${inherited ? '' : ' after a restart'}. ` +
+    `Consumer ${groupName(gap)} committed offset ${committed} ${origin}, and would skip up to ${count(committed, 'new record')}. ` +
+    'Rewind the group to the start of the range.'
+  );
+}
+
 /** @param resolved a plan extends the segment to the group's position. */
 function gapSentence(gap: ConsumerGap & { readonly resolved?: boolean }): string {
-  const { segment, committed, end, inherited, rangeSealed, resolved } = gap;
-  const origin = inherited ? ' in a deleted topic of the same name' : '';
+  if (!provesRecords(gap)) return oldPositionSentence(gap);
+  const { segment, committed, end, rangeSealed, resolved } = gap;
   const effect = resolved
     ? 'The plan extends the segment, so the group skips no new records.'
     : rangeSealed
       ? 'The range is sealed, so the group skips no new records.'
       : `The group would skip the next ${count(committed - end, 'new record')}.`;
-  return `Consumer ${groupName(gap)} has committed offset ${committed}${origin}, but the next offset of ${segment} is ${end}. ${effect}`;
+  return `Consumer ${groupName(gap)} has committed offset ${committed}, but the next offset of ${segment} is ${end}. ${effect}`;
 }
 
-/** Describes the groups whose positions are beyond the end of their range. */
+/** Describes the groups that would skip records. */
 export function consumerSentences(
   gaps: readonly (ConsumerGap & { readonly resolved?: boolean })[] = [],
 ): string[] {

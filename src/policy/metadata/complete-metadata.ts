@@ -2,6 +2,7 @@
 import type { PlacedPosition } from '../../control-plane/consumer-positions.js';
 import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
 import { newerSource } from './compare-age.js';
+import { segmentName } from '../../format/layout/names.js';
 
 /**
  * Adds the current consumer positions, the deletions and the nodes that have no replica. If both snapshots list the
@@ -25,7 +26,7 @@ export function completeMetadata(supplied: Snapshot, own: Snapshot): Snapshot {
   };
 }
 
-/** Uses the positions in `own` for each segment whose entry is the same in both snapshots. */
+/** Uses the positions in `own` for each segment whose entry is the same in both snapshots, and each range that is empty in both. */
 function currentPositions(
   supplied: Snapshot,
   own: Snapshot,
@@ -35,6 +36,11 @@ function currentPositions(
     const other = own.byName.get(entry.name);
     const list = (other && isSameSegment(entry, other) ? own : supplied).positions?.get(entry.name);
     if (list) positions.set(entry.name, list);
+  }
+  for (const range of supplied.emptyRanges ?? []) {
+    const name = segmentName({ ...range, segment: 0n });
+    const list = own.positions?.get(name);
+    if (list && !own.byName.has(name)) positions.set(name, list);
   }
   return positions;
 }

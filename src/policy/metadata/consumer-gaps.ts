@@ -3,34 +3,79 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { RepairPreview } from '../assess/repair-preview.js';
 import { isWithinPaddingLimit, type ConsumerGap } from '../model/consumer-gap.js';
 import type { StalenessReason } from './staleness.js';
+import { provesRecords } from '../../control-plane/consumer-positions.js';
 
-/** Lists the consumer positions beyond `end`, the end offset of a range's last segment. */
-export function gapsAfter(segment: string, end: bigint, snapshot: Snapshot): ConsumerGap[] {
-  return (snapshot.positions?.get(segment) ?? []).flatMap(
-    ({ group, topic, range, offset: committed, ...flags }) =>
-      committed > end ? { group, topic, range, segment, committed, end, ...flags } : [],
+function positionsIn(segment: string, end: bigint, snapshot: Snapshot): ConsumerGap[] {
+  return (snapshot.positions?.get(segment) ?? []).map(
+    ({ group, topic, range, offset: committed, ...flags }) => ({
+      group,
+      topic,
+      range,
+      segment,
+      committed,
+      end,
+      ...flags,
+    }),
   );
 }
 
+/** Lists the consumer positions beyond `end`, the end offset of a range's last segment. */
+export function gapsAfter(segment: string, end: bigint, snapshot: Snapshot): ConsumerGap[] {
+  return positionsIn(segment, end, snapshot).filter(({ committed }) => committed > end);
+}
+
+export interface RangeEnds {
+  readonly previews: ReadonlyMap<string, Pick<RepairPreview, 'endBeforeCommit'>>;
+  /** The end of the longest copy of each active segment. */
+  readonly onDisk: ReadonlyMap<string, bigint | null>;
+  readonly staleness: ReadonlyMap<string, StalenessReason>;
+}
+
 /**
- * Lists the positions beyond the end of their range, in segment ID order.
+ * Lists the positions from which a group would skip records.
  *
  * @param selected the segments that were diagnosed; `undefined` for all.
  */
 export function consumerGaps(
   snapshot: Snapshot | null,
-  previews: ReadonlyMap<string, RepairPreview>,
-  staleness: ReadonlyMap<string, StalenessReason>,
+  { previews, onDisk, staleness }: RangeEnds,
   selected: readonly string[] | undefined,
 ): ConsumerGap[] {
   if (!snapshot?.positions) return [];
   return [...snapshot.positions.keys()].flatMap((segment) => {
     if (selected?.includes(segment) === false || mayEndLater(staleness.get(segment))) return [];
     const entry = snapshot.byName.get(segment);
-    const end =
-      entry?.state === 'sealed' ? endOffset(entry) : previews.get(segment)?.endBeforeCommit;
-    return end === undefined ? [] : gapsAfter(segment, end, snapshot);
+    if (!entry) return gapsAfter(segment, 0n, snapshot);
+    const provenEnd =
+      entry.state === 'sealed' ? endOffset(entry) : previews.get(segment)?.endBeforeCommit;
+    const end = provenEnd ?? onDisk.get(segment) ?? entry.startOffset;
+    return positionsIn(segment, end, snapshot).filter((gap) =>
+      provesRecords(gap)
+        ? provenEnd !== undefined && gap.committed > end
+        : skipsListedOffsets(gap, snapshot),
+    );
   });
+}
+
+/** An old position stops mattering once the new records before it have expired too. */
+function skipsListedOffsets(
+  { topic, range, committed }: ConsumerGap,
+  { segments }: Snapshot,
+): boolean {
+  return segments.some(
+    (entry) => entry.topic === topic && entry.range === range && entry.startOffset < committed,
+  );
+}
+
+/**
+ * Whether the gap is a finding that changes the exit code. An empty range has nothing to skip yet. Once a range
+ * has grown past an old position, the group receives every further record, and may simply be unused.
+ */
+export function isPastEnd(
+  { segment, committed, end }: ConsumerGap,
+  snapshot: Snapshot | null,
+): boolean {
+  return committed > end && snapshot?.byName.has(segment) === true;
 }
 
 /** Whether the range may have more records than the metadata lists, in this segment or in a later one. */
@@ -38,9 +83,13 @@ function mayEndLater(doubt: StalenessReason | undefined): boolean {
   return doubt === 'rolled' || doubt === 'contradicted' || doubt === 'unowned';
 }
 
-/** Only an active segment can be extended. */
+/** Only an active segment can be extended. Padding up to an old position would hide the records before it. */
 export function canBePadded(gap: ConsumerGap, snapshot: Snapshot | null): boolean {
-  return snapshot?.byName.get(gap.segment)?.state === 'active' && isWithinPaddingLimit(gap);
+  return (
+    snapshot?.byName.get(gap.segment)?.state === 'active' &&
+    provesRecords(gap) &&
+    isWithinPaddingLimit(gap)
+  );
 }
 
 /**

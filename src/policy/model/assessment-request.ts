@@ -1,4 +1,4 @@
-import type { ConsumerPosition } from '../../control-plane/consumer-positions.js';
+import { provesRecords, type ConsumerPosition } from '../../control-plane/consumer-positions.js';
 import type { ListedSegment, DeletedSegment } from '../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import { sealOf, type Seal } from '../seal/seal-decision.js';
@@ -33,7 +33,7 @@ export function segmentTargetOf(
   without: readonly string[],
   snapshot: Snapshot | null = null,
 ): SegmentTarget {
-  const positions = entry && snapshot?.positions?.get(entry.name);
+  const positions = entry && snapshot?.positions?.get(entry.name)?.filter(provesRecords);
   const earlier = entry && (snapshot?.deleted?.get(entry.name) ?? (snapshot?.isCurrent && []));
   return {
     seal: entry?.state === 'sealed' ? sealOf(entry) : null,

@@ -13,12 +13,12 @@ export const MAX_PADDING_RECORDS = BigInt(
   Math.floor(DEFAULT_SEGMENT_BYTES / STANDARD_PLACEHOLDER_BYTES),
 );
 
-/** A consumer group whose position is beyond the end of its range. */
+/** A consumer group whose position is beyond the end of its range, or from before the range began again. */
 export interface ConsumerGap {
   readonly group: string;
   readonly topic: string;
   readonly range: bigint;
-  /** The last segment of the range. */
+  /** The last segment of the range, or segment 0 of an empty range. */
   readonly segment: string;
   /** The next offset that the group reads. */
   readonly committed: bigint;
@@ -26,6 +26,8 @@ export interface ConsumerGap {
   readonly end: bigint;
   /** The group committed the offset in a deleted topic of the same name. */
   readonly inherited?: true;
+  /** The records that the group had read have expired, and the range assigns their offsets again. */
+  readonly expired?: true;
   /** The range receives no more records, so the group cannot skip any. */
   readonly rangeSealed?: true;
 }

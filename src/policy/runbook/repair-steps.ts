@@ -25,7 +25,7 @@ import {
   type TargetCopy,
 } from './target-copies.js';
 import { withinSeal } from '../assess/stray-copies.js';
-import { canBePadded } from '../metadata/consumer-gaps.js';
+import { canBePadded, isPastEnd } from '../metadata/consumer-gaps.js';
 import { withoutPurged } from '../metadata/purges.js';
 
 /** Segments whose replicas converge only after resolving a conflict or inserting placeholders. */
@@ -117,7 +117,9 @@ export function addRepairSteps(
 
 /** Asks the operator to rewind the groups whose positions placeholders cannot reach. */
 export function addRewindStep(steps: StepList, { consumerGroups, snapshot }: StepInputs): void {
-  const gaps = consumerGroups.filter((gap) => !canBePadded(gap, snapshot));
+  const gaps = consumerGroups.filter(
+    (gap) => isPastEnd(gap, snapshot) && !canBePadded(gap, snapshot),
+  );
   if (gaps.length === 0) return;
   const segments = [...new Set(gaps.map(({ segment }) => segment))];
   steps.add({ action: 'rewind_groups', segments, consumerGroups: gaps });
