@@ -6,6 +6,7 @@ import { chooseHistory } from '../membership/histories.js';
 import {
   findForeignCopies,
   findSuspects,
+  hasOutdatedPrimary,
   findLeftovers,
   type ForeignCopy,
 } from '../membership/reused-names.js';
@@ -55,6 +56,8 @@ export interface Assessment<V, Copy> {
   /** If there is a conflict: the choices that resolve it. */
   readonly resolutions: readonly Resolution[];
   readonly foreignCopies: readonly ForeignCopy[];
+  /** Set only for a conflict. See `hasOutdatedPrimary`. */
+  readonly isPrimaryOutdated?: true;
 }
 
 export type CopyAssessment<V, Copy> = CopyOutcome<V> & CopyReason & { readonly copy: Copy };
@@ -114,6 +117,7 @@ export function* assess<
   return {
     ...result,
     resolutions: resolutionsOf(alternatives, history.versions, question.seal, sizeOf),
+    ...(hasOutdatedPrimary(allSources, question) && { isPrimaryOutdated: true }),
   };
 }
 

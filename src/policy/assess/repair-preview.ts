@@ -10,6 +10,7 @@ import type { ForeignCopy } from '../membership/reused-names.js';
 import {
   offsetsOf,
   versionsOf,
+  type ChosenSpan,
   type Span,
   type VersionOutline,
   type ConflictCause,
@@ -48,6 +49,7 @@ export interface RepairPreview extends SegmentLosses {
   readonly leftovers: readonly string[];
   /** The copies outside the replica set that have another history. */
   readonly foreignCopies: readonly ForeignCopy[];
+  readonly isPrimaryOutdated?: true;
   /** Extra options for a local repair: earlier backups as donors, or the node to prefer. */
   readonly options: readonly GivenOption[];
   /** Ranges to export from one host for the repair on another. */
@@ -123,6 +125,7 @@ export function repairPreviewOf(
     fencedFollowers,
     resolutions,
     foreignCopies,
+    isPrimaryOutdated,
     unproven,
     copies: assessments,
   }: Assessment<VersionOutline, { readonly node: string }>,
@@ -180,7 +183,8 @@ export function repairPreviewOf(
     conflictCause: causes.includes(undefined) ? undefined : causes[0],
     resolutions,
     leftovers: outline.sources.flatMap(({ name, isLeftover }) => (isLeftover ? name : [])),
-    foreignCopies: foreignCopies.filter((copy) => isConfirmed(copy, diverged)),
+    foreignCopies: foreignCopies.filter((copy) => isConfirmed(copy, diverged, spans, outline)),
+    ...(isPrimaryOutdated && { isPrimaryOutdated }),
     suspects: [...new Set(suspects.flatMap((one) => namesOf(outline, one)))],
   };
 }
@@ -211,9 +215,25 @@ function rivalsOf(
   return [...new Set(rivals)];
 }
 
-/** A placeholder also changes the first record, but causes no conflict. */
-function isConfirmed({ node, kind }: ForeignCopy, diverged: ReadonlySet<string>): boolean {
-  return kind !== 'disputed' || diverged.has(node);
+/**
+ * A disputed copy is foreign if it diverges, or if the assessment rejects all its records.
+ * Example: the first record of an old s0 on n3 is corrupt, and offsets 1 to 3 differ from those on the replicas.
+ * Digests may not show that difference, so an unidentified copy goes as soon as no repair needs its records.
+ */
+function isConfirmed(
+  { node, kind }: ForeignCopy,
+  diverged: ReadonlySet<string>,
+  spans: readonly ChosenSpan<VersionOutline>[],
+  outline: Outline,
+): boolean {
+  const isOnReplica = ({ holders }: VersionOutline): boolean =>
+    holders.some(({ run }) => ownerOf(outline, run).role === 'replica');
+  if (kind === 'expired' || kind === 'outvoted' || diverged.has(node)) return true;
+  // Even a corrupt copy can help to reconstruct a record that the replicas lack.
+  if (!spans.every((span) => span.kind === 'known' && isOnReplica(span.version))) return false;
+  if (kind === 'unidentified') return true;
+  const { intact, unverified } = offsetsOn(node, outline);
+  return intact.length === 0 && unverified.length > 0;
 }
 
 /** What truncating the corrupt tails gives up, apart from the `holes`. */

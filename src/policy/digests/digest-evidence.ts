@@ -70,6 +70,7 @@ export function digestEvidence(
     withRuns: (selection) => digestEvidence(copies, seal, scan, selectRuns(outline, selection)),
     sizeOf: () => size ?? ANY_SIZE,
     firstTimestamp: (source) => itemAt(copies, source).firstTimestamp ?? null,
+    hasPlaceholder: (source, offset) => containsOffset(itemAt(flaws, source).filled, offset),
 
     *versions(start, end, cuts) {
       const boundaryRanges = [

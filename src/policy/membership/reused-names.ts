@@ -8,7 +8,7 @@ import type {
 import type { Span, VersionOutline } from '../model/choice.js';
 import type { Evidence } from '../model/evidence.js';
 import { endOf, filesOf, sourceOf, type FileOutline, type Source } from '../model/outline.js';
-import { groupByHistory } from './first-records.js';
+import { groupByHistory, type FirstRecord } from './first-records.js';
 import { sourcesOf } from './histories.js';
 import { isMajority } from '../../basics/majority.js';
 
@@ -77,11 +77,12 @@ export function findLeftovers(
  *
  * - `expired`: the Raft log deletes the segment that the copy belongs to
  * - `outvoted`: no Raft log is available, but most replicas have another history that is no older
- * - `disputed`: the copy is no leftover, so it may have the live records
+ * - `disputed`: no first record ties the copy to a replica or to a deleted segment, so its other records decide
+ * - `unidentified`: its first record is corrupt, and the Raft log shows that the name was reused
  */
 export interface ForeignCopy {
   readonly node: string;
-  readonly kind: 'expired' | 'outvoted' | 'disputed';
+  readonly kind: 'expired' | 'outvoted' | 'disputed' | 'unidentified';
 }
 
 /** @param leftovers the result of `findLeftovers`. */
@@ -95,26 +96,52 @@ export function findForeignCopies(
   if (liveStart === null || sources.every(({ role }) => role !== 'stray')) return [];
   const startsLiveFile = (offset: bigint): boolean =>
     files.some((file) => file.baseOffset === offset && sources[file.source]?.role === 'replica');
-  const kindOf = ({ source, start, allies, rivals }: Holder): ForeignCopy['kind'] | null => {
+  const holders = holdersOf(evidence, liveStart, seal);
+  const kindOf = (source: number): ForeignCopy['kind'] | null => {
+    const holder = holders.find((known) => known.source === source);
+    if (!holder) {
+      const [first] = filesOf(files, source);
+      const startsCorrupt = first?.records === 0 && first.verdict === 'rot';
+      return startsCorrupt && earlier?.length ? 'unidentified' : 'disputed';
+    }
+    const { start, allies } = holder;
     if (!leftovers.has(source))
-      return start === liveStart && allies.length === 0 && rivals.length > 0 ? 'disputed' : null;
+      return start === liveStart && allies.length === 0 ? 'disputed' : null;
     if (earlier?.every(({ isUncommitted }) => !isUncommitted)) return 'expired';
     // A former replica may have lost only its first files.
     return start > liveStart && startsLiveFile(start) ? null : 'outvoted';
   };
-  return holdersOf(evidence, liveStart, seal).flatMap((holder) => {
-    const kind = holder.role === 'stray' ? kindOf(holder) : null;
-    return kind ? { node: holder.name, kind } : [];
+  return sources.flatMap(({ name, role }, source) => {
+    const kind = role === 'stray' ? kindOf(source) : null;
+    return kind ? { node: name, kind } : [];
   });
 }
 
-type FirstRecords = Pick<Evidence<VersionOutline>, 'outline' | 'firstTimestamp'>;
+/**
+ * Whether a snapshot's primary has an older history than a write quorum of other nodes. Example: the snapshot lists
+ * s0 as active on n3, which then went down. The range expired and began again on n1 and n2. A restart serves
+ * their records, so the choice that keeps those of n3 must not come first.
+ */
+export function hasOutdatedPrimary(
+  evidence: FirstRecords,
+  { earlier, activeFrom, primary, replicas }: SegmentTarget,
+): boolean {
+  if (earlier || activeFrom === null || replicas === undefined) return false;
+  const holders = holdersOf(evidence, activeFrom, null);
+  const own = holders.find(({ name }) => name === primary);
+  if (!own) return false;
+  const newer = holders.filter(({ role, time }) => role !== 'donor' && time > own.time);
+  return groupByHistory(newer).some(({ length }) => isMajority(length, replicas));
+}
+
+type FirstRecords = Pick<Evidence<VersionOutline>, 'outline' | 'firstTimestamp' | 'hasPlaceholder'>;
 
 /** A source whose first record is intact. */
 interface KnownSource extends Pick<Source, 'name' | 'role'> {
   readonly source: number;
   readonly start: bigint;
   readonly time: bigint;
+  readonly first: FirstRecord;
   readonly bytes: bigint;
   readonly isWhole: boolean;
 }
@@ -135,6 +162,8 @@ function holdersOf(
     const files = filesOf(evidence.outline.files, source);
     const [start, time] = [files[0]?.baseOffset ?? null, evidence.firstTimestamp(source)];
     if (start === null || time === null || files[0]?.records === 0) return [];
+    // A placeholder has a neighbour's timestamp, so the only copy with the original would look like another history.
+    if (evidence.hasPlaceholder(source, start)) return [];
     const bytes = BigInt(sumOf(files, ({ validBytes }) => validBytes));
     const first = { offset: start, identity: time };
     return { source, name, role, start, time, first, bytes, isWhole: isWhole(files, seal) };

@@ -1,6 +1,6 @@
 import { itemAt, sumOf } from '../../basics/lists.js';
 import { TolerantSource } from '../../format/scan/tolerant-source.js';
-import { edgesOf } from '../common/offset-ranges.js';
+import { containsOffset, edgesOf } from '../common/offset-ranges.js';
 import { selectRuns, type Evidence } from '../model/evidence.js';
 import { endOf, runContains, ownerOf, sourceOf } from '../model/outline.js';
 import type { AssessmentRequest } from '../model/assessment-request.js';
@@ -72,12 +72,13 @@ export function byteEvidence(
       return { least: bytes, most: bytes };
     },
 
-    firstTimestamp: (source) =>
-      firstTimestampOf(
-        runs.find((run) => sourceOf(catalogue, run) === source),
-        files,
-        bytesOf,
-      ),
+    firstTimestamp(source) {
+      const first = runs.find((run) => sourceOf(catalogue, run) === source);
+      return firstTimestampOf(first, files, bytesOf);
+    },
+
+    hasPlaceholder: (source, offset) =>
+      files.some((file) => file.source === source && containsOffset(file.filled, offset)),
 
     corruptTail(file) {
       const ownRuns = runs.filter((run) => run.file === file);

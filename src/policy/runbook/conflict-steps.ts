@@ -63,15 +63,13 @@ export function addConflictStep(
       ? (directory ?? segment)
       : join(stagingDirectory(host, node, inputs), segment);
 
-  // Without a known conflict, a later step moves the stray copies whatever the choice.
-  const strays = diagnosis.conflictRecords > 0n ? moveStrayCopies([diagnosis], inputs) : [];
-
   // Try to reconstruct a corrupt tail before truncating it.
   const isEndDamaged =
     diagnosis.control?.state === 'active' && copies.some(({ status }) => isDamage(status));
   const healing = isEndDamaged ? RECONSTRUCT_OPTIONS : [];
-  const { suspects, conflictCause } = repairPreviewFor(segment, inputs);
-  const options = byWeight(optionsFor(diagnosis, candidates, inputs), diagnosis);
+  const { suspects, conflictCause, isPrimaryOutdated } = repairPreviewFor(segment, inputs);
+  const primary = isPrimaryOutdated ? null : diagnosis.primary;
+  const options = byWeight(optionsFor(diagnosis, candidates, inputs), { ...diagnosis, primary });
   const choices = options.flatMap((option) => {
     const { nodes, cost } = option;
     const node = nodes.find((one) => holders.some((copy) => copy.node === one)) ?? nodes[0];
@@ -94,6 +92,7 @@ export function addConflictStep(
       );
       return { ...choice, host, commands };
     });
+    const strays = movesAfterChoice(diagnosis, option, inputs);
     return [...repairs, ...strays.map(({ host, commands }) => ({ ...choice, host, commands }))];
   });
   const offsets = differing.length > 0 ? differing : mergeRanges(notKnown);
@@ -109,6 +108,23 @@ export function addConflictStep(
     ...(conflictCause && { conflictCause }),
     ...(differing.length === 0 && { cause: 'not_known' }),
   });
+}
+
+/**
+ * A choice moves the stray copies, which would otherwise renew the conflict. An intact copy of the chosen records
+ * stays unless Raft state confirms the replica set: an old snapshot can make a replica look like a stray.
+ */
+function movesAfterChoice(
+  diagnosis: SegmentDiagnosis,
+  { nodes }: Option,
+  inputs: StepInputs,
+): HostCommands[] {
+  // Without a known conflict, a later step moves the stray copies whatever the choice.
+  if (diagnosis.conflictRecords === 0n) return [];
+  const stays = ({ node, status }: CopyDiagnosis): boolean =>
+    !inputs.snapshot?.deleted && status === 'ok' && nodes.includes(node);
+  const copies = diagnosis.copies.filter((copy) => !stays(copy));
+  return moveStrayCopies([{ ...diagnosis, copies }], inputs);
 }
 
 /** Repair never changes a stray copy, so frames that it rejects are reported until the copy moves. */

@@ -1,58 +1,25 @@
 import { expect, test } from 'vitest';
 import { findLeftovers } from '../../../src/policy/membership/reused-names.js';
-import { NO_MARKERS, type SegmentTarget } from '../../../src/policy/model/assessment-request.js';
-import type { FileOutline, Source } from '../../../src/policy/model/outline.js';
+import type { SegmentTarget } from '../../../src/policy/model/assessment-request.js';
+import {
+  DELETED,
+  LIVE,
+  OLD,
+  SHORT,
+  historiesOf,
+  sealedAt,
+  type Copy,
+} from '../../helpers/records/histories.js';
 
-type Copy = Partial<FileOutline> & { readonly time: bigint; readonly fenced?: boolean };
-
-const REPLICAS = ['a', 'b', 'c'];
-const LIVE: Copy = { time: 2n, validBytes: 50 };
-const OLD: Copy = { time: 1n, validBytes: 100 };
-const SHORT: Copy = { time: 1n, validBytes: 70 };
-const DELETED = {
-  name: 't-r0-s0',
-  startOffset: 0n,
-  replicaSet: ['c', 'x'],
-  byteSize: 100n,
-};
-const sealedAt = (byteSize: bigint) => ({
-  activeFrom: null,
-  seal: { startOffset: 0n, endOffset: 1n, byteSize },
-});
-
-/** The primary is `a`. Nodes outside `REPLICAS` have stray copies. */
 function leftoversOf(byNode: Record<string, Copy>, changes: Partial<SegmentTarget>): string {
-  const [names, copies] = [Object.keys(byNode), Object.values(byNode)];
-  const target = {
-    seal: null,
-    activeFrom: 0n,
-    primary: 'a',
-    absent: [],
-    without: [],
-    earlier: [DELETED],
-    ...changes,
-  };
-  const outline = {
-    sources: names.map((name): Source => ({
-      name,
-      role: REPLICAS.includes(name) ? 'replica' : 'stray',
-    })),
-    files: copies.map(
-      (copy, source) => ({ source, baseOffset: 0n, records: 1, ...copy }) as FileOutline,
-    ),
-    runs: [],
-  };
-  const replicas = REPLICAS.filter((name) => !target.absent.includes(name)).map((name) => ({
-    ...NO_MARKERS,
-    fenced: byNode[name]?.fenced === true,
-    exists: name in byNode,
-    source: name in byNode ? names.indexOf(name) : null,
-  }));
-  const firstTimestamp = (source: number) => copies[source]?.time ?? null;
-  return [...findLeftovers({ outline, firstTimestamp }, replicas, target)]
-    .map((at) => names[at])
-    .join();
+  const { evidence, replicas, request, namesOf } = historiesOf(byNode, changes);
+  return namesOf(findLeftovers(evidence, replicas, request));
 }
+
+const SNAPSHOT = { earlier: undefined };
+const LATER = { ...OLD, baseOffset: 5n };
+const ROTTED: Copy = { ...LIVE, verdict: 'rot' };
+const ELSEWHERE = { ...DELETED, byteSize: 1n, replicaSet: [] };
 
 test.each<[string, Record<string, Copy>, Partial<SegmentTarget>, string]>([
   ['most replicas have other records', { a: LIVE, b: LIVE, c: SHORT, y: OLD }, {}, 'c,y'],
@@ -110,6 +77,73 @@ test.each<[string, Record<string, Copy>, Partial<SegmentTarget>, string]>([
   ['only a replica of the deleted segment has a copy', { x: SHORT }, {}, 'x'],
   ['such a copy agrees with a replica', { b: SHORT, x: SHORT }, {}, ''],
   ['only another node has a copy', { y: SHORT }, {}, ''],
+  [
+    'one of two replicas is read, beside a stray copy',
+    { a: LIVE, y: OLD },
+    { ...SNAPSHOT, replicas: 2, absent: ['b'] },
+    '',
+  ],
+  ['both are read', { a: LIVE, b: LIVE, y: OLD }, { ...SNAPSHOT, replicas: 2 }, 'y'],
+  [
+    'the replicas start with a placeholder',
+    { a: { ...LIVE, isFilled: true }, b: { ...LIVE, isFilled: true }, y: OLD },
+    {},
+    '',
+  ],
+  [
+    'the minority starts with a placeholder',
+    { a: LIVE, b: LIVE, c: { ...OLD, isFilled: true } },
+    {},
+    '',
+  ],
+  ['the minority has no timestamp', { a: LIVE, b: LIVE, c: { ...OLD, time: null } }, {}, ''],
+  [
+    'the minority has no named file',
+    { a: LIVE, b: LIVE, y: { ...OLD, baseOffset: null } },
+    SNAPSHOT,
+    '',
+  ],
+  ['there is no metadata', { c: { ...OLD, fenced: true } }, { activeFrom: null }, ''],
+  ['a donor differs from a snapshot', { a: LIVE, b: LIVE, donor: OLD }, SNAPSHOT, ''],
+  ['a stray copy agrees with one replica', { a: LIVE, b: LIVE, c: OLD, y: OLD }, SNAPSHOT, ''],
+  [
+    'a stray copy is newer than one replica',
+    { a: { time: 0n }, b: LIVE, c: LIVE, y: OLD },
+    SNAPSHOT,
+    '',
+  ],
+  ['a later copy is as old as the replicas', { a: OLD, b: OLD, y: LATER }, SNAPSHOT, 'y'],
+  ['a later copy may complete a corrupt replica', { a: LIVE, b: ROTTED, y: LATER }, SNAPSHOT, ''],
+  ['a copy of the same start cannot', { a: LIVE, b: ROTTED, y: OLD }, SNAPSHOT, 'y'],
+  [
+    'the replicas reach the seal',
+    { a: LIVE, b: ROTTED, y: LATER },
+    { ...SNAPSHOT, ...sealedAt(50n) },
+    'y',
+  ],
+  [
+    'the replicas end before the seal',
+    { a: LIVE, b: LIVE, y: LATER },
+    { ...SNAPSHOT, ...sealedAt(50n, 2n) },
+    '',
+  ],
+  [
+    'a replica has a gap between its files',
+    { a: LIVE, b: { ...LIVE, nextFile: 2n }, y: LATER },
+    SNAPSHOT,
+    '',
+  ],
+  ['its files are adjacent', { a: LIVE, b: { ...LIVE, nextFile: 1n }, y: LATER }, SNAPSHOT, 'y'],
+  ['a replica starts elsewhere', { a: LIVE, b: { ...LIVE, baseOffset: 1n }, y: OLD }, SNAPSHOT, ''],
+  [
+    'one of two deletions has the size',
+    { a: LIVE, c: OLD },
+    { earlier: [ELSEWHERE, DELETED], openedAt: 1n },
+    'c',
+  ],
+  ['one of two deletions has the node', { x: SHORT }, { earlier: [ELSEWHERE, DELETED] }, 'x'],
+  ['that node has the only copy of a sealed segment', { x: SHORT }, sealedAt(50n), ''],
+  ['only a replica without records is fenced', { a: { time: null, fenced: true }, c: OLD }, {}, ''],
 ])('the leftovers if %s', (_, copies, target, expected) => {
   expect(leftoversOf(copies, target)).toBe(expected);
 });
