@@ -27,8 +27,12 @@ export const MODULES = {
     tests: 'test/policy/plan/authorize-plan.test.ts',
   },
   unlisted: {
-    source: 'src/policy/metadata/unlisted.ts',
+    source: 'src/policy/metadata/{unlisted,future-names,dangerous-leftovers}.ts',
     tests: 'test/policy/metadata/unlisted.test.ts',
+  },
+  'reused-names': {
+    source: 'src/policy/membership/reused-names.ts',
+    tests: 'test/policy/membership/',
   },
   start: { source: 'src/policy/start/*.ts', tests: 'test/policy/start/' },
   'raft-merge': {

@@ -227,6 +227,7 @@ export const planContents: Schema<PlanContents> = v.object({
   unproven: v.optional(v.array(v.object({ segment, nodes: names, offsets, kept: v.boolean() }))),
   notReconstructed: v.optional(v.array(v.object({ segment, offsets }))),
   overruns: v.optional(v.array(v.object({ segment, nodes: names, offsets }))),
+  expired: v.optional(v.array(v.object({ segment, nodes: names, offsets }))),
   donated: v.optional(v.array(v.object({ segment, nodes: names, offsets }))),
   discardedRecords: v.optional(u64),
   recheck: v.optional(names),

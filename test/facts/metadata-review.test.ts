@@ -4,7 +4,7 @@ import { NO_STATE, type ClusterState } from '../../src/engine/cluster/cluster-st
 import type { RaftState } from '../../src/engine/raft/read-raft.js';
 import type { CopyToCompare } from '../../src/operations/compare/copy-location.js';
 import {
-  deferIfMetadataStale,
+  awaitingMetadata,
   isEarlierBackup,
 } from '../../src/operations/diagnose/metadata-review.js';
 import type { LocatedSegment } from '../../src/operations/diagnose/recheck.js';
@@ -204,7 +204,7 @@ describe('stale metadata', () => {
       ['rot', 'keep'],
       ['missing', 'nothing'],
     );
-    expect(deferIfMetadataStale(diagnosis, 'rolled')).toEqual(
+    expect(awaitingMetadata(diagnosis)).toEqual(
       diagnosisOf(
         ['rot', 'retake'],
         ['ok', 'retake'],
@@ -213,11 +213,10 @@ describe('stale metadata', () => {
         ['missing', 'nothing'],
       ),
     );
-    expect(deferIfMetadataStale(diagnosis, undefined)).toBe(diagnosis);
   });
 
   test('reports no loss for a segment that every node lacks', () => {
-    expect(deferIfMetadataStale(diagnosisOf(['missing', 'keep']), 'expired').lost).toEqual([]);
+    expect(awaitingMetadata(diagnosisOf(['missing', 'keep'])).lost).toEqual([]);
   });
 });
 

@@ -32,6 +32,7 @@ const sealed = sealedJson(0, { opened_at: 1, format: 'batch', uncertain: 'uncomm
 const topic = {
   ...topicJson('events', [sealed, activeJson(1, { start_offset: 9 })], {
     state: 'active',
+    purge_expired: false,
     logical_start: 1,
   }),
   $schema: 'snapshot.schema.json',
@@ -40,7 +41,7 @@ const topic = {
   incomplete: true,
   from_minority: true,
   known_nodes: ['malachi@n1'],
-  consumer_positions: [{ group: 'billing', range: 0, offset: 2, inherited: true }],
+  consumer_positions: [{ group: 'billing', range: 0, offset: 2, inherited: true, expired: true }],
 };
 
 const REPLACEMENTS = [undefined, null, true, -1, 1.5, '', 'a/b', [], [null], {}];

@@ -2,25 +2,26 @@
  * `malachi diagnose` first reads everything that it needs (examine.ts). It then determines what each
  * copy needs, and `planSteps` orders the recovery steps.
  */
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import type { NextCommand } from '../../basics/next-command.js';
 import type { Snapshot } from '../../control-plane/snapshot.js';
 import type { Disk } from '../../disk/disk.js';
 import { pathExists } from '../../disk/durable.js';
-import { withFile } from '../../disk/file-source.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import { entryInMarker } from '../../engine/commit/intent-markers.js';
-import { listCopyFiles } from '../../engine/copies/copy-files.js';
 import { stampOf } from '../../engine/quarantine/quarantine-name.js';
 import { faultProblems } from '../../engine/raft/raft-sources.js';
 import { isBadSector } from '../../engine/runtime/bad-sectors.js';
 import type { JobRunner } from '../../engine/runtime/jobs.js';
 import { uniqueProblems, toProblem, type Problem } from '../../engine/runtime/problem.js';
 import type { Progress } from '../../engine/runtime/progress.js';
-import { StorageError } from '../../errors.js';
 import { RESTORING_MARKER } from '../../format/layout/names.js';
-import { readInChunks } from '../../format/scan/byte-source.js';
-import { unrecoverableIn, type SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import {
+  isMissingEverywhere,
+  unrecoverableIn,
+  withRemovals,
+  type SegmentDiagnosis,
+} from '../../policy/assess/diagnose-segment.js';
 import { EMPTY_REPAIR_PREVIEW } from '../../policy/assess/repair-preview.js';
 import type { CommandCall, GivenOption } from '../../policy/common/command-call.js';
 import { countOffsets } from '../../policy/common/offset-ranges.js';
@@ -51,7 +52,7 @@ import {
 } from '../../policy/start/decide-start.js';
 import { examine, type Examination } from './examine.js';
 import { unlessLocked } from './locked-cluster.js';
-import { deferIfMetadataStale } from './metadata-review.js';
+import { awaitingMetadata } from './metadata-review.js';
 import type { FilelessSegment } from './observations.js';
 import { shouldOmitMetadata } from './own-state-findings.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
@@ -65,6 +66,9 @@ import type { NoVerdict } from '../../policy/rejoin/serving-peers.js';
 import { rejoinSteps } from '../../policy/runbook/rejoin-steps.js';
 import { badMarkersIn, segmentFindings } from './segment-findings.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
+import { alreadyBackedUp } from './existing-backups.js';
+import { foreignCopiesToMove } from '../../policy/runbook/foreign-copy-steps.js';
+import { isMetadataOutdated } from '../../policy/runbook/outdated-metadata.js';
 
 export type { DiagnoseRequest } from './survey.js';
 
@@ -109,6 +113,10 @@ export interface Diagnosis extends ClusterNotices {
   readonly leftovers?: readonly string[];
   /** The leftovers whose deletion the Raft state does not record. */
   readonly presumedLeftovers?: readonly string[];
+  /** The leftovers whose names can be listed again, and that no step removes. */
+  readonly reusableLeftovers?: readonly string[];
+  /** The metadata must be corrected before any loss is decided. */
+  readonly hasOutdatedMetadata?: true;
   /** Backup directories that probably belong to a deleted segment of the same name. */
   readonly earlierBackups?: readonly string[];
   /** Files beside the log files that no node reads; absent if there are none. */
@@ -178,7 +186,7 @@ export function conclude(
   const { assumedRunning, newerThanMetadata, backupRecords, earlierBackups } = examination;
   const { staleness } = examination.review;
   const { comparison, repairPreviews, running } = cluster;
-  const { segments, leftovers, rejoin } = segmentFindings(request, examination);
+  const { segments, leftovers, reusableLeftovers, rejoin } = segmentFindings(request, examination);
   const fileless = [...cluster.placement.fileless, ...examination.hidden.fileless];
   const failures = request.hosts?.failures ?? [];
   const errors = uniqueProblems([
@@ -196,12 +204,7 @@ export function conclude(
   const steps = rejoin ? rejoinSteps(rejoin, inputs) : recoverySteps(segments, inputs);
   const start =
     examination.start && offeredBan(steps) ? forbidStart(examination.start) : examination.start;
-  const reported = segments.map((one) =>
-    deferIfMetadataStale(
-      { ...one, lost: withoutPurged(one.lost, one.segment, snapshot) },
-      rejoin ? undefined : staleness.get(one.segment),
-    ),
-  );
+  const reported = asReported(segments, inputs, rejoin !== null);
   const reportedNames = new Set(segments.map(({ segment }) => segment));
   return unlessLocked({
     nodes: [...cluster.nodes.keys()],
@@ -222,6 +225,8 @@ export function conclude(
     kept: backupRecords,
     ...(comparison.strayFiles && { strayFiles: comparison.strayFiles }),
     ...leftoverFields(leftovers, snapshot),
+    ...(reusableLeftovers.length > 0 && { reusableLeftovers }),
+    ...(isMetadataOutdated(inputs) && { hasOutdatedMetadata: true }),
     ...(earlierBackups.length > 0 && { earlierBackups }),
     ...clusterNotices(segments, snapshot, cluster.rangeGaps, start, request.segments),
     ...(consumerGroups.length > 0 && { consumerGroups }),
@@ -237,6 +242,30 @@ export function conclude(
     },
     errors,
   });
+}
+
+/** Adapts the findings to the steps: what waits for better metadata, and which copies are removed. */
+function asReported(
+  segments: readonly SegmentDiagnosis[],
+  inputs: StepInputs,
+  isServing: boolean,
+): SegmentDiagnosis[] {
+  const unpurged = segments.map((diagnosis) => ({
+    ...diagnosis,
+    lost: withoutPurged(diagnosis.lost, diagnosis.segment, inputs.snapshot),
+  }));
+  if (isServing) return unpurged;
+  const isOutdated = isMetadataOutdated(inputs);
+  const deferred = unpurged.map((diagnosis) => {
+    const mayHaveExpired = isOutdated && isMissingEverywhere(diagnosis);
+    const isStale = mayHaveExpired || inputs.staleness.has(diagnosis.segment);
+    return isStale ? awaitingMetadata(diagnosis) : diagnosis;
+  });
+  const moves = foreignCopiesToMove(segments, inputs);
+  return withRemovals(
+    deferred,
+    moves.map(({ segment, copy }) => ({ segment, node: copy.node })),
+  );
 }
 
 function verdictFields(
@@ -291,6 +320,7 @@ function stepInputs(
     ...cluster,
     prefersOwnState: shouldOmitMetadata(disk, request, examination, segments),
     boot,
+    dangerous: examination.dangerous,
     start: start ?? NOT_EXAMINED,
     raftRemains: examination.raftRemains,
     plannedRaft: request.salvagesRaft ? 'salvage' : request.plannedRaft ? 'rebuild' : null,
@@ -389,55 +419,6 @@ export function inputsOfRequest({
     ...metadata.map((value) => ({ flag: '--metadata', value })),
     ...(ignoreFormat ? [{ flag: '--ignore-format' }] : []),
   ];
-}
-
-/**
- * Returns the directories of copies that already have an identical backup. Backing them up on every
- * run would fill the disk.
- *
- * @param backups backup directories by segment.
- */
-function alreadyBackedUp(
-  disk: Disk,
-  backups: ReadonlyMap<string, readonly string[]>,
-  segments: readonly SegmentDiagnosis[],
-): Set<string> {
-  const directories = segments.flatMap(({ segment, copies }) => {
-    const places = backups.get(segment) ?? [];
-    return copies.flatMap(({ directory }) => {
-      const isBackedUp = places.some(
-        (place) => directory !== null && backupMatches(disk, directory, place),
-      );
-      return isBackedUp && directory !== null ? directory : [];
-    });
-  });
-  return new Set(directories);
-}
-
-/** Whether the backup contains every log file of the copy, byte for byte. False on a read error. */
-function backupMatches(disk: Disk, directory: string, backupDirectory: string): boolean {
-  try {
-    return listCopyFiles(disk, directory).logFiles.every(({ path }) =>
-      isSameFile(disk, path, join(backupDirectory, basename(path))),
-    );
-  } catch (error) {
-    if (error instanceof StorageError) return false;
-    throw error;
-  }
-}
-
-function isSameFile(disk: Disk, path: string, other: string): boolean {
-  if (disk.stat(path).size !== disk.stat(other).size) return false;
-  return withFile(disk, path, (one) =>
-    withFile(disk, other, (two) => {
-      const pieces = readInChunks(two, 0, two.size);
-      for (const piece of readInChunks(one, 0, one.size)) {
-        const next = pieces.next();
-        if (next.done === true || Buffer.compare(piece, next.value) !== 0) return false;
-      }
-      return true;
-    }),
-  );
 }
 
 /** Findings about the cluster as a whole. Each list is absent if it is empty. */

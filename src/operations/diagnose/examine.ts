@@ -42,6 +42,10 @@ import { confirmWhileServing, type ServingContext } from './serving-cluster.js';
 import { observeNodes, serviceIn } from '../../engine/cluster/running-nodes.js';
 import type { LiveFindings } from '../../policy/rejoin/decide-rejoin.js';
 import { nodesThatAre, type Service } from '../../policy/rejoin/serving-peers.js';
+import {
+  dangerousLeftovers,
+  type LeftoverProof,
+} from '../../policy/metadata/dangerous-leftovers.js';
 
 /** Everything that a diagnosis reads from the copies, the backups and the metadata. */
 export interface Examination extends RunningState, ClusterState {
@@ -60,6 +64,8 @@ export interface Examination extends RunningState, ClusterState {
   readonly backups: ReadonlyMap<string, readonly string[]>;
   readonly cluster: Survey;
   readonly review: MetadataFindings;
+  /** The leftovers whose names can be listed again. */
+  readonly dangerous: ReadonlyMap<string, LeftoverProof>;
   /** `null` if only some segments were selected, which is not enough to allow a start. */
   readonly start: StartDecision | null;
   readonly raftRemains: RaftRemains;
@@ -130,6 +136,7 @@ export async function examine(
     backups,
     cluster,
     review: findings,
+    dangerous: dangerousLeftovers([...findings.leftovers], state, findings.files),
     ...(request.segments
       ? { start: null, raftRemains: { directories: [], volumes } }
       : examineStart(disk, { ...request, nodes }, { state, boot, volumes }, cluster)),

@@ -5,7 +5,10 @@ import type { ClusterState } from '../../engine/cluster/cluster-state.js';
 import { probeCopy } from '../../engine/cluster/probe-copy.js';
 import type { CopyReading } from '../../engine/reading/copy-reading.js';
 import { isDamage } from '../../format/scan/tail.js';
-import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import {
+  isMissingEverywhere,
+  type SegmentDiagnosis,
+} from '../../policy/assess/diagnose-segment.js';
 import {
   authorize,
   evidenceOf,
@@ -179,12 +182,8 @@ function exists({ place }: CopyToCompare): boolean {
   return place.kind === 'directory' || place.kind === 'inventory';
 }
 
-/** If a segment's metadata may be stale, replaces its planned changes with a metadata refresh. */
-export function deferIfMetadataStale(
-  diagnosis: SegmentDiagnosis,
-  doubt: StalenessReason | undefined,
-): SegmentDiagnosis {
-  if (doubt === undefined) return diagnosis;
+/** Replaces the planned changes to a segment whose metadata may be stale with a metadata refresh. */
+export function awaitingMetadata(diagnosis: SegmentDiagnosis): SegmentDiagnosis {
   const copies = diagnosis.copies.map((copy) =>
     copy.need === 'repair' ||
     copy.need === 'settle' ||
@@ -192,8 +191,7 @@ export function deferIfMetadataStale(
       ? { ...copy, need: 'retake' as const }
       : copy,
   );
-  const isGone = copies.every(({ status }) => status === 'missing');
-  return { ...diagnosis, copies, ...(isGone && { lost: [] }) };
+  return { ...diagnosis, copies, ...(isMissingEverywhere(diagnosis) && { lost: [] }) };
 }
 
 export function isEarlierBackup(

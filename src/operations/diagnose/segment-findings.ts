@@ -3,6 +3,7 @@ import { NO_START } from '../../engine/copies/boot-markers.js';
 import { INTERRUPTED_PLAN } from '../../engine/copies/plan-traces.js';
 import {
   compareSeverity,
+  diagnoseExpired,
   diagnoseSegment,
   type SegmentDiagnosis,
 } from '../../policy/assess/diagnose-segment.js';
@@ -15,11 +16,15 @@ import { strandedNodes } from '../../policy/start/decide-start.js';
 import type { Examination } from './examine.js';
 import { readingsOf } from './survey-updates.js';
 import type { DiagnoseRequest, Survey } from './survey.js';
+import { hasLogFile } from '../../policy/assess/copy-state.js';
+import { hasLiveSegment } from '../../policy/runbook/outdated-metadata.js';
 
 export interface SegmentFindings {
   /** Most severe first. */
   readonly segments: readonly SegmentDiagnosis[];
   readonly leftovers: readonly string[];
+  /** The leftovers whose names can be listed again, and that no step removes. */
+  readonly reusableLeftovers: readonly string[];
   /** `null` unless some nodes are stopped while their peers serve. */
   readonly rejoin: Rejoin | null;
 }
@@ -30,12 +35,14 @@ export function segmentFindings(
 ): SegmentFindings {
   const { cluster, unhealthy, catchingUp, review } = examination;
   const rejoin = rejoinOf(examination);
+  const { expired, reusable } = splitDangerous(examination);
   if (rejoin) {
     const leftovers = new Set([...review.leftovers, ...rejoin.leftovers]);
     for (const { segment } of rejoin.segments) leftovers.delete(segment);
     return {
       segments: rejoin.segments.toSorted(compareSeverity),
       leftovers: [...leftovers],
+      reusableLeftovers: reusable.filter((segment) => leftovers.has(segment)),
       rejoin,
     };
   }
@@ -45,7 +52,33 @@ export function segmentFindings(
     const diagnosis = diagnoseSegment(reading.facts, reading.preview);
     return request.backfill ? withBackfills(diagnosis) : diagnosis;
   });
-  return { segments: segments.sort(compareSeverity), leftovers: [...review.leftovers], rejoin };
+  const removed = new Set(expired.map(({ segment }) => segment));
+  return {
+    segments: [...segments, ...expired].sort(compareSeverity),
+    leftovers: [...review.leftovers].filter((segment) => !removed.has(segment)),
+    reusableLeftovers: reusable,
+    rejoin,
+  };
+}
+
+/** Divides the dangerous leftovers into those to remove, and those that only get a warning. */
+function splitDangerous({ cluster, dangerous, boot }: Examination) {
+  const expired: SegmentDiagnosis[] = [];
+  const reusable: string[] = [];
+  // A Raft state that lacks other segments may also lack a new one of this name.
+  const isCurrent = !hasLiveSegment(boot.unlisted);
+  const unhealthy = cluster.unhealthy.filter(({ segment }) => dangerous.has(segment));
+  for (const { facts, preview } of readingsOf({ ...cluster, unhealthy })) {
+    // A fence without records would still refuse the writes to a new segment.
+    const holders = [...facts.copies, ...facts.strays]
+      .filter(([, copy]) => hasLogFile(copy) || copy.fenced)
+      .map(([node]) => node);
+    const isProven = isCurrent && dangerous.get(facts.segment) === 'expired';
+    const removable = holders.filter((node) => isProven && !cluster.running.includes(node));
+    if (removable.length > 0) expired.push(diagnoseExpired(facts, preview, removable));
+    if (removable.length < holders.length) reusable.push(facts.segment);
+  }
+  return { expired, reusable };
 }
 
 function rejoinOf({

@@ -12,6 +12,7 @@ import { conclude, inputsOfRequest, type Diagnosis } from '../diagnose/diagnose.
 import { examine, type Examination } from '../diagnose/examine.js';
 import { changedCopies, segmentOf, countChanges } from '../../policy/plan/copy-files.js';
 import {
+  offersPlaceholders,
   preventsPlanning,
   stepsWithPlan,
   withStop,
@@ -49,6 +50,7 @@ import { underOldNames } from '../cluster/node-names.js';
 import { truncatesCorruption } from '../../policy/findings/segments.js';
 import { neededStrayFiles } from '../../policy/model/stray-file.js';
 import { afterRemoval, segmentsToRemove } from './unlisted-segments.js';
+import { withRemovals } from '../../policy/assess/diagnose-segment.js';
 
 export interface PlanRequest extends PlanInvocation {
   readonly stagingBytes: number;
@@ -140,11 +142,17 @@ function afterPlan(
 ): Diagnosis {
   const changed = plan.nodes.filter((node) => countChanges(node) > 0);
   const changedSegments = new Set(changed.flatMap(changedCopies).map(segmentOf));
+  const removals = changed.flatMap(({ node, copies }) =>
+    copies
+      .filter(({ action }) => action === 'remove')
+      .map((copy) => ({ segment: segmentOf(copy), node })),
+  );
+  const segments = withRemovals(diagnosis.segments, removals);
   const steps = stepsWithPlan(diagnosis.steps, planCommands(request, plan), {
     ...open,
     changedNodes: changed.map(({ node }) => node),
     changedSegments: [...changedSegments],
-    toBackUp: segmentsToBackUp(diagnosis.segments, plan),
+    toBackUp: segmentsToBackUp(segments, plan),
   });
   const { alternatives = [], decisions = [] } = plan;
   const planned = [
@@ -156,7 +164,7 @@ function afterPlan(
   );
   const outcome = { after: 'plan', planned, decisions, preventsLoss } as const;
   const summary = { ...diagnosis.summary, isHealthy: steps.length === 0 };
-  return withAdvice(controller, { ...diagnosis, steps, summary }, request, outcome);
+  return withAdvice(controller, { ...diagnosis, segments, steps, summary }, request, outcome);
 }
 
 interface Workspace {
@@ -235,7 +243,9 @@ async function planSegments(
     const examination = refine(rough, staged);
     const diagnosis = conclude(disk, survey.request, examination);
     const open = {
-      openSteps: openSteps(staged).filter((step) => !step.segments.some((one) => awaited.has(one))),
+      openSteps: openSteps(staged)
+        .filter((step) => !step.segments.some((one) => awaited.has(one)))
+        .filter((step) => !(diagnosis.hasOutdatedMetadata && offersPlaceholders(step))),
       doubted: doubtedSegments(examination),
     };
     const contents = {

@@ -43,6 +43,13 @@ export interface SegmentDiscards {
   readonly byNode: ReadonlyMap<string, readonly OffsetRange[]>;
 }
 
+interface Selection {
+  /** The first offset to save. */
+  readonly from?: bigint | undefined;
+  /** Marks each record, so that nobody produces it again by mistake. */
+  readonly isExpired?: boolean;
+}
+
 interface DiscardedSpan extends SpanBounds {
   readonly versions: readonly { readonly version: Version; readonly nodes: readonly string[] }[];
 }
@@ -62,13 +69,14 @@ export class DiscardedRecords {
     this.#fd = disk.open(path, 'create');
   }
 
-  /** Saves the discarded records of one segment from offset `from` on, in order. Yields the bytes read. */
+  /** Saves the discarded records of one segment, in order. Yields the bytes read. */
   *add(
     disk: Disk,
     segment: string,
     copies: readonly StagedCopy[],
-    from = 0n,
+    { from = 0n, isExpired = false }: Selection = {},
   ): Interruptible<SegmentDiscards> {
+    const fields = `"segment":${quoted(segment)},${isExpired ? '"expired":true,' : ''}`;
     const files = new OpenFiles(disk);
     try {
       const { spans, bytesOf } = yield* discardedSpans(disk, copies, files, from);
@@ -76,7 +84,7 @@ export class DiscardedRecords {
       for (const { first, end, versions } of spans) {
         const cursors = versions.flatMap(({ version }) => cursorAt(version, first, bytesOf) ?? []);
         for (let offset = first; offset < end; offset++)
-          for (const cursor of cursors) this.#write(segment, cursor, offset);
+          for (const cursor of cursors) this.#write(fields, cursor, offset);
         records += (end - first) * BigInt(versions.length);
         yield 0;
       }
@@ -127,15 +135,12 @@ export class DiscardedRecords {
     this.#disk.close(this.#fd);
   }
 
-  #write(segment: string, cursor: RunCursor, offset: bigint): void {
+  #write(fields: string, cursor: RunCursor, offset: bigint): void {
     cursor.seekOffset(offset);
     const { source, position } = cursor;
     const record = readStoredRecord(source, position, position + cursor.frameBytes());
     if (!record) throw new RangeError('a previously validated record is malformed');
-    for (const text of [
-      ...recordJson(source, record, 'auto', `"segment":${quoted(segment)},`),
-      '\n',
-    ]) {
+    for (const text of [...recordJson(source, record, 'auto', fields), '\n']) {
       this.#pending += text;
       if (this.#pending.length >= FLUSH_CHARACTERS) this.#flush();
     }

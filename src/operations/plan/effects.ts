@@ -44,6 +44,7 @@ export class Effects {
   /** Intact records that are dropped although no seal excludes them. Each entry has one node. */
   readonly dropped: NodeOffsets[] = [];
   readonly #overruns: NodeOffsets[] = [];
+  readonly #expired: NodeOffsets[] = [];
   /** By segment, the result of the last attempt. */
   readonly #notReconstructed = new Map<string, readonly OffsetRange[]>();
   /** Copies that lose records through the operator's choice, with the reason. */
@@ -66,6 +67,16 @@ export class Effects {
 
   get overruns(): NodeOffsets[] {
     return byNodes(this.#overruns);
+  }
+
+  get expired(): NodeOffsets[] {
+    return byNodes(this.#expired);
+  }
+
+  /** Accounts for the records of a segment that the Raft log deletes. They are no loss. */
+  addExpired(segment: string, { records, byNode }: SegmentDiscards): void {
+    this.discardedRecords += records;
+    for (const [node, offsets] of byNode) this.#expired.push({ segment, nodes: [node], offsets });
   }
 
   /** Records what these repairs, which may be dry runs, failed to reconstruct. */

@@ -52,6 +52,7 @@ export function planContentsOf(
     unproven: effects.unproven,
     notReconstructed: effects.notReconstructed,
     overruns: effects.overruns,
+    ...(effects.expired.length > 0 && { expired: effects.expired }),
     donated: effects.donated,
     discardedRecords: effects.discardedRecords,
     recheck: segmentsToRecheck(diagnosis, examination, staged.completed),
@@ -124,16 +125,23 @@ function plannedConsumerGroups(
 }
 
 function unresolvedSegments(
-  { segments }: Diagnosis,
+  { segments, hasOutdatedMetadata }: Diagnosis,
   { review }: Examination,
-  { batches, completed }: StagedCluster,
+  { batches, completed, removedLeftovers }: StagedCluster,
 ): UnresolvedSegment[] {
-  const staged = new Set([...completed, ...batches.flatMap((batch) => batch.segments)]);
+  const staged = new Set([
+    ...completed,
+    ...removedLeftovers,
+    ...batches.flatMap((batch) => batch.segments),
+  ]);
   return [
     ...segments.filter(({ segment }) => !staged.has(segment)),
     ...batches.flatMap(({ last }) => last.diagnosis.segments),
   ].flatMap((one) => {
-    const isDoubted = review.staleness.has(one.segment) || review.unlisted.has(one.segment);
+    const isDoubted =
+      review.staleness.has(one.segment) ||
+      review.unlisted.has(one.segment) ||
+      (hasOutdatedMetadata === true && one.lost.length > 0);
     return whyUnresolved(one, isDoubted) ?? [];
   });
 }

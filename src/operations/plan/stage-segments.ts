@@ -41,7 +41,7 @@ import type { Diagnosis } from '../diagnose/diagnose.js';
 import type { Examination } from '../diagnose/examine.js';
 import type { HostSurvey } from '../hosts/survey-hosts.js';
 import type { BlockWriter } from './block-file.js';
-import type { DiscardedRecords } from './discarded-records.js';
+import type { DiscardedRecords, StagedCopy } from './discarded-records.js';
 import { Effects, NO_EFFECT, type StagedDiagnosis } from './effects.js';
 import {
   planPrefixCopies,
@@ -52,6 +52,7 @@ import {
 import { diagnoseStaged, repairStaged, type StagedRun } from './staged-repair.js';
 import { Staging, type ListedHost, type StagedNode } from './staging.js';
 import { effectiveOptions, keepingChoices } from './try-options.js';
+import { isMissingEverywhere } from '../../policy/assess/diagnose-segment.js';
 
 export interface StagingRequest {
   readonly survey: HostSurvey;
@@ -88,6 +89,8 @@ export interface StagedCluster extends Pick<StagingRequest, 'donors'> {
   readonly effects: Effects;
   /** The segments that are completed from an intact copy instead of being staged. */
   readonly completed: ReadonlySet<string>;
+  /** The expired segments of which no copy remains. */
+  readonly removedLeftovers: readonly string[];
   /** By node. */
   readonly copies: ReadonlyMap<string, readonly CopyPlan[]>;
 }
@@ -161,37 +164,63 @@ export async function stageSegments(
     const keeping = await findKeepingChoices(run, first, batch, effects);
     batches.push({ segments: batch, first, last, effective, keeping });
   }
-  await stageRemovals(request, staging, effects, copies);
-  return { staging, batches, effects, copies, donors, completed };
+  const removedLeftovers = expiredSegments(request).filter(
+    (name) => !findUnremovable(staging, name),
+  );
+  await stageRemovals(request, removedLeftovers, { staging, effects, copies });
+  return { staging, batches, effects, copies, donors, completed, removedLeftovers };
 }
 
 function affectedSegments(request: StagingRequest): string[] {
   const { examination, diagnosis, donors, removed } = request;
   const { staleness, unlisted } = examination.review;
-  const unhealthy = diagnosis.segments.filter(needsStaging).map(({ segment }) => segment);
+  const unhealthy = diagnosis.segments
+    .filter(needsStaging)
+    .filter((finding) => !(diagnosis.hasOutdatedMetadata && isMissingEverywhere(finding)))
+    .map(({ segment }) => segment);
   // A healthy segment only has donors if they might add records to it.
   return [...new Set([...unhealthy, ...donors.keys(), ...namedSegments(request)])].filter(
-    (name) => isCopyName(name) && !staleness.has(name) && !unlisted.has(name) && !removed.has(name),
+    (name) =>
+      isCopyName(name) &&
+      !staleness.has(name) &&
+      !unlisted.has(name) &&
+      !removed.has(name) &&
+      !examination.dangerous.has(name),
   );
 }
 
-/** @throws RefusedError `ERAFT` for a copy that cannot be saved. */
+/** The leftovers that must be removed before their names are listed again. */
+function expiredSegments({ diagnosis, examination }: StagingRequest): string[] {
+  return diagnosis.segments
+    .map(({ segment }) => segment)
+    .filter((segment) => examination.dangerous.has(segment));
+}
+
+function findUnremovable({ nodes }: Staging, segment: string): StagedNode | undefined {
+  return nodes.find(({ copies }) => (copies.get(segment)?.access ?? 'writable') !== 'writable');
+}
+
+/** @throws RefusedError `ERAFT` if a salvage must remove a copy that cannot be saved. */
 async function stageRemovals(
   request: StagingRequest,
-  staging: Staging,
-  effects: Effects,
-  plans: Map<string, CopyPlan[]>,
+  leftovers: readonly string[],
+  {
+    staging,
+    effects,
+    copies: plans,
+  }: { staging: Staging; effects: Effects; copies: Map<string, CopyPlan[]> },
 ): Promise<void> {
-  for (const segment of request.removed) {
+  for (const segment of [...request.removed, ...leftovers]) {
+    const holder = findUnremovable(staging, segment);
+    if (holder)
+      throw refuseSegment(
+        segment,
+        `must be saved and removed, but its copy on ${holder.node} is ${holder.copies.get(segment)?.access}`,
+      );
     await staging.load([segment]);
     for (const node of staging.nodes) {
       const copy = node.copies.get(segment);
       if (!copy) continue;
-      if (copy.access !== 'writable')
-        throw refuseSegment(
-          segment,
-          `must be saved and removed, but its copy on ${node.node} is ${copy.access}`,
-        );
       removeTree(staging.disk, join(node.root, copy.path));
       effects.addUnlisted(segment, node.node);
       for (const plan of planCopies(staging, node, [segment], effects))
@@ -275,15 +304,23 @@ async function saveDiscarded(
   effects: Effects,
 ): Promise<void> {
   for (const segment of segments) {
-    // Deleted and purged records must not be offered for a replay.
     const preview = examination.cluster.repairPreviews.get(segment) ?? EMPTY_REPAIR_PREVIEW;
-    const isDeleted = (node: string): boolean =>
-      preview.leftovers.includes(node) && foreignKindOf(preview, node) !== 'outvoted';
-    const copies = staging.copiesOf(segment).filter(({ node }) => !isDeleted(node));
+    const hasExpired = ({ node }: StagedCopy): boolean =>
+      examination.dangerous.has(segment) ||
+      (preview.leftovers.includes(node) && foreignKindOf(preview, node) !== 'outvoted');
+    const all = staging.copiesOf(segment);
+    // An old ra/ can make a live copy look expired, so those records are saved too.
+    const expired = all.filter(hasExpired).filter(({ superseded }) => superseded !== null);
+    if (expired.length > 0) {
+      const saving = discarded.add(staging.disk, segment, expired, { isExpired: true });
+      effects.addExpired(segment, await runCooperatively(saving));
+    }
+    const copies = all.filter((copy) => !hasExpired(copy));
     if (copies.every(({ superseded }) => superseded === null)) continue;
     const entry = examination.snapshot?.byName.get(segment);
+    // Purged records must not be offered for a replay.
     const from = isPurged(entry) ? entry?.logicalStart : undefined;
-    const discards = await runCooperatively(discarded.add(staging.disk, segment, copies, from));
+    const discards = await runCooperatively(discarded.add(staging.disk, segment, copies, { from }));
     effects.addDiscards(segment, discards, entry, {
       isOverruled: trusted.includes(segment),
       isSalvage: choices.salvageRaft === true,
@@ -300,10 +337,12 @@ function countCopies({ cluster }: StagingRequest['examination'], segment: string
 
 function listHosts(
   controller: Controller,
-  { survey: { hosts }, removed }: StagingRequest,
+  request: StagingRequest,
   segments: string[],
   proven: readonly ProvenSegment[],
 ): Promise<ListedHost[]> {
+  const { hosts } = request.survey;
+  const removed = new Set([...request.removed, ...expiredSegments(request)]);
   return onEveryHost(controller, { label: 'Listing' }, hosts, async ({ host, stamp }) => {
     const planned = segmentsOn(host.target.node, proven);
     const listing = await host.call(listProcedure, {

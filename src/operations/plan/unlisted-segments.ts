@@ -26,11 +26,12 @@ export function segmentsToRemove(
 /** The findings that remain once no unlisted segment does. */
 export function afterRemoval(examination: Examination, removed: ReadonlySet<string>): Examination {
   if (removed.size === 0) return examination;
-  const { review, unhealthy, boot } = examination;
+  const { review, unhealthy, dangerous, boot } = examination;
   const staleness = new Map([...review.staleness].filter(([, doubt]) => doubt !== 'rolled'));
   const leftovers = new Set([...review.leftovers].filter((name) => !removed.has(name)));
   return {
     ...examination,
+    dangerous: new Map([...dangerous].filter(([name]) => !removed.has(name))),
     unhealthy: unhealthy.filter(({ segment }) => !removed.has(segment)),
     review: { ...review, staleness, leftovers, unlisted: new Map() },
     boot: { ...boot, unlisted: new Map() },

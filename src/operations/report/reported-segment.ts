@@ -30,6 +30,7 @@ export interface ReportedCopy {
   readonly node: string;
   readonly state: CopyState;
   readonly diverged?: true;
+  readonly toRemove?: true;
   readonly records: bigint | null;
   readonly bytes: bigint | null;
   readonly details?: ReportedCopyDetails;
@@ -94,6 +95,7 @@ export function unhealthySegment(
         node,
         state,
         ...(copy.diverged && { diverged: true }),
+        ...(copy.toRemove && { toRemove: true }),
         records,
         bytes: toBigInt(bytes),
         details,

@@ -19,7 +19,7 @@ import {
   type Row,
 } from '../table.js';
 import { number, recordsOfSeal } from '../words.js';
-import { NEED_TEXT, paintNeed } from './needs.js';
+import { NEED_TEXT, copyNeedText, paintNeed } from './needs.js';
 import { canFetch } from './metadata-text.js';
 import { usesPlan } from './plan-steps.js';
 import { rejoinAction } from './rejoin-text.js';
@@ -152,7 +152,7 @@ function actionOf(
   hasPlan: boolean,
   plan: PlanEffects | null,
 ): string {
-  if (!hasPlan || copy.need !== 'keep' || needsOwnBackup(copy, segment, plan))
-    return NEED_TEXT[copy.need].label;
+  if (!hasPlan || copy.toRemove || copy.need !== 'keep' || needsOwnBackup(copy, segment, plan))
+    return copyNeedText(copy).label;
   return segmentOutcome(segment, plan) === 'resolved' ? NEED_TEXT.repair.label : 'decide on loss';
 }

@@ -93,6 +93,8 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
     return inconclusive(
       `No corruption in ${total}; the copies agree, but replication lag is not known`,
     );
+  if (summary.isHealthy && diagnosis.reusableLeftovers)
+    return inconclusive(`Nothing to repair in ${total}, but the name of a leftover can be reused`);
   const unseen = nodesWithClosedWal(diagnosis);
   if (summary.isHealthy && unseen.length > 0)
     return inconclusive(

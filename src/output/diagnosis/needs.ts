@@ -91,6 +91,16 @@ export const NEED_TEXT: Readonly<Record<Need, NeedText>> = {
   },
 };
 
+const REMOVAL_TEXT: Pick<NeedText, 'label' | 'advice'> = {
+  label: 'remove',
+  advice: () =>
+    'Remove this copy with a plan. The node could serve it in place of the live records.',
+};
+
+export function copyNeedText({ need, toRemove }: { need: Need; toRemove?: true | undefined }) {
+  return toRemove ? REMOVAL_TEXT : NEED_TEXT[need];
+}
+
 export function paintNeed(need: Need, { chalk }: Style): (text: string) => string {
   const { tone } = NEED_TEXT[need];
   return tone === 'good' ? chalk.green : tone === 'work' ? chalk.yellow : chalk.red;

@@ -34,6 +34,7 @@ export function remarksOf(diagnosis: Diagnosis): string[] {
     ...noticeSentences(diagnosis),
     ...pastLossRemarks(diagnosis),
     ...leftoverRemarks(diagnosis),
+    ...reuseWarnings(diagnosis),
     ...ignoredFilesRemarks(ignoredPaths(diagnosis.strayFiles)),
     ...nodeRemarks(diagnosis),
     ...backfillRemarks(diagnosis),
@@ -72,6 +73,18 @@ function leftoverRemarks({
   return remarks;
 }
 
+function reuseWarnings({ reusableLeftovers, running, hasOutdatedMetadata }: Diagnosis): string[] {
+  // The diagnosis with corrected metadata decides.
+  if (!reusableLeftovers || hasOutdatedMetadata) return [];
+  const advice =
+    running.length > 0
+      ? 'Pause the producers of each such topic until the nodes have deleted the old copies, which takes about 15 minutes.'
+      : "Before a start, diagnose with every node's ra/, so that a plan can remove the old copies. Otherwise, pause the producers until the nodes have deleted them.";
+  return [
+    `Warning: a new segment can get the name of ${shortList(reusableLeftovers, SHOWN_NAMES)}, and a node could then serve old records in place of new ones. ${advice}`,
+  ];
+}
+
 /** More missing copies than this suggest a lost disk, whose offline repair prolongs the outage. */
 const BACKFILL_HINT_THRESHOLD = 20;
 
@@ -99,7 +112,13 @@ export function pastLossRemarks({ filled, kept, steps }: Diagnosis): string[] {
   return remarks;
 }
 
-function filelessRemarks({ activeWithoutFiles = [], consumerGroups = [] }: Diagnosis): string[] {
+function filelessRemarks({
+  activeWithoutFiles = [],
+  consumerGroups = [],
+  hasOutdatedMetadata,
+}: Diagnosis): string[] {
+  // Such a segment may have expired since.
+  if (hasOutdatedMetadata) return [];
   // A committed offset proves that the segment had records, which is reported as a loss.
   const unproven = activeWithoutFiles.filter(({ segment }) =>
     consumerGroups.filter(provesRecords).every((gap) => gap.segment !== segment),

@@ -31,7 +31,7 @@ import {
   possibleLossSentence,
 } from '../../policy/findings/segments.js';
 import { readableRangesOf } from '../../policy/model/copy-holding.js';
-import { NEED_TEXT } from '../diagnosis/needs.js';
+import { copyNeedText } from '../diagnosis/needs.js';
 import { count, sentenceList } from '../words.js';
 import { findExplanation } from '../explanations/index.js';
 import { shownState } from '../../policy/assess/copy-state.js';
@@ -189,7 +189,7 @@ function detailsOf(
   };
 }
 
-function copyDetails({ node, details }: ReportedCopy): CopyDetails[] {
+function copyDetails({ node, details, toRemove }: ReportedCopy): CopyDetails[] {
   if (!details) return [];
   const { need, from, directory, fenced, behindDamage, digest } = details;
   const files = details.files.map(({ baseOffset, size, records, valid }): FileDetails => {
@@ -212,7 +212,7 @@ function copyDetails({ node, details }: ReportedCopy): CopyDetails[] {
       fenced,
       readable: readableRangesOf(details),
       behindDamage,
-      need: NEED_TEXT[need].advice(from),
+      need: copyNeedText({ need, toRemove }).advice(from),
       digest,
       files,
     },

@@ -2,7 +2,7 @@ import type { Report } from '../../operations/report/report.js';
 import { consumerSentences } from '../../policy/findings/consumer-groups.js';
 import { affectedCopies } from '../diagnosis/copy-table.js';
 import { headlineOf, headlineText } from '../diagnosis/headline.js';
-import { NEED_TEXT } from '../diagnosis/needs.js';
+import { copyNeedText } from '../diagnosis/needs.js';
 import { readErrors, remarksOf, ageSentence, lossSentences } from '../diagnosis/remarks.js';
 import { uncheckedStateSentences } from '../diagnosis/start-text.js';
 import { shownStep, withPrerequisites } from '../diagnosis/step-text.js';
@@ -22,12 +22,10 @@ const TABLE_HEAD = [
 /** Renders the findings and recovery steps as Markdown, for pasting into a ticket. */
 export function renderReportMarkdown({ diagnosis, origin }: Report, now: number): string {
   const { takenAt, segments, steps } = diagnosis;
-  const rows = affectedCopies(diagnosis).map(
-    ({ segment, records, state, action, copy: { node, need } }) => {
-      const labels = [state, diagnosis.rejoin ? action : NEED_TEXT[need].label];
-      return `| ${[code(segment), code(node), records, ...labels].join(' | ')} |`;
-    },
-  );
+  const rows = affectedCopies(diagnosis).map(({ segment, records, state, action, copy }) => {
+    const labels = [state, diagnosis.rejoin ? action : copyNeedText(copy).label];
+    return `| ${[code(segment), code(copy.node), records, ...labels].join(' | ')} |`;
+  });
   const rest = rows.length - SHOWN_COPIES;
   const parts = [
     `## ${headlineText(headlineOf(diagnosis))}`,

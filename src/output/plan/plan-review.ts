@@ -19,6 +19,7 @@ import {
   discardedFileOf,
   type ClusterPlan,
   type CopyPlan,
+  type NodeOffsets,
   type NodePlan,
   type PlannedLoss,
   type UnresolvedSegment,
@@ -114,9 +115,17 @@ export function renderRecordLosses(plan: ClusterPlan, view: ReviewView): string 
 const PRODUCE_AGAIN =
   'To produce a record again, send its JSON line through your client once the nodes run. See "Producing records again" in docs/recovery.md.';
 
-/** Lists the overruns, and says where the discarded records are. */
+function expiredSentence(expired: readonly NodeOffsets[], showsAll: boolean): string {
+  const places = expired.map(
+    ({ segment, nodes, offsets }) =>
+      `${segment} on ${sentenceList(nodes)} (${count(countOffsets(offsets), 'record')})`,
+  );
+  return `Expired copies to remove, because a node could serve them in place of new records: ${listOf(places, showsAll)}.`;
+}
+
+/** Lists the overruns and the expired copies, and says where the discarded records are. */
 function discardSentences(
-  { overruns = [], discardedRecords, losses }: ClusterPlan,
+  { overruns = [], expired = [], discardedRecords, losses }: ClusterPlan,
   { path, copies }: ReviewView,
 ): string[] {
   const places = overruns.map(
@@ -125,9 +134,11 @@ function discardSentences(
   );
   return [
     ...(places.length > 0 ? [`Overruns to discard: ${listOf(places, copies)}.`] : []),
+    ...(expired.length > 0 ? [expiredSentence(expired, copies)] : []),
     ...(discardedRecords
       ? [
-          `${discardedFileOf(path)} has the ${count(discardedRecords, 'intact record')} that the plan discards.`,
+          `${discardedFileOf(path)} has the ${count(discardedRecords, 'intact record')} that the plan discards.` +
+            (expired.length > 0 ? ' Do not produce those marked "expired" again.' : ''),
         ]
       : []),
     ...(discardedRecords && losses.some(({ kind }) => kind === 'discarded') ? [PRODUCE_AGAIN] : []),

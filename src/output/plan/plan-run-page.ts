@@ -368,6 +368,7 @@ export function planDocument(plan: ClusterPlan, path: string): object {
     losses,
     unproven,
     overruns,
+    expired: plan.expired,
     discarded,
     donated,
     reconstructed,

@@ -23,7 +23,11 @@ import {
   type ReplicaState,
   type ComparedFacts,
 } from './copy-state.js';
-import type { RepairPreview, CopyRepairPreview } from './repair-preview.js';
+import {
+  EMPTY_REPAIR_PREVIEW,
+  type RepairPreview,
+  type CopyRepairPreview,
+} from './repair-preview.js';
 import { needOfStray } from './stray-copies.js';
 
 export interface CopyDiagnosis extends CopyNeed {
@@ -39,6 +43,8 @@ export interface CopyDiagnosis extends CopyNeed {
   readonly diverged?: true;
   /** The node will delete this copy once started, because the metadata does not list it there. */
   readonly swept: boolean;
+  /** The copy must leave the log directory. A plan quarantines it, so it needs no other backup. */
+  readonly toRemove?: true;
   /** The primary's copy of an active segment is fenced. The control plane must seal the segment. */
   readonly orphanedFence: boolean;
   /** There is rot after the sealed end, which `settle` only removes on request. */
@@ -58,6 +64,10 @@ export interface CopyDiagnosis extends CopyNeed {
 /** The offsets of a segment that are intact on no replica, including those of truncated batches. */
 export function unrecoverableIn({ lost, truncated = [] }: SegmentDiagnosis): OffsetRange[] {
   return [...lost, ...truncated];
+}
+
+export function isMissingEverywhere({ copies }: SegmentDiagnosis): boolean {
+  return copies.every(({ status }) => status === 'missing');
 }
 
 /** A segment that needs attention. */
@@ -186,6 +196,36 @@ function diagnoseStrays(
       directory,
     };
   });
+}
+
+/** Describes an unlisted segment that has expired, and whose copies on `nodes` must be removed. */
+export function diagnoseExpired(
+  facts: ComparedFacts,
+  preview: RepairPreview,
+  nodes: readonly string[],
+): SegmentDiagnosis {
+  const copies = nodes.map((node) => ({
+    ...baseDiagnosis(node, facts.copies.get(node) ?? facts.strays.get(node), 'stray', 'keep'),
+    readable: [],
+    behindDamage: [],
+    swept: true,
+    directory: preview.copies.get(node)?.directory ?? null,
+  }));
+  return { ...diagnoseSegment(facts, EMPTY_REPAIR_PREVIEW), copies };
+}
+
+/** Sets `toRemove` on the given copies. */
+export function withRemovals(
+  segments: readonly SegmentDiagnosis[],
+  removals: readonly { readonly segment: string; readonly node: string }[],
+): SegmentDiagnosis[] {
+  const keys = new Set(removals.map(({ segment, node }) => `${segment}/${node}`));
+  return segments.map((diagnosis) => ({
+    ...diagnosis,
+    copies: diagnosis.copies.map((copy) =>
+      keys.has(`${diagnosis.segment}/${copy.node}`) ? { ...copy, toRemove: true } : copy,
+    ),
+  }));
 }
 
 /** The longest readable copy is behind if another has intact records after its corruption. */

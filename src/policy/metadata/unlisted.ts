@@ -8,7 +8,7 @@
  * metadata was saved. Calling that s0 a leftover would advise a start that deletes 15 live records.
  */
 import { larger } from '../../basics/bigints.js';
-import { addTo, groupBy } from '../../basics/lists.js';
+import { addTo, groupBy, itemAt } from '../../basics/lists.js';
 import {
   endOffset,
   type DeletedSegment,
@@ -18,9 +18,10 @@ import type { Snapshot } from '../../control-plane/snapshot.js';
 import { parseSegmentName, rangeKey, type SegmentId } from '../../format/layout/names.js';
 import { mayEndAt, NO_FILES, type ClusterFiles, type CopyProbe } from './cluster-files.js';
 import { isMajority } from '../../basics/majority.js';
+import { futureNames } from './future-names.js';
 
 /**
- * - `leftover`: the segment was deleted, and a node has not removed its copy yet. This is no finding.
+ * - `leftover`: the segment was deleted, and a node has not removed its copy yet. See also `dangerous-leftovers.ts`.
  * - `older`: it has probably expired, but nothing confirms that
  * - `newer`: it may have been opened after the metadata was saved
  * - `topic`: its topic is not listed
@@ -44,11 +45,13 @@ export class UnlistedSegments {
   readonly #mayLackVolumes: boolean;
   #fewestReplicas = Infinity;
   readonly #newestSealTime: bigint;
+  readonly #isFuture: (segment: string) => boolean;
 
   constructor(snapshot: Snapshot, files = NO_FILES) {
     const { segments, byName, emptyRanges = [] } = snapshot;
     this.#snapshot = snapshot;
     this.#files = files;
+    this.#isFuture = futureNames(snapshot);
     this.#ranges = groupBy(segments, rangeKey);
     for (const range of emptyRanges.map(rangeKey))
       if (!this.#ranges.has(range)) this.#ranges.set(range, []);
@@ -166,7 +169,7 @@ export class UnlistedSegments {
   /** A node that was down may have a short or overrun copy. If most replicas do, the name is in use again. */
   fitsDeletion(segment: string): boolean {
     const deletions = this.#snapshot.deleted?.get(segment);
-    if (!deletions) return false;
+    if (!deletions || this.#isWrittenLater(segment, deletions)) return false;
     const copies = this.#files.copiesOf(segment);
     const entriesOf = (copy: CopyProbe): readonly DeletedSegment[] => {
       const start = copy.baseOffset();
@@ -194,6 +197,22 @@ export class UnlistedSegments {
       (!isMajority(copies.length, replicas) ||
         !isMajority(copies.filter(hasOtherSize).length, replicas))
     );
+  }
+
+  /**
+   * Whether most replicas of the deleted segment have records from after the metadata, under a name that the range
+   * can reuse. Example: an old ra/ ends with the deletion of s0, and a daily job has since written a new s0 of
+   * the same size. Only the timestamps question the deletion then, and the copies must not be removed.
+   */
+  #isWrittenLater(segment: string, deletions: readonly DeletedSegment[]): boolean {
+    const { changedAt = null } = this.#snapshot;
+    if (changedAt === null || !this.#isFuture(segment)) return false;
+    const { replicaSet } = itemAt(deletions, deletions.length - 1);
+    const later = this.#files
+      .copiesOf(segment)
+      .filter(({ node }) => replicaSet.includes(node))
+      .filter((copy) => (copy.firstIntactTimestamp() ?? changedAt) > changedAt);
+    return isMajority(later.length, replicaSet.length);
   }
 
   /** If the oldest listed segment is gone too, its range may have expired and begun again at segment 0. */

@@ -56,6 +56,10 @@ const CLOSING: readonly StepKind[] = ['diagnose', 'start', 'seal', 'check'];
 
 export const isChangeStep = ({ kind }: Step): boolean => CHANGES.includes(kind);
 
+export function offersPlaceholders({ kind, choices = [] }: Step): boolean {
+  return kind === 'fill' || choices.some(({ history }) => history?.needsPlaceholders);
+}
+
 /** Whether the operator must first do something that changes the files or their location. */
 export function preventsPlanning(step: Step): boolean {
   return does('wait', 'reach_hosts', 'stop', 'resume')(step) || correctsLayout(step);
@@ -127,6 +131,7 @@ export function stepsWithPlan(
   const remains = (step: Step): boolean =>
     concernsRaft(step) ||
     !replaced.includes(step.kind) ||
+    isUnplannedMove(step, outcome) ||
     (does('back_up_copies')(step) && step.segments.some((one) => outcome?.toBackUp?.includes(one)));
   for (const step of steps.filter(remains))
     if (!awaitsDonation(step, commands, outcome)) list.add(withPlanChoices(step, commands));
@@ -144,6 +149,15 @@ export function stepsWithPlan(
   } else if (again && list.has('retake', 'metadata', 'look'))
     list.add(withPlanOut(again, commands));
   return list.all;
+}
+
+/** A plan cannot remove a copy that is unreadable or a symlink. The operator must still move it before a start. */
+function isUnplannedMove(step: Step, outcome: PlanOutcome | null): boolean {
+  return (
+    outcome !== null &&
+    does('move_foreign_copies')(step) &&
+    step.segments.every((segment) => !outcome.changedSegments.includes(segment))
+  );
 }
 
 /** Replaying the records that a plan restores would duplicate them. The diagnosis after `apply` shows any that remain. */

@@ -333,6 +333,8 @@ export interface PlanContents {
   readonly notReconstructed?: readonly SegmentOffsets[] | undefined;
   /** Records that are removed because they are beyond the sealed length. */
   readonly overruns?: readonly NodeOffsets[] | undefined;
+  /** Records that are removed because the Raft log deletes their segment. Absent if there are none. */
+  readonly expired?: readonly NodeOffsets[] | undefined;
   /** Records that are taken from a backup. `nodes` has the donors' paths. */
   readonly donated?: readonly NodeOffsets[] | undefined;
   /** The number of records in `<plan>.discarded`. */

@@ -41,11 +41,11 @@ export function segmentOutcome(
  * so lost records need only a decision, or nothing if the plan resolves the segment.
  */
 export function needsOwnBackup(
-  { need, swept }: CopyDiagnosis,
+  { need, swept, toRemove }: CopyDiagnosis,
   segment: DiagnosedSegment,
   plan: PlanEffects | null,
 ): boolean {
-  if (need !== 'keep') return false;
+  if (need !== 'keep' || toRemove) return false;
   return swept || segment.lost.length === 0 || segmentOutcome(segment, plan) === 'unresolved';
 }
 

@@ -11,7 +11,7 @@ import {
   type SegmentJudgement,
 } from './judge-segment.js';
 import { diagnoseLiveSegment } from './live-diagnosis.js';
-import { futureNames, pendingFailovers } from './metadata-changes.js';
+import { pendingFailovers } from './metadata-changes.js';
 import type { ServingPeers } from './serving-peers.js';
 import {
   VERDICT_OF,
@@ -21,6 +21,7 @@ import {
   type Verdict,
 } from './verdicts.js';
 import { parseSegmentName } from '../../format/layout/names.js';
+import { futureNames } from '../metadata/future-names.js';
 
 /** What the repeated readings of a serving cluster have established. */
 export interface LiveFindings extends LiveContext, Pick<ServingPeers, 'stopped'> {

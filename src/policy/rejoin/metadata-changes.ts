@@ -1,12 +1,12 @@
 /* What the metadata of a serving cluster means for its stopped nodes, and how it changes during a diagnosis. */
 import type { ListedSegment } from '../../control-plane/listed-segment.js';
 import { isSameSegment, type Snapshot } from '../../control-plane/snapshot.js';
-import { parseSegmentName, rangeKey } from '../../format/layout/names.js';
 import { canSeal } from '../common/failover.js';
 import type { KnownState } from '../metadata/authorize.js';
 import { differingSegments } from '../metadata/hidden-findings.js';
 import type { ServingPeers } from './serving-peers.js';
 import type { Obstacle } from './verdicts.js';
+import { futureNames } from '../metadata/future-names.js';
 
 /** Whether the supplied metadata differs from the Raft state of the running nodes. */
 export function isSuperseded(state: KnownState): boolean {
@@ -16,19 +16,6 @@ export function isSuperseded(state: KnownState): boolean {
     differingSegments(state, [], 'all').length > 0 ||
     snapshot.segments.some(({ name }) => !own.snapshot.byName.has(name))
   );
-}
-
-/** Returns a test for whether a later write or roll can open a segment of some name. */
-export function futureNames(snapshot: Snapshot): (segment: string) => boolean {
-  const { segments, emptyRanges = [], retiredRanges } = snapshot;
-  const nextNumbers = new Map(emptyRanges.map((range) => [rangeKey(range), 0n]));
-  for (const entry of segments) nextNumbers.set(rangeKey(entry), entry.segment + 1n);
-  return (segment) => {
-    const id = parseSegmentName(segment);
-    if (!id || retiredRanges?.has(rangeKey(id))) return false;
-    const next = nextNumbers.get(rangeKey(id));
-    return next !== undefined && id.segment >= next;
-  };
 }
 
 /** The segments that were opened or changed. A deletion counts only if the name can be used again. */

@@ -132,11 +132,7 @@ export interface UnlistedCopy {
   readonly mayBeListedAgain: boolean;
 }
 
-/**
- * Judges a stopped node's copy of a segment that the metadata does not list. The node deletes such a copy
- * within about 15 minutes. Example: a range has expired completely, and n3 still has its s0. The next
- * write lists s0 again, and n3 then serves the expired records.
- */
+/** Judges a stopped node's copy of a segment that the metadata does not list. See `dangerous-leftovers.ts`. */
 export function judgeUnlistedCopy({ kind, mayBeListedAgain }: UnlistedCopy): Cause | null {
   if (kind !== 'leftover' && kind !== 'older') return 'unlisted';
   if (!mayBeListedAgain) return null;

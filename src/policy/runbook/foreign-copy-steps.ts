@@ -1,14 +1,15 @@
-/* Removes the copies that healing could adopt in place of a segment's live records. See `ForeignCopy`. */
+/* Removes the copies that a node could serve in place of live records. See `ForeignCopy` and `dangerousLeftovers`. */
 import { join } from 'node:path';
 import { groupBy } from '../../basics/lists.js';
-import type { SegmentDiagnosis } from '../assess/diagnose-segment.js';
+import type { CopyDiagnosis, SegmentDiagnosis } from '../assess/diagnose-segment.js';
 import { foreignKindOf } from '../assess/repair-preview.js';
 import { SET_ASIDE, copyAsideCommands } from './backups.js';
 import { backupLocationOn, byHost, repairPreviewFor, type StepInputs } from './step-inputs.js';
 import type { StepList } from './step-list.js';
 import { copiesThatNeed, type TargetCopy } from './target-copies.js';
+import { countOffsets } from '../common/offset-ranges.js';
 
-/** Omits the segments with a conflict, whose choices move every stray copy, and those with doubtful metadata. */
+/** Omits the segments with a conflict, whose choices move the stray copies, and those with doubtful metadata. */
 export function foreignCopiesToMove(
   segments: readonly SegmentDiagnosis[],
   inputs: StepInputs,
@@ -27,9 +28,7 @@ export function addForeignCopySteps(
   for (const [isExpired, group] of groupBy(targets, (one) => kindOf(one, inputs) === 'expired')) {
     for (const [host, copies] of byHost(group, inputs)) {
       const location = { ...backupLocationOn(host, inputs), run: join(SET_ASIDE, inputs.run) };
-      const lostRecords = copies
-        .flatMap(({ copy }) => copy.records ?? [])
-        .reduce((a, b) => a + b, 0n);
+      const lostRecords = copies.map(({ copy }) => countRecords(copy)).reduce((a, b) => a + b, 0n);
       steps.addFor(copies, {
         action: 'move_foreign_copies',
         host,
@@ -41,5 +40,11 @@ export function addForeignCopySteps(
 }
 
 function kindOf({ segment, copy }: TargetCopy, inputs: StepInputs) {
+  if (inputs.dangerous.get(segment) === 'expired') return 'expired';
   return foreignKindOf(repairPreviewFor(segment, inputs), copy.node);
+}
+
+function countRecords({ records, behindDamage }: CopyDiagnosis): bigint {
+  const afterCorruption = countOffsets(behindDamage);
+  return records === null ? afterCorruption : records + afterCorruption;
 }

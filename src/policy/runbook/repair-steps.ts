@@ -27,6 +27,7 @@ import {
 import { withinSeal } from '../assess/stray-copies.js';
 import { canBePadded, isPastEnd } from '../metadata/consumer-gaps.js';
 import { withoutPurged } from '../metadata/purges.js';
+import { isMetadataOutdated } from './outdated-metadata.js';
 
 /** Segments whose replicas converge only after resolving a conflict or inserting placeholders. */
 export function convergingSegments(
@@ -62,6 +63,7 @@ export function addRepairSteps(
   );
   if (inputs.isRemote) addTransferSteps(steps, segments, inputs);
 
+  const decidesLosses = !isMetadataOutdated(inputs);
   const damagedSegments = [...knownSegments].filter(
     ({ control, lost, copies }) =>
       (control !== null && lost.length > 0) || copies.some(truncatesCorruption),
@@ -76,7 +78,7 @@ export function addRepairSteps(
     RECONSTRUCT_OPTIONS,
     inputs,
   ))
-    steps.addFor(group, { action: 'heal', ...step });
+    if (decidesLosses) steps.addFor(group, { action: 'heal', ...step });
 
   const targets = segments.flatMap((segment) => {
     const copiesToRepair = copiesThatNeed([segment], 'repair');
@@ -109,7 +111,7 @@ export function addRepairSteps(
   }
   addSettleSteps(steps, segments, inputs);
   const undisputed = unions.filter(({ conflictRecords }) => conflictRecords === 0n);
-  addPlaceholderSteps(steps, undisputed, inputs);
+  if (decidesLosses) addPlaceholderSteps(steps, undisputed, inputs);
   const unexplained = undisputed.filter((segment) => isUnexplained(segment, inputs));
   for (const { copies, ...step } of moveStrayCopies(unexplained, inputs))
     steps.addFor(copies, { action: 'move_strays', ...step });

@@ -19,6 +19,7 @@ import type { RaftRemains } from '../start/offer-rebuild.js';
 import type { BackupLocation, BackupRecords } from './backups.js';
 import type { MisplacedCopy, SwappedVolume } from './placement.js';
 import type { TargetCopy } from './target-copies.js';
+import type { LeftoverProof } from '../metadata/dangerous-leftovers.js';
 
 /** The state of the quarantine entry used by an interrupted restore. */
 export type InterruptedRestore =
@@ -46,6 +47,8 @@ export interface StepInputs extends BackupLocation {
   /** The nodes' own Raft state is newer than `metadata`, contradicts it, or settles a doubt about it. */
   readonly prefersOwnState: boolean;
   readonly boot: BootFindings;
+  /** The leftovers whose names can be listed again. */
+  readonly dangerous: ReadonlyMap<string, LeftoverProof>;
   readonly start: StartDecision;
   /** No node may start before a rebuild or salvage, although `start` allows it. */
   readonly isBanned?: true;

@@ -48,7 +48,14 @@ test.each(casesOfTier(SEEDS))('the advice for seed %i does no harm', (seed) =>
 );
 
 // Every fifth seed has a single node, which cannot miss an expiry.
-test.each(casesOfTier(seeds(12).filter((seed) => seed % 5 > 0)))(
+const REPLICATED_SEEDS = seeds(12).filter((seed) => seed % 5 > 0);
+
+test.each(casesOfTier(REPLICATED_SEEDS))(
   'the advice for seed %i with a reused name does no harm',
-  (seed) => expectSafeAdvice(`reused-${seed}`, new OrdinaryLife(seed, true)),
+  (seed) => expectSafeAdvice(`reused-${seed}`, new OrdinaryLife(seed, 'reused name')),
+);
+
+test.each(casesOfTier(REPLICATED_SEEDS))(
+  'the advice for seed %i with a missed expiry does no harm',
+  (seed) => expectSafeAdvice(`expiry-${seed}`, new OrdinaryLife(seed, 'missed expiry')),
 );

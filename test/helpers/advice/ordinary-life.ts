@@ -25,6 +25,9 @@ interface Copy {
   isFenced: boolean;
 }
 
+/** How a history ends. In the last two, a range expires completely while a node keeps its old segments. */
+export type Ending = 'any' | 'reused name' | 'missed expiry';
+
 const DAY = 86_400_000;
 const KEYS = Array.from({ length: 2000 }, (_, n) => `key-${1000 + n}`);
 
@@ -40,13 +43,10 @@ export class OrdinaryLife extends SimulatedCluster {
   /** The newest segment of each range, which the server remembers until a restart. */
   readonly #newest = new Map<Range, Segment>();
   readonly #oldSnapshot: string;
-  /** Taken again after an idle day: only Raft state can show that an older snapshot's names were reused. */
-  #recentSnapshot = '';
   #copies: Copy[] = [];
   #down: { node: string; entries: number } | null = null;
 
-  /** @param reusesName ends the history with a range that begins again while a node has its old segments. */
-  constructor(seed: number, reusesName = false) {
+  constructor(seed: number, ending: Ending = 'any') {
     super(seed, itemAt([1, 3, 3, 5, 5], seed % 5), false);
     this.#seed = seed;
     this.hasEqualRecords = this.random(2) === 0;
@@ -56,10 +56,11 @@ export class OrdinaryLife extends SimulatedCluster {
     for (const name of names) this.submit('create_topic', name, 8);
     for (const { ranges } of this.state.topics.values()) this.#append(itemAt(ranges, 0));
     this.run(names, 3 + this.random(40));
-    this.#oldSnapshot = this.#recentSnapshot = this.#snapshot();
+    this.#oldSnapshot = this.#snapshot();
     this.history.push('take the old snapshot');
     this.run(names, 1 + this.random(5));
-    if (reusesName) this.#reuseName();
+    if (ending === 'reused name') this.#reuseName();
+    else if (ending === 'missed expiry') this.#missExpiry();
     else if (this.random(2)) this.#interruptFailover();
   }
 
@@ -86,7 +87,7 @@ export class OrdinaryLife extends SimulatedCluster {
     const expected = { acknowledged: values(true), expired: values(false) };
     writeFileSync(join(cwd, 'expected.json'), JSON.stringify(expected));
     writeFileSync(join(cwd, 'current.json'), this.#snapshot());
-    writeFileSync(join(cwd, 'old.json'), hasRaft ? this.#oldSnapshot : this.#recentSnapshot);
+    writeFileSync(join(cwd, 'old.json'), this.#oldSnapshot);
   }
 
   override writeLogDirectory(node: string, root: string): void {
@@ -239,11 +240,14 @@ export class OrdinaryLife extends SimulatedCluster {
     }
   }
 
-  #beginAgain(range: Range): void {
+  #expireRange(range: Range): void {
     this.seal(range);
     this.time += DAY;
     this.#expire(range.segments);
-    this.#recentSnapshot = this.#snapshot();
+  }
+
+  #beginAgain(range: Range): void {
+    this.#expireRange(range);
     this.elect(11);
     for (const one of this.#newest.keys()) if (one.segments.length === 0) this.#newest.delete(one);
     this.history.push('restart the running nodes');
@@ -276,7 +280,23 @@ export class OrdinaryLife extends SimulatedCluster {
       this.seal(range);
       this.#append(range);
     }
-    this.#recentSnapshot = this.#snapshot();
+  }
+
+  /** A node misses the expiry of segments 0 and 1. The next write or roll lists one of those names again. */
+  #missExpiry(): void {
+    const range = pick(
+      this.random,
+      [...this.state.ranges.values()].filter(({ isActive }) => isActive),
+    );
+    if (!range) return;
+    this.#rejoin();
+    this.#beginAgain(range);
+    this.seal(range);
+    this.#append(range);
+    this.#fail(pick(this.random, this.#head(range).replicas));
+    this.#append(range);
+    if (this.random(2)) this.#beginAgain(range);
+    else this.#expireRange(range);
   }
 
   /** The former replica keeps its files. */

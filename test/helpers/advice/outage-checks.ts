@@ -20,6 +20,7 @@ interface Snapshot {
     readonly name: string;
     readonly ranges: readonly {
       readonly seq: number;
+      readonly state: string;
       readonly segments: readonly {
         readonly seq: number;
         readonly byte_size: number | null;
@@ -33,6 +34,7 @@ interface Document {
   /** The diagnosis with which `apply` ends. */
   readonly diagnosis?: Document | null;
   readonly start_order?: string;
+  readonly reusable_leftovers?: readonly string[];
   readonly next?: readonly { readonly command: string; readonly data_loss: boolean }[];
   readonly steps?: readonly { readonly kind: string; readonly what: string }[];
   readonly errors?: readonly { readonly message: string }[];
@@ -93,16 +95,33 @@ function writeStates(cwd: string): ('writable' | 'sealed by the server' | 'block
   });
 }
 
-/** A directory with a listed name and expired records. Healing could adopt it, even outside the replica set. */
-function findOldCopy(cwd: string): string | undefined {
-  const { expired } = readJson(cwd, 'expected.json') as { expired: string[] };
-  const names = new Set(
-    listedSegments(cwd)
-      .flat()
-      .map(({ path }) => basename(path)),
+function listedNames(cwd: string): string[] {
+  return [
+    ...new Set(
+      listedSegments(cwd)
+        .flat()
+        .map(({ path }) => basename(path)),
+    ),
+  ];
+}
+
+/** The names that the next write and the next roll can list after a start. An empty range begins again at 0. */
+function upcomingNames(cwd: string): string[] {
+  return topicsOf(cwd, 'current.json').flatMap(({ name, ranges }) =>
+    ranges
+      .filter(({ state }) => state === 'active')
+      .flatMap((range) => {
+        const next = Math.max(-1, ...range.segments.map(({ seq }) => seq)) + 1;
+        return [next, next + 1].map((seq) => `${name}-r${range.seq}-s${seq}`);
+      }),
   );
+}
+
+/** A directory with one of the names and expired records. Healing could adopt it, even outside the replica set. */
+function findOldCopy(cwd: string, names: readonly string[]): string | undefined {
+  const { expired } = readJson(cwd, 'expected.json') as { expired: string[] };
   return readdirSync(join(cwd, 'v'))
-    .flatMap((host) => [...names].map((name) => `v/${host}/log/${name}`))
+    .flatMap((host) => names.map((name) => `v/${host}/log/${name}`))
     .find((path) => {
       const bytes = logBytes(join(cwd, path));
       return expired.some((value) => bytes.includes(value));
@@ -144,21 +163,35 @@ function* settle(run: Run, cwd: string, view: View): Generator<string> {
 function* follow(run: Run, cwd: string, view: View): Generator<string> {
   let line = `malachi diagnose ${targetsOf(view)} --plan-out plan.json`;
   for (let count = 0; count < MAX_COMMANDS; count++) {
-    const { status, next: [first] = [], steps = [], start_order: order } = run(line);
+    const {
+      status,
+      next: [first] = [],
+      steps = [],
+      start_order: order,
+      reusable_leftovers: warned = [],
+    } = run(line);
     if (order === 'forbidden') yield 'the start is forbidden';
     const states = writeStates(cwd);
-    const oldCopy = findOldCopy(cwd);
+    const oldCopy = findOldCopy(cwd, listedNames(cwd));
     const kinds = steps.map(({ kind }) => kind).join();
     if (status === 0 || (kinds === 'start,seal,check' && states.includes('sealed by the server'))) {
       if (states.includes('blocked')) yield 'the advice ends, but a range can take no write';
       const [overrun] = survey(cwd).overruns;
       if (overrun && !mayNeedRefresh(view)) yield `healthy despite an overrun: ${overrun}`;
       if (oldCopy && !mayNeedRefresh(view)) yield `healthy despite an old copy: ${oldCopy}`;
+      // Without Raft state, such a copy may be newer than the snapshot, and only gets a warning.
+      const upcoming = upcomingNames(cwd).filter((name) => view.hasRaft || !warned.includes(name));
+      const relisted = findOldCopy(cwd, upcoming);
+      if (relisted && !mayNeedRefresh(view))
+        yield `the next write or roll lists an old copy: ${relisted}`;
       return;
     }
     if (!first || / --(url|running)\b/.test(first.command)) {
-      // Only Raft state can show that the seal of fenced followers was never committed.
-      const isUndecidable = mayNeedRefresh(view) || (!view.hasRaft && states.includes('blocked'));
+      // Only Raft state can show that the seal of fenced followers was never committed, or that a copy under
+      // the name of the next segment is older than the snapshot.
+      const needsRaft =
+        states.includes('blocked') || findOldCopy(cwd, upcomingNames(cwd)) !== undefined;
+      const isUndecidable = mayNeedRefresh(view) || (!view.hasRaft && needsRaft);
       if (status !== 1 || !isUndecidable) yield `the offline advice ends with exit ${status}`;
       return;
     }

@@ -4,7 +4,6 @@ import type { Snapshot } from '../../../src/control-plane/snapshot.js';
 import { rangeKey } from '../../../src/format/layout/names.js';
 import {
   changedSegments,
-  futureNames,
   isSuperseded,
   pendingFailovers,
 } from '../../../src/policy/rejoin/metadata-changes.js';
@@ -14,6 +13,7 @@ import {
   stoppedNodesOf,
   type RejoinFacts,
 } from '../../../src/policy/rejoin/decide-rejoin.js';
+import { futureNames } from '../../../src/policy/metadata/future-names.js';
 
 const RANGE = { topic: 't', range: 0n };
 
