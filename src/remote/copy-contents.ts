@@ -1,13 +1,12 @@
-import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import type { Disk } from '../disk/disk.js';
 import { withFile } from '../disk/file-source.js';
-import { digestOf } from '../engine/quarantine/file-pieces.js';
 import { unlessMissing } from '../errors.js';
 import type { ByteSource } from '../format/scan/byte-source.js';
 import { TolerantSource } from '../format/scan/tolerant-source.js';
 import { readBlock } from '../engine/reading/read-block.js';
 import { BLOCK_BYTES, type FileContents } from '../policy/plan/plan.js';
+import { FileHash } from './file-hash.js';
 import { isCopyFileName } from './plan-schema.js';
 
 /** Shared by all calls: a buffer for each of many small copies keeps the garbage collector busy. */
@@ -25,19 +24,15 @@ export function hashCopy(
   const entries = unlessMissing(() => disk.readDirectory(directory));
   const hashFile = (name: string, file: ByteSource): FileContents => {
     const source = new TolerantSource(file);
-    const hash = createHash('sha256');
-    const blocks: string[] = [];
-    for (let position = 0; position < source.size; position += BLOCK_BYTES) {
-      const block = readBlock(source, position, buffer);
-      hash.update(block);
-      if (withBlocks) blocks.push(digestOf(block));
-    }
+    const hash = new FileHash(withBlocks);
+    for (let position = 0; position < source.size; position += BLOCK_BYTES)
+      hash.addBlock(readBlock(source, position, buffer));
     const { size: bytes, holes } = source;
     return {
       name,
       bytes,
-      sha256: hash.digest('hex'),
-      ...(withBlocks && { blocks }),
+      sha256: hash.digest(),
+      ...(hash.blocks && { blocks: hash.blocks }),
       ...(holes.length > 0 && { holes }),
     };
   };

@@ -41,7 +41,7 @@ export function digestOf(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex');
 }
 
-function hashZeros(hash: Hash, count: number): void {
+export function hashZeros(hash: Hash, count: number): void {
   for (let rest = count; rest > 0; rest -= zeros.length) {
     hash.update(zeros.subarray(0, Math.min(rest, zeros.length)));
   }

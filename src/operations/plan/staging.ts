@@ -21,7 +21,8 @@ import { digestOf, copyRange } from '../../engine/quarantine/file-pieces.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
 import { FORMAT_MARKER, isShardName, matchesLogGlob } from '../../format/layout/names.js';
 import { blocksOf, segmentOf } from '../../policy/plan/copy-files.js';
-import { BLOCK_BYTES, type FileContents } from '../../policy/plan/plan.js';
+import type { FileContents } from '../../policy/plan/plan.js';
+import { BLANK_BLOCK } from '../../remote/file-hash.js';
 import type { ListedCopy, Responses } from '../../remote/messages.js';
 import { readableParts, receiveBlock } from '../../remote/readable-parts.js';
 import { protocolError } from '../../remote/transport/frames.js';
@@ -47,9 +48,6 @@ interface WantedBlock extends Pick<FileContents, 'holes'> {
   readonly name: string;
   readonly position: number;
 }
-
-/** Preallocated tails consist of such blocks. They are neither fetched nor stored. */
-const BLANK_BLOCK = digestOf(Buffer.alloc(BLOCK_BYTES));
 
 export class Staging {
   /** Skips the fsyncs and the checks for open files, which private temporary files do not need. */
@@ -91,7 +89,7 @@ export class Staging {
     });
   }
 
-  /** Rebuilds the copies of some segments. Each distinct block is fetched once, from one host. */
+  /** Rebuilds the copies of some segments. Each distinct block is fetched once, from one host. Blank blocks stay sparse. */
   async load(segments: readonly string[]): Promise<void> {
     const destinations = new Map<string, { file: string; position: number }[]>();
     const sources = new Map<Host, WantedBlock[]>();
