@@ -85,10 +85,14 @@ export class Digester {
   *finish(): Interruptible<FileDigests> {
     yield* this.source.finish();
     if (!this.#file) return { file: null, records: null, trailing: this.#trailing };
-    const zeros: ByteSource = { size: this.#blankBytes, readInto: (target) => target.fill(0) };
-    for (const piece of readInChunks(zeros, 0, zeros.size)) {
-      this.#file.update(piece);
-      yield this.source.size;
+    if (this.#file instanceof KeyedBlockHash) {
+      this.#file.addZeros(this.#blankBytes);
+    } else {
+      const zeros: ByteSource = { size: this.#blankBytes, readInto: (target) => target.fill(0) };
+      for (const piece of readInChunks(zeros, 0, zeros.size)) {
+        this.#file.update(piece);
+        yield this.source.size;
+      }
     }
     return { file: this.#file.digest(), records: this.#records, trailing: this.#trailing };
   }

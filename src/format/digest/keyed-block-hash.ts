@@ -2,6 +2,7 @@ import { createHash, type Hash } from 'node:crypto';
 import { KeyedHash } from './keyed-hash.js';
 
 const BLOCK_BYTES = 128 * 1024;
+const ZEROS = Buffer.alloc(BLOCK_BYTES);
 
 /**
  * A fast replacement for MD5 within one comparison. OpenSSL cannot copy the state of a `KeyedHash`,
@@ -31,6 +32,19 @@ export class KeyedBlockHash {
     // The caller reuses its buffer.
     this.#pending.push(Buffer.from(bytes.subarray(at)));
     this.#pendingBytes += bytes.length - at;
+  }
+
+  /** Equivalent to an update with `count` zeros, but hashes only one of their full blocks. */
+  addZeros(count: number): void {
+    const headBytes = Math.min(count, BLOCK_BYTES - this.#pendingBytes);
+    this.update(ZEROS.subarray(0, headBytes));
+    let restBytes = count - headBytes;
+    let blankDigest: string | undefined;
+    for (; restBytes >= BLOCK_BYTES; restBytes -= BLOCK_BYTES) {
+      blankDigest ??= new KeyedHash(this.#key).update(ZEROS).digest();
+      this.#blocks.update(blankDigest);
+    }
+    this.update(ZEROS.subarray(0, restBytes));
   }
 
   /** Returns an independent digest with the same state. */

@@ -36,6 +36,16 @@ test.each([0, 5, BLOCK, BLOCK + 5])('a copy taken after %i bytes is independent'
   ]);
 });
 
+test.each([0, 5, BLOCK])('adds zeros after %i bytes as an update would', (length) => {
+  const head = bytes.subarray(0, length);
+  for (const count of [0, 1, BLOCK - 5, BLOCK, 3 * BLOCK - 5, 3 * BLOCK, 3 * BLOCK + 1]) {
+    const hash = new KeyedBlockHash(KEY);
+    hash.update(head);
+    hash.addZeros(count);
+    expect(hash.digest()).toBe(digestOf(Buffer.concat([head], length + count)));
+  }
+});
+
 test('depends on every block, their order, the length and the key', () => {
   const [first, second] = [bytes.subarray(0, BLOCK), bytes.subarray(BLOCK, 2 * BLOCK)];
   const digests = [
