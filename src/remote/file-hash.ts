@@ -3,8 +3,14 @@ import { digestOf, hashZeros } from '../engine/quarantine/file-pieces.js';
 import { isAllZero } from '../format/scan/byte-source.js';
 import { BLOCK_BYTES } from '../policy/plan/plan.js';
 
+const ZEROS = Buffer.alloc(BLOCK_BYTES);
 /** The digest of a full block of zeros. Preallocated tails consist of such blocks. */
-export const BLANK_BLOCK = digestOf(Buffer.alloc(BLOCK_BYTES));
+export const BLANK_BLOCK = digestOf(ZEROS);
+
+/** The digest of a block of zeros. The last block of a file can be short. */
+export function blankDigest(bytes: number): string {
+  return bytes === BLOCK_BYTES ? BLANK_BLOCK : digestOf(ZEROS.subarray(0, bytes));
+}
 
 const MAX_CACHED_DIGESTS = 4096;
 /**
@@ -27,7 +33,7 @@ export class FileHash {
   addBlock(block: Uint8Array): void {
     if (isAllZero(block)) {
       this.#pendingZeros += block.length;
-      this.blocks?.push(block.length === BLOCK_BYTES ? BLANK_BLOCK : digestOf(block));
+      this.blocks?.push(blankDigest(block.length));
       return;
     }
     hashZeros(this.#hash, this.#pendingZeros);

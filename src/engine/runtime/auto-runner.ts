@@ -4,7 +4,7 @@ import { runInProcess, type JobRunner } from './jobs.js';
 import type { Progress } from './progress.js';
 
 /** Below this total size, starting a worker costs more time than it saves. */
-const MIN_PARALLEL_BYTES = 32 * 1024 * 1024;
+export const MIN_PARALLEL_BYTES = 32 * 1024 * 1024;
 /** The fixed cost of a job, as bytes. With a cold cache, even a tiny file waits for the disk. */
 const JOB_COST_BYTES = 16 * 1024;
 

@@ -9,7 +9,7 @@ import { withFile } from '../../disk/file-source.js';
 import { removeTree } from '../../disk/tree.js';
 import type { Donor } from '../../engine/donors/donors.js';
 import { readBlock } from '../../engine/reading/read-block.js';
-import { autoRunner } from '../../engine/runtime/auto-runner.js';
+import { MIN_PARALLEL_BYTES, autoRunner } from '../../engine/runtime/auto-runner.js';
 import { runCooperatively } from '../../engine/runtime/event-loop.js';
 import { RefusedError } from '../../errors.js';
 import { isCopyName } from '../../format/layout/names.js';
@@ -127,7 +127,6 @@ export async function stageSegments(
 
   const { metadata, state, ignoreFormat, without, backfill } = survey.request;
   const roots = nodes.map(({ node, root }) => ({ node, root }));
-  const runner = autoRunner(disk, controller.jobs);
   const effects = new Effects();
   const copies = await planPrefixCopies(staging, proven);
   const batches: StagedBatch[] = [];
@@ -144,6 +143,9 @@ export async function stageSegments(
       without,
       backfill,
     };
+    // Blank tails do not justify worker threads, which would read them from the real disk.
+    const minParallelBytes = MIN_PARALLEL_BYTES + staging.blankBytes;
+    const runner = autoRunner(disk, controller.jobs, undefined, minParallelBytes);
     const run = { staging, request: { ...staged, donorsBySegment: donors }, choices, runner };
     const first = await diagnoseStaged(run);
     const effective = await findEffectiveOptions(run, first, batch);

@@ -15,14 +15,16 @@ import {
 } from '../../disk/durable.js';
 import { EmptyDirectories } from '../../disk/empty-directories.js';
 import { overlay } from '../../disk/overlay.js';
+import { SparseTails } from '../../disk/sparse-tails.js';
 import { makeDirectories, removeTree } from '../../disk/tree.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
-import { digestOf, copyRange } from '../../engine/quarantine/file-pieces.js';
+import { digestOf } from '../../engine/quarantine/file-pieces.js';
 import { RefusedError, unlessMissing } from '../../errors.js';
 import { FORMAT_MARKER, isShardName, matchesLogGlob } from '../../format/layout/names.js';
+import { readInChunks } from '../../format/scan/byte-source.js';
 import { blocksOf, segmentOf } from '../../policy/plan/copy-files.js';
 import type { FileContents } from '../../policy/plan/plan.js';
-import { BLANK_BLOCK } from '../../remote/file-hash.js';
+import { BLANK_BLOCK, blankDigest } from '../../remote/file-hash.js';
 import type { ListedCopy, Responses } from '../../remote/messages.js';
 import { readableParts, receiveBlock } from '../../remote/readable-parts.js';
 import { protocolError } from '../../remote/transport/frames.js';
@@ -55,13 +57,15 @@ export class Staging {
   readonly nodes: readonly StagedNode[];
   readonly #controller: Controller;
   readonly #unloaded: EmptyDirectories;
+  readonly #tails: SparseTails;
   readonly #originals: OriginalFiles;
   /** For loading and unloading, which supersede nothing. */
   readonly #plainDisk: Disk;
 
   constructor(controller: Controller, directory: string, listings: readonly ListedHost[]) {
     const unloaded = new EmptyDirectories(controller.disk);
-    const disk = overlay(unloaded.disk, {
+    this.#tails = new SparseTails(unloaded.disk);
+    const disk = overlay(this.#tails.disk, {
       sync: () => undefined,
       syncDirectory: () => undefined,
       copyAccessList: () => undefined,
@@ -69,7 +73,7 @@ export class Staging {
       readDirectory: (path) => (path === '/proc' ? [] : unloaded.disk.readDirectory(path)),
     });
     this.#plainDisk = disk;
-    this.#originals = new OriginalFiles(disk);
+    this.#originals = new OriginalFiles(disk, this.#tails);
     this.disk = this.#originals.disk;
     this.#controller = controller;
     this.#unloaded = unloaded;
@@ -93,6 +97,7 @@ export class Staging {
   async load(segments: readonly string[]): Promise<void> {
     const destinations = new Map<string, { file: string; position: number }[]>();
     const sources = new Map<Host, WantedBlock[]>();
+    const tailStarts = new Map<string, number>();
     // Prefer a local copy, and then the host that has the least to send.
     const costOf = ({ listing: { host } }: StagedNode): number =>
       host.isRemote ? (sources.get(host) ?? []).length : -1;
@@ -103,10 +108,14 @@ export class Staging {
         const directory = this.#makeCopy(node, copy);
         for (const contents of copy.files) {
           const file = join(directory, contents.name);
-          if (matchesLogGlob(contents.name)) this.#originals.add(file, supersededOf(node, segment));
+          const tailStart = blankTailStart(contents);
+          if (matchesLogGlob(contents.name)) {
+            this.#originals.add(file, supersededOf(node, segment));
+            tailStarts.set(file, tailStart);
+          }
           this.#withFile(file, 'create', (fd) => this.disk.truncate(fd, contents.bytes));
           for (const { sha256, position, bytes } of blocksOf(contents)) {
-            if (sha256 === BLANK_BLOCK) continue;
+            if (sha256 === BLANK_BLOCK || position >= tailStart) continue;
             const { name, holes } = contents;
             const source = { sha256, bytes, path: copy.path, name, position, holes };
             if (!destinations.has(sha256)) addTo(sources, node.listing.host, source);
@@ -127,6 +136,12 @@ export class Staging {
             this.#withFile(file, 'write', (fd) => writeFully(this.disk, fd, bytes, position));
         }),
     );
+    for (const [file, start] of tailStarts) this.#tails.add(file, start);
+  }
+
+  /** The size of the loaded blank tails, which cost almost nothing to read through `disk`. */
+  get blankBytes(): number {
+    return this.#tails.bytes;
   }
 
   /** Finds a node's copies of the segments, including new ones. Returns relative paths by segment. */
@@ -158,6 +173,7 @@ export class Staging {
   unload(segments: readonly string[]): void {
     const disk = this.#plainDisk;
     this.#originals.clear();
+    this.#tails.clear();
     for (const node of this.nodes) {
       for (const [segment, path] of this.locate(node, segments)) {
         unlessMissing(() => removeTree(disk, join(node.root, path)));
@@ -240,6 +256,13 @@ export class Staging {
   }
 }
 
+/** The end of the last block that has a nonzero byte. */
+function blankTailStart(contents: FileContents): number {
+  const blocks = blocksOf(contents);
+  const last = blocks.findLast(({ sha256, bytes }) => sha256 !== blankDigest(bytes));
+  return last ? last.position + last.bytes : 0;
+}
+
 function linkedCopiesOf({ root }: NodeRoot): string {
   return join(dirname(root), 'linked');
 }
@@ -248,26 +271,37 @@ function supersededOf({ root }: NodeRoot, segment = ''): string {
   return join(dirname(root), 'superseded', segment);
 }
 
+/** The copy has the full size, because the last record can end in zeros. */
+function copySparse(disk: Disk, tails: SparseTails, from: string, to: string): void {
+  withFile(disk, from, (source) => {
+    const tailStart = tails.startOf(source.opened);
+    writeAndClose(disk, disk.open(to, 'create'), (fd) => {
+      let position = 0;
+      for (const chunk of readInChunks(source, 0, tailStart)) {
+        writeFully(disk, fd, chunk, position);
+        position += chunk.length;
+      }
+      disk.truncate(fd, source.size);
+    });
+    tails.add(to, tailStart);
+  });
+}
+
 /** Saves each loaded log file when it is first replaced, truncated or removed. */
 class OriginalFiles {
   readonly disk: Disk;
   /** By path, the directory in which to save the file. */
   readonly #unchanged = new Map<string, string>();
 
-  constructor(disk: Disk) {
+  constructor(disk: Disk, tails: SparseTails) {
     const save = (path: string, keepsFile = false): boolean => {
       const directory = this.#unchanged.get(path);
       if (directory === undefined) return false;
       this.#unchanged.delete(path);
       makeDirectories(disk, directory);
       const saved = join(directory, basename(path));
-      if (!keepsFile) disk.rename(path, saved);
-      else
-        withFile(disk, path, (source) =>
-          writeAndClose(disk, disk.open(saved, 'create'), (fd) =>
-            copyRange(disk, source, 0, source.size, fd, 0),
-          ),
-        );
+      if (keepsFile) copySparse(disk, tails, path, saved);
+      else disk.rename(path, saved);
       return true;
     };
     this.disk = overlay(disk, {
