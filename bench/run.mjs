@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 /** What each benchmark measures, and the arguments of its tiny runs. */
 const BENCHMARKS = {
   archives: ['Repairing from a backup archive, beside tar', '0.015625'],
+  'blank-tails': ['Planning the blank tails of a crash, beside settle', '1 1 1'],
   core: ['inspect, plan-overrun and settle on many small copies, beside find', '10 1'],
   healing: ['The error rates of bit correction and splicing', '100 10 10'],
   memory: ['Peak memory on very large files', ''],
