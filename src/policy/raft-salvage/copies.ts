@@ -192,6 +192,16 @@ export class Copies {
     );
   }
 
+  /**
+   * Whether a majority may have written a segment, if it had as many replicas as its predecessor. Example: all nodes
+   * have s0, and n1 and n2 acknowledged s1 while n3 was down. A lost volume may have had a copy. Former replicas
+   * keep their copies, so a fourth copy of s0 does not raise the majority.
+   */
+  mayBeAcknowledged(segment: SegmentTrace, previous: SegmentTrace): boolean {
+    const replicas = Math.min(previous.holders.length, USUAL_REPLICAS);
+    return isMajority(segment.holders.length + this.lostVolumes, replicas);
+  }
+
   /** The nodes' copies, in the form in which they are compared with saved metadata. */
   asFiles(): ClusterFiles {
     const onNodes = (name: string) =>

@@ -143,9 +143,9 @@ function dropDetachedSuffix(range: RangeTrace, copies: Copies): void {
     const later = proven.slice(at + 1).filter(({ isStray }) => !isStray);
     const [start, end] = [later[0]?.diskStart ?? null, copies.longestEnd(previous)];
     if (start === null || end === null || start <= end) continue;
-    // A fenced predecessor may itself be the leftover, so then a smaller number of copies is not enough.
+    // A fenced predecessor may itself be the leftover, so then most replicas must lack the segment.
     const isMinority = (segment: SegmentTrace): boolean =>
-      segment.holders.length + copies.lostVolumes < previous.holders.length &&
+      !copies.mayBeAcknowledged(segment, previous) &&
       (!previous.isFenced || copies.isMostlyGone(segment));
     const isUnconfirmed = (segment: SegmentTrace): boolean =>
       segment.commands.length === 0 &&

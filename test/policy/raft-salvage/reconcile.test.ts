@@ -70,6 +70,26 @@ describe('of two directories that claim the same offsets, the later one', () => 
   });
 });
 
+describe('a directory that starts beyond the end of its predecessor', () => {
+  test.each([
+    ['stays on two of three nodes', 's0 0-4, s1 5-9 n1+n2', 's0 s1'],
+    ['stays on two of three nodes after a fence', 's0 0-4 fenced, s1 5-9 n1+n2', 's0 s1'],
+    [
+      'stays although a former replica has the predecessor',
+      's0 0-4 n1+n2+n3+n4, s1 5-9 n1+n2',
+      's0 s1',
+    ],
+    ['stays if a lost volume completes its majority', 's0 0-4 n1+n2+n4, s1 5-9 n1', 's0 s1'],
+    ['stays if a majority has its successor', 's0 0-4, s1 5-9 n1, s2 9-10 n1+n2', 's0 s1 s2'],
+    ['stays with one replica', 's0 0-4 n1, s1 5-9 n2, r1s0 0-1 n3', 's0 s1'],
+    ['is unlisted on one of three nodes', 's0 0-4, s1 5-9 n3', 's0'],
+    ['is unlisted on one node against two', 's0 0-4 n1+n2, s1 5-9 n3', 's0'],
+    ['stays on one node against two that are fenced', 's0 0-4 n1+n2 fenced, s1 5-9 n3', 's0 s1'],
+  ])('%s', (_, copies, proven) => {
+    expect(reconciled('gap', copies).proven).toBe(proven);
+  });
+});
+
 describe('saved metadata', () => {
   test.each<[string, string, string, string[], string?]>([
     ['is ignored if a copy starts elsewhere', 's0 1-5', 's0 0-0 open', ['saved s0']],
