@@ -13,6 +13,7 @@ import { describe, expect, test } from 'vitest';
 import type { Disk } from '../../../src/disk/disk.js';
 import { nodeDisk } from '../../../src/disk/node-disk.js';
 import { StorageError } from '../../../src/errors.js';
+import { encodeFrame } from '../../../src/format/frame/frame.js';
 import { inspect } from '../../../src/operations/inspect/inspect.js';
 import { damagedFile } from '../../helpers/records/arbitraries.js';
 import { goldenRoot } from '../../helpers/clusters/golden.js';
@@ -46,6 +47,22 @@ describe('a file that changes while it is read', () => {
   test('yields an error, not corruption, if it grows with a torn tail', async () => {
     const path = join(tempCopy(join(goldenRoot, 'torn-payload')), LOG);
     const disk = beforeRead(1, () => appendFileSync(path, 'more'));
+    const { files, errors } = await look(disk, path);
+    expect(files).toEqual([]);
+    expect(errors).toMatchObject([{ path, code: 'ECHANGED', exitCode: 3 }]);
+  });
+
+  test('yields an error, not a bad index, if it is clean and grows with its index', async () => {
+    const path = join(tempCopy(join(goldenRoot, 'five-records')), LOG);
+    const entry = Buffer.alloc(16);
+    entry.writeBigUInt64BE(5n);
+    entry.writeBigUInt64BE(BigInt(statSync(path).size), 8);
+    writeFileSync(path.replace(/log$/, 'idx'), Buffer.concat([Buffer.alloc(16), entry]));
+    expect((await look(nodeDisk, path)).files).toMatchObject([
+      { classification: 'clean', index: { status: 'bad' } },
+    ]);
+    const record = { offset: 5n, timestamp: 1n, key: null, value: Buffer.from('v'), headers: [] };
+    const disk = beforeRead(1, () => appendFileSync(path, encodeFrame(record)));
     const { files, errors } = await look(disk, path);
     expect(files).toEqual([]);
     expect(errors).toMatchObject([{ path, code: 'ECHANGED', exitCode: 3 }]);
