@@ -151,8 +151,13 @@ async function runOnHosts(
   // A connection that ended meanwhile is noticed only on the event loop.
   await nextEventLoopTurn();
   const errors = [...checked.errors, ...(request.apply ? lostLocks(planHosts) : [])];
-  if (errors.length === 0 && goal === 'undo')
-    errors.push(...checkReplacedPlan(controller.disk, request, hosts));
+  const replaced =
+    errors.length === 0 && goal === 'undo'
+      ? checkReplacedPlan(controller.disk, request, hosts)
+      : [];
+  // An interrupted undo can leave its markers after it has restored every file. The rerun removes them before it fails.
+  const cleansUp = request.apply && hosts.some(({ wasUndone }) => wasUndone);
+  if (!cleansUp) errors.push(...replaced);
   if (errors.length === 0 && request.apply)
     errors.push(...(await markVolumes(controller, request, hosts)));
   if (errors.length > 0 || !request.apply)
@@ -179,7 +184,8 @@ async function runOnHosts(
   if (failures.length === 0)
     failures.push(...(await unmarkVolumes(controller, request, hosts, goal === 'undo')));
   await releaseLocks(planHosts);
-  if (goal === 'undo' || failures.length > 0) return { ...result, errors: failures };
+  if (failures.length > 0) return { ...result, errors: failures };
+  if (goal === 'undo') return { ...result, applied: replaced.length === 0, errors: replaced };
   record(pending, { finished: true });
   return { ...result, ...(await verify(controller, request, checked, verified)) };
 }

@@ -59,8 +59,9 @@ export function findAppliedEarlier(disk: Disk, request: Request): AppliedPlan[] 
 }
 
 /**
- * Fails the undo of a plan that was never applied, if it has replaced one that is. The command was
- * probably printed for that earlier plan, and must not seem to have undone it.
+ * Fails the undo of a plan that is not applied, if it has replaced one that is. The command may have
+ * been printed for that earlier plan, and must not seem to have undone it. Example: two plans are applied
+ * as plan.json, and each prints `restore plan.json`. The second undo finds the later plan already undone.
  */
 export function checkReplacedPlan(
   disk: Disk,
@@ -68,7 +69,7 @@ export function checkReplacedPlan(
   hosts: readonly CheckedHost[],
 ): Problem[] {
   const { path } = request;
-  if (hosts.some(({ hasBegun, wasUndone }) => hasBegun || wasUndone)) return [];
+  if (hosts.some(({ hasBegun }) => hasBegun)) return [];
   if (placesHere(disk, request, request).length > 0) return [];
   const [earlier] = findAppliedEarlier(disk, request);
   if (!earlier) return [];

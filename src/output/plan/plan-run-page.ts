@@ -89,7 +89,7 @@ export function renderPlanRun(run: PlanRun, view: PlanRunView): string {
   if (run.errors.some(({ code }) => code === REPLACED_PLAN))
     return renderResult(
       nothingUndone(
-        `Nothing was undone: a later diagnosis replaced ${safeText(view.path)}, and its new plan was not applied.`,
+        `Nothing was undone: a later diagnosis replaced ${safeText(view.path)}, and its new plan was not applied, or is already undone.`,
         view,
       ),
       view,

@@ -1,4 +1,4 @@
-import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { malachi } from '../../helpers/cli/cli.js';
@@ -50,15 +50,28 @@ describe.each([
     expect([run(...printed(refused, 'restore')).status, isApplied()]).toEqual([0, false]);
   });
 
-  test('can repeat the undo of a second plan, and reports the first as applied', () => {
+  test('fails the second undo of one file name until the first plan is undone too', () => {
     const { run, at, diagnose, undo, isApplied } = applied(targets);
-    rmSync(at(`n2/${LOG}`));
+    renameSync(at(`n2/${LOG}`), at('removed.log'));
     diagnose();
     expect(run(...undo).status).toBe(1);
     expect(run('apply', 'plan.json', ...targets, '--apply').status).toBe(0);
     const [first, second] = [run(...undo), run(...undo)];
-    expect([first.status, second.status, isApplied()]).toEqual([0, 0, true]);
+    expect([first.status, second.status, isApplied()]).toEqual([0, 1, true]);
     expect(printed(second, 'restore')).toEqual(printed(first, 'restore'));
+    for (const args of [undo, undo.filter((word) => word !== '--apply')])
+      expect(JSON.parse(run(...args, '--json').stdout)).toMatchObject({
+        applied: false,
+        errors: [{ code: 'EREPLACED', exit_code: 1 }],
+      });
+    // An undo requires the files that its plan left.
+    renameSync(at('removed.log'), at(`n2/${LOG}`));
+    expect([run(...printed(second, 'restore')).status, isApplied()]).toEqual([0, false]);
+  });
+
+  test('can repeat the undo of a single plan', () => {
+    const { run, undo, isApplied } = applied(targets);
+    expect([run(...undo).status, run(...undo).status, isApplied()]).toEqual([0, 0, false]);
   });
 
   test('follows the undo of a run with a diagnosis of its volumes', () => {
