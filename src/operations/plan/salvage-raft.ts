@@ -33,6 +33,7 @@ import {
 import { salvageMetadata } from '../../policy/raft-salvage/salvage-metadata.js';
 import { setAsideCommands } from '../../policy/raft-salvage/set-aside.js';
 import { Survivors } from '../../policy/raft-salvage/survivors.js';
+import { refuseTies } from '../../policy/raft-salvage/ties.js';
 import { Traces, copyQueries } from '../../policy/raft-salvage/traces.js';
 import { copiesProcedure, evidenceProcedure } from '../../remote/agent/handlers.js';
 import type { Responses } from '../../remote/messages.js';
@@ -90,7 +91,8 @@ export async function salvageRaft(
       if (!merged || (!obstacle && remains.isMinority)) throw outcome;
       if (storesTopics(group)) deferred = outcome;
       groups.push(keptGroup(remains, merged));
-    } else if (merged && !(outcome && hasEdits(outcome)))
+    } else if (outcome?.ties.length) throw refuseTies(outcome.ties);
+    else if (merged && !(outcome && hasEdits(outcome)))
       groups.push(keptGroup(remains, merged, outcome));
     else groups.push(rewrittenGroup(remains, outcome, now));
   }

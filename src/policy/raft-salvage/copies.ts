@@ -1,6 +1,6 @@
 /* Answers the inference's questions about the copies of a segment. */
 import { larger, smaller } from '../../basics/bigints.js';
-import { addTo } from '../../basics/lists.js';
+import { addTo, itemAt } from '../../basics/lists.js';
 import { MIN_FRAME_BYTES } from '../../format/frame/frame.js';
 import type { Term } from '../../format/raft/term.js';
 import { countOffsets, intersectRanges, mergeRanges } from '../common/offset-ranges.js';
@@ -13,6 +13,7 @@ import { UNKNOWN_FACTS, type ClusterFiles } from '../metadata/cluster-files.js';
 import type { HistoryChoice } from '../plan/plan.js';
 import { DONOR, type ByNode, type CopyEvidence, type Extent } from './evidence.js';
 import type { RangeFacts } from './range-history.js';
+import type { TiedHistory } from './ties.js';
 import type { RangeTrace, SegmentTrace } from './traces.js';
 import { isMajority, overlapsEveryMajority } from '../../basics/majority.js';
 
@@ -26,6 +27,26 @@ type NodeCopy = CopyEvidence & { readonly node: string; readonly first: FirstRec
 
 function firstRecordOf({ start, firstTimestamp }: CopyEvidence): FirstRecord | null {
   return firstTimestamp === null ? null : { offset: start, identity: firstTimestamp };
+}
+
+function withMostCopies(histories: readonly NodeCopy[][]): NodeCopy[][] {
+  return histories.filter(({ length }) => length === histories[0]?.length);
+}
+
+function heldBy(histories: readonly NodeCopy[][], nodes: readonly string[]): NodeCopy[][] {
+  return histories.filter((history) => history.some(({ node }) => nodes.includes(node)));
+}
+
+function furthestExtent(copies: readonly NodeCopy[], start: bigint, end: bigint): Extent {
+  const isFurther = (a: Extent, b: Extent): boolean =>
+    a.end === b.end ? a.bytes > b.bytes : a.end > b.end;
+  return copies
+    .filter((copy) => copy.start === start)
+    .flatMap(({ extents }) => extents)
+    .reduce((best, extent) => (extent.end <= end && isFurther(extent, best) ? extent : best), {
+      end: start,
+      bytes: 0n,
+    });
 }
 
 export class Copies {
@@ -65,18 +86,69 @@ export class Copies {
    * @param members the listed replicas, which decide a tie.
    */
   #live(segment: SegmentTrace, members: readonly string[] = []): readonly NodeCopy[] {
-    const copies = this.#of(segment);
-    const histories = groupByHistory(copies.filter(({ start }) => start === segment.diskStart));
-    if (histories.length < 2) return copies;
-    const heldBy = (some: readonly NodeCopy[][], nodes: readonly string[]) =>
-      some.filter((history) => history.some(({ node }) => nodes.includes(node)));
-    const preferred = this.#preferred(segment);
-    const largest = histories.filter(({ length }) => length === histories[0]?.length);
-    const chosen =
-      [heldBy(histories, preferred), heldBy(largest, members)].find(({ length }) => length > 0) ??
-      largest;
-    const firstRecords = chosen.flat().flatMap(({ first }) => first ?? []);
-    return copies.filter(({ first }) => !first || !startsAnotherHistory(first, firstRecords));
+    const chosen = this.#candidates(segment, members).flat();
+    const firstRecords = chosen.flatMap(({ first }) => first ?? []);
+    return this.#of(segment)
+      .filter(({ node }) => !segment.rejectedOn?.includes(node))
+      .filter(({ first }) => !first || !startsAnotherHistory(first, firstRecords));
+  }
+
+  /** The histories at the segment's start, the one with the most copies first. */
+  #histories(segment: SegmentTrace): NodeCopy[][] {
+    return groupByHistory(this.#of(segment).filter(({ start }) => start === segment.diskStart));
+  }
+
+  /** The histories that may be live. Several are a tie. */
+  #candidates(segment: SegmentTrace, members: readonly string[]): NodeCopy[][] {
+    const histories = this.#histories(segment);
+    const largest = withMostCopies(histories);
+    const choices = [heldBy(histories, this.#preferred(segment)), heldBy(largest, members)];
+    return choices.find(({ length }) => length > 0) ?? largest;
+  }
+
+  /** The tied histories, if a seal at `end` cannot fit them all and the operator has not chosen. */
+  tiedAt(segment: SegmentTrace, end: bigint, members: readonly string[]): TiedHistory[] {
+    const histories = this.#candidates(segment, members);
+    if (this.#preferred(segment).length > 0) return [];
+    const seals = histories.map((history) =>
+      furthestExtent(history, itemAt(history, 0).start, end),
+    );
+    if (new Set(seals.map((seal) => `${seal.end} ${seal.bytes}`)).size < 2) return [];
+    return histories.map((history) => ({
+      nodes: history.map(({ node }) => node),
+      records: history.map(({ offsets }) => countOffsets(offsets)).reduce(larger),
+    }));
+  }
+
+  /** The copies that lose a tie by the operator's choice, or that continue such a copy. */
+  #rejected(segment: SegmentTrace): readonly NodeCopy[] {
+    const tied = withMostCopies(this.#histories(segment));
+    const [chosen] = heldBy(tied, this.#preferred(segment));
+    const losers = chosen ? tied.filter((history) => history !== chosen).flat() : [];
+    return this.#of(segment).filter(
+      (copy) => losers.includes(copy) || segment.rejectedOn?.includes(copy.node),
+    );
+  }
+
+  /** The nodes whose copy continues a rejected copy of `previous`, at an offset where no other copy starts or ends. */
+  continuingRejected(segment: SegmentTrace, previous: SegmentTrace): string[] {
+    if (this.#prefer.length === 0) return [];
+    const rejected = this.#rejected(previous);
+    const continues = ({ node, start }: NodeCopy): boolean =>
+      rejected.some((copy) => copy.node === node && copy.end === start) &&
+      !this.#preferred(segment).includes(node);
+    const isConfirmed = (offset: bigint): boolean =>
+      this.#live(previous).some(({ end }) => end === offset) ||
+      this.#of(segment).some((copy) => copy.start === offset && !continues(copy));
+    return this.#of(segment)
+      .filter(({ start }) => !isConfirmed(start))
+      .map(({ node }) => node);
+  }
+
+  /** The lowest start of the copies that may be live; `null` if there are none. */
+  liveStart(segment: SegmentTrace): bigint | null {
+    const starts = this.#live(segment).map(({ start }) => start);
+    return starts.length > 0 ? starts.reduce(smaller) : null;
   }
 
   /** The history that a majority of a segment's copies share, if any. */
@@ -113,8 +185,8 @@ export class Copies {
     return nodes.every((node) => this.#stocked.includes(node));
   }
 
-  longestEnd(segment: SegmentTrace): bigint | null {
-    const ends = this.#continuous(segment).map(({ end }) => end);
+  longestEnd(segment: SegmentTrace, members: readonly string[] = []): bigint | null {
+    const ends = this.#continuous(segment, members).map(({ end }) => end);
     return ends.length > 0 ? ends.reduce(larger) : null;
   }
 
@@ -150,23 +222,26 @@ export class Copies {
   }
 
   /** The furthest that any copy gets without passing `end`. */
-  extentBelow(segment: SegmentTrace, start: bigint, end: bigint): Extent {
-    const isFurther = (a: Extent, b: Extent): boolean =>
-      a.end === b.end ? a.bytes > b.bytes : a.end > b.end;
-    return this.#live(segment)
-      .flatMap((copy) => (copy.start === start ? copy.extents : []))
-      .reduce((best, one) => (one.end <= end && isFurther(one, best) ? one : best), {
-        end: start,
-        bytes: 0n,
-      });
+  extentBelow(
+    segment: SegmentTrace,
+    start: bigint,
+    end: bigint,
+    members: readonly string[] = [],
+  ): Extent {
+    return furthestExtent(this.#live(segment, members), start, end);
   }
 
   /**
    * The size of the offsets from `start` to `end`. A copy that starts after the others have ended adds its
    * own size. A missing record counts as a placeholder, so that `--fill-lost` reaches this size exactly.
    */
-  sizeOf(segment: SegmentTrace, start: bigint, end: bigint): bigint {
-    const extent = this.extentBelow(segment, start, end);
+  sizeOf(
+    segment: SegmentTrace,
+    start: bigint,
+    end: bigint,
+    members: readonly string[] = [],
+  ): bigint {
+    const extent = this.extentBelow(segment, start, end, members);
     const next = this.#of(segment)
       .map((copy) => copy.start)
       .filter((later) => later > start && later >= extent.end)

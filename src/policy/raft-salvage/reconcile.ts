@@ -49,6 +49,7 @@ export function reconcile(
       traces.omit(segment, ({ name }) => name === 'delete_segment');
     }
     correctStarts(range, copies);
+    followChosenHistory(range, copies);
     dropLeftovers(range, copies);
     dropExpiredPrefix(range, copies);
     dropDetachedSuffix(range, copies);
@@ -83,6 +84,24 @@ function correctStarts({ proven }: RangeTrace, copies: Copies): void {
     if (previous && start !== null && start === copies.longestEnd(previous))
       segment.diskStart = start;
   }
+}
+
+/**
+ * The operator's choice in a tie extends to the segments that follow. Example: n1 has s0 up to offset 5, and n3 has
+ * another s0 up to offset 2 and an s1 from offset 3. If n1 is preferred, that s1 must not seal s0 after three records.
+ */
+function followChosenHistory(range: RangeTrace, copies: Copies): void {
+  for (const [at, segment] of range.proven.entries()) {
+    const previous = range.proven[at - 1];
+    if (!previous || segment.commands.length > 0 || segment.saved) continue;
+    const nodes = copies.continuingRejected(segment, previous);
+    if (nodes.length === 0) continue;
+    segment.rejectedOn = nodes;
+    const start = copies.liveStart(segment);
+    if (start === null) segment.isStray = true;
+    else segment.diskStart = start;
+  }
+  rankSegments(range);
 }
 
 /**

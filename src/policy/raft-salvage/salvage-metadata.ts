@@ -23,6 +23,7 @@ import {
   type CommitShape,
   type Consumer,
 } from './survivors.js';
+import type { Tie } from './ties.js';
 import { historyOf, type Sources } from './topic-history.js';
 import {
   isGivenUp,
@@ -55,6 +56,8 @@ export interface MetadataEdits {
   /** Commits whose positions depend on a lost split or merge. */
   readonly ambiguousCommits: ReadonlySet<CommitShape>;
   readonly findings: readonly SalvageFinding[];
+  /** If there are any, the edits are a guess and must not be written. */
+  readonly ties: readonly Tie[];
 }
 
 /**
@@ -175,6 +178,7 @@ class MetadataSalvage {
       findings,
       omitted: [...left.omit, ...this.#draft.replaced],
       refused: left.refused,
+      ties: [...this.#segments.ties.values()],
       ambiguousCommits: this.#ambiguousCommits,
     };
   }

@@ -6,6 +6,7 @@ import type { Copies } from './copies.js';
 import type { DraftLog } from './draft.js';
 import { UNVERIFIABLE_REASON, refuseSalvage, refuseSegment } from './refusal.js';
 import type { RaftCommand } from './survivors.js';
+import type { Tie } from './ties.js';
 import {
   commandsOf,
   sealedExtentOf,
@@ -44,6 +45,8 @@ interface RangeProgress {
 
 export class SegmentInference {
   readonly deleted = new Set<SegmentTrace>();
+  /** The listed segments whose inferred seal depends on the operator's choice. */
+  readonly ties = new Map<SegmentTrace, Tie>();
   readonly #draft: DraftLog;
   readonly #copies: Copies;
   readonly #losses: Losses;
@@ -244,7 +247,7 @@ export class SegmentInference {
     const draft = this.#draft;
     const later = this.#laterSeal(segment);
     if (later) return this.#insert(segment, 'seal_segment', later.args);
-    const { startOffset: start, isBatch } = this.#listed(segment);
+    const { startOffset: start, isBatch, replicas } = this.#listed(segment);
     if (isBatch) throw batchRefusal(segment, 'seal');
     const { saved } = segment;
     if (
@@ -257,11 +260,13 @@ export class SegmentInference {
     }
     const next = provenSuccessorOf(segment);
     const limit = nextStart ?? (next ? startOf(next) : null);
-    const longest = larger(start, this.#copies.longestEnd(segment) ?? start);
+    const longest = larger(start, this.#copies.longestEnd(segment, replicas) ?? start);
     const isBeforeHole = hasDirectory(segment) && next && next.seq > segment.seq + 1;
     const end = limit === null ? longest : isBeforeHole ? smaller(longest, limit) : limit;
     if (end < start) throw refuseSegment(segment.name, 'starts after its successor');
-    const bytes = this.#copies.sizeOf(segment, start, end);
+    const bytes = this.#copies.sizeOf(segment, start, end, replicas);
+    const histories = this.#copies.tiedAt(segment, end, replicas);
+    if (histories.length > 0) this.ties.set(segment, { segment: segment.name, histories });
     this.#insert(segment, 'seal_segment', [segment.id, end - start, bytes, draft.time]);
   }
 
@@ -313,6 +318,7 @@ export class SegmentInference {
     if (after === before && after?.replicas === replicas) return false;
     if (!after) {
       this.deleted.add(segment);
+      this.ties.delete(segment);
       progress.newestDeleted = Math.max(progress.newestDeleted, segment.seq);
       return true;
     }

@@ -72,6 +72,8 @@ export interface SegmentTrace {
   earlierStart: bigint | 'unknown' | null;
   /** The directory is left over from expired segments, and cannot be joined to its range. */
   isStray: boolean;
+  /** The nodes whose copy continues a history that the operator has rejected. */
+  rejectedOn?: readonly string[];
   /** Its deletion is omitted, because the files do not confirm it. */
   isSpared: boolean;
   /** The position in `range.proven`; `null` if the segment is not proven. */

@@ -192,3 +192,37 @@ test('a salvage accepts --prefer for the history of a minority', () => {
   const kept = readFileSync(outage.path(`v/n1/log/rolled-r0-s0/${logName(0)}`));
   expect(own?.subarray(0, kept.length)).toEqual(kept);
 });
+
+/** Without n2's copies, the live history of n1 and the expired one of n3 have one copy each. */
+function tied(name: string): Outage {
+  const outage = new Outage(name, false);
+  for (const entry of readdirSync(outage.path('v/n2/log')))
+    rmSync(outage.path(`v/n2/log/${entry}`), { recursive: true });
+  return outage;
+}
+
+test.each([
+  ['a sealed', 'n1', 'only-leftover-offered', 'rolled-r0-s0'],
+  ['a sealed', 'n3', 'only-leftover-offered', 'rolled-r0-s0'],
+  ['an active', 'n1', 'leftover-first', 'same-r0-s0'],
+  ['an active', 'n3', 'leftover-first', 'same-r0-s0'],
+])('in a tie of %s segment, the offer for %s keeps that history', (_, node, name, segment) => {
+  const outage = tied(name);
+  const logOn = (host: string) => outage.files(`v/${host}/log/${segment}`)[logName(0)];
+  const chosen = logOn(node);
+  const offer = outage
+    .run(SALVAGE)
+    .next?.find(({ command }) => command.includes(`--prefer ${segment}=malachi@${node}`));
+  expect(offer?.data_loss).toBe(true);
+  expect(outage.follow(String(offer?.command))).toBe(0);
+  expect(['n1', 'n3'].map(logOn)).toEqual([chosen, chosen]);
+  const saved = readFileSync(outage.path('plan.json.discarded'), 'utf8').trim().split('\n');
+  expect(outage.records.missing).toBe(node === 'n1' ? 0 : saved.length);
+});
+
+test('a tie that decides a seal asks for a choice, and writes no plan', () => {
+  const outage = tied('only-leftover-offered');
+  const { status, stderr } = shell.runAny(SALVAGE, outage.cwd);
+  expect([status, existsSync(outage.path('plan.json'))]).toEqual([4, false]);
+  expect(stderr).toMatch(/equally many copies.*choose the history to keep.*not a recommendation/);
+});

@@ -7,7 +7,7 @@
  * Marks give the result of a salvage: `+` is inserted, `-` is omitted, and `!` is left out as refused.
  *
  * Copies: `s0 0-5, r1s0 0-2 n1+n4 keys=0-127 time=7 batch`. The end is exclusive, and `time` is the first record's.
- * `fenced` adds a fence, and `s1 n2 fenced` is a directory with nothing else.
+ * `fenced` adds a fence, and `s1 n2 fenced` is a directory with nothing else. `size=11` sets the bytes of a record.
  * `donor` in place of the nodes puts a copy into a donor. Saved metadata has the same form, and `open` marks an active segment.
  */
 import { addTo } from '../../../src/basics/lists.js';
@@ -127,6 +127,7 @@ export function evidenceOf(copies: string): Map<string, CopyEvidence[]> {
     const [range, seq] = numbersOf(String(item.split(' ')[0]));
     const [start = 0, end = 0] = field(/ (\d+)-(\d+)/);
     const [[lowest, highest], [time]] = [field(/keys=(\d+)-(\d+)/), field(/time=(\d+)/)];
+    const [recordBytes = RECORD_BYTES] = field(/size=(\d+)/);
     const isBatch = item.endsWith('batch');
     const copy = {
       segment: `orders-r${range}-s${seq}`,
@@ -137,7 +138,7 @@ export function evidenceOf(copies: string): Map<string, CopyEvidence[]> {
       offsets: end > start ? [{ first: BigInt(start), last: BigInt(end - 1) }] : [],
       extents: Array.from({ length: isBatch ? 0 : end - start }, (_, n) => ({
         end: BigInt(start + n + 1),
-        bytes: BigInt((n + 1) * RECORD_BYTES),
+        bytes: BigInt((n + 1) * recordBytes),
       })),
       earliest: time === undefined ? null : BigInt(time),
       firstTimestamp: time === undefined ? null : BigInt(time),
@@ -168,7 +169,9 @@ export function segmentIn(traces: Traces, segment: string) {
   return segmentTraceOf(rangeTraceOf(traces.topic('orders'), range), seq);
 }
 
-export type Circumstances = Partial<Pick<SalvageInputs, 'lastSure' | 'isTailLost' | 'versions'>> & {
+export type Circumstances = Partial<
+  Pick<SalvageInputs, 'lastSure' | 'isTailLost' | 'versions' | 'prefer'>
+> & {
   readonly saved?: string;
 };
 
