@@ -29,6 +29,8 @@ function firstRecordOf({ start, firstTimestamp }: CopyEvidence): FirstRecord | n
   return firstTimestamp === null ? null : { offset: start, identity: firstTimestamp };
 }
 
+const isUnidentified = ({ first, start, end }: NodeCopy): boolean => first === null && end > start;
+
 function withMostCopies(histories: readonly NodeCopy[][]): NodeCopy[][] {
   return histories.filter(({ length }) => length === histories[0]?.length);
 }
@@ -228,7 +230,27 @@ export class Copies {
     end: bigint,
     members: readonly string[] = [],
   ): Extent {
-    return furthestExtent(this.#live(segment, members), start, end);
+    const live = this.#live(segment, members);
+    const furthest = furthestExtent(live, start, end);
+    // A copy with missing records can understate the size.
+    const gapless = this.#trusted(segment, live).filter(({ offsets }) => offsets.length === 1);
+    const trusted = furthestExtent(gapless, start, end);
+    const hasUnidentified = live.some(isUnidentified);
+    return hasUnidentified && trusted.end === furthest.end ? trusted : furthest;
+  }
+
+  /**
+   * A placeholder or a corrupt first record identifies no history. Such copies yield to at least as many identified
+   * ones, unless the operator prefers one. Example: n1 and n2 have three records in 172 bytes. An expired copy on n3
+   * has a corrupt first record, and 175 bytes at that offset. A seal of 175 bytes would rule out the live records.
+   */
+  #trusted(segment: SegmentTrace, live: readonly NodeCopy[]): readonly NodeCopy[] {
+    const unidentified = live.filter(isUnidentified);
+    if (unidentified.length === 0) return live;
+    const preferred = live.filter(({ node }) => this.#preferred(segment).includes(node));
+    if (preferred.length > 0) return preferred;
+    const identified = live.filter(({ first }) => first?.offset === segment.diskStart);
+    return identified.length >= unidentified.length ? identified : live;
   }
 
   /**
@@ -333,7 +355,7 @@ export class Copies {
 
   /** Every node with a log file, the fullest live copy first. Nodes with a directory, and then others, fill the set to `size`. */
   #ranked(segment: SegmentTrace, members: readonly string[] | null, size: number): Term[] {
-    const live = this.#continuous(segment, members ?? []);
+    const live = this.#trusted(segment, this.#continuous(segment, members ?? []));
     const holders = this.#of(segment)
       .filter(({ node }) => node !== DONOR)
       .toSorted((a, b) => Number(countOffsets(b.offsets) - countOffsets(a.offsets)))

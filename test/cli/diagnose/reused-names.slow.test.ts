@@ -2,7 +2,7 @@
 import { cpSync, existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { encodeFrame } from '../../../src/format/frame/frame.js';
+import { MIN_FRAME_BYTES, encodeFrame } from '../../../src/format/frame/frame.js';
 import { Console } from '../../helpers/advice/console.js';
 import { unpackOutage } from '../../helpers/advice/real-outages.js';
 import { logName } from '../../helpers/clusters/log-files.js';
@@ -225,4 +225,14 @@ test('a tie that decides a seal asks for a choice, and writes no plan', () => {
   const { status, stderr } = shell.runAny(SALVAGE, outage.cwd);
   expect([status, existsSync(outage.path('plan.json'))]).toEqual([4, false]);
   expect(stderr).toMatch(/equally many copies.*choose the history to keep.*not a recommendation/);
+});
+
+test.each([
+  ['only-leftover-offered', 'rolled-r0-s0'],
+  ['leftover-first', 'same-r0-s0'],
+])('a salvage of %s keeps the live records if the old copy starts corrupt', (name, segment) => {
+  const outage = new Outage(name, false);
+  const log = outage.path(`v/n3/log/${segment}/${logName(0)}`);
+  writeFileSync(log, readFileSync(log).fill('X', MIN_FRAME_BYTES, MIN_FRAME_BYTES + 8));
+  expect([outage.follow(SALVAGE), outage.records]).toEqual([0, ONLY_LIVE]);
 });

@@ -143,3 +143,33 @@ test('a saved replica set is replaced if one of its nodes is unknown', () => {
   const replicas = new Copies(evidence).replicasOf(segmentIn(traces, 's0'), 2);
   expect(replicas.map(nodeOf)).toEqual(['n2', 'n1']);
 });
+
+test.each([
+  ['yields to a majority', 's0 0-3 n1+n2 time=1', '', 30n, 'n1'],
+  ['yields to one identified copy', 's0 0-3 n1 time=1, s0 0-0 n2', '', 30n, 'n1'],
+  ['counts if most copies are unidentified', 's0 0-3 n1 time=1, s0 0-3 n2', '', 33n, 'n3'],
+  ['gives the size if no other copy is as long', 's0 0-2 n1+n2 time=1', '', 33n, 'n1'],
+  ['does not yield to a copy that starts later', 's0 2-3 n1 time=1', '', 33n, 'n3'],
+  ['counts if it is preferred', 's0 0-3 n1+n2 time=1 size=12', 'n3', 33n, 'n3'],
+  ['yields to a preferred copy', 's0 0-3 n1 time=1, s0 0-3 n2', 'n1', 30n, 'n1'],
+])('a copy without an intact first record %s', (_, others, node, bytes, primary) => {
+  const text = `${others}, s0 0-6 n3 size=11`;
+  const [, s0] = examine(text);
+  const copies = new Copies(evidenceOf(text), node ? [{ segment: s0.name, node }] : []);
+  expect(copies.sizeOf(s0, 0n, 3n)).toBe(bytes);
+  expect(copies.replicasOf(s0, 3).map(nodeOf)[0]).toBe(primary);
+});
+
+test.each([
+  ['an unidentified copy', 's0 0-3 n1 time=1, s0 0-3 n3 size=11'],
+  ['a smaller copy of its history', 's0 0-3 n1 time=1 size=11, s0 0-3 n3 time=1'],
+])('the larger size counts if a copy with a missing record meets %s', (_, text) => {
+  const evidence = evidenceOf(text);
+  const offsets = [0n, 2n].map((offset) => ({ first: offset, last: offset }));
+  evidence.set(
+    'n1',
+    (evidence.get('n1') ?? []).map((copy) => ({ ...copy, offsets })),
+  );
+  const [copies, s0] = examine('', evidence);
+  expect(copies.sizeOf(s0, 0n, 3n)).toBe(33n);
+});
