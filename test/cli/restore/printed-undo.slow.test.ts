@@ -1,6 +1,16 @@
-import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { TEMPORARY_SUFFIX } from '../../../src/disk/durable.js';
+import { PLAN_MARKER } from '../../../src/engine/copies/plan-traces.js';
 import { malachi } from '../../helpers/cli/cli.js';
 import { LOG, REMOTE, volumes } from '../../helpers/remote/ssh-volumes.js';
 
@@ -107,4 +117,16 @@ test('checks a finished plan with a diagnosis', () => {
   const review = run('apply', 'plan.json', 'copy');
   expect(review.stdout).not.toContain('--apply');
   expect(run(...printed(review, 'diagnose')).status).toBe(0);
+});
+
+test('removes the marker of an interrupted undo before it reports the earlier plan', () => {
+  const { run, at, undo } = applied(['copy']);
+  rmSync(at('n2/ra'), { recursive: true });
+  run('diagnose', 'copy', '--plan-out', 'plan.json', '--rebuild-raft');
+  expect([run('apply', 'plan.json', 'copy', '--apply').status, run(...undo).status]).toEqual([
+    0, 0,
+  ]);
+  const marker = at(`n2/log/${PLAN_MARKER}${TEMPORARY_SUFFIX}`);
+  writeFileSync(marker, '');
+  expect([run(...undo).status, existsSync(marker)]).toEqual([1, false]);
 });
