@@ -77,6 +77,14 @@ test('if the sizes of copies differ, any fits a seal, and the largest at the fur
 
 test.each<[string, string, number | null, string]>([
   ['the fullest holder first', 's0 0-3 n1, s0 0-5 n2, s0 0-4 n3', 3, 'n2 n3 n1'],
+  ['the fullest first, although it starts later', 's0 0-3 n1 time=1, s0 2-9 n2 time=2', 2, 'n2 n1'],
+  [
+    'a copy that continues the majority first',
+    's0 0-3 n1+n2 time=1, s0 3-9 n3 time=2',
+    3,
+    'n3 n1 n2',
+  ],
+  ['a copy beyond the majority last', 's0 0-3 n1+n2 time=1, s0 4-9 n3 time=2', 3, 'n1 n2 n3'],
   ['every holder, even beyond the size', 's0 0-5', 1, 'n1 n2 n3'],
   ['other nodes by name, up to the size', 's0 0-5 n3, s1 5-8 n0', 3, 'n3 n0 n1'],
   ['without a size, as many as any segment has', 's0 0-5 n3, s1 5-8 n1+n2', null, 'n3 n1'],

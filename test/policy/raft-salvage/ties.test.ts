@@ -29,6 +29,7 @@ describe('two histories of one name', () => {
 
   test.each([
     ['one has more copies', LOST, `${SEALED_TIE}, s0 0-3 n2 time=1`],
+    ['one copy only starts later', LOST, SEALED_TIE.replace('0-6', '2-6')],
     ['one seal fits both', LOST, SEALED_TIE.replace(' size=11', '')],
     ['the segment stays active', LOST, TIE],
     ['the seal survives', `${LOST}, seal s0 3`, SEALED_TIE],
@@ -47,6 +48,16 @@ describe('two histories of one name', () => {
   test('are decided by the operator', () => {
     expect(tiesOf(LOST, SEALED_TIE, preferring('n1'))).toEqual([]);
     expect(salvaged(LOST, SEALED_TIE, preferring('n1'))).toContain('+seal s0 3 33, ');
+  });
+
+  test('are decided by any node of a history', () => {
+    const copies = `${SEALED_TIE}, s0 0-3 n2 time=1 size=11, s0 0-3 n4 time=2`;
+    expect(salvaged(LOST, copies, preferring('n4'))).toContain('+seal s0 3, ');
+  });
+
+  test('are not decided by a choice for another segment', () => {
+    const prefer = [{ segment: 'orders-r0-s1', node: 'n1' }];
+    expect(tiesOf(LOST, SEALED_TIE, { prefer })).toHaveLength(1);
   });
 
   test('leave a preference for a node without a copy to the checks of the plan', () => {
