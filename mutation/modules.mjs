@@ -11,7 +11,8 @@ export const MODULES = {
     tests: 'test/policy/metadata/batch-findings.test.ts',
   },
   rejoin: {
-    source: 'src/policy/rejoin/{verdicts,peer-faults,serving-peers,metadata-changes}.ts',
+    source:
+      'src/policy/{rejoin,metadata}/{verdicts,peer-faults,serving-peers,metadata-changes,future-names}.ts',
     tests: 'test/policy/rejoin/',
   },
   facts: {
@@ -27,7 +28,7 @@ export const MODULES = {
     tests: 'test/policy/plan/authorize-plan.test.ts',
   },
   unlisted: {
-    source: 'src/policy/metadata/{unlisted,future-names,dangerous-leftovers}.ts',
+    source: 'src/policy/metadata/{unlisted,dangerous-leftovers}.ts',
     tests: 'test/policy/metadata/unlisted.test.ts',
   },
   'reused-names': {

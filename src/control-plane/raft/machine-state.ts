@@ -193,12 +193,14 @@ export class MachineState {
   recordDeletion({ range, seq, startOffset, replicas, seal }: SegmentState, index: number): void {
     if (range.seq === null || seq === null) return;
     const name = segmentName({ topic: range.topic.name, range: range.seq, segment: seq });
+    const purge = range.purges.at(-1);
     this.deleted.push({
       name,
       startOffset,
       replicaSet: replicas,
       byteSize: seal && seal.byteSize,
       ...(seal && { endOffset: startOffset + seal.length }),
+      ...(purge && { logicalStart: purge.offset }),
       index,
     });
   }

@@ -74,9 +74,14 @@ export class Effects {
   }
 
   /** Accounts for the records of a segment that the Raft log deletes. They are no loss. */
-  addExpired(segment: string, { records, byNode }: SegmentDiscards): void {
+  addExpired(
+    segment: string,
+    nodes: readonly string[],
+    { records, byNode }: SegmentDiscards,
+  ): void {
     this.discardedRecords += records;
-    for (const [node, offsets] of byNode) this.#expired.push({ segment, nodes: [node], offsets });
+    for (const node of nodes)
+      this.#expired.push({ segment, nodes: [node], offsets: byNode.get(node) ?? [] });
   }
 
   /** Records what these repairs, which may be dry runs, failed to reconstruct. */

@@ -166,10 +166,7 @@ export async function stageSegments(
     const keeping = await findKeepingChoices(run, first, batch, effects);
     batches.push({ segments: batch, first, last, effective, keeping });
   }
-  const removedLeftovers = expiredSegments(request).filter(
-    (name) => !findUnremovable(staging, name),
-  );
-  await stageRemovals(request, removedLeftovers, { staging, effects, copies });
+  const removedLeftovers = await stageRemovals(request, staging, effects, copies);
   return { staging, batches, effects, copies, donors, completed, removedLeftovers };
 }
 
@@ -202,19 +199,20 @@ function findUnremovable({ nodes }: Staging, segment: string): StagedNode | unde
   return nodes.find(({ copies }) => (copies.get(segment)?.access ?? 'writable') !== 'writable');
 }
 
-/** @throws RefusedError `ERAFT` if a salvage must remove a copy that cannot be saved. */
+/**
+ * @returns the expired segments of which no copy remains.
+ * @throws RefusedError `ERAFT` if a salvage must remove a copy that cannot be saved.
+ */
 async function stageRemovals(
   request: StagingRequest,
-  leftovers: readonly string[],
-  {
-    staging,
-    effects,
-    copies: plans,
-  }: { staging: Staging; effects: Effects; copies: Map<string, CopyPlan[]> },
-): Promise<void> {
-  for (const segment of [...request.removed, ...leftovers]) {
+  staging: Staging,
+  effects: Effects,
+  plans: Map<string, CopyPlan[]>,
+): Promise<string[]> {
+  const expired = expiredSegments(request);
+  for (const segment of [...request.removed, ...expired]) {
     const holder = findUnremovable(staging, segment);
-    if (holder)
+    if (holder && request.removed.has(segment))
       throw refuseSegment(
         segment,
         `must be saved and removed, but its copy on ${holder.node} is ${holder.copies.get(segment)?.access}`,
@@ -223,7 +221,8 @@ async function stageRemovals(
     for (const node of staging.nodes) {
       const copy = node.copies.get(segment);
       if (!copy) continue;
-      removeTree(staging.disk, join(node.root, copy.path));
+      // A plan also lists the copies that it leaves, because the node's fingerprint omits them.
+      if (copy.access === 'writable') removeTree(staging.disk, join(node.root, copy.path));
       effects.addUnlisted(segment, node.node);
       for (const plan of planCopies(staging, node, [segment], effects))
         addTo(plans, node.node, plan);
@@ -231,6 +230,7 @@ async function stageRemovals(
     await saveDiscarded(request, staging, [segment], effects);
     staging.unload([segment]);
   }
+  return expired.filter((segment) => !findUnremovable(staging, segment));
 }
 
 /** Looks up the copies of unstaged segments. Checking a seal needs the successor, which may not be staged. */
@@ -299,6 +299,7 @@ function withoutQuestions(request: StagingRequest, segments: readonly string[]):
   return new Set(segments.filter((name) => !questioned.has(name)));
 }
 
+/** Purged records are never saved, because a replay would undo their erasure. */
 async function saveDiscarded(
   { discarded, examination, trusted, choices }: StagingRequest,
   staging: Staging,
@@ -314,13 +315,17 @@ async function saveDiscarded(
     // An old ra/ can make a live copy look expired, so those records are saved too.
     const expired = all.filter(hasExpired).filter(({ superseded }) => superseded !== null);
     if (expired.length > 0) {
-      const saving = discarded.add(staging.disk, segment, expired, { isExpired: true });
-      effects.addExpired(segment, await runCooperatively(saving));
+      const from = examination.snapshot?.deleted?.get(segment)?.at(-1)?.logicalStart;
+      const saving = discarded.add(staging.disk, segment, expired, { from, isExpired: true });
+      effects.addExpired(
+        segment,
+        expired.map(({ node }) => node),
+        await runCooperatively(saving),
+      );
     }
     const copies = all.filter((copy) => !hasExpired(copy));
     if (copies.every(({ superseded }) => superseded === null)) continue;
     const entry = examination.snapshot?.byName.get(segment);
-    // Purged records must not be offered for a replay.
     const from = isPurged(entry) ? entry?.logicalStart : undefined;
     const discards = await runCooperatively(discarded.add(staging.disk, segment, copies, { from }));
     effects.addDiscards(segment, discards, entry, {

@@ -40,11 +40,12 @@ export const steps: ExplanationGroup = {
     },
     {
       term: 'rewind',
-      summary: 'move a consumer group back to the end of its range',
+      summary: 'move a consumer group back, so that it skips no records',
       what:
         'The group has committed an offset beyond the end of the range, so it would skip new records. ' +
-        'Placeholders cannot close the gap, because the last segment is sealed or the gap is too large.',
-      next: 'Stop the consumers. Once the nodes are running, commit the reported end offset for the group with a client, then restart the consumers.',
+        'Placeholders cannot close the gap, because the last segment is sealed or the gap is too large. ' +
+        'A position from before the range expired, or from a deleted topic, has the same effect, although no record is lost.',
+      next: 'Stop the consumers. Once the nodes are running, commit the reported end offset for the group with a client, or offset 0 if the position has expired. Then restart the consumers.',
     },
     {
       term: 'rescue',
@@ -59,7 +60,7 @@ export const steps: ExplanationGroup = {
       next:
         'Export the records with "malachi salvage BACKUP --from-offset A --to-offset B ' +
         '--format ndjson --out=-", where BACKUP can be a quarantine entry, and produce them again. ' +
-        'PLAN.discarded already has this format. For records after a seal, only the ' +
+        'PLAN.discarded already has this format. Skip its lines that are marked "expired". For records after a seal, only the ' +
         'producer knows whether they were acknowledged. Then rename or remove the backup.',
     },
     {

@@ -118,7 +118,7 @@ const PRODUCE_AGAIN =
 function expiredSentence(expired: readonly NodeOffsets[], showsAll: boolean): string {
   const places = expired.map(
     ({ segment, nodes, offsets }) =>
-      `${segment} on ${sentenceList(nodes)} (${count(countOffsets(offsets), 'record')})`,
+      `${segment} on ${sentenceList(nodes)} (${offsets.length > 0 ? count(countOffsets(offsets), 'record') : 'purged, or without intact records'})`,
   );
   return `Expired copies to remove, because a node could serve them in place of new records: ${listOf(places, showsAll)}.`;
 }

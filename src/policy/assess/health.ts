@@ -11,6 +11,7 @@ export function isHealthy(facts: ComparedFacts, preview: RepairPreview): boolean
   if (facts.primary !== null && isOrphanedFence(facts, facts.primary)) return false;
   const needsRepair = [...preview.copies.values()].some(({ outcome }) => outcome === 'mended');
   if (facts.control?.state === 'active' && needsRepair) return false;
+  if (mayReplacePlaceholder(facts, preview)) return false;
   return (
     (passes(verdictOnceRestarted(facts)) || hasNoRecords(facts)) &&
     !unlisted &&
@@ -21,6 +22,21 @@ export function isHealthy(facts: ComparedFacts, preview: RepairPreview): boolean
     [...copies].every(([node, { gaps }]) => gaps.length === 0 && isGood(facts, node)) &&
     (seal === null || seal.good.length === seal.copies.size || hasNoRecords(facts))
   );
+}
+
+/**
+ * Whether a stray copy has a record where a replica has a placeholder. Digests cannot compare such copies, so
+ * only a repair shows whether that record is the original, or belongs to an old segment of the same name.
+ */
+function mayReplacePlaceholder({ copies, strays }: ComparedFacts, preview: RepairPreview): boolean {
+  return [...copies].some(([node, { filled = [] }]) => {
+    const repair = preview.copies.get(node);
+    return (
+      filled.length > 0 &&
+      repair?.outcome === 'mended' &&
+      repair.from.some((source) => strays.has(source))
+    );
+  });
 }
 
 /** Ignores an interrupted write at the tail of an unsealed log: it was never acknowledged. */

@@ -119,18 +119,11 @@ interface GivenCopy extends Pick<CopyRepairPreview, 'directory' | 'from' | 'unco
 
 export function repairPreviewOf(
   outline: Outline,
-  {
-    spans,
-    endBeforeCommit,
-    fencedFollowers,
-    resolutions,
-    foreignCopies,
-    isPrimaryOutdated,
-    unproven,
-    copies: assessments,
-  }: Assessment<VersionOutline, { readonly node: string }>,
+  result: Assessment<VersionOutline, { readonly node: string }>,
   copies: readonly GivenCopy[],
 ): RepairPreview {
+  const { spans, endBeforeCommit, fencedFollowers, unproven, copies: assessments } = result;
+  const { resolutions, foreignCopies, isPrimaryOutdated } = result;
   const conflicts = spans.filter((span) => span.kind === 'conflict');
   const rivals = conflicts.flatMap(({ versions }) => (versions.length > 1 ? versions : []));
   const diverged = new Set(rivals.flatMap((one) => namesOf(outline, one)));

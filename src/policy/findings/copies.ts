@@ -190,8 +190,9 @@ function endsBeforeAnother({ copy, copies }: UnsealedCopy): boolean {
 /** A copy is stray because of its location, regardless of its contents. */
 export const strayCopy: Omit<CopyFinding, 'appliesToCopy'> = {
   term: 'stray',
+  aliases: ['remove'],
   summary: 'a copy on a node outside the replica set',
-  what: 'No node serves a stray copy. If it has records that the replicas lack, repair uses them and diagnose adds a backup step. If it starts with another record than the replicas, a plan moves it to the quarantine.',
+  what: 'No node serves a stray copy. If it has records that the replicas lack, repair uses them and diagnose adds a backup step. If it starts with another record than the replicas, or has expired under a name that can be reused, a plan moves it to the quarantine.',
   node: 'The node keeps the copy while the segment name is listed, and healing can adopt it.',
   tone: 'work',
   meaning: 'The node is not in the replica set and does not serve this copy.',

@@ -1,91 +1,20 @@
 /* Real clusters in which a range expired and began again while n3 was down. */
 import { cpSync, existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
-import { MIN_FRAME_BYTES, encodeFrame } from '../../../src/format/frame/frame.js';
-import { Console } from '../../helpers/advice/console.js';
-import { unpackOutage } from '../../helpers/advice/real-outages.js';
+import { expect, test } from 'vitest';
+import { crc32 } from '../../../src/format/frame/crc32.js';
+import {
+  FRAME_HEADER_BYTES,
+  MIN_FRAME_BYTES,
+  TIMESTAMP_AT,
+  encodeFrame,
+} from '../../../src/format/frame/frame.js';
+import { Outage } from '../../helpers/advice/unpacked-outage.js';
 import { logName } from '../../helpers/clusters/log-files.js';
-import { tempDirectory } from '../../helpers/disk/temp.js';
-
-interface Result {
-  readonly status: number;
-  readonly next?: readonly { readonly command: string; readonly data_loss: boolean }[];
-  readonly steps: readonly {
-    readonly kind: string;
-    readonly what: string;
-    readonly commands: string[];
-  }[];
-  readonly summary: { readonly lost_records: number };
-}
+import { flip } from '../../helpers/raft/volumes.js';
 
 const PLAN = 'malachi diagnose v --plan-out plan.json';
 const SALVAGE = `${PLAN} --salvage-raft`;
 const OLD_COPY = 'v/n3/log/rolled-r0-s0';
-
-const shell = new Console();
-afterAll(() => shell.close());
-
-class Outage {
-  readonly cwd = tempDirectory();
-
-  constructor(name: string, hasRaft: boolean) {
-    unpackOutage(`reused-and-fenced/${name}`, this.cwd, hasRaft);
-  }
-
-  path(path: string): string {
-    return join(this.cwd, path);
-  }
-
-  run(line: string): Result {
-    const { status, stdout } = shell.runAny(`${line.replaceAll(' --json', '')} --json`, this.cwd);
-    return { ...(JSON.parse(stdout.slice(stdout.lastIndexOf('\n{') + 1)) as Result), status };
-  }
-
-  /** Follows the first advice, and returns the last exit code. */
-  follow(line: string, left = 6): number {
-    const { status, next: [first] = [] } = this.run(line);
-    return first && status !== 0 && left > 0 ? this.follow(first.command, left - 1) : status;
-  }
-
-  files(directory: string): Record<string, Buffer> {
-    const names = readdirSync(this.path(directory));
-    return Object.fromEntries(
-      names.map((name) => [name, readFileSync(this.path(join(directory, name)))]),
-    );
-  }
-
-  /** The numbers of acknowledged records that no log directory has, and of expired records that one has. */
-  get records() {
-    const stored = Buffer.concat(
-      readdirSync(this.path('v'), { recursive: true, encoding: 'utf8' })
-        .filter((path) => /^n\d\/log\/[^/.]+\/\d+\.log$/.test(path))
-        .map((path) => readFileSync(this.path(join('v', path)))),
-    );
-    const { acknowledged, expired } = JSON.parse(
-      readFileSync(this.path('expected.json'), 'utf8'),
-    ) as Record<'acknowledged' | 'expired', string[]>;
-    return {
-      missing: acknowledged.filter((value) => !stored.includes(value)).length,
-      expired: expired.filter((value) => stored.includes(value)).length,
-    };
-  }
-
-  /** Replaces a copy with records of the given time. */
-  rewrite(directory: string, start: number, end: number, timestamp: bigint): void {
-    for (const name of readdirSync(this.path(directory))) rmSync(this.path(join(directory, name)));
-    const frames = Array.from({ length: end - start }, (_, n) =>
-      encodeFrame({
-        offset: BigInt(start + n),
-        timestamp,
-        key: null,
-        value: Buffer.from('other'),
-        headers: [],
-      }),
-    );
-    writeFileSync(this.path(join(directory, logName(start))), Buffer.concat(frames));
-  }
-}
 
 const ONLY_LIVE = { missing: 0, expired: 0 };
 
@@ -100,7 +29,7 @@ test.each([
     const before = outage.files(OLD_COPY);
     const { status, next = [] } = outage.run(PLAN + options);
     expect([status, next[0]?.data_loss]).toEqual([1, isLossy]);
-    expect(existsSync(outage.path('plan.json.discarded'))).toBe(isLossy);
+    expect(outage.discarded.map(({ expired = false }) => expired)).toEqual(Array(4).fill(!isLossy));
     expect(outage.run(String(next[0]?.command)).status).toBe(0);
     expect([existsSync(outage.path(OLD_COPY)), outage.records]).toEqual([false, ONLY_LIVE]);
     expect(outage.run('malachi restore plan.json v --apply --yes').status).toBe(0);
@@ -111,7 +40,7 @@ test.each([
 test('a plan removes that copy on a remote host too, and its undo is exact', () => {
   const outage = new Outage('adopted-leftover', true);
   const before = outage.files(OLD_COPY);
-  const hosts = ['n1', 'n2', 'n3'].map((host) => `${host}:${outage.path(`v/${host}`)}`).join(' ');
+  const hosts = outage.targets('remote');
   expect(outage.run(`malachi diagnose ${hosts} --plan-out plan.json`).next?.[0]?.data_loss).toBe(
     false,
   );
@@ -125,7 +54,7 @@ test('without a plan, the steps move that copy, and the cluster is then healthy'
   const outage = new Outage('adopted-leftover', true);
   const [step] = outage.run('malachi diagnose v').steps;
   expect(step?.what).toMatch(/^Move the expired copies of rolled-r0-s0 on malachi@n3/);
-  for (const command of step?.commands ?? []) shell.runAny(command, outage.cwd);
+  for (const command of step?.commands ?? []) outage.shell(command);
   expect([outage.run('malachi diagnose v').status, outage.records]).toEqual([0, ONLY_LIVE]);
 });
 
@@ -222,7 +151,7 @@ test.each([
 
 test('a tie that decides a seal asks for a choice, and writes no plan', () => {
   const outage = tied('only-leftover-offered');
-  const { status, stderr } = shell.runAny(SALVAGE, outage.cwd);
+  const { status, stderr } = outage.shell(SALVAGE);
   expect([status, existsSync(outage.path('plan.json'))]).toEqual([4, false]);
   expect(stderr).toMatch(/equally many copies.*choose the history to keep.*not a recommendation/);
 });
@@ -235,4 +164,90 @@ test.each([
   const log = outage.path(`v/n3/log/${segment}/${logName(0)}`);
   writeFileSync(log, readFileSync(log).fill('X', MIN_FRAME_BYTES, MIN_FRAME_BYTES + 8));
   expect([outage.follow(SALVAGE), outage.records]).toEqual([0, ONLY_LIVE]);
+});
+
+const ACCESSES = ['local', 'remote'];
+const firstLogOn = (host: string): string => `v/${host}/log/rolled-r0-s0/${logName(0)}`;
+const planOf = (outage: Outage, access: string): string =>
+  `malachi diagnose ${outage.targets(access)} --plan-out plan.json`;
+const corruptFirstRecord = (outage: Outage, host: string): void =>
+  flip(outage.path(firstLogOn(host)), MIN_FRAME_BYTES);
+
+test.each([
+  ['local', true, ''],
+  ['remote', true, ''],
+  ['local', false, ' --metadata current.json'],
+])(
+  'a %s plan saves and removes an old copy whose first record is corrupt (Raft state: %s)',
+  (access, hasRaft, options) => {
+    const outage = new Outage('adopted-leftover', hasRaft);
+    corruptFirstRecord(outage, 'n3');
+    const plan = planOf(outage, access) + options;
+    expect(outage.text(plan)).toMatch(/stray remove .* DATA LOSS: .* 3 records .* another history/);
+    expect([outage.follow(plan), outage.records, outage.discarded.length]).toEqual([
+      0,
+      ONLY_LIVE,
+      3,
+    ]);
+  },
+);
+
+test('a stray copy whose first record is corrupt still supplies a record that the replicas lack', () => {
+  const outage = new Outage('adopted-leftover', true);
+  rmSync(outage.path(OLD_COPY), { recursive: true });
+  cpSync(outage.path('v/n1/log/rolled-r0-s0'), outage.path(OLD_COPY), { recursive: true });
+  corruptFirstRecord(outage, 'n3');
+  for (const host of ['n1', 'n2']) outage.shell(`truncate -s -20 ${firstLogOn(host)}`);
+  expect([outage.follow(PLAN), outage.records]).toEqual([0, ONLY_LIVE]);
+});
+
+/** Replaces the first record of the live s0 with a placeholder, and then gives n3 a copy that was set aside. */
+function withPlaceholder(returning: 'live' | 'old'): Outage {
+  const outage = new Outage('adopted-leftover', true);
+  outage.shell(`mv ${OLD_COPY} old && rm -f v/*/log/*/*.manifest`);
+  for (const host of ['n1', 'n2']) {
+    // The placeholder takes the time of the second record, which must differ.
+    const log = readFileSync(outage.path(firstLogOn(host)));
+    const payload = log.subarray(FRAME_HEADER_BYTES, FRAME_HEADER_BYTES + log.readUInt32BE(2));
+    log.writeBigUInt64BE(log.readBigUInt64BE(TIMESTAMP_AT) - 1n, TIMESTAMP_AT);
+    log.writeUInt32BE(crc32(payload), 6);
+    writeFileSync(outage.path(firstLogOn(host)), log);
+  }
+  outage.shell('cp -r v/n1/log/rolled-r0-s0 live');
+  for (const host of ['n1', 'n2'])
+    outage.shell(
+      `printf XXXXXXXX | dd of=${firstLogOn(host)} bs=1 seek=${MIN_FRAME_BYTES} conv=notrunc`,
+    );
+  expect([outage.follow(`${PLAN} --fill-lost rolled-r0-s0`), outage.records.missing]).toEqual([
+    0, 1,
+  ]);
+  outage.shell(`mv ${returning} ${OLD_COPY}`);
+  return outage;
+}
+
+test.each(ACCESSES)('a %s plan restores the original of a placeholder', (access) => {
+  const outage = withPlaceholder('live');
+  expect([outage.follow(planOf(outage, access)), outage.records]).toEqual([0, ONLY_LIVE]);
+  expect(outage.files('v/n1/log/rolled-r0-s0')[logName(0)]).toEqual(
+    outage.files(OLD_COPY)[logName(0)],
+  );
+});
+
+test.each(ACCESSES)('a placeholder hides no old copy from a %s plan', (access) => {
+  const outage = withPlaceholder('old');
+  expect([outage.follow(planOf(outage, access)), outage.records]).toEqual([
+    0,
+    { missing: 1, expired: 0 },
+  ]);
+});
+
+test('no step moves a stray copy beside a seal that is older than its records', () => {
+  const outage = new Outage('adopted-leftover', false);
+  outage.shell('rm -r v/*/log/rolled-r0-s1');
+  for (const host of ['n1', 'n2']) outage.rewrite(`v/${host}/log/rolled-r0-s0`, 0, 9, 2n ** 42n);
+  const { steps } = outage.run('malachi diagnose v --metadata current.json');
+  expect(steps.map(({ what }) => what).join()).toContain('Back up rolled-r0-s0');
+  expect(
+    steps.flatMap(({ commands }) => commands).filter((line) => line.startsWith('mv ')),
+  ).toEqual([]);
 });

@@ -59,3 +59,9 @@ test.each(casesOfTier(REPLICATED_SEEDS))(
   'the advice for seed %i with a missed expiry does no harm',
   (seed) => expectSafeAdvice(`expiry-${seed}`, new OrdinaryLife(seed, 'missed expiry')),
 );
+
+// In these histories the old snapshot has other replicas for the name, and two of them another primary.
+test.each(casesOfTier([32, 64, 124, 137]))(
+  'the advice for seed %i keeps the records that are newer than the snapshot',
+  (seed) => expectSafeAdvice(`reused-${seed}`, new OrdinaryLife(seed, 'reused name')),
+);

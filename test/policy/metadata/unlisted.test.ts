@@ -11,6 +11,11 @@ import {
   snapshotOf,
   topicJson,
 } from '../../helpers/clusters/snapshots.js';
+import type { OwnState } from '../../../src/policy/metadata/contradictions.js';
+import {
+  dangerousLeftovers,
+  type LeftoverProof,
+} from '../../../src/policy/metadata/dangerous-leftovers.js';
 
 const [N1, N2] = NODES as [string, string];
 const S1 = 't-r0-s1';
@@ -78,6 +83,44 @@ describe('with Raft state', () => {
     ['a segment before a lost one', 'older', current(listing(sealedJson(2))), on(3)],
     ['a retired range of incomplete state', 'older', { ...RETIRED, isCurrent: false }, on(1)],
   ])('%s is %s', check);
+
+  const until = (snapshot: Snapshot): Snapshot => ({ ...snapshot, changedAt: 10n });
+  const writtenLater = { time: 11 };
+
+  test.each<Case>([
+    ['a majority that is newer than the state', 'newer', until(deleting()), on(2, writtenLater)],
+    ['a majority that is as old', 'leftover', until(deleting()), on(2, { time: 10 })],
+    ['a majority of unknown age', 'leftover', until(deleting()), on(2)],
+    ['a majority beside a state of unknown age', 'leftover', deleting(), on(2, writtenLater)],
+    ['one newer copy', 'leftover', until(deleting()), on(1, writtenLater)],
+    [
+      'newer copies on one replica and a former one',
+      'leftover',
+      until(deleting(listing(), [5n], NODES.slice(1))),
+      on(2, writtenLater),
+    ],
+    [
+      'newer copies of a number that the range has passed',
+      'leftover',
+      until(deleting(listing(activeJson(2)))),
+      on(3, writtenLater),
+    ],
+  ])('with the deleted size, %s is %s', check);
+
+  test.each<[string, OwnState['kind'], Snapshot, LeftoverProof | undefined]>([
+    ['an empty range', 'majority', deleting(), 'expired'],
+    ['a range before its number', 'majority', deleting(listing(activeJson(0))), 'expired'],
+    ['a range at its number', 'majority', deleting(listing(activeJson(1))), undefined],
+    ['a range past its number', 'majority', deleting(listing(activeJson(2))), undefined],
+    ['a retired range', 'majority', deleting(RETIRED), undefined],
+    ['a deleted topic', 'majority', deleting(snapshotOf()), undefined],
+    ['a range without its deletion', 'majority', current(listing()), 'presumed'],
+    ['an empty range', 'minority', deleting(), 'presumed'],
+    ['an empty range', 'absent', listing(), 'presumed'],
+  ])('the danger of a leftover of %s, if the Raft state is: %s', (_, kind, snapshot, expected) => {
+    const state = { snapshot: listing(), own: { kind, snapshot } };
+    expect(dangerousLeftovers([S1, 'notes'], state, probedFiles(on(1))).get(S1)).toBe(expected);
+  });
 
   describe('that may predate a restart of the range', () => {
     const later = listing(activeJson(2, { start_offset: 5 }));

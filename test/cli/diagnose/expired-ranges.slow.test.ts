@@ -1,0 +1,138 @@
+/* Real clusters in which a range has expired completely. */
+import { readdirSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { Outage } from '../../helpers/advice/unpacked-outage.js';
+import { readTree } from '../../helpers/disk/tree.js';
+import { realCluster } from '../../helpers/raft/consumers.js';
+import { VOLUMES } from '../../helpers/raft/volumes.js';
+
+const PLAN = 'malachi diagnose v --plan-out plan.json';
+const OLD_POSITION = { group: 'billing', segment: 'quiet-r0-s0', committed: 20, expired: true };
+const DANGEROUS = ['again2-r0-s0', 'idle0-r0-s0', 'idle2-r0-s0'];
+const HARMLESS = ['busy-r0-s0', 'busy-r0-s1', 'busy-r0-s2'];
+
+const outageOf = (name: string, hasRaft = true) => new Outage(name, hasRaft, 'expired-ranges');
+const logsOf = (outage: Outage) => VOLUMES.map((host) => readTree(outage.path(`v/${host}/log`)));
+const copiesOnN3 = (outage: Outage): string[] =>
+  readdirSync(outage.path('v/n3/log')).filter((name) => /-s\d+$/.test(name));
+
+describe.each([
+  ['local', ''],
+  ['remote', ''],
+  ['local', ' --metadata current.json'],
+  ['remote', ' --quick'],
+])('on %s volumes%s', (access, options) => {
+  const planOf = (outage: Outage): string =>
+    `malachi diagnose ${outage.targets(access)} --plan-out plan.json${options}`;
+
+  test('an old position is no loss, and is never padded', () => {
+    const outage = outageOf('refilled-range');
+    const result = outage.run(`${planOf(outage)} --fill-lost quiet-r0-s0`);
+    expect(result).toMatchObject({
+      status: 1,
+      segments: [],
+      summary: { lost_records: 0 },
+      consumer_groups: [{ ...OLD_POSITION, end: 8 }],
+      plan: { changes: [], consumer_groups: [{ resolved: false }] },
+    });
+    expect(result.steps[0]?.what).toContain('commit offset 0 for group "billing"');
+  });
+
+  test('a position in an empty range is reported with exit code 0', () => {
+    const outage = outageOf('emptied-range');
+    expect(outage.run(planOf(outage))).toMatchObject({
+      status: 0,
+      consumer_groups: [{ ...OLD_POSITION, end: 0 }],
+    });
+  });
+
+  test.each([
+    ['expired-while-down', HARMLESS],
+    ['begun-again', []],
+  ])(
+    'the plan for %s saves and removes the dangerous leftovers, and its undo is exact',
+    (name, remaining) => {
+      const outage = outageOf(name);
+      const countRecords = () => outage.run('malachi inspect v/n3/log').summary.records;
+      const original = logsOf(outage);
+      const recordsBefore = countRecords();
+      const { status, next: [apply] = [] } = outage.run(planOf(outage));
+      expect([status, apply?.data_loss]).toEqual([1, false]);
+      expect(outage.run(String(apply?.command)).status).toBe(0);
+      expect(copiesOnN3(outage)).toEqual(remaining);
+      expect(outage.discarded.filter(({ expired }) => expired)).toHaveLength(
+        recordsBefore - countRecords(),
+      );
+      outage.run(`malachi restore plan.json ${outage.targets(access)} --apply --yes`);
+      expect(logsOf(outage)).toEqual(original);
+    },
+  );
+});
+
+test('repair reports an old position, and inserts no placeholder', () => {
+  const outage = outageOf('refilled-range');
+  const original = logsOf(outage);
+  expect(outage.run('malachi repair v --fill-lost --apply --yes').status).toBe(1);
+  expect(logsOf(outage)).toEqual(original);
+  expect(outage.text('malachi repair v')).not.toContain('--fill-lost');
+});
+
+test('the table and the review say which copies are removed, and why', () => {
+  const outage = outageOf('expired-while-down');
+  expect(outage.text('malachi diagnose v')).toContain('idle0-r0-s0 malachi@n3 20 stray remove');
+  expect(outage.run('malachi report v').status).toBe(1);
+  expect(outage.text(PLAN)).not.toMatch(/back up/i);
+  expect(outage.text('malachi apply plan.json v')).toMatch(
+    /Expired copies to remove, because .* idle0-r0-s0 on malachi@n3 \(20 records\)/,
+  );
+});
+
+test.each([
+  ['only a snapshot', false, '--metadata current.json --plan-out plan.json'],
+  ['running nodes', true, '--running'],
+])('with %s, a dangerous leftover gets a warning', (_, hasRaft, options) => {
+  const outage = outageOf('expired-while-down', hasRaft);
+  const line = `malachi diagnose v ${options}`;
+  expect(outage.run(line)).toMatchObject({ status: 0, steps: [], reusable_leftovers: DANGEROUS });
+  expect(outage.text(line)).toMatch(
+    /^Nothing to repair .* Warning: a new segment can get the name/,
+  );
+});
+
+test.each([
+  ['only a fence', 'rm COPY/* && touch COPY/SEALED'],
+  ['a torn tail', 'truncate -s -5 COPY/*.log'],
+  ['a blank tail', 'truncate -s 1M COPY/*.log'],
+])('a plan removes a leftover with %s', (_, change) => {
+  const outage = outageOf('expired-while-down');
+  outage.shell(change.replaceAll('COPY', 'v/n3/log/idle0-r0-s0'));
+  expect([outage.follow(PLAN), copiesOnN3(outage)]).toEqual([0, HARMLESS]);
+});
+
+test('the operator moves a leftover that a plan cannot remove', () => {
+  const outage = outageOf('expired-while-down');
+  outage.shell('mv v/n3/log/idle0-r0-s0 elsewhere && ln -s "$PWD/elsewhere" v/n3/log/idle0-r0-s0');
+  expect(outage.follow(PLAN)).toBe(1);
+  expect(outage.text(PLAN)).toContain('Move the expired copies of idle0-r0-s0');
+  for (const command of outage.run(PLAN).steps[0]?.commands ?? []) outage.shell(command);
+  expect([outage.run(PLAN).status, copiesOnN3(outage)]).toEqual([0, HARMLESS]);
+});
+
+test('no leftover is removed while the Raft state lacks another segment', () => {
+  const outage = outageOf('expired-while-down');
+  for (const host of ['n1', 'n2'])
+    outage.shell(`cp -r v/n1/log/busy-r0-s2 v/${host}/log/busy-r0-s3`);
+  expect(outage.run(PLAN)).toMatchObject({ status: 1, plan: { changes: [] } });
+});
+
+test.each(['', ' --steps', ' --plan-out plan.json'])(
+  'diagnose%s leads from outdated Raft state to the salvage, and offers no loss',
+  (options) => {
+    const { run, diagnose } = realCluster('second-three-old-raft');
+    const { stdout } = run(`diagnose${options}`);
+    expect(stdout.trim()).toMatch(/--salvage-raft$/);
+    const diagnosis = diagnose(options.trim());
+    expect(diagnosis.summary.lost_records).toBe(0);
+    expect(stdout + JSON.stringify(diagnosis)).not.toMatch(/--donor|--fill-lost/);
+  },
+);
