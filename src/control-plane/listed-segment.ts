@@ -46,6 +46,8 @@ export interface DeletedSegment extends Pick<SegmentFacts, 'name' | 'startOffset
   readonly byteSize: bigint | null;
   /** Absent if the segment was still active. */
   readonly endOffset?: bigint;
+  /** In epoch milliseconds. Absent if the segment was still active, or the time is unknown. */
+  readonly sealedAt?: bigint;
   /** The records below this offset had been purged. */
   readonly logicalStart?: bigint;
   /** An election could still undo the deletion. */

@@ -42,6 +42,7 @@ const deletedSegment = v.object({
   startOffset: u64,
   replicaSet: names,
   endOffset: v.exactOptional(u64),
+  sealedAt: v.exactOptional(u64),
   logicalStart: v.exactOptional(u64),
   byteSize: v.nullable(u64),
   index: size,

@@ -200,6 +200,7 @@ export class MachineState {
       replicaSet: replicas,
       byteSize: seal && seal.byteSize,
       ...(seal && { endOffset: startOffset + seal.length }),
+      ...(seal && seal.at !== null && { sealedAt: seal.at }),
       ...(purge && { logicalStart: purge.offset }),
       index,
     });

@@ -75,12 +75,11 @@ export function* previewRepairSteps(
     const from = repair ? repair.taken.map((part) => part.from) : [];
     return { node, directory: place, from, skipped, refusal: problem ? problem.message : null };
   });
+  const preview = repairPreviewOf(outline, assessment, givenCopies);
+  const starts = new Set(preview.lost.map(({ first }) => first));
   // Unlike the outline, the plan has the timestamps of the records around each loss.
-  const repairPreview = {
-    ...repairPreviewOf(outline, assessment, givenCopies),
-    lost: result.missing,
-    options,
-  };
+  const lost = result.missing.filter(({ first }) => starts.has(first));
+  const repairPreview = { ...preview, lost, options };
   return { repairPreview, problems: result.problems };
 }
 

@@ -161,6 +161,7 @@ export async function stageSegments(
       staging,
       batch,
       effects,
+      first.examination.cluster.repairPreviews,
     );
     staging.unload(loaded);
     const keeping = await findKeepingChoices(run, first, batch, effects);
@@ -305,9 +306,10 @@ async function saveDiscarded(
   staging: Staging,
   segments: readonly string[],
   effects: Effects,
+  previews = examination.cluster.repairPreviews,
 ): Promise<void> {
   for (const segment of segments) {
-    const preview = examination.cluster.repairPreviews.get(segment) ?? EMPTY_REPAIR_PREVIEW;
+    const preview = previews.get(segment) ?? EMPTY_REPAIR_PREVIEW;
     const hasExpired = ({ node }: StagedCopy): boolean =>
       examination.dangerous.has(segment) ||
       (preview.leftovers.includes(node) && foreignKindOf(preview, node) !== 'outvoted');

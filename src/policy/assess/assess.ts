@@ -7,7 +7,6 @@ import {
   findForeignCopies,
   findSuspects,
   hasOutdatedPrimary,
-  findLeftovers,
   type ForeignCopy,
 } from '../membership/reused-names.js';
 import {
@@ -34,6 +33,7 @@ import { reasonOf, type CopyReason } from './copy-reason.js';
 import { blockingFollowers, keepsFence } from './fenced-followers.js';
 import { resolutionsOf, type Alternative, type Resolution } from './resolutions.js';
 import { listUnproven, unprovenSpans, withOpenDecisions } from './unproven-records.js';
+import { findAllLeftovers } from '../membership/placeholder-histories.js';
 
 export interface Assessment<V, Copy> {
   /** Replicas that are unavailable and may have records that no other copy has. */
@@ -82,7 +82,7 @@ export function* assess<
   request: AssessmentRequest,
 ): Interruptible<Assessment<V, Copy>> {
   const question = withUnread(request);
-  const leftovers = findLeftovers(allSources, copies, question);
+  const leftovers = yield* findAllLeftovers(allSources, copies, question);
   const foreignCopies = findForeignCopies(allSources, leftovers, question);
   const evidence = withoutLeftovers(allSources, leftovers, question);
   const reason = describeStartMismatch(evidence.outline, question);

@@ -162,7 +162,7 @@ export function repairPreviewOf(
   const causes = conflicts.map(({ cause }) => cause);
   const differing = offsetsOf(conflicts);
   const suspects = rivals.length > 0 || causes.some(Boolean) ? [] : conflicts.flatMap(versionsOf);
-  const holes = offsetsOf(spans.filter(({ kind }) => kind === 'missing'));
+  const holes = provenHoles(result, suspects.length > 0 ? differing[0] : undefined);
   return {
     ...EMPTY_REPAIR_PREVIEW,
     ...(endBeforeCommit !== undefined && { endBeforeCommit }),
@@ -180,6 +180,16 @@ export function repairPreviewOf(
     ...(isPrimaryOutdated && { isPrimaryOutdated }),
     suspects: [...new Set(suspects.flatMap((one) => namesOf(outline, one)))],
   };
+}
+
+/** Omits the gap before a suspect's records, if only the choice of that suspect would make it a loss. */
+function provenHoles(
+  { spans, resolutions }: Pick<Assessment<VersionOutline, never>, 'spans' | 'resolutions'>,
+  suspect: OffsetRange | undefined,
+): OffsetRange[] {
+  const holes = offsetsOf(spans.filter(({ kind }) => kind === 'missing'));
+  if (!suspect || resolutions.every(({ lostRecords }) => lostRecords > 0n)) return holes;
+  return holes.filter(({ last }) => last + 1n !== suspect.first);
 }
 
 function offsetsOn(

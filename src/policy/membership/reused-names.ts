@@ -98,18 +98,17 @@ export function findForeignCopies(
     files.some((file) => file.baseOffset === offset && sources[file.source]?.role === 'replica');
   const holders = holdersOf(evidence, liveStart, seal);
   const kindOf = (source: number): ForeignCopy['kind'] | null => {
-    const holder = holders.find((known) => known.source === source);
-    if (!holder) {
-      const [first] = filesOf(files, source);
-      const startsCorrupt = first?.records === 0 && first.verdict === 'rot';
-      return startsCorrupt && earlier?.length ? 'unidentified' : 'disputed';
+    const [first] = filesOf(files, source);
+    const start = first?.baseOffset ?? liveStart;
+    if (leftovers.has(source)) {
+      if (earlier?.every(({ isUncommitted }) => !isUncommitted)) return 'expired';
+      // A former replica may have lost only its first files.
+      return start > liveStart && startsLiveFile(start) ? null : 'outvoted';
     }
-    const { start, allies } = holder;
-    if (!leftovers.has(source))
-      return start === liveStart && allies.length === 0 ? 'disputed' : null;
-    if (earlier?.every(({ isUncommitted }) => !isUncommitted)) return 'expired';
-    // A former replica may have lost only its first files.
-    return start > liveStart && startsLiveFile(start) ? null : 'outvoted';
+    const holder = holders.find((known) => known.source === source);
+    if (holder) return start === liveStart && holder.allies.length === 0 ? 'disputed' : null;
+    const startsCorrupt = first?.records === 0 && first.verdict === 'rot';
+    return startsCorrupt && earlier?.length ? 'unidentified' : 'disputed';
   };
   return sources.flatMap(({ name, role }, source) => {
     const kind = role === 'stray' ? kindOf(source) : null;
@@ -162,7 +161,7 @@ function holdersOf(
     const files = filesOf(evidence.outline.files, source);
     const [start, time] = [files[0]?.baseOffset ?? null, evidence.firstTimestamp(source)];
     if (start === null || time === null || files[0]?.records === 0) return [];
-    // A placeholder has a neighbour's timestamp, so the only copy with the original would look like another history.
+    // See `placeholder-histories.ts`.
     if (evidence.hasPlaceholder(source, start)) return [];
     const bytes = BigInt(sumOf(files, ({ validBytes }) => validBytes));
     const first = { offset: start, identity: time };
@@ -248,7 +247,8 @@ export function findSuspects<V extends VersionOutline>(
 /**
  * Finds the replicas of an active segment that start beyond the end of the history that a majority has intact.
  * Example: n1 and n2 have s1 with offsets 3 and 4, and n3 has an expired s1 from offset 6. That copy
- * does not prove that offset 5 existed.
+ * does not prove that offset 5 existed. If n2's volume is lost, n1 alone raises the same question, provided that
+ * its records are newer than those with the higher offsets.
  */
 function findDetached(
   evidence: FirstRecords,
@@ -263,15 +263,19 @@ function findDetached(
     source !== null && startOf(source) > activeFrom ? source : [],
   );
   if (later.length === 0) return [];
-  const shared = holdersOf(evidence, activeFrom, null).find(
+  const holders = holdersOf(evidence, activeFrom, null);
+  const isShared = holders.some(
     ({ start, allies }) =>
       start === activeFrom &&
       isMajority(allies.filter((ally) => ally.isWhole).length, copies.length + absent.length),
   );
-  if (!shared) return [];
+  const isOutOfOrder = (source: number): boolean => {
+    const copy = holders.find((holder) => holder.source === source);
+    return copy?.rivals.some((rival) => rival.isWhole && rival.time > copy.time) === true;
+  };
   const end = outline.runs
     .filter((run) => !later.includes(sourceOf(outline, run)))
     .map(endOf)
     .reduce(larger, activeFrom);
-  return later.filter((source) => startOf(source) > end);
+  return later.filter((source) => startOf(source) > end && (isShared || isOutOfOrder(source)));
 }

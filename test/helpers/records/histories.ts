@@ -96,7 +96,11 @@ export function historiesOf(byNode: Record<string, Copy>, changes: Partial<Asses
   const evidence: Partial<Evidence<VersionOutline>> = {
     outline: { sources, files, runs },
     firstTimestamp: (source) => itemAt(copies, source).time,
-    hasPlaceholder: (source) => itemAt(copies, source).isFilled === true,
+    hasPlaceholder: (source, offset) => itemAt(copies, source).isFilled === true && offset === 0n,
+    *versions() {
+      yield 0;
+      return spans;
+    },
     sizeOf: ({ length }) => ({ least: length * RECORD_BYTES, most: length * RECORD_BYTES }),
   };
   const replicas = replicaSet

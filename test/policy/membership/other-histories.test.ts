@@ -15,6 +15,8 @@ import {
   sealedAt,
   type Copy,
 } from '../../helpers/records/histories.js';
+import { runToEnd } from '../../../src/format/scan/walk.js';
+import { findAllLeftovers } from '../../../src/policy/membership/placeholder-histories.js';
 
 type Case<Result> = [string, Record<string, Copy>, Partial<AssessmentRequest>, Result];
 
@@ -147,17 +149,51 @@ test.each<Case<string>>([
   ['its segment is sealed', { c: FENCED }, sealedAt(1n), ''],
   ['another replica has records', { a: OLD, c: FENCED }, {}, ''],
   ['another replica is fenced', { b: { ...FENCED, records: 0 }, c: FENCED }, {}, ''],
-  ['a copy starts beyond the end of the majority', { c: from(2n), ...PEERS }, {}, 'c'],
+  ['a copy starts beyond the end of the majority', { c: from(2n), a: OLD, b: OLD }, {}, 'c'],
   ['it starts at that end', { ...PEERS, c: from(1n) }, {}, ''],
-  ['it starts beyond a minority', { a: LIVE, c: from(2n) }, { absent: ['b'] }, ''],
+  ['it starts beyond a minority', { a: OLD, c: from(2n) }, { absent: ['b'] }, ''],
+  ['that minority is newer', { a: LIVE, c: from(2n) }, {}, 'c'],
+  ['it is newer, but corrupt', { a: { ...LIVE, verdict: 'rot' }, c: from(2n) }, {}, ''],
+  ['the later copy has no timestamp', { a: LIVE, c: { time: null, baseOffset: 2n } }, {}, ''],
   [
     'one of the majority is corrupt',
-    { a: LIVE, b: { ...LIVE, verdict: 'rot' }, c: from(2n) },
+    { a: OLD, b: { ...OLD, verdict: 'rot' }, c: from(2n) },
     {},
     '',
   ],
-  ['the majority starts later', { a: LIVE, b: from(2n), c: from(2n) }, {}, ''],
+  ['the majority starts later', { a: OLD, b: from(2n), c: from(2n) }, {}, ''],
 ])('the suspects if %s', (_, copies, changes, expected) => {
   const { evidence, spans, replicas, request, namesOf } = historiesOf(copies, changes);
   expect(namesOf(findSuspects(evidence, spans, replicas, request))).toBe(expected);
+});
+
+const FILLED: Copy = { ...LIVE, isFilled: true, records: 2, history: 'live' };
+const PADDED = { a: FILLED, b: FILLED };
+const deletedAt = (time: bigint, startOffset = 0n) => ({
+  earlier: [{ ...DELETED, sealedAt: time, startOffset }],
+});
+
+test.each<Case<string>>([
+  ['shares a record', { ...PADDED, y: { ...OLD, records: 2, history: 'live' } }, deletedAt(1n), ''],
+  ['differs in a record', { ...PADDED, c: { ...OLD, records: 2 } }, {}, 'c'],
+  ['differs, with a snapshot', { ...PADDED, y: { ...OLD, records: 2 } }, SNAPSHOT, 'y'],
+  ['differs, and is newer', { ...PADDED, y: { time: 3n, records: 2 } }, {}, ''],
+  [
+    'has the placeholder itself',
+    {
+      a: { ...LIVE, records: 2 },
+      b: { ...LIVE, records: 2 },
+      y: { ...OLD, records: 2, isFilled: true },
+    },
+    {},
+    'y',
+  ],
+  ['has only a record from before the deleted seal', { ...PADDED, y: OLD }, deletedAt(1n), 'y'],
+  ['has only a later record', { ...PADDED, y: OLD }, deletedAt(0n), ''],
+  ['starts elsewhere than the deleted segment', { ...PADDED, y: OLD }, deletedAt(1n, 5n), ''],
+  ['has only the first record, with a snapshot', { ...PADDED, y: OLD }, SNAPSHOT, ''],
+  ['has only the first record, as a donor', { ...PADDED, donor: OLD }, deletedAt(1n), ''],
+])('beside a placeholder, the leftovers if a copy %s', (_, copies, changes, expected) => {
+  const { evidence, replicas, request, namesOf } = historiesOf(copies, changes);
+  expect(namesOf(runToEnd(findAllLeftovers(evidence, replicas, request)))).toBe(expected);
 });
