@@ -69,6 +69,7 @@ import { isHeldLock } from '../../engine/copies/held-locks.js';
 import { alreadyBackedUp } from './existing-backups.js';
 import { foreignCopiesToMove } from '../../policy/runbook/foreign-copy-steps.js';
 import { isMetadataOutdated } from '../../policy/runbook/outdated-metadata.js';
+import { possibleHolders } from '../../policy/metadata/dangerous-leftovers.js';
 
 export type { DiagnoseRequest } from './survey.js';
 
@@ -115,6 +116,8 @@ export interface Diagnosis extends ClusterNotices {
   readonly presumedLeftovers?: readonly string[];
   /** The leftovers whose names can be listed again, and that no step removes. */
   readonly reusableLeftovers?: readonly string[];
+  /** The nodes that were not given, and may have such leftovers. */
+  readonly unreadHolders?: readonly string[];
   /** The metadata must be corrected before any loss is decided. */
   readonly hasOutdatedMetadata?: true;
   /** Backup directories that probably belong to a deleted segment of the same name. */
@@ -224,7 +227,7 @@ export function conclude(
     filled: cluster.filled,
     kept: backupRecords,
     ...(comparison.strayFiles && { strayFiles: comparison.strayFiles }),
-    ...leftoverFields(leftovers, snapshot),
+    ...leftoverFields(leftovers, inputs),
     ...(reusableLeftovers.length > 0 && { reusableLeftovers }),
     ...(isMetadataOutdated(inputs) && { hasOutdatedMetadata: true }),
     ...(earlierBackups.length > 0 && { earlierBackups }),
@@ -257,7 +260,8 @@ function asReported(
   if (isServing) return unpurged;
   const isOutdated = isMetadataOutdated(inputs);
   const deferred = unpurged.map((diagnosis) => {
-    const mayHaveExpired = isOutdated && isMissingEverywhere(diagnosis);
+    const mayHaveExpired =
+      isOutdated && diagnosis.lost.length > 0 && isMissingEverywhere(diagnosis);
     const isStale = mayHaveExpired || inputs.staleness.has(diagnosis.segment);
     return isStale ? awaitingMetadata(diagnosis) : diagnosis;
   });
@@ -278,14 +282,18 @@ function verdictFields(
 
 function leftoverFields(
   leftovers: readonly string[],
-  snapshot: Examination['snapshot'],
-): Pick<Diagnosis, 'leftovers' | 'presumedLeftovers'> {
+  { snapshot, nodes, absent, without, isPartial }: StepInputs,
+): Pick<Diagnosis, 'leftovers' | 'presumedLeftovers' | 'unreadHolders'> {
+  // The steps already ask for an absent node.
+  const known = [...nodes.keys(), ...absent, ...without];
+  const unreadHolders = possibleHolders(snapshot).filter((node) => !known.includes(node));
   const presumedLeftovers = leftovers.filter(
     (name) => snapshot?.isCurrent === true && !snapshot.deleted?.has(name),
   );
   return {
     ...(leftovers.length > 0 && { leftovers }),
     ...(presumedLeftovers.length > 0 && { presumedLeftovers }),
+    ...(unreadHolders.length > 0 && !isPartial && { unreadHolders }),
   };
 }
 

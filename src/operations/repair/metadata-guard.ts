@@ -12,6 +12,7 @@ import { differingSegments } from '../../policy/metadata/hidden-findings.js';
 import {
   NEWER_METADATA_TEXT,
   OMIT_METADATA,
+  refusalText,
   wayToNewerMetadata,
   type RefusalAdvice,
 } from '../../policy/metadata/staleness.js';
@@ -71,6 +72,12 @@ export function guardRepair(
       verdict.message,
       verdict.advice,
     );
+  }
+  const isGone = task.donors.length === 0 && task.copies.every(({ exists }) => !exists);
+  if (isGone && !evidence.trusted.includes(segment) && check?.isOutdated()) {
+    const finding = `${segment} is on no node, and may have expired: the metadata lacks newer segments`;
+    const advice = { segment, finding, wayOut: wayToNewerMetadata(snapshot) };
+    return withheld(skip('the metadata may be stale'), refusalText(advice, snapshot), advice);
   }
   if (verdict.legalHold !== null && hasChanges) legalHold?.(verdict.legalHold);
   return { ...reported, permit: verdict.permit };

@@ -103,7 +103,7 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
   if (summary.isHealthy)
     return {
       tone: 'good',
-      verdict: `Healthy${summary.sizeOnly ? ' as far as checked' : ''}: ${total}, nothing to repair`,
+      verdict: `Healthy${summary.sizeOnly || diagnosis.unreadHolders ? ' as far as checked' : ''}: ${total}, nothing to repair`,
     };
   if (summary.segments === 0)
     return { tone: 'bad', verdict: 'No segment copies were found, so nothing was checked' };

@@ -3,7 +3,10 @@ import { groupBy } from '../../basics/lists.js';
 import { rfc3339 } from '../../basics/timestamp.js';
 import { isHeldLock } from '../../engine/copies/held-locks.js';
 import type { Diagnosis } from '../../operations/diagnose/diagnose.js';
-import type { SegmentDiagnosis } from '../../policy/assess/diagnose-segment.js';
+import {
+  isMissingEverywhere,
+  type SegmentDiagnosis,
+} from '../../policy/assess/diagnose-segment.js';
 import { FETCH_COMMAND } from '../../policy/common/command-call.js';
 import { SEGMENT_FINDINGS } from '../../policy/findings/kinds.js';
 import { placeholderLines } from '../../policy/findings/placeholders.js';
@@ -35,6 +38,7 @@ export function remarksOf(diagnosis: Diagnosis): string[] {
     ...pastLossRemarks(diagnosis),
     ...leftoverRemarks(diagnosis),
     ...reuseWarnings(diagnosis),
+    ...unreadHolderRemarks(diagnosis),
     ...ignoredFilesRemarks(ignoredPaths(diagnosis.strayFiles)),
     ...nodeRemarks(diagnosis),
     ...backfillRemarks(diagnosis),
@@ -73,15 +77,32 @@ function leftoverRemarks({
   return remarks;
 }
 
-function reuseWarnings({ reusableLeftovers, running, hasOutdatedMetadata }: Diagnosis): string[] {
-  // The diagnosis with corrected metadata decides.
-  if (!reusableLeftovers || hasOutdatedMetadata) return [];
+function reuseWarnings({ reusableLeftovers, running, start }: Diagnosis): string[] {
+  if (!reusableLeftovers || start?.order.kind === 'forbidden') return [];
   const advice =
     running.length > 0
       ? 'Pause the producers of each such topic until the nodes have deleted the old copies, which takes about 15 minutes.'
       : "Before a start, diagnose with every node's ra/, so that a plan can remove the old copies. Otherwise, pause the producers until the nodes have deleted them.";
   return [
     `Warning: a new segment can get the name of ${shortList(reusableLeftovers, SHOWN_NAMES)}, and a node could then serve old records in place of new ones. ${advice}`,
+  ];
+}
+
+function unreadHolderRemarks({ unreadHolders }: Diagnosis): string[] {
+  if (!unreadHolders) return [];
+  return [
+    `Not read: ${sentenceList(unreadHolders)}. A node that was down can have expired copies under reused names, so diagnose all volumes before you start it.`,
+  ];
+}
+
+/** For a diagnosis of selected segments, which cannot see that the metadata is outdated. */
+export function possibleExpiryRemarks({ segments }: Diagnosis): string[] {
+  const isGone = segments.some(
+    (segment) => isMissingEverywhere(segment) && segment.lost.length > 0,
+  );
+  if (!isGone) return [];
+  return [
+    'If the metadata is outdated, a segment that no node has may have expired. Run malachi diagnose on all volumes before you restore records or accept a loss.',
   ];
 }
 

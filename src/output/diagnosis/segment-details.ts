@@ -7,12 +7,13 @@ import type { ReportedCopy, ReportedSegment } from '../../operations/report/repo
 import { COPY_FINDINGS } from '../../policy/findings/kinds.js';
 import { findExplanation } from '../explanations/index.js';
 import type { RunView } from '../page.js';
-import { listEntry } from '../prose.js';
+import { listEntry, paragraphs } from '../prose.js';
 import { safeText } from '../../basics/safe-text.js';
 import type { Style } from '../style.js';
 import { count, number, sentenceList } from '../words.js';
 import { renderLosses, renderSteps } from './diagnosis-page.js';
 import { shownState } from '../../policy/assess/copy-state.js';
+import { possibleExpiryRemarks } from './remarks.js';
 
 const UNCERTAIN = ' The Raft state does not prove this.';
 
@@ -34,7 +35,11 @@ export function renderSegmentDetails({ diagnosis, segments }: Report, { style }:
 function adviceText(diagnosis: Diagnosis, style: Style): string {
   const { summary, steps } = diagnosis;
   if (summary.isHealthy) return `${style.chalk.green('Nothing to do.')}\n`;
-  return renderLosses(diagnosis, style) + renderSteps(steps, style);
+  return (
+    renderLosses(diagnosis, style) +
+    paragraphs(possibleExpiryRemarks(diagnosis), style) +
+    renderSteps(steps, style)
+  );
 }
 
 function headOf({ segment, control }: ReportedSegment): string {

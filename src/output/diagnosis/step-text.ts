@@ -90,7 +90,7 @@ const TEXT_OF: StepTexts = {
     (removesData
       ? `${DATA_LOSS}move the stray copies of ${segments} on ${nodes} out of the log directory. Their ${count(lostRecords, 'record')} probably expired before the name was reused. `
       : `Move the expired copies of ${segments} on ${nodes} out of the log directory. `) +
-    'A node keeps such a copy while its name is listed, and healing could serve it in place of the live records.',
+    'A node keeps such a copy once its name is listed again, and could serve it in place of the live records.',
   export: (_, { nodes }) => `Export the records needed on ${nodes}.`,
   copy: ({ files }) => `Create this directory and copy ${listOrCount(files, 'file')} into it.`,
   unpack: (_, { nodes }) =>

@@ -120,14 +120,35 @@ function expiredSentence(expired: readonly NodeOffsets[], showsAll: boolean): st
     ({ segment, nodes, offsets }) =>
       `${segment} on ${sentenceList(nodes)} (${offsets.length > 0 ? count(countOffsets(offsets), 'record') : 'purged, or without intact records'})`,
   );
-  return `Expired copies to remove, because a node could serve them in place of new records: ${listOf(places, showsAll)}.`;
+  return `The plan removes expired copies, because a node could serve them in place of new records: ${listOf(places, showsAll)}.`;
+}
+
+/** Explains the removals that are neither a loss nor an expiry. */
+function redundantCopySentences(
+  { nodes, losses, expired = [] }: ClusterPlan,
+  showsAll: boolean,
+): string[] {
+  const explained = new Set(
+    [...losses, ...expired].flatMap((entry) =>
+      entry.nodes.map((node) => `${entry.segment} on ${node}`),
+    ),
+  );
+  const places = nodes
+    .flatMap(({ node, copies }) =>
+      copies
+        .filter(({ action }) => action === 'remove')
+        .map((copy) => `${segmentOf(copy)} on ${node}`),
+    )
+    .filter((place) => !explained.has(place));
+  if (places.length === 0) return [];
+  return [
+    `The plan removes stray copies that a node could adopt, and that have no needed record: ${listOf(places, showsAll)}.`,
+  ];
 }
 
 /** Lists the overruns and the expired copies, and says where the discarded records are. */
-function discardSentences(
-  { overruns = [], expired = [], discardedRecords, losses }: ClusterPlan,
-  { path, copies }: ReviewView,
-): string[] {
+function discardSentences(plan: ClusterPlan, { path, copies }: ReviewView): string[] {
+  const { overruns = [], expired = [], discardedRecords, losses } = plan;
   const places = overruns.map(
     ({ segment, nodes, offsets }) =>
       `${segment} on ${sentenceList(nodes)} (${offsetRangesText(offsets)})`,
@@ -135,6 +156,7 @@ function discardSentences(
   return [
     ...(places.length > 0 ? [`Overruns to discard: ${listOf(places, copies)}.`] : []),
     ...(expired.length > 0 ? [expiredSentence(expired, copies)] : []),
+    ...redundantCopySentences(plan, copies),
     ...(discardedRecords
       ? [
           `${discardedFileOf(path)} has the ${count(discardedRecords, 'intact record')} that the plan discards.` +

@@ -66,8 +66,10 @@ export function unrecoverableIn({ lost, truncated = [] }: SegmentDiagnosis): Off
   return [...lost, ...truncated];
 }
 
+/** Considers only the nodes that were given. */
 export function isMissingEverywhere({ copies }: SegmentDiagnosis): boolean {
-  return copies.every(({ status }) => status === 'missing');
+  const given = copies.filter(({ status }) => status !== null);
+  return given.length > 0 && given.every(({ status }) => status === 'missing');
 }
 
 /** A segment that needs attention. */

@@ -27,6 +27,16 @@ export class MetadataCheck {
    * resync would give n2 and n3 a second version of offsets 15 and 16.
    */
   hasRolled(entry: ListedSegment): boolean {
+    const advanced = this.#findAdvanced();
+    return advanced.has(rangeKey(entry)) || advanced.has(entry.topic);
+  }
+
+  /** Whether the disks have a segment that is newer than the metadata, in any range. */
+  isOutdated(): boolean {
+    return this.#findAdvanced().size > 0;
+  }
+
+  #findAdvanced(): ReadonlySet<string> {
     this.#advanced ??= new Set(
       this.#files.segments.flatMap((name) => {
         const id = this.classify(name) === 'newer' ? parseSegmentName(name) : null;
@@ -36,7 +46,7 @@ export class MetadataCheck {
         return this.#snapshot.isExcerpt ? [] : id.topic;
       }),
     );
-    return this.#advanced.has(rangeKey(entry)) || this.#advanced.has(entry.topic);
+    return this.#advanced;
   }
 
   /**

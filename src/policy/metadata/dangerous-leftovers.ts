@@ -7,6 +7,7 @@ import type { KnownState } from './authorize.js';
 import type { ClusterFiles } from './cluster-files.js';
 import { futureNames } from './future-names.js';
 import { UnlistedSegments } from './unlisted.js';
+import type { Snapshot } from '../../control-plane/snapshot.js';
 
 /**
  * - `expired`: a Raft majority has committed the deletion that the copies fit, so they can be removed
@@ -31,4 +32,14 @@ export function dangerousLeftovers(
       .filter(futureNames(metadata))
       .map((segment) => [segment, hasExpired(segment) ? 'expired' : 'presumed']),
   );
+}
+
+/** The former replicas of deleted segments whose names are listed, or can be listed again. */
+export function possibleHolders(snapshot: Snapshot | null): string[] {
+  if (!snapshot?.deleted) return [];
+  const isFuture = futureNames(snapshot);
+  const nodes = [...snapshot.deleted]
+    .filter(([name]) => snapshot.byName.has(name) || isFuture(name))
+    .flatMap(([, deletions]) => deletions.flatMap(({ replicaSet }) => replicaSet));
+  return [...snapshot.nodes].filter((node) => nodes.includes(node));
 }

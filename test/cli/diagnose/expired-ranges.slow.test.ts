@@ -83,7 +83,7 @@ test('the table and the review say which copies are removed, and why', () => {
   expect(outage.run('malachi report v').status).toBe(1);
   expect(outage.text(PLAN)).not.toMatch(/back up/i);
   expect(outage.text('malachi apply plan.json v')).toMatch(
-    /Expired copies to remove, because .* idle0-r0-s0 on malachi@n3 \(20 records\)/,
+    /removes expired copies, because .* idle0-r0-s0 on malachi@n3 \(20 records\)/,
   );
 });
 
@@ -136,3 +136,20 @@ test.each(['', ' --steps', ' --plan-out plan.json'])(
     expect(stdout + JSON.stringify(diagnosis)).not.toMatch(/--donor|--fill-lost/);
   },
 );
+
+test('repair fills no segment that only outdated Raft state lists, and explain warns of it', () => {
+  const { run, logs } = realCluster('second-three-old-raft');
+  const original = logs();
+  const { status, stderr } = run('repair --segment audit.v2-r0-s1 --fill-lost --apply --yes');
+  expect([status, logs()]).toEqual([1, original]);
+  expect(stderr).toContain('may have expired');
+  expect(run('repair').stdout).not.toMatch(/--donor|--fill-lost/);
+  expect(run('explain audit.v2-r0-s1').stdout).toContain('If the metadata is outdated');
+});
+
+test('a node that may have dangerous leftovers is named if it is not given', () => {
+  const outage = outageOf('begun-again');
+  const line = 'malachi diagnose v/n1 v/n2';
+  expect(outage.text(line)).toMatch(/^Healthy as far as checked.* Not read: malachi@n3/);
+  expect(outage.text(`${line} --without malachi@n3`)).not.toContain('Not read');
+});

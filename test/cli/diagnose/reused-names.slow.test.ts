@@ -149,6 +149,13 @@ test.each([
   expect(outage.records.missing).toBe(node === 'n1' ? 0 : saved.length);
 });
 
+test('after the choice of the live history, the first advice keeps no record of the other', () => {
+  const outage = tied('only-leftover-offered');
+  const line = `${SALVAGE} --prefer rolled-r0-s0=malachi@n1`;
+  expect(outage.run(line).summary.lost_records).toBe(0);
+  expect([outage.follow(line), outage.records]).toEqual([0, ONLY_LIVE]);
+});
+
 test('a tie that decides a seal asks for a choice, and writes no plan', () => {
   const outage = tied('only-leftover-offered');
   const { status, stderr } = outage.shell(SALVAGE);
@@ -198,6 +205,7 @@ test('a stray copy whose first record is corrupt still supplies a record that th
   cpSync(outage.path('v/n1/log/rolled-r0-s0'), outage.path(OLD_COPY), { recursive: true });
   corruptFirstRecord(outage, 'n3');
   for (const host of ['n1', 'n2']) outage.shell(`truncate -s -20 ${firstLogOn(host)}`);
+  expect(outage.text(PLAN)).toContain('have no needed record: rolled-r0-s0 on malachi@n3');
   expect([outage.follow(PLAN), outage.records]).toEqual([0, ONLY_LIVE]);
 });
 
@@ -233,9 +241,26 @@ test.each(ACCESSES)('a %s plan restores the original of a placeholder', (access)
   );
 });
 
-test.each(ACCESSES)('a placeholder hides no old copy from a %s plan', (access) => {
+test.each(
+  ACCESSES.flatMap(
+    (access) =>
+      [
+        [access, 4],
+        [access, 1],
+      ] as const,
+  ),
+)('a placeholder hides no old copy from a %s plan, with %i records', (access, records) => {
   const outage = withPlaceholder('old');
-  expect([outage.follow(planOf(outage, access)), outage.records]).toEqual([
+  const log = readFileSync(outage.path(firstLogOn('n3')));
+  if (records === 1)
+    writeFileSync(
+      outage.path(firstLogOn('n3')),
+      log.subarray(0, FRAME_HEADER_BYTES + log.readUInt32BE(2)),
+    );
+  const [apply] = outage.run(planOf(outage, access)).next ?? [];
+  expect(apply?.data_loss).toBe(false);
+  expect(outage.discarded.filter(({ expired }) => expired)).toHaveLength(records);
+  expect([outage.run(String(apply?.command)).status, outage.records]).toEqual([
     0,
     { missing: 1, expired: 0 },
   ]);

@@ -14,6 +14,7 @@ import {
 import type { OwnState } from '../../../src/policy/metadata/contradictions.js';
 import {
   dangerousLeftovers,
+  possibleHolders,
   type LeftoverProof,
 } from '../../../src/policy/metadata/dangerous-leftovers.js';
 
@@ -120,6 +121,16 @@ describe('with Raft state', () => {
   ])('the danger of a leftover of %s, if the Raft state is: %s', (_, kind, snapshot, expected) => {
     const state = { snapshot: listing(), own: { kind, snapshot } };
     expect(dangerousLeftovers([S1, 'notes'], state, probedFiles(on(1))).get(S1)).toBe(expected);
+  });
+
+  test.each<[string, Snapshot | null, string[]]>([
+    ['can be reused', deleting(listing(), [5n], [N1, 'removed@node']), [N1]],
+    ['is listed again', deleting(listing(activeJson(1)), [5n], [N2]), [N2]],
+    ['is passed', deleting(listing(activeJson(2))), []],
+    ['is not recorded', listing(), []],
+    ['has no metadata', null, []],
+  ])('the possible holders of a deleted name that %s', (_, snapshot, expected) => {
+    expect(possibleHolders(snapshot)).toEqual(expected);
   });
 
   describe('that may predate a restart of the range', () => {
