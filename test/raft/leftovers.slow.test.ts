@@ -47,7 +47,10 @@ describe.each([
         'hosts' in access,
       ).hosts.plan({}, access);
       expect(diagnosis.leftovers).toHaveLength(6);
-      expect(diagnosis.segments).toMatchObject([{ segment: 'orders-r0-s3' }]);
+      const { leftovers = [], reusableLeftovers, segments } = diagnosis;
+      const removed = source === 'Raft state' ? leftovers : [];
+      expect(segments.map(({ segment }) => segment)).toEqual([...removed, 'orders-r0-s3']);
+      expect(reusableLeftovers).toEqual(source === 'Raft state' ? undefined : leftovers);
       expect(diagnosis.next).toMatchObject([{ dataLoss: false }]);
     },
   );
@@ -57,7 +60,9 @@ describe.each([
     const [, live] = reused();
     const { diagnosis } = await hosts.plan({}, access);
     expect(diagnosis.next).toMatchObject([{ dataLoss: false }]);
-    expect(readFileSync(`${hosts.planPath}.discarded`, 'utf8')).not.toContain('idle');
+    const discarded = readFileSync(`${hosts.planPath}.discarded`, 'utf8');
+    expect(discarded).toContain('"idle-r0-s0","expired":true');
+    expect(discarded).not.toMatch(/"idle-r0-s\d","offset"/);
     await hosts.run('apply', access);
     expect(reused()).toEqual([live, live, live]);
     expect((await hosts.plan({}, access)).diagnosis.summary.isHealthy).toBe(true);

@@ -110,7 +110,7 @@ export interface Diagnosis extends ClusterNotices {
   /** Offsets whose lost records were replaced with empty placeholders. */
   readonly filled: Survey['filled'];
   readonly kept: readonly BackupRecords[];
-  /** Expired or purged segments that are still on disk. They count as healthy. */
+  /** Expired or purged segments that are still on disk. They count as healthy, unless `segments` lists them too. */
   readonly leftovers?: readonly string[];
   /** The leftovers whose deletion the Raft state does not record. */
   readonly presumedLeftovers?: readonly string[];

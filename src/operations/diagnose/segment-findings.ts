@@ -52,10 +52,9 @@ export function segmentFindings(
     const diagnosis = diagnoseSegment(reading.facts, reading.preview);
     return request.backfill ? withBackfills(diagnosis) : diagnosis;
   });
-  const removed = new Set(expired.map(({ segment }) => segment));
   return {
     segments: [...segments, ...expired].sort(compareSeverity),
-    leftovers: [...review.leftovers].filter((segment) => !removed.has(segment)),
+    leftovers: [...review.leftovers],
     reusableLeftovers: reusable,
     rejoin,
   };

@@ -9,6 +9,7 @@ import { does, correctsLayout } from '../../policy/runbook/step.js';
 import { rejoinVerdict } from './rejoin-text.js';
 import { nodesIn } from '../../policy/start/decide-start.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
+import { ignoredLeftovers } from './remarks.js';
 
 /** The summary line of a diagnosis or report. The sentences have no final period. */
 export interface Headline {
@@ -21,9 +22,9 @@ export interface Headline {
 const MAX_LISTED_HOSTS = 3;
 
 export function headlineOf(diagnosis: Diagnosis): Headline {
-  const { summary, segments, rejoin, leftovers = [] } = diagnosis;
+  const { summary, segments, rejoin } = diagnosis;
   // Nothing is checked in a segment that is presumed expired.
-  const total = count(summary.segments - leftovers.length, 'segment');
+  const total = count(summary.segments - ignoredLeftovers(diagnosis).length, 'segment');
   if (diagnosis.steps.some(does('wait')))
     return {
       tone: 'unknown',

@@ -54,16 +54,19 @@ function sizeOnlyRemarks({ summary: { sizeOnly } }: Diagnosis): string[] {
   return [`${count(sizeOnly, 'segment was', 'segments were')} checked by size only.${advice}`];
 }
 
-function leftoverRemarks({
-  leftovers = [],
-  presumedLeftovers,
-  earlierBackups,
-}: Diagnosis): string[] {
+/** The leftovers that need no attention. */
+export function ignoredLeftovers({ leftovers = [], segments }: Diagnosis): string[] {
+  const findings = new Set(segments.map(({ segment }) => segment));
+  return leftovers.filter((segment) => !findings.has(segment));
+}
+
+function leftoverRemarks(diagnosis: Diagnosis): string[] {
+  const { presumedLeftovers, earlierBackups } = diagnosis;
   const list = (names: readonly string[]): string =>
     sentenceList(firstOf(names, MAX_LISTED_BACKUPS, (rest) => `${number(rest)} more`));
   const remarks: string[] = [];
   const presumed = new Set(presumedLeftovers);
-  const expired = leftovers.filter((segment) => !presumed.has(segment));
+  const expired = ignoredLeftovers(diagnosis).filter((segment) => !presumed.has(segment));
   if (expired.length > 0) remarks.push(leftoversText(expired));
   if (presumedLeftovers)
     remarks.push(
