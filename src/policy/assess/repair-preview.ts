@@ -233,7 +233,9 @@ function isConfirmed(
     holders.some(({ run }) => ownerOf(outline, run).role === 'replica');
   if (kind === 'expired' || kind === 'outvoted' || diverged.has(node)) return true;
   // Even a corrupt copy can help to reconstruct a record that the replicas lack.
-  if (!spans.every((span) => span.kind === 'known' && isOnReplica(span.version))) return false;
+  const areReplicasComplete =
+    spans.length > 0 && spans.every((span) => span.kind === 'known' && isOnReplica(span.version));
+  if (!areReplicasComplete) return false;
   if (kind === 'unidentified') return true;
   const { intact, unverified } = offsetsOn(node, outline);
   return intact.length === 0 && unverified.length > 0;

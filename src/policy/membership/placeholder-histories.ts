@@ -25,7 +25,7 @@ export function* findAllLeftovers<V extends VersionOutline>(
   const sources = [...outline.sources.keys()];
   if (start === null || !sources.some((source) => evidence.hasPlaceholder(source, start)))
     return leftovers;
-  const spans = yield* evidence.versions(start, outline.runs.map(endOf).reduce(larger), []);
+  const spans = yield* evidence.versions(start, outline.runs.map(endOf).reduce(larger, start), []);
   const sidesBySpan = spans.map(({ first, versions }) =>
     versions.map((version) =>
       sourcesOf(outline, version).filter((source) => !evidence.hasPlaceholder(source, first)),

@@ -1,10 +1,14 @@
-/* Real clusters in which a range has expired completely. */
+/* Clusters in which a range has expired completely. */
 import { readdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { Outage } from '../../helpers/advice/unpacked-outage.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { realCluster } from '../../helpers/raft/consumers.js';
-import { VOLUMES } from '../../helpers/raft/volumes.js';
+import { encodeFrame } from '../../../src/format/frame/frame.js';
+import { nodeOf, raftFilesOf } from '../../helpers/gate/metadata.js';
+import { Site, logPath } from '../../helpers/gate/site.js';
+import { TIME, atom, command, noop, numbered, tuple } from '../../helpers/raft/encoder.js';
+import { CREATE, VOLUMES, range, seal, segment } from '../../helpers/raft/volumes.js';
 
 const PLAN = 'malachi diagnose v --plan-out plan.json';
 const OLD_POSITION = { group: 'billing', segment: 'quiet-r0-s0', committed: 20, expired: true };
@@ -114,7 +118,7 @@ test('the operator moves a leftover that a plan cannot remove', () => {
   outage.shell('mv v/n3/log/idle0-r0-s0 elsewhere && ln -s "$PWD/elsewhere" v/n3/log/idle0-r0-s0');
   expect(outage.follow(PLAN)).toBe(1);
   expect(outage.text(PLAN)).toContain('Move the expired copies of idle0-r0-s0');
-  for (const command of outage.run(PLAN).steps[0]?.commands ?? []) outage.shell(command);
+  for (const line of outage.run(PLAN).steps[0]?.commands ?? []) outage.shell(line);
   expect([outage.run(PLAN).status, copiesOnN3(outage)]).toEqual([0, HARMLESS]);
 });
 
@@ -152,4 +156,35 @@ test('a node that may have dangerous leftovers is named if it is not given', () 
   const line = 'malachi diagnose v/n1 v/n2';
   expect(outage.text(line)).toMatch(/^Healthy as far as checked.* Not read: malachi@n3/);
   expect(outage.text(`${line} --without malachi@n3`)).not.toContain('Not read');
+});
+
+test.each([
+  [
+    'older than the Raft state is saved and removed',
+    -1,
+    { changes: [{ action: 'remove' }], discarded: { records: 1 } },
+  ],
+  ['newer than the Raft state is not moved', 86_400_000, { changes: [] }],
+])('on a single node, a copy of the deleted size that is %s', (_, age, plan) => {
+  const site = new Site(['n1']);
+  const record = encodeFrame({
+    offset: 0n,
+    timestamp: BigInt(TIME + age),
+    key: null,
+    value: Buffer.from('v'),
+    headers: [],
+  });
+  const replica = tuple(atom('Elixir.Malachi.LogReplication'), atom(nodeOf('n1')));
+  const entries = numbered([
+    noop(12),
+    CREATE,
+    command('register_segment', range(), segment(0), [replica], 0),
+    seal(0, 1, record.length),
+    command('delete_segment', segment(0)),
+  ]);
+  for (const [name, bytes] of raftFilesOf('n1', ['n1'], entries))
+    site.write(`v/n1/ra/${nodeOf('n1')}/${name}`, bytes);
+  site.write(logPath('n1', { seq: 0, start: 0, length: 1 }), record);
+  const { status, stdout } = site.run('diagnose v --plan-out plan.json --json');
+  expect([status, JSON.parse(stdout)]).toMatchObject([1, { plan }]);
 });
