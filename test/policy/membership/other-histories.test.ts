@@ -152,6 +152,7 @@ test.each<Case<string>>([
   ['a copy starts beyond the end of the majority', { c: from(2n), a: OLD, b: OLD }, {}, 'c'],
   ['it starts at that end', { ...PEERS, c: from(1n) }, {}, ''],
   ['it starts beyond a minority', { a: OLD, c: from(2n) }, { absent: ['b'] }, ''],
+  ['one of two rivals is newer', { a: LIVE, b: OLD, c: from(2n) }, {}, 'c'],
   ['that minority is newer', { a: LIVE, c: from(2n) }, {}, 'c'],
   ['it is newer, but corrupt', { a: { ...LIVE, verdict: 'rot' }, c: from(2n) }, {}, ''],
   ['the later copy has no timestamp', { a: LIVE, c: { time: null, baseOffset: 2n } }, {}, ''],
