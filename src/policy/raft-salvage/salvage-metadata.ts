@@ -112,6 +112,27 @@ function withFindings(findings: readonly SalvageFinding[], edits: MetadataEdits)
   return { ...edits, findings: [...distinct.values()] };
 }
 
+/**
+ * The indexes of the splits and merges before the first gap that the server refused. Example: a split is refused
+ * while s1 is active, and s1 later expires. Accepting that split would seal s1 empty, and void a purge of its records.
+ */
+function refusedChanges({ commands, gaps, versions, lastSure, now }: SalvageInputs): Set<number> {
+  const refused = new Set<number>();
+  // Release 0.7.8 retires a range that has an active segment.
+  if (versions.length === 0) return refused;
+  const lastCertain = Math.min(itemAt(gaps, 0), lastSure);
+  const log = new DraftLog(now);
+  for (const command of commands.filter(({ index }) => index <= lastCertain)) {
+    const { name, index } = command;
+    const rangesBefore = log.state.ranges.size;
+    log.index = index;
+    log.version = versions.findLast((since) => since.index <= index)?.version ?? log.version;
+    log.apply(command);
+    if (RANGE_COMMANDS.includes(name) && log.state.ranges.size === rangesBefore) refused.add(index);
+  }
+  return refused;
+}
+
 interface TopicPlan extends Pick<RangeHistory, 'isUnambiguous'> {
   /** The changes that have yet to be made, in order. */
   readonly pending: RangeChange[];
@@ -145,11 +166,13 @@ class MetadataSalvage {
     // Otherwise the range would seem to be written to forever, and no split could have retired it.
     const hasFallback = traces.ranges().some(({ restartedAt }) => restartedAt === NEVER);
     const unedited = hasFallback ? traces.uncorrected() : traces;
+    const refused = refusedChanges(inputs);
     for (const topic of traces.topics.values()) {
       const ranges = new Map(topic.ranges);
       for (const [seq, { restartedAt }] of topic.ranges)
         if (restartedAt === NEVER) ranges.set(seq, rangeTraceOf(unedited.topic(topic.name), seq));
-      this.#plans.set(topic, this.#planOf({ ...topic, ranges }));
+      const changes = topic.changes.filter(({ index }) => !refused.has(index));
+      this.#plans.set(topic, this.#planOf({ ...topic, ranges, changes }));
     }
   }
 

@@ -57,6 +57,8 @@ export interface ConsumerProgress {
   /** The offset and the index of the last commit. */
   last: number | bigint;
   index: number;
+  /** The highest generation of these commits; `null` if none has one. */
+  generation: number | bigint | null;
 }
 
 export const SEGMENT_COMMANDS = [
@@ -86,6 +88,27 @@ function topicOf(command: Pick<RaftCommand, 'name' | 'args'>): string | null {
   if (name === 'open_group') return textOf(args[1]);
   const range = SEGMENT_COMMANDS.includes(name) ? elementsOf(segmentIdOf(command))[0] : args[0];
   return textOf(elementsOf(range)[0] ?? range);
+}
+
+/**
+ * The server refuses a commit whose generation is lower than that of the stored position, so such a commit cannot
+ * show that the group has moved back. Example: generation 2 commits offset 17, the range begins again, and
+ * generation 1 commits offset 1. The group is still at 17, and must be rewound.
+ */
+function advance(
+  progress: ConsumerProgress,
+  { last, index, generation }: Omit<ConsumerProgress, 'furthest'>,
+): void {
+  if (last > progress.furthest) progress.furthest = last;
+  const isOutranked = generation !== null && generation < (progress.generation ?? generation);
+  if (isOutranked) {
+    // The salvage may omit the earlier commit, which would let this one take effect.
+    if (last > progress.last) progress.last = last;
+    return;
+  }
+  progress.last = last;
+  progress.index = index;
+  progress.generation = generation ?? progress.generation;
 }
 
 export class Survivors {
@@ -157,17 +180,15 @@ export class Survivors {
       const { source, offset } = cursor;
       const bySource = consumer.progress.get(range);
       const progress = bySource?.get(source);
-      if (progress) {
-        if (offset > progress.furthest) progress.furthest = offset;
-        progress.last = offset;
-        progress.index = index;
-      } else
+      if (progress) advance(progress, { last: offset, index, generation });
+      else
         consumer.progress.set(
           range,
           (bySource ?? new Map<number, ConsumerProgress>()).set(source, {
             furthest: offset,
             last: offset,
             index,
+            generation,
           }),
         );
     }

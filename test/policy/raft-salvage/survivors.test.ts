@@ -139,7 +139,15 @@ test.each<[string, string, number, number, number | undefined]>([
   ['a commit of the current epoch', 'open, fenced 1', 1, 1, 2],
   ['a commit that an opening fences', 'open, open, fenced 1', 2, 0, undefined],
   ['a commit without an epoch, which is never fenced', 'open, open, commit r0 0 1', 2, 0, 3],
-  ['a falling epoch', 'gap, gap, fenced 2, fenced 1', 0, 2, 4],
+  ['a falling epoch, which the server refuses', 'gap, gap, fenced 2, fenced 1', 0, 2, 3],
+  ['a repeated epoch', 'gap, gap, fenced 2, fenced 2', 0, 2, 4],
+  [
+    'a falling epoch after a commit without one',
+    'gap, gap, fenced 2, commit r0 0 1, fenced 1',
+    0,
+    2,
+    4,
+  ],
   ['more openings than the log has entries', 'gap, fenced 9', 0, 2, 2],
 ])('counts the openings of a group after %s', (...[, log, opened, epoch, lastCommit]) => {
   const { consumers } = survivorsOf(log);

@@ -115,6 +115,15 @@ test.skipIf(IS_BATCH || WIDE_SHOW).each(casesOfTier(RARE))(
   },
 );
 
+test.skipIf(IS_BATCH || WIDE_SHOW).each([
+  ['a refused commit hides no position from before a new beginning', 64_000_171],
+  ['a split that was refused before the first gap voids no purge', 64_000_212],
+])('%s', async (_, seed) => {
+  const { outages } = await runTrial(seed, PLANS);
+  expect(outages.map(({ outcome }) => outcome.kind)).toEqual(['rewritten', 'rewritten']);
+  expect(outages.flatMap(({ violations }) => violations)).toEqual([]);
+});
+
 test.skipIf(IS_BATCH || WIDE_SHOW)(
   'no consumer skips a record of a topic with 6 key bits whose creation is lost',
   async () => {
