@@ -41,12 +41,19 @@ export function inflate(payload: Buffer, bytes: number): Buffer | null {
   return pieces.length === 1 ? itemAt(pieces, 0) : Buffer.concat(pieces);
 }
 
-/** Prefers libzstd, which nodes use. fzstd is slower, and some invalid frames make it hang. */
+/**
+ * Prefers libzstd, which nodes use. Node's build decodes faster than the bundled one, but it creates
+ * a stream for each call, which costs more than decoding a small frame. fzstd is the last resort: it
+ * is slower, and some invalid frames make it hang.
+ */
 function decodeFrame(frame: Buffer, maxBytes: number): Buffer | null {
-  if (native) return unlessInvalid(() => native(frame, { maxOutputLength: maxBytes + 1 }));
-  const result = libzstdDecompress(frame, maxBytes);
-  if (result === 'unavailable') return unlessInvalid(() => decodeWithFzstd(frame, maxBytes));
-  return result === 'failed' ? null : result;
+  if (!native || maxBytes <= BLOCK_BYTES) {
+    const result = libzstdDecompress(frame, maxBytes);
+    if (result !== 'unavailable') return result === 'failed' ? null : result;
+  }
+  return unlessInvalid(() =>
+    native ? native(frame, { maxOutputLength: maxBytes + 1 }) : decodeWithFzstd(frame, maxBytes),
+  );
 }
 
 function decodeWithFzstd(frame: Buffer, maxBytes: number): Buffer {

@@ -43,6 +43,15 @@ test.each([1, 255, 256, 65_791, 65_792, 9_000_000])('compresses %i bytes reversi
   expect(inflate(compress(bytes), size)?.equals(bytes)).toBe(true);
 });
 
+// From Node 22.15, a frame of more than 128 KiB goes to another decoder.
+test.each([131_072, 131_073])('reads an intact frame of %i bytes, and no damaged one', (size) => {
+  const bytes = Buffer.alloc(size, orderFrames(0, 50));
+  const frame = compress(bytes);
+  expect(inflate(frame, size)?.equals(bytes)).toBe(true);
+  expect(inflate(frame, size + 1)).toBeNull();
+  expect(inflate(Buffer.from(frame).fill(0xff, 12, 40), size)).toBeNull();
+});
+
 test('compresses to the same bytes on every host', () => {
   const digest = createHash('sha256')
     .update(compress(orderFrames(0, 1000)))
