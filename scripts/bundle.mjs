@@ -96,25 +96,6 @@ function chunks(wanted) {
   };
 }
 
-/**
- * Drops Commander's import of `node:child_process`, which takes a tenth of the startup time.
- * It is only needed for external subcommands, and this CLI has none.
- */
-const withoutPrograms = {
-  name: 'without-programs',
-  transform: (code, id) =>
-    id.endsWith('commander/lib/command.js')
-      ? code.replace("require('node:child_process')", '{}')
-      : undefined,
-};
-
-/** Drops chalk's colour detection, which loads `node:tty`. `output/style.ts` sets the level. */
-const withoutColourProbe = {
-  name: 'without-colour-probe',
-  load: (id) =>
-    id.endsWith('chalk/source/vendor/supports-color/index.js') ? 'export default {};' : undefined,
-};
-
 /** Points the lazy require of cli-table3 at its own bundle, which --json runs never load. */
 const lazyTables = {
   name: 'lazy-tables',
@@ -139,15 +120,6 @@ const lazyLibzstd = {
       : undefined,
 };
 
-/** Drops cli-table3's optional colour library. Cells are coloured with chalk. */
-const withoutTableColours = {
-  name: 'without-table-colours',
-  transform: (code, id) =>
-    id.endsWith('cli-table3/src/cell.js')
-      ? code.replace("require('@colors/colors/safe')", '{}')
-      : undefined,
-};
-
 /**
  * Minifies local names only, so that stack traces stay readable. Emits ASCII, because a single
  * non-ASCII character makes V8 store and scan the entire file at two bytes per character.
@@ -168,16 +140,7 @@ function bundle(name, entry, manualChunks) {
     root,
     configFile: false,
     logLevel: 'error',
-    plugins: [
-      htmlReport(),
-      withoutPrograms,
-      withoutColourProbe,
-      lazyTables,
-      lazyLibzstd,
-      withoutTableColours,
-      minified,
-      quickSpreads,
-    ],
+    plugins: [htmlReport(), lazyTables, lazyLibzstd, minified, quickSpreads],
     json: { stringify: true, namedExports: false },
     ssr: { noExternal: true },
     build: {

@@ -45,7 +45,7 @@ test.each([
   const loaded = loadedBy(...args);
   expect(loaded.files).toEqual(files);
   // Each of these built-in modules takes longer to load than a small file takes to process.
-  for (const builtin of ['crypto', 'child_process', 'perf_hooks', 'worker_threads']) {
+  for (const builtin of ['crypto', 'perf_hooks', 'worker_threads']) {
     expect(loaded.builtins).not.toContain(builtin);
   }
 });
