@@ -1,14 +1,32 @@
-import { cpSync, existsSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { compile } from '../scripts/released/compile.mjs';
 import { runProgram } from '../scripts/released/run-program.mjs';
-import { compare, diagnose, repair, type RepairOptions } from '../src/index.js';
+import {
+  compare,
+  diagnose,
+  repair,
+  segmentFiles,
+  SegmentStore,
+  type RepairOptions,
+} from '../src/index.js';
 import { malachi, parseResult } from './helpers/cli/cli.js';
 import { readReport } from './helpers/cli/report-file.js';
 import { fixtures } from './helpers/clusters/golden.js';
 import { snapshotTree } from './helpers/clusters/log-files.js';
 import { tempDirectory } from './helpers/disk/temp.js';
+
+const manual = readFileSync(join(fixtures, '../docs/library.md'), 'utf8');
+const examples = [...manual.matchAll(/```ts\n(.*?)```/gs)].map(([, code = '']) => code);
 
 function threeNodes() {
   const home = tempDirectory();
@@ -22,8 +40,6 @@ function threeNodes() {
 }
 
 test("the manual's examples compile against the package and print the documented output", () => {
-  const manual = readFileSync(join(fixtures, '../docs/library.md'), 'utf8');
-  const examples = [...manual.matchAll(/```ts\n(.*?)```/gs)].map(([, code = '']) => code);
   expect(examples).toHaveLength(6);
   const { problems, emitted } = compile(
     Object.fromEntries(examples.map((code, at) => [`${at}.ts`, code])),
@@ -35,6 +51,30 @@ test("the manual's examples compile against the package and print the documented
     expect(runProgram(emitted[`${at}.ts`] ?? '', undefined, makeDemo)).toBe(documented);
   }
 });
+
+test.each(['sealed', 'damaged_tail'])(
+  "the manual's store example fails if the append is refused with %s",
+  (reason) => {
+    const example = examples.find((code) => code.includes('.append(')) ?? '';
+    const printed = runProgram(example, undefined, (cwd) => {
+      const files = segmentFiles(join(cwd, 'events-r0-s0'), 0n);
+      mkdirSync(files.directory);
+      const store = SegmentStore.open(files);
+      for (const value of ['first', 'second'])
+        store.append({ timestamp: 0n, key: null, value: Buffer.from(value), headers: [] });
+      if (reason === 'sealed') store.seal();
+      store.close();
+      if (reason === 'damaged_tail')
+        writeFileSync(
+          files.logPath,
+          readFileSync(files.logPath, 'latin1').replace('first', 'f#rst'),
+          'latin1',
+        );
+    });
+    expect(printed).toContain(`Error: append refused: ${reason}`);
+    expect(printed).not.toContain('is durable');
+  },
+);
 
 test('the built package uses worker threads', async () => {
   const { home, cluster } = threeNodes();

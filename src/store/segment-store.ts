@@ -41,8 +41,11 @@ export interface RecoveredSegment {
 /**
  * One log file, open for appending. Mirrors the server's `Malachi.Storage.SegmentStore`.
  *
- * Durability: appends are buffered. A record is durable once `sync` returns or an append triggers a
- * flush; both write and then fsync. Reads return only durable records.
+ * Durability: appends are buffered. A record that `append` accepted is durable once `sync` returns or
+ * an append triggers a flush; both write and then fsync. Reads return only durable records.
+ *
+ * Refusals: `append` returns a refusal for a sealed file or a corrupt tail. It ignores the directory's
+ * `SEALED` fence, which only `Log` checks.
  *
  * Failures: an OS error is thrown as a `StorageError` with its code. After that, every call except
  * `close` throws `EHANDLE`. Buffered records may be intact, torn or missing on disk. Recover the
@@ -143,6 +146,8 @@ export class SegmentStore {
 
   /**
    * Buffers a record. Writes and syncs the buffer once it reaches `flushBytes` or `flushCount`.
+   * @returns the record's offset, or a refusal. Check it: a refused record is not stored, and `sync`
+   *   still succeeds.
    * @throws RangeError if the record cannot be encoded as a frame. The handle stays usable.
    * @throws StorageError
    */

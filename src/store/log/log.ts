@@ -151,6 +151,8 @@ export class Log {
   /**
    * Buffers a record. First rolls to a new file if the last file is sealed or has reached its size
    * or age limit. A roll or a full buffer syncs the buffered records.
+   * @returns the record's offset, or a refusal. Check it: a refused record is not stored, and `sync`
+   *   still succeeds.
    * @throws RangeError if the record cannot be encoded as a frame.
    * @throws StorageError
    */
