@@ -14,7 +14,7 @@ function blocksOf(language: string): string[] {
   return [...blocks].map(([, text = '']) => text);
 }
 
-const [makeDemo = '', settling = '', , savedBatch = ''] = blocksOf('sh');
+const [makeDemo = '', settling = '', , undoLoop = '', savedBatch = ''] = blocksOf('sh');
 const [snapshot = '', testCase = '', spec = ''] = blocksOf('json');
 const [loop = ''] = blocksOf('bash');
 
@@ -53,6 +53,13 @@ test.skipIf(!hasJq).each([
   const { status, stdout } = inShell(`set -eu\n${script}`, withDemo());
   expect(stdout).toBe('orders-r0-s0/malachi@n3 trimmed\norders-r0-s1/malachi@n3 trimmed\n');
   expect(status).toBe(expected);
+});
+
+test.skipIf(!hasJq)('one command undoes every batch of the loop', () => {
+  const cwd = withDemo();
+  expect(inShell(loop, cwd).status).toBe(0);
+  expect(inShell(undoLoop.replace('--apply', '--apply --yes'), cwd).status).toBe(0);
+  expect(spawnSync('diff', ['-r', join(withDemo(), 'demo'), join(cwd, 'demo')]).status).toBe(0);
 });
 
 test.skipIf(!hasJq).each(['', 'not JSON'])(
