@@ -6,16 +6,17 @@ import { malachi } from './helpers/cli/cli.js';
 import { inShell } from './helpers/cli/shell.js';
 import { tempDirectory } from './helpers/disk/temp.js';
 
-const page = readFileSync(new URL('../docs/overruns.md', import.meta.url), 'utf8');
 const hasJq = spawnSync('jq', ['--version']).status === 0;
 
-function blocksOf(language: string): string[] {
+function blocksOf(language: string, name = 'overruns.md'): string[] {
+  const page = readFileSync(new URL(`../docs/${name}`, import.meta.url), 'utf8');
   const blocks = page.matchAll(new RegExp(`^\`{3}${language}\n(.*?)^\`{3}$`, 'gms'));
   return [...blocks].map(([, text = '']) => text);
 }
 
 const [makeDemo = '', settling = '', , undoLoop = '', savedBatch = ''] = blocksOf('sh');
-const [snapshot = '', testCase = '', spec = ''] = blocksOf('json');
+const [snapshot = ''] = blocksOf('json');
+const [, spec = '', testCase = ''] = blocksOf('json', 'programs.md');
 const [loop = ''] = blocksOf('bash');
 
 function withDemo(): string {
@@ -70,18 +71,13 @@ test.skipIf(!hasJq).each(['', 'not JSON'])(
   },
 );
 
-test('the CI case passes and leaves its fixture unchanged', () => {
-  const cwd = withDemo();
-  writeFileSync(join(cwd, 'demo/case.json'), testCase);
-  const { status, stdout } = malachi(['check', 'demo'], { cwd });
-  expect([status, stdout]).toEqual([0, '1 case: 1 passed.\n']);
-  expect(planOverrun(cwd).status).toBe(1);
-});
-
-test('the spec generates one overrun', () => {
+test('the CI case passes on the spec, and leaves its overrun in place', () => {
   const cwd = tempDirectory();
   writeFileSync(join(cwd, 'spec.json'), spec);
   expect(malachi(['fixture', 'spec.json', '--out', 'demo'], { cwd }).status).toBe(0);
+  writeFileSync(join(cwd, 'demo/case.json'), testCase);
+  const { status, stdout } = malachi(['check', 'demo'], { cwd });
+  expect([status, stdout]).toEqual([0, '1 case: 1 passed.\n']);
   expect(JSON.parse(planOverrun(cwd).stdout)).toMatchObject({
     actions: [{ replica: 'malachi@n2', segment: 'orders-r0-s0', start_offset: 0, end_offset: 20 }],
   });
