@@ -13,7 +13,7 @@ runs:
     - name: Build malachi if necessary
       shell: bash
       working-directory: ${{ github.action_path }}
-      run: test -e dist/build.json || npm ci --no-audit --no-fund
+      run: test -e dist/build.json || npm run build
     - name: Run the cases
       shell: bash
       env:

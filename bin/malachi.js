@@ -18,9 +18,9 @@ if (major < 20 || (major === 20 && minor < 15)) {
       process.exitCode = code;
     });
 } else {
-  // npm 12 does not run the build in a global installation.
+  // An installation skips the build with ignore-scripts=true, and a global one also with npm 12.
   process.stderr.write(
-    `malachi: ${BUNDLE} has not been built. Run "npm ci && npm install --global ." in a checkout.\n`,
+    `malachi: ${BUNDLE} has not been built. Run "npm run build" in the checkout.\n`,
   );
   process.exitCode = 3;
 }

@@ -1,13 +1,12 @@
 // The npm `prepare` hook, which an installation runs twice. If dev dependencies are missing
 // (NODE_ENV=production, or a global install from a fresh clone), it builds in a temporary copy.
-import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { isBuildFresh } from './build-stamp.mjs';
+import { hasDependencies, installDependencies, npm } from './dependencies.mjs';
 import { root } from './source.mjs';
 
-const TOOLS = ['typescript-native', 'vite'];
 /** Generated directories, which are excluded from the temporary copy. */
 const LEFT_OUT = new Set(['node_modules', 'dist', 'out']);
 
@@ -24,12 +23,11 @@ if (isLinkedGitCheckout()) {
 
 if (isBuildFresh()) process.exit(0);
 
-const has = (tool) => existsSync(join(root, 'node_modules', tool, 'package.json'));
 try {
-  if (TOOLS.every(has)) npm(root, 'run', 'build');
+  if (hasDependencies()) npm(root, 'run', 'build');
   else buildElsewhere();
 } catch {
-  console.error('malachi-kit could not be built. Type: npm ci --include=dev');
+  console.error('malachi-kit could not be built. In a checkout, run: npm run build');
   process.exitCode = 1;
 }
 
@@ -49,19 +47,11 @@ function buildElsewhere() {
   const work = mkdtempSync(join(tmpdir(), 'malachi-build-'));
   try {
     cpSync(root, work, { recursive: true, filter: (path) => !LEFT_OUT.has(basename(path)) });
-    npm(work, 'ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund');
+    installDependencies(work);
     npm(work, 'run', 'build');
     rmSync(join(root, 'dist'), { recursive: true, force: true });
     cpSync(join(work, 'dist'), join(root, 'dist'), { recursive: true });
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
-}
-
-/** Runs npm without the settings inherited from the parent npm process. */
-function npm(cwd, ...args) {
-  const set =
-    /^(NODE_ENV|npm_config_(global|omit|production|only|location|prefix|local_prefix|dry_run|install_links))$/i;
-  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !set.test(name)));
-  execFileSync('npm', args, { cwd, env, stdio: 'inherit' });
 }

@@ -75,5 +75,5 @@ test('a launcher without a build says how to build it', () => {
   const { status, stderr } = spawnSync(process.execPath, [join(bin, 'malachi.js')], {
     encoding: 'utf8',
   });
-  expect([status, stderr]).toEqual([3, expect.stringMatching(/^malachi: .* Run "npm ci .*\n$/)]);
+  expect([status, stderr]).toEqual([3, expect.stringMatching(/^malachi: .* Run "npm run build" .*\n$/)]);
 });
