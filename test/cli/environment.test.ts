@@ -1,17 +1,22 @@
-import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { schemaViolations } from '../helpers/cli/schema.js';
 import { createStyle } from '../../src/output/style.js';
-import { bareEnvironment, bin, malachi, parseResult } from '../helpers/cli/cli.js';
+import { malachi, parseResult } from '../helpers/cli/cli.js';
 import { clusterRoot, metadataPath } from '../helpers/clusters/cluster.js';
+import { shell } from '../helpers/cli/shell.js';
 
 test('reports a deleted working directory in one line', () => {
-  const settle = `settle --node malachi@n1=${clusterRoot}/n1 --metadata ${metadataPath} --partial`;
-  const script = `d=$(mktemp -d) && cd "$d" && rmdir "$d" && "${process.execPath}" "${bin}" ${settle}`;
-  const { status, stderr } = spawnSync('bash', ['--norc', '-c', script], {
-    encoding: 'utf8',
-    env: bareEnvironment,
-  });
+  const { status, stderr } = shell(
+    'd=$(mktemp -d) && cd "$d" && rmdir "$d" && "$0" "$@"',
+    ...[
+      'settle',
+      '--node',
+      `malachi@n1=${clusterRoot}/n1`,
+      '--metadata',
+      metadataPath,
+      '--partial',
+    ],
+  );
   expect(status).toBe(3);
   expect(stderr).toMatch(/^malachi: system error: ENOENT.*\n$/);
 });

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { diagnose, threeNodes } from '../../helpers/cli/diagnosing.js';
 import { fixtures } from '../../helpers/clusters/golden.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
+import { shellWord } from '../../../src/basics/safe-text.js';
 
 test.each<[string, (copy: string, cwd: string) => void, string]>([
   [
@@ -48,7 +49,7 @@ test('requests an inventory of a node that was not supplied, without reporting a
   });
   expect(steps[0]).not.toHaveProperty('obstacles');
   expect(steps[0]?.commands[0]).toContain(
-    `inventory --records --node malachi@n3=${join(fixtures, 'incident', 'n3')} --out `,
+    `inventory --records --node ${shellWord(`malachi@n3=${join(fixtures, 'incident', 'n3')}`)} --out `,
   );
   expect(steps.at(-1)?.commands[0]).toMatch(/^malachi diagnose .* --inventory malachi@n3.json$/);
   expect(steps.map(({ kind }) => kind)).not.toContain('start');

@@ -13,6 +13,7 @@ import {
 } from '../../helpers/clusters/log-files.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
 import { encodeFrame } from '../../../src/format/frame/frame.js';
+import { shellWord } from '../../../src/basics/safe-text.js';
 
 const golden = (name: string): string => join(goldenRoot, name);
 
@@ -125,10 +126,11 @@ describe('exit codes', () => {
     );
     const path = join(golden('rot-middle-frame'), '00000000000000000000.log');
     expect(stderr).toContain(
-      ` after the corruption.\n  Next: malachi salvage ${path} --out rescued/golden.rot-middle-frame.00000000000000000000.log\n`,
+      ` after the corruption.\n  Next: malachi salvage ${shellWord(path)} --out rescued/golden.rot-middle-frame.00000000000000000000.log\n`,
     );
     const torn = malachi(['dump', golden('torn-payload')]).stderr;
-    expect(torn).toMatch(/ not shown\.\n {2}Next: malachi inspect \S+\.log\n$/);
+    const tornPath = join(golden('torn-payload'), '00000000000000000000.log');
+    expect(torn.split(' not shown.\n')[1]).toBe(`  Next: malachi inspect ${shellWord(tornPath)}\n`);
   });
 
   test('exits 1 for corruption within --limit, in either direction', () => {

@@ -6,6 +6,7 @@ import { clusterRoot, expectedCluster, metadataPath } from '../../helpers/cluste
 import { nodesOf } from '../../helpers/cli/plan.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
+import { wordsOf } from '../../helpers/cli/shell.js';
 
 const { actions, short, orphaned_fences: fences } = expectedCluster;
 const inputs = ['--metadata', metadataPath, ...nodesOf(clusterRoot)];
@@ -46,8 +47,8 @@ describe('short copies and orphaned fences, with nothing to settle', () => {
     expect(status).toBe(1);
     const copies = short.length === 1 ? '1 short copy' : `${short.length} short copies`;
     expect(stdout).toContain(`Found ${copies} and `);
-    const next = /^ {2}malachi (diagnose .*)$/m.exec(stdout)?.[1]?.split(' ') ?? [];
-    const words = [...next.map((word) => word.replaceAll("'", '')), '--copies'];
+    const next = /^ {2}malachi (diagnose .*)$/m.exec(stdout)?.[1] ?? '';
+    const words = [...wordsOf(next), '--copies'];
     const named = malachi(words, { cwd: tempDirectory() }).stdout;
     for (const [replica, segment] of short)
       expect(named).toMatch(new RegExp(`^${segment} +${replica} `, 'm'));
@@ -95,7 +96,7 @@ test('prints the undo command and ends with the next batch', () => {
   const original = malachi(['plan-overrun', ...given, '--json'], { cwd }).stdout;
   const { stdout } = malachi(['settle', ...given, '--batch-size', '2', '--apply'], { cwd });
   const commands = [...stdout.matchAll(/^ {2}malachi (.*)$/gm)].map(([, words = '']) =>
-    words.split(' ').map((word) => word.replaceAll("'", '')),
+    wordsOf(words),
   );
   const restore = commands.find(([name]) => name === 'restore') ?? [];
   expect(malachi([...restore, '--apply'], { cwd }).stdout).toContain('Restored');

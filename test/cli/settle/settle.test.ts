@@ -17,6 +17,7 @@ import { processName } from '../../helpers/disk/process-name.js';
 import { tempCopy, tempDirectory } from '../../helpers/disk/temp.js';
 import { readTree } from '../../helpers/disk/tree.js';
 import { OPEN_FILES, requireLinux } from '../../helpers/machine/linux.js';
+import { wordsOf } from '../../helpers/cli/shell.js';
 
 interface SettleJson {
   schema: string;
@@ -110,7 +111,7 @@ describe('the golden cluster', () => {
       const { stdout } = malachi(words, { cwd });
       lines.push(...stdout.split('\n').filter((line) => /^[\w-]+-r\d-s\d+\/\S+ {2}/.test(line)));
       const next = /^ {2}malachi (settle .*)$/m.exec(stdout)?.[1];
-      words = next?.split(' ').map((word) => word.replaceAll("'", '')) ?? [];
+      words = wordsOf(next ?? '');
     }
     // After the planned copies, paging wraps around to the copies that are still corrupt.
     expect(lines.map((line) => line.split(' ')[0]).slice(0, planned.length)).toEqual(planned);

@@ -48,3 +48,9 @@ export function shell(script: string, ...args: string[]) {
     },
   );
 }
+
+/** Splits a printed command line into its arguments, as bash does. */
+export function wordsOf(line: string): string[] {
+  const { stdout } = shell(`for word in ${line}; do printf '%s\\0' "$word"; done`);
+  return stdout.split('\0').slice(0, -1);
+}
