@@ -1,45 +1,47 @@
-// Damages a temporary three-node cluster and repairs it with the real commands. Exits 0 only if the
-// cluster ends healthy.
+// Repairs the README's example cluster in a temporary directory, with the real commands. Exits 0 only
+// if the cluster ends healthy.
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from './source.mjs';
 
-/** Each command, and the exit code that it must return. 1 means that work remains. */
+const CLUSTER = 'demo --metadata demo/metadata.json';
+
+/** Each step's purpose, its command, and the exit code that it must return. 1 means that work remains. */
 const STEPS = [
-  ['inspect n2/orders-r0-s1', 1],
-  ['plan-overrun', 1],
-  ['settle --segment orders-r0-s0 --apply --yes', 0],
-  ['diagnose --plan-out plan.json', 1],
-  ['apply plan.json --apply --yes', 0],
+  ['Generate three stopped nodes. n3 is damaged.', 'malachi fixture --example --out demo', 0],
+  ['Verify every checksum on n3.', 'malachi inspect demo/n3', 1],
+  ['Find the copies that exceed their sealed length.', `malachi plan-overrun ${CLUSTER}`, 1],
+  ['Back up the overruns and truncate them.', `malachi settle ${CLUSTER} --apply --yes`, 0],
+  ['Now n2 loses a copy.', 'rm -r demo/n2/orders-r0-s1', 0],
+  ['Check every copy and plan the repair.', `malachi diagnose ${CLUSTER} --plan-out plan.json`, 1],
+  ['Rebuild the copy from the other replicas.', 'malachi apply plan.json demo --apply --yes', 0],
 ];
 
 const cwd = mkdtempSync(join(tmpdir(), 'malachi-demo-'));
+// The user's settings, such as MALACHI_CLUSTER, may refer to a real cluster.
+const env = Object.fromEntries(
+  Object.entries(process.env).filter(([name]) => !name.startsWith('MALACHI_')),
+);
 
-function malachi(args, stdout) {
-  const env = { ...process.env, MALACHI_CLUSTER: 'cluster.json' };
-  const program = join(root, 'bin/malachi.js');
-  const stdio = ['ignore', stdout, 'inherit'];
-  return spawnSync(process.execPath, [program, ...args, '--quiet'], { cwd, env, stdio }).status;
-}
-
-function runDemo() {
-  if (malachi(['fixture', join(root, 'fixtures/specs/demo.json'), '--out', '.'], 'ignore') !== 0)
-    return false;
-  const nodes = { 'malachi@n1': 'n1', 'malachi@n2': 'n2', 'malachi@n3': 'n3' };
-  writeFileSync(join(cwd, 'cluster.json'), JSON.stringify({ nodes, metadata: ['metadata.json'] }));
-  console.log('Three stopped nodes have an overrun, a corrupt record and a short copy.');
-  console.log('$ export MALACHI_CLUSTER=cluster.json');
-  return STEPS.every(([line, expected]) => {
-    console.log(`\n$ malachi ${line}`);
-    return malachi(line.split(' '), 'inherit') === expected;
-  });
+function runStep([purpose, line, expected]) {
+  console.log(`\n# ${purpose}\n$ ${line}`);
+  const [program, ...args] = line.split(' ');
+  const options = { cwd, env, stdio: ['ignore', 'inherit', 'inherit'] };
+  const { status } =
+    program === 'malachi'
+      ? spawnSync(process.execPath, [join(root, 'bin/malachi.js'), ...args], options)
+      : spawnSync(program, args, options);
+  return status === expected;
 }
 
 try {
-  if (runDemo()) console.log('\nThe demo is over, and its temporary cluster is deleted.');
-  else {
+  if (STEPS.every(runStep)) {
+    console.log('\nThe demo is over, and its temporary cluster is deleted.');
+    console.log('To use malachi in this shell, run this at the top of the checkout:');
+    console.log('  export PATH="$PWD/bin:$PATH"');
+  } else {
     console.error('The demo failed: the last command did not return the expected exit code.');
     process.exitCode = 1;
   }

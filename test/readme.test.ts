@@ -1,7 +1,9 @@
+import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { bareEnvironment } from './helpers/cli/cli.js';
 import { withCurrentOutput } from './helpers/cli/readme.js';
 import { tempDirectory } from './helpers/disk/temp.js';
 
@@ -24,16 +26,7 @@ test.each(pages)('%s shows what the commands print', async (path) => {
 
 test('includes the examples of the recovery runbook', () => {
   const runbook = readFileSync(join(root, 'docs', 'recovery.md'), 'utf8');
-  expect(runbook.match(/(?<=^\$ malachi )\S+/gm)).toEqual([
-    'fixture',
-    'diagnose',
-    'apply',
-    'explain',
-    'diagnose',
-    'apply',
-    'dump',
-    'restore',
-  ]);
+  expect(runbook.match(/(?<=^\$ malachi )\S+/gm)).toEqual(['fixture', 'diagnose', 'apply']);
   expect(pages).toContain(join(root, 'docs', 'recovery.md'));
 });
 
@@ -53,6 +46,23 @@ test('the README shows the core commands before the outage commands, with their 
   expect(start).not.toMatch(/^\$ malachi .*[|>]/m);
   // The npm package has no fixtures.
   expect(start).not.toContain('fixtures/');
+});
+
+test("the README's first commands settle a cluster, with malachi on the documented PATH", () => {
+  const readme = readFileSync(join(root, 'README.md'), 'utf8');
+  const [commands = '', , preparation = ''] = [...readme.matchAll(/^```sh\n(.*?)^```$/gms)].map(
+    ([, block]) => block,
+  );
+  const script = `${preparation}
+    malachi fixture --example --out demo
+    ${commands.replaceAll('DIR', 'demo').replaceAll('FILE', 'demo/metadata.json')}`;
+  const { status, stdout } = spawnSync('sh', ['-c', script], {
+    cwd: root,
+    env: { ...bareEnvironment, TMPDIR: tempDirectory() },
+    encoding: 'utf8',
+  });
+  expect(stdout).toMatch(/1 torn and 1 rot.*: 2 overrun.*Truncated 2 copies/s);
+  expect(status).toBe(0);
 });
 
 test.each(

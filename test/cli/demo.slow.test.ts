@@ -4,10 +4,11 @@ import { expect, test } from 'vitest';
 test('the demo repairs its cluster with the core commands', () => {
   const { status, stdout, stderr } = spawnSync(process.execPath, ['scripts/demo.mjs'], {
     encoding: 'utf8',
+    env: { ...process.env, MALACHI_CLUSTER: 'unrelated-cluster.json' },
   });
   expect([status, stderr]).toEqual([0, '']);
   const commands = [...stdout.matchAll(/^\$ malachi (\S+)/gm)].map(([, name]) => name);
-  expect(commands).toEqual(['inspect', 'plan-overrun', 'settle', 'diagnose', 'apply']);
+  expect(commands).toEqual(['fixture', 'inspect', 'plan-overrun', 'settle', 'diagnose', 'apply']);
   expect(stdout).toContain('Healthy: 3 segments');
   expect(stdout.split('\n').length).toBeLessThan(100);
 });

@@ -34,6 +34,7 @@ export function withCurrentOutput(text: string, directory: string): string {
   symlinkSync('.', join(workplace, 'fixtures'));
   const shim = `#!/bin/sh\nexec "${program}" "$@"\n`;
   writeFileSync(join(programs, 'malachi'), shim, { mode: 0o755 });
+  const stableRunId = stableRunIds();
   const PATH = `${programs}:${bareEnvironment.PATH}`;
 
   return text.replace(CONSOLE_BLOCK, (_, block: string) => {
@@ -49,10 +50,20 @@ export function withCurrentOutput(text: string, directory: string): string {
         .replaceAll(workplace.slice(rootOfProgram.length), '/srv')
         .replace(STAMP, '20261130T031500.000Z')
         .replace(PLAN_ID, '5f0c2a9e7b41d368')
-        .replace(RUN_ID, '20261130-031500-5f3a9c')
+        .replace(RUN_ID, stableRunId)
         .replace(MACHINE_NOTE, '');
       shown += `${line}\n${output}${status === 0 ? '' : `(exit ${status})\n`}`;
     }
     return `\`\`\`console\n${shown}\`\`\``;
   });
+}
+
+/** Returns a function that replaces each distinct run ID with a fixed one, in order of appearance. */
+function stableRunIds(): (id: string) => string {
+  const seen: string[] = [];
+  return (id) => {
+    if (!seen.includes(id)) seen.push(id);
+    const at = seen.indexOf(id);
+    return `20261130-03${15 + at}00-${(0x5f3a9c + at * 0x2c4d7).toString(16)}`;
+  };
 }
