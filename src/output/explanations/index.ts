@@ -50,14 +50,18 @@ export const explanations: readonly ExplanationGroup[] = [
   errorCodes,
 ];
 
-/** Short entries for the keys and values of JSON output. */
-function jsonWords(): Explanation[] {
+let jsonEntries: readonly Explanation[] | undefined;
+
+/** Short entries for the keys and values of JSON output. The first call walks every schema. */
+function jsonWords(): readonly Explanation[] {
+  if (jsonEntries) return jsonEntries;
   const meanings = keyMeanings();
   for (const [word, meaning] of Object.entries(jsonValueMeanings)) {
     const ofKey = meanings.get(word);
     meanings.set(word, ofKey === undefined ? meaning : `${ofKey} As a value: ${meaning}`);
   }
-  return [...meanings].map(([term, what]) => ({ term, summary: 'in JSON output', what }));
+  jsonEntries = [...meanings].map(([term, what]) => ({ term, summary: 'in JSON output', what }));
+  return jsonEntries;
 }
 
 const terms = explanations.flatMap((group) => group.terms);
