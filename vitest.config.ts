@@ -1,9 +1,16 @@
 import { defineConfig, type Plugin } from 'vitest/config';
 import { htmlReport } from './scripts/html-report.mjs';
 import { V8_FLAGS } from './test/helpers/machine/v8-flags.js';
-import type { Reporter } from 'vitest/node';
+import { DefaultReporter, type Reporter, type TestModule } from 'vitest/node';
 
 const SOURCE = `${import.meta.dirname}/src/`;
+
+/** Lists only the files that fail. Unlike Vitest's minimal reporter, it shows progress on a terminal. */
+class FailuresReporter extends DefaultReporter {
+  protected override printTestModule(module: TestModule): void {
+    if (module.state() === 'failed') super.printTestModule(module);
+  }
+}
 
 /** Prints a final summary line that is easy to find in CI logs. */
 const closingLine: Reporter = {
@@ -42,10 +49,8 @@ for (const _ in Object.create(__vite_ssr_exports__));`;
 const HANG_MS = (process.env['TEST_SEEDS'] ? 24 * 60 : 20) * 60_000;
 
 const ALL = ['test/**/*.test.ts'];
-/** Sweeps, crash loops, and tests through many processes or the CLI. `npm run test:slow` runs them. */
+/** Whole outages, sweeps, crash loops and tests that start many processes. `npm run test:slow` runs them. */
 const SLOW = ['test/**/*.slow.test.ts'];
-/** Scenario tables. The quick tier runs every twentieth scenario, and the slow tier all of them. */
-const SWEEPS = ['test/**/*.sweep.test.ts'];
 /** These tests mock modules or timers, so they must not share a process with other files. */
 const MOCKING = [
   'disk/node-disk',
@@ -69,7 +74,7 @@ export default defineConfig({
     execArgv: V8_FLAGS,
     // Use every core. The default leaves one idle, and tests often wait for child processes.
     maxWorkers: '100%',
-    reporters: ['default', closingLine],
+    reporters: [new FailuresReporter(), closingLine],
     // Share processes where possible. Isolating every file costs a fifth of the run time.
     projects: [
       {
@@ -77,15 +82,7 @@ export default defineConfig({
         test: { name: 'together', include: ALL, exclude: [...MOCKING, ...SLOW], isolate: false },
       },
       { extends: true, test: { name: 'alone', include: MOCKING } },
-      {
-        extends: true,
-        test: {
-          name: 'slow',
-          include: [...SLOW, ...SWEEPS],
-          isolate: false,
-          env: { TEST_TIER: 'slow' },
-        },
-      },
+      { extends: true, test: { name: 'slow', include: SLOW, isolate: false } },
     ],
   },
 });

@@ -3,8 +3,8 @@ import { readdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { build } from 'esbuild';
 
-/** Generated cases take too long to repeat for every mutant. */
-const DIRECT_TEST = /(?<!-generated)\.test\.ts$/;
+/** The slow tests take too long to repeat for every mutant. */
+const DIRECT_TEST = /(?<!\.slow)\.test\.ts$/;
 
 const [tests, outfile] = process.argv.slice(2);
 const files = tests.endsWith('/')

@@ -1,10 +1,9 @@
-import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, readdirSync, renameSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { planPackages } from '../scripts/package/tools.mjs';
 import { tempDirectory } from './helpers/disk/temp.js';
-import { SKIP_SSH_OPTIONS, volumes } from './helpers/remote/ssh-volumes.js';
 
 const LINUX = { platform: 'linux', arch: 'x64' };
 const PACKAGES = ['archive amd64', 'Debian package amd64', 'archive arm64', 'Debian package arm64'];
@@ -33,47 +32,14 @@ test('packaging refuses an unknown architecture and another operating system', (
   );
 });
 
-test('the error for a missing agent points to a loop that installs it', () => {
-  const { cwd, script, run } = volumes();
-  const hosts = ['n1', 'n2', 'n3'];
-  for (const host of hosts) mkdirSync(join(cwd, host, 'bin'), { recursive: true });
-  mkdirSync(join(cwd, 'out'));
-  renameSync(join(cwd, 'bin/malachi'), join(cwd, 'out/malachi'));
-  // The hosts get only these programs, because /usr/bin may have an installed malachi.
-  execFileSync(
-    'sh',
-    ['-c', 'for name in sh cat install rm; do ln -s "$(command -v $name)" bin; done'],
-    { cwd },
-  );
-  // Each host is a directory, whose bin/ stands for /usr/local/bin.
-  script('sudo', 'shift\nexec "$@"');
-  script(
-    'ssh',
-    `${SKIP_SSH_OPTIONS}\ncd "$1" && shift\nPATH="$PWD/bin:${cwd}/bin" exec sh -c "$*"`,
-  );
-  const diagnose = () =>
-    run('diagnose', ...hosts.map((host) => `${host}:${cwd}/copy/${host}`), '--sudo');
-
-  const missing = diagnose();
-  expect(missing.status).toBe(3);
-  const [, heading, page = ''] = /see "(.*?)" in (docs\S+\.md)/.exec(missing.stderr) ?? [];
-  const section = readFileSync(page, 'utf8').split(`## ${heading}\n`)[1] ?? '';
-  const [loop = ''] = /^for .*?^done$/ms.exec(section) ?? [];
-  const { stdout } = spawnSync('sh', ['-c', loop.replace('/usr/local/bin', 'bin')], {
-    cwd,
-    encoding: 'utf8',
-    env: { PATH: `${cwd}/bin` },
-  });
-  expect(stdout).toBe(run('--version').stdout.repeat(3));
-  expect(readdirSync(join(cwd, 'n2'))).toEqual(['bin']);
-  expect(diagnose().status).toBe(0);
-});
-
 test('a launcher without a build says how to build it', () => {
   const bin = join(tempDirectory(), 'bin');
   cpSync('bin', bin, { recursive: true });
   const { status, stderr } = spawnSync(process.execPath, [join(bin, 'malachi.js')], {
     encoding: 'utf8',
   });
-  expect([status, stderr]).toEqual([3, expect.stringMatching(/^malachi: .* Run "npm run build" .*\n$/)]);
+  expect([status, stderr]).toEqual([
+    3,
+    expect.stringMatching(/^malachi: .* Run "npm run build" .*\n$/),
+  ]);
 });

@@ -1,32 +1,13 @@
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  rmSync,
-  truncateSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, existsSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { compile } from '../scripts/released/compile.mjs';
 import { runProgram } from '../scripts/released/run-program.mjs';
-import {
-  compare,
-  diagnose,
-  repair,
-  segmentFiles,
-  SegmentStore,
-  type RepairOptions,
-} from '../src/index.js';
+import { compare, diagnose, repair, type RepairOptions } from '../src/index.js';
 import { malachi, parseResult } from './helpers/cli/cli.js';
 import { readReport } from './helpers/cli/report-file.js';
 import { fixtures } from './helpers/clusters/golden.js';
 import { snapshotTree } from './helpers/clusters/log-files.js';
 import { tempDirectory } from './helpers/disk/temp.js';
-
-const manual = readFileSync(join(fixtures, '../docs/library.md'), 'utf8');
-const examples = [...manual.matchAll(/```ts\n(.*?)```/gs)].map(([, code = '']) => code);
 
 function threeNodes() {
   const home = tempDirectory();
@@ -39,48 +20,12 @@ function threeNodes() {
   return { home, flags, cluster };
 }
 
-test("the manual's examples compile against the package and print the documented output", () => {
-  expect(examples).toHaveLength(6);
-  const { problems, emitted } = compile(
-    Object.fromEntries(examples.map((code, at) => [`${at}.ts`, code])),
-  );
-  expect(Object.values(problems).flat()).toEqual([]);
-  const makeDemo = (cwd: string) => malachi(['fixture', '--example', '--out', 'demo'], { cwd });
-  for (const [at, code] of examples.entries()) {
-    const documented = code.match(/(?<=console\.log.*; \/\/ ).*\n/g)?.join('');
-    expect(runProgram(emitted[`${at}.ts`] ?? '', undefined, makeDemo)).toBe(documented);
-  }
-});
-
-test.each(['sealed', 'damaged_tail'])(
-  "the manual's store example fails if the append is refused with %s",
-  (reason) => {
-    const example = examples.find((code) => code.includes('.append(')) ?? '';
-    const printed = runProgram(example, undefined, (cwd) => {
-      const files = segmentFiles(join(cwd, 'events-r0-s0'), 0n);
-      mkdirSync(files.directory);
-      const store = SegmentStore.open(files);
-      for (const value of ['first', 'second'])
-        store.append({ timestamp: 0n, key: null, value: Buffer.from(value), headers: [] });
-      if (reason === 'sealed') store.seal();
-      store.close();
-      if (reason === 'damaged_tail')
-        writeFileSync(
-          files.logPath,
-          readFileSync(files.logPath, 'latin1').replace('first', 'f#rst'),
-          'latin1',
-        );
-    });
-    expect(printed).toContain(`Error: append refused: ${reason}`);
-    expect(printed).not.toContain('is durable');
-  },
-);
-
 test('the built package uses worker threads', async () => {
   const { home, cluster } = threeNodes();
   truncateSync(join(home, 'n1/bills-r0-s0', `${'0'.repeat(20)}.log`), 33 * 1024 * 1024);
   const printed = runProgram(`
     import { compare } from 'malachi-kit';
+
     process.once('worker', () => console.log('a thread'));
     const { segments } = await compare(${JSON.stringify({ ...cluster, jobs: 2 })});
     console.log(segments.map(({ verdict }) => verdict).join());`);

@@ -1,214 +1,232 @@
-/* Takes each state of the Raft directories that a killed plan can leave, and follows the advice of diagnose from it. */
+/* What the commands do while a plan is half applied. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test, vi } from 'vitest';
-import { follow, runInProcess } from '../../helpers/cli/in-process.js';
-import { CrashError, FaultyDisk } from '../../helpers/disk/faulty-disk.js';
+import { expect, test } from 'vitest';
+import { nodeDisk } from '../../../src/disk/node-disk.js';
+import { overlay } from '../../../src/disk/overlay.js';
+import { StorageError } from '../../../src/errors.js';
+import { createPlan, diagnose } from '../../../src/index.js';
+import { runInProcess } from '../../helpers/cli/in-process.js';
+import { CrashError } from '../../helpers/disk/faulty-disk.js';
 import { tempDirectory } from '../../helpers/disk/temp.js';
-import { pathsBelow, remove, unpackVolumes } from '../../helpers/raft/real-volumes.js';
+import { readTree } from '../../helpers/disk/tree.js';
+import { pathsBelow, realVolumes, remove, unpackVolumes } from '../../helpers/raft/real-volumes.js';
+import { intactVolumes } from '../../helpers/raft/rebuild.js';
 
-const RENAMES = ['a', 'b', 'c'].flatMap((host, at) => [
-  '--rename-node',
-  `malachi@n${at + 1}=malachi@new-${host}`,
-]);
-const PLANS = {
-  'a rebuild': ['raft-wal-corrupt', ['--rebuild-raft']],
-  'a salvage of one node': ['single-lockouts', ['--salvage-raft']],
-  'a salvage of three nodes': ['lagging-survivor', ['--salvage-raft']],
-  'a renaming of one node': [
-    'single-hostname-changed',
-    ['--rename-node', 'malachi@n1=malachi@3f9c2a7b1d04'],
+function failingAt(obstacle: RegExp) {
+  return overlay(nodeDisk, {
+    rename: (from, to) => {
+      if (obstacle.test(to)) throw new StorageError('ENOSPC', to, `${to}: no space left`);
+      nodeDisk.rename(from, to);
+    },
+  });
+}
+
+/** Applies a salvage that fails at each rename to a path that matches `obstacle`, by default on n3. */
+async function interrupted(obstacle = /\/n3\/ra\/\.malachi-old/) {
+  const work = tempDirectory();
+  const volumes = unpackVolumes('lagging-survivor', work);
+  const [plan, quarantine] = [join(work, 'plan.json'), join(work, 'quarantine')];
+  await runInProcess(['diagnose', volumes, '--plan-out', plan, '--salvage-raft']);
+  const apply = ['apply', plan, volumes, '--quarantine', quarantine, '--apply', '--yes'];
+  const before = readTree(volumes);
+  expect((await runInProcess(apply, failingAt(obstacle))).exitCode).toBe(3);
+  return { work, volumes, plan, quarantine, apply, before };
+}
+
+test('every command reports the plan, and none changes a volume', async () => {
+  const { work, volumes, quarantine } = await interrupted();
+  const before = [readTree(volumes), readTree(quarantine)];
+  const node = ['--node', `malachi@n1=${join(volumes, 'n1/log')}`];
+  const runs = await runInProcess(['quarantine', 'list', '--quarantine', quarantine, '--json']);
+  const runId = String((JSON.parse(runs.stdout) as { runs: { id: string }[] }).runs[0]?.id);
+  const saved = join(work, 'metadata.json');
+  const writes = ['--quarantine', quarantine, '--apply', '--yes'];
+  const commands: [number, ...string[]][] = [
+    [1, 'inspect', volumes],
+    [1, 'metadata', '--ra-dir', join(volumes, 'n1/ra'), '--out', saved],
+    [1, 'diagnose', ...node],
+    [1, 'plan-overrun', ...node, '--metadata', saved],
+    [4, 'plan-overrun', volumes],
+    [4, 'compare', ...node],
+    [4, 'report', volumes, '--out', join(work, 'report.html')],
+    [4, 'settle', volumes, ...writes],
+    [4, 'settle', ...node, '--metadata', saved],
+    [4, 'repair', volumes, '--metadata', saved, ...writes],
+    [4, 'recover', volumes, ...writes],
+    [4, 'quarantine', 'prune', '--quarantine', quarantine, '--run', runId, '--apply', '--yes'],
+  ];
+  for (const [exitCode, ...argv] of commands) {
+    const result = await runInProcess(argv);
+    const text = (result.stdout + result.stderr).replaceAll('\n', ' ');
+    expect([result.exitCode, text], argv.join(' ')).toEqual([
+      exitCode,
+      expect.stringMatching(/plan was interrupted/i),
+    ]);
+  }
+  expect([readTree(volumes), readTree(quarantine)]).toEqual(before);
+});
+
+test('a diagnosis keeps the files of the plan, which then resumes and removes its markers', async () => {
+  const { work, volumes, plan, apply } = await interrupted();
+  const files = () =>
+    readdirSync(work).flatMap((name) =>
+      name.startsWith('plan') ? [name, readFileSync(join(work, name), 'latin1')] : [],
+    );
+  const before = files();
+  const created = await createPlan({ targets: volumes, out: plan, salvageRaft: true });
+  expect(created).toMatchObject({ plan: null, diagnosis: { interruptedPlan: { file: plan } } });
+  expect(files()).toEqual(before);
+  const { next, startOrder } = await diagnose({ targets: volumes });
+  expect(startOrder).toBe('forbidden');
+  expect(next.at(-1)?.command).toBe(`malachi ${apply.slice(0, -1).join(' ')}`);
+  expect((await runInProcess(apply)).exitCode).toBe(0);
+  expect(pathsBelow(volumes, /\.malachi-/)).toEqual([]);
+});
+
+test('resumes a plan of an earlier release that left no trace on the host where it failed', async () => {
+  const { volumes, plan, apply } = await interrupted();
+  pathsBelow(volumes, /\.malachi-[^/]+$/).forEach(remove);
+  const { next, diagnosis } = await createPlan({ targets: volumes, out: plan });
+  expect(diagnosis).toMatchObject({ startOrder: 'forbidden', interruptedPlan: { file: plan } });
+  expect(next.at(-1)?.command).toBe(`malachi ${apply.slice(0, -1).join(' ')}`);
+  const record = readFileSync(`${plan}.applied`);
+  expect((await runInProcess(apply)).exitCode).toBe(0);
+  // Those releases did not record that a plan had finished.
+  writeFileSync(`${plan}.applied`, record);
+  expect((await runInProcess(['diagnose', volumes, '--plan-out', plan])).exitCode).toBe(0);
+});
+
+test('a plan for another cluster keeps the blocks of the unfinished plan of the same name', async () => {
+  const { volumes, plan } = await interrupted();
+  await runInProcess(['diagnose', intactVolumes('short'), '--plan-out', plan]);
+  const { next, interruptedPlan } = await diagnose({ targets: volumes });
+  expect(interruptedPlan?.file).toMatch(/plan\.\w{16}\.json$/);
+  expect((await runInProcess(String(next.at(-1)?.command).split(' ').slice(1))).exitCode).toBe(0);
+});
+
+test('another plan is refused until the interrupted one is finished', async () => {
+  const { work, volumes, quarantine } = await interrupted();
+  const other = join(work, 'other');
+  mkdirSync(other);
+  const plan = join(other, 'plan.json');
+  await runInProcess(['diagnose', unpackVolumes('lagging-survivor', other), '--plan-out', plan]);
+  const result = await runInProcess(['apply', plan, volumes, '--quarantine', quarantine]);
+  expect([result.exitCode, result.stderr]).toEqual([
+    4,
+    expect.stringContaining('a plan was interrupted'),
+  ]);
+});
+
+test('changes no volume if one of them cannot be marked', async () => {
+  const { volumes, before } = await interrupted(/\/n3\/log\/\.malachi-plan/);
+  expect(readTree(volumes)).toEqual(before);
+});
+
+test('keeps the markers if a resume cannot mark a volume and another host has finished', async () => {
+  const { volumes, apply } = await interrupted(/\/n[23]\/ra\/(\.malachi-old|malachi@)/);
+  // n1 has finished. n2 and n3 are as before the plan, and n3 needs a new marker.
+  pathsBelow(volumes, /(\/ra\/\.malachi-new[^/]*|n3\/log\/\.malachi-plan)$/).forEach(remove);
+  const markers = () => pathsBelow(volumes, /\.malachi-plan$/);
+  const before = markers();
+  expect(before).toHaveLength(2);
+  expect((await runInProcess(apply, failingAt(/\/n3\/log\/\.malachi-plan/))).exitCode).toBe(3);
+  expect(markers()).toEqual(before);
+});
+
+test('a plan that is killed during its checks does not count as interrupted', async () => {
+  const work = tempDirectory();
+  const volumes = unpackVolumes('single-lockouts', work);
+  const plan = join(work, 'plan.json');
+  await runInProcess(['diagnose', volumes, '--plan-out', plan, '--salvage-raft']);
+  const apply = ['apply', plan, volumes, '--quarantine', join(work, 'q'), '--apply', '--yes'];
+  const killed = overlay(nodeDisk, {
+    rename: (from, to) => {
+      if (to.includes('/ra/')) throw new CrashError();
+      nodeDisk.rename(from, to);
+    },
+  });
+  await runInProcess(apply, killed).catch(() => undefined);
+  expect(pathsBelow(volumes, /\.probe$/)).toHaveLength(1);
+  expect((await diagnose({ targets: volumes })).interruptedPlan).toBeUndefined();
+  expect((await runInProcess(apply)).exitCode).toBe(0);
+  expect(pathsBelow(volumes, /\.malachi-/)).toEqual([]);
+});
+
+test('a directory that an earlier release only staged stops a diagnosis, but no other command', async () => {
+  const volumes = intactVolumes('short');
+  const staged = join(volumes, 'n1/ra/.malachi-new-0123abcd');
+  mkdirSync(staged);
+  expect((await runInProcess(['settle', volumes])).exitCode).toBe(0);
+  expect((await diagnose({ targets: volumes })).next[0]?.command).toContain(`mv ${staged} `);
+  renameSync(staged, staged.replace('new', 'old'));
+  expect((await runInProcess(['settle', volumes])).exitCode).toBe(4);
+});
+
+test.each([
+  ['is full', { freeBytes: () => 0 }],
+  [
+    'is read-only',
+    {
+      checkWritable: (path: string) => {
+        throw new StorageError('EROFS', path, 'read-only file system');
+      },
+    },
   ],
-  'a renaming of three nodes': ['three-renamed-started', RENAMES],
-} as const;
+])('the advice to start says that a volume %s', async (text, calls) => {
+  const volumes = intactVolumes('short');
+  const { exitCode, stdout } = await runInProcess(['diagnose', volumes], overlay(nodeDisk, calls));
+  expect([exitCode, stdout]).toEqual([0, expect.stringContaining(text)]);
+  expect((await runInProcess(['diagnose', volumes])).stdout).not.toContain(text);
+});
 
-const MARKER = /\.malachi-plan$/;
-const SWAP = /ra\/\.malachi-[^/]+$/;
-const NODE = /ra\/[^/]+@[^/]+$/;
+test('suggests another file system for a plan that does not fit', async () => {
+  const plan = join(tempDirectory(), 'plan.json');
+  const full = overlay(nodeDisk, {
+    write: () => {
+      throw new StorageError('ENOSPC', plan, `${plan}: no space left`, { cause: new Error() });
+    },
+  });
+  const { exitCode, stderr } = await runInProcess(
+    ['diagnose', intactVolumes('short'), '--plan-out', plan],
+    full,
+  );
+  expect([exitCode, stderr]).toEqual([3, expect.stringContaining('--plan-out a path on another')]);
+});
 
-interface Result {
-  readonly next?: readonly { readonly command: string; readonly data_loss: boolean }[];
-  readonly interrupted_plan?: { readonly file: string | null };
-  readonly start_order?: string;
-}
-
-/** What can happen between the interruption and the diagnosis. Returns `false` if it does not apply to the state. */
-const EVENTS: Record<string, (work: string) => boolean> = {
-  nothing: () => true,
-  'the plan file is lost': (work) => {
-    rmSync(join(work, 'plan.json'));
-    return true;
-  },
-  'an earlier release ran the plan': (work) => {
-    pathsBelow(work, MARKER).forEach(remove);
-    return pathsBelow(work, SWAP).length > 0;
-  },
-  'the first node starts briefly': (work) => {
-    const [directory] = pathsBelow(join(work, 'v'), NODE).sort();
-    if (directory) writeFileSync(join(directory, '0000000000009999.wal'), 'RAWA\x01');
-    return directory !== undefined;
-  },
-};
-
-/** The lock of a dead process would be taken over. This process is still alive. */
-function removeLocks(directory: string): void {
-  pathsBelow(directory, /\.lock\./).forEach(remove);
-}
-
-class Outage {
-  readonly work = join(tempDirectory(), 'work');
-  readonly volumes = join(this.work, 'v');
-  readonly plan = join(this.work, 'plan.json');
-  readonly quarantine = ['--quarantine', join(this.work, 'quarantine')];
-  readonly diagnose = ['diagnose', this.volumes, '--plan-out', this.plan];
-
-  save(name: string): void {
-    execFileSync('cp', ['-a', this.work, `${this.work}.${name}`]);
-    removeLocks(`${this.work}.${name}`);
-  }
-
-  load(name: string): void {
-    rmSync(this.work, { recursive: true });
-    execFileSync('cp', ['-a', `${this.work}.${name}`, this.work]);
-  }
-
-  async run(command: string, disk: FaultyDisk): Promise<void> {
-    const argv = [command, this.plan, this.volumes, ...this.quarantine, '--apply', '--yes'];
-    // The hosts take turns by the clock. Stop it, so that every run makes its changes in the same order.
-    const clock = vi.spyOn(process.hrtime, 'bigint').mockReturnValue(0n);
-    await runInProcess(argv, disk)
-      .catch((error: unknown) => {
-        if (!(error instanceof CrashError)) throw error;
-      })
-      .finally(() => clock.mockRestore());
-    removeLocks(this.work);
-  }
-
-  /** Saves each distinct arrangement of the markers and Raft directories that a kill can leave. */
-  async crashStates(command: string, start: string): Promise<string[]> {
-    const states = new Map<string, string>();
-    const disk = new FaultyDisk();
-    disk.beforeEachChange(({ name, path }) => {
-      if (!MARKER.test(path) && !(name === 'rename' && /\/ra\/|\.malachi-plan|\/state$/.test(path)))
-        return;
-      const key = [MARKER, SWAP, NODE, /\/state$/]
-        .flatMap((one) => pathsBelow(this.work, one))
-        .join();
-      if (states.has(key) || pathsBelow(this.work, MARKER).length === 0) return;
-      const state = `${command}-${disk.changes}`;
-      states.set(key, state);
-      this.save(state);
+test.each([
+  ['raft-all-corrupt', 'n3', 'n2'],
+  ['two-raft-lost', 'n1', 'n2'],
+])(
+  '%s is rebuilt without a loss if the disk of %s is replaced meanwhile',
+  async (name, lost, last) => {
+    const { cwd, root, run } = realVolumes(name);
+    run('diagnose v --plan-out plan.json --rebuild-raft');
+    const killed = overlay(nodeDisk, {
+      rename: (from, to) => {
+        if (from.includes(`/${last}/ra/.malachi-new`)) throw new CrashError();
+        nodeDisk.rename(from, to);
+      },
     });
-    this.load(start);
-    await this.run(command, disk);
-    this.save(`${command}-done`);
-    return [...states.values()];
-  }
-
-  /** Runs the first next command until the cluster is healthy, and returns those commands. */
-  async followAdvice(first: Result): Promise<NonNullable<Result['next']>> {
-    const taken = [];
-    for (let result = first; taken.length < 6;) {
-      const [offer] = result.next ?? [];
-      if (!offer) break;
-      taken.push(offer);
-      // Every volume is local, and no plan here needed one of these choices.
-      expect(offer.command).not.toMatch(/:\/|--raft-history|--without|--prefer|--fill-lost/);
-      const lines = offer.command.split(/ && |; /);
-      const last = String(lines.pop());
-      for (const line of lines) {
-        const { exitCode, stdout, stderr } = await follow(line, this.work);
-        expect(exitCode, `${offer.command}\n${stdout}${stderr}`).toBe(0);
-      }
-      const needsQuarantine = last.startsWith('malachi apply') && !last.includes('--quarantine');
-      const options = ['--json', ...(needsQuarantine ? this.quarantine : [])];
-      const { exitCode, stdout, stderr } = await follow([last, ...options].join(' '), this.work);
-      if (exitCode === 0) return taken;
-      expect(stdout, stderr).not.toBe('');
-      result = JSON.parse(stdout) as Result;
+    const apply = ['apply', join(cwd, 'plan.json'), root, '--quarantine', join(cwd, 'q')];
+    await runInProcess([...apply, '--apply', '--yes'], killed).catch(() => undefined);
+    remove(join(root, lost));
+    mkdirSync(join(root, lost));
+    const followed: string[] = [];
+    let result = run('diagnose v --json');
+    while (result.status === 1 && followed.length < 5) {
+      const { next } = JSON.parse(result.stdout) as {
+        next: { command: string; data_loss: boolean }[];
+      };
+      expect(next[0]?.data_loss).toBe(false);
+      const commands = String(next[0]?.command).split(' && ');
+      followed.push(String(commands[0]));
+      for (const line of commands)
+        if (line.startsWith('malachi ')) result = run(`${line.replace(' --json', '')} --json`);
+        else execFileSync('sh', ['-c', line], { cwd });
     }
-    throw new Error(`no way out: ${JSON.stringify(taken, null, 1)}`);
-  }
-}
-
-test.each(Object.keys(PLANS) as (keyof typeof PLANS)[])(
-  'diagnose leads out of every interruption of %s',
-  async (name) => {
-    const [volumes, options] = PLANS[name];
-    const outage = new Outage();
-    mkdirSync(outage.work);
-    unpackVolumes(volumes, outage.work);
-    await runInProcess([...outage.diagnose, ...options]);
-    outage.save('planned');
-    const applying = await outage.crashStates('apply', 'planned');
-    const undoing = await outage.crashStates('restore', 'apply-done');
-    expect(Math.min(applying.length, undoing.length)).toBeGreaterThan(2);
-    for (const state of [...applying, ...undoing])
-      for (const [event, happen] of Object.entries(EVENTS)) {
-        // The other events treat both directions alike.
-        if (undoing.includes(state) && event !== 'nothing') continue;
-        outage.load(state);
-        if (!happen(outage.work)) continue;
-        const where = `${state}, ${event}`;
-        const { exitCode, stdout, stderr } = await runInProcess([...outage.diagnose, '--json']);
-        expect(exitCode, `${where}: ${stderr}`).toBe(1);
-        const first = JSON.parse(stdout) as Result;
-        expect(first, where).toMatchObject({ start_order: 'forbidden', interrupted_plan: {} });
-        const isIntact = ['nothing', 'an earlier release ran the plan'].includes(event);
-        const ways = first.next?.filter(({ command }) => command.startsWith('malachi '));
-        if (isIntact) expect(ways, where).toHaveLength(2);
-        const taken = await outage.followAdvice(first).catch((error: Error) => {
-          throw new Error(`${where}: ${error.message}`);
-        });
-        if (!name.includes('salvage'))
-          expect(
-            taken.filter((one) => one.data_loss),
-            where,
-          ).toEqual([]);
-        if (applying.includes(state) && ways?.length === 2 && !name.includes('salvage'))
-          expect(taken, where).toHaveLength(1);
-        expect(
-          [MARKER, SWAP].flatMap((one) => pathsBelow(outage.volumes, one)),
-          where,
-        ).toEqual([]);
-        for (const volume of readdirSync(outage.volumes))
-          expect(existsSync(join(outage.volumes, volume, 'ra')), where).toBe(true);
-      }
+    expect(followed[0]).toMatch(/^mv /);
+    expect([result.status, run('diagnose v').status]).toEqual([0, 0]);
   },
 );
-
-test('diagnose leads out of a lost salvage plan that was changing a copy, before any host had swapped', async () => {
-  const outage = new Outage();
-  const { work, volumes } = outage;
-  mkdirSync(work);
-  unpackVolumes('lagging-survivor', work);
-  const salvage = [...outage.diagnose, '--salvage-raft'];
-  await runInProcess(salvage);
-  const disk = new FaultyDisk()
-    .inject(
-      { kind: 'fail', code: 'EIO' },
-      ({ name, path }) => name === 'write' && path.includes('/ra/.malachi-new'),
-    )
-    .inject(
-      { kind: 'crash', when: 'after' },
-      ({ name, path }) => name === 'rename' && path.includes('/orders-r0-s4/REPAIRING'),
-    );
-  await outage.run('apply', disk);
-  rmSync(outage.plan);
-  const adviceOf = async (argv: readonly string[]): Promise<string[]> => {
-    const { next = [] } = JSON.parse((await runInProcess([...argv, '--json'])).stdout) as Result;
-    return String(next[0]?.command).split(/ && |; /);
-  };
-  for (const line of await adviceOf(outage.diagnose)) await follow(line, work);
-
-  const [repair] = await adviceOf(salvage);
-  const { exitCode, stdout } = await follow([repair, ...outage.quarantine].join(' '), work);
-  // Until the salvage, the metadata allows no further repair.
-  expect(exitCode, `${repair}\n${stdout}`).toBe(1);
-  expect(stdout).toContain('3 skipped');
-  expect(stdout).toContain('an interrupted repair was completed');
-  expect(pathsBelow(volumes, /REPAIRING/)).toEqual([]);
-  const planned = await runInProcess([...salvage, '--json']);
-  expect(await outage.followAdvice(JSON.parse(planned.stdout) as Result)).toHaveLength(1);
-});

@@ -22,7 +22,6 @@ import {
 import { ROUTES, type Route } from '../helpers/gate/routes.js';
 import type { Site } from '../helpers/gate/site.js';
 import { isLinux } from '../helpers/machine/linux.js';
-import { casesOfTier } from '../helpers/tier.js';
 
 const HOLD_WARNING = /under\s+legal\s+hold/;
 
@@ -73,7 +72,7 @@ const cases = Object.entries(ROUTES).flatMap(([name, route]) =>
   ).map((layout) => [name, layout, route] as const),
 );
 
-test.each(casesOfTier(cases))('%s (layout: %s)', async (_, layout, route) => {
+test.each(cases)('%s (layout: %s)', async (_, layout, route) => {
   let site = prepared(route, layout);
   for (const [name, hazard] of hazardsOf(route, layout)) {
     // Only Linux can detect a running node.

@@ -17,7 +17,6 @@ import { commandOf } from '../../helpers/raft-oracle/machine.js';
 import { Simulation } from '../../helpers/raft-oracle/simulation.js';
 import { Cluster, type Outcome } from '../../helpers/raft-oracle/trials.js';
 import { fixturePath } from '../../helpers/raft/real-volumes.js';
-import { casesOfTier } from '../../helpers/tier.js';
 import { IS_BATCH, seeds } from '../../helpers/seeds.js';
 
 const { SALVAGE_REAL } = process.env;
@@ -76,7 +75,7 @@ function check({ log }: Cluster, loss: readonly number[], outcome: Outcome, labe
 const originOf = (source: Source, { roots }: Cluster): string =>
   typeof source === 'string' ? 'real' : `simulated on ${roots.size}`;
 
-test.each(casesOfTier(SOURCES))('every loss in %s is salvaged', async (source) => {
+test.each(SOURCES)('every loss in %s is salvaged', async (source) => {
   const cluster = clusterOf(source);
   for (const one of casesOf(source, cluster)) {
     const inferred = await salvageCase(cluster, one);
@@ -87,15 +86,12 @@ test.each(casesOfTier(SOURCES))('every loss in %s is salvaged', async (source) =
   }
 });
 
-test.each(casesOfTier(SOURCES.filter((_, at) => at % 3 === 0)))(
-  'a plan recovers %s',
-  async (source) => {
-    const cluster = clusterOf(source);
-    const cases = casesOf(source, cluster);
-    const one = itemAt(cases, itemAt(cases, 0).seed % cases.length);
-    check(cluster, one.loss, await applyCase(cluster, one), 'planned and applied');
-  },
-);
+test.each(SOURCES.filter((_, at) => at % 3 === 0))('a plan recovers %s', async (source) => {
+  const cluster = clusterOf(source);
+  const cases = casesOf(source, cluster);
+  const one = itemAt(cases, itemAt(cases, 0).seed % cases.length);
+  check(cluster, one.loss, await applyCase(cluster, one), 'planned and applied');
+});
 
 test.each(REGRESSIONS)('%s', async (_, seed, number) => {
   const cluster = clusterOf(seed);

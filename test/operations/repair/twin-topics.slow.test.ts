@@ -12,7 +12,6 @@ import {
   type TwinCase,
 } from '../../helpers/ledger/twin-topics.js';
 import { randomFrom, type Random } from '../../helpers/records/random.js';
-import { casesOfTier } from '../../helpers/tier.js';
 import { readableFrames } from '../../helpers/operations/repairing.js';
 import { FIRST_SEED, seedCount } from '../../helpers/seeds.js';
 
@@ -117,14 +116,15 @@ async function checkSegment(segment: TwinCase, random: Random): Promise<void> {
   for (const outcome of outcomes) note(`${damage}: ${outcome}`);
 }
 
-test.each(
-  casesOfTier([...Array.from({ length: SEGMENTS }, (_, n) => FIRST_SEED + n), ...REGRESSIONS]),
-)('never confuses a segment with its twin in silence: seed %i', async (seed) => {
-  const random = randomFrom(seed);
-  const segment = twinCase(random);
-  const { format, isSealed, copies, faults } = segment;
-  await checkSegment(segment, random).catch((error: Error) => {
-    error.message = `${format}, ${isSealed ? 'sealed' : 'active'}, ${copies.length} replicas [${faults.join('; ')}]: ${error.message}`;
-    throw error;
-  });
-});
+test.each([...Array.from({ length: SEGMENTS }, (_, n) => FIRST_SEED + n), ...REGRESSIONS])(
+  'never confuses a segment with its twin in silence: seed %i',
+  async (seed) => {
+    const random = randomFrom(seed);
+    const segment = twinCase(random);
+    const { format, isSealed, copies, faults } = segment;
+    await checkSegment(segment, random).catch((error: Error) => {
+      error.message = `${format}, ${isSealed ? 'sealed' : 'active'}, ${copies.length} replicas [${faults.join('; ')}]: ${error.message}`;
+      throw error;
+    });
+  },
+);

@@ -16,7 +16,6 @@ import { clusterAfter, type FaultScenario } from '../helpers/operations/both-way
 import { randomFrom } from '../helpers/records/random.js';
 import { hostsOf } from '../helpers/remote/memory-hosts.js';
 import { commandArgv } from '../../src/policy/common/command-call.js';
-import { casesOfTier } from '../helpers/tier.js';
 import { usesPlan } from '../../src/output/diagnosis/plan-steps.js';
 import { FIRST_SEED, seedCount } from '../helpers/seeds.js';
 
@@ -98,12 +97,12 @@ const SCENARIOS = (Object.keys(MISHAPS) as MishapName[]).flatMap((name) =>
   ),
 );
 
-test.each(casesOfTier(SCENARIOS).map((scenario) => [scenario.join('; '), scenario] as const))(
+test.each(SCENARIOS.map((scenario) => [scenario.join('; '), scenario] as const))(
   'apply equals a local repair, and undo equals the original: %s',
   (_, scenario) => expectSameAsLocal(() => clusterAfter(scenario)),
 );
 
-test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED + index)))(
+test.each(Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED + index))(
   'apply equals a local repair, and undo equals the original: random cluster %i',
   (seed) =>
     expectSameAsLocal(
@@ -119,7 +118,7 @@ test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED 
     ),
 );
 
-test.each(casesOfTier(Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED + index)))(
+test.each(Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED + index))(
   'undoes successive plans newest first: random cluster %i',
   async (seed) => {
     const random = randomFrom(seed);

@@ -22,7 +22,6 @@ import { tempDirectory } from '../helpers/disk/temp.js';
 import { pathsBelow } from '../helpers/raft/real-volumes.js';
 import { intactVolumes } from '../helpers/raft/rebuild.js';
 import { MemoryHosts } from '../helpers/remote/memory-hosts.js';
-import { casesOfTier } from '../helpers/tier.js';
 import { flatStep } from '../../src/output/diagnosis/step-document.js';
 import { FIRST_SEED, seedCount } from '../helpers/seeds.js';
 import { withPairs } from '../helpers/disk/directory-pairs.js';
@@ -120,7 +119,7 @@ const layouts = fc.record({
 });
 const numRuns = seedCount(80);
 
-test.each(casesOfTier(withPairs(fc.sample(layouts, { seed: FIRST_SEED, numRuns }))))(
+test.each(withPairs(fc.sample(layouts, { seed: FIRST_SEED, numRuns })))(
   '%j with %s',
   async ({ cluster, form, changes }, _, pair) => {
     const root = CLUSTERS[cluster]();

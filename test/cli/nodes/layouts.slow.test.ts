@@ -11,7 +11,6 @@ import { readTree } from '../../helpers/disk/tree.js';
 import { Site } from '../../helpers/gate/site.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { seeds } from '../../helpers/seeds.js';
-import { casesOfTier } from '../../helpers/tier.js';
 import { pathsBelow } from '../../helpers/raft/real-volumes.js';
 import { withPairs, type Pair } from '../../helpers/disk/directory-pairs.js';
 
@@ -114,7 +113,7 @@ function resultsOf(seed: number, clutter: number, pair: Pair) {
   return { results, logs: tree().filter((entry) => isLive(entry) && entry[0].endsWith('.log')) };
 }
 
-test.each(casesOfTier(withPairs(seeds(32))))(
+test.each(withPairs(seeds(32)))(
   'saved data changes no finding and no write (seed %i, %s)',
   (seed, _, pair) => {
     const expected = resultsOf(seed, 0, pair);
@@ -123,7 +122,7 @@ test.each(casesOfTier(withPairs(seeds(32))))(
   },
 );
 
-test.each(casesOfTier(withPairs(seeds(64))))(
+test.each(withPairs(seeds(64)))(
   'data that was moved away allows no start (seed %i, %s)',
   (seed, _, pair) => {
     const { site, pick, hasRaft, volumes, paths, inputs, backupName } = arrange(

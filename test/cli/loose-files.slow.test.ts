@@ -5,7 +5,6 @@ import { logName } from '../helpers/clusters/log-files.js';
 import { damagedSite, LOG, SEALED } from '../helpers/gate/hazards.js';
 import { corrupt, frames } from '../helpers/gate/metadata.js';
 import { logPath, METADATA, type Site } from '../helpers/gate/site.js';
-import { casesOfTier } from '../helpers/tier.js';
 
 const FORMAT = 'v/n1/log/malachi.format';
 const LEVELS = ['v', 'v/n1', 'v/n1/ra', 'v/n1/log', 'v/saved'];
@@ -62,7 +61,7 @@ const paths = [
   ),
 ];
 
-test.each(casesOfTier(paths))('%s hides no finding', (path) => {
+test.each(paths)('%s hides no finding', (path) => {
   const site = faultySite();
   site.write(path, path.endsWith('.format') ? site.read(FORMAT) : frames(0, 1));
   for (const [line, finding] of commandsOf(site)) {

@@ -16,7 +16,6 @@ import {
 import { tempDirectory } from '../helpers/disk/temp.js';
 import { randomFrom } from '../helpers/records/random.js';
 import { NO_CHOICES, hostsOf, type MemoryHosts } from '../helpers/remote/memory-hosts.js';
-import { casesOfTier } from '../helpers/tier.js';
 import { FIRST_SEED, seedCount } from '../helpers/seeds.js';
 
 const CLUSTERS = seedCount(10);
@@ -119,7 +118,7 @@ const SEEDS = Array.from({ length: CLUSTERS }, (_, index) => FIRST_SEED + index)
 /** In this cluster, the preferred copy also has a foreign frame, which no choice keeps. */
 const FOREIGN_FRAME = 148;
 
-test.each(casesOfTier([...new Set([FOREIGN_FRAME, ...SEEDS])]))(
+test.each([...new Set([FOREIGN_FRAME, ...SEEDS])])(
   'a plan and repair agree under random options: cluster %i',
   async (seed) => {
     const [local, hosts] = [clusterOf(seed), hostsOf(clusterOf(seed))];

@@ -11,7 +11,6 @@ import { describeTrial, summarize, Tally } from '../../helpers/raft-oracle/wide-
 import { WideSimulation } from '../../helpers/raft-oracle/wide-simulation.js';
 import { runTrial, type Plans } from '../../helpers/raft-oracle/wide-trials.js';
 import { IS_BATCH, seeds } from '../../helpers/seeds.js';
-import { casesOfTier } from '../../helpers/tier.js';
 
 const { WIDE_SHOW, WIDE_PLANS } = process.env;
 /**
@@ -96,17 +95,14 @@ afterAll(() => {
   if (IS_BATCH) process.stdout.write(`${String(tally)}\n`);
 });
 
-test.each(IS_BATCH || WIDE_SHOW ? SEEDS : casesOfTier(SEEDS))(
-  'both outages of history %i are salvaged',
-  async (seed) => {
-    const trial = await runTrial(seed, PLANS);
-    tally.add(trial);
-    if (WIDE_SHOW) process.stdout.write(`${describeTrial(trial)}\n\n`);
-    expect(trial.outages.flatMap(({ violations }) => violations)).toEqual([]);
-  },
-);
+test.each(SEEDS)('both outages of history %i are salvaged', async (seed) => {
+  const trial = await runTrial(seed, PLANS);
+  tally.add(trial);
+  if (WIDE_SHOW) process.stdout.write(`${describeTrial(trial)}\n\n`);
+  expect(trial.outages.flatMap(({ violations }) => violations)).toEqual([]);
+});
 
-test.skipIf(IS_BATCH || WIDE_SHOW).each(casesOfTier(RARE))(
+test.skipIf(IS_BATCH || WIDE_SHOW).each(RARE)(
   'history %i has the outages %j',
   async (seed, expected) => {
     const { outages } = await runTrial(seed, PLANS, { hasFailovers: false });

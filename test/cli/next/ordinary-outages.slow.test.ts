@@ -11,7 +11,6 @@ import { OrdinaryLife } from '../../helpers/advice/ordinary-life.js';
 import { VIEWS, checkOutage } from '../../helpers/advice/outage-checks.js';
 import { REAL_OUTAGES, unpackOutage } from '../../helpers/advice/real-outages.js';
 import { seeds } from '../../helpers/seeds.js';
-import { casesOfTier } from '../../helpers/tier.js';
 
 const { NEXT_OUT } = process.env;
 const SEEDS = seeds(28);
@@ -36,32 +35,30 @@ async function expectSafeAdvice(name: string, outage: Pick<OrdinaryLife, 'histor
   }
 }
 
-test.each(casesOfTier(REAL_OUTAGES))('the advice for real outage %s does no harm', (name) =>
+test.each(REAL_OUTAGES)('the advice for real outage %s does no harm', (name) =>
   expectSafeAdvice(name, {
     history: [],
     write: (cwd, hasRaft) => unpackOutage(name, cwd, hasRaft),
   }),
 );
 
-test.each(casesOfTier(SEEDS))('the advice for seed %i does no harm', (seed) =>
+test.each(SEEDS)('the advice for seed %i does no harm', (seed) =>
   expectSafeAdvice(`seed-${seed}`, new OrdinaryLife(seed)),
 );
 
 // Every fifth seed has a single node, which cannot miss an expiry.
 const REPLICATED_SEEDS = seeds(12).filter((seed) => seed % 5 > 0);
 
-test.each(casesOfTier(REPLICATED_SEEDS))(
-  'the advice for seed %i with a reused name does no harm',
-  (seed) => expectSafeAdvice(`reused-${seed}`, new OrdinaryLife(seed, 'reused name')),
+test.each(REPLICATED_SEEDS)('the advice for seed %i with a reused name does no harm', (seed) =>
+  expectSafeAdvice(`reused-${seed}`, new OrdinaryLife(seed, 'reused name')),
 );
 
-test.each(casesOfTier(REPLICATED_SEEDS))(
-  'the advice for seed %i with a missed expiry does no harm',
-  (seed) => expectSafeAdvice(`expiry-${seed}`, new OrdinaryLife(seed, 'missed expiry')),
+test.each(REPLICATED_SEEDS)('the advice for seed %i with a missed expiry does no harm', (seed) =>
+  expectSafeAdvice(`expiry-${seed}`, new OrdinaryLife(seed, 'missed expiry')),
 );
 
 // In these histories the old snapshot has other replicas for the name, and two of them another primary.
-test.each(casesOfTier([32, 64, 124, 137]))(
+test.each([32, 64, 124, 137])(
   'the advice for seed %i keeps the records that are newer than the snapshot',
   (seed) => expectSafeAdvice(`reused-${seed}`, new OrdinaryLife(seed, 'reused name')),
 );

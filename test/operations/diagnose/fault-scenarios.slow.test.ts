@@ -26,7 +26,6 @@ import {
 import { isQuarantined } from '../../helpers/ledger/ledger.js';
 import { randomFrom } from '../../helpers/records/random.js';
 import { commandArgv } from '../../../src/policy/common/command-call.js';
-import { casesOfTier } from '../../helpers/tier.js';
 import { FIRST_SEED, seedCount } from '../../helpers/seeds.js';
 
 const CLUSTERS = seedCount(10);
@@ -116,12 +115,10 @@ const STORIES: FaultScenario[] = [
     ['a linked file', 'n3'],
     ['a blank tail in the last file', 'n1 n2'],
   ],
-  ...casesOfTier([
-    ...NAMES.flatMap((name) =>
-      STATES.flatMap((state) => ['n1', ALL].map((nodes): FaultScenario => [state, [name, nodes]])),
-    ),
-    ...Array.from({ length: CLUSTERS }, (_, n) => randomStory(FIRST_SEED + n)),
-  ]),
+  ...NAMES.flatMap((name) =>
+    STATES.flatMap((state) => ['n1', ALL].map((nodes): FaultScenario => [state, [name, nodes]])),
+  ),
+  ...Array.from({ length: CLUSTERS }, (_, n) => randomStory(FIRST_SEED + n)),
 ];
 
 test.each(STORIES.map((story) => [story.join('; '), story] as const))(

@@ -13,7 +13,6 @@ import { metadataMembers, readDisks, readMemberLog } from '../../helpers/raft-or
 import { serve } from '../../helpers/raft-oracle/oracle.js';
 import { WideSimulation } from '../../helpers/raft-oracle/wide-simulation.js';
 import { seeds } from '../../helpers/seeds.js';
-import { casesOfTier } from '../../helpers/tier.js';
 import { readTree } from '../../helpers/disk/tree.js';
 
 const MAX_COMMANDS = 6;
@@ -67,7 +66,7 @@ function faultsOf(
 
 const NO_FAULTS = { unserved: 0, blocked: [] };
 
-test.each(casesOfTier([...REAL_OUTAGES, ...SALVAGE_OUTAGES]))(
+test.each([...REAL_OUTAGES, ...SALVAGE_OUTAGES])(
   '%s serves every acknowledged record, and takes writes',
   (name) => {
     const cwd = outage(name);
@@ -88,7 +87,7 @@ const WITH_OLD_COPIES = seeds(16).flatMap((half) => {
   return retained ? { seed: 2 * half, simulation, retained } : [];
 });
 
-test.each(casesOfTier(WITH_OLD_COPIES))(
+test.each(WITH_OLD_COPIES)(
   'history $seed with old copies under live names serves every retained record',
   ({ simulation, retained }) => {
     const cwd = tempDirectory();
@@ -99,9 +98,7 @@ test.each(casesOfTier(WITH_OLD_COPIES))(
   },
 );
 
-test.each(
-  casesOfTier(REAL_OUTAGES.flatMap((name) => ['current', 'old'].map((age) => [name, age]))),
-)(
+test.each(REAL_OUTAGES.flatMap((name) => ['current', 'old'].map((age) => [name, age])))(
   'on %s with the %s snapshot, the advised salvage stores the same records as adding --salvage-raft',
   (name, age) => {
     const [advised, added] = ['', ' --salvage-raft'].map((option) => {

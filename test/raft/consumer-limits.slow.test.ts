@@ -1,6 +1,5 @@
 import { cpSync, mkdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { MAX_PADDING_RECORDS, paddedEnd } from '../../src/policy/model/consumer-gap.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
 import { commit, consumerCluster } from '../helpers/raft/consumers.js';
 import { atom, command, noop, numbered } from '../helpers/raft/encoder.js';
@@ -29,13 +28,6 @@ function withLog(...commands: Buffer[]) {
   setLog();
   return { ...consumerCluster(cwd, nodeName), setLog };
 }
-
-test('pads exactly up to the documented limit', () => {
-  const positions = [1_100_155n, 1_100_156n].map((offset) => ({ group: 'a', offset }));
-  expect(MAX_PADDING_RECORDS).toBe(1_100_145n);
-  expect(paddedEnd(10n, positions)).toBe(1_100_155n);
-  expect(paddedEnd(9n, positions)).toBe(9n);
-});
 
 test('refuses an offset of 2^60, protects the other groups and says how to continue', () => {
   const { run, diagnose, setLog } = withLog(

@@ -9,7 +9,6 @@ import {
   type CopyKind,
 } from '../../helpers/cli/overrun-cluster.js';
 import { randomFrom } from '../../helpers/records/random.js';
-import { casesOfTier } from '../../helpers/tier.js';
 
 const [N1, N2, N3] = REPLICAS;
 
@@ -94,7 +93,7 @@ const cases = Array.from({ length: 12 }, (_, at) =>
   Object.keys(ROUTES).map((name) => [name, at + 1] as const),
 ).flat();
 
-test.each(casesOfTier(cases))(
+test.each(cases)(
   'next_after with --no-wrap visits each copy once: %s, seed %i',
   async (name, seed) => {
     const { visited, expected } = await followCursor(seed, name, ['--no-wrap']);
@@ -102,7 +101,7 @@ test.each(casesOfTier(cases))(
   },
 );
 
-test.each(casesOfTier(cases))(
+test.each(cases)(
   'next_after alone ends, and repeats copies only to fill the last batch: %s, seed %i',
   async (name, seed) => {
     const { visited, expected } = await followCursor(seed, name, []);
@@ -111,7 +110,7 @@ test.each(casesOfTier(cases))(
   },
 );
 
-test.each(casesOfTier(cases.filter(([name]) => !ROUTES[name]?.isJsonOnly)))(
+test.each(cases.filter(([name]) => !ROUTES[name]?.isJsonOnly))(
   'the printed commands visit each copy once: %s, seed %i',
   async (name, seed) => {
     const { cluster, route, command, expected, batches } = await scenario(seed, name);

@@ -16,7 +16,6 @@ import { REAL_CASES, copyVolumes, disksOf, generateVolumes } from '../../helpers
 import { tempDirectory } from '../../helpers/disk/temp.js';
 import { scrambled } from '../../helpers/raft-oracle/simulation.js';
 import { pathsBelow } from '../../helpers/raft/real-volumes.js';
-import { casesOfTier } from '../../helpers/tier.js';
 import { IS_BATCH, seeds } from '../../helpers/seeds.js';
 
 const { NEXT_OUT } = process.env;
@@ -64,7 +63,7 @@ function damagedCluster(seed: number, cwd: string) {
   return { source, volumes, damage, targets, labels };
 }
 
-test.each(casesOfTier([...SEEDS, ...REGRESSIONS]))(
+test.each([...SEEDS, ...REGRESSIONS])(
   'the first next command leads seed %i to a healthy cluster',
   async (seed) => {
     // The commands block the event loop, which the test runner needs for its reports.
