@@ -20,7 +20,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 24
           cache: npm
       - run: .ci/run lint
 
@@ -31,7 +31,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 22, 24]
+        node: [20, 22, 24, 26]
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
@@ -39,7 +39,7 @@ jobs:
           node-version: ${{ matrix.node }}
           cache: npm
       - run: .ci/run quick
-      - if: matrix.node == 20
+      - if: matrix.node == 24
         run: TEST_PLATFORM=darwin npm test
 
   debian:
@@ -48,7 +48,7 @@ jobs:
     timeout-minutes: 90
     # These stages install Debian packages, mount file systems and create namespaces.
     container:
-      image: node:20-bookworm
+      image: node:24-bookworm
       options: --privileged --init --shm-size 4g
     strategy:
       fail-fast: false
