@@ -6,7 +6,9 @@ import { dirname, join } from 'node:path';
 import { manifest, root } from '../source.mjs';
 import { PACKED_NODE, nodeBinary } from './node-binary.mjs';
 
-const HOOK_FILES = ['prepare', 'build-stamp', 'dependencies', 'source'].map((name) => `scripts/${name}.mjs`);
+const HOOK_FILES = ['prepare', 'build-stamp', 'dependencies', 'source'].map(
+  (name) => `scripts/${name}.mjs`,
+);
 const NPM_VERSIONS = ['10.9.11', '11.21.3', '12.2.3'];
 
 /** @param work an empty directory. */
