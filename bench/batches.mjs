@@ -1,7 +1,10 @@
 // Compares batched with unbatched files, and `dump` of compressed batches with raw decompression.
+// From Node 22.15, also compares the two zstd decoders.
 import { writeFileSync } from 'node:fs';
+import * as zlib from 'node:zlib';
+import { libzstdDecompress } from '../dist/format/batch/libzstd.js';
 import { packBatches } from '../dist/format/batch/pack.js';
-import { inflate } from '../dist/format/batch/zstd.js';
+import { compress, inflate } from '../dist/format/batch/zstd.js';
 import { encodeFrame } from '../dist/format/frame/frame.js';
 import { MIB, compare, noise, processorMs, rateOver, withDirectory } from './files.mjs';
 import { newLog, timeOver, usageOf } from './processes.mjs';
@@ -52,7 +55,26 @@ function dumpOverParts(directory, valueBytes) {
   );
 }
 
+function nativeOverBundled(frameBytes) {
+  const text = Buffer.concat(textFrames(1024));
+  const frames = [];
+  for (let at = 0; at < text.length; at += frameBytes)
+    frames.push(compress(text.subarray(at, at + frameBytes)));
+  const { firstMs, secondMs } = compare(
+    () => frames.forEach((frame) => zlib.zstdDecompressSync(frame)),
+    () => frames.forEach((frame) => libzstdDecompress(frame, frameBytes)),
+    processorMs,
+  );
+  return rateOver(text.length, firstMs, secondMs);
+}
+
 export function* batching() {
+  for (const kib of zlib.zstdDecompressSync ? [1, 16, 128, 1024] : []) {
+    yield {
+      name: `zstd decoders, frames of ${kib} KiB: rate of Node's over that of the bundled one`,
+      measure: () => nativeOverBundled(kib * 1024),
+    };
+  }
   for (const valueBytes of [64, 1024]) {
     for (const codec of ['none', 'zstd']) {
       yield {
