@@ -1,5 +1,7 @@
-// node scripts/build.mjs [--if-stale]: compiles the library and bundles the CLI into dist. Installs
-// the dependencies first if any is missing. An npm hook cannot do that: ignore-scripts=true skips it.
+// node scripts/build.mjs [--if-stale] [--with-tools]: compiles the library and bundles the CLI into dist.
+//
+// A build first installs the dependencies if any is missing. An npm hook cannot do that, because
+// ignore-scripts=true skips it. --with-tools installs them even if dist is current, as the tests need.
 import { execFileSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { isBuildFresh, stamp, STAMP } from './build-stamp.mjs';
@@ -9,22 +11,37 @@ import { root } from './source.mjs';
 /** A larger young generation saves a fifth of the bundler's time. */
 const BUNDLER_FLAGS = ['--min-semi-space-size=64', '--max-semi-space-size=128'];
 
-if (!hasDependencies()) {
+const needsBuild = !process.argv.includes('--if-stale') || !isBuildFresh();
+if ((needsBuild || process.argv.includes('--with-tools')) && !hasDependencies()) install();
+if (needsBuild) build();
+
+function install() {
   console.error('Installing the dependencies in node_modules...');
   try {
     installDependencies(root);
   } catch {
-    console.error('"npm ci" failed. Correct the error above, and run the same command again.');
-    process.exit(1);
+    fail('"npm ci" failed. Correct the error above, and run the same command again.');
   }
 }
 
-if (!process.argv.includes('--if-stale') || !isBuildFresh()) {
+function build() {
   console.error('Building malachi...');
   rmSync(`${root}dist`, { recursive: true, force: true });
-  node('node_modules/typescript-native/bin/tsc', '-p', 'tsconfig.build.json');
-  node(...BUNDLER_FLAGS, 'scripts/bundle.mjs');
+  try {
+    node('node_modules/typescript-native/bin/tsc', '-p', 'tsconfig.build.json');
+    node(...BUNDLER_FLAGS, 'scripts/bundle.mjs');
+  } catch {
+    fail(
+      'The build failed. If you did not change the source, node_modules may be\n' +
+        'incomplete or outdated. Delete that directory, and run "npm run build".',
+    );
+  }
   writeFileSync(root + STAMP, stamp());
+}
+
+function fail(message) {
+  console.error(message);
+  process.exit(1);
 }
 
 function node(...args) {
