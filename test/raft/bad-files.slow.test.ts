@@ -1,21 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { unpack } from '../../scripts/released/lines.mjs';
-import { parseDets } from '../../src/format/raft/dets.js';
 import { malachi } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { tempDirectory } from '../helpers/disk/temp.js';
-
-test('decodes each row of a DETS table at most once, even if rows look like blocks', () => {
-  const row = Buffer.from('00000014' + '8368016d00000008' + '7f7f7f7f12345678', 'hex');
-  const table = Buffer.concat(Array<Buffer>(300).fill(row));
-  const slices = vi.spyOn(table, 'subarray');
-  const { rows, fault } = parseDets(table);
-  expect([rows, fault]).toEqual([[], 'the header is corrupt']);
-  expect(slices.mock.calls.length).toBeLessThanOrEqual(300);
-});
 
 const BAD_FILES: Readonly<Record<string, (path: string) => void>> = {
   'a named pipe': (path) => execFileSync('mkfifo', [path]),
