@@ -197,7 +197,9 @@ test('the library diagnoses, plans, applies and undoes', async () => {
 });
 
 test('names the terminal as the cause if a prefix allocates one', () => {
-  const { run } = withHost(shell('exec script -qc "echo Welcome; $*; echo Bye" /dev/null'));
+  const { run } = withHost(
+    shell(`exec script -qc "echo Welcome; $(printf "'%s' " "$@"); echo Bye" /dev/null`),
+  );
   const { status, stderr } = run('diagnose');
   expect([status, stderr]).toEqual([3, expect.stringContaining('uses a terminal')]);
   expect(stderr).not.toContain('Install');

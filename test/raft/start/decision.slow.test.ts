@@ -1,5 +1,5 @@
 /* Whether and how the nodes may start, on volumes that real nodes wrote. */
-import { mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { readReport } from '../../helpers/cli/report-file.js';
@@ -71,8 +71,9 @@ describe.each(['local', 'remote'])('%s volumes', (access) => {
   );
 
   test('a metadata file without consumer positions does not hide a loss', () => {
-    const { target, cluster, run, diagnose } = open('group-allshort');
-    const file = `--metadata ${fixturePath('golden-raft/group-allshort/expected.json')}`;
+    const { cwd, target, cluster, run, diagnose } = open('group-allshort');
+    cpSync(fixturePath('golden-raft/group-allshort/expected.json'), join(cwd, 'saved.json'));
+    const file = '--metadata saved.json';
     expect(diagnose(`${target} ${file}`)).toMatchObject({
       consumer_groups: [{ group: 'workers', committed: 177, end: 172 }],
     });
