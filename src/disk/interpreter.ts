@@ -39,7 +39,7 @@ export function askInterpreter(
   return { kind: 'unavailable', reason: 'neither perl nor python3 can be run' };
 }
 
-/** Loaded lazily, because the module adds about 10% to startup time. */
+/** Loaded lazily, because worker threads and library calls rarely start a process. */
 export function childProcess(): typeof ChildProcess {
   return createRequire(import.meta.url)('node:child_process') as typeof ChildProcess;
 }
