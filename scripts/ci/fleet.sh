@@ -17,5 +17,5 @@ lint=$!
 ansible-doc --playbook-dir . malachi.kit.run >/dev/null
 cd ../..
 # Playbooks mostly wait for their hosts, so run three at a time.
-node --test --test-concurrency=3 scripts/ci/fleet/
+node --test --test-concurrency=3 scripts/ci/fleet/*.test.mjs
 wait "$lint"
