@@ -7,6 +7,7 @@ import { createServer } from 'node:http';
 import { join, resolve } from 'node:path';
 import { root } from '../source.mjs';
 import { PLACE } from './left.mjs';
+import { unpack } from './lines.mjs';
 
 const [checkout, commit] = [resolve(process.argv[2]), process.argv[3]];
 const released = join(root, 'fixtures/released');
@@ -30,10 +31,11 @@ function run(...args) {
   });
 }
 
+const save = async (name, ...args) => writeFileSync(documentPath(name), await run(...args));
+
 async function recordDocuments() {
   const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
   const metadata = ['--metadata', 'metadata.json'];
-  const save = async (name, ...args) => writeFileSync(documentPath(name), await run(...args));
   await save('inventory.json', 'inventory', ...nodes);
   await save('records.json', 'inventory', '--records', ...nodes);
   await save('plan.json', 'plan-overrun', '--json', ...metadata, ...nodes);
@@ -43,6 +45,26 @@ async function recordDocuments() {
   await save('blocked-plan.json', 'plan-overrun', '--json', ...metadata, ...blocked);
   await run('scrub', '--node', 'malachi@n2=n2', ...metadata, '--state', 'state');
   cpSync(join(cwd, 'state'), documentPath('scrub.state'));
+  // Every replica gets the overrun of n3.
+  for (const node of ['n1', 'n2'])
+    cpSync(join(cwd, 'n3/orders-r0-s1'), join(cwd, node, 'orders-r0-s1'), { recursive: true });
+  await save('exceeded-plan.json', 'plan-overrun', '--json', ...metadata, ...nodes);
+}
+
+/** Records the documents whose keys only Raft state produces. */
+async function recordRaftDocuments() {
+  const saveFile = async (name, ...args) => {
+    await run(...args, name);
+    cpSync(join(cwd, name), documentPath(name));
+  };
+  const outages = { minority: '108-1', expired: 'expired-ranges/refilled-range' };
+  for (const [directory, name] of Object.entries(outages))
+    unpack(join(root, `fixtures/golden-ordinary/${name}.tar.br`), join(cwd, directory));
+  await save('minority-plan.json', 'plan-overrun', '--json', 'minority/v/n1', '--partial');
+  await saveFile('minority-metadata.json', 'metadata', '--ra-dir', 'minority/v/n1', '--out');
+  const members = ['n1', 'n2', 'n3'].flatMap((node) => ['--ra-dir', `expired/v/${node}`]);
+  await saveFile('expired-metadata.json', 'metadata', ...members, '--out');
+  await saveFile('expired-cluster-plan.json', 'diagnose', 'expired/v', '--plan-out');
 }
 
 /** Serves the fixture's topics from a mock dashboard. */
@@ -95,6 +117,7 @@ async function recordPlaceholders() {
 try {
   cpSync(join(root, 'fixtures/incident'), cwd, { recursive: true });
   await recordDocuments();
+  await recordRaftDocuments();
   await recordMetadata();
   await recordPlaceholders();
 } finally {

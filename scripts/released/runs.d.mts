@@ -6,6 +6,7 @@ export interface Run {
 }
 type RunName =
   | 'byte-ranges'
+  | 'expired-copies'
   | 'fenced-followers'
   | 'old-copy'
   | 'raft-rebuild'

@@ -34,6 +34,21 @@ const singleNodeRun = (volumes, options) => ({
   isHalfApplied: (paths) => count(paths, /^n1\/ra\/\.malachi-old-[^/]+$/) > 0,
 });
 
+/** A plan that removes `copy` from an outage of `fixtures/golden-ordinary`. */
+const removalRun = (outage, copy) => ({
+  prepare(cwd) {
+    unpack(fixture(`golden-ordinary/${outage}.tar.br`), cwd);
+    for (const node of NODES) renameSync(join(cwd, 'v', node), join(cwd, node));
+  },
+  plan: ['diagnose', ...NODES, '--plan-out', 'plan.json'],
+  apply: ['apply', 'plan.json', ...NODES],
+  undo: ['restore', 'plan.json', ...NODES],
+  // The copy has lost its log file, but still has its intent marker.
+  isHalfApplied: (paths) =>
+    paths.includes(`${copy}/REPAIRING`) &&
+    !paths.some((path) => path.startsWith(`${copy}/`) && path.endsWith('.log')),
+});
+
 /**
  * `prepare` creates the damaged cluster, and `plan`, `apply` and `undo` are command lines.
  * `isHalfApplied` recognizes the state to record from the paths that a killed `apply` left.
@@ -74,19 +89,9 @@ export const RUNS = {
       sizeOf('n1/orders-r0-s7') === sizeOf('n2/orders-r0-s7'),
   },
   // The plan removes an expired copy that has the name of a live segment.
-  'old-copy': {
-    prepare(cwd) {
-      unpack(fixture('golden-ordinary/reused-and-fenced/adopted-leftover.tar.br'), cwd);
-      for (const node of NODES) renameSync(join(cwd, 'v', node), join(cwd, node));
-    },
-    plan: ['diagnose', ...NODES, '--plan-out', 'plan.json'],
-    apply: ['apply', 'plan.json', ...NODES],
-    undo: ['restore', 'plan.json', ...NODES],
-    // The copy has lost its log file, but still has its intent marker.
-    isHalfApplied: (paths) =>
-      count(paths, /^n3\/log\/rolled-r0-s0\/REPAIRING$/) > 0 &&
-      count(paths, /^n3\/log\/rolled-r0-s0\/\d+\.log$/) === 0,
-  },
+  'old-copy': removalRun('reused-and-fenced/adopted-leftover', 'n3/log/rolled-r0-s0'),
+  // The plan removes three expired copies whose names will be reused.
+  'expired-copies': removalRun('expired-ranges/expired-while-down', 'n3/log/idle0-r0-s0'),
   'raft-rebuild': {
     prepare: (cwd) => unpack(fixture('golden-raft/raft-wal-corrupt/volumes.tar.gz'), cwd),
     plan: ['diagnose', ...NODES, '--plan-out', 'plan.json', '--rebuild-raft'],

@@ -38,6 +38,7 @@ const COMMITS = [
   '4bbea59b',
   'd0677d24',
   'ac6370ce',
+  'b8c38239',
 ];
 
 test.each(COMMITS)('supports every command and flag of %s', (commit) => {

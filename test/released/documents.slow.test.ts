@@ -1,6 +1,7 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { unpackOutage } from '../helpers/advice/real-outages.js';
 import { malachi } from '../helpers/cli/cli.js';
 import { fixtures } from '../helpers/clusters/golden.js';
 import { resetTimes } from '../helpers/disk/crash-states.js';
@@ -19,6 +20,7 @@ const SIZES = [
   '4bbea59b',
   'd0677d24',
   'ac6370ce',
+  'b8c38239',
 ];
 const RECORDS = [
   '964bf3d',
@@ -31,6 +33,7 @@ const RECORDS = [
   '4bbea59b',
   'd0677d24',
   'ac6370ce',
+  'b8c38239',
 ];
 const STATES = [
   ['f1a6d56', '2026-12-19T00:34'],
@@ -43,6 +46,7 @@ const STATES = [
   ['4bbea59b', '2026-12-29T18'],
   ['d0677d24', '2026-12-31T01'],
   ['ac6370ce', '2026-12-31T08'],
+  ['b8c38239', '2027-01-01T04'],
 ];
 
 const nodes = ['n1', 'n2', 'n3'].flatMap((name) => ['--node', `malachi@${name}=${name}`]);
@@ -81,15 +85,54 @@ test.each(SIZES)('applies a plan saved by %s', (commit) => {
   ]);
 });
 
-test('applies a batch with fenced followers, saved by ac6370ce', () => {
+test.each(['ac6370ce', 'b8c38239'])(
+  'applies a batch with fenced followers, saved by %s',
+  (commit) => {
+    const cwd = prepareCluster();
+    const batch = `${commit}-blocked-plan.json`;
+    expect(JSON.parse(readFileSync(join(cwd, batch), 'utf8'))).toHaveProperty('fenced_followers');
+    const exchanged = ['--node', 'malachi@n1=n2', '--node', 'malachi@n2=n1'];
+    expect(runJson(cwd, 'settle', '--plan', batch, ...exchanged, '--apply', '--yes')).toMatchObject(
+      {
+        results: [{ segment: 'orders-r0-s3', outcome: 'fenced' }],
+        fenced_followers: [{ replica: 'malachi@n2', segment: 'orders-r0-s7' }],
+        errors: [],
+      },
+    );
+  },
+);
+
+test('repeats the exceeded seals of a batch saved by b8c38239', () => {
   const cwd = prepareCluster();
-  const batch = 'ac6370ce-blocked-plan.json';
-  expect(JSON.parse(readFileSync(join(cwd, batch), 'utf8'))).toHaveProperty('fenced_followers');
-  const exchanged = ['--node', 'malachi@n1=n2', '--node', 'malachi@n2=n1'];
-  expect(runJson(cwd, 'settle', '--plan', batch, ...exchanged, '--apply', '--yes')).toMatchObject({
-    results: [{ segment: 'orders-r0-s3', outcome: 'fenced' }],
-    fenced_followers: [{ replica: 'malachi@n2', segment: 'orders-r0-s7' }],
+  for (const node of ['n1', 'n2'])
+    cpSync(join(cwd, 'n3/orders-r0-s1'), join(cwd, node, 'orders-r0-s1'), { recursive: true });
+  expect(runJson(cwd, 'settle', '--plan', 'b8c38239-exceeded-plan.json', ...nodes)).toMatchObject({
+    exceeded_seals: ['orders-r0-s1'],
     errors: [],
+  });
+});
+
+test.each([
+  ['batch', ['--plan', 'b8c38239-minority-plan.json']],
+  ['snapshot', ['--metadata', 'b8c38239-minority-metadata.json', '--partial']],
+])('reports unverified copies from a %s that b8c38239 saved from a minority', (_, source) => {
+  const cwd = prepareCluster();
+  unpackOutage('108-1', cwd, false);
+  expect(runJson(cwd, 'settle', 'v/n1', ...source)).toMatchObject({
+    metadata_from_minority: true,
+    unverified_copies: { length: 5 },
+  });
+});
+
+test('reads an expired consumer position from a snapshot and a plan of b8c38239', () => {
+  const cwd = prepareCluster();
+  unpackOutage('expired-ranges/refilled-range', cwd, false);
+  const position = { consumer_groups: [{ group: 'billing', committed: 20, expired: true }] };
+  const snapshot = ['--metadata', 'b8c38239-expired-metadata.json'];
+  expect(runJson(cwd, 'diagnose', 'v', ...snapshot)).toMatchObject(position);
+  unpackOutage('expired-ranges/refilled-range', cwd, true);
+  expect(runJson(cwd, 'apply', 'b8c38239-expired-cluster-plan.json', 'v')).toMatchObject({
+    plan: position,
   });
 });
 
@@ -128,6 +171,7 @@ const SINCE_METADATA = [
   '4bbea59b',
   'd0677d24',
   'ac6370ce',
+  'b8c38239',
 ];
 
 test.each(SINCE_METADATA)('reads a metadata file saved by %s', (commit) => {

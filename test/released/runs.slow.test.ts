@@ -30,6 +30,7 @@ const RECORDED = [
   ['raft-salvage', '4bbea59b'],
   ['fenced-followers', 'd0677d24'],
   ['old-copy', 'ac6370ce'],
+  ['expired-copies', 'b8c38239'],
 ] as const;
 
 const LOCK = 'malachi-toolkit.lock.1';
