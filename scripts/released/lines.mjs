@@ -7,6 +7,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
@@ -14,6 +15,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { root } from '../source.mjs';
+
+/** Passes only beside the nodes of `fixtures/incident`, so it is stored under a name that `check` ignores. */
+const CASE = 'cases/whole/case.json';
 
 /**
  * Runs the command lines in order.
@@ -29,6 +33,7 @@ export function runLines(text, run) {
       for (const source of ['incident', 'released/place']) {
         cpSync(join(root, 'fixtures', source), place, { recursive: true });
       }
+      renameSync(join(place, `${CASE}.template`), join(place, CASE));
       for (const line of group.split('\n').filter((one) => one !== '')) {
         const words = wordsOf(line, place);
         if (words[0] === '+') prepare(words.slice(1), place, run);

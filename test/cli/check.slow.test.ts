@@ -49,7 +49,7 @@ const checkJson = (...args: string[]) => {
 
 test('passes the bundled cases without modifying the fixtures', () => {
   const before = treeState(fixtures);
-  const { status, stdout, stderr } = malachi(['check', join(fixtures, 'cases')]);
+  const { status, stdout, stderr } = malachi(['check', fixtures]);
   expect(stdout).toMatch(/^\d+ cases: \d+ passed\.\n$/);
   expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
   expect(treeState(fixtures)).toEqual(before);

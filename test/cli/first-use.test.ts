@@ -1,9 +1,18 @@
+import { readdirSync } from 'node:fs';
+import { basename } from 'node:path';
 import { expect, test } from 'vitest';
+import { fixtures } from '../helpers/clusters/golden.js';
 import { FRAME_BYTES, frames } from '../helpers/gate/metadata.js';
 import { logPath, METADATA, Site } from '../helpers/gate/site.js';
 
 const FIRST = { seq: 0, start: 0, length: 10 };
 const SECOND = { seq: 1, start: 10, length: 10 };
+
+test('the fixtures have no case outside fixtures/cases, which "check fixtures" would run too', () => {
+  const paths = readdirSync(fixtures, { recursive: true, encoding: 'utf8' });
+  const cases = paths.filter((path) => basename(path) === 'case.json');
+  expect(cases.filter((path) => !path.startsWith('cases/'))).toEqual([]);
+});
 
 test('the error for a wrong snapshot leads to an example that works', () => {
   const site = new Site([]);
