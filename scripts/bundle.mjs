@@ -96,6 +96,16 @@ function chunks(wanted) {
   };
 }
 
+/**
+ * Drops chalk's colour detection, which makes the import throw if FORCE_COLOR is negative.
+ * `output/style.ts` sets the level.
+ */
+const withoutColourDetection = {
+  name: 'without-colour-detection',
+  load: (id) =>
+    id.endsWith('chalk/source/vendor/supports-color/index.js') ? 'export default {};' : undefined,
+};
+
 /** Points the lazy require of cli-table3 at its own bundle, which --json runs never load. */
 const lazyTables = {
   name: 'lazy-tables',
@@ -140,7 +150,14 @@ function bundle(name, entry, manualChunks) {
     root,
     configFile: false,
     logLevel: 'error',
-    plugins: [htmlReport(), lazyTables, lazyLibzstd, minified, quickSpreads],
+    plugins: [
+      htmlReport(),
+      withoutColourDetection,
+      lazyTables,
+      lazyLibzstd,
+      minified,
+      quickSpreads,
+    ],
     json: { stringify: true, namedExports: false },
     ssr: { noExternal: true },
     build: {

@@ -10,6 +10,7 @@ node scripts/package/check-npm.mjs &
 npm=$!
 node scripts/package/package.mjs --quick "$(dpkg --print-architecture)"
 "$MALACHI_OUT/malachi" --version
+TERM=dumb FORCE_COLOR=-1 "$MALACHI_OUT/malachi" --version >/dev/null
 tarball=$(echo "$MALACHI_OUT"/*.tar.gz)
 # Checking the tarball is enough: the Debian package is smaller unless built with --quick.
 [ "$(stat -c %s "$tarball")" -lt 40000000 ] || { echo "$tarball: expected less than 40 MB" >&2; exit 1; }

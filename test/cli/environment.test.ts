@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
+import { runProgram } from '../../scripts/released/run-program.mjs';
 import { schemaViolations } from '../helpers/cli/schema.js';
 import { createStyle } from '../../src/output/style.js';
-import { malachi, parseResult } from '../helpers/cli/cli.js';
+import { malachi, malachiInNewProcess, parseResult } from '../helpers/cli/cli.js';
 import { clusterRoot, metadataPath } from '../helpers/clusters/cluster.js';
 import { shell } from '../helpers/cli/shell.js';
 
@@ -39,4 +40,24 @@ test('treats a terminal that reports 0 columns as unlimited in width', () => {
   const choice = { noColorFlag: false, environment: {}, isTerminal: true };
   expect(createStyle(choice, 0).columns).toBe(Infinity);
   expect(createStyle(choice, 80).columns).toBe(80);
+});
+
+test.each([
+  { FORCE_COLOR: '-1', TERM: 'dumb' },
+  { FORCE_COLOR: '-2.5', TERM: 'unknown' },
+  { FORCE_COLOR: '-1', TERM: 'xterm', CI: 'true' },
+  { FORCE_COLOR: 'yes', TERM: 'dumb' },
+])('prints a table with %j', (environment) => {
+  const args = ['inspect', `${clusterRoot}/n1`];
+  const { status, stdout } = malachi(args, { environment: { FORCE_COLOR: '1' } });
+  expect(malachiInNewProcess(args, { environment })).toMatchObject({ status, stdout, stderr: '' });
+});
+
+test('the library loads and diagnoses with a negative FORCE_COLOR', () => {
+  const program = `
+    Object.assign(process.env, { FORCE_COLOR: '-1', TERM: 'dumb' });
+    const { diagnose } = await import('malachi-kit');
+    const { steps } = await diagnose({ nodes: { 'malachi@n2': 'incident/n2' } });
+    console.log(steps.length > 0);`;
+  expect(runProgram(program)).toBe('true\n');
 });
