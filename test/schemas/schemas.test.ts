@@ -9,7 +9,8 @@ describe('schemaFaults', () => {
   const change = (from: string | RegExp, to: string): string[] => {
     const changed = inspected.stdout.replace(from, to);
     expect(changed).not.toBe(inspected.stdout);
-    return schemaViolations(changed);
+    // A released schema must not hide a gap in the current schema.
+    return schemaViolations(changed).filter((line) => !line.startsWith('release '));
   };
 
   test('accepts valid output with integers above 2^53', () => {

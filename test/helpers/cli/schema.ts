@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import { parse } from 'lossless-json';
+import { compileReleased } from './released-schemas.js';
 
 type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
 
@@ -14,6 +15,7 @@ export function schemaPath(command: string): string {
 /**
  * Validates output against the published schema of its command and returns one line per violation.
  * Unlike the published schema, this rejects undocumented keys, so that schemas stay complete.
+ * The output must also match the schemas of the recorded releases, except for new keys.
  *
  * @param text the complete output of a `--json` run.
  */
@@ -26,24 +28,33 @@ export function schemaViolations(text: string): string[] {
   return [`schema: expected that of a command, found ${JSON.stringify(name)}`];
 }
 
-const validators = new Map<string, ValidateFunction>();
+/** Each validator with the prefix of its violations. */
+type Validators = readonly (readonly [string, ValidateFunction])[];
 
-function compile(command: string): ValidateFunction {
+const validators = new Map<string, Validators>();
+
+function compile(command: string): Validators {
   const schema = closed(JSON.parse(readFileSync(schemaPath(command), 'utf8')) as Json);
   const ajv = new Ajv2020({ strict: true, strictRequired: false, allErrors: true });
-  const validate = ajv.compile(schema as object);
-  validators.set(command, validate);
-  return validate;
+  const compiled: Validators = [
+    ['', ajv.compile(schema as object)],
+    ...compileReleased(command).map(
+      ([commit, validate]) => [`release ${commit}: `, validate] as const,
+    ),
+  ];
+  validators.set(command, compiled);
+  return compiled;
 }
 
-/** Validates a parsed document against the named schema, like `schemaFaults`. */
+/** Validates a parsed document against the named schema, like `schemaViolations`. */
 export function validateDocument(command: string, document: unknown): string[] {
-  const validate = validators.get(command) ?? compile(command);
-  if (validate(document)) return [];
-  return (validate.errors ?? []).map(
-    ({ instancePath, message, params }) =>
-      `${instancePath || '/'}: ${message ?? ''} ${JSON.stringify(params)}`,
-  );
+  return (validators.get(command) ?? compile(command)).flatMap(([prefix, validate]) => {
+    if (validate(document)) return [];
+    return (validate.errors ?? []).map(
+      ({ instancePath, message, params }) =>
+        `${prefix}${instancePath || '/'}: ${message ?? ''} ${JSON.stringify(params)}`,
+    );
+  });
 }
 
 /**
