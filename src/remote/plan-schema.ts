@@ -276,6 +276,7 @@ export const planAdvice: Schema<PlanAdvice> = v.object({
   ineffectiveOptions: v.optional(
     v.array(v.object({ flag: v.picklist(SEGMENT_FLAGS), segment, node: v.optional(nodeName) })),
   ),
+  expiredRecords: v.optional(u64),
 });
 
 function hasOwnSources(nodes: NodePlan[]): boolean {

@@ -58,11 +58,11 @@ describe.each([
   test('a lossless plan replaces a leftover under a live name', async () => {
     const { hosts, reused } = cluster('expired-and-reused', 'Raft state', 'hosts' in access);
     const [, live] = reused();
-    const { diagnosis } = await hosts.plan({}, access);
+    const { diagnosis, plan } = await hosts.plan({}, access);
     expect(diagnosis.next).toMatchObject([{ dataLoss: false }]);
     const discarded = readFileSync(`${hosts.planPath}.discarded`, 'utf8');
-    expect(discarded).toContain('"idle-r0-s0","expired":true');
-    expect(discarded).not.toMatch(/"idle-r0-s\d","offset"/);
+    expect(plan?.expired?.map(({ segment }) => segment)).toContain('idle-r0-s0');
+    expect(discarded).not.toMatch(/"idle-r0-s\d"/);
     await hosts.run('apply', access);
     expect(reused()).toEqual([live, live, live]);
     expect((await hosts.plan({}, access)).diagnosis.summary.isHealthy).toBe(true);
@@ -103,6 +103,9 @@ test('saves and counts a second history under a reused name', () => {
     plan: { losses: [{ kind: 'discarded', nodes: [N1], offsets: [{ first: 0, last: 1 }] }] },
   });
   expect(readFileSync(join(cwd, 'plan.json.discarded'), 'utf8').match(/"live"/g)).toHaveLength(2);
+  const review = run('apply plan.json v').stdout.replace(/\s+/g, ' ');
+  expect(review).toMatch(/keeps the \d+ expired records.* has the \d+ other intact records/);
+  expect(review).not.toContain('marked "expired"');
 });
 
 test('repair does not prefer a leftover', () => {

@@ -52,6 +52,16 @@ test('reads the lock and the marker of a plan that 2dad2622 left on another host
   expect(JSON.parse(stdout)).toHaveProperty('interrupted_plan.id', '790ab9670382d4e0');
 });
 
+test('warns of the expired records that b8c38239 saved beside its plan', () => {
+  const cwd = unpackRun('b8c38239', 'expired-copies', 'unapplied');
+  const { apply } = RUNS['expired-copies'];
+  const review = malachi(apply, { cwd }).stdout.replace(/\s+/g, ' ');
+  expect(review).toMatch(/has the 60 intact records .* Do not produce those marked "expired"/);
+  expect(review).not.toContain('Only the quarantine');
+  const { stdout } = malachi([...apply, '--json'], { cwd });
+  expect(JSON.parse(stdout)).toHaveProperty('plan.discarded.records', 60);
+});
+
 describe.each(RECORDED)('a %s run of %s', (name, commit) => {
   const { apply, undo } = RUNS[name];
 

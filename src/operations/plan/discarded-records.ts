@@ -43,13 +43,6 @@ export interface SegmentDiscards {
   readonly byNode: ReadonlyMap<string, readonly OffsetRange[]>;
 }
 
-interface Selection {
-  /** The first offset to save. */
-  readonly from?: bigint | undefined;
-  /** Marks each record, so that nobody produces it again by mistake. */
-  readonly isExpired?: boolean;
-}
-
 interface DiscardedSpan extends SpanBounds {
   readonly versions: readonly { readonly version: Version; readonly nodes: readonly string[] }[];
 }
@@ -69,32 +62,24 @@ export class DiscardedRecords {
     this.#fd = disk.open(path, 'create');
   }
 
-  /** Saves the discarded records of one segment, in order. Yields the bytes read. */
+  /** Saves the discarded records of one segment, in order, starting at offset `from`. Yields the bytes read. */
   *add(
     disk: Disk,
     segment: string,
     copies: readonly StagedCopy[],
-    { from = 0n, isExpired = false }: Selection = {},
+    from = 0n,
   ): Interruptible<SegmentDiscards> {
-    const fields = `"segment":${quoted(segment)},${isExpired ? '"expired":true,' : ''}`;
+    const fields = `"segment":${quoted(segment)},`;
     const files = new OpenFiles(disk);
     try {
       const { spans, bytesOf } = yield* discardedSpans(disk, copies, files, from);
-      let records = 0n;
       for (const { first, end, versions } of spans) {
         const cursors = versions.flatMap(({ version }) => cursorAt(version, first, bytesOf) ?? []);
         for (let offset = first; offset < end; offset++)
           for (const cursor of cursors) this.#write(fields, cursor, offset);
-        records += (end - first) * BigInt(versions.length);
         yield 0;
       }
-      const parts = spans.flatMap(({ versions, ...bounds }) =>
-        versions.flatMap(({ nodes }) => nodes.map((node) => ({ node, ...bounds }))),
-      );
-      const byNode = [...groupBy(parts, ({ node }) => node)].map(
-        ([node, group]) => [node, offsetsOf(group)] as const,
-      );
-      return { records, byNode: new Map(byNode) };
+      return summarize(spans);
     } finally {
       files.close();
     }
@@ -124,11 +109,10 @@ export class DiscardedRecords {
     return omitted;
   }
 
-  /** Makes the file durable. Returns whether it has any record. */
-  finish(): boolean {
+  /** Makes the file durable. */
+  finish(): void {
     this.#flush();
     this.#disk.sync(this.#fd);
-    return this.#size > 0;
   }
 
   close(): void {
@@ -152,6 +136,33 @@ export class DiscardedRecords {
     this.#size += bytes.length;
     this.#pending = '';
   }
+}
+
+/** Counts the records that `DiscardedRecords.add` would save. Yields the bytes read. */
+export function* countDiscards(
+  disk: Disk,
+  copies: readonly StagedCopy[],
+  from = 0n,
+): Interruptible<SegmentDiscards> {
+  const files = new OpenFiles(disk);
+  try {
+    const { spans } = yield* discardedSpans(disk, copies, files, from);
+    return summarize(spans);
+  } finally {
+    files.close();
+  }
+}
+
+function summarize(spans: readonly DiscardedSpan[]): SegmentDiscards {
+  let records = 0n;
+  for (const { first, end, versions } of spans) records += (end - first) * BigInt(versions.length);
+  const parts = spans.flatMap(({ versions, ...bounds }) =>
+    versions.flatMap(({ nodes }) => nodes.map((node) => ({ node, ...bounds }))),
+  );
+  const byNode = [...groupBy(parts, ({ node }) => node)].map(
+    ([node, group]) => [node, offsetsOf(group)] as const,
+  );
+  return { records, byNode: new Map(byNode) };
 }
 
 /** A line can be larger than memory, so it is represented by its digest. */

@@ -41,6 +41,7 @@ export class Effects {
   readonly donated: NodeOffsets[] = [];
   readonly unproven: SegmentUnproven[] = [];
   discardedRecords = 0n;
+  expiredRecords = 0n;
   /** Intact records that are dropped although no seal excludes them. Each entry has one node. */
   readonly dropped: NodeOffsets[] = [];
   readonly #overruns: NodeOffsets[] = [];
@@ -79,7 +80,7 @@ export class Effects {
     nodes: readonly string[],
     { records, byNode }: SegmentDiscards,
   ): void {
-    this.discardedRecords += records;
+    this.expiredRecords += records;
     for (const node of nodes)
       this.#expired.push({ segment, nodes: [node], offsets: byNode.get(node) ?? [] });
   }

@@ -10,7 +10,7 @@ import type { StagedCluster } from './stage-segments.js';
 /** @param trusted the segments whose doubts `--trust-metadata` removed before they were staged. */
 export function planAdvice(
   request: PlanInvocation,
-  { batches }: StagedCluster,
+  { batches, effects }: StagedCluster,
   trusted: readonly string[],
   open: Parameters<typeof openDecisions>[0],
 ): PlanAdvice {
@@ -29,6 +29,7 @@ export function planAdvice(
     ...(decisions.length > 0 && { decisions }),
     ...(alternatives.length > 0 && { alternatives }),
     ...(ineffectiveOptions.length > 0 && { ineffectiveOptions }),
+    ...(effects.expired.length > 0 && { expiredRecords: effects.expiredRecords }),
   };
 }
 

@@ -19,6 +19,7 @@ import { isUnapplied } from '../../policy/plan/copy-files.js';
 import {
   PLAN_SCHEMAS,
   discardedFileOf,
+  hasDiscardedFile,
   planSchemaOf,
   type ClusterPlan,
 } from '../../policy/plan/plan.js';
@@ -152,7 +153,8 @@ export function writePlanFile(
       0,
     ),
   );
-  const [hasBlocks, hasDiscarded] = [blocks.finish(), discarded.finish()];
+  const hasBlocks = blocks.finish();
+  discarded.finish();
   if (keptAs !== null) {
     unlessMissing(() => disk.rename(discardedFileOf(path), discardedFileOf(keptAs)));
     // Only a resume needs the blocks.
@@ -162,7 +164,7 @@ export function writePlanFile(
     unlessMissing(() => disk.rename(appliedFileOf(path), appliedFileOf(keptAs)));
     disk.syncDirectory(dirname(path));
   } else if (previous?.id !== plan.id) removeIfExists(disk, appliedFileOf(path));
-  if (hasDiscarded) disk.rename(discarded.path, discardedFileOf(path));
+  if (hasDiscardedFile(plan)) disk.rename(discarded.path, discardedFileOf(path));
   else removeIfExists(disk, discardedFileOf(path));
   if (hasBlocks) disk.rename(blocks.path, blockFileOf(path));
   else removeIfExists(disk, blockFileOf(path));

@@ -41,7 +41,7 @@ import type { Diagnosis } from '../diagnose/diagnose.js';
 import type { Examination } from '../diagnose/examine.js';
 import type { HostSurvey } from '../hosts/survey-hosts.js';
 import type { BlockWriter } from './block-file.js';
-import type { DiscardedRecords, StagedCopy } from './discarded-records.js';
+import { countDiscards, type DiscardedRecords, type StagedCopy } from './discarded-records.js';
 import { Effects, NO_EFFECT, type StagedDiagnosis } from './effects.js';
 import {
   planPrefixCopies,
@@ -300,7 +300,7 @@ function withoutQuestions(request: StagingRequest, segments: readonly string[]):
   return new Set(segments.filter((name) => !questioned.has(name)));
 }
 
-/** Purged records are never saved, because a replay would undo their erasure. */
+/** Purged and expired records are never saved, because a replay would undo their deletion. */
 async function saveDiscarded(
   { discarded, examination, trusted, choices }: StagingRequest,
   staging: Staging,
@@ -314,22 +314,20 @@ async function saveDiscarded(
       examination.dangerous.has(segment) ||
       (preview.leftovers.includes(node) && foreignKindOf(preview, node) !== 'outvoted');
     const all = staging.copiesOf(segment);
-    // An old ra/ can make a live copy look expired, so those records are saved too.
     const expired = all.filter(hasExpired).filter(({ superseded }) => superseded !== null);
     if (expired.length > 0) {
       const from = examination.snapshot?.deleted?.get(segment)?.at(-1)?.logicalStart;
-      const saving = discarded.add(staging.disk, segment, expired, { from, isExpired: true });
       effects.addExpired(
         segment,
         expired.map(({ node }) => node),
-        await runCooperatively(saving),
+        await runCooperatively(countDiscards(staging.disk, expired, from)),
       );
     }
     const copies = all.filter((copy) => !hasExpired(copy));
     if (copies.every(({ superseded }) => superseded === null)) continue;
     const entry = examination.snapshot?.byName.get(segment);
     const from = isPurged(entry) ? entry?.logicalStart : undefined;
-    const discards = await runCooperatively(discarded.add(staging.disk, segment, copies, { from }));
+    const discards = await runCooperatively(discarded.add(staging.disk, segment, copies, from));
     effects.addDiscards(segment, discards, entry, {
       isOverruled: trusted.includes(segment),
       isSalvage: choices.salvageRaft === true,

@@ -56,11 +56,12 @@ export const steps: ExplanationGroup = {
         'A backup in malachi-kept has records that a restart truncated or whose offsets were ' +
         'reused. diagnose searches for backups in the current directory and next to the log ' +
         'directories. A plan writes the records that it discards to PLAN.discarded, and the quarantine ' +
-        'keeps the files that a change replaced.',
+        'keeps the files that a change replaced. Expired records are only in the quarantine: read them ' +
+        'with "malachi dump QUARANTINE/PLAN_ID/ENTRY".',
       next:
         'Export the records with "malachi salvage BACKUP --from-offset A --to-offset B ' +
         '--format ndjson --out=-", where BACKUP can be a quarantine entry, and produce them again. ' +
-        'PLAN.discarded already has this format. Skip its lines that are marked "expired". For records after a seal, only the ' +
+        'PLAN.discarded already has this format. If malachi 0.8.0 wrote it, skip the lines marked "expired". For records after a seal, only the ' +
         'producer knows whether they were acknowledged. Then rename or remove the backup.',
     },
     {

@@ -157,13 +157,27 @@ function discardSentences(plan: ClusterPlan, { path, copies }: ReviewView): stri
     ...(places.length > 0 ? [`Overruns to discard: ${listOf(places, copies)}.`] : []),
     ...(expired.length > 0 ? [expiredSentence(expired, copies)] : []),
     ...redundantCopySentences(plan, copies),
-    ...(discardedRecords
-      ? [
-          `${discardedFileOf(path)} has the ${count(discardedRecords, 'intact record')} that the plan discards.` +
-            (expired.length > 0 ? ' Do not produce those marked "expired" again.' : ''),
-        ]
-      : []),
+    ...recordLocationSentences(plan, path),
     ...(discardedRecords && losses.some(({ kind }) => kind === 'discarded') ? [PRODUCE_AGAIN] : []),
+  ];
+}
+
+function recordLocationSentences(
+  { expired, expiredRecords, discardedRecords }: ClusterPlan,
+  path: string,
+): string[] {
+  const sentences = expiredRecords
+    ? [
+        `Only the quarantine keeps the ${count(expiredRecords, 'expired record')}. See "malachi explain replay".`,
+      ]
+    : [];
+  if (!discardedRecords) return sentences;
+  const records = count(discardedRecords, expiredRecords ? 'other intact record' : 'intact record');
+  const savesExpired = expired !== undefined && expiredRecords === undefined;
+  const warning = savesExpired ? ' Do not produce those marked "expired" again.' : '';
+  return [
+    ...sentences,
+    `${discardedFileOf(path)} has the ${records} that the plan discards.${warning}`,
   ];
 }
 

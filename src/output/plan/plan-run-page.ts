@@ -30,7 +30,12 @@ import {
   type EarlierSalvage,
   type PlanAtPath,
 } from '../../policy/plan/earlier-salvage.js';
-import { discardedFileOf, type ClusterPlan, type NodeRun } from '../../policy/plan/plan.js';
+import {
+  discardedFileOf,
+  hasDiscardedFile,
+  type ClusterPlan,
+  type NodeRun,
+} from '../../policy/plan/plan.js';
 import { nodesIn } from '../../policy/start/decide-start.js';
 import { applyCommandLine, inputsOf } from '../command-line.js';
 import { diagnosisDocument, diagnosisParts } from '../diagnosis/diagnosis-page.js';
@@ -356,7 +361,7 @@ export function planDocument(plan: ClusterPlan, path: string): object {
     }),
   );
   const { unproven = [], notReconstructed, overruns, donated, discardedRecords } = plan;
-  const discarded = discardedRecords
+  const discarded = hasDiscardedFile(plan)
     ? { path: discardedFileOf(path), records: discardedRecords }
     : undefined;
   const raft = plan.raftGroups && {
@@ -369,6 +374,7 @@ export function planDocument(plan: ClusterPlan, path: string): object {
     unproven,
     overruns,
     expired: plan.expired,
+    expiredRecords: plan.expiredRecords,
     discarded,
     donated,
     reconstructed,

@@ -362,6 +362,8 @@ export interface PlanAdvice {
   readonly decisions?: readonly Remedy[] | undefined;
   /** The plan would be the same without these options. */
   readonly ineffectiveOptions?: readonly SegmentOption[] | undefined;
+  /** The number of distinct records in `expired`. Absent in plans of 0.8.0, which saved them in `<plan>.discarded`. */
+  readonly expiredRecords?: bigint | undefined;
 }
 
 export interface ClusterPlan extends PlanContents, PlanAdvice {
@@ -393,4 +395,9 @@ export function planSchemaOf({ raftGroups, renamedNodes, nodes }: PlanContents):
 
 export function discardedFileOf(planPath: string): string {
   return `${planPath}.discarded`;
+}
+
+/** If every removed record has expired, the file is empty. It exists because programs written for 0.8.0 read it. */
+export function hasDiscardedFile({ discardedRecords, expiredRecords }: ClusterPlan): boolean {
+  return Boolean(discardedRecords) || Boolean(expiredRecords);
 }

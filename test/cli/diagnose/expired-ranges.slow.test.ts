@@ -54,19 +54,19 @@ describe.each([
     ['expired-while-down', HARMLESS],
     ['begun-again', []],
   ])(
-    'the plan for %s saves and removes the dangerous leftovers, and its undo is exact',
+    'the plan for %s counts and quarantines the dangerous leftovers, and its undo is exact',
     (name, remaining) => {
       const outage = outageOf(name);
       const countRecords = () => outage.run('malachi inspect v/n3/log').summary.records;
       const original = logsOf(outage);
       const recordsBefore = countRecords();
-      const { status, next: [apply] = [] } = outage.run(planOf(outage));
+      const { status, plan, next: [apply] = [] } = outage.run(planOf(outage));
       expect([status, apply?.data_loss]).toEqual([1, false]);
       expect(outage.run(String(apply?.command)).status).toBe(0);
       expect(copiesOnN3(outage)).toEqual(remaining);
-      expect(outage.discarded.filter(({ expired }) => expired)).toHaveLength(
-        recordsBefore - countRecords(),
-      );
+      const removed = recordsBefore - countRecords();
+      expect(plan).toMatchObject({ expired_records: removed, discarded: { records: 0 } });
+      expect([outage.discarded, outage.quarantinedRecords]).toEqual([[], removed]);
       outage.run(`malachi restore plan.json ${outage.targets(access)} --apply --yes`);
       expect(logsOf(outage)).toEqual(original);
     },
@@ -87,7 +87,7 @@ test('the table and the review say which copies are removed, and why', () => {
   expect(outage.run('malachi report v').status).toBe(1);
   expect(outage.text(PLAN)).not.toMatch(/back up/i);
   expect(outage.text('malachi apply plan.json v')).toMatch(
-    /removes expired copies, because .* idle0-r0-s0 on malachi@n3 \(20 records\)/,
+    /removes expired copies, because .* idle0-r0-s0 on malachi@n3 \(20 records\).* quarantine keeps the 60 expired records/,
   );
 });
 
@@ -160,9 +160,9 @@ test('a node that may have dangerous leftovers is named if it is not given', () 
 
 test.each([
   [
-    'older than the Raft state is saved and removed',
+    'older than the Raft state is counted and removed',
     -1,
-    { changes: [{ action: 'remove' }], discarded: { records: 1 } },
+    { changes: [{ action: 'remove' }], expired_records: 1, discarded: { records: 0 } },
   ],
   ['newer than the Raft state is not moved', 86_400_000, { changes: [] }],
 ])('on a single node, a copy of the deleted size that is %s', (_, age, plan) => {

@@ -27,9 +27,12 @@ test.each([
   (_, hasRaft, options, isLossy) => {
     const outage = new Outage('adopted-leftover', hasRaft);
     const before = outage.files(OLD_COPY);
-    const { status, next = [] } = outage.run(PLAN + options);
+    const { status, plan, next = [] } = outage.run(PLAN + options);
     expect([status, next[0]?.data_loss]).toEqual([1, isLossy]);
-    expect(outage.discarded.map(({ expired = false }) => expired)).toEqual(Array(4).fill(!isLossy));
+    expect(outage.discarded.map(({ expired = false }) => expired)).toEqual(
+      Array(isLossy ? 4 : 0).fill(false),
+    );
+    expect(plan?.expired_records).toBe(isLossy ? undefined : 4);
     expect(outage.run(String(next[0]?.command)).status).toBe(0);
     expect([existsSync(outage.path(OLD_COPY)), outage.records]).toEqual([false, ONLY_LIVE]);
     expect(outage.run('malachi restore plan.json v --apply --yes').status).toBe(0);
@@ -257,9 +260,9 @@ test.each(
       outage.path(firstLogOn('n3')),
       log.subarray(0, FRAME_HEADER_BYTES + log.readUInt32BE(2)),
     );
-  const [apply] = outage.run(planOf(outage, access)).next ?? [];
+  const { plan, next: [apply] = [] } = outage.run(planOf(outage, access));
   expect(apply?.data_loss).toBe(false);
-  expect(outage.discarded.filter(({ expired }) => expired)).toHaveLength(records);
+  expect([outage.discarded, plan?.expired_records]).toEqual([[], records]);
   expect([outage.run(String(apply?.command)).status, outage.records]).toEqual([
     0,
     { missing: 1, expired: 0 },

@@ -12,6 +12,7 @@ import { unpackOutage } from './real-outages.js';
 interface Result {
   readonly status: number;
   readonly next?: readonly { readonly command: string; readonly data_loss: boolean }[];
+  readonly plan?: { readonly expired_records?: number };
   readonly steps: readonly {
     readonly kind: string;
     readonly what: string;
@@ -51,8 +52,14 @@ export class Outage {
 
   /** The records in `plan.json.discarded`. */
   get discarded(): { readonly expired?: true }[] {
-    const lines = readFileSync(this.path('plan.json.discarded'), 'utf8').trim().split('\n');
+    const lines = readFileSync(this.path('plan.json.discarded'), 'utf8').split('\n').slice(0, -1);
     return lines.map((line) => JSON.parse(line) as object);
+  }
+
+  /** The number of records that `dump` reads from the local and remote quarantines. */
+  get quarantinedRecords(): number {
+    const dump = 'malachi dump $(find . -name "*malachi-quarantine") --format ndjson';
+    return this.shell(dump).stdout.split('\n').length - 1;
   }
 
   run(line: string): Result {

@@ -41,7 +41,7 @@ describe.each(ACCESSES)('through %s', (access) => {
 });
 
 test.each([LOCAL, REMOTE])(
-  'with %s and every node stopped, the plan saves no purged record of a leftover',
+  'with %s and every node stopped, the plan counts no purged record of a leftover',
   (inputs) => {
     const cluster = new ServingCluster();
     cluster.commit([command('set_range_starts', 'orders', map([range(), 27]))]);
@@ -50,7 +50,8 @@ test.each([LOCAL, REMOTE])(
     expect(JSON.parse(stdout)).toMatchObject({
       plan: {
         expired: [{ offsets: [] }, { offsets: [] }, { offsets: [{ first: 27, last: 29 }] }],
-        discarded: { records: 3 },
+        expired_records: 3,
+        discarded: { records: 0 },
       },
     });
     expect(cluster.run(`apply plan.json ${inputs} --apply --yes`).status).toBe(0);
