@@ -1,7 +1,7 @@
 import type { ExitCode } from '../../errors.js';
 import type { SealOutcome } from '../../policy/seal/seal-decision.js';
 import type { SettleResult } from './settle.js';
-import type { SkipReason } from '../../policy/seal/skipped-copies.js';
+import { measuredNothing } from '../../engine/assess/plan-overrun.js';
 
 const CODE_OF: Readonly<Record<SealOutcome, ExitCode>> = {
   trimmed: 0,
@@ -14,24 +14,13 @@ const CODE_OF: Readonly<Record<SealOutcome, ExitCode>> = {
   stale: 4,
 };
 
-/** The reasons that leave a sealed segment unmeasured. */
-const SEALED_SKIPS: readonly SkipReason[] = [
-  'replica_not_supplied',
-  'under_replicated',
-  'unreadable',
-  'failed',
-  'uncertain',
-  'foreign_id',
-];
-
 /** Remaining work, including the changes planned by a dry run, yields exit code 1. */
 export function settleExitCodes(result: SettleResult): ExitCode[] {
-  const { applied, results, remaining, measured, skipped, skippedOverruns, errors } = result;
+  const { applied, results, remaining, skippedOverruns, errors } = result;
   const { shortCopies, orphanedFences, unreached, unverifiedCopies } = result;
   const hasPendingChanges = !applied && results.some(({ changedFiles }) => changedFiles > 0);
-  const measuredNothing =
-    measured === 0 && skipped.some(({ reason }) => SEALED_SKIPS.includes(reason));
-  const isWorkLeft = hasPendingChanges || remaining > 0 || skippedOverruns > 0 || measuredNothing;
+  const isWorkLeft =
+    hasPendingChanges || remaining > 0 || skippedOverruns > 0 || measuredNothing(result);
   // Fenced followers are only reported: exit code 0 means that no overrun remains.
   const findings = [shortCopies, orphanedFences, unreached?.length, unverifiedCopies?.length];
   return [
